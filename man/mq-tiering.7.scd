@@ -51,7 +51,7 @@ Watch *mq_tier_upload_lag_bytes*, which grows when uploads do not keep up, and *
 
 Nodes start, producers write and consumers read local records without the store. Uploads are retried without end, and the local disks keep their records meanwhile. A consumer that needs the store gets KAFKA_STORAGE_ERROR and retries; its offset is not reset. *mq cluster health* and *mq tier status* show the reason.
 
-After an unclean election, a leader whose log lacks tiered records continues after them. The partition is offline until that leader has reached the store.
+After an unclean election, a leader whose log lacks tiered records continues after them. The partition is offline until that leader has reached the store. If the store has lost the manifest or its _.snapshot_ object, put that back, or give up the tiered records with *mq topic trim TOPIC:PARTITION --before OFFSET*, where OFFSET is TIERED END in *mq tier status*. A _.snapshot_ holds no records: *mq tier restore --skip-missing* and *mq tier recall* in a new cluster save them before the trim. While the partition is online, its next upload replaces a lost _.snapshot_.
 
 The store gets an identity, which the metadata records. Each broker reads it every 5 seconds, and reads each upload back before the commit. Leaders also take turns to read from their oldest objects, and rewrite a manifest that is lost while they lead. A broker with a wrong, empty or unreadable store reports _tier-failing_, uploads nothing and keeps its local records. To move to another bucket, stop the brokers and copy all objects.
 

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/wording.h"
 #include "record/batch.h"
+#include "replica/remote_reader.h"
 #include "runtime/coro.h"
 #include "storage/batch_walk.h"
 #include "storage/transaction_index.h"
@@ -14,6 +15,11 @@ namespace {
 constexpr Duration kCutAgainAfter = 1s;
 
 Failure storageFailure(std::string reason) { return Failure(Error::kafkaStorageError, std::move(reason)); }
+// Such a leader counts as damaged. It serves nothing until its tiered records are put back or trimmed.
+bool hasLostTierSeed(Partition& partition, RemoteReader* remote) {
+  return partition.needsTierSeed() && partition.isLeader() && remote != nullptr && !remote->epochs(partition);
+}
+
 }  // namespace
 
 Partition::Partition(Shard& shard, TopicIdPartition id, TopicPartition name, NodeId self, storage::Log& log,
@@ -435,6 +441,7 @@ Failure Partition::notYet() const {
 
 kj::Promise<Result<FoundOffset>> Partition::findOffset(int64_t timestamp, Isolation isolation,
                                                        LeaderEpoch currentLeaderEpoch) {
+  if (hasLostTierSeed(*this, remote_)) return Result<FoundOffset>(Error::kafkaStorageError);
   if (Error error = unserved(currentLeaderEpoch); error != Error::none) return Result<FoundOffset>(error);
   if (timestamp == static_cast<int64_t>(Position::latest)) {
     if (highWatermark_ < asLeader_.epochStart()) return Result<FoundOffset>(notYet());
@@ -491,6 +498,11 @@ Partition::EpochEnd Partition::boundaryOf(LeaderEpoch epoch) const {
 }
 
 kj::Promise<Result<Offset>> Partition::deleteRecords(Offset before) {
+  if (hasLostTierSeed(*this, remote_)) {
+    const Offset end = tierHead()->end;
+    if (before == end || before.value() == -1) return orFailure<Offset>(deleteTieredRecords(end));
+    return Result<Offset>(failure(Error::offsetOutOfRange, "{} can be trimmed only to its tiered end {}", name_, end));
+  }
   if (Error error = unserved(kNoLeaderEpoch); error != Error::none) return Result<Offset>(error);
   if (!settings_.cleanup.deletes && tierHead()->isEmpty()) {  // see Tier::moveStart()
     return Result<Offset>(failure(Error::policyViolation,

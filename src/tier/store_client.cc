@@ -5,6 +5,7 @@
 #include <kj/debug.h>
 
 #include "base/wording.h"
+#include "tier/keys.h"
 
 namespace mq::tier {
 namespace {
@@ -14,6 +15,14 @@ constexpr uint64_t kWholeObjectBytesMax = 256_MiB;
 struct ObjectListing : plugin::Outcome {
   std::vector<plugin::ObjectInfo> objects;
 };
+
+// Marks and the copies of the cluster are few and small, and a restore or another cluster relies on their being
+// current. So they wait neither for the threads nor for the rate limits that records use.
+bool isUrgent(std::string_view key) {
+  const std::optional<ParsedKey> parsed = parseKey(key);
+  if (!parsed) return parseMark(key).has_value();
+  return parsed->kind == KeyKind::clusterCopy || parsed->kind == KeyKind::offsetsCopy;
+}
 
 }  // namespace
 
@@ -28,8 +37,9 @@ StoreClient::StoreClient(Shard& shard, std::shared_ptr<plugin::SegmentStore> sto
 
 template <class Reply, class Job>
 Co<Result<Reply>> StoreClient::perform(Request request, Job job) {
+  const bool mayWait = !isUrgent(request.key);
   if (request.rate != nullptr) {
-    while (request.rate->delay(shard_.now()) > 0s) co_await shard_.after(request.rate->delay(shard_.now()));
+    while (mayWait && request.rate->delay(shard_.now()) > 0s) co_await shard_.after(request.rate->delay(shard_.now()));
     request.rate->spend(request.bytes, shard_.now());
   }
   const plugin::Call call{options_.timeout + std::chrono::seconds(request.bytes / 1_MiB),
@@ -40,7 +50,7 @@ Co<Result<Reply>> StoreClient::perform(Request request, Job job) {
   for (;;) {
     const Instant began = shard_.now();
     auto attempt = [store = store_, call, key = request.key, job]() -> Reply { return job(*store, call, key); };
-    Reply reply = co_await shard_.run(request.pool, std::move(attempt));
+    Reply reply = co_await shard_.run(mayWait ? request.pool : Pool::plugin, std::move(attempt));
     metrics_.tierRequests.add();
     metrics_.tierRequestTime.observe(shard_.now() - began);
     if (reply.ok()) {
@@ -148,7 +158,8 @@ Co<Result<std::vector<plugin::ObjectInfo>>> StoreClient::list(std::string prefix
     std::ranges::sort(objects, {}, &plugin::ObjectInfo::key);
     return ObjectListing{std::move(outcome), std::move(objects)};
   };
-  Request request{.verb = "list", .key = std::move(prefix)};
+  // A listing may take minutes, so it gets a thread of its own.
+  Request request{.verb = "list", .key = std::move(prefix), .pool = Pool::plugin};
   auto reply = co_await perform<ObjectListing>(std::move(request), job);
   if (!reply) co_return reply.failure();
   co_return std::move(reply->objects);

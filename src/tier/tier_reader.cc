@@ -96,12 +96,12 @@ struct TierReader::View final : Waiter {
   }
 };
 
-TierReader::TierReader(StoreClient& store, const std::string& dataDirectory, Options options)
+TierReader::TierReader(StoreClient& store, const std::string& dataDirectory, LoadedManifest loaded)
     : store_(store),
       shard_(store.shard()),
-      options_(options),
+      loaded_(std::move(loaded)),
       metas_(store),
-      chunks_(store, dataDirectory, options.cacheBytes),
+      chunks_(store, dataDirectory, options_.cacheBytes),
       tasks_(shard_.log(), "tier-read-failed") {}
 
 TierReader::~TierReader() noexcept(false) {}
@@ -273,6 +273,11 @@ void TierReader::readAhead(const ViewRef& view, const Manifest& manifest, Offset
 }
 
 Result<std::optional<std::vector<storage::EpochStart>>> TierReader::epochs(replica::Partition& partition) {
+  // A consumer at the local start may ask for an earlier epoch, and must not have to wait for the store.
+  const Result<ManifestRef> loaded = loaded_(partition.id());
+  if (!loaded) return loaded.failure();
+  if (*loaded) return (*loaded)->epochs;
+  if (partition.needsTierSeed()) return std::nullopt;
   const ViewRef view = viewOf(partition);
   const Result<ManifestRef> current = currentManifest(view);
   if (current && *current) return (*current)->epochs;
@@ -292,7 +297,12 @@ kj::Promise<TierReader::Found> TierReader::offsetForTime(replica::Partition& par
 
 Co<TierReader::Found> TierReader::searchPartition(ViewRef view, int64_t timestamp, OffsetRange range) {
   for (;;) {
-    auto lookUp = [&] { return currentManifest(view); };
+    auto lookUp = [&]() -> Result<ManifestRef> {
+      const auto partition = view->partition.lock();
+      ManifestRef loaded = partition ? loaded_(partition->id()).value_or(nullptr) : nullptr;
+      if (loaded) return loaded;
+      return currentManifest(view);
+    };
     const Result<ManifestRef> manifest = co_await view->waitFor(lookUp);
     if (!manifest) co_return report(*view, manifest.failure());
     const std::vector<ObjectEntry>& objects = (*manifest)->objects;

@@ -1,6 +1,7 @@
 // TierReader: serves one shard's reads of tiered records. A read goes from the partition's head to its manifest, to the
 // object's .meta and to one chunk; each step is cached.
 #pragma once
+#include <functional>
 #include <map>
 
 #include "replica/remote_reader.h"
@@ -15,7 +16,10 @@ class TierReader final : public replica::RemoteReader {
     uint64_t readAheadBytes = 32_MiB;  // for each sequential reader
   };
 
-  TierReader(StoreClient& store, const std::string& dataDirectory, Options options);
+  // See TieredPartition::loadedManifest().
+  using LoadedManifest = std::function<Result<ManifestRef>(const TopicIdPartition&)>;
+
+  TierReader(StoreClient& store, const std::string& dataDirectory, LoadedManifest loaded);
   ~TierReader() noexcept(false) override;
 
   void setOptions(Options options);
@@ -51,6 +55,7 @@ class TierReader final : public replica::RemoteReader {
   StoreClient& store_;
   Shard& shard_;
   Options options_;
+  LoadedManifest loaded_;
   MetaCache metas_;
   ChunkCache chunks_;
   std::map<TopicIdPartition, ViewRef> views_;

@@ -56,6 +56,11 @@ bool TieredPartition::isLeading() const {
 
 bool TieredPartition::hasManifest() const { return head().manifest == (manifest_ ? manifest_->key() : ""); }
 
+Result<ManifestRef> TieredPartition::loadedManifest() const {
+  if (isSeedLost_ && partition_->needsTierSeed() && !head().isEmpty()) return Error::kafkaStorageError;
+  return hasManifest() ? manifest_ : nullptr;
+}
+
 void TieredPartition::tick() {
   followEpoch();
   if (isLeading() && settings().remoteStorage) applyRetention(*partition_->tieredLog());
@@ -86,6 +91,7 @@ void TieredPartition::followEpoch() {
     isWorking_ = isMovingStart_ = false;
   }
   isFolderChecked_ = isTrimFailing_ = isManifestLost_ = isOtherWriterReported_ = false;
+  isSeedLost_ = false;
   patrolProblem_.reset();
   patrolAt_ = probeAt_ = shard_.now();
   unproposed_.clear();
@@ -246,6 +252,7 @@ Co<Result<void>> TieredPartition::work() {
   // A seed takes no slot: the partition may be offline until it is done.
   if (partition_->needsTierSeed()) {
     const Result<void> seeded = co_await seed();
+    isSeedLost_ = seeded.errorCode() == Error::resourceNotFound || seeded.errorCode() == Error::corruptMessage;
     if (!seeded) partition_->followWithoutTierSeed();
     co_return seeded;
   }
@@ -276,8 +283,7 @@ Co<Result<void>> TieredPartition::lead() {
   // After each upload rather than when none is due, which under a steady load may never happen.
   if (needsSweep() && hasManifest()) changed = co_await sweep();
   if (changed && compactionEnd()) {
-    slot = co_await context_.compactions.take();
-    if (const std::optional<Offset> end = compactionEnd()) changed = co_await compact(*end);
+    changed = co_await compactInTurn();
     if (!changed) sweptSequence_ = -1;
   }
   // A refused deletion or a damaged old object must not hold back a waiting upload.
@@ -424,6 +430,22 @@ Co<Result<void>> TieredPartition::upload() {
   if (committed.errorCode() == Error::kafkaStorageError && ++uploaded.commits < kCommitsPerUpload)
     uploaded_ = std::move(uploaded);
   co_return committed;
+}
+
+// The compaction of another partition may take hours. This one goes on uploading, and keeps its place in the queue.
+Co<Result<void>> TieredPartition::compactInTurn() {
+  kj::Own<Slots::Slot> turn;
+  auto taken = context_.compactions.take().then([&turn](kj::Own<Slots::Slot> slot) { turn = kj::mv(slot); }).fork();
+  for (;;) {
+    co_await taken.addBranch().exclusiveJoin(shard_.after(durationOfMs(context_.settings.remoteTaskMs)));
+    while (turn.get() == nullptr && hasManifest() && (needsTrim() || needsUpload())) {
+      const kj::Own<Slots::Slot> slot = co_await context_.transfers.take();
+      if (Result<void> changed = co_await changeHead(); !changed) co_return changed;
+    }
+    const std::optional<Offset> end = compactionEnd();
+    if (!end || era_ != context_.era) co_return Result<void>();
+    if (turn.get() != nullptr) co_return co_await compact(*end);
+  }
 }
 
 Co<Result<void>> TieredPartition::compact(Offset end) {

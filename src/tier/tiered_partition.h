@@ -39,6 +39,8 @@ class TieredPartition {
   void tick();
   PartitionStatus status() const;
   std::optional<Offset> lostStart() const;  // as replica::Tier has it
+  // That of the head, or null. Fails if the log needs a seed that the store has lost.
+  Result<ManifestRef> loadedManifest() const;
 
   // What retention works with.
   bool hasManifest() const;                      // that of the head
@@ -78,6 +80,7 @@ class TieredPartition {
   Co<Result<void>> seed();
   Co<Result<void>> recall();
   Co<Result<void>> upload();
+  Co<Result<void>> compactInTurn();
   Co<Result<void>> compact(Offset end);
   Co<Result<void>> sweep();
   Manifest nextManifest();
@@ -111,6 +114,7 @@ class TieredPartition {
   bool isTrimFailing_ = false;
   bool isManifestLost_ = false;  // only this leader's memory has it
   bool isOtherWriterReported_ = false;
+  bool isSeedLost_ = false;
   bool isPatrolling_ = false;
   Instant patrolAt_, probeAt_;
   std::optional<std::string> patrolProblem_;

@@ -20,7 +20,11 @@ Tiering::Tiering(Shard& shard, TieringOptions options, replica::Partitions& part
       options_(std::move(options)),
       partitions_(partitions),
       store_(shard, options_.store, *options_.rates, metrics, {}),
-      reader_(store_, options_.dataDirectory, {}),
+      reader_(store_, options_.dataDirectory,
+              [this](const TopicIdPartition& id) -> Result<ManifestRef> {
+                const TieredPartition* tiered = find(id);
+                return tiered != nullptr ? tiered->loadedManifest() : ManifestRef();
+              }),
       proposer_(shard, options_.node, options_.alter),
       context_{store_, proposer_, options_.config.settings(), feed.image()},
       guardStore_(shard, options_.store, unlimited_, metrics, {}),
@@ -149,7 +153,8 @@ kj::Promise<Result<void>> Tiering::moveStart(replica::Partition& partition, Offs
 
 Co<Result<void>> Tiering::proposeStart(std::shared_ptr<replica::Partition> partition, Offset start) {
   const HeadProposer::Change change{partition->id(), partition->leaderEpoch(), {.manifest = {}, .start = start}, true};
-  if (!partition->settings().cleanup.deletes) {
+  // A leader that needs a seed asks only if the store has lost it.
+  if (!partition->settings().cleanup.deletes && !partition->needsTierSeed()) {
     const metadata::TierHeadRef head = partition->tierHead();
     const Result<bool> isLost = co_await isLostBefore(store_, *head, start);
     if (!isLost) co_return isLost.failure();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "runtime/slots.h"
 #include "storage/segment_scan.h"
 
 namespace mq::tier {
@@ -10,6 +11,7 @@ namespace {
 // One change of the head commits at most this much, unless a single segment is larger.
 constexpr size_t kSegmentsPerUpload = 8;
 constexpr uint64_t kBytesPerUpload = 128_MiB;
+constexpr size_t kPutsAtOnce = 4;  // half of the upload threads, so a slow partition leaves some to the others
 
 struct CutSegment {
   struct Object {
@@ -73,6 +75,12 @@ void appendEpochs(Manifest& manifest, const std::vector<storage::EpochStart>& lo
   manifest.epochs = epochs.entries();
 }
 
+template <class... Content>
+Co<Result<void>> putInTurn(StoreClient& store, Slots& turns, std::string key, Content... content) {
+  const kj::Own<Slots::Slot> turn = co_await turns.take();
+  co_return co_await store.put(std::move(key), std::move(content)...);
+}
+
 }  // namespace
 
 Result<PinnedSegments> pinSegments(storage::Log& log, Segments segments, Offset from) {
@@ -110,6 +118,7 @@ Co<Result<Manifest>> uploadSegments(StoreClient& store, replica::Partition& part
   Result<Buffer> producers = co_await pinned.producers;
   if (!producers) co_return producers.failure();
 
+  Slots turns(kPutsAtOnce);
   std::vector<kj::Promise<Result<void>>> puts;
   for (const PinnedSegments::Segment& segment : pinned.segments) {
     auto validate = [segment, sizes] { return cutIntoObjects(segment, sizes); };
@@ -124,15 +133,16 @@ Co<Result<Manifest>> uploadSegments(StoreClient& store, replica::Partition& part
       meta.aborted = overlapping(pinned.aborted, meta.offsets);
       const ObjectEntry& object = manifest.objects.emplace_back(manifest.folder, manifest.attempt, meta.offsets,
                                                                 meta.bytes(), meta.maxTimestamp(), segment.ageFrom);
-      if (object.bytes > 0) puts.push_back(store.put(object.logKey(), segment.slice.file, position, object.bytes));
-      puts.push_back(store.put(object.metaKey(), encodeMeta(meta)));
+      if (object.bytes > 0)
+        puts.push_back(putInTurn(store, turns, object.logKey(), segment.slice.file, position, object.bytes));
+      puts.push_back(putInTurn(store, turns, object.metaKey(), encodeMeta(meta)));
     }
   }
   appendEpochs(manifest, pinned.epochs, added);
   manifest.snapshotFolder = manifest.folder;
   manifest.snapshotAttempt = manifest.attempt;
   const Snapshot snapshot{added.end, std::move(*producers), overlapping(pinned.aborted, {added.end, added.end})};
-  puts.push_back(store.put(manifest.snapshotKey(), encodeSnapshot(snapshot)));
+  puts.push_back(putInTurn(store, turns, manifest.snapshotKey(), encodeSnapshot(snapshot)));
 
   for (kj::Promise<Result<void>>& put : puts) {
     const Result<void> stored = co_await put;

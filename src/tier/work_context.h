@@ -20,7 +20,7 @@ struct WorkContext {
   Slots transfers{4};                     // uploads and recalls
   Slots compactions{1};
   Slots sweeps{3};
-  Slots proofs{2};
+  Slots proofs{4};          // a partition takes at most two
   Instant lastPatrol = {};  // the latest turn that a leader has reserved
   Adoptions adoptions{store, settings};
 

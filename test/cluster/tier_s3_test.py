@@ -14,7 +14,7 @@ from health_test import by_name, health, metric, with_http
 from node import MQ, ROOT, Node
 from quorum import Quorum
 from s3 import CUT, SLOW_DOWN, Bucket, Response, error
-from tiered import STORAGE_ERROR
+from tiered import STORAGE_ERROR, send
 from wire import eventually, frame
 
 EARLIEST, LATEST, EARLIEST_LOCAL = -2, -1, -4
@@ -281,6 +281,57 @@ def test_a_listing_may_take_longer_than_the_timeout_while_its_pages_arrive():
     with Bucket() as bucket, node_on(bucket, remote_log_request_timeout_ms=2000) as node:
         bucket.fault = slow_empty_pages
         fill(node, "t", lines(10))
+
+
+def hold(bucket, matches):
+    """Leaves the matching requests without a response. Returns the list of their paths."""
+    held = []
+    bucket.fault = lambda request: (held.append(request.path) or bucket.delay(600) or CUT) if matches(request) else None
+    return held
+
+
+def test_hung_uploads_delay_neither_other_partitions_nor_the_copy_of_the_metadata():
+    def hang(topic):
+        before = len(held)
+        node.mq("topic", "create", topic, "-p", "1", "-c", "internal.segment.bytes=30000", "-c", "compression.type=uncompressed")
+        node.mq("produce", topic, "-X", "batch.size=20000", input=lines(2000, "hanging"))
+        node.mq("config", "set", "-t", topic, "remote.storage.enable=true")
+        assert eventually(lambda: len(held) > before, 60), node.log()
+
+    with Bucket() as bucket, node_on(bucket) as node:
+        held = hold(bucket, lambda request: b"hanging" in request.body)
+        hang("first")
+        fill(node, "other", "a record\n")
+        hang("second")
+        node.mq("topic", "create", "newest")
+        assert eventually(lambda: has_stored(bucket, b"newest"), 60, 0.2), node.log()
+        assert metric(node, "mq_tier_request_errors") == 0, "the others have waited for a timeout"
+
+
+def test_a_partition_uploads_while_it_waits_for_the_compaction_of_another():
+    with Bucket() as bucket, node_on(bucket, shards=1) as node:
+        for topic in ("slow", "waiting"):
+            node.mq("topic", "create", topic, "-p", "1", "-c", "cleanup.policy=compact", *TIERED)
+        held = hold(bucket, lambda request: request.method == "GET" and request.path.endswith(".snapshot"))
+        send(node, "slow", records.keyed([(b"k", b"v")], int(time.time() * 1000)))
+        assert eventually(lambda: held, 60), node.log()
+        for _ in range(2):
+            send(node, "waiting", records.keyed([(b"k", b"v")], int(time.time() * 1000)))
+            assert eventually(lambda: is_only_remote(node, "waiting"), 60), node.log()
+        assert len(held) == 1, held
+
+
+def test_a_locked_bucket_still_gets_the_group_offsets():
+    with Bucket() as bucket, node_on(bucket) as node:
+        bucket.fault = lambda request: error(403, "ObjectLocked") if request.method == "DELETE" else None
+        for topic in ("first", "second", "third"):
+            node.mq("topic", "create", topic, "-p", "1")
+            assert eventually(lambda: has_stored(bucket, topic.encode()), 60, 0.2), node.log()
+        problem(node, "tier-failing", "Object Lock")
+        node.mq("group", "seek", "billing", "first=0")
+        assert eventually(lambda: has_stored(bucket, b"billing"), 60, 0.2), node.log()
+        bucket.fault = None
+        assert eventually(lambda: sum("/cluster/" in key for key in bucket.keys()) == 2, 60, 0.2), bucket.keys()
 
 
 def test_two_clusters_on_one_prefix_leave_each_other_alone():

@@ -4,9 +4,10 @@ import shutil
 import time
 
 from node import Node
+from quorum import Quorum
 from records import Client, keyed
-from tier_test import WITHIN, Store, assert_has, conditions, configure, create, fill, local_base, read, send, wait_local_base
-from tiered import Reader, rows, wait_tiered
+from tier_test import TIERED, WITHIN, Store, assert_has, conditions, configure, create, fill, local_base, read, send, wait_local_base
+from tiered import STORAGE_ERROR, Reader, rows, wait_tiered
 from wire import eventually
 
 POLICY_VIOLATION = 44
@@ -144,6 +145,40 @@ def test_the_epoch_before_the_local_start_is_known_without_the_store():
         store.path.rename(store.base / "away")
         with Reader(node) as reader:
             assert reader.epoch_end("t", epochs[0]) == (0, epochs[0], 5)
+
+
+def test_a_search_by_time_among_local_records_needs_no_store():
+    with Store() as store, Node(*store.arguments) as node:
+        create(node, retention_ms=-1, local_retention_bytes=-2, local_retention_ms=3_600_000, segment_ms=100)
+        now = int(time.time() * 1000)
+        with Reader(node) as reader:
+            for offset, timestamp in enumerate((1000, now)):
+                send(node, keyed([(b"k", b"v")], timestamp))
+                assert eventually(lambda: reader.position("t", -6)[2] == offset + 1, WITHIN)
+            wait_local_base(node, 1)
+            store.path.rename(store.base / "away")
+            assert eventually(lambda: reader.position("t", now)[:3] == (0, now, 1), WITHIN)
+            assert reader.position("t", -2)[3] >= 0, "the leader also knows the epochs of the tiered records"
+
+
+def test_a_trim_brings_back_an_unclean_leader_whose_manifest_is_lost():
+    with Store() as store, Quorum(1, *store.arguments, brokers=2) as cluster:
+        cluster.create("t", replicas=2, unclean_leader_election_enable="true", **TIERED)
+        leader = cluster.leader("t")
+        behind, = (cluster[number] for number in (2, 3) if cluster[number] is not leader)
+        behind.stop()
+        fill(leader, 0, 100)
+        end = wait_tiered(leader, "t")[0]["tieredEnd"]
+        leader.kill()
+        shutil.rmtree(next(store.path.glob("*/*/0/manifest")))
+        behind.start()
+        with Reader(behind) as reader:
+            assert eventually(lambda: reader.position("t", -1)[0] == STORAGE_ERROR, WITHIN), behind.log()
+        assert "OFFSET_OUT_OF_RANGE" in behind.mq("topic", "trim", "t:0", "--before", "5", "--yes", check=False).stderr
+        behind.mq("topic", "trim", "t:0", "--before", str(end), "--yes")
+        fill(behind, end, end + 100)
+        wait_local_base(behind, end + 50)
+        assert_has(behind, end, end + 100)
 
 
 def test_compaction_goes_on_without_uploads_and_keeps_the_tombstones_of_tiered_keys():

@@ -110,8 +110,8 @@ const Latency& SimShard::latency(Pool pool) const {
     case Pool::search:
     case Pool::compute: return node_.options_.compute;
     case Pool::upload:
-    case Pool::download: return node_.options_.store;
     case Pool::plugin:
+    case Pool::download: return node_.options_.store;
     case Pool::background: return node_.options_.background;
   }
   MQ_CHECK(false);

@@ -159,12 +159,36 @@ Co<Result<void>> ClusterCopier::publish(std::string prefix, std::string key, Buf
   const Result<void> stored = co_await store_.put(key, std::move(bytes));
   if (!stored) co_return stored;
   store_.metrics().tierClusterCopies.add();
-  if (!store_.mayRemove()) co_return Result<void>();  // a later copy removes the old ones
-  const auto listing = co_await store_.list(prefix);
+  untidy_.insert(std::move(prefix));
+  if (!std::exchange(isTidying_, true)) tasks_.add(tidy());
+  co_return Result<void>();
+}
+
+// A task of its own, because a store that refuses deletions must still get each copy, and only once.
+Co<void> ClusterCopier::tidy() {
+  Backoff backoff(1s, 10s);
+  while (!untidy_.empty() && store_.mayRemove()) {  // else a later copy starts this task again
+    const std::set<std::string> prefixes = std::exchange(untidy_, {});
+    std::optional<std::string> problem;
+    for (const std::string& prefix : prefixes) {
+      const Result<void> removed = co_await removeOldCopies(prefix);
+      if (removed) continue;
+      problem = removed.failure().message;
+      untidy_.insert(prefix);
+    }
+    removalProblem_ = problem;
+    if (problem) co_await shard_.after(backoff.next(shard_.random()));
+  }
+  removalProblem_.reset();
+  isTidying_ = false;
+}
+
+Co<Result<void>> ClusterCopier::removeOldCopies(std::string prefix) {
+  const auto listing = co_await store_.list(std::move(prefix));
   if (!listing) co_return listing.failure();
   const std::vector<std::string> copies = copiesByAge(*listing);
-  for (size_t i = kCopiesKept; i < copies.size(); ++i) {
-    const Result<void> removed = co_await store_.remove(copies[i]);
+  for (size_t left = copies.size(); left > kCopiesKept; --left) {  // the lock of the oldest ends first
+    const Result<void> removed = co_await store_.remove(copies[left - 1]);
     if (!removed) co_return removed;
   }
   co_return Result<void>();

@@ -6,6 +6,7 @@
 #pragma once
 #include <functional>
 #include <map>
+#include <set>
 
 #include "controller/metadata_feed.h"
 #include "runtime/tasks.h"
@@ -36,7 +37,7 @@ class ClusterCopier {
                 const config::BrokerSettings& settings);
 
   Co<void> finish();  // stops, after a last copy of what has changed; takes at most two seconds
-  const std::optional<std::string>& problem() const { return problem_; }
+  const std::optional<std::string>& problem() const { return problem_ ? problem_ : removalProblem_; }
 
  private:
   struct Written {
@@ -49,12 +50,14 @@ class ClusterCopier {
   };
 
   Co<void> run();
+  Co<void> tidy();
   Co<Result<void>> copyAll();
   bool writesMetadata() const;
   Co<Result<void>> copyMetadata();
   Co<Result<void>> copyDefaults();
   Co<Result<void>> copyOffsets(OffsetsSource::Led led);
   Co<Result<void>> publish(std::string prefix, std::string key, Buffer bytes);
+  Co<Result<void>> removeOldCopies(std::string prefix);
   Duration interval() const;
   bool isDue(const Written& written) const { return shard_.now() - written.at >= interval(); }
 
@@ -64,6 +67,7 @@ class ClusterCopier {
   OffsetsSource& offsets_;
   const config::BrokerSettings& settings_;
   bool isFinishing_ = false;
+  bool isTidying_ = false;
 
   int64_t copiedImage_ = -1;   // the offset of the image that the store reflects
   int64_t checkedImage_ = -1;  // and of the latest one that was compared with it
@@ -71,7 +75,8 @@ class ClusterCopier {
   config::Overrides copiedDefaults_;
   std::optional<Written> metadata_;
   std::map<int32_t, OffsetsState> offsetsStates_;
-  std::optional<std::string> problem_;
+  std::set<std::string> untidy_;  // prefixes that may have old copies
+  std::optional<std::string> problem_, removalProblem_;
   Tasks tasks_;
 };
 
