@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "controller/live_majority.h"
+#include "controller/long_turn.h"
 #include "controller/quorum.h"
 #include "controller/receipts.h"
 
@@ -139,7 +140,8 @@ Co<Result<Answered>> ActiveController::commit(std::function<Plan<Result<Answered
                            .random = shard_.random(),
                            .space = space,
                            .logs = &sessions_.logs(),
-                           .paces = &sessions_.paces()});
+                           .paces = &sessions_.paces(),
+                           .isBusy = isTurnLong(shard_)});
   if (!made.records.empty()) {
     if (!ticket.isEmpty()) addReceipt(made.records.front(), ticket, made.response, *peers_);
     const Result<raft::Position> done = co_await propose(std::move(made.records));

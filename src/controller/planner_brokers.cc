@@ -303,7 +303,7 @@ Plan<Result<BrokerState>> Planner::heartbeat(Now now, const BrokerHeartbeat& bea
     plan.response = BrokerState{.isFenced = next.fenced, .mayStop = beat.wantsStop};
     return plan;
   }
-  if (now.image.unverifiedCount() > 0 && broker->mayHold() && now.space != Space::none) {
+  if (now.image.unverifiedCount() > 0 && broker->mayHold() && now.space != Space::none && !now.isBusy) {
     auto alive = [&](NodeId node) { return mayLead(now.image, node); };
     plan.records = Elections(now.image, effective(now.image).settings())
                        .change(

@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "controller/commit_memory_file.h"
+#include "controller/long_turn.h"
 #include "runtime/shortage.h"
 #include "runtime/tasks.h"
 
@@ -174,6 +175,10 @@ class RaftDriver::Impl {
       if (ready.write) tasks_.add(write(std::move(*ready.write)));
       for (raft::LogRead& read : ready.reads) tasks_.add(load(read));
       for (raft::SnapshotRead& read : ready.snapshotReads) tasks_.add(load(read));
+      if (!ready.apply.empty() && isTurnLong(shard_)) {
+        tasks_.add(shard_.after(1ms).then([this] { driveSoon(); }));
+        break;
+      }
     }
     if (core_.stopReason()) return fail(*core_.stopReason());
     snapshotIfDue();

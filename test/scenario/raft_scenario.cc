@@ -1,7 +1,7 @@
 // Scenarios of consensus: cores, a network that stands still until told, and disks that may be held.
 //
 //   nodes 1,2,3 [observers=4] [others=5] [bootstrapped]   begins anew; options: [promotion=N] [window=N] [batch=BYTES]
-//         [uncommitted=BYTES] [tail=BYTES] [chunk=BYTES] [patience=MS], which is the leader timeout
+//         [uncommitted=BYTES] [tail=BYTES] [chunk=BYTES] [probe=BYTES] [patience=MS], which is the leader timeout
 //   log N terms=1,1,4 [term=T] [vote=V]   starts N anew with this log
 //   timeout N              N's clock, and only its, goes on to what it waits for
 //   gone N                 N hears that its leader's process has ended
