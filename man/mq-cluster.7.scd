@@ -40,7 +40,7 @@ mq cluster events
 
 # WHEN THE CONTROLLER CHANGES
 
-The voters replace the active controller at once if its process exits. A controller that is only silent stays active for *controller.quorum.fetch.timeout.ms* (2 seconds), so load and short pauses cause no election.
+The voters replace the active controller at once if its process exits. A controller that is only silent stays active for *controller.quorum.fetch.timeout.ms* (2 seconds), so load and short pauses cause no election. For 30 seconds after a late heartbeat, the voters wait up to four times as long.
 
 A broker carries an admin request over to the next controller, within the request's timeout. The request takes effect once, and the client gets its usual response. After REQUEST_TIMED_OUT, the request may or may not have taken effect.
 

@@ -497,7 +497,8 @@ constexpr Setting kCluster[] = {
      .min = 0,
      .sim = {200, 2000},
      .doc = "The voters replace an active controller that is silent for this long, and at least for "
-            "controller.quorum.election.timeout.ms. A controller whose process has exited is replaced immediately."},
+            "controller.quorum.election.timeout.ms. After late heartbeats they wait up to four times as long. A "
+            "controller whose process has exited is replaced immediately."},
     {.name = "broker.session.timeout.ms",
      .field = &kField<&B::brokerSessionTimeoutMs>,
      .min = 200,
