@@ -10,7 +10,7 @@ mq-tier-claim - make this cluster the only owner of its objects
 
 # DESCRIPTION
 
-Brokers delete nothing in the store after a copy of the cluster has used it, or while two clusters need the same adopted objects. Run this command on the cluster that stays, once the other one is gone for good. It also accepts a new, empty store in place of a lost one. The command itself deletes no records, but retention and deletions resume within seconds.
+Brokers delete nothing in the store after a copy of the cluster has used it, or while two clusters need the same adopted objects. Run this command on the cluster that stays, once the other one is gone for good. It also accepts a new, empty store in place of a lost one. After a rollback of the metadata, it lets the partitions take back the uploads that were lost. The command itself deletes no records, but retention and deletions resume within seconds.
 
 # OPTIONS
 

@@ -13,6 +13,9 @@ The brokers access the store, so these commands need none of its credentials. Se
 *mq-tier-claim*(1)
 	Make this cluster the only owner of its objects.
 
+*mq-tier-discard*(1)
+	Delete the uploads that a rollback has lost.
+
 *mq-tier-gc*(1)
 	Delete objects that no partition uses.
 

@@ -530,8 +530,9 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 	Allowed: a number of milliseconds, at least 1. Default: 300000.
 
 *log.cleanup.paused*
-	Whether retention and compaction are paused, except in internal topics. A rebuilt quorum sets it for
-	all brokers, because it may have lost changes of their settings.
+	Whether retention and compaction are paused, except in internal topics. It also pauses
+	retention.disk.trim. A rebuilt quorum sets it for all brokers, because it may have lost changes of
+	their settings.
 
 	Allowed: true or false. Default: false. Live.
 
@@ -1131,8 +1132,8 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 
 *controller.quorum.fetch.timeout.ms*
 	The voters replace an active controller that is silent for this long, and at least for
-	controller.quorum.election.timeout.ms. A controller whose process has exited is replaced
-	immediately.
+	controller.quorum.election.timeout.ms. After late heartbeats they wait up to four times as long. A
+	controller whose process has exited is replaced immediately.
 
 	Allowed: a number of milliseconds, at least 0. Default: 2000.
 
