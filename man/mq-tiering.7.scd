@@ -94,7 +94,7 @@ If the brokers were restored from backups too, run *mq cluster recover* before y
 
 If the rollback has turned a topic's tiering off, health names the topic; enable tiering again. If it has lost the whole topic, *mq tier restore TOPIC* works in the same cluster. If it has lost a recall, repeat *mq tier recall*.
 
-Uploads cannot be taken back if the partition has other records at their offsets, or would lose local records. It then stays stopped, and *mq tier status* gives the reason. No trim, retention or setting deletes those uploads. To keep their records, start a new cluster with the same URL, and run *mq tier restore TOPIC* and *mq tier recall TOPIC* there, without *--adopt*. To delete them, so that the partition uploads again:
+Uploads cannot be taken back if the partition has other records at their offsets, or would lose local records, or if they have compacted its last local records. It then stays stopped, and *mq tier status* gives the reason. No trim, retention or setting deletes those uploads. To keep their records, start a new cluster with the same URL, and run *mq tier restore TOPIC* and *mq tier recall TOPIC* there, without *--adopt*. To delete them, so that the partition uploads again:
 
 ```
 mq tier discard orders

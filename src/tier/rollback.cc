@@ -50,6 +50,7 @@ Result<void> checkContinuesHead(const Manifest& manifest, const metadata::TierHe
   const bool hasLastObject = present == nullptr || present->objects.empty() || present->end() <= manifest.start ||
                              std::ranges::count(manifest.objects, present->objects.back()) > 0;
   if (manifest.end() < head.end || !hasLastObject) return cannotTakeBack("they do not continue the tiered records");
+  if (manifest.attempt.sequence < head.sequence) return cannotTakeBack("they may be left over from a recall");
   if (head.discardedEnd > std::max(head.start, manifest.start))
     return cannotTakeBack("they include records that were deleted when tiering was turned off");
   return {};
@@ -66,7 +67,7 @@ Co<Result<void>> checkFitsLog(WorkContext& context, replica::Partition& leader, 
     const Result<bool> isSame = co_await hasSameBatch(context.store, leader, manifest, shared - 1);
     if (!isSame) co_return isSame.failure();
     if (!*isSame || shared != std::min(leader.logEnd(), manifest->end()))
-      co_return cannotTakeBack(fmt::format("the partition has another record at offset {}", shared - 1));
+      co_return cannotTakeBack(fmt::format("a new record or a compaction makes them differ at offset {}", shared - 1));
   } else if (head.start > known || leader.localStart() > manifest->end()) {
     co_return cannotTakeBack("the partition's start has moved since");
   }
@@ -88,16 +89,28 @@ Co<Result<void>> checkSoleOwner(WorkContext& context) {
 }
 
 // The lost uploads have deleted the head's manifest and snapshot. The next upload stores a snapshot again.
-Co<Result<void>> rebuildManifest(StoreClient& store, metadata::TierHead head) {
-  const Result<ManifestRef> derived = co_await loadManifestToRead(store, head, nullptr);
-  if (derived.errorCode() == Error::kafkaStorageError) co_return derived.failure();
-  if (!derived) {
+Co<Result<void>> rebuildManifest(StoreClient& store, metadata::TierHead head, std::string newest) {
+  const Result<ManifestRef> later = co_await loadManifest(store, std::move(newest));
+  if (later.errorCode() == Error::kafkaStorageError) co_return later.failure();
+  Manifest own = later ? **later : Manifest();
+  own.attempt = parseKey(head.manifest).value_or(ParsedKey()).attempt;
+  own.pages.clear();
+  own.start = head.start;
+  std::erase_if(own.objects, [&](const ObjectEntry& object) {
+    return object.attempt.sequence > head.sequence && object.folder == own.folder;
+  });
+  std::erase_if(own.epochs, [&](const storage::EpochStart& epoch) { return epoch.start >= head.end; });
+  const bool descends = own.end() == head.end && std::ranges::any_of(own.objects, [&](const ObjectEntry& object) {
+                          return object.attempt == own.attempt || object.maxTimestamp == head.maxTimestamp;
+                        });
+  const Offset listedFrom = descends ? own.objects.front().offsets.first : head.end;
+  if (listedFrom > head.start) {
     co_return failure(Error::policyViolation,
-                      "the lost uploads also have the only list of the offsets below {}. To give those up too, trim "
+                      "the lost uploads have deleted or replaced the offsets below {}. To give those up too, trim "
                       "them first; see: mq help tiering",
-                      head.end);
+                      listedFrom);
   }
-  const Result<ManifestRef> stored = co_await putManifest(store, **derived, SIZE_MAX);
+  const Result<ManifestRef> stored = co_await putManifest(store, std::move(own), SIZE_MAX);
   co_return stored ? Result<void>() : stored.failure();
 }
 
@@ -134,7 +147,7 @@ Co<Result<TakeBack>> planTakeBack(WorkContext& context, Folder folder, replica::
   }
   if (!leader.settings().remoteStorage) {
     co_return failure(Error::kafkaStorageError,
-                      "the store has uploads that the metadata lacks. To take them back, set "
+                      "the store has uploads that the metadata lacks. To take them back or discard them, set "
                       "remote.storage.enable=true; see: mq help tiering");
   }
   for (const std::string& key : manifests) {
@@ -172,8 +185,11 @@ Co<Result<void>> discardLostUploads(WorkContext& context, TopicIdPartition id) {
   std::erase_if(*keys, [&](const ListedKey& key) {
     return !isBeyond(head, key.parsed.attempt) || !context.era.isClaimedSince(key.parsed.attempt);
   });
-  if (lacksManifest && !keys->empty()) {
-    if (Result<void> rebuilt = co_await rebuildManifest(store, head); !rebuilt) co_return rebuilt;
+  std::string newest;
+  for (const ListedKey& key : *keys)
+    if (key.parsed.kind == KeyKind::manifest) newest = key.key;
+  if (lacksManifest && !newest.empty()) {
+    if (Result<void> rebuilt = co_await rebuildManifest(store, head, newest); !rebuilt) co_return rebuilt;
   }
   co_return co_await removeKeys(store, std::move(*keys));
 }

@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include "base/check.h"
+#include "tier/actions.h"
 #include "tier/compaction.h"
 #include "tier/lost_commit.h"
 #include "tier/read_back.h"
@@ -251,9 +252,22 @@ void TieredPartition::noteFailure(const Failure& why) {
 Co<Result<void>> TieredPartition::work() {
   // A seed takes no slot: the partition may be offline until it is done.
   if (partition_->needsTierSeed()) {
-    const Result<void> seeded = co_await seed();
-    isSeedLost_ = seeded.errorCode() == Error::resourceNotFound || seeded.errorCode() == Error::corruptMessage;
+    Result<void> seeded = co_await seed();
     if (!seeded) partition_->followWithoutTierSeed();
+    bool isLost = seeded.errorCode() == Error::resourceNotFound || seeded.errorCode() == Error::corruptMessage;
+    if (isLost && partition_->isLeader()) {
+      // The seed is not lost if this is the wrong store, or if uploads that can be taken back have replaced it.
+      Result<void> own = co_await checkIdentity(context_.store, context_.image);
+      const Result<ListedKeys> keys = co_await listPartitionKeys(context_.store, manifestPrefix(folder()));
+      if (own && !keys) own = keys.failure();
+      if (own) {
+        own = checkSequence(context_.store.url(), head(), *keys);
+        if (!own) own = co_await stopAtOtherWriter(own.failure());
+      }
+      isLost = own || own.failure().message.starts_with(kCannotTakeBack);
+      if (!own) seeded = own;
+    }
+    isSeedLost_ = isLost;
     co_return seeded;
   }
   if (needsRecall()) co_return co_await recall();
@@ -309,7 +323,8 @@ Co<Result<void>> TieredPartition::checkLostCommits() {
   const kj::Own<Slots::Slot> slot = co_await context_.sweeps.take();
   const Result<ManifestRef> lost = co_await findOnlyCopy(context_, folder(), *partition_);
   if (!lost) co_return lost.failure();
-  lostStart_ = *lost ? (*lost)->start : replica::kNothingLost;
+  // An older manifest may be left over from a recall, and list records that were deleted since.
+  lostStart_ = *lost && (*lost)->attempt.sequence >= head().sequence ? (*lost)->start : replica::kNothingLost;
   if (!*lost) co_return Result<void>();
   const Result<void> loaded = co_await loadHeadManifest();
   if (loaded.errorCode() == Error::kafkaStorageError) co_return loaded;

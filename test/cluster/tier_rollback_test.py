@@ -137,6 +137,9 @@ def test_uploads_whose_offsets_have_other_records_stay_until_they_are_discarded(
         for topic in starts:
             tiered.create(node, topic, **tiered.TIERED)
         upload(node, "later")
+        manifests = store.files("manifest/*")
+        node.mq("topic", "trim", "later", "--before", "5", "--yes")  # the head's manifest then has no object of its own
+        assert eventually(lambda: not any(path.exists() for path in manifests), 60)
         known = set(store.files("*.log"))
         backup = cold_backup(cluster, 1)
         for topic, start in starts.items():
@@ -164,15 +167,16 @@ def test_uploads_whose_offsets_have_other_records_stay_until_they_are_discarded(
         assert not lost & set(store.files("*.log"))
         for topic in ("first", "later"):
             tiered.wait_tiered(node, topic)
-            assert_reads(node, topic, 200)
+            with tiered.Reader(node) as reader:
+                assert reader.values(topic, 5, 200) == tiered.expected(5, 200)
 
 
 def test_three_restored_replicas_continue_after_the_uploads():
-    with tiered.DirectoryStore(object_bytes=100_000) as store, Quorum(1, *store.arguments, brokers=2) as cluster:
+    with tiered.DirectoryStore(object_bytes=100_000) as store, Quorum(1, *store.arguments, brokers=3) as cluster:
         def write(first, end):
             for at in range(first, end, 50):
-                cluster[1].mq("produce", "t", "-z", "none", input="".join(f"{n:0100}\n" for n in range(at, at + 50)))
-            return tiered.wait_tiered(cluster[1], "t")[0]["tieredEnd"]
+                cluster[2].mq("produce", "t", "-z", "none", input="".join(f"{n:0100}\n" for n in range(at, at + 50)))
+            return tiered.wait_tiered(cluster[2], "t")[0]["tieredEnd"]
 
         configs = [word for name, value in tiered.TIERED.items() for word in ("-c", f"{name.replace('_', '.')}={value}")]
         cluster.mq("topic", "create", "t", "-p", "1", "-r", "3", "-c", "min.insync.replicas=3", *configs)
@@ -186,10 +190,30 @@ def test_three_restored_replicas_continue_after_the_uploads():
             restore(node, backup)
         cluster[1].mq("cluster", "recover", str(cluster[1].data), "--yes")
         cluster.start()
-        collect_garbage(cluster[1])
-        wait_end(cluster[1], "t", end)
+        collect_garbage(cluster[2])
+        wait_end(cluster[2], "t", end)
         write(end, end + 100)
-        assert [int(line) for line in cluster[1].mq("consume", "t", "-e").stdout.split()] == list(range(end + 100))
+        assert [int(line) for line in cluster[2].mq("consume", "t", "-e").stdout.split()] == list(range(end + 100))
+
+
+def test_a_leader_whose_seed_the_lost_uploads_have_replaced_takes_them_back():
+    with tiered.DirectoryStore(object_bytes=100_000) as store, Quorum(1, *store.arguments, brokers=1) as cluster:
+        broker = cluster[2]
+        tiered.create(broker, "t", **tiered.TIERED)
+        tiered.fill(broker, "t", 0, 10)
+        older = cold_backup(cluster, 2)
+        tiered.fill(broker, "t", 10, 80)
+        tiered.wait_tiered(broker, "t")
+        backup = cold_backup(cluster, 1)
+        tiered.fill(broker, "t", 80, 200)
+        end = tiered.wait_tiered(broker, "t")[0]["tieredEnd"]
+        collect_garbage(broker)
+        stop_all(cluster)
+        restore(broker, older)
+        roll_back(cluster, backup)
+        collect_garbage(broker)
+        wait_end(broker, "t", end)
+        assert_reads(broker, "t", end)
 
 
 def test_a_trim_of_a_partition_that_was_added_again_keeps_the_lost_one():

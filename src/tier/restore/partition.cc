@@ -188,8 +188,8 @@ Co<Result<PartitionPlan>> planPartition(StoreClient& store, TopicListings& listi
       continue;
     }
     nextProducerId = std::max(nextProducerId, (*manifest)->nextProducerId);
-    // The start of a partition that was lost and added again has passed other records.
-    const Offset start = mayBeLost && source.copied.sequence == 0 ? Offset(0) : knownStart;
+    // A later manifest has its own start. After a rollback, the copied one may have passed other records.
+    const Offset start = attempt.sequence > source.copied.sequence ? Offset(0) : knownStart;
     Result<CheckedManifest> checked = co_await checkManifest(store, listings, *manifest, start, source.skipMissing);
     if (!checked) co_return checked.failure();
     if (!checked->defect || source.skipMissing) {
