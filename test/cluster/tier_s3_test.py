@@ -309,7 +309,7 @@ def test_hung_uploads_delay_neither_other_partitions_nor_the_copy_of_the_metadat
 
 
 def test_a_partition_uploads_while_it_waits_for_the_compaction_of_another():
-    with Bucket() as bucket, node_on(bucket, shards=1) as node:
+    with Bucket() as bucket, Node(*flags(bucket, shards=1), environment=bucket.environment) as node:
         for topic in ("slow", "waiting"):
             node.mq("topic", "create", topic, "-p", "1", "-c", "cleanup.policy=compact", *TIERED)
         held = hold(bucket, lambda request: request.method == "GET" and request.path.endswith(".snapshot"))
