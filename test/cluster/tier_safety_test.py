@@ -171,8 +171,13 @@ def test_a_trim_brings_back_an_unclean_leader_whose_manifest_is_lost():
         end = wait_tiered(leader, "t")[0]["tieredEnd"]
         leader.kill()
         shutil.rmtree(next(store.path.glob("*/*/0/manifest")))
+        folder = next(store.path.glob("*/store")).parent
+        folder.rename(store.base / "away")
         behind.start()
+        assert eventually(lambda: f"t-0: file://{store.path} is not this cluster's store" in str(conditions(behind)), WITHIN, 0.1), behind.log()
         with Reader(behind) as reader:
+            assert reader.delete_records("t", 0, end)[0] != 0, "a wrong store proves no loss"
+            (store.base / "away").rename(folder)
             assert eventually(lambda: reader.position("t", -1)[0] == STORAGE_ERROR, WITHIN), behind.log()
         assert "OFFSET_OUT_OF_RANGE" in behind.mq("topic", "trim", "t:0", "--before", "5", "--yes", check=False).stderr
         behind.mq("topic", "trim", "t:0", "--before", str(end), "--yes")
