@@ -103,7 +103,6 @@ UvNodeOptions nodeOptionsFor(const config::BrokerSettings& settings) {
   UvNodeOptions options;
   options.shards = static_cast<uint32_t>(shards);
   options.usesIoUring = settings.ioUring;
-  options.uploadThreads = 8;  // twice what the upload of one partition uses
   options.backgroundThreads = static_cast<uint32_t>(settings.recoveryThreads);
   options.syncThreads = static_cast<uint32_t>(std::max<int64_t>(int64_t{settings.syncThreads} * 2, 2));
   // The cache of open segments, and files that are open briefly: indexes, snapshots, directories.

@@ -32,7 +32,7 @@ struct UvNodeOptions {
   uint32_t readThreads = 4;
   uint32_t computeThreads = 0;  // 0: one per usable processor (limits.h)
   uint32_t backgroundThreads = 2;
-  uint32_t uploadThreads = 4;
+  uint32_t uploadThreads = 8;  // twice what the upload of one partition uses
   uint32_t downloadThreads = 16;
   uint32_t pluginThreads = 4096;  // callers limit their calls of each plugin, so that no plugin waits for another
   bool usesIoUring = true;
