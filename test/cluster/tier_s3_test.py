@@ -334,6 +334,25 @@ def test_a_locked_bucket_still_gets_the_group_offsets():
         assert eventually(lambda: sum("/cluster/" in key for key in bucket.keys()) == 2, 60, 0.2), bucket.keys()
 
 
+def test_a_restore_keeps_a_trim_that_has_overtaken_an_upload():
+    with Bucket() as bucket:
+        refused = {"GET", "DELETE"}  # a manifest that cannot be read back is not committed
+        bucket.fault = lambda request: error(403, "AccessDenied") if request.method in refused and "/manifest/" in request.path else None
+        with node_on(bucket) as node:
+            node.mq("topic", "create", "t", "-p", "1", *TIERED)
+            send(node, "t", records.keyed([(b"k", b"v")] * 10, int(time.time() * 1000)))
+            assert eventually(lambda: any("/manifest/" in key for key in bucket.keys()), 60, 0.2), node.log()
+            refused.add("PUT")
+            node.mq("topic", "trim", "t", "--before", "5", "--yes")
+            node.mq("topic", "create", "newest")
+            assert eventually(lambda: has_stored(bucket, b"newest"), 60, 0.2), node.log()
+        bucket.fault = None
+        with node_on(bucket) as node:
+            node.mq("tier", "restore", "t", "--yes")
+            assert eventually(lambda: offset(node, "t", LATEST) == 10, 60), node.log()
+            assert offset(node, "t", EARLIEST) == 5
+
+
 def test_two_clusters_on_one_prefix_leave_each_other_alone():
     first_text, second_text = lines(2000, "first"), lines(2000, "second")
     with Bucket() as bucket, node_on(bucket) as first, node_on(bucket) as second:

@@ -1,7 +1,10 @@
 #include "tier/restore/partition.h"
 
+#include <algorithm>
+
 #include "record/builder.h"
 #include "storage/producer_state.h"
+#include "tier/era.h"
 
 namespace mq::tier {
 namespace {
@@ -54,6 +57,14 @@ Co<Result<CheckedManifest>> checkManifest(StoreClient& store, TopicListings& lis
     if (!checked.defect) checked.defect = snapshot.failure();
   }
   co_return checked;
+}
+
+// Whether the cluster has found a copy of itself, or the operator has claimed the store since the attempt.
+bool suggestsRollback(const std::vector<Mark>& marks, const Attempt& attempt) {
+  return std::ranges::any_of(marks, [&](const Mark& mark) {
+    const Era era{.takeOver = static_cast<uint64_t>(mark.number / kClaimsPerEra)};
+    return mark.kind == MarkKind::copied || (mark.kind == MarkKind::claim && era.isClaimedSince(attempt));
+  });
 }
 
 // The new cluster may have given the old producers' ids to new producers, whose batches must not count as duplicates.
@@ -189,7 +200,12 @@ Co<Result<PartitionPlan>> planPartition(StoreClient& store, TopicListings& listi
     }
     nextProducerId = std::max(nextProducerId, (*manifest)->nextProducerId);
     // A later manifest has its own start. After a rollback, the copied one may have passed other records.
-    const Offset start = attempt.sequence > source.copied.sequence ? Offset(0) : knownStart;
+    Offset start = attempt.sequence > source.copied.sequence ? Offset(0) : knownStart;
+    if (attempt.sequence - 1 == source.copied.sequence && !mayBeLost && (*manifest)->start < knownStart) {
+      const Result<std::vector<Mark>> marks = co_await listMarks(store, markPrefix(source.folder.cluster));
+      if (!marks) co_return marks.failure();
+      if (!suggestsRollback(*marks, attempt)) start = knownStart;  // a trim has overtaken the upload
+    }
     Result<CheckedManifest> checked = co_await checkManifest(store, listings, *manifest, start, source.skipMissing);
     if (!checked) co_return checked.failure();
     if (!checked->defect || source.skipMissing) {
