@@ -70,7 +70,7 @@ The credentials need s3:GetObject, s3:PutObject and s3:DeleteObject on the prefi
 
 Do not let a lifecycle rule expire or archive the current objects below the prefix: mq deletes them when the topic's retention ends. mq logs a warning if the store announces an expiry. For encryption at rest, set the bucket's default encryption.
 
-In a bucket with versioning, a deletion only adds a delete marker; mq never deletes versions. Add a rule that expires noncurrent versions and delete markers. With Object Lock, those versions stay until their lock ends. A store that refuses to delete a locked object is reported, and mq tries again.
+In a bucket with versioning, a deletion only adds a delete marker; mq never deletes versions. Add a rule that expires noncurrent versions and delete markers. With Object Lock, those versions stay until their lock ends. A store that refuses to delete a locked object is reported, and mq tries again. It stops at the first refusal, so one locked object can keep the other garbage of its partition, or of its deleted topic, in the store.
 
 Several clusters may share a prefix, because each writes below its own cluster id.
 

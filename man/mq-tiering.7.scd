@@ -76,6 +76,8 @@ Stop one cluster for good, and run this on the other:
 mq tier claim
 ```
 
+Upgrade all nodes before a claim. A broker of an earlier release takes no uploads back, and may delete one that the metadata lacks.
+
 To take back an adoption, start the old cluster and wait until both report _tier-failing_. Only then delete the restored topics; before that, the deletion removes the objects.
 
 To keep a copy of a cluster, give it its own URL and a copy of the objects from the same moment, and run *mq tier claim* there.
@@ -84,7 +86,7 @@ A stopped cluster cannot object. A copy or an adopter that runs alone applies re
 
 # UPLOADS THAT THE METADATA LACKS
 
-After a rollback of the metadata, a partition's objects may be newer than the cluster knows. The partition then reports _tier-failing_ and neither uploads nor deletes. A consumer that needs records between the tiered and the local ones gets KAFKA_STORAGE_ERROR. Share groups skip those records, so stop them. To take the uploads back:
+After a rollback of the metadata, a partition's objects may be newer than the cluster knows. The partition then reports _tier-failing_ and neither uploads nor deletes. A consumer that needs records between the tiered and the local ones gets KAFKA_STORAGE_ERROR. Share groups skip those records, so stop them. To take the uploads back, upgrade all nodes and run:
 
 ```
 mq tier claim
@@ -94,13 +96,15 @@ If the brokers were restored from backups too, run *mq cluster recover* before y
 
 If the rollback has turned a topic's tiering off, health names the topic; enable tiering again. If it has lost the whole topic, *mq tier restore TOPIC* works in the same cluster. If it has lost a recall, repeat *mq tier recall*.
 
-Uploads cannot be taken back if the partition has other records at their offsets, or would lose local records, or if they have compacted its last local records. It then stays stopped, and *mq tier status* gives the reason. No trim, retention or setting deletes those uploads. To keep their records, start a new cluster with the same URL, and run *mq tier restore TOPIC* and *mq tier recall TOPIC* there, without *--adopt*. To delete them, so that the partition uploads again:
+To find such topics, a broker makes one listing for each untiered partition that it leads. Once the cluster has been claimed or recovered, it does so in the background after every start.
+
+Uploads cannot be taken back if the partition has other records at their offsets, or would lose local records, or if they have compacted its last local records. It then stays stopped, and *mq tier status* gives the reason. No trim, retention or setting deletes those uploads. To keep their records, start a new cluster with the same URL, and run *mq tier restore TOPIC --keep-all* and *mq tier recall TOPIC* there, without *--adopt*. Check that the records have arrived: if tiering was turned off after the rollback, a restore finds them only after *mq cluster recover* in the old cluster. To delete the uploads, so that the partition uploads again:
 
 ```
 mq tier discard orders
 ```
 
-The partition keeps the tiered records that its metadata knows. If the lost uploads have replaced its manifest, it can start a new replica only after its next upload. If retention or compaction has changed those records too, the command may refuse, and names the offset for *mq topic trim*.
+The partition keeps the tiered records that its metadata knows. If the lost uploads have replaced its manifest, then until its next upload it cannot start a new replica or compact, and a restore needs *--skip-missing*. If retention or compaction has changed those records too, the command may refuse, and names the offset for *mq topic trim*. In a compacted topic that trim usually deletes all tiered records, with the latest values of their keys. Restore and recall the topic in a new cluster first.
 
 # RESTORING
 

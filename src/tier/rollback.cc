@@ -74,8 +74,10 @@ Co<Result<void>> checkFitsLog(WorkContext& context, replica::Partition& leader, 
   const bool skipsIds = context.era.isRecoveredSince(manifest->attempt) &&
                         leader.leaderEpoch() > manifest->attempt.epoch &&
                         context.image->nextProducerId() > manifest->nextProducerId.value();
-  if (shared < manifest->end() && !skipsIds)
-    co_return cannotTakeBack("until its quorum is rebuilt, the cluster reuses their leader epochs and producer ids");
+  if (shared < manifest->end() && !skipsIds) {
+    co_return cannotTakeBack(
+        "until its quorum is rebuilt with mq cluster recover, the cluster reuses their leader epochs and producer ids");
+  }
   co_return Result<void>();
 }
 
@@ -106,8 +108,9 @@ Co<Result<void>> rebuildManifest(StoreClient& store, metadata::TierHead head, st
   const Offset listedFrom = descends ? own.objects.front().offsets.first : head.end;
   if (listedFrom > head.start) {
     co_return failure(Error::policyViolation,
-                      "the lost uploads have deleted or replaced the offsets below {}. To give those up too, trim "
-                      "them first; see: mq help tiering",
+                      "the lost uploads have deleted or replaced the offsets below {}, and may have the only copy. "
+                      "To keep those records, first restore and recall the topic in another cluster. Then trim them "
+                      "here and repeat this command; see: mq help tiering",
                       listedFrom);
   }
   const Result<ManifestRef> stored = co_await putManifest(store, std::move(own), SIZE_MAX);
