@@ -672,6 +672,30 @@ TEST_CASE("Server: a caller that falls silent after its greeting is closed, one 
   });
 }
 
+TEST_CASE("Server: a call that was read before its connection ended reaches no handler") {
+  for (int events = 0; events < 12; ++events) {
+    Site site;
+    site.run([&](Shard& shard) -> Co<void> {
+      auto first = kj::newPromiseAndFulfiller<void>();
+      int calls = 0;
+      const Handlers handlers{.raft = [&](raft::Message) {
+        if (++calls == 1) first.fulfiller->fulfill();
+      }};
+      Link link(shard, site.calling, {.node = NodeId(1), .address = addressOf(2), .channel = Channel::control}, {});
+      {
+        Server server(shard, shard.network().listen({"0.0.0.0", kPort}), site.answering, handlers, {});
+        co_await site.until([&] { return link.isUp(); });
+        for (int64_t round = 1; round <= 100; ++round) link.post(beat(2, 1, round));
+        co_await first.promise;
+        for (int i = 0; i < events; ++i) co_await kj::evalLater([] {});
+      }
+      const int before = calls;
+      co_await site.world.sleep(1s);
+      CHECK(calls == before);
+    });
+  }
+}
+
 TEST_CASE("Server: two nodes with one id are told apart; a node that comes again replaces itself") {
   Site site;
   site.run([&](Shard& shard) -> Co<void> {
