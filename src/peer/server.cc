@@ -42,16 +42,16 @@ Co<void> settle(kj::Promise<T> promise, kj::Own<kj::PromiseFulfiller<T>> fulfill
 // then does nothing: what works on is in the server's tasks.
 class ServicesOf final : public schema::Services::Server {
  public:
-  ServicesOf(const Identity& caller, const Handlers& handlers, Shard& shard, Instant& heard, Tasks& tasks)
-      : caller_(caller), handlers_(handlers), shard_(shard), heard_(heard), tasks_(tasks) {}
+  ServicesOf(const Identity& caller, const Handlers& handlers, Shard& shard, std::weak_ptr<Instant> heard, Tasks& tasks)
+      : caller_(caller), handlers_(handlers), shard_(shard), heard_(std::move(heard)), tasks_(tasks) {}
 
   kj::Promise<void> ping(PingContext) override {
-    heard_ = shard_.now();
+    admit();
     return kj::READY_NOW;
   }
 
   kj::Promise<void> raft(RaftContext context) override {
-    heard_ = shard_.now();
+    admit();
     if (!handlers_.raft) return Server::raft(context);
     raft::Message message = read(context.getParams().getMessage());
     KJ_REQUIRE(message.from.id == caller_.node && message.from.directory == caller_.directory,
@@ -61,14 +61,14 @@ class ServicesOf final : public schema::Services::Server {
   }
 
   kj::Promise<void> status(StatusContext context) override {
-    heard_ = shard_.now();
+    admit();
     if (!handlers_.status) return Server::status(context);
     write(context.initResults().initStatus(), handlers_.status());
     return kj::READY_NOW;
   }
 
   kj::Promise<void> join(JoinContext context) override {
-    heard_ = shard_.now();
+    admit();
     if (!handlers_.join || !handlers_.status) return Server::join(context);
     controller::JoinRequest request = read(context.getParams().getRequest());
     KJ_REQUIRE(request.replica.id == caller_.node && request.replica.directory == caller_.directory,
@@ -79,14 +79,14 @@ class ServicesOf final : public schema::Services::Server {
   }
 
   kj::Promise<void> ask(AskContext context) override {
-    heard_ = shard_.now();
+    admit();
     if (!handlers_.ask) return Server::ask(context);
     return asked(context,
                  [this](controller::Request request) { return handlers_.ask(caller_.node, std::move(request)); });
   }
 
   kj::Promise<void> askOnce(AskOnceContext context) override {
-    heard_ = shard_.now();
+    admit();
     if (!handlers_.askOnce) return Server::askOnce(context);
     const controller::Ticket ticket{context.getParams().getTicket(), context.getParams().getTerm()};
     return asked(context, [&](controller::Request request) { return handlers_.askOnce(std::move(request), ticket); });
@@ -113,25 +113,25 @@ class ServicesOf final : public schema::Services::Server {
   }
 
   kj::Promise<void> writeMarker(WriteMarkerContext context) override {
-    heard_ = shard_.now();
+    admit();
     if (!handlers_.writeMarker) return Server::writeMarker(context);
     return performed(context, handlers_.writeMarker);
   }
 
   kj::Promise<void> appendLetters(AppendLettersContext context) override {
-    heard_ = shard_.now();
+    admit();
     if (!handlers_.appendLetters) return Server::appendLetters(context);
     return performed(context, handlers_.appendLetters);
   }
 
   kj::Promise<void> mayEnter(MayEnterContext context) override {
-    heard_ = shard_.now();
+    admit();
     if (!handlers_.mayEnter) return Server::mayEnter(context);
     return performed(context, handlers_.mayEnter);
   }
 
   kj::Promise<void> shareStates(ShareStatesContext context) override {
-    heard_ = shard_.now();
+    admit();
     if (!handlers_.shareStates) return Server::shareStates(context);
     coordinator::ShareStateCalls calls;
     for (auto call : context.getParams().getCalls()) calls.push_back(read(call));
@@ -145,7 +145,7 @@ class ServicesOf final : public schema::Services::Server {
   }
 
   kj::Promise<void> groupOffsets(GroupOffsetsContext context) override {
-    heard_ = shard_.now();
+    admit();
     if (!handlers_.groupOffsets) return Server::groupOffsets(context);
     auto found = kj::newPromiseAndFulfiller<Result<coordinator::GroupOffsets>>();
     tasks_.add(settle(handlers_.groupOffsets(read(context.getParams().getRequest())), kj::mv(found.fulfiller)));
@@ -162,7 +162,7 @@ class ServicesOf final : public schema::Services::Server {
   }
 
   kj::Promise<void> copy(CopyContext context) override {
-    heard_ = shard_.now();
+    admit();
     if (!handlers_.copy) return Server::copy(context);
     auto copied = kj::newPromiseAndFulfiller<Result<Buffer>>();
     tasks_.add(settle(handlers_.copy(read(context.getParams().getRequest())), kj::mv(copied.fulfiller)));
@@ -173,7 +173,7 @@ class ServicesOf final : public schema::Services::Server {
   }
 
   kj::Promise<void> callApi(CallApiContext context) override {
-    heard_ = shard_.now();
+    admit();
     if (!handlers_.callApi) return Server::callApi(context);
     const auto params = context.getParams();
     const auto textOf = [](auto bytes) { return std::string(bytes.begin(), bytes.end()); };
@@ -192,6 +192,13 @@ class ServicesOf final : public schema::Services::Server {
   }
 
  private:
+  // Begins every call. Cap'n Proto still delivers a call that it has read before the connection was destroyed.
+  void admit() {
+    const std::shared_ptr<Instant> heard = heard_.lock();
+    KJ_REQUIRE(heard != nullptr, "the session has ended");
+    *heard = shard_.now();
+  }
+
   template <class Context, class Handler>
   kj::Promise<void> performed(Context context, const Handler& handler) {
     auto request = read(context.getParams().getRequest());
@@ -205,7 +212,7 @@ class ServicesOf final : public schema::Services::Server {
   const Identity& caller_;
   const Handlers& handlers_;
   Shard& shard_;
-  Instant& heard_;
+  std::weak_ptr<Instant> heard_;  // the references are valid as long as this is
   Tasks& tasks_;
 };
 
@@ -235,7 +242,7 @@ class Server::Impl {
   struct Session {
     Greeting greeting;
     Address from;
-    Instant heard;
+    std::shared_ptr<Instant> heard;
     kj::Own<kj::PromiseFulfiller<void>> replaced;
   };
   using Key = std::pair<NodeId, Channel>;
@@ -343,7 +350,8 @@ class Server::Impl {
     Key key{greeting.identity.node, greeting.channel};
     if (auto before = sessions_.find(key); before != sessions_.end()) before->second->replaced->fulfill();
     auto replaced = kj::newPromiseAndFulfiller<void>();
-    Session session{std::move(greeting), stream->peer(), shard_.now(), kj::mv(replaced.fulfiller)};
+    Session session{std::move(greeting), stream->peer(), std::make_shared<Instant>(shard_.now()),
+                    kj::mv(replaced.fulfiller)};
     Entry entry(*this, key, session);
     ++figures_.accepted;
     if (handlers_.greeted) handlers_.greeted(session.greeting.identity, session.from.host);
@@ -355,7 +363,7 @@ class Server::Impl {
 
   Co<void> silence(const Session& session) {
     while (true) {
-      Instant end = session.heard + options_.idleTimeout;
+      Instant end = *session.heard + options_.idleTimeout;
       if (shard_.now() >= end) break;
       co_await shard_.after(end - shard_.now());
     }
@@ -377,7 +385,7 @@ class Server::Impl {
                            session.from.toString(), first.directory, caller.directory);
       }
       const bool isElsewhere = first.address != caller.address || session.from.host != host;
-      if (first.incarnation != caller.incarnation && isElsewhere && shard_.now() - session.heard < kAliveFor) {
+      if (first.incarnation != caller.incarnation && isElsewhere && shard_.now() - *session.heard < kAliveFor) {
         return fmt::format(
             "{} by the node at {}, with the same directory {}: a copy of a node's data must "
             "not run at the same time as the original",
