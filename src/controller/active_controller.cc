@@ -4,7 +4,6 @@
 #include <tuple>
 
 #include "controller/live_majority.h"
-#include "controller/long_turn.h"
 #include "controller/quorum.h"
 #include "controller/receipts.h"
 
@@ -132,16 +131,28 @@ kj::Promise<Result<Answered>> ActiveController::decide(Decide decision, Ticket t
 }
 
 Co<Result<Answered>> ActiveController::commit(std::function<Plan<Result<Answered>>(Now)> decision, Ticket ticket) {
+  kj::Own<Slots::Slot> turn;
+  Duration waited{0};
+  if (pacer_.mustWait()) {
+    const Instant arrived = shard_.now();
+    turn = co_await pacer_.wait(shard_);
+    waited = shard_.now() - arrived;
+    sessions_.excuse(waited, shard_.now());  // a broker sends its next heartbeat only after the response
+    if (auto allowed = mayDecide(ticket); !allowed) co_return allowed.failure();
+  }
   // The disk was full a moment ago; it may not be any more.
   Space space = local_.driver()->lastSpace();
   if (space != Space::plenty) space = co_await local_.driver()->space();
   if (auto allowed = mayDecide(ticket); !allowed) co_return allowed.failure();
+  turn = nullptr;  // the next decision runs in a later event
+  const Instant began = shard_.now();
   auto made = decision(Now{.image = *decided_,
                            .random = shard_.random(),
                            .space = space,
                            .logs = &sessions_.logs(),
                            .paces = &sessions_.paces(),
-                           .isBusy = isTurnLong(shard_)});
+                           .isBusy = waited > 2 * kLongTurn});
+  pacer_.addWork(shard_.now() - began);
   if (!made.records.empty()) {
     if (!ticket.isEmpty()) addReceipt(made.records.front(), ticket, made.response, *peers_);
     const Result<raft::Position> done = co_await propose(std::move(made.records));
@@ -173,7 +184,9 @@ kj::Promise<Result<raft::Position>> ActiveController::propose(std::vector<Record
 }
 
 void ActiveController::note(const std::vector<Record>& records, raft::Position position) {
+  const Instant began = shard_.now();
   Applied applied = metadata::apply(decided_, records, position.index, position.term);
+  pacer_.addWork(shard_.now() - began);
   decided_ = applied.image;
   queue_.push_back({position, std::move(applied)});
 }

@@ -7,6 +7,7 @@
 
 #include "controller/broker_sessions.h"
 #include "controller/local_replica.h"
+#include "controller/long_turn.h"
 #include "controller/members.h"
 #include "controller/planner.h"
 #include "controller/voter_watch.h"
@@ -76,6 +77,7 @@ class ActiveController final : private Members::Office {
   Peers* const peers_;
   Planner planner_;
   BrokerSessions sessions_;
+  DecisionPacer pacer_;
   Members members_;
   metadata::ImageRef decided_ = metadata::emptyImage();  // includes the uncommitted entries
   std::deque<Decided> queue_;                            // those entries, by index
