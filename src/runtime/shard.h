@@ -36,9 +36,9 @@ enum class Pool {
   sync,        // fsync and its kin
   read,        // cold reads, time look-ups
   compute,     // compression and checks of more than 64 KiB
-  background,  // recovery, scrubbing, compaction, deletion
+  background,  // recovery, scrubbing, compaction, deletion; at a low priority
   journal,     // one thread, for the journal's synced writes
-  upload,      // writes to a segment store, and its listings and deletions
+  upload,      // writes to a segment store, and its deletions
   download,    // reads from a segment store
   login,       // TLS handshakes, password hashes and token signatures; few threads, to leave processors free
   browse,      // the API's reads of records, at a low priority
