@@ -74,10 +74,8 @@ Co<Result<void>> checkFitsLog(WorkContext& context, replica::Partition& leader, 
   const bool skipsIds = context.era.isRecoveredSince(manifest->attempt) &&
                         leader.leaderEpoch() > manifest->attempt.epoch &&
                         context.image->nextProducerId() > manifest->nextProducerId.value();
-  if (shared < manifest->end() && !skipsIds) {
-    co_return cannotTakeBack(
-        "until its quorum is rebuilt with mq cluster recover, the cluster reuses their leader epochs and producer ids");
-  }
+  if (shared < manifest->end() && !skipsIds)
+    co_return cannotTakeBack("until its quorum is rebuilt, the cluster reuses their leader epochs and producer ids");
   co_return Result<void>();
 }
 
