@@ -48,13 +48,14 @@ Co<Result<Answered>> RequestRouter::askWithoutApplying(Request request, Duration
   const Instant end = shard_.now() + limit;
   while (true) {
     local_.checkOpen();
+    kj::Promise<void> changed = local_.changed();  // a controller may take office during the attempt
     Result<Answered> answer = co_await attempt(request, end);
     if (answer) answeredOffset_ = answer->offset;
     // Nothing was done in these two cases. The second one means that the office is being handed over.
     if (answer.errorCode() != Error::notController && answer.errorCode() != Error::leaderNotAvailable) co_return answer;
     if (shard_.now() >= end || local_.isSuperseded())
       co_return failure(Error::requestTimedOut, "no controller has answered: {}", answer.failure().message);
-    co_await local_.changed().exclusiveJoin(shard_.after(kRetryEvery));
+    co_await changed.exclusiveJoin(shard_.after(kRetryEvery));
   }
 }
 
