@@ -284,7 +284,7 @@ Co<void> Connection::receive() {
     if (readThisTurn < kTurnBytesMax) {
       count = stream_->readNow(space, &open);
     } else {
-      co_await kj::evalLast([] {});
+      co_await server_.shard().after(0ms);
       readThisTurn = 0;
       continue;
     }

@@ -1,5 +1,7 @@
 #include "runtime/uv/event_port.h"
 
+#include <ctime>
+
 #include "base/check.h"
 
 namespace mq {
@@ -7,6 +9,14 @@ namespace mq {
 namespace {
 
 constexpr uint64_t kNanosPerMs = 1'000'000;
+constexpr Duration kBusyMax = 5ms;
+constexpr Duration kDrainMax = 50ms;  // of CPU time
+
+Duration threadCpuTime() {
+  timespec time{};
+  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+  return time.tv_sec * 1s + time.tv_nsec * 1ns;
+}
 
 kj::TimePoint timePoint(uint64_t nanos) {
   return kj::origin<kj::TimePoint>() + static_cast<int64_t>(nanos) * kj::NANOSECONDS;
@@ -59,7 +69,9 @@ bool EventPort::armTimer() {
 
 void EventPort::endTurn() {
   if (turnBegan_ == 0) return;
-  Duration length(static_cast<int64_t>(uv_hrtime() - turnBegan_));
+  turnEnded_ = now();
+  const Duration length = turnEnded_ - Instant(Duration(turnBegan_));
+  overload_.addDelay(length, turnEnded_);
   turnBegan_ = 0;
   ++turns_.count;
   turns_.lengths.observe(length);
@@ -69,6 +81,11 @@ void EventPort::endTurn() {
 
 void EventPort::beginTurn() {
   noteWork();
+  KJ_IF_MAYBE (next, timers_.nextEvent()) {
+    const Instant due(Duration((*next - kj::origin<kj::TimePoint>()) / kj::NANOSECONDS));
+    const Instant woke{Duration(turnBegan_)};
+    overload_.addDelay(woke - std::max(due, turnEnded_), woke);
+  }
   timers_.advanceTo(timePoint(uv_hrtime()));
   if (mail_ != nullptr) mail_->awake();
 }
@@ -79,10 +96,25 @@ bool EventPort::wait() {
   bool sleep = armTimer() && (mail_ == nullptr || mail_->maySleep());
   uv_run(&loop_, sleep ? UV_RUN_ONCE : UV_RUN_NOWAIT);
   beginTurn();
+  busySince_ = Instant(Duration(turnBegan_));
+  drainEnd_.reset();
   return false;  // wake() is not offered: other threads use the mailbox
 }
 
+// Responses, heartbeats and appends are written in kj::evalLast(), which waits until the queue is empty. If every poll
+// refilled the queue, a saturated loop would write nothing. So it takes no input until it has drained the queue. The
+// limit keeps an endless chain of events from stopping the timers.
+bool EventPort::isDraining() {
+  if (now() - busySince_ < kBusyMax) return false;
+  const Duration used = threadCpuTime();
+  if (!drainEnd_) drainEnd_ = used + kDrainMax;
+  if (used < *drainEnd_) return true;
+  drainEnd_.reset();
+  return false;
+}
+
 bool EventPort::poll() {
+  if (isDraining()) return false;
   endTurn();
   uv_run(&loop_, UV_RUN_NOWAIT);
   beginTurn();

@@ -13,7 +13,10 @@
 #include <kj/timer.h>
 #include <uv.h>
 
+#include <optional>
+
 #include "base/types.h"
+#include "runtime/overload.h"
 #include "runtime/shard.h"
 
 namespace mq {
@@ -39,6 +42,7 @@ class EventPort final : public kj::EventPort {
   uv_loop_t* loop() { return &loop_; }
   kj::Timer& timer() { return timers_; }
   const TurnStats& turns() const { return turns_; }
+  int timeoutFactor() const { return overload_.timeoutFactor(now()); }
   uint64_t waits() const { return waits_; }  // how often the loop went to sleep
   static Instant now() { return Instant(Duration(static_cast<int64_t>(uv_hrtime()))); }
 
@@ -55,6 +59,7 @@ class EventPort final : public kj::EventPort {
  private:
   void endTurn();
   void beginTurn();
+  bool isDraining();
   bool armTimer();  // false: a timer is due, do not sleep
 
   uv_loop_t loop_;
@@ -65,6 +70,10 @@ class EventPort final : public kj::EventPort {
   uint64_t turnBegan_ = 0;
   uint64_t waits_ = 0;
   TurnStats turns_;
+  Instant turnEnded_ = now();
+  Instant busySince_ = now();         // when the queue was last empty
+  std::optional<Duration> drainEnd_;  // in CPU time
+  Overload overload_;
 };
 
 // Closes a handle made with new; libuv forgets its descriptor at once, the memory goes when the loop has let go of it.

@@ -37,6 +37,7 @@ class UvShard final : public Shard, private WorkerPool::Home, private EventPort:
   void offload(Pool pool, Task job, Task done) override;
   void spawn(kj::Promise<void> task) override { spawned_.add(kj::mv(task)); }
   void atEnd(Task task) override { atEnd_.push_back(std::move(task)); }
+  int timeoutFactor() const override { return port_.timeoutFactor(); }
   const TurnStats& turns() const override { return port_.turns(); }
 
   UvNode& node() { return node_; }

@@ -12,6 +12,7 @@
 #include <thread>
 #include <vector>
 
+#include "runtime/overload.h"
 #include "test_log.h"
 
 using namespace mq;
@@ -325,4 +326,40 @@ TEST_CASE("Shard: a spawned task that fails is logged") {
     co_await shard.after(1ms);
   });
   CHECK(log.has("shard_task", "in the background"));
+}
+
+TEST_CASE("Overload: only repeated long delays extend timeouts, and not for long") {
+  Overload overload;
+  Instant now;
+  for (int i = 0; i < 1000; ++i) overload.addDelay(20ms, now += 20ms);
+  overload.addDelay(1h, now += 1h);
+  CHECK(overload.timeoutFactor(now) == 1);
+  overload.addDelay(300ms, now += 300ms);
+  CHECK(overload.timeoutFactor(now) == 2);
+  for (int i = 0; i < 1000; ++i) overload.addDelay(100ms, now += 100ms);
+  CHECK(overload.timeoutFactor(now) == Overload::kFactorMax);
+  CHECK(overload.timeoutFactor(now + 9s) == 1);
+}
+
+TEST_CASE("Shard: long turns extend the timeouts") {
+  onNode(1, [](Shard& shard) -> Co<void> {
+    for (int turn = 0; turn < 100 && shard.timeoutFactor() == 1; ++turn) {
+      std::this_thread::sleep_for(100ms);
+      co_await shard.after(0ms);
+    }
+    CHECK(shard.timeoutFactor() > 1);
+  });
+}
+
+TEST_CASE("Shard: a loop that gets new work at every poll still ends its turn") {
+  onNode(1, [](Shard& shard) -> Co<void> {
+    bool hasEnded = false;
+    const auto end = kj::evalLast([&] { hasEnded = true; }).eagerlyEvaluate(nullptr);
+    for (int round = 0; round < 5000 && !hasEnded; ++round) {
+      kj::Promise<void> input = shard.after(0ms);
+      for (int event = 0; event < 600; ++event) co_await kj::evalLater([] {});
+      co_await input;
+    }
+    CHECK(hasEnded);
+  });
 }
