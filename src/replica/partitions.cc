@@ -122,6 +122,7 @@ void Partitions::follow(const metadata::ImageRef& image, const metadata::Delta& 
   }
   if (controller::changesConfigOf(self_, delta) || controller::changesSafetySettings(delta)) {
     config_ = controller::configOf(self_, started_, *image);
+    topicDefaults_ = controller::enforcedTopicDefaults(config_.settings().topicDefaults, *image);
     tuneThrottles();
     for (auto& [id, partition] : partitions_) partition->setSettings(settingsOf(partition->name().topic));
   }
@@ -159,9 +160,7 @@ bool Partitions::isInRack(NodeId node, const std::string& rack) const {
 
 config::TopicSettings Partitions::settingsOf(std::string_view topic) const {
   std::vector<std::string> ignored;
-  config::TopicSettings settings =
-      config::resolveTopic(controller::enforcedTopicDefaults(config_.settings().topicDefaults, *image_),
-                           *image_->topicConfigs(topic), &ignored);
+  config::TopicSettings settings = config::resolveTopic(topicDefaults_, *image_->topicConfigs(topic), &ignored);
   for (const std::string& name : ignored) {
     shard_.log().warning("topic-config-ignored",
                          "{}: {} is not supported by this version; the broker's default applies", topic, name);

@@ -196,8 +196,9 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
 
   Shard& shard_;
   const NodeId self_;
-  const config::BrokerConfig started_;  // as the process was started
-  config::BrokerConfig config_;         // with the dynamic values
+  const config::BrokerConfig started_;                                      // as the process was started
+  config::BrokerConfig config_;                                             // with the dynamic values
+  config::TopicSettings topicDefaults_ = config_.settings().topicDefaults;  // as the cluster enforces them
   storage::LogShard& logs_;
   metrics::Registry& metrics_;
   metadata::ImageRef image_;
