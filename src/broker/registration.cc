@@ -1,5 +1,7 @@
 #include "broker/registration.h"
 
+#include <set>
+
 #include <kj/debug.h>
 
 #include "runtime/coro.h"
@@ -34,7 +36,7 @@ kj::Promise<void> Registration::begin() {
   auto run = [](Registration& self) -> Co<void> {
     Instant tellAt = self.shard_.now();
     while (true) {
-      auto answer = co_await self.controller_.ask(self.broker_, kRegisterWithin);
+      auto answer = co_await self.controller_.ask(self.broker_, kRegisterWithin * self.shard_.timeoutFactor());
       if (answer) {
         self.epoch_ = std::get<controller::RegisteredBroker>(answer->response).epoch;
         break;
@@ -73,15 +75,26 @@ void Registration::metadataChanged() {
   if (changed_) changed_->fulfill();
 }
 
-// In heartbeats of its own, since the regular ones must not wait for a busy shard. It repeats the report, because a
-// new controller has not seen it.
+// In heartbeats of its own, since the regular ones must not wait for a busy shard. It repeats the whole report after
+// each interval, and for a new controller. In between it sends only what is new.
 Co<void> Registration::reportLogs(Describe describe) {
+  std::set<std::pair<TopicIdPartition, LeaderEpoch>> reported;
+  int64_t term = 0;
+  Instant repeatAt;
   while (!wantsStop_) {
     hasMetadataChanged_ = false;
     const bool isAwaited = controller_.image()->leaderlessCount() > 0;
+    const bool isNewTerm = std::exchange(term, controller_.image()->epoch()) != controller_.image()->epoch();
+    if (!isAwaited || isNewTerm || shard_.now() >= repeatAt) reported.clear();
     if (isAwaited) {
+      const bool isWhole = reported.empty();
       auto logs = co_await describe();
-      if (!logs.empty()) std::ignore = co_await beatOnce(*interval_ * 4, std::move(logs));
+      std::erase_if(logs, [&](const auto& log) { return !reported.emplace(log.id, log.leaderEpoch).second; });
+      if (!logs.empty()) {
+        const auto state = co_await beatOnce(heartbeatTimeout(), std::move(logs));
+        if (!state) reported.clear();
+      }
+      if (isWhole) repeatAt = shard_.now() + *interval_ * shard_.timeoutFactor();
     }
     if (hasMetadataChanged_) continue;
     auto change = kj::newPromiseAndFulfiller<void>();
@@ -124,7 +137,7 @@ Co<void> Registration::beat() {
     co_await shard_.after(std::max<Duration>(next - shard_.now(), 1ms));
     next = shard_.now() + *interval_;  // a slow answer does not put off the next one
     if (wantsStop_) continue;          // leave() speaks
-    const auto answer = co_await controller_.askWithoutApplying(heartbeat(), *interval_ * 4);
+    const auto answer = co_await controller_.askWithoutApplying(heartbeat(), heartbeatTimeout());
     if (answer) {
       const bool wasFenced = std::exchange(state, std::get<controller::BrokerState>(answer->response)).isFenced;
       if (state.isFenced != wasFenced)

@@ -497,7 +497,7 @@ constexpr Setting kCluster[] = {
      .min = 0,
      .sim = {200, 2000},
      .doc = "The voters replace an active controller that is silent for this long, and at least for "
-            "controller.quorum.election.timeout.ms. After late heartbeats they wait up to four times as long. A "
+            "controller.quorum.election.timeout.ms. Under load they wait up to five times as long. A "
             "controller whose process has exited is replaced immediately."},
     {.name = "broker.session.timeout.ms",
      .field = &kField<&B::brokerSessionTimeoutMs>,
@@ -505,7 +505,7 @@ constexpr Setting kCluster[] = {
      .max = 3600000,
      .sim = {1000, 9000},
      .doc = "The controller fences a broker that sends no heartbeat for this long and moves its leaderships. A broker "
-            "whose process has exited is fenced immediately."},
+            "whose process has exited is fenced immediately. An overloaded controller waits up to five times as long."},
     {.name = "broker.heartbeat.interval.ms",
      .field = &kField<&B::brokerHeartbeatMs>,
      .min = 20,

@@ -132,12 +132,11 @@ kj::Promise<Result<Answered>> ActiveController::decide(Decide decision, Ticket t
 
 Co<Result<Answered>> ActiveController::commit(std::function<Plan<Result<Answered>>(Now)> decision, Ticket ticket) {
   kj::Own<Slots::Slot> turn;
-  Duration waited{0};
   if (pacer_.mustWait()) {
     const Instant arrived = shard_.now();
     turn = co_await pacer_.wait(shard_);
-    waited = shard_.now() - arrived;
-    sessions_.excuse(waited, shard_.now());  // a broker sends its next heartbeat only after the response
+    // A broker sends its next heartbeat only after the response.
+    sessions_.excuse(shard_.now() - arrived, shard_.now());
     if (auto allowed = mayDecide(ticket); !allowed) co_return allowed.failure();
   }
   // The disk was full a moment ago; it may not be any more.
@@ -150,8 +149,7 @@ Co<Result<Answered>> ActiveController::commit(std::function<Plan<Result<Answered
                            .random = shard_.random(),
                            .space = space,
                            .logs = &sessions_.logs(),
-                           .paces = &sessions_.paces(),
-                           .isBusy = waited > 2 * kLongTurn});
+                           .paces = &sessions_.paces()});
   pacer_.addWork(shard_.now() - began);
   if (!made.records.empty()) {
     if (!ticket.isEmpty()) addReceipt(made.records.front(), ticket, made.response, *peers_);
@@ -218,7 +216,8 @@ Co<void> ActiveController::watch(int64_t term) {
   Instant balanceAt = shard_.now() + balanceEvery();
   while (leadsIn_ == term && !local_.isStopping()) {
     co_await fenceGone();
-    members_.dismissSilent(shard_.now() - std::max<Duration>(settings_.brokerSessionTimeoutMs * 1ms, kLiveWithin));
+    const Duration silenceMax = std::max<Duration>(settings_.brokerSessionTimeoutMs * 1ms, kLiveWithin);
+    members_.dismissSilent(shard_.now() - silenceMax * shard_.timeoutFactor());
     if (sessions_.reviewLogs(*decided_, shard_.now())) reviewedAt_ = -1;
     if (isLeading_ && std::exchange(reviewedAt_, decided_->offset()) != decided_->offset()) {
       std::ignore = co_await decide([&](Now now) { return planner_.electUnclean(now); });
@@ -244,7 +243,7 @@ Duration ActiveController::balanceEvery() const { return std::chrono::seconds(se
 
 Co<void> ActiveController::fenceGone() {
   if (!isLeading_) co_return;
-  const auto gone = sessions_.gone(*decided_, shard_.now());
+  const auto gone = sessions_.gone(*decided_, shard_.now(), shard_.timeoutFactor());
   for (const auto& [id, why] : gone) {
     if (decided_->broker(id)->stopping)
       shard_.log().info("broker-fenced", "broker {}: it has shut down", id);

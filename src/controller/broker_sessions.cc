@@ -55,7 +55,7 @@ void BrokerSessions::excuse(Duration stall, Instant now) {
   for (auto& [id, heard] : heard_) heard = now;
 }
 
-std::map<NodeId, std::string> BrokerSessions::gone(const metadata::Image& image, Instant now) {
+std::map<NodeId, std::string> BrokerSessions::gone(const metadata::Image& image, Instant now, int timeoutFactor) {
   std::map<NodeId, std::string> gone;
   if (!peers_) return gone;
   for (const auto& [id, broker] : image.brokers()) {
@@ -65,7 +65,7 @@ std::map<NodeId, std::string> BrokerSessions::gone(const metadata::Image& image,
     const Instant heard = heard_.try_emplace(id, now).first->second;
     if (refusedAt(id) > heard) {
       gone[id] = broker->stopping ? "it was shut down" : kProcessEnded;
-    } else if (now - heard > timeout_) {
+    } else if (now - heard > timeout_ * timeoutFactor) {
       gone[id] = fmt::format("{} for {} ms", kNoHeartbeat, (now - heard) / 1ms);
     }
   }

@@ -24,7 +24,7 @@ class BrokerSessions {
   // This process stood still for so long, and could not hear anybody.
   void excuse(Duration stall, Instant now);
   // Who is to be fenced, and why: its session is over, or its process is known to have ended.
-  std::map<NodeId, std::string> gone(const metadata::Image& image, Instant now);
+  std::map<NodeId, std::string> gone(const metadata::Image& image, Instant now, int timeoutFactor);
   const Paces& paces() const { return paces_; }
   const Loads& loads() const { return loads_; }
   const ReplicaLogs& logs() const { return logs_.all(); }

@@ -417,7 +417,7 @@ class Controller::Impl final : public StateMachine {
   // Until everything that was committed when we came is applied here.
   Co<void> catchUp() {
     while (!local_.isSuperseded()) {
-      auto answer = co_await router_.ask(DescribeQuorumRequest(), 5s);
+      auto answer = co_await router_.ask(DescribeQuorumRequest(), 5s * shard_.timeoutFactor());
       if (answer && lacksOwnSettings()) {
         // On a full disk the node starts all the same; keepSettingsRecorded() tries again.
         std::ignore = co_await router_.ask(local_.ownSettings(), 5s);

@@ -233,21 +233,37 @@ PartitionRules Elections::rulesOf(const config::TopicSettings& settings, size_t 
   return rules;
 }
 
+Partition Elections::edited(const metadata::Topic& topic, int32_t index, const config::TopicSettings& settings,
+                            const Edit& edit) const {
+  Partition next = *topic.partition(index);
+  PartitionRules rules = rulesOf(settings, next.replicationFactor());
+  const metadata::TierHead& head = *image_.tierHead({topic.id, index});
+  rules.wasTiered = head.sequence > 0 && head.isEmpty();
+  edit(next, rules, {topic.id, index});
+  return next;
+}
+
 std::vector<metadata::Record> Elections::change(const Wanted& wanted, const Edit& edit) const {
   PartitionChanges changes;
   for (const auto& [name, topic] : image_.topics()) {
     std::optional<config::TopicSettings> settings;
     for (int32_t i = 0; i < topic->partitionCount(); ++i) {
-      const Partition& now = *topic->partition(i);
-      if (!wanted(now)) continue;
-      Partition next = now;
+      if (!wanted(*topic->partition(i))) continue;
       if (!settings) settings = settingsOf(*topic);
-      PartitionRules rules = rulesOf(*settings, now.replicationFactor());
-      const metadata::TierHead& head = *image_.tierHead({topic->id, i});
-      rules.wasTiered = head.sequence > 0 && head.isEmpty();
-      edit(next, rules, {topic->id, i});
-      changes.add(*topic, i, std::move(next));
+      changes.add(*topic, i, edited(*topic, i, *settings, edit));
     }
+  }
+  return std::move(changes).take();
+}
+
+std::vector<metadata::Record> Elections::change(const std::set<TopicIdPartition>& among, const Wanted& wanted,
+                                                const Edit& edit) const {
+  PartitionChanges changes;
+  for (const TopicIdPartition& id : among) {
+    const Partition* partition = image_.partition(id);
+    if (partition == nullptr || !wanted(*partition)) continue;
+    const metadata::TopicRef topic = image_.topic(id.topic);
+    changes.add(*topic, id.partition, edited(*topic, id.partition, settingsOf(*topic), edit));
   }
   return std::move(changes).take();
 }

@@ -15,6 +15,7 @@
 #pragma once
 #include <functional>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "config/broker_settings.h"
@@ -79,10 +80,15 @@ class Elections {
   using Wanted = std::function<bool(const metadata::Partition&)>;
   using Edit = std::function<void(metadata::Partition&, const PartitionRules&, const TopicIdPartition&)>;
   std::vector<metadata::Record> change(const Wanted& wanted, const Edit& edit) const;
+  // The same without a search through all partitions.
+  std::vector<metadata::Record> change(const std::set<TopicIdPartition>& among, const Wanted& wanted,
+                                       const Edit& edit) const;
 
   PartitionRules rulesOf(const metadata::Topic& topic, size_t replicas) const;
 
  private:
+  metadata::Partition edited(const metadata::Topic& topic, int32_t index, const config::TopicSettings& settings,
+                             const Edit& edit) const;
   static PartitionRules rulesOf(const config::TopicSettings& settings, size_t replicas);
   static bool findLeader(metadata::Partition& partition, const Judge& judge, const PartitionRules& rules);
   config::TopicSettings settingsOf(const metadata::Topic& topic) const;

@@ -41,7 +41,6 @@ struct Now {
   int64_t index = image.offset() + 1;  // of the entry that the records will be in
   const ReplicaLogs* logs = nullptr;   // null: none were reported
   const Paces* paces = nullptr;        // likewise
-  bool isBusy = false;                 // a heartbeat leaves its search for unverified replicas to the next one
 };
 
 using Loads = std::map<NodeId, BrokerLoad>;

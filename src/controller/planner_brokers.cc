@@ -303,16 +303,20 @@ Plan<Result<BrokerState>> Planner::heartbeat(Now now, const BrokerHeartbeat& bea
     plan.response = BrokerState{.isFenced = next.fenced, .mayStop = beat.wantsStop};
     return plan;
   }
-  if (now.image.unverifiedCount() > 0 && broker->mayHold() && now.space != Space::none && !now.isBusy) {
+  const bool leadsUnverified = now.image.leadsUnverified(beat.id);
+  if ((leadsUnverified || !beat.logs.empty()) && broker->mayHold() && now.space != Space::none) {
     auto alive = [&](NodeId node) { return mayLead(now.image, node); };
-    plan.records = Elections(now.image, effective(now.image).settings())
-                       .change(
-                           [&](const Partition& partition) {
-                             return !partition.unverified.empty() && has(partition.replicas, beat.id);
-                           },
-                           [&](Partition& partition, const PartitionRules& rules, const TopicIdPartition& id) {
-                             settleUnverified(partition, id, beat.id, now.logs, alive, rules);
-                           });
+    auto isUnsettled = [&](const Partition& partition) {
+      return !partition.unverified.empty() && has(partition.replicas, beat.id);
+    };
+    auto settle = [&](Partition& partition, const PartitionRules& rules, const TopicIdPartition& id) {
+      settleUnverified(partition, id, beat.id, now.logs, alive, rules);
+    };
+    std::set<TopicIdPartition> reported;
+    for (const ReplicaLog& log : beat.logs) reported.insert(log.id);
+    const Elections elections(now.image, effective(now.image).settings());
+    plan.records =
+        leadsUnverified ? elections.change(isUnsettled, settle) : elections.change(reported, isUnsettled, settle);
   }
   plan.response = BrokerState{.isFenced = broker->fenced, .mayStop = beat.wantsStop && broker->stopping};
   return plan;

@@ -160,8 +160,15 @@ class RaftDriver::Impl {
     }));
   }
 
+  Co<void> driveInNextTurn() {
+    isYielding_ = true;
+    co_await shard_.after(0ms);
+    isYielding_ = false;
+    driveSoon();
+  }
+
   void drive() {
-    if (isStopping_) return;
+    if (isStopping_ || isYielding_) return;
     tick();
     while (true) {
       raft::Ready ready = core_.take();
@@ -175,8 +182,8 @@ class RaftDriver::Impl {
       if (ready.write) tasks_.add(write(std::move(*ready.write)));
       for (raft::LogRead& read : ready.reads) tasks_.add(load(read));
       for (raft::SnapshotRead& read : ready.snapshotReads) tasks_.add(load(read));
-      if (!ready.apply.empty() && isTurnLong(shard_)) {
-        tasks_.add(shard_.after(1ms).then([this] { driveSoon(); }));
+      if (ready.isPartial || (!ready.apply.empty() && isTurnLong(shard_))) {
+        tasks_.add(driveInNextTurn());
         break;
       }
     }
@@ -416,12 +423,14 @@ class RaftDriver::Impl {
 
   void tick() {
     const Instant now = shard_.now();
+    core_.setTimeoutFactor(shard_.timeoutFactor());
     if (timerAt_ && now - *timerAt_ > options_.raft.electionTimeout / 2) core_.resumed(now);
     core_.tick(now);
   }
 
   void armTimer() {
     Instant at = core_.wakeAt();
+    if (shard_.timeoutFactor() > 1) at = std::min(at, shard_.now() + options_.raft.electionTimeout);  // it may fall
     if (at == Instant::max() || (timerAt_ && *timerAt_ <= at)) return;
     timerAt_ = at;
     timer_ = shard_.after(std::max(Duration(0), at - shard_.now()))
@@ -458,7 +467,7 @@ class RaftDriver::Impl {
   std::optional<int64_t> runningJob_;
   NodeId rolledBack_ = kNoNode;  // as last logged
   raft::Core core_;
-  bool isSoon_ = false, isStopping_ = false, isWriting_ = false, isSaving_ = false;
+  bool isSoon_ = false, isYielding_ = false, isStopping_ = false, isWriting_ = false, isSaving_ = false;
   Space space_ = Space::plenty;
   bool isLeader_ = false, isReady_ = false;
   int64_t term_ = 0;

@@ -15,6 +15,7 @@ std::vector<NodeId> toNodes(const std::vector<int32_t>& numbers) { return {numbe
 
 std::vector<int32_t> toNumbers(const std::vector<NodeId>& nodes) {
   std::vector<int32_t> numbers;
+  numbers.reserve(nodes.size());
   for (NodeId node : nodes) numbers.push_back(node.value());
   return numbers;
 }
@@ -172,12 +173,12 @@ class Applier {
     for (size_t i = 0; i < record.partitions.size(); ++i) {
       size_t index = static_cast<size_t>(record.first) + i;
       PartitionRef next = toPartition(record.partitions[i]);
-      count(*next, 1);
       if (index == topic->partitions.size()) {
+        count(*next, 1);
         topic->partitions.push_back(std::move(next));
         ++now_->partitionCount_;
       } else {
-        count(*topic->partitions[index], -1);
+        recount(*topic->partitions[index], *next);
         topic->partitions[index] = std::move(next);
       }
     }
@@ -324,8 +325,22 @@ class Applier {
     for (NodeId node : partition.replicas)
       if ((now_->replicaCounts_[node] += by) == 0) now_->replicaCounts_.erase(node);
     if (!partition.replicas.empty()) now_->preferredCounts_[partition.replicas.front()] += by;
+    countState(partition, by);
+  }
+  void countState(const Partition& partition, int64_t by) {
     if (partition.leader == kNoNode) now_->leaderlessCount_ += by;
-    if (!partition.unverified.empty()) now_->unverifiedCount_ += by;
+    if (partition.unverified.empty()) return;
+    now_->unverifiedCount_ += by;
+    if ((now_->unverifiedByLeader_[partition.leader] += by) == 0) now_->unverifiedByLeader_.erase(partition.leader);
+  }
+  void recount(const Partition& before, const Partition& after) {
+    if (before.replicas == after.replicas) {
+      countState(after, 1);
+      countState(before, -1);
+    } else {
+      count(after, 1);
+      count(before, -1);
+    }
   }
 
   ImageRef before_;

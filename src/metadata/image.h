@@ -164,6 +164,7 @@ class Image {
   int64_t preferredCount(NodeId node) const;                                  // partitions whose first replica it is
   int64_t leaderlessCount() const { return leaderlessCount_; }
   int64_t unverifiedCount() const { return unverifiedCount_; }  // partitions that have an unverified replica
+  bool leadsUnverified(NodeId node) const { return unverifiedByLeader_.contains(node); }  // one of those
 
   // The overrides of one resource, never null; empty when there are none.
   ConfigsRef configs(const ConfigResource& resource) const;
@@ -203,7 +204,7 @@ class Image {
   SortedMap<std::string, TopicId> topicsByMetricName_;  // of names with '.' or '_' in them
   int64_t partitionCount_ = 0;
   int64_t leaderlessCount_ = 0, unverifiedCount_ = 0;
-  std::map<NodeId, int64_t> replicaCounts_, preferredCounts_;
+  std::map<NodeId, int64_t> replicaCounts_, preferredCounts_, unverifiedByLeader_;
   SortedMap<ConfigResource, ConfigsRef> configs_;
   std::map<NodeId, BrokerRef> brokers_;
   std::map<std::string, int16_t> features_;

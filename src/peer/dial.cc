@@ -69,8 +69,9 @@ Co<Dialed> dial(Shard& shard, const Identity& self, Dial request) {
     }
     if (i == addresses.size()) throw kj::Exception(kj::mv(failure.value()));
     try {
-      co_return co_await shard.within(request.limit, kj::Promise<Dialed>(dialAddress(shard, self, request.address.host,
-                                                                                     addresses[i], request.hello)));
+      co_return co_await shard.within(
+          request.limit * shard.timeoutFactor(),
+          kj::Promise<Dialed>(dialAddress(shard, self, request.address.host, addresses[i], request.hello)));
     } catch (...) {
       kj::Exception reason = caughtException();
       if (!failure || reason.getType() == kj::Exception::Type::FAILED) failure.emplace(kj::mv(reason));

@@ -383,7 +383,8 @@ class Link::Impl {
       idle += options_.pingInterval;
       if (isPinging) {
         overdue += options_.pingInterval;
-        if (overdue >= options_.pingTimeout) throw disconnected(fmt::format("no answer for {} ms", overdue / 1ms));
+        if (overdue >= options_.pingTimeout * shard_.timeoutFactor())
+          throw disconnected(fmt::format("no answer for {} ms", overdue / 1ms));
       } else if (options_.upkeep == Upkeep::watched || traffic_->isAwaited || traffic_->calls > 0 ||
                  idle >= options_.quietPingInterval) {
         isPinging = true;

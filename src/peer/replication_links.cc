@@ -125,12 +125,12 @@ class ReplicationLinks::Session final : public replica::LeaderSession {
     Tasks tasks;  // last: uses what is above
   };
 
-  // Resolves after `limit`, or later as long as a large answer is arriving.
+  // Resolves after `limit`, or later as long as a large answer is arriving or this node is overloaded.
   static Co<void> whenLate(std::shared_ptr<State> state, Duration limit) {
-    while (state->up) {
+    for (int silentWaits = 0; state->up && silentWaits < state->shard.timeoutFactor();) {
       const uint64_t before = state->up->connection.largeBytesRead();
       co_await state->shard.after(std::exchange(limit, state->options.answerTimeout));
-      if (state->up && state->up->connection.largeBytesRead() == before) break;
+      if (state->up && state->up->connection.largeBytesRead() == before) ++silentWaits;
     }
   }
 

@@ -10,6 +10,7 @@
 #include "peer/connection.h"
 #include "peer/handshake.h"
 #include "peer/replication_messages.h"
+#include "peer/silence.h"
 #include "runtime/tasks.h"
 
 namespace mq::peer {
@@ -218,14 +219,10 @@ class ReplicationServer::Impl {
   }
 
   Co<void> silence(NodeId node, const Session& session) {
-    while (true) {
-      if (!session.conversation->has_value()) co_return;
-      Instant end = (*session.conversation)->heard() + options_.idleTimeout;
-      if (shard_.now() >= end) break;
-      co_await shard_.after(end - shard_.now());
-    }
-    shard_.log().warning("peer-silent", "node {} at {} has sent nothing for {} s", node, session.address,
-                         options_.idleTimeout / 1s);
+    auto heard = [&] { return session.conversation->has_value() ? (*session.conversation)->heard() : Instant(); };
+    const Duration silence = co_await whenSilent(shard_, options_.idleTimeout, heard);
+    if (!session.conversation->has_value()) co_return;
+    shard_.log().warning("peer-silent", "node {} at {} has sent nothing for {} s", node, session.address, silence / 1s);
   }
 
   // Somebody with the same node id and other data is connected.

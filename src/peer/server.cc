@@ -13,6 +13,7 @@
 #include "peer/peer.capnp.h"
 #include "peer/raft_messages.h"
 #include "peer/replication_messages.h"
+#include "peer/silence.h"
 #include "peer/transport.h"
 #include "runtime/tasks.h"
 
@@ -306,7 +307,7 @@ class Server::Impl {
     Call call;
     try {
       kj::Promise<Call> answered = answerCall(shard_, self_.transport, kj::mv(stream));
-      call = co_await shard_.within(options_.greetingTimeout, kj::mv(answered));
+      call = co_await shard_.within(options_.greetingTimeout * shard_.timeoutFactor(), kj::mv(answered));
     } catch (...) {
       ++figures_.broken;
       shard_.log().warning("peer-no-greeting", "{} did not send a valid mq handshake: {}", address,
@@ -362,13 +363,9 @@ class Server::Impl {
   }
 
   Co<void> silence(const Session& session) {
-    while (true) {
-      Instant end = *session.heard + options_.idleTimeout;
-      if (shard_.now() >= end) break;
-      co_await shard_.after(end - shard_.now());
-    }
+    const Duration silence = co_await whenSilent(shard_, options_.idleTimeout, [&] { return *session.heard; });
     shard_.log().warning("peer-silent", "node {} at {} has sent nothing for {} s", session.greeting.identity.node,
-                         session.from.toString(), options_.idleTimeout / 1s);
+                         session.from.toString(), silence / 1s);
   }
 
   // Somebody else with the same node id is connected: with other data, or with a copy of the same and at another place.

@@ -69,6 +69,8 @@ class Core {
   void leaderGone();
   // Before tick(): this process has stood still. It reads the messages that wait before it suspects other replicas.
   void resumed(Instant now);
+  // Multiplies the time for which others may be silent, while this process is overloaded.
+  void setTimeoutFactor(int factor);
   // The node has connected and may be a new process, so it gets a heartbeat soon.
   void reconnected(NodeId id);
   // The entry's position: it is committed when an entry with this index and term is applied, lost when one with
@@ -160,7 +162,11 @@ class Core {
   void askForVotes(bool isPreVote, bool isTransfer);
   void count();
   void setElectionTimer();
-  Duration leaderTimeout() const { return std::max(options_.leaderTimeout, options_.electionTimeout) + leeway_; }
+  Duration electionTimeout() const { return options_.electionTimeout * timeoutFactor_; }
+  Duration leaderTimeout() const {
+    const Duration usual = std::max(options_.leaderTimeout, options_.electionTimeout);
+    return std::max(usual + leeway_, usual * timeoutFactor_);
+  }
   void noteSilence(Duration silence);  // between a leader and a voter; it has just ended
   bool hasLiveLeader() const;
   void tellIfRemoved(const Replica& replica);
@@ -197,6 +203,7 @@ class Core {
   Position appendOwn(EntryType type, Buffer data);
   void advanceCommit();
   void takeReplication(Ready& ready);
+  void replicateToObservers(Ready& ready);
   void replicate(Progress& progress, Ready& ready);
   void sendEntries(Progress& progress, std::vector<Entry> entries);
   bool needsHeartbeat(const Progress& progress) const;
@@ -235,6 +242,7 @@ class Core {
   Duration electionBackoff_{0};        // doubles with each term without a leader
   Duration leeway_{0};                 // added to the leader timeout under load
   Instant leewayEnd_;
+  int timeoutFactor_ = 1;
   std::map<NodeId, bool> votes_;  // of this (pre-)election
   std::set<NodeId> discounted_;   // granted their vote, but have an older copy of their log
   int64_t removedAt_ = -1;        // somebody said that the membership committed there does not have us
@@ -266,7 +274,8 @@ class Core {
 
   // As a leader:
   std::map<NodeId, Progress> followers_;
-  int64_t termStart_ = 0;  // index of the no-op
+  NodeId nextObserver_ = kNoNode;  // the first one that the last Ready left out
+  int64_t termStart_ = 0;          // index of the no-op
   Instant heartbeatAt_;
   int64_t round_ = 0;  // of heartbeats
   ReadIndex reads_;

@@ -9,7 +9,7 @@ constexpr Duration kLeewayLasts = 30s;
 }  // namespace
 
 void Core::setElectionTimer() {
-  const Duration round = std::max(options_.electionTimeout, electionBackoff_);
+  const Duration round = std::max(electionTimeout(), electionBackoff_);
   const Duration least = leader_.id == kNoNode ? round : leaderTimeout();
   electionAt_ = now_ + least + Duration(random_.below(static_cast<uint64_t>(round.count())));
 }
@@ -23,6 +23,12 @@ void Core::noteSilence(Duration silence) {
   } else if (now_ >= leewayEnd_) {
     leeway_ = 0s;
   }
+}
+
+void Core::setTimeoutFactor(int factor) {
+  const Duration before = leaderTimeout();
+  timeoutFactor_ = factor;
+  if (leader_.id != kNoNode) electionAt_ += leaderTimeout() - before;
 }
 
 // A process that is always late gets no endless grace, because it would never notice a failure.

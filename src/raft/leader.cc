@@ -1,4 +1,6 @@
 // Leading: replication, commitment and reads (Raft §5.3, §5.4.2, §7, §8; dissertation §6.2, §6.4, §10.2).
+#include <utility>
+
 #include "base/check.h"
 #include "raft/core.h"
 
@@ -32,7 +34,8 @@ void Core::giveUpUnwritten() {
 void Core::tickLeader() {
   if (now_ >= quorumEnd()) return stepDown();
   if (handover_ && now_ >= handover_->end) handover_.reset();
-  for (auto& [_, progress] : followers_) progress.giveUp(now_, options_.electionTimeout);
+  for (auto& [_, progress] : followers_)
+    progress.giveUp(now_, timeoutFactor_ > 1 ? leaderTimeout() : options_.electionTimeout);
   if (now_ < heartbeatAt_) return;
   heartbeatAt_ = now_ + options_.heartbeat;
   for (auto& [_, progress] : followers_)
@@ -94,12 +97,32 @@ void Core::advanceCommit() {
 }
 
 void Core::takeReplication(Ready& ready) {
+  for (auto& [_, progress] : followers_)
+    if (members_.latest().isVoter(progress.replica)) replicate(progress, ready);
+  replicateToObservers(ready);
   for (auto& [_, progress] : followers_) {
-    replicate(progress, ready);
     // With nothing more to send, what is committed need not wait for the next heartbeat.
     if (std::min(progress.match, commit_) > progress.commitTold) sendHeartbeat(progress);
   }
   takeHandover();
+}
+
+// Copying a large entry for all observers at once would delay the heartbeats. So they take turns.
+void Core::replicateToObservers(Ready& ready) {
+  auto at = followers_.lower_bound(std::exchange(nextObserver_, kNoNode));
+  size_t bytes = 0;
+  for (size_t left = followers_.size(); left > 0; --left, ++at) {
+    if (at == followers_.end()) at = followers_.begin();
+    if (bytes >= options_.observerBytesMax) {
+      nextObserver_ = at->first;
+      ready.isPartial = true;
+      return;
+    }
+    Progress& progress = at->second;
+    const size_t before = progress.windowBytes();
+    replicate(progress, ready);
+    bytes += progress.windowBytes() - std::min(before, progress.windowBytes());
+  }
 }
 
 void Core::replicate(Progress& progress, Ready& ready) {

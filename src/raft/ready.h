@@ -54,6 +54,7 @@ struct Ready {
   std::vector<Entry> apply;  // committed and durable here, each once, in order
   std::vector<ReadId> readsReady;
   std::vector<ReadId> readsFailed;  // ask the next leader
+  bool isPartial = false;           // entries remain to be sent; the driver may serve its connections first
 
   bool isEmpty() const {
     return messages.empty() && !write && reads.empty() && snapshotReads.empty() && apply.empty() &&

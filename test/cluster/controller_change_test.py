@@ -60,3 +60,21 @@ def test_a_paused_controller_keeps_its_office():
             time.sleep(1.5)  # several election timeouts
         assert create(cluster[4], "afterwards") == [0]
         assert elections() == before
+
+
+def test_a_starved_controller_fences_a_silent_broker_only_afterwards():
+    with Quorum(1, brokers=1) as cluster:
+        def starve_controller(seconds):
+            end = time.monotonic() + seconds
+            while time.monotonic() < end:
+                with frozen(cluster[1]):
+                    time.sleep(0.4)
+                time.sleep(0.02)
+
+        def is_fenced():
+            return "broker-fenced" in cluster[1].log_path.read_text()
+
+        with frozen(cluster[2]):
+            starve_controller(7)  # longer than broker.session.timeout.ms
+            assert not is_fenced()
+            assert eventually(is_fenced, 60)

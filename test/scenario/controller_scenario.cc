@@ -347,6 +347,7 @@ class ControllerWorld {
 
   std::string beat(const Words& words) {
     BrokerHeartbeat beat;
+    for (const auto& [id, log] : logs_[NodeId(numberOf(words[0]))]) beat.logs.push_back(log);
     beat.id = NodeId(numberOf(words[0]));
     auto has = [&](std::string_view word) { return std::ranges::find(words, word) != words.end(); };
     const metadata::Broker* broker = image_->broker(beat.id);

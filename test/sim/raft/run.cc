@@ -22,6 +22,7 @@ Settings draw(Prng& chance) {
   raft.entryBytesMax = 400;
   raft.batchBytesMax = chance.between(100, 2'000);
   raft.probeBytesMax = raft.batchBytesMax / 4;
+  raft.observerBytesMax = raft.batchBytesMax / 4;
   raft.windowBytesMax = chance.between(100, 5'000);
   raft.windowMessagesMax = chance.between(1, 8);
   raft.uncommittedBytesMax = chance.between(1'000, 20'000);

@@ -7,6 +7,8 @@
 #include <kj/debug.h>
 
 #include "../seeds.h"
+#include "controller/local_replica.h"
+#include "controller/long_turn.h"
 #include "metadata/print.h"
 #include "sim_world.h"
 
@@ -370,4 +372,39 @@ TEST_CASE("A log of another cluster or node is refused in words") {
   other.mustExist = true;
   CHECK(refusal(other).find("/data/elsewhere is missing or empty") != std::string::npos);
   CHECK(refusal(options()) == "");
+}
+
+TEST_CASE("A sole node starts without waiting for a retry") {
+  for (uint64_t seed = 1; seed <= 20; ++seed) {
+    Machine machine(seed);
+    machine.node.options().sync = {0s, 0s};
+    machine.node.start(1, [](Shard& first) -> Co<void> {
+      const Instant began = first.now();  // simulated
+      Parts parts;
+      co_await parts.start(first, options());
+      CHECK(first.now() - began < kRetryEvery);
+      co_await parts.controller->stop();
+    });
+    machine.world.run([&] { return machine.node.ended(); });
+  }
+}
+
+TEST_CASE("Long decisions get a turn each and keep their order, also if one is cancelled") {
+  Machine machine;
+  machine.run([](Shard& first, Parts&) -> Co<void> {
+    DecisionPacer pacer;
+    std::map<Instant, int> decided;
+    auto decide = [&](int number) -> Co<void> {
+      kj::Own<Slots::Slot> turn;
+      if (pacer.mustWait()) turn = co_await pacer.wait(first);
+      pacer.addWork(number < 4 ? 2 * kLongTurn : 0s);
+      decided[first.now()] = number;
+    };
+    std::vector<kj::Promise<void>> decisions;
+    for (int number = 0; number < 5; ++number) decisions.push_back(decide(number));
+    decisions.erase(decisions.begin() + 1);
+    for (auto& decision : decisions) co_await decision;
+    CHECK(std::ranges::equal(decided, std::vector{0, 2, 3, 4}, {}, [](const auto& row) { return row.second; }));
+    CHECK(!pacer.mustWait());
+  });
 }

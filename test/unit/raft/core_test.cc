@@ -29,6 +29,7 @@ Options smallOptions() {
   options.unsyncedBytesMax = 6'000;
   options.writeBytesMax = 700;
   options.applyBytesMax = 500;
+  options.observerBytesMax = 600;
   options.snapshotChunkBytes = 50;
   options.snapshotBytesMax = 500;
   options.readsMax = 5;
@@ -46,9 +47,9 @@ struct Rig {
   bool isSlow = false;
   Instant now{};
 
-  explicit Rig(int voters)
-      : core(options,
-             Start{.self = replicaOf(1), .hardState = {}, .snapshot = {.members = votersOf(voters)}, .logStart = {}}, 1,
+  explicit Rig(int voters) : Rig(votersOf(voters)) {}
+  explicit Rig(const Membership& members)
+      : core(options, Start{.self = replicaOf(1), .hardState = {}, .snapshot = {.members = members}, .logStart = {}}, 1,
              Instant()) {}
 
   void perform(const Write& write) {
@@ -303,4 +304,38 @@ TEST_CASE("A restart reads the log behind the snapshot, and what lies before it 
   Core bad(Options(), {.self = replicaOf(1), .hardState = {.term = 3}, .snapshot = {}, .logStart = {}}, 1, Instant());
   bad.restore({{1, 1, EntryType::membership, {9}}});
   CHECK(bad.stopReason() == "entry 1 of the metadata log is not a valid list of members");
+}
+
+TEST_CASE("An overloaded replica waits longer for the others, until the overload ends") {
+  Rig rig(3);
+  SUBCASE("leader") { rig.becomeLeader(); }
+  SUBCASE("follower") { rig.step(2, 1, Heartbeat{}); }
+  rig.core.setTimeoutFactor(5);
+  rig.tick(4 * rig.options.electionTimeout);
+  CHECK(rig.core.leader() != kNoNode);
+  rig.core.setTimeoutFactor(1);
+  rig.tick(1ms);
+  CHECK(rig.core.leader() == kNoNode);
+}
+
+TEST_CASE("Voters get each entry at once, and observers take turns") {
+  Membership members = votersOf(3);
+  for (int id = 4; id <= 9; ++id) members.members.push_back({replicaOf(id), false});
+  Rig rig(members);
+  rig.becomeLeader();
+  for (int id = 2; id <= 9; ++id)
+    rig.step(id, rig.core.term(), AppendReply{.index = 1, .isAccepted = true, .hint = {}});
+  auto receiversOfNextEntry = [&] {
+    REQUIRE(rig.core.propose(Buffer(200)));
+    const Ready ready = rig.core.take();
+    CHECK(ready.isPartial);
+    std::vector<int> ids;
+    for (const Message& message : ready.messages)
+      if (std::holds_alternative<Append>(message.body)) ids.push_back(message.to.id.value());
+    return ids;
+  };
+  CHECK(receiversOfNextEntry() == std::vector{2, 3, 4, 5, 6});
+  CHECK(receiversOfNextEntry() == std::vector{2, 3, 7, 8});
+  rig.pump();
+  for (int id = 2; id <= 9; ++id) CHECK(rig.core.progressOf(NodeId(id))->next == 4);
 }
