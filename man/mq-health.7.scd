@@ -39,7 +39,7 @@ _shard-unresponsive_
 	an event loop of the node did not report its state within 3 seconds
 
 _node-stalled_
-	a node's disk, one of its shards or its metadata has made no progress for a third of node.stall.timeout.ms, or a broker has stopped sending heartbeats without a shutdown. See 'mq help cluster'
+	a node's disk, one of its shards or its metadata has made no progress for a third of node.stall.timeout.ms, or a broker has stopped sending heartbeats without a shutdown. An overloaded node waits longer for metadata. See 'mq help cluster'
 
 _voter-unavailable_
 	a voter is down, stalled, out of space or behind, or has not regained its vote after a disk change. Do not stop another voter. Repair the node, or remove it with 'mq cluster leave' if it is lost for good

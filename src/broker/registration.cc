@@ -91,7 +91,7 @@ Co<void> Registration::reportLogs(Describe describe) {
       auto logs = co_await describe();
       std::erase_if(logs, [&](const auto& log) { return !reported.emplace(log.id, log.leaderEpoch).second; });
       if (!logs.empty()) {
-        const auto state = co_await beatOnce(heartbeatTimeout(), std::move(logs));
+        const auto state = co_await beatOnce(*interval_ * 4 * shard_.timeoutFactor(), std::move(logs));
         if (!state) reported.clear();
       }
       if (isWhole) repeatAt = shard_.now() + *interval_ * shard_.timeoutFactor();
@@ -137,7 +137,7 @@ Co<void> Registration::beat() {
     co_await shard_.after(std::max<Duration>(next - shard_.now(), 1ms));
     next = shard_.now() + *interval_;  // a slow answer does not put off the next one
     if (wantsStop_) continue;          // leave() speaks
-    const auto answer = co_await controller_.askWithoutApplying(heartbeat(), heartbeatTimeout());
+    const auto answer = co_await controller_.askWithoutApplying(heartbeat(), *interval_ * 4);
     if (answer) {
       const bool wasFenced = std::exchange(state, std::get<controller::BrokerState>(answer->response)).isFenced;
       if (state.isFenced != wasFenced)

@@ -42,7 +42,6 @@ class Registration {
   Co<void> registerAgain();
   bool stopIfReplaced();
   controller::BrokerHeartbeat heartbeat() const;
-  Duration heartbeatTimeout() const { return *interval_ * 4 * shard_.timeoutFactor(); }
   Co<void> watchLoad(Measure measure);
   Co<void> reportLogs(Describe describe);
   Co<Result<controller::BrokerState>> beatOnce(Duration limit, std::vector<controller::ReplicaLog> logs = {});

@@ -47,12 +47,21 @@ Co<void> Watchdog::run() {
         tasks_.add(checkShard(i));
     }
     if (node_.controller.get() == nullptr) continue;
+    if (!node_.settings.controllers.empty()) reportOverload();
     if (tick % kProbeTicks == 0) node_.controller->probeDisk();
     controller::Vitals vitals = judge();
     if (vitals.pace == Pace::stalled && node_.controller->vitals().pace != Pace::stalled)
       node_.first.log().error("node-stalled", "node {} is stalled: {}", node_.id, vitals.cause);
     node_.controller->setVitals(std::move(vitals));
   }
+}
+
+void Watchdog::reportOverload() {
+  const bool isOverloaded = node_.first.timeoutFactor() > 1;
+  if (std::exchange(wasOverloaded_, isOverloaded) == isOverloaded) return;
+  node_.first.log().info("node-overloaded", "node {} {}", node_.id,
+                         isOverloaded ? "is overloaded, so it waits longer for silent nodes; check its CPU use"
+                                      : "is no longer overloaded");
 }
 
 Co<void> Watchdog::checkShard(uint32_t index) {
@@ -77,7 +86,7 @@ controller::Vitals Watchdog::judge() {
     disk = std::max(disk, shards_[i].sync);
   }
   consider(disk, "its disk does not complete writes");
-  consider(metadata_.tick(waits.staleOffset), "it does not apply new metadata");
+  consider(metadata_.tick(waits.staleOffset) / node_.first.timeoutFactor(), "it does not apply new metadata");
 
   recoveryTicksLeft_ = longest >= kSlowTicks ? kRecoveryTicks : std::max(recoveryTicksLeft_ - 1, 0);
   if (longest >= kSlowTicks) return {longest >= kStalledTicks ? Pace::stalled : Pace::slow, std::move(cause)};

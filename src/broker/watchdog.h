@@ -36,6 +36,7 @@ class Watchdog {
   };
 
   Co<void> run();
+  void reportOverload();
   Co<void> checkShard(uint32_t index);
   controller::Vitals judge();
 
@@ -43,6 +44,7 @@ class Watchdog {
   std::vector<ShardWaits> shards_;
   Standstill metadataDisk_, metadata_;
   int recoveryTicksLeft_ = 0;
+  bool wasOverloaded_ = false;
   Tasks tasks_;
 };
 

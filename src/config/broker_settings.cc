@@ -504,8 +504,9 @@ constexpr Setting kCluster[] = {
      .min = 200,
      .max = 3600000,
      .sim = {1000, 9000},
-     .doc = "The controller fences a broker that sends no heartbeat for this long and moves its leaderships. A broker "
-            "whose process has exited is fenced immediately. An overloaded controller waits up to five times as long."},
+     .doc =
+         "The controller fences a broker that sends no heartbeat for this long and moves its leaderships. A broker "
+         "whose process has exited is fenced immediately. An overloaded controller waits up to three times as long."},
     {.name = "broker.heartbeat.interval.ms",
      .field = &kField<&B::brokerHeartbeatMs>,
      .min = 20,

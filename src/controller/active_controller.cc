@@ -67,7 +67,7 @@ void ActiveController::beginLeading(int64_t term) {
   queue_.clear();
   isLeading_ = true;
   sessions_.begin(*local_.image(), shard_.now());
-  sessions_.wasSilent(std::exchange(predecessor_, kNoNode), shard_.now() - predecessorHeardAt_);
+  sessions_.wasSilent(std::exchange(predecessor_, kNoNode), shard_.now() - predecessorHeardAt_, shard_.timeoutFactor());
   if (local_.image()->clusterId().isZero()) {
     Uuid cluster = options_.clusterId.isZero() ? newId(shard_.random()) : options_.clusterId;
     tasks_.add(propose(planner_.bootstrap(cluster, *local_.image())).ignoreResult());
@@ -133,10 +133,7 @@ kj::Promise<Result<Answered>> ActiveController::decide(Decide decision, Ticket t
 Co<Result<Answered>> ActiveController::commit(std::function<Plan<Result<Answered>>(Now)> decision, Ticket ticket) {
   kj::Own<Slots::Slot> turn;
   if (pacer_.mustWait()) {
-    const Instant arrived = shard_.now();
     turn = co_await pacer_.wait(shard_);
-    // A broker sends its next heartbeat only after the response.
-    sessions_.excuse(shard_.now() - arrived, shard_.now());
     if (auto allowed = mayDecide(ticket); !allowed) co_return allowed.failure();
   }
   // The disk was full a moment ago; it may not be any more.
@@ -218,7 +215,7 @@ Co<void> ActiveController::watch(int64_t term) {
     co_await fenceGone();
     const Duration silenceMax = std::max<Duration>(settings_.brokerSessionTimeoutMs * 1ms, kLiveWithin);
     members_.dismissSilent(shard_.now() - silenceMax * shard_.timeoutFactor());
-    if (sessions_.reviewLogs(*decided_, shard_.now())) reviewedAt_ = -1;
+    if (sessions_.reviewLogs(*decided_, shard_.now(), shard_.timeoutFactor())) reviewedAt_ = -1;
     if (isLeading_ && std::exchange(reviewedAt_, decided_->offset()) != decided_->offset()) {
       std::ignore = co_await decide([&](Now now) { return planner_.electUnclean(now); });
       std::ignore = co_await decide([&](Now now) { return planner_.forgetSettings(now); });
@@ -355,7 +352,7 @@ Co<Result<Answered>> ActiveController::electLeaders(ElectLeadersRequest request,
     return std::ranges::any_of(made.response.partitions,
                                [](const auto& one) { return one.result.errorCode() == Error::leaderNotAvailable; });
   };
-  const Instant end = shard_.now() + 2 * LogReports::kDueWithin;
+  const Instant end = shard_.now() + 2 * LogReports::kDueWithin * shard_.timeoutFactor();
   while (request.unclean && isLeading_ && !local_.isStopping() && shard_.now() < end && lacksReport())
     co_await shard_.after(kWatchEvery);
   co_return co_await decide([&](Now now) { return planner_.electLeaders(now, request); }, ticket);

@@ -6,6 +6,9 @@
 
 namespace mq::controller {
 
+// The limit keeps an election and a session together below the 30 s for which clients wait by default.
+Duration BrokerSessions::timeout(int factor) const { return timeout_ * std::min(factor, 3); }
+
 std::optional<Instant> BrokerSessions::refusedAt(NodeId node) const {
   return peers_ && node != self_ ? peers_->refusedAt(node) : std::nullopt;
 }
@@ -23,8 +26,9 @@ void BrokerSessions::begin(const metadata::Image& image, Instant now) {
 }
 
 // More than half of the session remains, which is at least one heartbeat interval.
-void BrokerSessions::wasSilent(NodeId node, Duration silence) {
-  if (auto heard = heard_.find(node); heard != heard_.end()) heard->second -= std::min(silence, timeout_ * 2 / 5);
+void BrokerSessions::wasSilent(NodeId node, Duration silence, int timeoutFactor) {
+  if (auto heard = heard_.find(node); heard != heard_.end())
+    heard->second -= std::min(silence, timeout(timeoutFactor) * 2 / 5);
 }
 
 Result<void> BrokerSessions::open(const metadata::Image& image, const BrokerRegistration& registration, Instant now) {
@@ -52,7 +56,7 @@ void BrokerSessions::renew(const metadata::Image& image, const BrokerHeartbeat& 
 
 void BrokerSessions::excuse(Duration stall, Instant now) {
   if (stall <= timeout_ / 4) return;
-  for (auto& [id, heard] : heard_) heard = now;
+  for (auto& [id, heard] : heard_) heard = std::min(heard + stall, now);
 }
 
 std::map<NodeId, std::string> BrokerSessions::gone(const metadata::Image& image, Instant now, int timeoutFactor) {
@@ -65,7 +69,7 @@ std::map<NodeId, std::string> BrokerSessions::gone(const metadata::Image& image,
     const Instant heard = heard_.try_emplace(id, now).first->second;
     if (refusedAt(id) > heard) {
       gone[id] = broker->stopping ? "it was shut down" : kProcessEnded;
-    } else if (now - heard > timeout_ * timeoutFactor) {
+    } else if (now - heard > timeout(timeoutFactor)) {
       gone[id] = fmt::format("{} for {} ms", kNoHeartbeat, (now - heard) / 1ms);
     }
   }

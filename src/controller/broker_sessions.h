@@ -17,7 +17,7 @@ class BrokerSessions {
 
   void begin(const metadata::Image& image, Instant now);  // of a term
   // After begin(): the former controller has already used up a part of its session as a broker.
-  void wasSilent(NodeId node, Duration silence);
+  void wasSilent(NodeId node, Duration silence, int timeoutFactor);
   // duplicateBrokerRegistration: the same id with other data, while the one before lives.
   Result<void> open(const metadata::Image& image, const BrokerRegistration& registration, Instant now);
   void renew(const metadata::Image& image, const BrokerHeartbeat& heartbeat, Instant now);
@@ -28,9 +28,12 @@ class BrokerSessions {
   const Paces& paces() const { return paces_; }
   const Loads& loads() const { return loads_; }
   const ReplicaLogs& logs() const { return logs_.all(); }
-  bool reviewLogs(const metadata::Image& image, Instant now) { return logs_.review(image, now); }
+  bool reviewLogs(const metadata::Image& image, Instant now, int timeoutFactor) {
+    return logs_.review(image, now, timeoutFactor);
+  }
 
  private:
+  Duration timeout(int factor) const;
   std::optional<Instant> refusedAt(NodeId node) const;
 
   const NodeId self_;

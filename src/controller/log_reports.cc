@@ -13,17 +13,18 @@ void LogReports::add(const metadata::Image& image, const BrokerHeartbeat& heartb
   }
 }
 
-bool LogReports::review(const metadata::Image& image, Instant now) {
+bool LogReports::review(const metadata::Image& image, Instant now, int timeoutFactor) {
   if (image.leaderlessCount() > 0 && now >= nextScan_) {
-    nextScan_ = now + kDueWithin / 10;
+    const Duration dueWithin = kDueWithin * timeoutFactor;
+    nextScan_ = now + dueWithin / 10;
     for (auto& [broker, logs] : logs_)
       std::erase_if(logs, [&](const auto& row) { return image.partition(row.first) == nullptr; });
-    markOverdue(image, now);
+    markOverdue(image, now, dueWithin);
   }
   return std::exchange(hasNew_, false);
 }
 
-void LogReports::markOverdue(const metadata::Image& image, Instant now) {
+void LogReports::markOverdue(const metadata::Image& image, Instant now, Duration dueWithin) {
   Awaited before = std::exchange(awaitedSince_, {});
   for (const auto& [name, topic] : image.topics()) {
     for (int32_t index = 0; index < topic->partitionCount(); ++index) {
@@ -34,7 +35,7 @@ void LogReports::markOverdue(const metadata::Image& image, Instant now) {
         if (reportOf(logs_, node, id, partition.leaderEpoch) != nullptr || mayLead(image, node) == MayLead::no)
           continue;
         const auto awaited = before.try_emplace({node, id, partition.leaderEpoch}, now).first;
-        if (now - awaited->second < kDueWithin) {
+        if (now - awaited->second < dueWithin) {
           awaitedSince_.insert(*awaited);
         } else {
           logs_[node][id] = {.id = id, .leaderEpoch = partition.leaderEpoch, .isOverdue = true};

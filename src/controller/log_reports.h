@@ -15,13 +15,13 @@ class LogReports {
   void add(const metadata::Image& image, const BrokerHeartbeat& heartbeat);
   void forget(NodeId broker) { logs_.erase(broker); }
   // Marks the reports that are overdue. Returns whether any report is new since the last call.
-  bool review(const metadata::Image& image, Instant now);
+  bool review(const metadata::Image& image, Instant now, int timeoutFactor = 1);
   const ReplicaLogs& all() const { return logs_; }
 
  private:
   using Awaited = std::map<std::tuple<NodeId, TopicIdPartition, LeaderEpoch>, Instant>;
 
-  void markOverdue(const metadata::Image& image, Instant now);
+  void markOverdue(const metadata::Image& image, Instant now, Duration dueWithin);
 
   ReplicaLogs logs_;
   Awaited awaitedSince_;

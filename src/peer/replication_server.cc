@@ -106,7 +106,7 @@ class Conversation {
   Tasks tasks_;  // last: uses what is above
 };
 
-// What Cap'n Proto calls. It may keep this for longer than the connection, but calls nothing then.
+// What Cap'n Proto calls. It may deliver a call after the connection has ended.
 class Interface final : public schema::Replication::Server {
  public:
   explicit Interface(std::shared_ptr<std::optional<Conversation>> with) : with_(std::move(with)) {}

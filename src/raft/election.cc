@@ -9,7 +9,7 @@ constexpr Duration kLeewayLasts = 30s;
 }  // namespace
 
 void Core::setElectionTimer() {
-  const Duration round = std::max(electionTimeout(), electionBackoff_);
+  const Duration round = std::max(options_.electionTimeout, electionBackoff_);
   const Duration least = leader_.id == kNoNode ? round : leaderTimeout();
   electionAt_ = now_ + least + Duration(random_.below(static_cast<uint64_t>(round.count())));
 }
@@ -61,7 +61,7 @@ bool Core::mayCampaign() const {
 
 void Core::beginTerm(int64_t term, NodeId vote) {
   hard_ = {term, vote};
-  electionBackoff_ = std::clamp(2 * electionBackoff_, options_.electionTimeout, leaderTimeout());
+  electionBackoff_ = std::clamp(2 * electionBackoff_, electionTimeout(), leaderTimeout());
   outbox_.clear();  // of an earlier term: nobody wants it any more
   verified_ = acknowledged_ = 0;
   isAskedToAcknowledge_ = false;

@@ -34,8 +34,7 @@ void Core::giveUpUnwritten() {
 void Core::tickLeader() {
   if (now_ >= quorumEnd()) return stepDown();
   if (handover_ && now_ >= handover_->end) handover_.reset();
-  for (auto& [_, progress] : followers_)
-    progress.giveUp(now_, timeoutFactor_ > 1 ? leaderTimeout() : options_.electionTimeout);
+  for (auto& [_, progress] : followers_) progress.giveUp(now_, electionTimeout());
   if (now_ < heartbeatAt_) return;
   heartbeatAt_ = now_ + options_.heartbeat;
   for (auto& [_, progress] : followers_)

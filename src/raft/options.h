@@ -30,7 +30,7 @@ struct Options {
   size_t unsyncedBytesMax = 64_MiB;     // entries in memory that are not on disk yet; a follower takes no more
   size_t writeBytesMax = 8_MiB;         // cost of the entries of one Write, unless a single one is larger
   size_t applyBytesMax = 128_KiB;       // the same of one Ready's entries to apply
-  size_t observerBytesMax = 1_MiB;      // after sending so much, a Ready leaves the other observers to the next one
+  size_t observerBytesMax = 4_MiB;      // after sending so much, a Ready leaves the other observers to the next one
   size_t snapshotChunkBytes = 1_MiB;
   uint64_t snapshotBytesMax = 1_GiB;  // assembled in memory at the receiver
   size_t readsMax = 10'000;           // reads under way

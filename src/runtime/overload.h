@@ -17,7 +17,8 @@ class Overload {
   // `delay` is the length of a turn, or the time by which the loop woke too late.
   void addDelay(Duration delay, Instant now) {
     if (delay < kDelayMin) return;
-    level_ = std::min<double>(levelAt(now) + std::min(Seconds(delay) / kDelayPerLevel, kStepMax), kFactorMax + 1);
+    level_ =
+        std::min<double>(levelAt(now - delay) + std::min(Seconds(delay) / kDelayPerLevel, kStepMax), kFactorMax + 1);
     at_ = now;
   }
 

@@ -75,6 +75,16 @@ def test_a_starved_controller_fences_a_silent_broker_only_afterwards():
             return "broker-fenced" in cluster[1].log_path.read_text()
 
         with frozen(cluster[2]):
-            starve_controller(7)  # longer than broker.session.timeout.ms
+            starve_controller(6.5)  # longer than broker.session.timeout.ms
             assert not is_fenced()
             assert eventually(is_fenced, 60)
+
+
+def test_repeated_pauses_of_the_controller_do_not_keep_a_silent_broker_alive():
+    with Quorum(1, "--set", "broker.session.timeout.ms=2000", brokers=1) as cluster, frozen(cluster[2]):
+        def is_fenced_after_a_pause():
+            with frozen(cluster[1]):
+                time.sleep(0.7)
+            return "broker-fenced" in cluster[1].log_path.read_text()
+
+        assert eventually(is_fenced_after_a_pause, 90, 1)

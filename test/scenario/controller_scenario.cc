@@ -345,9 +345,9 @@ class ControllerWorld {
     return quietly(planner_.fence(now(), gone).records);
   }
 
-  std::string beat(const Words& words) {
+  std::string beat(const Words& words, std::vector<ReplicaLog> logs = {}) {
     BrokerHeartbeat beat;
-    for (const auto& [id, log] : logs_[NodeId(numberOf(words[0]))]) beat.logs.push_back(log);
+    beat.logs = std::move(logs);
     beat.id = NodeId(numberOf(words[0]));
     auto has = [&](std::string_view word) { return std::ranges::find(words, word) != words.end(); };
     const metadata::Broker* broker = image_->broker(beat.id);
@@ -381,7 +381,7 @@ class ControllerWorld {
                                              .start = Offset(0),
                                              .highWatermark = Offset(words.size() > 4 ? numberOf(words[4]) : -1),
                                              .end = Offset(numberOf(words[3]))};
-    beat({words[0]});
+    beat({words[0]}, {logs_[NodeId(numberOf(words[0]))][id]});
     return "";
   }
 

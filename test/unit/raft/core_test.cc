@@ -38,7 +38,7 @@ Options smallOptions() {
 
 // A core whose disk keeps everything at once, unless told to wait.
 struct Rig {
-  Options options = smallOptions();
+  Options options;
   Core core;
   std::vector<Entry> disk;
   Position start;
@@ -48,8 +48,9 @@ struct Rig {
   Instant now{};
 
   explicit Rig(int voters) : Rig(votersOf(voters)) {}
-  explicit Rig(const Membership& members)
-      : core(options, Start{.self = replicaOf(1), .hardState = {}, .snapshot = {.members = members}, .logStart = {}}, 1,
+  explicit Rig(const Membership& members, Options with = smallOptions())
+      : options(with),
+        core(options, Start{.self = replicaOf(1), .hardState = {}, .snapshot = {.members = members}, .logStart = {}}, 1,
              Instant()) {}
 
   void perform(const Write& write) {
@@ -338,4 +339,20 @@ TEST_CASE("Voters get each entry at once, and observers take turns") {
   CHECK(receiversOfNextEntry() == std::vector{2, 3, 7, 8});
   rig.pump();
   for (int id = 2; id <= 9; ++id) CHECK(rig.core.progressOf(NodeId(id))->next == 4);
+}
+
+TEST_CASE("An overloaded leader repeats a lost append long before its leader timeout") {
+  Options options = smallOptions();
+  options.leaderTimeout = 1h;
+  Rig rig(votersOf(3), options);
+  rig.becomeLeader();
+  rig.step(2, rig.core.term(), AppendReply{.index = 1, .isAccepted = true, .hint = {}});
+  rig.core.setTimeoutFactor(5);
+  REQUIRE(rig.core.propose(Buffer(10)));
+  rig.pump();
+  rig.out.clear();
+  rig.tick(5 * options.electionTimeout);
+  CHECK(std::ranges::any_of(rig.out, [](const Message& message) {
+    return message.to == replicaOf(2) && std::holds_alternative<Append>(message.body);
+  }));
 }

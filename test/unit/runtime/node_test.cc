@@ -339,6 +339,8 @@ TEST_CASE("Overload: only repeated long delays extend timeouts, and not for long
   for (int i = 0; i < 1000; ++i) overload.addDelay(100ms, now += 100ms);
   CHECK(overload.timeoutFactor(now) == Overload::kFactorMax);
   CHECK(overload.timeoutFactor(now + 9s) == 1);
+  for (int i = 0; i < 10; ++i) overload.addDelay(5s, now += 5s);
+  CHECK(overload.timeoutFactor(now) == Overload::kFactorMax);
 }
 
 TEST_CASE("Shard: long turns extend the timeouts") {
