@@ -21,6 +21,7 @@ namespace mq::kafka {
 namespace {
 
 constexpr size_t kTurnBytesMax = 1 << 20;      // read from one client before others get a look
+constexpr size_t kTurnRequestsMax = 64;        // likewise
 constexpr size_t kGatherBytesMax = 256 << 10;  // written at a time
 constexpr size_t kGatherAnswersMax = 64;
 constexpr size_t kUnsentBytesMax = 256 << 10;      // of encoded answers; with more the client is not served further
@@ -29,6 +30,11 @@ constexpr uint64_t kSlowestBytesPerSecond = 64 << 10;  // a frame may take longe
 // While other clients wait for the memory that a response holds, its client has this long, plus a second per MiB.
 constexpr Duration kReadUnderPressureWithin = 5s;
 constexpr Duration kThrottleCheckEvery = 1s;  // a throttled client resumes this soon after its quota has changed
+
+// Resolves after the loop has written what this turn has produced, and has looked at its other sockets.
+kj::Promise<void> yieldToOthers(Shard& shard) {
+  return kj::evalLast([&shard] { return shard.after(0ms); });
+}
 
 size_t plainBytesOf(const Response& response) {
   size_t bytes = 0;
@@ -234,7 +240,7 @@ void Connection::reject(const std::string& mistake) {
 }
 
 Co<void> Connection::receive() {
-  size_t readThisTurn = 0;
+  size_t readThisTurn = 0, startedThisTurn = 0;
   bool isAdmitted = false;  // the next frame may start as soon as it is whole
   for (;;) {
     if (isLoggingIn_) {  // the last step decides how the next frame is read
@@ -261,6 +267,10 @@ Co<void> Connection::receive() {
         co_return;
       }
       isLoggingIn_ |= !login_.isOpen();
+      if (++startedThisTurn == kTurnRequestsMax) {
+        co_await yieldToOthers(server_.shard());
+        readThisTurn = startedThisTurn = 0;
+      }
       continue;
     }
     if (next == FrameReader::Next::mistake) {
@@ -284,15 +294,15 @@ Co<void> Connection::receive() {
     if (readThisTurn < kTurnBytesMax) {
       count = stream_->readNow(space, &open);
     } else {
-      co_await server_.shard().after(0ms);
-      readThisTurn = 0;
+      co_await yieldToOthers(server_.shard());
+      readThisTurn = startedThisTurn = 0;
       continue;
     }
     if (count == 0) {
       if (!open) break;
       if (reader_.partial() && !frameSince_) frameSince_ = server_.shard().now();
       count = co_await stream_->tryRead(space.data(), 1, space.size());
-      readThisTurn = 0;
+      readThisTurn = startedThisTurn = 0;
       if (count == 0) break;
       lastActive_ = server_.shard().now();
     }

@@ -4,6 +4,7 @@ import os
 import signal
 import socket
 import struct
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -128,3 +129,26 @@ def test_connection_limits_change_while_the_node_runs():
                 return second.closed(0.5)
         assert eventually(is_refused)
         assert first.create_topic("t", 1) == 0
+
+
+def test_writers_that_never_wait_do_not_starve_one_that_does():
+    writers = 64
+    requests = produce("flooded", 0, noise(10), 0, 1) * 1000
+    started, done = threading.Barrier(writers + 1), threading.Event()
+    with Node("--set", "shards=1") as node, ThreadPoolExecutor(writers) as pool:
+        def flood():
+            with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", node.port), 60) as connection:
+                started.wait(60)
+                while not done.is_set():
+                    connection.sendall(requests)
+
+        for topic in ("flooded", "t"):
+            node.mq("topic", "create", topic, "-p", "1")
+        try:
+            floods = [pool.submit(flood) for _ in range(writers)]
+            started.wait(60)
+            assert [append(node.port, "t", noise(10), -1) for _ in range(5)] == [0] * 5
+            assert not any(one.done() for one in floods)
+        finally:
+            done.set()
+            node.kill()
