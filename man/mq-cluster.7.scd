@@ -42,7 +42,7 @@ mq cluster events
 
 The voters replace the active controller at once if its process exits. A controller that is only silent stays active for *controller.quorum.fetch.timeout.ms* (2 seconds), so load and short pauses cause no election. For 30 seconds after a late heartbeat, the voters wait up to four times as long.
 
-An overloaded node waits up to five times as long before it takes another node's silence for a failure. This applies to the controller's office and to connections. *broker.session.timeout.ms* grows to at most three times its value, and a long pause of the controller does not count toward it. A node counts as overloaded while its event loop loses about a tenth of its time to delays of 25 ms or more, and for up to 9 seconds afterwards. It logs *node-overloaded* at both ends of that time. A process that exits is still noticed at once.
+An overloaded node waits up to five times as long before it takes another node's silence for a failure. This applies to the controller's office and to connections. *broker.session.timeout.ms* grows to at most three times its value, and a long pause of the controller does not count toward it. A node counts as overloaded while its event loop loses about a tenth of its time to delays of 25 ms or more, and for up to 9 seconds afterwards. Each shard decides this for itself. The first shard, which runs the controller, logs *node-overloaded* at both ends of that time. A process that exits is still noticed at once.
 
 A broker carries an admin request over to the next controller, within the request's timeout. The request takes effect once, and the client gets its usual response. After REQUEST_TIMED_OUT, the request may or may not have taken effect.
 

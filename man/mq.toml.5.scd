@@ -1132,14 +1132,15 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 
 *controller.quorum.fetch.timeout.ms*
 	The voters replace an active controller that is silent for this long, and at least for
-	controller.quorum.election.timeout.ms. After late heartbeats they wait up to four times as long. A
-	controller whose process has exited is replaced immediately.
+	controller.quorum.election.timeout.ms. Under load they wait up to five times as long. A controller
+	whose process has exited is replaced immediately.
 
 	Allowed: a number of milliseconds, at least 0. Default: 2000.
 
 *broker.session.timeout.ms*
 	The controller fences a broker that sends no heartbeat for this long and moves its leaderships. A
-	broker whose process has exited is fenced immediately.
+	broker whose process has exited is fenced immediately. An overloaded controller waits up to three
+	times as long.
 
 	Allowed: a number of milliseconds from 200 to 3600000. Default: 5000.
 

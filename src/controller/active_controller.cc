@@ -67,7 +67,7 @@ void ActiveController::beginLeading(int64_t term) {
   queue_.clear();
   isLeading_ = true;
   sessions_.begin(*local_.image(), shard_.now());
-  sessions_.wasSilent(std::exchange(predecessor_, kNoNode), shard_.now() - predecessorHeardAt_, shard_.timeoutFactor());
+  sessions_.wasSilent(std::exchange(predecessor_, kNoNode), shard_.now() - predecessorHeardAt_, timeoutFactor());
   if (local_.image()->clusterId().isZero()) {
     Uuid cluster = options_.clusterId.isZero() ? newId(shard_.random()) : options_.clusterId;
     tasks_.add(propose(planner_.bootstrap(cluster, *local_.image())).ignoreResult());
@@ -214,8 +214,8 @@ Co<void> ActiveController::watch(int64_t term) {
   while (leadsIn_ == term && !local_.isStopping()) {
     co_await fenceGone();
     const Duration silenceMax = std::max<Duration>(settings_.brokerSessionTimeoutMs * 1ms, kLiveWithin);
-    members_.dismissSilent(shard_.now() - silenceMax * shard_.timeoutFactor());
-    if (sessions_.reviewLogs(*decided_, shard_.now(), shard_.timeoutFactor())) reviewedAt_ = -1;
+    members_.dismissSilent(shard_.now() - silenceMax * timeoutFactor());
+    if (sessions_.reviewLogs(*decided_, shard_.now(), timeoutFactor())) reviewedAt_ = -1;
     if (isLeading_ && std::exchange(reviewedAt_, decided_->offset()) != decided_->offset()) {
       std::ignore = co_await decide([&](Now now) { return planner_.electUnclean(now); });
       std::ignore = co_await decide([&](Now now) { return planner_.forgetSettings(now); });
@@ -236,11 +236,14 @@ Co<void> ActiveController::watch(int64_t term) {
   }
 }
 
+// The limit keeps an election and a session together below the 30 s for which clients wait by default.
+int ActiveController::timeoutFactor() const { return std::min(shard_.timeoutFactor(), 3); }
+
 Duration ActiveController::balanceEvery() const { return std::chrono::seconds(settings_.leaderImbalanceCheckSeconds); }
 
 Co<void> ActiveController::fenceGone() {
   if (!isLeading_) co_return;
-  const auto gone = sessions_.gone(*decided_, shard_.now(), shard_.timeoutFactor());
+  const auto gone = sessions_.gone(*decided_, shard_.now(), timeoutFactor());
   for (const auto& [id, why] : gone) {
     if (decided_->broker(id)->stopping)
       shard_.log().info("broker-fenced", "broker {}: it has shut down", id);
@@ -272,7 +275,8 @@ struct ActiveController::Dispatch {
     return self.decide([&planner = self.planner_](Now now) { return planner.allocateProducerIds(now); }, ticket);
   }
   Answer operator()(const BrokerRegistration& r) const {
-    if (auto ok = self.sessions_.open(*self.decided_, r, self.shard_.now()); !ok) return Result<Answered>(ok.failure());
+    if (auto ok = self.sessions_.open(*self.decided_, r, self.shard_.now(), self.timeoutFactor()); !ok)
+      return Result<Answered>(ok.failure());
     return plan(&Planner::registerBroker, r);
   }
   Answer operator()(const BrokerHeartbeat& r) const {
@@ -352,8 +356,9 @@ Co<Result<Answered>> ActiveController::electLeaders(ElectLeadersRequest request,
     return std::ranges::any_of(made.response.partitions,
                                [](const auto& one) { return one.result.errorCode() == Error::leaderNotAvailable; });
   };
-  const Instant end = shard_.now() + 2 * LogReports::kDueWithin * shard_.timeoutFactor();
-  while (request.unclean && isLeading_ && !local_.isStopping() && shard_.now() < end && lacksReport())
+  const Instant began = shard_.now();
+  auto isOverdue = [&] { return shard_.now() - began >= LogReports::kDueWithin * (timeoutFactor() + 1); };
+  while (request.unclean && isLeading_ && !local_.isStopping() && !isOverdue() && lacksReport())
     co_await shard_.after(kWatchEvery);
   co_return co_await decide([&](Now now) { return planner_.electLeaders(now, request); }, ticket);
 }

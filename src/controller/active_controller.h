@@ -53,6 +53,7 @@ class ActiveController final : private Members::Office {
 
   void beginLeading(int64_t term);
   Co<void> watch(int64_t term);
+  int timeoutFactor() const;
   Duration balanceEvery() const;
   Result<void> mayDecide(Ticket ticket) const;
   Co<Result<Answered>> changeVoter(const ChangeVoterRequest& request);

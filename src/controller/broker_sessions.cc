@@ -6,9 +6,6 @@
 
 namespace mq::controller {
 
-// The limit keeps an election and a session together below the 30 s for which clients wait by default.
-Duration BrokerSessions::timeout(int factor) const { return timeout_ * std::min(factor, 3); }
-
 std::optional<Instant> BrokerSessions::refusedAt(NodeId node) const {
   return peers_ && node != self_ ? peers_->refusedAt(node) : std::nullopt;
 }
@@ -28,15 +25,16 @@ void BrokerSessions::begin(const metadata::Image& image, Instant now) {
 // More than half of the session remains, which is at least one heartbeat interval.
 void BrokerSessions::wasSilent(NodeId node, Duration silence, int timeoutFactor) {
   if (auto heard = heard_.find(node); heard != heard_.end())
-    heard->second -= std::min(silence, timeout(timeoutFactor) * 2 / 5);
+    heard->second -= std::min(silence, timeout_ * timeoutFactor * 2 / 5);
 }
 
-Result<void> BrokerSessions::open(const metadata::Image& image, const BrokerRegistration& registration, Instant now) {
+Result<void> BrokerSessions::open(const metadata::Image& image, const BrokerRegistration& registration, Instant now,
+                                  int timeoutFactor) {
   const metadata::Broker* present = image.broker(registration.id);
   const bool isAnother = peers_ && present && !present->fenced && present->incarnation != registration.incarnation &&
                          present->directories != registration.directories;
   auto heard = heard_.find(registration.id);
-  if (isAnother && heard != heard_.end() && now - heard->second <= timeout_)
+  if (isAnother && heard != heard_.end() && now - heard->second <= timeout_ * timeoutFactor)
     return failure(Error::duplicateBrokerRegistration,
                    "broker id {} is in use by a broker with another data directory that is running or has just stopped",
                    registration.id);
@@ -69,7 +67,7 @@ std::map<NodeId, std::string> BrokerSessions::gone(const metadata::Image& image,
     const Instant heard = heard_.try_emplace(id, now).first->second;
     if (refusedAt(id) > heard) {
       gone[id] = broker->stopping ? "it was shut down" : kProcessEnded;
-    } else if (now - heard > timeout(timeoutFactor)) {
+    } else if (now - heard > timeout_ * timeoutFactor) {
       gone[id] = fmt::format("{} for {} ms", kNoHeartbeat, (now - heard) / 1ms);
     }
   }

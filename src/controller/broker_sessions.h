@@ -19,7 +19,8 @@ class BrokerSessions {
   // After begin(): the former controller has already used up a part of its session as a broker.
   void wasSilent(NodeId node, Duration silence, int timeoutFactor);
   // duplicateBrokerRegistration: the same id with other data, while the one before lives.
-  Result<void> open(const metadata::Image& image, const BrokerRegistration& registration, Instant now);
+  Result<void> open(const metadata::Image& image, const BrokerRegistration& registration, Instant now,
+                    int timeoutFactor);
   void renew(const metadata::Image& image, const BrokerHeartbeat& heartbeat, Instant now);
   // This process stood still for so long, and could not hear anybody.
   void excuse(Duration stall, Instant now);
@@ -33,7 +34,6 @@ class BrokerSessions {
   }
 
  private:
-  Duration timeout(int factor) const;
   std::optional<Instant> refusedAt(NodeId node) const;
 
   const NodeId self_;
