@@ -18,13 +18,13 @@ _perf/sizing.py_ in the source writes 200 MB of 1 KB records to three brokers wi
 
 *./dev bench fleet --offsets 100000000* runs 60 brokers and 3 controllers with one shard each:
 
-- Without topics, the idle cluster takes 0.13 cores, and a node at most 44 MB.
-- With 30,000 partitions, it takes 0.20 cores, and a node at most 64 MB.
-- The partitions of a killed broker have new leaders after 0.3 s.
+- Without topics, the idle cluster takes 0.16 cores, and a node at most 42 MB.
+- With 30,000 partitions, it takes 0.22 cores, and a node at most 61 MB.
+- The partitions of a killed broker have new leaders after 0.4 s.
 - 100 million offsets take 53 bytes of memory each.
-- After *kill -9* of all nodes, the cluster is healthy in 165 s, and a node takes up to 395 MB.
+- After *kill -9* of all nodes, the cluster is healthy in 150 s, and a node takes up to 375 MB.
 
-While all brokers compact or load those offsets, a controller gets a few percent of a core. It then fences live brokers and can lose its office. So give controllers their own cores.
+While all brokers compact or load those offsets, a controller gets a few percent of a core. It keeps its office, but it notices a silent node later; see *mq-cluster*(7). So give controllers their own cores.
 
 # THE ESTIMATE
 
