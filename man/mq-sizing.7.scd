@@ -24,7 +24,7 @@ _perf/sizing.py_ in the source writes 200 MB of 1 KB records to three brokers wi
 - 100 million offsets take 53 bytes of memory each.
 - After *kill -9* of all nodes, the cluster is healthy in 150 s, and a node takes up to 375 MB.
 
-While all brokers compact or load those offsets, a controller gets a few percent of a core. It keeps its office, but it may fence a slow broker. It also notices a silent node later; see *mq-cluster*(7). So give controllers their own cores.
+While all brokers compact or load those offsets, a controller gets a few percent of a core. It stays active, but it may fence a slow broker. It also notices a silent node later; see *mq-cluster*(7). So give controllers their own cores.
 
 # THE ESTIMATE
 

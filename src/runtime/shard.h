@@ -99,7 +99,7 @@ class Shard {
   // built on this shard is destroyed.
   virtual void atEnd(Task task) = 0;
   virtual const TurnStats& turns() const = 0;
-  // Multiplies every timeout after which another node counts as failed. It is above 1 under overload (overload.h).
+  // Multiplies the timeouts of links, elections and broker sessions. It is above 1 under overload (overload.h).
   virtual int timeoutFactor() const { return 1; }
 
   // Resolves a moment after `wait` from now (never before). Takes any value: a wait is cut to [0, 100 years].
