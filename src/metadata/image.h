@@ -81,7 +81,8 @@ struct Feature {
 // Level 2: users, ACLs, quotas and tiered partitions in the metadata log.
 inline constexpr char kClusterVersion[] = "cluster.version";
 inline constexpr int16_t kClusterVersionSecurityAndTiers = 2;
-inline constexpr int16_t kClusterVersionMax = 2;
+inline constexpr int16_t kClusterVersionDisksAndLinks = 3;
+inline constexpr int16_t kClusterVersionMax = 3;
 // Level 1: share groups. Level 2: their dead letters.
 inline constexpr char kShareVersion[] = "share.version";
 inline constexpr int16_t kShareVersionDeadLetters = 2;
