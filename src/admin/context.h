@@ -18,6 +18,10 @@
 #include "runtime/shard.h"
 #include "security/acl/authorizer.h"
 
+namespace mq::link {
+class Copier;
+}
+
 namespace mq::security {
 class CredentialChecker;
 class QuotaLedger;
@@ -57,6 +61,7 @@ struct ContextOptions {
   // These two ask other brokers (api/group_survey.h). Called on the given shard. May be null.
   std::function<kj::Promise<std::vector<int64_t>>(Shard&, const std::vector<TopicPartition>&)> highWatermarks = nullptr;
   std::function<kj::Promise<Result<void>>(Shard&, const Principal&, const std::string& type)> checkNoGroups = nullptr;
+  std::vector<link::Copier*> copiers = {};  // by shard
 };
 
 class Context {
@@ -103,6 +108,7 @@ class Context {
   coordinator::TransactionCoordinator& transactionsOf(uint32_t shard) { return *shards_[shard].transactions; }
   coordinator::TransactionGate& gateOf(uint32_t shard) { return *shards_[shard].gate; }
   share::Service& sharesOf(uint32_t shard) { return *options_.shares[shard]; }
+  link::Copier& copierOf(uint32_t shard) { return *options_.copiers[shard]; }
   tier::Tiering* tieringOf(uint32_t shard) { return options_.tiering.empty() ? nullptr : options_.tiering[shard]; }
   const std::vector<coordinator::CoordinatorShard>& coordinators() const { return shards_; }  // by shard
 

@@ -30,6 +30,10 @@ namespace mq::kafka {
 class Server;
 }
 
+namespace mq::link {
+class Copier;
+}
+
 namespace mq::security {
 class CredentialChecker;
 class QuotaLedger;
@@ -131,6 +135,7 @@ struct NodeParts {
   std::vector<coordinator::CoordinatorShard> coordinators;
   std::vector<share::Service*> shares;
   std::vector<tier::Tiering*> tiering;
+  std::vector<link::Copier*> copiers;
   std::vector<kafka::Server*> servers;
   api::Service* api = nullptr;  // null unless the node serves as a broker
 

@@ -379,6 +379,65 @@ struct AlterSecurityResponse {
   bool hadFirstAdmin = false;                                // nothing was done
 };
 
+// A change of one link, as one log entry: all of it or nothing. Repeating a change that was made succeeds.
+// Each kind reads `link.name` and the fields that its comment names. A change of a topic's state raises its epochs.
+struct AlterLinkRequest {
+  enum class Kind : uint8_t {
+    create,  // link. For a link that exists with the same source, it replaces the patterns and the rate
+    remove,  // its topics become `detached`
+    // name, sourceId, configs, and every partition's sourceEpoch. Creates the topics, or adds partitions to them
+    addTopics,
+    // name, sourceId, and every partition's sourceEpoch and offset. Existing topics become copies, and their replicas
+    // set aside what they have from `offset` on
+    follow,
+    pause,          // name. following -> stopped
+    resume,         // name. stopped -> following, or returning -> promoted
+    rewind,         // name. Truncates the partitions that have diverged, and resumes
+    copyAnew,       // name. Empties the partitions that have stopped the topic (all, if none has), and resumes
+    setVerified,    // name, and some partitions' offset
+    setFence,       // name, fence
+    promote,        // time, name, and every partition's offset. Only isForced promotes a topic that a fault has stopped
+    beginReturn,    // name. promoted -> returning
+    finishReturn,   // name. returning -> returned
+    detach,         // name. The topics leave the link
+    releaseGroups,  // groups: they have moved
+    reclaimGroups,  // groups: they run at the source again
+
+    // From replicas: name, id, and some partitions' leaderEpoch. Items that are out of date are skipped.
+    stop,         // reason, detail, offset, end
+    raiseEpoch,   // sourceEpoch
+    setComplete,  // time
+    restart,      // empties partitions that may have missed tombstones
+    truncated,    // broker: it has carried out the Truncation of that leaderEpoch
+  };
+  struct Partition {
+    int32_t index = 0;
+    LeaderEpoch sourceEpoch = kNoLeaderEpoch;
+    Offset offset{-1};
+    Offset end{-1};
+    LeaderEpoch leaderEpoch = kNoLeaderEpoch;
+    WallMs time = kNoTimestamp;
+  };
+  struct Topic {
+    std::string name = {};
+    TopicId id = {};  // in this cluster; zero: whichever has the name
+    TopicId sourceId = {};
+    std::vector<ConfigEntry> configs = {};
+    std::vector<Partition> partitions = {};
+    metadata::StopReason reason = metadata::StopReason::none;
+    std::string detail = {};
+    metadata::SourceFence fence = metadata::SourceFence::none;
+  };
+  Kind kind = Kind::create;
+  metadata::Link link = {};
+  std::vector<Topic> topics = {};
+  std::vector<std::string> groups = {};
+  NodeId broker = kNoNode;
+  WallMs time = kNoTimestamp;
+  bool isForced = false;
+  bool validateOnly = false;
+};
+
 // All of them as one, for the way to the controller of another node.
 struct AllocateProducerIdsRequest {};
 using Request =
@@ -386,7 +445,7 @@ using Request =
                  UpdateFeaturesRequest, EnsureTopicsRequest, AllocateProducerIdsRequest, BrokerRegistration,
                  BrokerHeartbeat, AlterPartitionsRequest, ElectLeadersRequest, AlterReassignmentsRequest,
                  UnregisterBrokerRequest, ChangeVoterRequest, DescribeQuorumRequest, WithdrawReplicasRequest,
-                 NodeSettings, AlterTierRequest, RestoreTopicRequest, AlterSecurityRequest>;
+                 NodeSettings, AlterTierRequest, RestoreTopicRequest, AlterSecurityRequest, AlterLinkRequest>;
 using Response =
     std::variant<CreateTopicsResponse, DeleteTopicsResponse, CreatePartitionsResponse, AlterConfigsResponse,
                  EnsureTopicsResponse, ProducerIdBlock, RegisteredBroker, BrokerState, AlterPartitionsResponse,

@@ -19,6 +19,7 @@
 
 #include "base/address.h"
 #include "base/types.h"
+#include "metadata/links.h"
 #include "metadata/security_state.h"
 #include "metadata/sorted_map.h"
 #include "metadata/tier_head.h"
@@ -188,6 +189,7 @@ class Image {
   }
   int64_t nextProducerId() const { return nextProducerId_; }
   const SecurityState& security() const { return security_; }
+  const LinkState& links() const { return *links_; }
 
   const TierHeadRef& tierHead(const TopicIdPartition& id) const;  // never null; a default head if there is none
   const SortedMap<TopicIdPartition, TierHeadRef>& tierHeads() const { return tierHeads_; }
@@ -211,6 +213,7 @@ class Image {
   std::map<std::string, int16_t> features_;
   int64_t nextProducerId_ = 0;
   SecurityState security_;
+  std::shared_ptr<const LinkState> links_ = std::make_shared<const LinkState>();
   std::shared_ptr<const std::vector<TopicId>> deletedTopics_ = std::make_shared<const std::vector<TopicId>>();
   ConfigsRef none_ = std::make_shared<const Configs>();
   SortedMap<TopicIdPartition, TierHeadRef> tierHeads_;
@@ -233,10 +236,11 @@ struct Delta {
   bool features = false;
   std::vector<TopicIdPartition> tierHeads;  // new or changed ones of partitions that exist, ascending
   bool security = false;                    // ACLs, users or quotas may have changed
+  bool links = false;                       // LinkState may have changed
 
   bool empty() const {
     return created.empty() && deleted.empty() && changed.empty() && configs.empty() && brokers.empty() && !features &&
-           tierHeads.empty() && !security;
+           tierHeads.empty() && !security && !links;
   }
 };
 using DeltaRef = std::shared_ptr<const Delta>;

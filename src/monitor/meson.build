@@ -41,7 +41,7 @@ monitor_sources = files(
   'rules/transactions.cc',
   'silences.cc',
 )
-monitor_uses = [admin_dep, formats_dep, json_dep]
+monitor_uses = [admin_dep, link_dep, formats_dep, json_dep]
 # clang 19 warns of a deprecated call inside libstdc++ 12's stable_sort.
 monitor_lib = static_library('monitor', custom_target(kwargs: joined, input: monitor_sources),
   cpp_args: cpp.get_supported_arguments('-Wno-deprecated-declarations'), override_options: cold_options,
