@@ -20,7 +20,7 @@
 #include "coordinator/coordinator_shard.h"
 #include "runtime/coro.h"
 #include "runtime/tls_context.h"
-#include "storage/log_directory.h"
+#include "storage/disks.h"
 
 namespace mq::api {
 class Service;
@@ -116,8 +116,8 @@ struct NodeParts {
   RecoveryProgress recovered;
   std::function<void(RecoveryProgress)> onProgress;
 
-  std::optional<storage::LogDirectory> openDirectory;  // set before build()
-  storage::LogDirectory& directory() { return *openDirectory; }
+  std::unique_ptr<storage::Disks> disks;  // open before build()
+  storage::LogDirectory& directory() const { return disks->home(); }
   std::vector<ShardBase*> shards;
 
   TlsPortsByName tlsPorts;  // by listener name, or security::kPeerPort or kHttpPort

@@ -23,6 +23,10 @@
 
 namespace mq {
 
+// Numbers the disks of a node while its process lives. Each has pools of its own (Shard::offloadTo).
+using DiskIndex = uint32_t;
+inline constexpr DiskIndex kHomeDisk = 0;
+
 // The front of a range of a file whose end is held in memory. Either `pieces` or `onDisk` tells of it.
 struct FileFront {
   std::vector<Bytes> pieces;
@@ -56,6 +60,7 @@ class File {
   // Starts to read the range into the page cache, and promises nothing.
   virtual void readAhead(uint64_t /*offset*/, uint64_t /*length*/) const {}
   virtual uint64_t size() const = 0;
+  virtual DiskIndex disk() const { return kHomeDisk; }
   virtual WallMs created() const { return kNoTimestamp; }  // if the file system tells
   virtual int descriptor() const = 0;  // for sendfile; -1 in simulation (the fake socket then uses read())
   // Where the first bytes of the range are at this moment. A user of descriptor() asks this first.
@@ -92,6 +97,11 @@ struct DiskSpace {
   bool isInMemory = false;  // tmpfs: a sync costs nothing and protects nothing
 };
 
+struct Mount {
+  uint64_t device = 0;  // 0: unknown
+  bool isRoot = false;  // the path is the mount point
+};
+
 // Held: no other process can lock the same path. The system releases it when the process ends, however it ends.
 class FileLock {
  public:
@@ -115,6 +125,8 @@ class FileSystem {
   virtual void rename(const std::string& from, const std::string& to) = 0;  // replaces `to`
   virtual void syncDirectory(const std::string& path) = 0;  // makes creates, renames and removes in it durable
   virtual DiskSpace space(const std::string& path) = 0;
+  virtual Mount mountOf(const std::string& /*path*/) { return {}; }
+  virtual void setModified(const std::string& /*path*/, WallMs /*time*/) {}
   // nullopt: another process holds it (its pid in *holder if known).
   virtual std::optional<std::unique_ptr<FileLock>> lock(const std::string& path, int64_t* holder) = 0;
 

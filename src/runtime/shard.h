@@ -91,6 +91,13 @@ class Shard {
   // Runs the job on a pool thread, then `done` in a turn of this shard. Jobs of one pool may run at the same time and
   // in any order. A job must not touch the shard; it owns, or shares by FileRef, whatever it uses.
   virtual void offload(Pool pool, Task job, Task done) = 0;
+  // The same for a job that uses a disk. Each disk has its own sync, read, background and journal threads.
+  virtual void offloadTo(DiskIndex /*disk*/, Pool pool, Task job, Task done) {
+    offload(pool, std::move(job), std::move(done));
+  }
+  // Calls `check` at this interval on a thread of its own, also while every loop is stuck, until the result is dropped.
+  // If it returns false, the process ends at once with exit code 1. The simulation never calls it.
+  virtual kj::Own<void> startWatchdog(Duration /*interval*/, std::function<bool()> /*check*/) { return {}; }
 
   // Owns the promise until it ends or the shard stops; a failure is logged. An object's own background work belongs
   // into its Tasks instead, so that it ends with the object.
@@ -106,7 +113,7 @@ class Shard {
   kj::Promise<void> after(Duration wait);
   // The job's result or exception, on this shard. Dropping the promise lets the job run to its end unobserved.
   template <class Job>
-  auto run(Pool pool, Job job) -> kj::Promise<decltype(job())>;
+  auto run(Pool pool, Job job, DiskIndex disk = kHomeDisk) -> kj::Promise<decltype(job())>;
   // fn() or fn(there) on the other shard, its result (or that of the promise it returns) or exception here. A plain
   // function makes no promise there. Dropping the promise lets fn run to its end unobserved. fn is destroyed at home.
   template <class Fn>
@@ -116,6 +123,7 @@ class Shard {
   kj::Promise<T> within(Duration limit, kj::Promise<T> promise);
 
  protected:
+  friend class DiskShard;
   virtual Shard& at(uint32_t shard) = 0;  // another shard of this node: for tasks that run there
 };
 

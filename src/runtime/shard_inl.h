@@ -105,7 +105,7 @@ struct Call {
 namespace mq {
 
 template <class Job>
-auto Shard::run(Pool pool, Job job) -> kj::Promise<decltype(job())> {
+auto Shard::run(Pool pool, Job job, DiskIndex disk) -> kj::Promise<decltype(job())> {
   using T = decltype(job());
   struct Run {
     explicit Run(Job&& j) : job(std::move(j)) {}
@@ -115,7 +115,8 @@ auto Shard::run(Pool pool, Job job) -> kj::Promise<decltype(job())> {
   auto run = std::make_unique<Run>(std::move(job));
   Run& there = *run;
   auto promise = kj::newAdaptedPromise<T, typename shard_detail::Outcome<T>::Waiter>(run->outcome);
-  offload(pool, [&there] { there.outcome.fillFrom(there.job); }, [run = std::move(run)] { run->outcome.settle(); });
+  offloadTo(
+      disk, pool, [&there] { there.outcome.fillFrom(there.job); }, [run = std::move(run)] { run->outcome.settle(); });
   return promise;
 }
 

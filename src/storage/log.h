@@ -161,6 +161,13 @@ struct RetentionLimits {
   std::optional<int64_t> bytes;  // instead of retention.bytes
 };
 
+// Whether a log is offline because of its disk, on a node that goes on without that disk.
+enum class Absence : uint8_t {
+  none,
+  away,       // the disk may return at a later start. Nothing that the log reports of its offsets is to be believed
+  forgotten,  // the same, but an operator has given the disk up
+};
+
 class Log final {
  public:
   explicit Log(std::unique_ptr<LogParts> parts);
@@ -181,6 +188,10 @@ class Log final {
   const std::vector<EpochStart>& epochs() const;
   LeaderEpoch lastEpoch() const;                            // of the last batch; -1: none
   const std::optional<std::string>& offlineReason() const;  // set: unusable, and why
+
+  Absence absence() const;
+  DiskIndex disk() const;  // the home, until the log gets its first file
+  bool isMoving() const;   // to another disk; meanwhile it is not compacted or repaired, and refuses prepend()
 
   // The first offset of lastEpoch(); the log start if there is no epoch.
   Offset lastEpochStart() const;

@@ -1,5 +1,5 @@
 // LogDirectory: one data directory, owned by this process, this cluster and this node; and LogShard: one shard's logs
-// in it.
+// in it, or in all directories of the node (disks.h).
 //
 //   mq-directory                      format version, cluster id, node id, directory id (identity_file.h)
 //   .lock                             flock, held while the process lives
@@ -79,6 +79,7 @@ enum class Removal : uint8_t {
   topicDeleted,  // by a committed record
   reassigned,    // by a committed record that is newer than the files, and other replicas have all committed records
   damaged,       // the replica is copied again
+  replaced,      // it was copied again while this disk was away
   unproven,      // the records may exist nowhere else, so health reports them
 };
 // `isListed`: the list of partitions names the log, so this node has written it.
@@ -87,7 +88,8 @@ using RemovalOf = std::function<Removal(const TopicIdPartition&, bool isListed)>
 // Whether the metadata log has committed the deletion of the topic. Called on shard 0.
 using WasDeleted = std::function<bool(const TopicId&, bool isListed)>;
 
-class ShardLogs;
+class Disks;
+class ShardDisks;
 
 class LogDirectory {
  public:
@@ -128,7 +130,9 @@ class LogDirectory {
   struct State;  // log_directory_state.h
 
  private:
+  friend class Disks;
   friend class LogShard;
+  explicit LogDirectory(std::unique_ptr<State> state);
   std::unique_ptr<State> state_;
 };
 
@@ -162,13 +166,14 @@ class LogShard {
 
   // On its own shard, which may be any; the directory has been constructed on shard 0.
   LogShard(Shard& shard, LogDirectory& directory);
+  LogShard(Shard& shard, Disks& disks);
   ~LogShard();
   KJ_DISALLOW_COPY(LogShard);
 
   // Opens a log: one without files at once, one with files after recovery. A log whose files are damaged below its
-  // durable mark, or missing, opens too: offlineReason() then says what and where. KAFKA_STORAGE_ERROR when the
-  // directory is offline. The Log belongs to this LogShard and lives until remove() resolves or the LogShard goes;
-  // after close() it takes nothing any more.
+  // durable mark, or missing, opens too: offlineReason() then says what and where. So does one whose disk is away.
+  // KAFKA_STORAGE_ERROR when the home is offline. The Log belongs to this LogShard and lives until remove() resolves or
+  // the LogShard goes; after close() it takes nothing any more.
   //
   // While a log of another topic id is open under this name, on any shard, the call waits for its removal. Files of
   // another topic id are deleted if `wasDeleted` says so, and go to quarantine otherwise.
@@ -181,27 +186,30 @@ class LogShard {
 
   // Deletes a partition's data for good: what is in flight fails with UNKNOWN_TOPIC_OR_PARTITION, the directory is
   // renamed, the list synced (then this resolves), the files unlinked off the loop. Fine if there are no files. Also
-  // for a partition that is not open.
+  // for a partition that is not open. A log that is away is given up instead: its files are never served again.
   kj::Promise<void> remove(TopicPartition name, TopicId topic, Removal how);
   // For a log that is offline: stores a higher log start, up to its recovery point (-1: that one), and returns it.
   kj::Promise<Result<Offset>> trimDamaged(TopicPartition name, TopicId topic, Offset start);
   // Closes such a log and keeps its files, so that open() recovers it again.
   kj::Promise<void> forget(TopicPartition name, TopicId topic);
 
-  bool writable() const;       // false at the free-disk floor
-  bool refusesWrites() const;  // at the floor, or a write found no space within the last seconds
+  bool writable() const;                               // false if a disk is at its free-space floor
+  bool refusesWrites() const;                          // that, or a write found no space within the last seconds
+  kj::Promise<bool> hasRoomForRefill(uint64_t bytes);  // a disk that takes new replicas stays under 80% with them
   // One line for each partition of the node with records that were set aside (set_aside.h). Empty but on shard 0.
   std::vector<std::string> setAside() const;
-  const std::optional<std::string>& offlineReason() const;
-  void onOffline(std::function<void(const std::string& reason)> call);
-  Figures figures() const;
-  int checkLogs();  // LogWatch::check(); call it at a fixed interval
+  const std::optional<std::string>& offlineReason() const;  // of the home
+  DiskIndex diskCount() const;                              // it grows when a disk is replaced
+  const std::string& pathOf(DiskIndex disk) const;          // a replaced disk and its successor have the same
+  Figures figures(DiskIndex disk = kHomeDisk) const;
+  // LogWatch::check() on each disk; call it at a fixed interval. Returns the home's result: other disks fail alone.
+  int checkLogs();
 
   // Flushes, syncs, seals the state of every log, so that the next start scans nothing.
   kj::Promise<void> close();
 
  private:
-  std::unique_ptr<ShardLogs> logs_;
+  std::unique_ptr<ShardDisks> disks_;
 };
 
 }  // namespace mq::storage

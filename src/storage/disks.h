@@ -1,0 +1,118 @@
+// Disks: the log directories of a node, and which replica is on which. README.md in disks/ has the design.
+//
+// It lives on shard 0, and only that shard may call it. It outlives the LogShards. With one directory it adds no file,
+// thread or request to what LogDirectory does.
+#pragma once
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "storage/log_directory.h"
+
+namespace mq::storage {
+
+struct DisksOptions {
+  Options home;                    // the other disks take these too; memory and descriptors are divided among them
+  std::vector<std::string> paths;  // log.dirs, absolute and normal as the home's path is; empty: the home alone
+  Duration failureTimeout = 30s;
+};
+
+struct DisksTuning {
+  Tuning directory;
+  std::vector<std::string> cordoned;  // paths, or "*"
+  uint64_t moveBytesPerSecond = UINT64_MAX;
+};
+
+enum class DiskState : uint8_t {
+  online,
+  failed,     // by an I/O error; the next start tries it again
+  hung,       // a call took too long; no start touches it until retry()
+  missing,    // the start did not find it, or could not open it
+  forgotten,  // given up; an empty directory at its path becomes a new disk
+};
+
+struct DiskStatus {
+  DiskIndex index = 0;
+  std::string path;
+  Uuid id;
+  DiskState state = DiskState::online;
+  std::string reason;  // unless it is online
+  bool isHome = false;
+  bool isConfigured = true;  // log.dirs names it
+  bool isCordoned = false;   // also set if log.dirs does not name it
+  DiskShortage shortage = DiskShortage::none;
+  DirectoryUsage usage;  // zero unless it is online
+  uint64_t floorBytes = 0;
+  uint64_t fileSystem = 0;  // equal for directories that share their space; 0: unknown
+};
+
+struct ReplicaOnDisk {
+  TopicIdPartition id;
+  TopicPartition name;
+  DiskIndex disk = 0;
+  uint64_t bytes = 0;    // unknown, and perhaps 0, on a disk that is not online
+  bool isPlaced = true;  // false: it has never had records, and `disk` is only one that could take it
+};
+
+struct MoveStatus {
+  TopicIdPartition id;
+  TopicPartition name;
+  DiskIndex from = 0, to = 0;
+  bool isRunning = false;  // otherwise it waits for another move to its target, or it has failed
+  uint64_t copiedBytes = 0, totalBytes = 0;
+  int64_t offsetLag = 0;
+  std::optional<Failure> failure;  // it is over; this stays until the next request for the replica
+};
+
+class Disks {
+ public:
+  // Each of the two may refuse the start as LogDirectory does. Only isSeveral() and close() may precede open()'s end.
+  Disks(Shard& shard0, DisksOptions options, DirectoryOwner owner);
+  kj::Promise<void> open();
+  ~Disks() noexcept(false);
+  KJ_DISALLOW_COPY(Disks);
+
+  bool isSeveral() const;  // the node has, or misses, a disk besides its home
+  LogDirectory& home() const { return directory(kHomeDisk); }
+  LogDirectory& directory(DiskIndex disk) const;
+  // Without a home that neither takes nor has logs, and without forgotten disks that were replaced or left log.dirs.
+  std::vector<DiskStatus> status() const;
+  kj::Promise<std::vector<ReplicaOnDisk>> replicas();  // those that are open, also on disks that are not online
+  std::vector<MoveStatus> moves() const;
+  // The replicas on disks that are not online. Before settleUnknown(), some may no longer be assigned to the node.
+  std::vector<TopicIdPartition> away() const;
+
+  // As in LogDirectory, over the disks that are online.
+  bool wasClean() const;
+  bool wasAltered() const;        // also: a disk has missed a run of the node, or a replica was moved by hand
+  size_t partitionCount() const;  // with those that are away
+  DiskShortage shortage() const;  // of the disk with the least
+  kj::Promise<void> adopt(Uuid clusterId);
+  void tune(const DisksTuning& tuning);
+  kj::Promise<void> settleUnknown(RemovalOf removalOf);  // moves run from then on
+  kj::Promise<void> close();
+
+  // Set if the node can hold no log any more: its home has failed, or no disk of log.dirs is left.
+  const std::optional<std::string>& offlineReason() const;
+  kj::Promise<std::string> whenOffline();
+
+  // Resolves once the request is stored. The replica's present disk cancels a move. Errors:
+  //   LOG_DIR_NOT_FOUND           the path is no disk
+  //   KAFKA_STORAGE_ERROR         one of the two disks is not online, or the target has no room
+  //   INVALID_REPLICA_ASSIGNMENT  the target is cordoned
+  //   REPLICA_NOT_AVAILABLE       the replica is not here; it goes to that disk if it arrives before a restart
+  kj::Promise<Result<void>> move(TopicIdPartition id, std::string path);
+  // Both: LOG_DIR_NOT_FOUND, or INVALID_REQUEST for a disk in another state. They may be repeated.
+  kj::Promise<Result<void>> forget(std::string path);  // one that is not online; its logs become Absence::forgotten
+  kj::Promise<Result<void>> retry(std::string path);   // the next start opens a hung disk again
+
+  struct State;  // disks/state.h
+
+ private:
+  friend class LogShard;
+  std::unique_ptr<State> state_;
+};
+
+}  // namespace mq::storage
