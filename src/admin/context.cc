@@ -109,4 +109,11 @@ Co<void> Context::whenOpened() {
   for (auto& opened : shards) co_await opened.exclusiveJoin(deadline.addBranch());
 }
 
+bool Context::mayBeLinked(const std::string& group) const {
+  const metadata::LinkState& links = image().links();
+  for (const auto& [name, link] : links.byName)
+    if (!link.groups.empty() && !links.hasMoved(name, group)) return options_.admitGroup != nullptr;
+  return false;
+}
+
 }  // namespace mq::admin

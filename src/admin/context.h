@@ -20,7 +20,8 @@
 
 namespace mq::link {
 class Copier;
-}
+class Sync;
+}  // namespace mq::link
 
 namespace mq::security {
 class CredentialChecker;
@@ -40,6 +41,8 @@ namespace mq::admin {
 
 using security::Operation;
 using security::Principal;
+
+enum class GroupUse : bool { join, commit };  // a commit without membership
 
 struct ContextOptions {
   NodeId node{1};
@@ -62,6 +65,9 @@ struct ContextOptions {
   std::function<kj::Promise<std::vector<int64_t>>(Shard&, const std::vector<TopicPartition>&)> highWatermarks = nullptr;
   std::function<kj::Promise<Result<void>>(Shard&, const Principal&, const std::string& type)> checkNoGroups = nullptr;
   std::vector<link::Copier*> copiers = {};  // by shard
+  link::Sync* const* linkSync = nullptr;    // for shard 0; it is built after the contexts
+  // link::Sync::admit(). Called on the given shard. May be null.
+  std::function<kj::Promise<Result<void>>(Shard&, const std::string& group, GroupUse)> admitGroup = nullptr;
 };
 
 class Context {
@@ -111,6 +117,14 @@ class Context {
   link::Copier& copierOf(uint32_t shard) { return *options_.copiers[shard]; }
   tier::Tiering* tieringOf(uint32_t shard) { return options_.tiering.empty() ? nullptr : options_.tiering[shard]; }
   const std::vector<coordinator::CoordinatorShard>& coordinators() const { return shards_; }  // by shard
+
+  // On shard 0. Null while the broker starts or stops.
+  link::Sync* linkSync() { return options_.linkSync != nullptr ? *options_.linkSync : nullptr; }
+  // Whether the group may still run at the source of a link. If so, admitGroup() must succeed before it runs here.
+  bool mayBeLinked(const std::string& group) const;
+  kj::Promise<Result<void>> admitGroup(const std::string& group, GroupUse use) {
+    return options_.admitGroup(shard_, group, use);
+  }
 
   // Whether group.version is at 1 or above, so that members may use the consumer protocol (KIP-848).
   bool hasConsumerProtocol() const { return image().level("group.version") >= 1; }

@@ -200,6 +200,10 @@ struct BrokerSettings {
   int32_t leaderImbalanceCheckSeconds = 300;
   int64_t leaderHotBytesPerSecond = 10485760;
 
+  // Links.
+  int32_t linkSyncMs = 30000;
+  int32_t linkOffsetsMs = 5000;
+
   // Plugins.
   std::string pluginDir;  // empty: the default directory of the executable
   int32_t pluginCallTimeoutMs = 10000;
@@ -260,6 +264,8 @@ class BrokerConfig {
   // The [plugins.NAME] tables, by NAME. Each plugin checks its own. They may hold secrets, so describe() omits them.
   using PluginTables = std::map<std::string, std::map<std::string, std::string>>;
   const PluginTables& pluginTables() const { return pluginTables_; }
+  // The [link.NAME] tables, likewise. link/source_settings.h checks them.
+  const PluginTables& linkTables() const { return linkTables_; }
 
   // By setting name, in order of name, as Kafka lists them; aliases with a value of their own come under their own
   // names.
@@ -283,6 +289,7 @@ class BrokerConfig {
   std::vector<Given> prefixed_;  // weakest first
   std::vector<std::string> notices_;
   PluginTables pluginTables_;
+  PluginTables linkTables_;
   Overrides clusterWide_;
   Overrides own_;
   BrokerSettings settings_;

@@ -1,0 +1,57 @@
+// Selection: the topics and groups that a link's patterns match. A pattern must match a whole name.
+#pragma once
+#include <algorithm>
+#include <vector>
+
+#include "base/escape.h"
+#include "coordinator/topic_pattern.h"
+#include "metadata/image.h"
+
+namespace mq::link {
+
+class Selection {
+ public:
+  static Result<Selection> of(const metadata::Link& link) {
+    Selection selection;
+    Result<void> compiled = compile(link.topics, selection.topics_);
+    if (compiled) compiled = compile(link.excludedTopics, selection.excludedTopics_);
+    if (compiled) compiled = compile(link.groups, selection.groups_);
+    if (!compiled) return compiled.failure();
+    return selection;
+  }
+
+  bool hasTopic(std::string_view name) const {
+    if (metadata::isInternal(name) || name == "__remote_log_metadata") return false;
+    return matches(topics_, name) && !matches(excludedTopics_, name);
+  }
+  bool hasGroup(std::string_view id) const { return matches(groups_, id); }
+
+ private:
+  using Patterns = std::vector<std::shared_ptr<const coordinator::TopicPattern>>;
+
+  static Result<void> compile(const std::vector<std::string>& texts, Patterns& into) {
+    for (const std::string& text : texts) {
+      auto pattern = coordinator::TopicPattern::compile(text);
+      if (!pattern)
+        return failure(pattern.errorCode(), "the pattern {} is not a regular expression; '.*' matches every name",
+                       quoteShort(text));
+      into.push_back(std::make_shared<const coordinator::TopicPattern>(std::move(*pattern)));
+    }
+    return {};
+  }
+  static bool matches(const Patterns& patterns, std::string_view name) {
+    return std::ranges::any_of(patterns, [&](const auto& pattern) { return pattern->matches(name); });
+  }
+
+  Patterns topics_, excludedTopics_, groups_;
+};
+
+// Null: this cluster has no such topic, or it does not belong to this link.
+inline metadata::LinkedTopicRef topicOfLink(const metadata::Image& image, std::string_view link,
+                                            std::string_view name) {
+  const metadata::TopicRef topic = image.topic(name);
+  const metadata::LinkedTopicRef linked = topic != nullptr ? image.links().topic(topic->id) : nullptr;
+  return linked != nullptr && linked->link == link ? linked : nullptr;
+}
+
+}  // namespace mq::link
