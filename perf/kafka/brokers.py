@@ -120,17 +120,30 @@ class Mq(Cluster):
                 "--controllers", self.controllers, *settings]
 
 
-@functools.cache
-def kafka_jars() -> pathlib.Path:
-    pom, jars = ROOT / "perf/kafka/pom.xml", ROOT / "build-tools/kafka"
-    if not (jars / "pom.xml").exists() or (jars / "pom.xml").read_bytes() != pom.read_bytes():
+def fetch_jars(pom: str, jars: pathlib.Path) -> pathlib.Path:
+    """Fills the directory with the dependencies of the POM, unless it has them."""
+    if not (jars / "pom.xml").exists() or (jars / "pom.xml").read_text() != pom:
         shutil.rmtree(jars, ignore_errors=True)
-        fetched = subprocess.run(["mvn", "-q", "-B", "-f", pom, "dependency:copy-dependencies", f"-DoutputDirectory={jars}"],
+        jars.mkdir(parents=True)
+        wanted = jars / "wanted.xml"
+        wanted.write_text(pom)
+        fetched = subprocess.run(["mvn", "-q", "-B", "-f", wanted, "dependency:copy-dependencies", f"-DoutputDirectory={jars}"],
                                  capture_output=True, text=True)
         if fetched.returncode != 0:
             raise BenchError(f"Maven could not fetch Kafka:\n{fetched.stdout[-2000:]}{fetched.stderr[-2000:]}")
-        shutil.copy(pom, jars)
+        wanted.rename(jars / "pom.xml")
     return jars
+
+
+@functools.cache
+def kafka_jars() -> pathlib.Path:
+    return fetch_jars((ROOT / "perf/kafka/pom.xml").read_text(), ROOT / "build-tools/kafka")
+
+
+def artifact_jars(artifact: str, version: str = "${kafka.version}") -> pathlib.Path:
+    """Like kafka_jars(), with another of Kafka's artifacts in place of the broker, or of another release."""
+    pom = (ROOT / "perf/kafka/pom.xml").read_text().replace("kafka_2.13", artifact).replace("${kafka.version}", version)
+    return fetch_jars(pom, ROOT / "build/jars" / artifact / version.strip("${}"))
 
 
 class Kafka(Cluster):
