@@ -288,6 +288,7 @@ struct ActiveController::Dispatch {
   Answer operator()(const WithdrawReplicasRequest& r) const { return plan(&Planner::withdrawReplicas, r); }
   Answer operator()(const AlterSecurityRequest& r) const { return plan(&Planner::alterSecurity, r); }
   Answer operator()(const AlterTierRequest& r) const { return plan(&Planner::alterTier, r); }
+  Answer operator()(const AlterLinkRequest& r) const { return plan(&Planner::alterLink, r); }
   Answer operator()(const RestoreTopicRequest& r) const { return plan(&Planner::restoreTopic, r); }
   Answer operator()(const ElectLeadersRequest& r) const { return self.electLeaders(r, ticket); }
   Answer operator()(const AlterReassignmentsRequest& r) const { return plan(&Planner::alterReassignments, r); }

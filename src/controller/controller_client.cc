@@ -97,6 +97,10 @@ kj::Promise<Result<AlterSecurityResponse>> ControllerClient::alterSecurity(Alter
   return resulting<AlterSecurityResponse>(ask(std::move(request)));
 }
 
+kj::Promise<Result<void>> ControllerClient::alterLink(AlterLinkRequest request) {
+  return resulting<void>(ask(std::move(request)));
+}
+
 kj::Promise<ElectLeadersResponse> ControllerClient::electLeaders(ElectLeadersRequest request) {
   std::vector<TopicPartition> partitions = request.partitions;
   return expecting<ElectLeadersResponse>(ask(std::move(request)),

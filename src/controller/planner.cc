@@ -361,6 +361,8 @@ Plan<CreatePartitionsResponse> Planner::createPartitions(Now now, const CreatePa
       if (counts[asked.topic] > 1) return failure(Error::invalidRequest, "Duplicate topic name.");
       TopicRef topic = now.image.topic(asked.topic);
       if (!topic) return failure(Error::unknownTopicOrPartition, "This server does not host this topic-partition.");
+      if (const auto linked = now.image.links().topic(topic->id); linked && !linked->isWritable())
+        return failure(Error::policyViolation, "The topic {} is read-only. Add partitions at the source of the link {}.", asked.topic, linked->link);
       int32_t present = topic->partitionCount();
       if (asked.count == present)
         return failure(Error::invalidPartitions, "Topic already has {}.", counted(present, "partition"));
@@ -571,6 +573,9 @@ Plan<Result<void>> Planner::updateFeatures(Now now, const UpdateFeaturesRequest&
     auto heads = tierRecordsForLevel(now.image, wish.level);
     if (!heads) return {heads.failure(), {}};
     std::ranges::move(*heads, std::back_inserter(plan.records));
+    auto links = linkRecordsForLevel(now.image, wish.level);
+    if (!links) return {links.failure(), {}};
+    std::ranges::move(*links, std::back_inserter(plan.records));
     std::ranges::move(clusterVersionChange(now, wish.level, nodes), std::back_inserter(plan.records));
   }
   if (!plan.records.empty() && now.space == Space::none) return {noSpace(), {}};

@@ -94,6 +94,9 @@ class Planner {
   Plan<AlterPartitionsResponse> alterTier(Now now, const AlterTierRequest& request) const;
   Plan<CreateTopicsResponse> restoreTopic(Now now, const RestoreTopicRequest& request) const;
 
+  // planner_link.cc
+  Plan<Result<void>> alterLink(Now now, const AlterLinkRequest& request) const;
+
   // The first records of a new cluster whose image holds its members.
   std::vector<metadata::Record> bootstrap(const Uuid& clusterId, const metadata::Image& image) const;
 
@@ -115,6 +118,9 @@ Failure noSpace();
 Result<void> checkSecurityLevel(const metadata::Image& image);
 // Refuses a level of cluster.version that is too low for those that exist.
 Result<void> checkLevelForSecurityState(const metadata::Image& image, int16_t level);
+
+// Refuses a level that is too low for the links that exist, or removes what deleted links have left.
+Result<std::vector<metadata::Record>> linkRecordsForLevel(const metadata::Image& image, int16_t level);
 
 // Kafka's rules; the message says which one is broken.
 Result<void> checkTopicName(std::string_view name);

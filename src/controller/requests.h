@@ -392,7 +392,7 @@ struct AlterLinkRequest {
     follow,
     pause,          // name. following -> stopped
     resume,         // name. stopped -> following, or returning -> promoted
-    rewind,         // name. Truncates the partitions that have diverged, and resumes
+    rewind,         // name. Truncates the partitions that have diverged (to 0 if it is unknown where), and resumes
     copyAnew,       // name. Empties the partitions that have stopped the topic (all, if none has), and resumes
     setVerified,    // name, and some partitions' offset
     setFence,       // name, fence

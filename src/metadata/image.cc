@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "metadata/link_records.h"
 #include "metadata/record.h"
 #include "metadata/security_records.h"
 
@@ -193,6 +194,7 @@ class Applier {
     now_->partitionCount_ -= topic->partitionCount();
     for (int32_t i = 0; i < topic->partitionCount() && !now_->tierHeads_.empty(); ++i)
       now_->tierHeads_.erase(TopicIdPartition{topic->id, i});
+    if (now_->links().topic(topic->id)) editLinks().topics.erase(topic->id);
     now_->topics_.erase(topic->name);
     now_->topicsById_.erase(topic->id);
     std::string name = metricName(topic->name);
@@ -265,6 +267,12 @@ class Applier {
       now_->tierPurges_.set(record.topicId, TierPurge{record.name, record.sequences});
   }
 
+  void operator()(const LinkRecord& record) { applyTo(editLinks(), record); }
+  void operator()(const LinkedGroupRecord& record) { applyTo(editLinks(), record); }
+  void operator()(const LinkedTopicRecord& record) {
+    if (now_->topic(record.topicId)) applyTo(editLinks(), record);
+  }
+
   template <class Kind>
     requires std::invocable<SecurityApplier&, const Kind&>
   void operator()(const Kind& record) {
@@ -294,6 +302,7 @@ class Applier {
       if (!sameBroker(*before_, *now_, id)) delta->brokers.push_back(id);
     delta->features = before_->features_ != now_->features_;
     delta->security = before_->security_ != now_->security_;
+    delta->links = linksMade_ != nullptr;
     return {std::move(now_), std::move(delta)};
   }
 
@@ -311,6 +320,10 @@ class Applier {
     now_->topicsById_.set(topic->id, topic);
     now_->topics_.set(topic->name, topic);
     return editable;
+  }
+  LinkState& editLinks() {
+    if (!linksMade_) now_->links_ = linksMade_ = std::make_shared<LinkState>(now_->links());
+    return *linksMade_;
   }
   void remember(const TopicId& deleted) {
     if (now_->wasDeleted(deleted)) return;
@@ -353,6 +366,7 @@ class Applier {
   std::set<NodeId> brokersTouched_;
   std::set<TopicIdPartition> tierHeadsTouched_;
   std::shared_ptr<std::vector<TopicId>> deletedMade_;
+  std::shared_ptr<LinkState> linksMade_;
 };
 
 Applied apply(const ImageRef& image, std::span<const Record> records, int64_t offset, int64_t epoch) {
@@ -398,6 +412,7 @@ Delta difference(const Image& before, const Image& after) {
       if (after.partition(id) && *before.tierHead(id) != *after.tierHead(id)) heads.insert(id);
   delta.tierHeads.assign(heads.begin(), heads.end());
   delta.security = before.security() != after.security() && recordsOf(before.security()) != recordsOf(after.security());
+  delta.links = &before.links() != &after.links() && recordsOf(before.links()) != recordsOf(after.links());
   return delta;
 }
 
@@ -483,6 +498,7 @@ std::vector<Record> recordsOf(const Image& image) {
   for (auto& [id, head] : image.tierHeads()) records.push_back(recordOf(id, *head));
   for (auto& [id, purge] : image.tierPurges())
     records.push_back(TierPurgeRecord{id, purge.name, false, purge.sequences, {}});
+  std::ranges::move(recordsOf(image.links()), std::back_inserter(records));
   return records;
 }
 

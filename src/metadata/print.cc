@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include "base/escape.h"
+#include "metadata/link_records.h"
 #include "metadata/security_records.h"
 #include "wire/codec.h"
 
@@ -76,6 +77,7 @@ std::string print(const Image& image) {
         head->maxTimestamp, head->compactedEnd, head->manifest);
   }
   for (auto& [id, purge] : image.tierPurges()) text += fmt::format("tier-purge {} {}\n", purge.name, id);
+  for (const Record& record : recordsOf(image.links())) text += print(record) + '\n';
   return text;
 }
 
@@ -90,6 +92,7 @@ std::string print(const Delta& delta) {
   for (auto id : delta.brokers) text += fmt::format("broker {}\n", id);
   if (delta.features) text += "features\n";
   if (delta.security) text += "security\n";
+  if (delta.links) text += "links\n";
   for (auto& id : delta.tierHeads) text += fmt::format("tier-head {} {}\n", id.topic, id.partition);
   return text;
 }

@@ -24,6 +24,9 @@
 #include "metadata/config_record.h"
 #include "metadata/feature_record.h"
 #include "metadata/first_admin_record.h"
+#include "metadata/link_record.h"
+#include "metadata/linked_group_record.h"
+#include "metadata/linked_topic_record.h"
 #include "metadata/login_secret_record.h"
 #include "metadata/partitions_record.h"
 #include "metadata/producer_ids_record.h"
@@ -40,7 +43,7 @@ namespace mq::metadata {
 using AnyRecord =
     std::variant<ClusterRecord, TopicRecord, PartitionsRecord, RemoveTopicRecord, ConfigRecord, BrokerRecord,
                  ProducerIdsRecord, FeatureRecord, RemoveBrokerRecord, TierHeadRecord, TierPurgeRecord, AclRecord,
-                 ScramCredentialRecord, QuotaRecord, FirstAdminRecord, LoginSecretRecord>;
+                 ScramCredentialRecord, QuotaRecord, FirstAdminRecord, LoginSecretRecord, LinkRecord, LinkedTopicRecord, LinkedGroupRecord>;
 
 struct Record : AnyRecord {
   using AnyRecord::AnyRecord;

@@ -33,6 +33,7 @@ struct Request {
     restoreTopic @19 :RestoreTopicRequest;  # from cluster.version 2
     alterSecurity @20 :AlterSecurityRequest;  # from cluster.version 2
     previewElection @21 :ElectLeadersRequest;  # not a flag, which an older controller would ignore
+    alterLink @22 :AlterLinkRequest;  # from cluster.version 3
   }
 }
 
@@ -353,6 +354,44 @@ struct RestoreTopicRequest {
   struct Partition {
     leaderEpoch @0 :Int32;
     head @1 :TierHead;
+  }
+}
+
+struct AlterLinkRequest {
+  kind @0 :UInt8;
+  link @1 :Link;
+  topics @2 :List(Topic);
+  groups @3 :List(Text);
+  broker @4 :Int32;
+  time @5 :Int64;
+  isForced @6 :Bool;
+  validateOnly @7 :Bool;
+  struct Link {
+    name @0 :Text;
+    sourceCluster @1 :Text;
+    topics @2 :List(Text);
+    excludedTopics @3 :List(Text);
+    groups @4 :List(Text);
+    bytesPerSecond @5 :Int64;
+    copiesAcls @6 :Bool;
+  }
+  struct Partition {
+    index @0 :Int32;
+    sourceEpoch @1 :Int32;
+    offset @2 :Int64;
+    end @3 :Int64;
+    leaderEpoch @4 :Int32;
+    time @5 :Int64;
+  }
+  struct Topic {
+    name @0 :Text;
+    id @1 :Data;
+    sourceId @2 :Data;
+    configs @3 :List(ConfigEntry);
+    partitions @4 :List(Partition);
+    reason @5 :Int8;
+    detail @6 :Text;
+    fence @7 :Int8;
   }
 }
 

@@ -330,6 +330,46 @@ void members(Fields& field, RestoreTopicRequest& request) {
   field("id", request.id);
 }
 
+// --- links
+
+void members(Fields& field, metadata::Link& link) {
+  field("name", link.name);
+  field("sourceCluster", link.sourceCluster);
+  field("topics", link.topics);
+  field("excludedTopics", link.excludedTopics);
+  field("groups", link.groups);
+  field("bytesPerSecond", link.bytesPerSecond);
+  field("copiesAcls", link.copiesAcls);
+}
+void members(Fields& field, AlterLinkRequest::Partition& partition) {
+  field("index", partition.index);
+  field("sourceEpoch", partition.sourceEpoch);
+  field("offset", partition.offset);
+  field("end", partition.end);
+  field("leaderEpoch", partition.leaderEpoch);
+  field("time", partition.time);
+}
+void members(Fields& field, AlterLinkRequest::Topic& topic) {
+  field("name", topic.name);
+  field("id", topic.id);
+  field("sourceId", topic.sourceId);
+  field("configs", topic.configs);
+  field("partitions", topic.partitions);
+  field("reason", topic.reason);
+  field("detail", topic.detail);
+  field("fence", topic.fence);
+}
+void members(Fields& field, AlterLinkRequest& request) {
+  field("kind", request.kind, {.max = std::to_underlying(AlterLinkRequest::Kind::truncated)});
+  field("link", request.link);
+  field("topics", request.topics);
+  field("groups", request.groups);
+  field("broker", request.broker);
+  field("time", request.time);
+  field("isForced", request.isForced);
+  field("validateOnly", request.validateOnly);
+}
+
 // --- ACLs, users and quotas
 
 template <class Rule>
@@ -440,7 +480,7 @@ void members(Fields& field, JoinRequest& request) {
 // --- all requests and responses
 
 void members(Fields& field, controller::Request& request) {
-  static_assert(std::variant_size_v<controller::Request> == 20, "each alternative needs a row");
+  static_assert(std::variant_size_v<controller::Request> == 21, "each alternative needs a row");
   const auto* election = std::get_if<ElectLeadersRequest>(&request);
   if (field.isChosen("previewElection", election != nullptr && election->isPreview)) {
     field("previewElection", field.chosen<ElectLeadersRequest>(request));
@@ -467,6 +507,7 @@ void members(Fields& field, controller::Request& request) {
   field.choice<AlterTierRequest>("alterTier", request);
   field.choice<RestoreTopicRequest>("restoreTopic", request);
   field.choice<AlterSecurityRequest>("alterSecurity", request);
+  field.choice<AlterLinkRequest>("alterLink", request);
 }
 
 void members(Fields& field, controller::Response& response) {

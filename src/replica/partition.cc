@@ -49,13 +49,14 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
     nextAssignment_ = assignment;
     return;
   }
-  const bool isNews = leader_ != assignment.leader || leaderEpoch_ != assignment.leaderEpoch;
+  const NodeId leader = asLink_.truncation() != nullptr ? kNoNode : assignment.leader;
+  const bool isNews = leader_ != leader || leaderEpoch_ != assignment.leaderEpoch;
   const bool wasLeader = isLeader();
   // What came to the old role must not land in the new one.
   if (isNews) log_->withdrawPending(failure(Error::notLeaderOrFollower, "{} has a new leader epoch", name_));
   if (isNews) setPolicyKeepFrom(Offset(0));
   const bool hasOthers = replicas_ != assignment.replicas;
-  leader_ = assignment.leader;
+  leader_ = leader;
   leaderEpoch_ = assignment.leaderEpoch;
   replicas_ = assignment.replicas;
   adding_ = assignment.adding;
@@ -165,7 +166,7 @@ Error Partition::unserved(LeaderEpoch currentLeaderEpoch) const {
 
 Error Partition::unservedToFollowers(LeaderEpoch currentLeaderEpoch) const {
   if (Error error = epochProblem(currentLeaderEpoch); error != Error::none) return error;
-  if (leader_ != self_ || needsTierSeed_) return Error::notLeaderOrFollower;
+  if (leader_ != self_ || needsTierSeed_ || isCutting_) return Error::notLeaderOrFollower;
   if (log_->offlineReason()) return Error::kafkaStorageError;
   return Error::none;
 }
@@ -201,6 +202,9 @@ kj::Promise<Result<Produced>> Partition::append(MutableBytes batch, Acks acks, A
   auto run = [](std::shared_ptr<Partition> self, MutableBytes batch, Acks acks,
                 AppendOptions options) -> Co<Result<Produced>> {
     if (Result<void> admitted = self->admitsAppend(acks); !admitted) co_return admitted.failure();
+    if (self->asLink_.topic()) {
+      if (Result<void> may = self->asLink_.admitsWrite(batch, options.origin); !may) co_return may.failure();
+    }
     auto inSync = [&] { return self->followers().inSync().size(); };
     const uint64_t reign = self->asLeader_.reign();
     if (options.origin == storage::Origin::coordinator) options.tolerates = storage::DiskShortage::severe;
@@ -338,7 +342,7 @@ Fetched Partition::fetch(const Fetch& request) {
   const bool follows = request.followerMayServe && isFollower() && !isCutting_ && (isInSync_ || request.rack.empty());
   fetched.error = epochProblem(request.currentLeaderEpoch);
   if (fetched.error == Error::none && leader_ != self_ && !follows) fetched.error = Error::notLeaderOrFollower;
-  if (fetched.error == Error::none && (needsTierSeed_ || isCutOff_)) fetched.error = Error::notLeaderOrFollower;
+  if (fetched.error == Error::none && (needsTierSeed_ || isCutOff_ || isCutting_)) fetched.error = Error::notLeaderOrFollower;
   if (fetched.error == Error::none && log_->offlineReason()) fetched.error = Error::kafkaStorageError;
   if (fetched.error != Error::none) return fetched;
 
@@ -348,6 +352,10 @@ Fetched Partition::fetch(const Fetch& request) {
   fetched.logStart = logStart();
   fetched.compression = settings_.compression;
   fetched.downloads = downloads_;
+  if (asLink_.isCopy() && request.from > log_->end()) {  // the source may have it
+    fetched.error = Error::offsetNotAvailable;
+    return fetched;
+  }
   const bool isTiered = request.from >= fetched.logStart && request.from < localStart();
   if (request.lastFetchedEpoch != kNoLeaderEpoch) {
     // KIP-595: a reader whose last epoch ended earlier here, or never was here, has records that are not ours.
@@ -457,7 +465,10 @@ kj::Promise<Result<FoundOffset>> Partition::findOffset(int64_t timestamp, Isolat
   if (Error error = unserved(currentLeaderEpoch); error != Error::none) return Result<FoundOffset>(error);
   if (timestamp == static_cast<int64_t>(Position::latest)) {
     if (highWatermark_ < asLeader_.epochStart()) return Result<FoundOffset>(notYet());
-    return Result<FoundOffset>(FoundOffset{readableEnd(isolation), kNoTimestamp, leaderEpoch_});
+    // The next records of a copy have lower epochs than its leader, and clients order positions by their epochs.
+    const Offset end = readableEnd(isolation);
+    const LeaderEpoch epoch = asLink_.isCopy() ? storage::epochAt(log_->epochs(), end) : leaderEpoch_;
+    return Result<FoundOffset>(FoundOffset{end, kNoTimestamp, epoch});
   }
   auto run = [](std::shared_ptr<Partition> self, int64_t timestamp, Isolation isolation) -> Co<Result<FoundOffset>> {
     Result<storage::TimestampedOffset> found = co_await self->offsetForTime(timestamp);
@@ -516,6 +527,7 @@ kj::Promise<Result<Offset>> Partition::deleteRecords(Offset before) {
     return Result<Offset>(failure(Error::offsetOutOfRange, "{} can be trimmed only to its tiered end {}", name_, end));
   }
   if (Error error = unserved(kNoLeaderEpoch); error != Error::none) return Result<Offset>(error);
+  if (Result<void> may = asLink_.admitsDeletion(); !may) return Result<Offset>(may.failure());
   if (!settings_.cleanup.deletes && tierHead()->isEmpty()) {  // see Tier::moveStart()
     return Result<Offset>(failure(Error::policyViolation,
                                   "{}: records of a topic without cleanup.policy=delete cannot be deleted", name_));

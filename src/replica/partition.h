@@ -29,6 +29,7 @@
 #include "metrics/registry.h"
 #include "record/validate.h"
 #include "replica/commit_waits.h"
+#include "replica/link_role.h"
 #include "replica/repair_state.h"
 #include "replica/roles.h"
 #include "replica/tier.h"
@@ -252,6 +253,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   LeaderRole& asLeader() { return asLeader_; }
   FollowerRole& asFollower() { return asFollower_; }
   const FollowerRole& asFollower() const { return asFollower_; }
+  LinkRole& asLink() { return asLink_; }
   const Followers& followers() const { return asLeader_.followers(); }
   // Whether the bytes for that replica, this one or one that it leads, count against this node's Throttle.
   bool isThrottled(NodeId replica) const;
@@ -319,6 +321,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
  private:
   friend class LeaderRole;
   friend class FollowerRole;
+  friend class LinkRole;
 
   void written(Offset end) override { asLeader_.written(end); }
   void readable() override { watcher_.changed(*this); }
@@ -393,6 +396,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
 
   LeaderRole asLeader_{*this, shard_, self_};
   FollowerRole asFollower_{*this, shard_};
+  LinkRole asLink_{*this, shard_};
 
   Offset policyKeepFrom_{0};
   Offset durableStart_{0};  // of our log, at least

@@ -10,13 +10,24 @@
 
 namespace mq::replica {
 
-// cleanup.policy stays, because it also decides which records and trims are accepted.
-static void pauseCleanup(config::TopicSettings& settings) {
+static void pauseRetention(config::TopicSettings& settings) {
   // The local retention of a tiered topic goes on: it deletes only copies.
   if (settings.localRetentionMs < -1) settings.localRetentionMs = settings.retentionMs;
   if (settings.localRetentionBytes < -1) settings.localRetentionBytes = settings.retentionBytes;
   settings.retentionMs = settings.retentionBytes = -1;
+}
+
+// cleanup.policy stays, because it also decides which records and trims are accepted.
+static void pauseCleanup(config::TopicSettings& settings) {
+  pauseRetention(settings);
   settings.minCompactionLagMs = settings.maxCompactionLagMs = config::TopicSettings::kUnlimited;
+}
+
+// A copy starts where its source does. A topic that returns keeps what the source has yet to get.
+static void limitCleanup(config::TopicSettings& settings, const metadata::LinkedTopic& linked) {
+  if (!linked.isCopy() && linked.state != metadata::LinkedState::returning) return;
+  linked.isCopy() ? pauseRetention(settings) : pauseCleanup(settings);
+  settings.retentionPolicy.clear();
 }
 
 uint32_t shardOf(const TopicIdPartition& id, uint32_t shards) {
@@ -118,6 +129,7 @@ Failure Partitions::whyMissing(const TopicIdPartition& id) const {
 void Partitions::follow(const metadata::ImageRef& image, const metadata::Delta& delta) {
   image_ = image;
   if (inSync_) inSync_->setImage(image);
+  if (delta.links) followLinks();
   for (const TopicIdPartition& id : delta.tierHeads) {
     if (Partition* partition = find(id)) partition->setTierHead(image->tierHead(id));
   }
@@ -148,6 +160,15 @@ void Partitions::follow(const metadata::ImageRef& image, const metadata::Delta& 
   checkOpened();
 }
 
+void Partitions::followLinks() {
+  for (auto& [id, partition] : partitions_) {
+    const metadata::LinkedTopicRef was = partition->asLink().topic(), is = image_->links().topic(id.topic);
+    if (was == is || !image_->topic(id.topic)) continue;
+    partition->asLink().setTopic(is);
+    if (!was || !is || was->state != is->state) partition->setSettings(settingsOf(partition->name().topic));
+  }
+}
+
 void Partitions::tuneThrottles() {
   peers_.throttles->leader.setRate(config_.settings().leaderThrottledRate);
   peers_.throttles->follower.setRate(config_.settings().followerThrottledRate);
@@ -167,6 +188,8 @@ config::TopicSettings Partitions::settingsOf(std::string_view topic) const {
                          "{}: {} is not supported by this version; the broker's default applies", topic, name);
   }
   if (config_.settings().cleanupPaused && !metadata::isInternal(topic)) pauseCleanup(settings);
+  if (const metadata::TopicRef found = image_->topic(topic))
+    if (const metadata::LinkedTopicRef linked = image_->links().topic(found->id)) limitCleanup(settings, *linked);
   return settings;
 }
 
@@ -242,6 +265,7 @@ kj::Promise<void> Partitions::open(TopicIdPartition id, TopicPartition name) {
       MQ_CHECK(isOnlyReplica, name);
       partition->setTier(self.tier_);
       partition->setRemoteReader(self.remote_);
+      partition->asLink().setTopic(self.image_->links().topic(id.topic));
       partition->setTierHead(self.image_->tierHead(id));
       partition->setSettings(self.settingsOf(name.topic));
       partition->setAssignment(*assignment);

@@ -191,6 +191,7 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   storage::Removal removalFor(const TopicIdPartition& id) const;  // of a replica that an earlier image assigned
   Co<void> reopen(TopicIdPartition id, TopicPartition name);
   Co<void> remove(TopicIdPartition id, TopicPartition name, storage::Removal how);
+  void followLinks();
   void tuneThrottles();
   void applySettings(const std::string& topic);
   kj::Promise<void> open(TopicIdPartition id, TopicPartition name);

@@ -95,6 +95,7 @@ class FollowerRole {
   kj::Promise<Next> replicate(Followed news, std::shared_ptr<void> buffer);
   void forgetLeader() { leaderHighWatermark_ = leaderStart_ = Offset(-1); }
   void followStart();
+  bool isMovingStart() const { return isMovingStart_; }
 
  private:
   bool mayCopy() const;

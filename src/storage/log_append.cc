@@ -313,7 +313,8 @@ Result<void> LogAppender::queueBatch(std::unique_ptr<Pending>& pending, MutableB
   }
   Queued queued;
   std::optional<ProducerMarker> marker = markerOf(batch, log_.home.workspace);
-  if (marker) marker->timestamp = pending->now;
+  const WallMs producedAt = pending->request.isLinked ? appendTimeOf(batch.maxTimestamp(), pending->now) : pending->now;
+  if (marker) marker->timestamp = producedAt;
 
   if (origin == Origin::replica) {
     if (batch.baseOffset() < next_ && !isFirst) {
@@ -375,7 +376,7 @@ Result<void> LogAppender::queueBatch(std::unique_ptr<Pending>& pending, MutableB
   if (marker) {
     marker->offset = base;
     queued.undo = producers_.apply(*marker, &queued.aborted);
-  } else if (auto data = producerBatch(batch, pending->now)) {
+  } else if (auto data = producerBatch(batch, producedAt)) {
     queued.undo = producers_.apply(*data);
   }
   queued.bytes = bytes;

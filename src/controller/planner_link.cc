@@ -1,0 +1,189 @@
+// Decisions about links to other clusters. linked_topic_change.h has those about one topic.
+#include <algorithm>
+#include <set>
+
+#include "base/escape.h"
+#include "controller/linked_topic_change.h"
+#include "controller/planner.h"
+#include "metadata/link_records.h"
+
+namespace mq::controller {
+namespace {
+
+constexpr size_t kLinkEntryBytesMax = 8_MiB;
+constexpr size_t kLinkTextBytesMax = 32767;  // of a string in a record
+
+Result<void> checkLinkRequest(const AlterLinkRequest& request) {
+  const metadata::Link& link = request.link;
+  size_t longest = std::max(link.name.size(), link.sourceCluster.size());
+  for (const auto* texts : {&link.topics, &link.excludedTopics, &link.groups, &request.groups})
+    for (const std::string& text : *texts) longest = std::max(longest, text.size());
+  std::set<std::string_view> names;
+  for (const AlterLinkRequest::Topic& topic : request.topics) {
+    longest = std::max(longest, topic.detail.size());
+    if (!names.insert(topic.name).second)
+      return failure(Error::invalidRequest, "the topic {} is named twice", quoteShort(topic.name));
+    if (metadata::isInternal(topic.name))
+      return failure(Error::invalidTopicException, "the internal topic {} cannot be linked", topic.name);
+  }
+  if (longest <= kLinkTextBytesMax) return {};
+  return failure(Error::invalidRequest, "a name or pattern has {} bytes; the limit is {}", longest, kLinkTextBytesMax);
+}
+
+class LinkChange {
+ public:
+  LinkChange(const Planner& planner, const Now& now, const AlterLinkRequest& request)
+      : planner_(planner),
+        now_(now),
+        request_(request),
+        defaults_(planner.effective(now.image).settings().topicDefaults),
+        image_(std::make_shared<const metadata::Image>(now.image)) {}
+
+  Result<void> decide() {
+    if (request_.kind == Kind::create) return create();
+    const bool isFromReplica = request_.kind >= Kind::stop;
+    if (!isFromReplica && image_->links().byName.find(name()) == nullptr)
+      return failure(Error::resourceNotFound, "there is no link {}; see: mq link list", quoteShort(name()));
+    if (request_.kind == Kind::remove) return remove();
+    if (request_.kind == Kind::releaseGroups || request_.kind == Kind::reclaimGroups) {
+      const bool hasMoved = request_.kind == Kind::releaseGroups;
+      for (const std::string& group : request_.groups) {
+        if (image_->links().hasMoved(name(), group) != hasMoved)
+          records_.emplace_back(metadata::LinkedGroupRecord{name(), group, hasMoved, {}});
+      }
+      return {};
+    }
+    for (const AlterLinkRequest::Topic& topic : request_.topics)
+      if (Result<void> done = changeTopic(topic); !done && !isFromReplica) return done;
+    return {};
+  }
+  std::vector<metadata::Record> take() && { return std::move(records_); }
+
+ private:
+  using Kind = AlterLinkRequest::Kind;
+
+  const std::string& name() const { return request_.link.name; }
+
+  Result<void> create() {
+    const metadata::Link& link = request_.link;
+    if (const int16_t level = image_->level(metadata::kClusterVersion); level < metadata::kClusterVersionDisksAndLinks) {
+      return failure(Error::invalidRequest,
+                     "links need {} {}, and the cluster is at {}. Upgrade every node, then raise the level; see: mq "
+                     "help upgrading",
+                     metadata::kClusterVersion, metadata::kClusterVersionDisksAndLinks, level);
+    }
+    if (link.name.empty() || link.sourceCluster.empty() || link.bytesPerSecond < 0)
+      return failure(Error::invalidRequest, "a link needs a name, its source's cluster id and a rate of at least 0");
+    if (link.sourceCluster == image_->clusterId().toString())
+      return failure(Error::invalidRequest, "the address in [link.{}] leads to this cluster itself", link.name);
+    const metadata::Link* present = image_->links().byName.find(link.name);
+    if (present != nullptr && present->sourceCluster != link.sourceCluster) {
+      return failure(Error::inconsistentClusterId, "the link {} copies the cluster {}, but its address leads to {}",
+                     link.name, quoteShort(present->sourceCluster), quoteShort(link.sourceCluster));
+    }
+    if (present == nullptr || *present != link) records_.push_back(metadata::recordOf(link));
+    return {};
+  }
+
+  Result<void> remove() {
+    for (const auto& [id, topic] : now_.image.links().topics) {
+      if (topic->link != name()) continue;
+      if (Result<void> done = changeTopic({.name = image_->topic(id)->name}); !done) return done;
+    }
+    records_.emplace_back(metadata::LinkRecord{.name = name(), .isRemoved = true});
+    return {};
+  }
+
+  Result<void> changeTopic(const AlterLinkRequest::Topic& asked) {
+    const metadata::TopicRef topic = image_->topic(asked.name);
+    Result<void> exists;
+    if (!topic && request_.kind == Kind::addTopics)
+      exists = createTopic(asked);
+    else if (!topic || (!asked.id.isZero() && asked.id != topic->id))
+      exists = failure(Error::unknownTopicOrPartition, "there is no topic {}", quoteShort(asked.name));
+    else if (request_.kind == Kind::addTopics || request_.kind == Kind::follow)
+      exists = growTopic(*topic, asked);
+    if (!exists) return exists;
+    auto decided = LinkedTopicChange(*image_, defaults_, request_, asked).decide();
+    if (!decided) return decided.failure();
+    std::ranges::move(*decided, std::back_inserter(records_));
+    return {};
+  }
+
+  Result<void> createTopic(const AlterLinkRequest::Topic& asked) {
+    const NewTopic topic{asked.name, static_cast<int32_t>(asked.partitions.size()), -1, {}, asked.configs};
+    auto plan = planner_.createTopics(nowWith(*image_), {.topics = {topic}});
+    if (const auto& created = plan.response.topics.front().result; !created) return created.failure();
+    addAndApply(std::move(plan.records));
+    return {};
+  }
+
+  Result<void> growTopic(const metadata::Topic& topic, const AlterLinkRequest::Topic& asked) {
+    const metadata::LinkedTopicRef linked = image_->links().topic(topic.id);
+    const bool mayUse = linked && linked->isCopy()
+                            ? linked->link == name() && (linked->sourceId == asked.sourceId || linked->sourceId.isZero())
+                            : request_.kind == Kind::follow;
+    if (!mayUse)
+      return failure(Error::topicAlreadyExists, "the topic {} exists, and is not a copy of the source's", topic.name);
+    if (asked.partitions.size() <= topic.partitions.size()) return {};
+    // createPartitions() refuses a linked topic.
+    const auto unlinked = applied({metadata::LinkedTopicRecord{.topicId = topic.id, .isRemoved = true}});
+    const NewPartitions more{topic.name, static_cast<int32_t>(asked.partitions.size()), std::nullopt};
+    auto plan = planner_.createPartitions(nowWith(*unlinked), {.topics = {more}});
+    addAndApply(std::move(plan.records));
+    return plan.response.topics.front().result;
+  }
+
+  Now nowWith(const metadata::Image& image) const {
+    return {image, now_.random, now_.space, now_.index, now_.logs, now_.vitals};
+  }
+  metadata::ImageRef applied(const std::vector<metadata::Record>& records) const {
+    return metadata::apply(image_, records, image_->offset(), image_->epoch()).image;
+  }
+  void addAndApply(std::vector<metadata::Record> records) {
+    image_ = applied(records);
+    std::ranges::move(records, std::back_inserter(records_));
+  }
+
+  const Planner& planner_;
+  const Now& now_;
+  const AlterLinkRequest& request_;
+  const config::TopicSettings defaults_;
+  metadata::ImageRef image_;  // with the topics and partitions that this change has created so far
+  std::vector<metadata::Record> records_;
+};
+
+}  // namespace
+
+Plan<Result<void>> Planner::alterLink(Now now, const AlterLinkRequest& request) const {
+  if (Result<void> valid = checkLinkRequest(request); !valid) return {valid, {}};
+  LinkChange change(*this, now, request);
+  if (Result<void> decided = change.decide(); !decided || request.validateOnly) return {decided, {}};
+  std::vector<metadata::Record> records = std::move(change).take();
+  if (!records.empty() && now.space == Space::none) return {noSpace(), {}};
+  if (metadata::encodeRecords(records).size() > kLinkEntryBytesMax)
+    return {failure(Error::policyViolation, "the change is too large for one metadata entry; name fewer topics"), {}};
+  return {{}, std::move(records)};
+}
+
+Result<std::vector<metadata::Record>> linkRecordsForLevel(const metadata::Image& image, int16_t level) {
+  std::vector<metadata::Record> records;
+  if (level >= metadata::kClusterVersionDisksAndLinks) return records;
+  if (!image.links().byName.empty()) {
+    return failure(Error::invalidUpdateVersion, "{} {} does not support links. Run: mq link delete {}",
+                   metadata::kClusterVersion, level, image.links().byName.begin()->first);
+  }
+  for (const auto& [id, topic] : image.links().topics) {
+    for (int32_t index = 0; index < std::ssize(topic->partitions); ++index) {
+      for (const metadata::Truncation& truncation : topic->partition(index)->truncations) {
+        if (std::ranges::count(image.partition({id, index})->replicas, truncation.node) == 0) continue;
+        return failure(Error::invalidUpdateVersion, "broker {} has yet to truncate {}-{}; start it, then try again",
+                       truncation.node, image.topic(id)->name, index);
+      }
+    }
+    records.emplace_back(metadata::LinkedTopicRecord{.topicId = id, .isRemoved = true});
+  }
+  return records;
+}
+
+}  // namespace mq::controller
