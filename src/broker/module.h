@@ -54,6 +54,7 @@ std::unique_ptr<Module> makeReplicationModule(NodeParts& node);
 std::unique_ptr<Module> makeCoordinatorModule(NodeParts& node);
 std::unique_ptr<Module> makeShareModule(NodeParts& node);
 std::unique_ptr<Module> makeTierModule(NodeParts& node);
+std::unique_ptr<Module> makeLinkModule(NodeParts& node);
 std::unique_ptr<Module> makeKafkaModule(NodeParts& node);
 std::unique_ptr<Module> makeApiModule(NodeParts& node);
 std::unique_ptr<Module> makeApplyModule(NodeParts& node);

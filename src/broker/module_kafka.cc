@@ -45,6 +45,7 @@ class KafkaModule final : public Module {
       options.quotas = node_.quotas;
       options.shares = node_.shares;
       options.tiering = node_.tiering;
+      options.copiers = node_.copiers;
       options.tlsPorts = node_.tls;
       options.tryKeyStores = [this](Shard& from, const auto& principal, const auto& resource, const auto& next) {
         return from.call(0, [this, principal, resource, next]() -> kj::Promise<Result<void>> {

@@ -28,7 +28,8 @@ std::vector<ModuleRow> modulesFor(const config::BrokerSettings& settings) {
        {"replication"},
        makeTierModule},
       {"share", broker, {"coordinator"}, makeShareModule},
-      {"kafka", broker, {"logins", "replication", "coordinator", "share"}, makeKafkaModule},
+      {"link", broker, {"replication"}, makeLinkModule},
+      {"kafka", broker, {"logins", "replication", "coordinator", "share", "link"}, makeKafkaModule},
       {"api", broker, {"kafka"}, makeApiModule},
       // Last, because it may wait for other brokers.
       {"apply",

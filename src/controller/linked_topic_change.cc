@@ -48,7 +48,8 @@ Result<void> LinkedTopicChange::change() {
     case Kind::copyAnew: return copyAnew();
     case Kind::promote: return promote();
     case Kind::beginReturn:
-      return next_.state == LinkedState::returned ? Result<void>() : move(LinkedState::promoted, LinkedState::returning);
+      return next_.state == LinkedState::returned ? Result<void>()
+                                                  : move(LinkedState::promoted, LinkedState::returning);
     case Kind::finishReturn: return move(LinkedState::returning, LinkedState::returned);
     case Kind::remove:
     case Kind::detach: return detach();
@@ -121,9 +122,10 @@ Result<void> LinkedTopicChange::copyAnew() {
   if (!next_.isCopy()) return wrongState("following or stopped");
   const StopReason why = next_.reason;
   if (why == StopReason::topicRecreated || why == StopReason::topicDeleted || why == StopReason::otherCluster) {
-    return failure(Error::invalidRequest,
-                   "the source no longer has the topic that {} is a copy of. To give the copy up, run: mq topic delete {}",
-                   asked_.name, asked_.name);
+    return failure(
+        Error::invalidRequest,
+        "the source no longer has the topic that {} is a copy of. To give the copy up, run: mq topic delete {}",
+        asked_.name, asked_.name);
   }
   const bool isAll = why == StopReason::none || why == StopReason::paused;
   for (int32_t index = 0; index < std::ssize(next_.partitions); ++index) {
@@ -148,7 +150,8 @@ Result<void> LinkedTopicChange::promote() {
     });
     const bool isStale = asked.leaderEpoch != kNoLeaderEpoch && asked.leaderEpoch != partition.leaderEpoch;
     if (isTruncating || isStale || asked.offset < Offset(0))
-      return failure(Error::leaderNotAvailable, "the end of {}-{} is not known yet; try again", asked_.name, asked.index);
+      return failure(Error::leaderNotAvailable, "the end of {}-{} is not known yet; try again", asked_.name,
+                     asked.index);
     linked(asked.index).promotedEnd = asked.offset;
   }
   next_.wasForced = request_.isForced;
@@ -278,7 +281,8 @@ Result<void> LinkedTopicChange::checkNamesAllPartitions() const {
 }
 
 Failure LinkedTopicChange::wrongState(std::string_view needed) const {
-  const std::string why = next_.reason == StopReason::none ? "" : fmt::format(" ({})", metadata::toString(next_.reason));
+  const std::string why =
+      next_.reason == StopReason::none ? "" : fmt::format(" ({})", metadata::toString(next_.reason));
   return failure(Error::invalidRequest, "the topic {} is {}{}, and must be {}; see: mq link status", asked_.name,
                  metadata::toString(next_.state), why, needed);
 }

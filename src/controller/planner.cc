@@ -362,7 +362,9 @@ Plan<CreatePartitionsResponse> Planner::createPartitions(Now now, const CreatePa
       TopicRef topic = now.image.topic(asked.topic);
       if (!topic) return failure(Error::unknownTopicOrPartition, "This server does not host this topic-partition.");
       if (const auto linked = now.image.links().topic(topic->id); linked && !linked->isWritable())
-        return failure(Error::policyViolation, "The topic {} is read-only. Add partitions at the source of the link {}.", asked.topic, linked->link);
+        return failure(Error::policyViolation,
+                       "The topic {} is read-only. Add partitions at the source of the link {}.", asked.topic,
+                       linked->link);
       int32_t present = topic->partitionCount();
       if (asked.count == present)
         return failure(Error::invalidPartitions, "Topic already has {}.", counted(present, "partition"));

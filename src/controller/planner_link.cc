@@ -6,6 +6,7 @@
 #include "controller/linked_topic_change.h"
 #include "controller/planner.h"
 #include "metadata/link_records.h"
+#include "metadata/producer_ids.h"
 
 namespace mq::controller {
 namespace {
@@ -66,7 +67,8 @@ class LinkChange {
 
   Result<void> create() {
     const metadata::Link& link = request_.link;
-    if (const int16_t level = image_->level(metadata::kClusterVersion); level < metadata::kClusterVersionDisksAndLinks) {
+    if (const int16_t level = image_->level(metadata::kClusterVersion);
+        level < metadata::kClusterVersionDisksAndLinks) {
       return failure(Error::invalidRequest,
                      "links need {} {}, and the cluster is at {}. Upgrade every node, then raise the level; see: mq "
                      "help upgrading",
@@ -82,6 +84,8 @@ class LinkChange {
                      link.name, quoteShort(present->sourceCluster), quoteShort(link.sourceCluster));
     }
     if (present == nullptr || *present != link) records_.push_back(metadata::recordOf(link));
+    if (image_->nextProducerId() < metadata::kDistinctProducerIdMin)
+      records_.emplace_back(metadata::ProducerIdsRecord{metadata::randomFirstProducerId(now_.random), {}});
     return {};
   }
 
@@ -120,9 +124,9 @@ class LinkChange {
 
   Result<void> growTopic(const metadata::Topic& topic, const AlterLinkRequest::Topic& asked) {
     const metadata::LinkedTopicRef linked = image_->links().topic(topic.id);
-    const bool mayUse = linked && linked->isCopy()
-                            ? linked->link == name() && (linked->sourceId == asked.sourceId || linked->sourceId.isZero())
-                            : request_.kind == Kind::follow;
+    const bool mayUse = linked && linked->isCopy() ? linked->link == name() && (linked->sourceId == asked.sourceId ||
+                                                                                linked->sourceId.isZero())
+                                                   : request_.kind == Kind::follow;
     if (!mayUse)
       return failure(Error::topicAlreadyExists, "the topic {} exists, and is not a copy of the source's", topic.name);
     if (asked.partitions.size() <= topic.partitions.size()) return {};

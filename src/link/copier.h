@@ -1,5 +1,7 @@
 // Copier: copies records from the sources into the linked partitions that one shard leads. One per shard.
+// It has no timer while the cluster has no linked topic.
 #pragma once
+#include <map>
 #include <memory>
 #include <vector>
 
@@ -8,11 +10,28 @@
 
 namespace mq::link {
 
+struct CopierOptions {
+  NodeId node;
+  const config::BrokerConfig& config;
+  controller::ControllerClient controller;
+  std::map<std::string, std::shared_ptr<replica::Throttle>> throttles;  // by link; the same for all shards
+};
+
 class Copier {
  public:
+  Copier(Shard& shard, CopierOptions options, controller::MetadataFeed& feed, replica::Partitions& partitions);
+  ~Copier() noexcept(false);
+  KJ_DISALLOW_COPY(Copier);
+
+  void stop();
+
   // Of the partitions that this shard leads, in every state but `detached`. It does no I/O.
   std::vector<PartitionStatus> status() const;
   uint64_t copiedBytes() const;  // since the start
+
+ private:
+  class Impl;
+  std::unique_ptr<Impl> impl_;
 };
 
 // Copier::status() of all shards of this broker.

@@ -40,10 +40,10 @@
 
 namespace mq::metadata {
 
-using AnyRecord =
-    std::variant<ClusterRecord, TopicRecord, PartitionsRecord, RemoveTopicRecord, ConfigRecord, BrokerRecord,
-                 ProducerIdsRecord, FeatureRecord, RemoveBrokerRecord, TierHeadRecord, TierPurgeRecord, AclRecord,
-                 ScramCredentialRecord, QuotaRecord, FirstAdminRecord, LoginSecretRecord, LinkRecord, LinkedTopicRecord, LinkedGroupRecord>;
+using AnyRecord = std::variant<ClusterRecord, TopicRecord, PartitionsRecord, RemoveTopicRecord, ConfigRecord,
+                               BrokerRecord, ProducerIdsRecord, FeatureRecord, RemoveBrokerRecord, TierHeadRecord,
+                               TierPurgeRecord, AclRecord, ScramCredentialRecord, QuotaRecord, FirstAdminRecord,
+                               LoginSecretRecord, LinkRecord, LinkedTopicRecord, LinkedGroupRecord>;
 
 struct Record : AnyRecord {
   using AnyRecord::AnyRecord;

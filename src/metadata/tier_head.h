@@ -13,7 +13,7 @@ namespace mq::metadata {
 struct TierHead {
   int64_t sequence = 0;  // grows by one with each change of the manifest; a move of the start alone leaves it as it is
   std::string manifest;  // its key, below the prefix of the store's URL; empty: none
-  Offset start{0};       // never decreases; records below it are deleted, also those on local disks
+  Offset start{0};       // only a link lowers it; records below it are deleted, also those on local disks
   Offset end{0};
   LeaderEpoch lastEpoch = kNoLeaderEpoch;  // of the record at end - 1
   int64_t bytes = 0;                       // of the manifest's objects

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "metadata/producer_ids.h"
 #include "record/batch.h"
 #include "record/builder.h"
 #include "replica/partition.h"
@@ -41,7 +42,7 @@ Result<void> LinkRole::admitsWrite(Bytes batch, storage::Origin origin) const {
     return failure(Error::notEnoughReplicas, "{} is read-only after mq link return: write to the source of the link {}",
                    name, topic_->link);
   }
-  if (header.hasProducerId() && header.producerId().value() < metadata::kOwnProducerIdMin) {
+  if (header.hasProducerId() && header.producerId().value() < metadata::kDistinctProducerIdMin) {
     return failure(Error::invalidProducerIdMapping,
                    "{} was copied from a cluster that may have used the producer id {} too: restart the producer", name,
                    header.producerId());
@@ -128,7 +129,8 @@ kj::Promise<Result<void>> LinkRole::moveStart(Offset start) {
   if (Result<void> leads = checkLeads(); !leads || isMovingStart_) return leads;
   isMovingStart_ = true;
   const bool isTiered = replica_.settings_.remoteStorage;
-  auto moving = isTiered ? kj::Promise<Result<Offset>>(replica_.deleteTieredRecords(start)) : log().deleteRecordsTo(start);
+  auto moving =
+      isTiered ? kj::Promise<Result<Offset>>(replica_.deleteTieredRecords(start)) : log().deleteRecordsTo(start);
   return detached(Partition::orStorageError(kj::mv(moving)).then([this, isTiered](Result<Offset>&& moved) {
     isMovingStart_ = false;
     if (moved && !isTiered) replica_.durableStart_ = std::max(replica_.durableStart_, *moved);
@@ -170,10 +172,12 @@ Co<Result<void>> LinkRole::abortCopiedTransactions() {
     auto marker = std::make_shared<Buffer>(record::endTxnMarker(record::ControlType::abort, open->id, open->epoch,
                                                                 std::max(open->coordinatorEpoch, 0), shard_.wallNow()));
     auto writing = replica->append(*marker, Acks::leader, {.origin = storage::Origin::coordinator});
-    auto outcome = writing.then([marker](Result<Produced>&& result) { return result ? Result<void>() : result.failure(); });
+    auto outcome =
+        writing.then([marker](Result<Produced>&& result) { return result ? Result<void>() : result.failure(); });
     if (Result<void> written = co_await detached(kj::mv(outcome)); !written) co_return written;
-    shard_.log().warning("link-transaction-aborted", "{}: aborted the source's open transaction of producer {} from offset {}",
-                         replica->name_, open->id, open->transactionStart);
+    shard_.log().warning("link-transaction-aborted",
+                         "{}: aborted the source's open transaction of producer {} from offset {}", replica->name_,
+                         open->id, open->transactionStart);
   }
 }
 

@@ -342,7 +342,8 @@ Fetched Partition::fetch(const Fetch& request) {
   const bool follows = request.followerMayServe && isFollower() && !isCutting_ && (isInSync_ || request.rack.empty());
   fetched.error = epochProblem(request.currentLeaderEpoch);
   if (fetched.error == Error::none && leader_ != self_ && !follows) fetched.error = Error::notLeaderOrFollower;
-  if (fetched.error == Error::none && (needsTierSeed_ || isCutOff_ || isCutting_)) fetched.error = Error::notLeaderOrFollower;
+  if (fetched.error == Error::none && (needsTierSeed_ || isCutOff_ || isCutting_))
+    fetched.error = Error::notLeaderOrFollower;
   if (fetched.error == Error::none && log_->offlineReason()) fetched.error = Error::kafkaStorageError;
   if (fetched.error != Error::none) return fetched;
 

@@ -138,7 +138,7 @@ kj::Promise<FollowerRole::Next> FollowerRole::replicate(Followed news, std::shar
                                                          .leaderEpoch = epoch,
                                                          .isCold = isCold,
                                                          .isBacklog = isBacklog,
-.isLinked = replica_.asLink_.isCopy(),
+                                                         .isLinked = replica_.asLink_.isCopy(),
                                                          .tolerates = toleratedShortage(news.bytes)}));
   auto tell = [done, to = kj::mv(outcome.fulfiller)](Appended&& got) mutable { to->fulfill(done(got)); };
   shard_.spawn(writing.then(kj::mv(tell)).attach(std::move(buffer)));

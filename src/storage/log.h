@@ -64,7 +64,7 @@ struct AppendRequest {
   bool startsAtSequenceZero = false;  // a transaction of an unknown producer must begin with sequence 0 (KIP-890)
   bool isCold = false;                // old records that nobody is about to read: once synced they leave the page cache
   bool isBacklog = false;             // replica: the records were committed earlier, so their timestamps tell their age
-  bool isLinked = false;  // replica: from another cluster, so its producers expire by these timestamps
+  bool isLinked = false;              // replica: from another cluster, so its producers expire by these timestamps
   bool awaitsDurability = true;       // false: acks=0, so a kill of the process must not lose it once it is written
   DiskShortage tolerates = DiskShortage::none;
 };

@@ -122,10 +122,19 @@ class ControllerSamples {
         return AlterLinkRequest{
             .kind = AlterLinkRequest::Kind::promote,
             .link = {text(), text(), {text()}, {text()}, {text()}, number(), flag()},
-            .topics = {{.name = text(), .id = id(), .sourceId = id(), .configs = {{text(), maybe()}},
+            .topics = {{.name = text(),
+                        .id = id(),
+                        .sourceId = id(),
+                        .configs = {{text(), maybe()}},
                         .partitions = {{small(), LeaderEpoch(1), Offset(2), Offset(3), LeaderEpoch(4), WallMs(5)}},
-                        .reason = metadata::StopReason::gap, .detail = text(), .fence = metadata::SourceFence::deny}},
-            .groups = {text()}, .broker = node(), .time = WallMs(number()), .isForced = flag(), .validateOnly = flag()};
+                        .reason = metadata::StopReason::gap,
+                        .detail = text(),
+                        .fence = metadata::SourceFence::deny}},
+            .groups = {text()},
+            .broker = node(),
+            .time = WallMs(number()),
+            .isForced = flag(),
+            .validateOnly = flag()};
       case 17:
         return AlterTierRequest{node(), some<AlterTierRequest::Partition>([&] {
                                   return AlterTierRequest::Partition{idPartition(), LeaderEpoch(3), head(), flag()};

@@ -1,0 +1,34 @@
+// The module "link": copies the records of linked topics from their sources.
+#include "broker/module.h"
+#include "link/copier.h"
+
+namespace mq::broker {
+namespace {
+
+class LinkModule final : public Module {
+ public:
+  using Module::Module;
+
+  Co<void> serve() override {
+    std::map<std::string, std::shared_ptr<replica::Throttle>> throttles;
+    for (const auto& [name, table] : node_.options.config.linkTables())
+      throttles[name] = std::make_shared<replica::Throttle>();
+    auto make = [this, throttles](Shard& shard, ShardBase& base) {
+      link::CopierOptions options{node_.id, node_.options.config, {shard, *node_.controller}, throttles};
+      auto copier =
+          std::make_unique<link::Copier>(shard, std::move(options), base.feed, *node_.partitions[shard.index()]);
+      return copier;
+    };
+    co_await node_.buildOnShards(node_.copiers, std::move(make));
+  }
+
+  Co<void> interrupt() override {
+    co_await node_.onShards(node_.copiers, [](link::Copier& copier) { copier.stop(); });
+  }
+};
+
+}  // namespace
+
+std::unique_ptr<Module> makeLinkModule(NodeParts& node) { return std::make_unique<LinkModule>(node); }
+
+}  // namespace mq::broker

@@ -1,0 +1,134 @@
+#include "link/copier.h"
+
+#include "link/link_copier.h"
+
+namespace mq::link {
+
+class Copier::Impl {
+ public:
+  Impl(Shard& shard, CopierOptions options, controller::MetadataFeed& feed, replica::Partitions& partitions)
+      : shard_(shard),
+        options_(std::move(options)),
+        feed_(feed),
+        partitions_(partitions),
+        context_{shard, Proposer(shard, options_.node, options_.controller)},
+        truncations_(shard.log(), "link-task-failed"),
+        ticks_(shard.log(), "link-task-failed") {
+    subscription_ = feed.subscribe([this](const metadata::ImageRef& image, const metadata::Delta& delta) {
+      if (image->links().topics.empty()) return;
+      if (delta.links) hurryUntil_ = shard_.now() + kHurryFor;
+      if (ticks_.isEmpty()) ticks_.add(run());
+    });
+  }
+
+  void stop() {
+    subscription_ = nullptr;
+    ticks_.cancelAll();
+    truncations_.cancelAll();
+    links_.clear();
+    copies_.clear();
+  }
+
+  std::vector<PartitionStatus> status() {
+    std::vector<PartitionStatus> rows;
+    if (subscription_.get() == nullptr) return rows;
+    for (const auto& [link, copies] : followMetadata()) {
+      if (link.empty()) continue;
+      for (const auto& copy : copies) rows.push_back(copy->status());
+    }
+    return rows;
+  }
+
+  uint64_t copiedBytes() const { return context_.copiedBytes; }
+
+ private:
+  // A partition needs several ticks to begin, so they come faster after a change of a link.
+  static constexpr Duration kTick = 250ms, kHurriedTick = 40ms, kHurryFor = 600ms;
+
+  Co<void> run() {
+    do {
+      co_await shard_.after(shard_.now() < hurryUntil_ ? kHurriedTick : kTick);
+      tick();
+    } while (!feed_.image()->links().topics.empty());
+  }
+
+  void tick() {
+    const auto& known = feed_.image()->links().byName;
+    std::map<std::string, PartitionCopies> led = followMetadata();
+    std::erase_if(links_, [&](const auto& entry) {
+      const metadata::Link* link = known.find(entry.first);
+      return link == nullptr || !led.contains(entry.first) || link->sourceCluster != entry.second->sourceCluster();
+    });
+    for (auto& [name, copies] : led) {
+      for (const auto& copy : copies) copy->tick();
+      const metadata::Link* link = known.find(name);
+      if (link == nullptr) continue;
+      std::shared_ptr<replica::Throttle>& throttle = options_.throttles[name];
+      if (!throttle) throttle = std::make_shared<replica::Throttle>();  // this broker has no [link.NAME]
+      std::unique_ptr<LinkCopier>& copier = links_[name];
+      if (!copier) copier = std::make_unique<LinkCopier>(shard_, options_.config, *link, throttle);
+      copier->tick(*link, std::move(copies));
+    }
+    context_.proposer.send();
+  }
+
+  // Begins the truncations that the metadata orders, and returns the partitions that this shard leads, by link.
+  std::map<std::string, PartitionCopies> followMetadata() {
+    std::map<std::string, PartitionCopies> led;
+    const bool mayTruncate = truncations_.isEmpty();
+    for (const auto& [topicId, topic] : feed_.image()->links().topics) {
+      for (TopicIdPartition id{topicId, 0}; id.partition < std::ssize(topic->partitions); ++id.partition) {
+        if (replica::shardOf(id, shard_.count()) != shard_.index()) continue;
+        replica::Partition* replica = partitions_.find(id);
+        if (replica == nullptr) continue;
+        if (mayTruncate && replica->asLink().truncation() != nullptr)
+          truncations_.add(truncate(replica->shared_from_this()));
+        if (!replica->isLeader()) continue;
+        std::shared_ptr<PartitionCopy>& copy = copies_[id];
+        if (!copy || !copy->isCurrent())
+          copy = std::make_shared<PartitionCopy>(context_, replica->shared_from_this(), copy.get());
+        led[topic->link].push_back(copy);
+      }
+    }
+    std::erase_if(copies_, [](const auto& entry) { return !entry.second->isCurrent(); });
+    return led;
+  }
+
+  // The replica logs a failure, and the next tick tries again.
+  Co<void> truncate(std::shared_ptr<replica::Partition> replica) {
+    const LeaderEpoch ordered = replica->asLink().truncation()->leaderEpoch;
+    if (const Result<void> done = co_await replica->asLink().truncate(); done)
+      context_.proposer.add(Proposer::Request::Kind::truncated, *replica, {.leaderEpoch = ordered});
+  }
+
+  Shard& shard_;
+  CopierOptions options_;
+  controller::MetadataFeed& feed_;
+  replica::Partitions& partitions_;
+  CopyContext context_;
+  std::map<TopicIdPartition, std::shared_ptr<PartitionCopy>> copies_;
+  std::map<std::string, std::unique_ptr<LinkCopier>> links_;
+  Instant hurryUntil_;
+  Tasks truncations_, ticks_;
+  kj::Own<void> subscription_;
+};
+
+Copier::Copier(Shard& shard, CopierOptions options, controller::MetadataFeed& feed, replica::Partitions& partitions)
+    : impl_(std::make_unique<Impl>(shard, std::move(options), feed, partitions)) {}
+Copier::~Copier() noexcept(false) = default;
+
+void Copier::stop() { impl_->stop(); }
+std::vector<PartitionStatus> Copier::status() const { return impl_->status(); }
+uint64_t Copier::copiedBytes() const { return impl_->copiedBytes(); }
+
+Co<std::vector<PartitionStatus>> statusOfBroker(admin::Context& context) {
+  std::vector<PartitionStatus> all;
+  for (uint32_t shard = 0; shard < context.shard().count(); ++shard) {
+    std::vector<PartitionStatus> rows =
+        co_await context.shard().call(shard, [copier = &context.copierOf(shard)] { return copier->status(); });
+    std::ranges::move(rows, std::back_inserter(all));
+  }
+  co_return all;
+}
+
+}  // namespace mq::link

@@ -1,0 +1,394 @@
+#include "link/partition_copy.h"
+
+#include <algorithm>
+
+#include "record/batch.h"
+
+namespace mq::link {
+namespace {
+
+constexpr uint64_t kUncommittedBytesMax = 16_MiB;
+constexpr Duration kCommitsWithin = 10s;
+constexpr Duration kListEndEvery = 3s;
+// A broker with old metadata, or one that is repairing a batch, may show a fault for some seconds.
+constexpr Duration kFaultLastsAfter = 10s;
+constexpr int64_t kStoreCompletenessMsMin = 10'000;
+// With a tiny delete.retention.ms, no first copy could finish in time.
+constexpr int64_t kFirstCopyMsMin = 600'000;
+
+std::string textOfFailure(const Failure& why) {
+  return why.message.empty() ? fmt::format("{}: {}", why.error, meaningOf(why.error)) : why.message;
+}
+
+}  // namespace
+
+PartitionCopy::PartitionCopy(CopyContext& context, std::shared_ptr<replica::Partition> replica,
+                             const PartitionCopy* previous)
+    : context_(context),
+      shard_(context.shard),
+      replica_(std::move(replica)),
+      epoch_(replica_->leaderEpoch()),
+      topic_(replica_->asLink().topic()) {
+  if (previous == nullptr || previous->replica_ != replica_ || !previous->topic_->isCopy()) return;
+  progress_ = previous->progress_;
+  wasEmptyAt_ = previous->wasEmptyAt_;
+}
+
+bool PartitionCopy::isCurrent() const {
+  const metadata::LinkedTopicRef& now = replica_->asLink().topic();
+  return !replica_->isStopped() && replica_->isLeader() && replica_->leaderEpoch() == epoch_ && now &&
+         now->state == topic_->state;
+}
+
+const metadata::LinkedPartition& PartitionCopy::linked() const {
+  return *replica_->asLink().topic()->partition(name().partition);
+}
+
+// The other partitions of a topic that one has stopped compare themselves too, so that one command cures them all.
+bool PartitionCopy::fetches() const {
+  if (isFollowing()) return true;
+  const bool mayBeAffected = topic_->reason == Reason::diverged || topic_->reason == Reason::gap;
+  return mayBeAffected && linked().reason == Reason::none && overlap_ != Overlap::checked;
+}
+
+bool PartitionCopy::isWatched() const { return topic_->isCopy() || topic_->state == metadata::LinkedState::promoted; }
+
+// --- work that needs no response
+
+void PartitionCopy::tick() {
+  progress_.committed(replica_->highWatermark());
+  const config::TopicSettings& settings = replica_->settings();
+  if (isFollowing() && settings.cleanup.compacts) storeCompleteness();
+  if (isRunning_ || shard_.now() < retryAt_) return;
+  const Offset start = std::min(sourceStart_, replica_->highWatermark());
+  if (isFollowing()) {
+    const bool mayDelete = settings.cleanup.deletes || !settings.remoteStorage;  // see Tier::moveStart()
+    if (start > replica_->logStart() && mayDelete) run(replica_->asLink().moveStart(start));
+  } else if (replica_->logEnd() == Offset(0) && linked().promotedEnd > Offset(0)) {
+    startAt(linked().promotedEnd);
+  } else if (!topic_->isCopy() && !hasAborted_) {
+    run(replica_->asLink().abortCopiedTransactions().then([this](Result<void>&& aborted) {
+      hasAborted_ = aborted.has_value();
+      return std::move(aborted);
+    }));
+  }
+}
+
+void PartitionCopy::storeCompleteness() {
+  const WallMs stored = linked().completeUpTo;
+  const WallMs known = stored == kNoTimestamp ? shard_.wallNow() : std::max(progress_.caughtUpAt(), wasEmptyAt_);
+  if (stored == kNoTimestamp ||
+      known - stored > std::max(replica_->settings().deleteRetentionMs / 4, kStoreCompletenessMsMin))
+    context_.proposer.add(Proposer::Request::Kind::setComplete, *replica_, {.time = known});
+}
+
+void PartitionCopy::startAt(Offset start) {
+  if (!isRunning_) run(replica_->asLink().startAt(start));
+}
+
+void PartitionCopy::run(kj::Promise<Result<void>> step) {
+  isRunning_ = true;
+  auto finish = [this](const Result<void>& outcome) {
+    isRunning_ = false;
+    if (!outcome) retryLater(Problem::localError, textOfFailure(outcome.failure()));
+  };
+  auto failed = [](kj::Exception&& why) { return Result<void>(Failure(Error::kafkaStorageError, describe(why))); };
+  step_ = step.catch_(kj::mv(failed)).then(kj::mv(finish)).eagerlyEvaluate(nullptr);
+}
+
+// --- the source's metadata
+
+bool PartitionCopy::needsLeader() const { return sourceLeader_ < 0 && isWatched() && shard_.now() >= retryAt_; }
+
+void PartitionCopy::takeMetadata(const wire::MetadataResponse::MetadataResponseTopic& topic) {
+  if (!isCurrent() || !isWatched()) return;
+  if (topic.errorCode == Error::unknownTopicOrPartition)
+    return stopIfLasting(Reason::topicDeleted, atEnd(), "the source no longer has this topic");
+  if (topic.errorCode != Error::none) return fail(topic.errorCode);
+  if (!sourceId().isZero() && !topic.topicId.isZero() && topic.topicId != sourceId()) {
+    return stop(
+        Reason::topicRecreated, atEnd(),
+        fmt::format("the source's topic was created again: its id is {} instead of {}", topic.topicId, sourceId()));
+  }
+  using Entry = wire::MetadataResponse::MetadataResponsePartition;
+  const auto found = std::ranges::lower_bound(topic.partitions, name().partition, {}, &Entry::partitionIndex);
+  if (found == topic.partitions.end() || found->partitionIndex != name().partition)
+    return fail(Error::unknownTopicOrPartition);
+  if (found->leaderId < 0) return fail(Error::leaderNotAvailable);
+  if (sourceLeader_ != found->leaderId) overlap_ = Overlap::unchecked;
+  sourceLeader_ = found->leaderId;
+  sourceEpoch_ = LeaderEpoch(found->leaderEpoch);
+  // Even without a batch of that epoch, a group's committed offset may have it.
+  if (topic_->isCopy() && sourceEpoch_ >= epoch_)
+    context_.proposer.add(Proposer::Request::Kind::raiseEpoch, *replica_, {.sourceEpoch = sourceEpoch_});
+}
+
+// --- Fetch
+
+FetchPosition PartitionCopy::nextPosition() const {
+  if (afterAppend_) return *afterAppend_;
+  return {replica_->logEnd() - (overlap_ == Overlap::fetching ? 1 : 0),
+          sourceLacksLastEpoch_ ? kNoLeaderEpoch : replica_->lastEpoch(), sourceEpoch_};
+}
+
+std::optional<FetchPosition> PartitionCopy::position() {
+  if (sourceLeader() < 0 || !fetches() || isOutOfRange_ || !replica_->admitsAppend(replica::Acks::leader))
+    return std::nullopt;
+  if (isFollowing() && replica_->settings().cleanup.compacts && linked().completeUpTo == kNoTimestamp)
+    return std::nullopt;
+  progress_.committed(replica_->highWatermark());
+  if (progress_.uncommittedBytes() >= kUncommittedBytesMax) return std::nullopt;
+  return nextPosition();
+}
+
+bool PartitionCopy::resumesSoon() const {
+  return progress_.uncommittedBytes() >= kUncommittedBytesMax &&
+         progress_.uncommittedFor(shard_.now()) < kCommitsWithin;
+}
+
+void PartitionCopy::takeUnchanged() {
+  if (const std::optional<Offset> end = progress_.sourceEnd(); end && hasFetched_)
+    progress_.heard(*end, shard_.now(), shard_.wallNow());
+}
+
+Co<void> PartitionCopy::takeFetched(FetchPosition asked, const Fetched& fetched, const ResponseFrame& frame) {
+  if (sourceLeader() < 0) co_return;
+  if (afterAppend_ || asked != nextPosition()) co_return retryLater(problem_, detail_);
+  if (fetched.errorCode == Error::offsetOutOfRange) {
+    isOutOfRange_ = overlap_ != Overlap::fetching;
+    overlap_ = Overlap::unchecked;
+    co_return;
+  }
+  if (fetched.errorCode != Error::none) co_return fail(fetched.errorCode);
+  if (fetched.divergingEpoch.endOffset >= 0)
+    co_return takeDivergence(LeaderEpoch(fetched.divergingEpoch.epoch), Offset(fetched.divergingEpoch.endOffset));
+  if (fetched.highWatermark < 0) co_return fail(Error::offsetNotAvailable);
+  hasFetched_ = true;
+  progress_.heard(Offset(fetched.highWatermark), shard_.now(), shard_.wallNow());
+
+  const Offset end = replica_->logEnd();
+  Bytes records = fetched.records ? fetched.records->view() : Bytes();
+  if (overlap_ == Overlap::unchecked && std::max(Offset(fetched.logStartOffset), replica_->localStart()) >= end)
+    overlap_ = Overlap::checked;  // the logs have no batch in common
+  if (overlap_ == Overlap::unchecked && Offset(fetched.highWatermark) >= end) co_return co_await beginOverlapCheck();
+  if (overlap_ == Overlap::unchecked || (overlap_ == Overlap::fetching && !checkOverlap(records))) co_return;
+  sourceStart_ = Offset(fetched.logStartOffset);
+  if (!isFollowing() || Offset(fetched.highWatermark) <= end) co_return succeed();
+
+  // Compaction may have removed more offsets from the source's beginning than a segment can span.
+  if (const record::NextBatch first = record::nextBatch(records);
+      end == Offset(0) && first.kind == record::NextBatch::Kind::whole) {
+    const record::BatchView batch(first.batch);
+    if (batch.lastOffset() > Offset(INT32_MAX) && batch.lastOffset() < Offset(fetched.highWatermark) &&
+        batch.baseOffset() > end)
+      co_return startAt(batch.baseOffset());
+  }
+  const BatchScan scan = scanBatches(records, {end, replica_->sizeBytes() == 0, checksCrc_});
+  if (mayAppend(scan)) co_await append(scan, frame);
+}
+
+void PartitionCopy::takeDivergence(LeaderEpoch epoch, Offset end) {
+  const Offset own = replica_->logEnd();
+  // A source leader that has copied a compacted log lacks the epochs whose records were all superseded.
+  if (replica_->settings().cleanup.compacts && end >= own && !std::exchange(sourceLacksLastEpoch_, true)) {
+    overlap_ = Overlap::unchecked;
+    return;
+  }
+  const Offset first = std::min(end, replica_->asLink().endOfEpoch(epoch));
+  stop(Reason::diverged, {first < own ? first : Offset(-1), own},
+       fmt::format("the source has lost the offsets [{}, {}), which this cluster has copied", first, own));
+}
+
+Co<void> PartitionCopy::beginOverlapCheck() {
+  overlap_ = Overlap::fetching;
+  lastHeader_.clear();
+  Result<Buffer> header = co_await replica_->asLink().lastBatchHeader();
+  if (!header) co_return retryLater(Problem::localError, textOfFailure(header.failure()));
+  lastHeader_ = std::move(*header);
+}
+
+// A source that was restored from a backup uses its epochs again, so only the content shows that it differs.
+// Removes the common batch from `records`. False: the logs differ, or the response does not have that batch yet.
+bool PartitionCopy::checkOverlap(Bytes& records) {
+  const Offset end = replica_->logEnd();
+  const record::NextBatch first = record::nextBatch(records);
+  if (first.kind == record::NextBatch::Kind::end || first.kind == record::NextBatch::Kind::torn) return false;
+  if (first.kind == record::NextBatch::Kind::whole && record::BatchView(first.batch).baseOffset() < end) {
+    if (!lastHeader_.empty() && !isSameBatch(lastHeader_, first.batch)) {
+      stop(Reason::diverged, {Offset(-1), end},
+           fmt::format("the source has another record at offset {} than this cluster has copied", end - 1));
+      return false;
+    }
+    records = records.subspan(first.sizeBytes);
+  }
+  overlap_ = Overlap::checked;
+  return true;
+}
+
+bool PartitionCopy::mayAppend(const BatchScan& scan) {
+  if (scan.batches.empty()) {
+    if (scan.fault != Reason::none) {
+      stopIfLasting(scan.fault, atEnd(),
+                    fmt::format("the source's batch at offset {} cannot be copied: {}", scan.end, scan.why));
+    }
+    return false;
+  }
+  if (scan.maxEpoch >= epoch_) {
+    context_.proposer.add(Proposer::Request::Kind::raiseEpoch, *replica_, {.sourceEpoch = scan.maxEpoch});
+    retryLater(Problem::localError,
+               fmt::format("the controller has yet to raise the leader epoch above {}", scan.maxEpoch));
+    return false;
+  }
+  if (replica_->lastEpoch() == kNoLeaderEpoch) wasEmptyAt_ = shard_.wallNow();
+  return !scan.isCompacted || !replica_->settings().cleanup.compacts || !mayHaveMissedTombstones();
+}
+
+// The source has compacted records that were not copied yet. If it returns true, it has begun the cure.
+bool PartitionCopy::mayHaveMissedTombstones() {
+  const bool isFirstCopy = wasEmptyAt_ != kNoTimestamp && progress_.caughtUpAt() == kNoTimestamp;
+  const int64_t behindMs = shard_.wallNow() - std::max({linked().completeUpTo, progress_.caughtUpAt(), wasEmptyAt_});
+  if (behindMs <= std::max(replica_->settings().deleteRetentionMs, isFirstCopy ? kFirstCopyMsMin : 0)) return false;
+  const std::string why = fmt::format(
+      "the copy is {} s behind, which exceeds delete.retention.ms, so it may have missed tombstones", behindMs / 1000);
+  if (isFirstCopy) {  // a second copy would be no faster
+    stop(Reason::tooFarBehind, atEnd(), why);
+  } else {
+    shard_.log().warning("link-copies-anew", "{}: {}", name(), why);
+    context_.proposer.add(Proposer::Request::Kind::restart, *replica_, {});
+    retryLater(Problem::localError, why);
+  }
+  return true;
+}
+
+Co<void> PartitionCopy::append(BatchScan scan, ResponseFrame frame) {
+  const OffsetRange offsets{replica_->logEnd(), scan.end};
+  sourceLacksLastEpoch_ = false;
+  afterAppend_ = FetchPosition{scan.end, std::max(scan.maxEpoch, replica_->lastEpoch()), sourceEpoch_};
+  KJ_DEFER(afterAppend_.reset());
+  const bool isBacklog = progress_.caughtUpAt() == kNoTimestamp || scan.end < progress_.sourceEnd();
+  const Result<void> written = co_await replica_->asLink().append(frame.writable(scan.batches), frame.frame, isBacklog);
+  checksCrc_ = written.errorCode() == Error::corruptMessage || scan.fault != Reason::none;
+  if (!written)
+    co_return retryLater(checksCrc_ ? Problem::sourceError : Problem::localError, textOfFailure(written.failure()));
+  progress_.appended(offsets, scan.batches.size(), scan.lastTimestamp, shard_.now());
+  context_.copiedBytes += scan.batches.size();
+  succeed();
+}
+
+// --- ListOffsets
+
+std::optional<replica::Position> PartitionCopy::wantedOffset() const {
+  if (sourceLeader() < 0) return std::nullopt;
+  if (isOutOfRange_) return replica::Position::earliest;
+  if (!progress_.sourceEnd() || shard_.now() - progress_.lastContact() > kListEndEvery)
+    return replica::Position::latest;
+  return std::nullopt;
+}
+
+void PartitionCopy::takeOffset(replica::Position which, Offset offset) {
+  if (!isCurrent() || wantedOffset() != which) return;
+  if (offset < Offset(0)) return fail(Error::offsetNotAvailable);
+  if (which == replica::Position::latest) {
+    progress_.heard(offset, shard_.now(), shard_.wallNow());
+    if (!fetches()) succeed();
+    return;
+  }
+  isOutOfRange_ = false;
+  const Offset end = replica_->logEnd();
+  if (offset == end && replica_->lastEpoch() != kNoLeaderEpoch && !sourceLacksLastEpoch_) {
+    sourceLacksLastEpoch_ = true;  // the source has deleted all of its records, and with them their epochs
+  } else if (offset <= end) {
+    stopIfLasting(Reason::diverged, {Offset(-1), end},
+                  fmt::format("the source's log does not reach offset {} of leader epoch {}, which this cluster has",
+                              end - 1, replica_->lastEpoch()));
+  } else if (end > Offset(0)) {
+    stop(Reason::gap, {end, offset},
+         fmt::format("the source deleted the offsets [{}, {}) before they were copied", end, offset));
+  } else if (isFollowing()) {
+    startAt(offset);
+  } else {
+    overlap_ = Overlap::checked;
+  }
+}
+
+// --- failures
+
+void PartitionCopy::fail(const Failure& why) {
+  if (!isCurrent() || !isWatched()) return;
+  if (why.error == Error::inconsistentClusterId) return stop(Reason::otherCluster, atEnd(), textOfFailure(why));
+  if (why.error == Error::corruptMessage) {
+    return stopIfLasting(Reason::corruptBatch, atEnd(),
+                         fmt::format("the source's batch at offset {} is damaged", replica_->logEnd()));
+  }
+  suspected_.reset();
+  const bool hasNewLeader = why.error == Error::fencedLeaderEpoch || why.error == Error::notLeaderOrFollower;
+  if (hasNewLeader && failures_ == 0) return retryLater(Problem::none, {});
+  retryLater(problemOf(why.error), textOfFailure(why));
+}
+
+void PartitionCopy::succeed() {
+  problem_ = Problem::none;
+  detail_.clear();
+  failures_ = 0;
+  suspected_.reset();
+}
+
+void PartitionCopy::retryLater(Problem problem, std::string detail) {
+  problem_ = problem;
+  detail_ = std::move(detail);
+  retryAt_ = shard_.now() + 100ms * (1 << failures_);
+  failures_ = std::min(failures_ + 1, 5);
+  sourceLeader_ = -1;
+  overlap_ = Overlap::unchecked;
+  hasFetched_ = isOutOfRange_ = false;
+}
+
+// If the controller does not get the request, the next attempt meets the same fault.
+void PartitionCopy::stop(Reason reason, OffsetRange offsets, const std::string& detail) {
+  if (fetches()) {
+    context_.proposer.add(Proposer::Request::Kind::stop, *replica_, {.offset = offsets.first, .end = offsets.end},
+                          reason, fmt::format("{}: {}", name(), detail));
+  }
+  retryLater(Problem::sourceError, detail);
+}
+
+void PartitionCopy::stopIfLasting(Reason reason, OffsetRange offsets, const std::string& detail) {
+  if (!suspected_ || suspected_->first != reason) suspected_ = {reason, shard_.now()};
+  if (shard_.now() - suspected_->second >= kFaultLastsAfter) return stop(reason, offsets, detail);
+  retryLater(Problem::sourceError, detail);
+}
+
+PartitionStatus PartitionCopy::status() {
+  PartitionStatus status{.link = topic_->link,
+                         .id = replica_->id(),
+                         .name = name(),
+                         .leaderEpoch = epoch_,
+                         .logStart = replica_->logStart(),
+                         .highWatermark = replica_->highWatermark(),
+                         .logEnd = replica_->logEnd(),
+                         .problem = problem_,
+                         .detail = detail_};
+  progress_.committed(status.highWatermark);
+  const bool isCopying = isFollowing() && (problem_ == Problem::none || problem_ == Problem::localError);
+  progress_.describe(status, isCopying, shard_.now(), shard_.wallNow());
+  // Equal ends mean nothing until the logs have been compared.
+  if (status.lagRecords == 0 && overlap_ != Overlap::checked) {
+    status.lagRecords.reset();
+    status.lagTime.reset();
+  }
+  if (topic_->state == metadata::LinkedState::promoted && status.sourceEnd && *status.sourceEnd > linked().promotedEnd)
+    status.lateWrites = OffsetRange{linked().promotedEnd, *status.sourceEnd};
+  for (const replica::ActiveProducer& producer :
+       replica_->producers().value_or(std::vector<replica::ActiveProducer>())) {
+    if (producer.transactionStart >= Offset(0))
+      status.openTransactions.push_back({producer.id, producer.epoch, producer.transactionStart});
+  }
+  if (const auto& offline = replica_->offlineReason();
+      offline || progress_.uncommittedFor(shard_.now()) >= kCommitsWithin) {
+    status.problem = Problem::localError;
+    status.detail = offline.value_or("the copied records are not replicated; see: mq cluster health");
+  }
+  return status;
+}
+
+}  // namespace mq::link

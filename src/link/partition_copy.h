@@ -1,0 +1,117 @@
+// PartitionCopy: what the leader of a linked partition asks of the source in one leader epoch, and what it does with
+// the responses. LinkCopier finds the source's leader for it, and Fetcher carries its requests.
+#pragma once
+#include <memory>
+#include <optional>
+
+#include "link/batch_scan.h"
+#include "link/copy_progress.h"
+#include "link/proposer.h"
+#include "link/source.h"
+#include "wire/fetch_response.h"
+
+namespace mq::link {
+
+struct CopyContext {  // one per shard
+  Shard& shard;
+  Proposer proposer;
+  uint64_t copiedBytes = 0;
+};
+
+struct FetchPosition {
+  Offset offset;
+  LeaderEpoch lastEpoch;    // of the batch before the log end; -1: the source is not to check it
+  LeaderEpoch sourceEpoch;  // the source's current leader epoch
+  friend bool operator==(const FetchPosition&, const FetchPosition&) = default;
+};
+
+class PartitionCopy {
+ public:
+  using Fetched = wire::FetchResponse::PartitionData;
+
+  // `previous` is that of an earlier epoch of the same leader, or null.
+  PartitionCopy(CopyContext& context, std::shared_ptr<replica::Partition> replica, const PartitionCopy* previous);
+
+  const TopicPartition& name() const { return replica_->name(); }
+  const TopicId& sourceId() const { return topic_->sourceId; }
+  bool isCurrent() const;  // false: its epoch has ended, and it does nothing more
+  void tick();
+  PartitionStatus status();
+
+  // --- the source's metadata
+  int32_t sourceLeader() const { return isCurrent() ? sourceLeader_ : -1; }
+  bool needsLeader() const;
+  void takeMetadata(const wire::MetadataResponse::MetadataResponseTopic& topic);  // its partitions in order
+
+  // --- Fetch
+  std::optional<FetchPosition> position();  // nullopt: not now
+  bool resumesSoon() const;                 // it has no position only because it waits for its followers
+  // position() is the next one as soon as this call returns. The promise must resolve before the next call.
+  Co<void> takeFetched(FetchPosition asked, const Fetched& fetched, const ResponseFrame& frame);
+  void takeUnchanged();  // an incremental response has left the partition out
+
+  // --- ListOffsets
+  std::optional<replica::Position> wantedOffset() const;
+  LeaderEpoch sourceEpoch() const { return sourceEpoch_; }
+  void takeOffset(replica::Position which, Offset offset);
+
+  void fail(const Failure& why);  // any of these requests
+
+ private:
+  // After each interruption, the last batch is fetched again and compared before anything is appended.
+  enum class Overlap : uint8_t { unchecked, fetching, checked };
+  using Reason = metadata::StopReason;
+
+  bool isFollowing() const { return topic_->state == metadata::LinkedState::following; }
+  bool fetches() const;
+  bool isWatched() const;
+  const metadata::LinkedPartition& linked() const;
+  FetchPosition nextPosition() const;
+
+  void takeDivergence(LeaderEpoch epoch, Offset end);
+  Co<void> beginOverlapCheck();
+  bool checkOverlap(Bytes& records);
+  bool mayAppend(const BatchScan& scan);
+  bool mayHaveMissedTombstones();
+  Co<void> append(BatchScan scan, ResponseFrame frame);
+  void storeCompleteness();
+  void startAt(Offset start);
+  void run(kj::Promise<Result<void>> step);
+
+  void succeed();
+  void retryLater(Problem problem, std::string detail);
+  void stop(Reason reason, OffsetRange offsets, const std::string& detail);
+  void stopIfLasting(Reason reason, OffsetRange offsets, const std::string& detail);
+  OffsetRange atEnd() const { return {replica_->logEnd(), replica_->logEnd()}; }
+
+  CopyContext& context_;
+  Shard& shard_;
+  const std::shared_ptr<replica::Partition> replica_;
+  const LeaderEpoch epoch_;
+  const metadata::LinkedTopicRef topic_;  // as the epoch began; its state holds for the whole epoch
+  CopyProgress progress_;
+
+  int32_t sourceLeader_ = -1;
+  LeaderEpoch sourceEpoch_ = kNoLeaderEpoch;
+  Offset sourceStart_{0};
+  bool isOutOfRange_ = false;
+  bool hasFetched_ = false;  // since the last interruption
+
+  Overlap overlap_ = Overlap::unchecked;
+  Buffer lastHeader_;
+  bool sourceLacksLastEpoch_ = false;
+  bool checksCrc_ = false;
+  std::optional<FetchPosition> afterAppend_;  // while an append is under way
+  WallMs wasEmptyAt_ = kNoTimestamp;
+  bool hasAborted_ = false;
+
+  Problem problem_ = Problem::none;
+  std::string detail_;
+  int failures_ = 0;
+  Instant retryAt_;
+  std::optional<std::pair<Reason, Instant>> suspected_;
+  bool isRunning_ = false;
+  kj::Promise<void> step_ = nullptr;
+};
+
+}  // namespace mq::link
