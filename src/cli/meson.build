@@ -49,7 +49,6 @@ cli_sources = files(
   'client/offset_range.cc',
   'client/partition_admin.cc',
   'client/partition_sizes.cc',
-  'client/sasl_client.cc',
   'client/security.cc',
   'client/security_admin.cc',
   'client/share_starts.cc',

@@ -252,8 +252,9 @@ Co<kj::Own<Stream>> acceptTls(Shard& shard, Pool pool, kj::Own<Stream> stream, s
 }
 
 Co<kj::Own<Stream>> connectTls(Shard& shard, Pool pool, kj::Own<Stream> stream, std::shared_ptr<TlsPort> port,
-                               std::string host) {
-  TlsSession::Options options{.role = TlsSession::Role::client, .host = std::move(host), .now = shard.wallNow()};
+                               std::string host, bool checksHost) {
+  TlsSession::Options options{
+      .role = TlsSession::Role::client, .host = std::move(host), .checksHost = checksHost, .now = shard.wallNow()};
   return shakeHands(shard, pool, kj::mv(stream), std::make_shared<TlsSession>(port->context(), std::move(options)),
                     true);
 }

@@ -19,9 +19,9 @@ class TlsSession;
 // Counts the handshake in the port. `first`: bytes that the caller has already read from the stream, at most 1 KiB.
 Co<kj::Own<Stream>> acceptTls(Shard& shard, Pool pool, kj::Own<Stream> stream, std::shared_ptr<TlsPort> port,
                               Buffer first = {});
-// The other side's certificate must be for `host`.
+// With `checksHost`, the other side's certificate must be for `host`.
 Co<kj::Own<Stream>> connectTls(Shard& shard, Pool pool, kj::Own<Stream> stream, std::shared_ptr<TlsPort> port,
-                               std::string host);
+                               std::string host, bool checksHost = true);
 
 // Connects only to try a handshake. Empty: it succeeded, or the other side did not answer within two seconds.
 kj::Promise<std::string> whyHandshakeFails(Shard& shard, std::shared_ptr<const TlsContext> context, Address address);

@@ -12,11 +12,11 @@
 
 #include "base/address.h"
 #include "cli/client/failover.h"
-#include "cli/client/sasl_client.h"
 #include "cli/client/security_errors.h"
 #include "cli/client/tls_properties.h"
 #include "cli/output.h"
 #include "runtime/tls_session.h"
+#include "security/client/sasl_client.h"
 #include "version.h"
 #include "wire/api.h"
 #include "wire/api_versions_request.h"
@@ -317,7 +317,10 @@ void Connection::logIn() {
     failSecurity(exitDenied, "{} refused the login{}: {}", address_,
                  security.user.empty() ? "" : fmt::format(" of '{}'", security.user), describeError(error, why));
   };
-  SaslClient client(security);
+  using security::SaslClient;
+  SaslClient client = security.usesToken()
+                          ? SaslClient(security.token.token(), security.token.extensions())
+                          : SaslClient(security.mechanism, security.user, security.password.value_or(""));
   wire::SaslHandshakeResponse offer{.errorCode = Error::illegalSaslState};
   if (versions_.contains(Handshake::kApiKey)) offer = call(Handshake{.mechanism = security.mechanism}, 1);
   if (offer.errorCode != Error::none)

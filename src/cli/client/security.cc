@@ -53,10 +53,9 @@ Security securityOf(const Arguments& arguments) {
 
 void settleSecurity(Arguments& arguments, bool mayAsk) {
   const Security security = securityOf(arguments);
-  constexpr std::string_view kProtocols[] = {"plaintext", "ssl", "sasl_plaintext", "sasl_ssl"};
-  if (!std::ranges::count(kProtocols, security.protocol))
+  if (!std::ranges::count(security::kClientProtocols, security.protocol))
     refuseSecurityProperty(fmt::format("security.protocol {} is not one of {}", quoteShort(security.protocol),
-                                       fmt::join(kProtocols, ", ")));
+                                       fmt::join(security::kClientProtocols, ", ")));
   std::vector<std::string> properties = arguments.all("property");
   // Java's defaults, which a file may spell out for any protocol.
   constexpr std::string_view kDefaults[] = {"ssl.endpoint.identification.algorithm=https",

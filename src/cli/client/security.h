@@ -11,7 +11,7 @@
 namespace mq::cli {
 
 inline constexpr const char* kPasswordVariable = "MQ_PASSWORD";
-inline constexpr std::string_view kVerifyProperty = "enable.ssl.certificate.verification";
+using security::kVerifyProperty;
 
 struct Security {
   std::string protocol = "plaintext";  // in lower case
@@ -24,9 +24,7 @@ struct Security {
   void take(std::string_view key, std::string_view value);  // any property; others change nothing
   bool logsIn() const { return protocol.starts_with("sasl_"); }
   bool usesTls() const { return protocol.ends_with("ssl"); }
-  bool usesPassword() const {
-    return mechanism == "PLAIN" || mechanism == "SCRAM-SHA-256" || mechanism == "SCRAM-SHA-512";
-  }
+  bool usesPassword() const { return security::isPasswordMechanism(mechanism); }
   bool usesToken() const { return mechanism == "OAUTHBEARER" && token.isGiven(); }
   bool needsLibrary() const;  // the thin client cannot honor some property
   bool operator==(const Security&) const = default;

@@ -6,12 +6,13 @@
 #include <string_view>
 #include <vector>
 
+#include "security/client/client_token.h"
+
 namespace mq::cli {
 
 inline constexpr const char* kTokenVariable = "MQ_TOKEN";
 
-// mq handles these properties itself, because librdkafka lacks them or is often built without them.
-bool isTokenProperty(std::string_view key);
+using security::isTokenProperty;
 
 struct TokenSource {
   std::map<std::string, std::string, std::less<>> properties;

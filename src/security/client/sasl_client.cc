@@ -1,17 +1,10 @@
-#include "cli/client/sasl_client.h"
+#include "security/client/sasl_client.h"
 
-#include "security/login/sasl_messages.h"
+namespace mq::security {
 
-namespace mq::cli {
-
-SaslClient::SaslClient(const Security& settings) : isBearer_(settings.usesToken()) {
-  if (isBearer_) {
-    first_ = security::bearerMessage(settings.token.token(), settings.token.extensions());
-  } else if (const security::ScramMechanism* mechanism = security::findScramMechanism(settings.mechanism)) {
-    first_ = scram_.emplace(mechanism->digest, settings.user, settings.password.value_or("")).first();
-  } else {
-    first_ = security::plainMessage(settings.user, settings.password.value_or(""));
-  }
+SaslClient::SaslClient(std::string_view mechanism, const std::string& user, const std::string& password) {
+  const ScramMechanism* scram = findScramMechanism(mechanism);
+  first_ = scram != nullptr ? scram_.emplace(scram->digest, user, password).first() : plainMessage(user, password);
 }
 
 Result<std::optional<std::string>> SaslClient::next(std::string_view message) {
@@ -28,7 +21,7 @@ Result<std::optional<std::string>> SaslClient::next(std::string_view message) {
   }
   if (isBearer_ && !isFirst) return failure(Error::saslAuthenticationFailed, "the token was rejected");
   // With OAUTHBEARER any message is an error. The broker fails the login after it is acknowledged.
-  return isBearer_ && !message.empty() ? Answer(security::kBearerAcknowledgement) : Answer();
+  return isBearer_ && !message.empty() ? Answer(kBearerAcknowledgement) : Answer();
 }
 
-}  // namespace mq::cli
+}  // namespace mq::security

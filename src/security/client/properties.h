@@ -1,0 +1,26 @@
+// The properties of a Kafka client, by librdkafka's names. The commands and the links share their meaning.
+#pragma once
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+namespace mq::security {
+
+using PropertyMap = std::map<std::string, std::string, std::less<>>;
+// Reads a file that a property names. Its exception passes through to the caller.
+using ReadFile = std::function<std::string(const std::string& path)>;
+
+inline constexpr std::string_view kVerifyProperty = "enable.ssl.certificate.verification";
+inline constexpr std::string_view kClientProtocols[] = {"plaintext", "ssl", "sasl_plaintext", "sasl_ssl"};
+
+inline std::string propertyValue(const PropertyMap& properties, std::string_view key) {  // empty: not set
+  const auto found = properties.find(key);
+  return found == properties.end() ? "" : found->second;
+}
+
+inline bool isPasswordMechanism(std::string_view name) {
+  return name == "PLAIN" || name == "SCRAM-SHA-256" || name == "SCRAM-SHA-512";
+}
+
+}  // namespace mq::security
