@@ -26,6 +26,7 @@
 #include "cli/small_files.h"
 #include "config/broker_settings.h"
 #include "config/http_api.h"
+#include "link/source_settings.h"
 #include "plugin/loader.h"
 #include "runtime/process.h"
 #include "runtime/tasks.h"
@@ -435,6 +436,8 @@ int runServe(const Arguments& arguments) {
   // Unusable key files are a mistake in the configuration, and are reported like one.
   if (const auto ports = security::TlsPorts::load(settings, *realFileSystem()); !ports)
     fail(exitUsage, "{}", ports.failure().message);
+  if (const auto links = link::checkLinkTables(loaded, *realFileSystem()); !links)
+    fail(exitUsage, "{}", links.failure().message);
   const LoadedDeclarations declarations = loadStartDeclarations(settings);
   if (arguments.has("check-config")) {
     std::ranges::for_each(declarations.notices, complain);

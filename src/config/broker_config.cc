@@ -71,6 +71,10 @@ std::vector<Given> readEnvironment(const std::vector<std::pair<std::string, std:
     }
     std::string key = lowerCase(rest);
     std::ranges::replace(key, '_', '.');
+    if (isInLinkTable(key)) {
+      given.push_back({std::move(key), value, variable});
+      continue;
+    }
     if (const std::string_view ours = equivalentOfKafkaKey(key); !ours.empty()) {
       problems.push_back(
           {variable, fmt::format("the setting is called {}; write {}{}", ours, kPrefix, environmentName(ours))});
@@ -189,6 +193,21 @@ bool addPluginSetting(const Given& given, BrokerConfig::PluginTables& tables) {
   return true;
 }
 
+void addLinkSetting(const Given& given, BrokerConfig::PluginTables& tables, std::vector<Problem>& problems) {
+  constexpr size_t kNameBytesMax = 64;
+  const size_t dot = given.name.find('.', kLinkPrefix.size());
+  const std::string name = given.name.substr(kLinkPrefix.size(), dot - kLinkPrefix.size());
+  if (!name.empty() && name.size() <= kNameBytesMax &&
+      name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == name.npos) {
+    tables[name][given.name.substr(dot + 1)] = given.value;
+    return;
+  }
+  problems.push_back({given.where,
+                      fmt::format("the link name {} must have 1 to {} lower-case letters, digits or hyphens",
+                                  quoted(name), kNameBytesMax),
+                      given.line});
+}
+
 void hideUrlCredentials(const Setting& row, std::string& value) {
   if (row.name.ends_with(".url")) value = maskedUrl(value);
 }
@@ -225,6 +244,11 @@ void addListNotices(std::string_view lead, std::vector<std::string> keys, std::v
 
 }  // namespace
 
+bool isInLinkTable(std::string_view name) {
+  return name.starts_with(kLinkPrefix) && name.substr(kLinkPrefix.size()).contains('.') &&
+         meaningOf(name).row == nullptr;
+}
+
 std::string Problem::toString() const { return where.empty() ? text : fmt::format("{}: {}", where, text); }
 
 std::expected<BrokerConfig, std::vector<Problem>> BrokerConfig::load(const StartInput& input) {
@@ -246,6 +270,10 @@ std::expected<BrokerConfig, std::vector<Problem>> BrokerConfig::load(const Start
                                           "plugins is plugin.dir",
                                           quoted(given.name)),
                               given.line});
+        continue;
+      }
+      if (isInLinkTable(given.name)) {
+        addLinkSetting(given, config.linkTables_, problems);
         continue;
       }
       given.value = withoutUnit(given.name, trimBlanks(given.value));

@@ -574,6 +574,20 @@ constexpr Setting kCluster[] = {
             "the average of all brokers. Balancing then moves its busiest leaderships to other replicas."},
 };
 
+constexpr Setting kLinks[] = {
+    {.name = "link.sync.interval.ms",
+     .field = &kField<&B::linkSyncMs>,
+     .min = 100,
+     .change = Change::live,
+     .doc = "How often a link copies new topics, partition counts, settings, ACLs and quotas. A table [link.NAME] "
+            "holds the source's address and login. See mq-migration(7)."},
+    {.name = "link.offsets.interval.ms",
+     .field = &kField<&B::linkOffsetsMs>,
+     .min = 100,
+     .change = Change::live,
+     .doc = "How often a link copies the offsets of the groups that have not moved yet."},
+};
+
 constexpr Setting kPlugins[] = {
     {.name = "plugin.dir",
      .field = &kField<&B::pluginDir>,
@@ -659,6 +673,7 @@ Table brokerTable() {
       {"Share groups and streams groups", groupTypeBrokerRows()},
       {"Transactions", kTransactions},
       {"The cluster", kCluster},
+      {"Links", kLinks},
       {"Plugins", kPlugins},
       {"Metrics", kMetrics},
       {"Kafka settings without effect", unusedBrokerRows()},

@@ -66,6 +66,8 @@ Result<void> refuseNewGzipLevelZero(const Overrides& before, const Overrides& af
 std::vector<std::string> contradictions(const BrokerSettings& settings);
 
 inline constexpr std::string_view kPluginsPrefix = "plugins.";  // of plugins.NAME and plugins.NAME.KEY
+inline constexpr std::string_view kLinkPrefix = "link.";
+bool isInLinkTable(std::string_view name);  // link.NAME.KEY, as opposed to a setting that begins with link.
 
 // The settings of a TOML text. Values are text again, but of the type that their row wants.
 std::vector<Given> readToml(const std::string& path, const std::string& text, std::vector<Problem>& problems);

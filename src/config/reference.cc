@@ -43,6 +43,41 @@ may have the unit ms, s, m, h, d or w, and a size the unit B, k, M, G or T. Unit
 KiB all mean 1024 bytes. TOML needs quotes: *log.retention.ms = "7d"*. Values are stored and shown as plain numbers.
 Admin clients must send plain numbers, as they must with Kafka.
 
+# THE SOURCE OF A LINK
+
+A link copies another cluster; see *mq-migration*(7). Each broker needs a table with the source's address and login:
+
+```
+[link.old]
+bootstrap.servers = "kafka1.example.org:9093,kafka2.example.org:9093"
+security.protocol = "sasl_ssl"
+ssl.ca.location = "/etc/mq/kafka-ca.pem"
+sasl.mechanism = "SCRAM-SHA-512"
+sasl.username = "mq-link"
+sasl.password = "secret"
+```
+
+The link's name, here old, has lower-case letters, digits and hyphens. Only bootstrap.servers is required. The keys
+mean what they mean for the commands (*mq-security*(7)):
+
+- client.id, by default mq-link-NAME.
+- security.protocol: plaintext (default), ssl, sasl\_plaintext or sasl\_ssl.
+- sasl.mechanism: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512 with sasl.username and sasl.password, or OAUTHBEARER.
+- For OAUTHBEARER, after the prefix sasl.oauthbearer: token, token.file, or token.endpoint.url with client.id,
+  client.secret, scope and token.endpoint.ca.location; and extensions.
+- To trust the source: ssl.ca.location (PEM, or PKCS12 with ssl.truststore.password) or ssl.ca.pem; by default the
+  system's authorities. Also ssl.crl.location, ssl.endpoint.identification.algorithm and
+  enable.ssl.certificate.verification.
+- For a client certificate: ssl.keystore.location and ssl.keystore.password, or ssl.certificate.location and
+  ssl.key.location (or .pem for the text itself), and ssl.key.password.
+- ssl.enabled.protocols, ssl.cipher.suites, ssl.curves.list and ssl.sigalgs.list.
+
+In a server.properties, in --set and in the chart's config, a key is link.old.sasl.username. A variable such as
+MQ\_CFG\_LINK\_OLD\_SASL\_PASSWORD keeps a secret out of the file; the chart's env can take it from a Secret.
+
+A change of the table needs a restart. Each new connection reads the certificates and the token file again. No request
+shows or changes a table, and the cluster's metadata does not contain it.
+
 # KAFKA'S VARIABLES
 
 With *mq serve --kafka-env*, the variables KAFKA\_NAME and KAFKA\_CFG\_NAME of Kafka's container images are read as

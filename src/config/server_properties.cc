@@ -392,7 +392,7 @@ class ServerProperties {
         refuse(property, "the line is not KEY=VALUE");  // not quoted: it may be the rest of a password
       } else if (isOff) {
         file_.ignored.push_back(quoted(key));
-      } else if (meaningOf(key).row != nullptr && !isUnlimitedQueue) {
+      } else if ((meaningOf(key).row != nullptr && !isUnlimitedQueue) || isInLinkTable(key)) {
         give(key, property.value, property);
       } else if (key.ends_with("sasl.jaas.config") && property.value.contains(".PlainLoginModule")) {
         refuse(property, fmt::format("{}: mq does not read passwords from its configuration; remove the key, and "

@@ -57,6 +57,7 @@ class Reader {
           report(line, "tables are nested too deeply");
         } else if (inner->empty()) {
           if (prefix == "plugins") given_.push_back({name, "", fmt::format("{}:{}", path_, line), line});
+          if (prefix == "link") report(line, fmt::format("[{}] needs bootstrap.servers", escapeText(name)));
           // [log] with nothing in it says nothing; but a setting is no table.
           if (meaning.row != nullptr) wrongType(line, name, meaning, node);
         } else {
@@ -64,7 +65,7 @@ class Reader {
         }
         continue;
       }
-      if (name.starts_with(kPluginsPrefix)) {
+      if (name.starts_with(kPluginsPrefix) || isInLinkTable(name)) {
         pluginSetting(line, name, node);
         continue;
       }
@@ -89,7 +90,7 @@ class Reader {
     report(line, fmt::format("{} is {}, but needs {}", name, kindOf(node), wants(meaning.row->field->type)));
   }
 
-  // Only the plugin knows the types of its settings, so it gets them all as text.
+  // Only a plugin or a link knows the types of its settings, so it gets them all as text.
   void pluginSetting(size_t line, const std::string& name, const toml::node& node) {
     const toml::array* items = node.as_array();
     std::vector<std::string> texts;
@@ -190,7 +191,7 @@ std::vector<Given> readToml(const std::string& path, const std::string& text, st
     }
     // A secret can span lines, so no line of a file that may contain one is shown.
     const bool mayHaveSecret =
-        std::ranges::any_of(std::array{"password", "secret", "private key", "keystore.key"},
+        std::ranges::any_of(std::array{"password", "secret", "private key", "keystore.key", "oauthbearer.token"},
                             [lower = lowerCase(text)](const char* word) { return lower.contains(word); });
     problems.push_back({fmt::format("{}:{}", path, line),
                         fmt::format("{} (column {}{}){}", escapeText(error.description().substr(0, 300)),

@@ -89,7 +89,7 @@ class Source {
   Co<Result<int32_t>> coordinatorOf(std::string group);  // also fails with the error code of FindCoordinator
 
  private:
-  using Connection = kj::Own<SourceConnection>;
+  using Connection = std::unique_ptr<SourceConnection>;
   Co<Result<ResponseFrame>> send(Exchange exchange, int32_t broker, CallOptions options);
   Co<Result<Connection>> connectTo(int32_t broker);
   Co<Result<Connection>> connectToAny();

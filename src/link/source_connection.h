@@ -1,0 +1,45 @@
+// SourceConnection: one connection to a broker of a link's source, with one request at a time. It fails as Source does,
+// and must not be used after a failure or a cancelled call.
+#pragma once
+#include "link/source.h"
+#include "link/source_settings.h"
+
+namespace mq::link {
+
+class SourceConnection {
+ public:
+  SourceConnection(Shard& shard, const SourceSettings& settings, Address address)
+      : shard_(shard), settings_(settings), address_(std::move(address)) {}
+
+  // Connects and logs in. The response has the cluster id and the brokers.
+  Co<Result<wire::MetadataResponse>> open();
+  Co<Result<ResponseFrame>> send(Exchange exchange, CallOptions options);
+
+  const Address& address() const { return address_; }
+  int16_t versionOf(const wire::Message& request, int16_t versionMax = INT16_MAX) const;  // -1: none in common
+  // False once the broker has closed it, or its login is about to expire (KIP-368). A new connection logs in again.
+  bool isReusable();
+
+ private:
+  Co<Result<void>> connect();
+  Co<Result<void>> startTls();
+  Co<Result<void>> learnVersions();
+  Co<Result<void>> logIn();
+  Co<Result<ResponseFrame>> transfer(Exchange exchange, int16_t version, size_t responseBytesMax);
+  template <class Request>
+  Co<Result<ResponseFrame>> sendSmall(const Request& request, typename Request::Response& response);
+  Failure failed(Error error, std::string_view why) const;
+  Failure failed(const kj::Exception& exception) const;
+  Failure loginFailed(std::string_view why) const;
+
+  Shard& shard_;
+  const SourceSettings& settings_;
+  const Address address_;
+  kj::Own<Stream> stream_;
+  std::map<int16_t, wire::VersionRange> versions_;  // by API key
+  int32_t correlation_ = 0;
+  Instant lastUsed_;
+  std::optional<Instant> loginEnds_;
+};
+
+}  // namespace mq::link
