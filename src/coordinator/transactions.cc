@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/saturating.h"
+#include "metadata/producer_ids.h"
 
 namespace mq::coordinator {
 namespace {
@@ -79,7 +80,10 @@ void Transactions::init(const Init& asked, const Now& now, Answer<GivenProducer>
   int16_t lastEpoch = -1;
   bool matches = !asked.expected || asked.expected->epoch == before.epoch;
   const bool isRetry = !isNew && !matches && entry->lastEpoch >= 0 && asked.expected->epoch == entry->lastEpoch;
-  if (isNew || (before.isExhausted() && matches) || (before.epoch == INT16_MAX && isRetry)) {
+  // Only a producer that starts gets the new id: a running one could not repeat its request.
+  const bool isOutdated =
+      !asked.expected && metadata::isOutdatedProducerId(before.producer.value(), now.image.nextProducerId());
+  if (isNew || isOutdated || (before.isExhausted() && matches) || (before.epoch == INT16_MAX && isRetry)) {
     if (!asked.fresh) return effects.answer(std::move(answer), GivenProducer{.producer = {}, .needsId = true});
     after.producer = *asked.fresh;
     after.previous = isNew ? *asked.fresh : before.producer;

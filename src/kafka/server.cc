@@ -8,6 +8,7 @@
 #include "base/saturating.h"
 #include "kafka/connection.h"
 #include "kafka/plain_batches.h"
+#include "metadata/producer_ids.h"
 #include "telemetry/reports.h"
 
 namespace mq::kafka {
@@ -184,6 +185,7 @@ Co<void> Server::sweep() {
 }
 
 Co<Result<ProducerId>> Server::nextProducerId() {
+  if (metadata::isOutdatedProducerId(nextProducerId_, image().nextProducerId())) nextProducerId_ = producerIdEnd_;
   while (nextProducerId_ == producerIdEnd_) {
     KJ_IF_MAYBE (fetching, producerIdBlock_) {
       co_await fetching->addBranch();
