@@ -63,14 +63,6 @@ GroupOffsets refuseQueriedTopics(Context& context, const Principal& principal, s
   return refused;
 }
 
-template <class Response>
-Error firstPartitionError(const Response& response) {
-  for (const auto& topic : response.topics)
-    for (const auto& partition : topic.partitions)
-      if (partition.errorCode != Error::none) return partition.errorCode;
-  return Error::none;
-}
-
 template <class Request>
 std::string topicNamesOf(const Request& request) {
   std::string text = "topics:";
@@ -174,6 +166,13 @@ Co<wire::OffsetCommitResponse> commitOffsets(Context& context, const Principal& 
   if (denial != Error::none || (parts.places.empty() && !parts.response.topics.empty()))
     co_return std::move(parts.response);
 
+  if (parts.asked.generationIdOrMemberEpoch < 0 && !parts.places.empty() && context.mayBeLinked(group)) {
+    const Result<void> moved = co_await context.admitGroup(group, GroupUse::commit);
+    if (!moved) {
+      parts.refuse(moved.errorCode());
+      co_return std::move(parts.response);
+    }
+  }
   const std::string detail = options.isReset ? topicNamesOf(parts.asked) : "";
   auto committed =
       co_await atCoordinator<Committed>(context, group,

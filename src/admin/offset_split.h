@@ -8,6 +8,14 @@
 
 namespace mq::admin {
 
+template <class Response>
+Error firstPartitionError(const Response& response) {
+  for (const auto& topic : response.topics)
+    for (const auto& partition : topic.partitions)
+      if (partition.errorCode != Error::none) return partition.errorCode;
+  return Error::none;
+}
+
 template <class Asked, class Answered>
 struct OffsetSplit {
   Asked asked;  // of the coordinator, topics with name and id

@@ -12,6 +12,7 @@
 #include "kafka/listener.h"
 #include "kafka/plain_batches.h"
 #include "kafka/server.h"
+#include "link/sync.h"
 
 namespace mq::broker {
 namespace {
@@ -63,6 +64,13 @@ class KafkaModule final : public Module {
         return from.call(0, [this, principal, type]() -> kj::Promise<Result<void>> {
           if (node_.api != nullptr) return api::checkNoGroups(*node_.api, principal, type);
           return Result<void>(failure(Error::brokerNotAvailable, "Broker {} is starting or stopping.", node_.id));
+        });
+      };
+      options.linkSync = &node_.linkSync;
+      options.admitGroup = [this](Shard& from, const std::string& group, admin::GroupUse use) {
+        return from.call(0, [this, group, use]() -> kj::Promise<Result<void>> {
+          if (node_.linkSync != nullptr) return node_.linkSync->admit(group, use);
+          return Result<void>(Error::coordinatorLoadInProgress);
         });
       };
       options.explain = [this](Shard& from, const security::Principal& principal,

@@ -31,6 +31,7 @@ std::vector<ModuleRow> modulesFor(const config::BrokerSettings& settings) {
       {"link", broker, {"replication"}, makeLinkModule},
       {"kafka", broker, {"logins", "replication", "coordinator", "share", "link"}, makeKafkaModule},
       {"api", broker, {"kafka"}, makeApiModule},
+      {"link-sync", broker, {"api"}, makeLinkSyncModule},
       // Last, because it may wait for other brokers.
       {"apply",
        [](Settings s) { return s.roles.broker && !(s.applyFiles.items.empty() && s.createTopics.empty()); },

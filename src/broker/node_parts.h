@@ -32,7 +32,8 @@ class Server;
 
 namespace mq::link {
 class Copier;
-}
+class Sync;
+}  // namespace mq::link
 
 namespace mq::security {
 class CredentialChecker;
@@ -137,7 +138,8 @@ struct NodeParts {
   std::vector<tier::Tiering*> tiering;
   std::vector<link::Copier*> copiers;
   std::vector<kafka::Server*> servers;
-  api::Service* api = nullptr;  // null unless the node serves as a broker
+  api::Service* api = nullptr;     // null unless the node serves as a broker
+  link::Sync* linkSync = nullptr;  // likewise
 
   bool isMetadataContinued = false;  // RollbackGuard::isContinued()
   size_t cutOffLeaders = 0;          // replica::Partition::judgeContact()

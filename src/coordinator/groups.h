@@ -124,6 +124,7 @@ class Groups final : public StateMachine {
   std::vector<GroupSize> sizes(const metadata::Image& image) const;
   Result<GroupStatus> status(const std::string& id, const Now& now);
   const std::deque<Rebalance>* history(const std::string& group);  // null: no such group
+  bool hasMembers(const std::string& id) const { return groups_.contains(id) && !groups_.at(id).isEmpty(); }
   size_t groupCount() const { return groups_.size(); }
   size_t offsetCount() const { return static_cast<size_t>(offsets_); }
   size_t pendingCount() const { return pending_.size(); }

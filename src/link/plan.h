@@ -19,7 +19,7 @@ struct PlannedTopic {
 };
 
 struct NotCopied {
-  std::string kind;  // "topic", "setting", "acl", "quota", "group"
+  std::string kind;  // "topic", "setting", "acl", "quota", "user", "group"
   std::string name;
   std::string reason;
 };
@@ -51,5 +51,11 @@ struct Plan {
 Co<Result<Plan>> planLink(admin::Context& context, Source& source, metadata::Link link);
 // For a link that need not exist. `link.sourceCluster` may be empty.
 Co<Result<Plan>> previewLink(admin::Context& context, metadata::Link link);
+// It goes on after a failure where it can, and returns the first one.
+Co<Result<void>> applyPlan(admin::Context& context, std::string link, const Plan& plan);
+
+inline std::string reasonOf(const Failure& cause) {
+  return cause.message.empty() ? std::string(meaningOf(cause.error)) : cause.message;
+}
 
 }  // namespace mq::link

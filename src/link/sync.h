@@ -44,13 +44,14 @@ class Sync {
   std::vector<SyncStatus> status() const;  // of each link that has topic patterns; it does no I/O
   // Moves the group to this cluster if it can move. COORDINATOR_LOAD_IN_PROGRESS, with the reason, if it cannot yet.
   Co<Result<void>> admit(std::string group, admin::GroupUse use);
+  void stop();
 
  private:
   class Worker;
   void followLinks();
 
   admin::Context& context_;
-  std::map<std::string, kj::Own<Worker>> workers_;
+  std::map<std::string, std::unique_ptr<Worker>> workers_;
   kj::Own<void> subscription_;
 };
 

@@ -1,3 +1,4 @@
+#include "admin/group_types.h"
 #include "kafka/handlers/group.h"
 #include "kafka/handlers/handlers.h"
 #include "wire/consumer_group_heartbeat_request.h"
@@ -34,6 +35,10 @@ Co<wire::ConsumerGroupHeartbeatResponse> consumerGroupHeartbeat(Request& request
     co_return response;
   }
   std::string group = asked.groupId;
+  if (asked.memberEpoch == 0 && request.server.mayBeLinked(group)) {
+    const Result<void> moved = co_await request.server.admitGroup(group, admin::GroupUse::join);
+    if (!moved) co_return admin::withError(std::move(response), moved.failure());
+  }
   auto told = co_await atCoordinator<wire::ConsumerGroupHeartbeatResponse>(
       request.server, group,
       [caller = callerOf(request), asked = std::move(asked)](auto& groups, const auto& now, auto answer,

@@ -102,6 +102,10 @@ Co<wire::StreamsGroupHeartbeatResponse> streamsGroupHeartbeat(Request& request,
   }
   const Result<void> admitted = admitHeartbeat(request, group, topics, metadata::kStreamsVersion);
   if (!admitted) co_return admin::withError(Heartbeat(), admitted.failure());
+  if (message.memberEpoch == 0 && request.server.mayBeLinked(group)) {
+    const Result<void> moved = co_await request.server.admitGroup(group, admin::GroupUse::join);
+    if (!moved) co_return admin::withError(Heartbeat(), moved.failure());
+  }
   auto step = [caller = callerOf(request), message = std::move(message)](auto& groups, const auto& now, auto answer,
                                                                          auto& effects) {
     groups.streamsHeartbeat(caller, message, now, std::move(answer), effects);

@@ -25,6 +25,10 @@ Co<wire::JoinGroupResponse> joinGroup(Request& request, wire::JoinGroupRequest a
   if (asked.groupId.empty()) co_return refused(request, Error::invalidGroupId, std::move(member));
   for (auto& protocol : asked.protocols) own(protocol.metadata);
   std::string group = asked.groupId;
+  if (request.server.mayBeLinked(group)) {
+    const Result<void> moved = co_await request.server.admitGroup(group, admin::GroupUse::join);
+    if (!moved) co_return refused(request, moved.errorCode(), std::move(member));
+  }
   auto joined = co_await atCoordinator<wire::JoinGroupResponse>(
       request.server, group,
       [caller = callerOf(request), asked = std::move(asked)](auto& groups, const auto& now, auto answer,

@@ -61,6 +61,13 @@ Co<Committed> txnOffsetCommit(Request& request, Asked asked) {
   admin::OffsetSplit<Asked, Committed> parts(request.server, request.session.principal, std::move(asked),
                                              request.version >= kTopicIdsFrom, denial);
   if (parts.places.empty()) co_return std::move(parts.response);
+  if (parts.asked.generationIdOrMemberEpoch < 0 && request.server.mayBeLinked(parts.asked.groupId)) {
+    const Result<void> moved = co_await request.server.admitGroup(parts.asked.groupId, admin::GroupUse::commit);
+    if (!moved) {
+      parts.refuse(moved.errorCode());
+      co_return std::move(parts.response);
+    }
+  }
   auto committed = co_await commit(request, std::move(parts.asked));
   if (committed)
     parts.take(*committed);

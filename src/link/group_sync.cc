@@ -1,0 +1,325 @@
+#include "link/group_sync.h"
+
+#include <algorithm>
+
+#include "admin/coordinators.h"
+#include "admin/offset_split.h"
+
+namespace mq::link {
+namespace {
+
+constexpr Duration kMoveRetryPause = 500ms;
+constexpr Duration kMoveForgottenAfter = 30s;  // without a member that tries to join
+
+template <class... Args>
+Failure cannotMoveYet(fmt::format_string<Args...> format, Args&&... args) {
+  return failure(Error::coordinatorLoadInProgress, format, std::forward<Args>(args)...);
+}
+
+// Whether the source's offsets may refer to other records than this cluster has at them.
+bool hasOtherRecords(const metadata::LinkedTopic& topic) {
+  using enum metadata::StopReason;
+  return topic.state == metadata::LinkedState::stopped && (topic.reason == diverged || topic.reason == topicRecreated);
+}
+
+bool capOffset(GroupOffset& committed, int64_t end) {
+  if (committed.offset <= end) return false;
+  committed.offset = end;
+  committed.leaderEpoch = -1;  // it was that of a later record
+  return true;
+}
+
+bool hasOffset(const OffsetsByPartition& offsets, const OffsetsByPartition::value_type& entry) {
+  const auto found = offsets.find(entry.first);
+  return found != offsets.end() && found->second == entry.second;
+}
+
+}  // namespace
+
+bool GroupSync::holds(const std::string& group) const {
+  return selection_.hasGroup(group) && !context_.image().links().hasMoved(link_, group);
+}
+
+bool coordinatesGroup(const admin::Context& context, const std::string& group) {
+  const metadata::TopicRef topic = context.image().topic(coordinator::kOffsetsTopic);
+  return topic != nullptr &&
+         topic->partition(coordinator::partitionOf(group, topic->partitionCount()))->leader == context.node();
+}
+
+std::string GroupSync::waitsFor(const std::string& group) const {
+  const auto found = moves_.find(group);
+  return found == moves_.end() ? "" : found->second.waitsFor;
+}
+
+std::vector<LinkedGroup> GroupSync::groups() const {
+  std::map<std::string, std::string> states = sourceStates_;
+  for (const auto& [group, move] : moves_) states.try_emplace(group);
+  std::vector<LinkedGroup> listed;
+  for (const auto& [group, state] : states)
+    if (holds(group) && coordinatesGroup(context_, group)) listed.push_back({group, state, waitsFor(group)});
+  return listed;
+}
+
+// --- the periodic copy
+
+Co<Result<void>> GroupSync::copyOffsets() {
+  std::erase_if(moves_, [now = context_.shard().now()](const auto& entry) {
+    return entry.second.attempts == 0 && now - entry.second.ended > kMoveForgottenAfter;
+  });
+  const auto cluster = co_await source_.metadata(std::vector<std::string>());
+  Result<void> outcome;
+  std::map<std::string, std::string> states;
+  std::vector<kj::Promise<Result<void>>> pending;
+  if (cluster) {
+    for (const auto& broker : cluster->brokers) pending.push_back(copyFromBroker(broker.nodeId, states));
+  } else {
+    outcome = cluster.failure();
+  }
+  for (auto& each : pending) {
+    const Result<void> copied = co_await each;
+    if (outcome) outcome = copied;
+  }
+  if (!outcome)
+    for (const auto& known : sourceStates_) states.try_emplace(known.first);
+  sourceStates_ = std::move(states);
+  co_return outcome;
+}
+
+Co<Result<void>> GroupSync::copyFromBroker(int32_t broker, std::map<std::string, std::string>& states) {
+  auto groups = co_await listSourceGroups(source_, broker);
+  if (!groups) co_return groups.failure();
+  std::erase_if(*groups, [&](const SourceGroup& group) { return isShareGroup(group) || !holds(group.groupId); });
+  if (groups->empty()) co_return Result<void>();
+  const auto offsetsTopic = co_await context_.offsetsTopic();
+  if (!offsetsTopic) co_return offsetsTopic.failure();
+
+  Result<void> outcome;
+  for (const SourceGroup& group : *groups) {
+    if (!coordinatesGroup(context_, group.groupId)) continue;
+    states[group.groupId] = group.groupState;
+    const Result<void> copied = co_await copyGroup(broker, group.groupId);
+    if (problemOf(copied.errorCode()) == Problem::unreachable) co_return copied;
+    if (outcome) outcome = copied;
+  }
+  co_return outcome;
+}
+
+Co<Result<void>> GroupSync::copyGroup(int32_t coordinator, std::string group) {
+  const Instant began = context_.shard().now();
+  Result<OffsetsByPartition> offsets = co_await fetchSourceOffsets(source_, coordinator, group);
+  if (!offsets) co_return offsets.failure();
+  const Result<LocalGroup> local = co_await readLocal(group);
+  if (!local) co_return local.failure();
+  if (local->hasMembers) co_return co_await markMoved(group);
+  std::erase_if(*offsets, [&](const auto& entry) {
+    const metadata::LinkedTopicRef topic = topicOfLink(context_.image(), link_, entry.first.topic);
+    return hasOffset(local->offsets, entry) || (topic != nullptr && topic->wasForced);
+  });
+  (void)co_await fitToCopy(*offsets);  // the next round copies the rest
+  // A move may have written newer offsets meanwhile.
+  const auto move = moves_.find(group);
+  if (move != moves_.end() && move->second.lastWrite >= began) co_return Result<void>();
+  co_return co_await writeLocal(group, *offsets);
+}
+
+// --- the move
+
+kj::Promise<void> GroupSync::tryToMove(const std::string& group, admin::GroupUse use) {
+  const auto known = moves_.find(group);
+  if (use == admin::GroupUse::join && known != moves_.end() &&
+      (known->second.attempts > 0 || context_.shard().now() < known->second.ended + kMoveRetryPause))
+    return kj::READY_NOW;
+  auto done = kj::newPromiseAndFulfiller<void>();
+  tasks_.add(attempt(group, use).attach(kj::defer([waiter = kj::mv(done.fulfiller)]() mutable { waiter->fulfill(); })));
+  return kj::mv(done.promise);
+}
+
+Co<void> GroupSync::attempt(std::string group, admin::GroupUse use) {
+  Move& move = moves_[group];
+  ++move.attempts;
+  KJ_DEFER(--move.attempts);
+  Result<void> done = co_await prepareMove(group, use);
+  if (done) done = co_await markMoved(group);
+  move.ended = context_.shard().now();
+  if (done) {
+    context_.shard().log().info("link-group-moved", "link {}: group {} runs in this cluster from now on", link_,
+                                quoteShort(group));
+    co_return;
+  }
+  move.waitsFor = reasonOf(done.failure());
+  if (std::exchange(move.error, done.errorCode()) != done.errorCode())
+    context_.shard().log().info("link-group-waits", "link {}: group {} cannot start here yet: {}", link_,
+                                quoteShort(group), move.waitsFor);
+}
+
+Co<Result<void>> GroupSync::prepareMove(std::string group, admin::GroupUse use) {
+  const Result<LocalGroup> local = co_await readLocal(group);
+  if (!local) co_return local.failure();
+  if (local->hasMembers || use == admin::GroupUse::commit) co_return Result<void>();
+
+  const std::vector<metadata::LinkedTopicRef> topics = topicsOf(*local);
+  const bool arePromoted = !topics.empty() && std::ranges::all_of(topics, &metadata::LinkedTopic::isWritable);
+  Result<OffsetsByPartition> offsets = local->offsets;
+  if (!arePromoted || std::ranges::none_of(topics, &metadata::LinkedTopic::wasForced))
+    offsets = co_await finalOffsets(group, *local);
+  // The source may be switched off after the last promotion. That must not keep a new group from starting.
+  if (arePromoted && local->offsets.empty() && !sourceStates_.contains(group) &&
+      problemOf(offsets.errorCode()) == Problem::unreachable)
+    co_return Result<void>();
+  if (!offsets) co_return offsets.failure();
+  const Result<void> fitted = co_await fitToCopy(*offsets);
+  if (!fitted) co_return fitted;
+  moves_.at(group).lastWrite = context_.shard().now();
+  co_return co_await writeLocal(group, *offsets);
+}
+
+// Those in which the group has offsets, or else all of the link.
+std::vector<metadata::LinkedTopicRef> GroupSync::topicsOf(const LocalGroup& local) const {
+  std::vector<metadata::LinkedTopicRef> topics;
+  for (const auto& [partition, offset] : local.offsets)
+    if (auto topic = topicOfLink(context_.image(), link_, partition.topic)) topics.push_back(std::move(topic));
+  if (!topics.empty()) return topics;
+  for (const auto& [id, topic] : context_.image().links().topics)
+    if (topic->link == link_) topics.push_back(topic);
+  return topics;
+}
+
+// The offsets are read after the group was seen empty, so they include its members' last commits.
+Co<Result<OffsetsByPartition>> GroupSync::finalOffsets(std::string group, const LocalGroup& local) {
+  const auto slot = co_await sourceSlots_.take();
+  const Result<int32_t> coordinator = co_await source_.coordinatorOf(group);
+  if (!coordinator) co_return coordinator.failure();
+  const auto groups = co_await listSourceGroups(source_, *coordinator);
+  if (!groups) co_return groups.failure();
+  const auto listed = std::ranges::find(*groups, group, &SourceGroup::groupId);
+  if (listed != groups->end() && listed->groupState != "Empty" && listed->groupState != "Dead")
+    co_return failure(Error::nonEmptyGroup, "it still has members at the source");
+  Result<OffsetsByPartition> offsets = co_await fetchSourceOffsets(source_, *coordinator, group);
+  if (!offsets) co_return offsets;
+  if (listed == groups->end() && !offsets->empty()) co_return cannotMoveYet("its state at the source is not known");
+
+  std::set<std::string> names;
+  for (const auto& entry : *offsets) names.insert(entry.first.topic);
+  for (const auto& entry : local.offsets) names.insert(entry.first.topic);
+  const Result<void> checked = co_await checkSourceTopics(std::move(names));
+  if (!checked) co_return checked.failure();
+  co_return offsets;
+}
+
+// OffsetFetch silently omits the topics that the login may not describe, and it does not tell a recreated topic.
+Co<Result<void>> GroupSync::checkSourceTopics(std::set<std::string> names) {
+  const auto described = co_await source_.metadata(std::vector<std::string>(names.begin(), names.end()));
+  if (!described) co_return described.failure();
+  for (const auto& topic : described->topics) {
+    const std::string name = topic.name.value_or("");
+    const metadata::LinkedTopicRef linked = topicOfLink(context_.image(), link_, name);
+    if (linked == nullptr) continue;
+    if (topic.errorCode == Error::topicAuthorizationFailed)
+      co_return failure(topic.errorCode, "the link's login may not describe topic {}", name);
+    if (!topic.topicId.isZero() && !linked->sourceId.isZero() && topic.topicId != linked->sourceId)
+      co_return cannotMoveYet("topic {} was created again at the source", name);
+  }
+  co_return Result<void>();
+}
+
+kj::Promise<Result<void>> GroupSync::markMoved(const std::string& group) {
+  return context_.controller().alterLink(
+      {.kind = controller::AlterLinkRequest::Kind::releaseGroups, .link = {.name = link_}, .groups = {group}});
+}
+
+// --- offsets
+
+// Leaves the offsets that may be committed here, capped at the end of the copy. It fails if waiting would give more.
+Co<Result<void>> GroupSync::fitToCopy(OffsetsByPartition& offsets) {
+  Result<void> outcome = dropUnusable(offsets);
+  std::vector<TopicPartition> partitions;
+  for (const auto& entry : offsets) partitions.push_back(entry.first);
+  if (partitions.empty()) co_return outcome;
+  const std::vector<int64_t> ends = co_await context_.highWatermarks()(context_.shard(), partitions);
+  for (size_t i = 0; i < partitions.size(); ++i) {
+    const TopicPartition& at = partitions[i];
+    const metadata::LinkedTopicRef topic = topicOfLink(context_.image(), link_, at.topic);
+    const metadata::LinkedPartition* partition = topic != nullptr ? topic->partition(at.partition) : nullptr;
+    const int64_t wanted = offsets.at(at).offset;
+    if (partition != nullptr && !topic->isCopy()) {
+      capOffset(offsets.at(at), partition->promotedEnd.value());
+    } else if (partition == nullptr || ends.at(i) < 0) {
+      offsets.erase(at);
+      outcome = cannotMoveYet("the end of {}-{} is not known", at.topic, at.partition);
+    } else if (capOffset(offsets.at(at), ends[i])) {
+      outcome = cannotMoveYet("it has read {}-{} up to offset {}, but the copy ends at {}", at.topic, at.partition,
+                              wanted, ends[i]);
+    }
+  }
+  co_return outcome;
+}
+
+Result<void> GroupSync::dropUnusable(OffsetsByPartition& offsets) const {
+  Result<void> outcome;
+  std::erase_if(offsets, [&](const auto& entry) {
+    const TopicPartition& at = entry.first;
+    const metadata::LinkedTopicRef topic = topicOfLink(context_.image(), link_, at.topic);
+    if (topic == nullptr || topic->partition(at.partition) == nullptr) {
+      if (topic != nullptr ? topic->isCopy()
+                           : selection_.hasTopic(at.topic) && context_.image().topic(at.topic) == nullptr)
+        outcome = cannotMoveYet("{}-{} is not copied yet", escapeText(at.topic), at.partition);
+    } else if (hasOtherRecords(*topic)) {
+      outcome = cannotMoveYet("topic {} has stopped ({})", at.topic, toString(topic->reason));
+    } else if (!entry.second.isStable) {
+      outcome = cannotMoveYet("an open transaction has its offset of {}-{}", at.topic, at.partition);
+    } else {
+      return !topic->isCopy() && !topic->isWritable();  // it is going back to the source
+    }
+    return true;
+  });
+  return outcome;
+}
+
+Co<Result<GroupSync::LocalGroup>> GroupSync::readLocal(std::string group) {
+  using coordinator::Groups;
+  auto step = [group](Groups& groups, const coordinator::Now& now, coordinator::Answer<LocalGroup> answer,
+                      coordinator::Effects& effects) {
+    auto convert = [hasMembers = groups.hasMembers(group),
+                    answer = std::move(answer)](Result<Groups::FetchedGroup> fetched) mutable {
+      if (!fetched) return answer(fetched.failure());
+      Result<OffsetsByPartition> offsets = fetchedOffsets(fetched->topics);
+      if (!offsets) return answer(offsets.failure());
+      answer(LocalGroup{std::move(*offsets), hasMembers});
+    };
+    groups.fetch({.groupId = group, .topics = std::nullopt}, false, now, std::move(convert), effects);
+  };
+  Result<LocalGroup> local = co_await admin::atCoordinator<LocalGroup>(context_, group, std::move(step));
+  if (!local)
+    co_return failure(local.errorCode(), "this cluster cannot read group {}: {}", quoteShort(group),
+                      reasonOf(local.failure()));
+  std::erase_if(local->offsets,
+                [&](const auto& entry) { return topicOfLink(context_.image(), link_, entry.first.topic) == nullptr; });
+  co_return local;
+}
+
+Co<Result<void>> GroupSync::writeLocal(std::string group, const OffsetsByPartition& offsets) {
+  wire::OffsetCommitRequest request{.groupId = group};
+  for (const auto& [at, committed] : offsets) {
+    const metadata::TopicRef topic = context_.image().topic(at.topic);
+    if (topic == nullptr) continue;
+    if (request.topics.empty() || request.topics.back().name != at.topic)
+      request.topics.push_back({at.topic, topic->id});
+    request.topics.back().partitions.push_back(
+        {at.partition, committed.offset, committed.leaderEpoch, committed.metadata});
+  }
+  if (request.topics.empty() || !holds(group)) co_return Result<void>();
+  using Committed = wire::OffsetCommitResponse;
+  auto step = [link = link_, request = std::move(request)](coordinator::Groups& groups, const coordinator::Now& now,
+                                                           coordinator::Answer<Committed> answer,
+                                                           coordinator::Effects& effects) mutable {
+    if (now.image.links().hasMoved(link, request.groupId)) return effects.answer(std::move(answer), Committed());
+    groups.commit(std::move(request), wire::OffsetCommitRequest::kVersionMax, now, std::move(answer), effects);
+  };
+  const Result<Committed> response = co_await admin::atCoordinator<Committed>(context_, group, std::move(step));
+  const Error error = response ? admin::firstPartitionError(*response) : response.errorCode();
+  if (error == Error::none) co_return Result<void>();
+  co_return failure(error, "this cluster cannot store the offsets of group {}: {}", quoteShort(group),
+                    meaningOf(error));
+}
+
+}  // namespace mq::link
