@@ -34,6 +34,9 @@ Every screen shows the setting *cluster.name* of that broker, or else the cluste
 *Resources*
 	The use, limit, steady growth and largest holders of each resource, on the brokers that run short of it, or else on the fullest one. Each broker has its own table as a tab.
 
+*Links*
+	The lag, time left and problems of each link of *mq-migration*(7), its groups, and what it does not copy. It releases groups and deletes links. To create a link or promote topics, use *mq link*.
+
 *Silences*
 	Lists, adds and ends the silences of *mq-explain*(7). An opened finding has a button for that too.
 

@@ -1,6 +1,6 @@
 // The table of screens. The key is the first segment of the link, and `item` shows the links that have more segments.
 import {
-  Activity, ArrowLeftRight, BellOff, Flame, Gauge, History, Layers, MemoryStick, Plug, Server, ShieldCheck, UserRound, UsersRound,
+  Activity, ArrowLeftRight, BellOff, Cable, Flame, Gauge, History, Layers, MemoryStick, Plug, Server, ShieldCheck, UserRound, UsersRound,
 } from "lucide";
 import { Acls } from "../screens/acls.js";
 import { Brokers } from "../screens/brokers.js";
@@ -9,6 +9,7 @@ import { Events } from "../screens/events.js";
 import { Group } from "../screens/group.js";
 import { Groups } from "../screens/groups.js";
 import { Heat } from "../screens/heat.js";
+import { Link, Links } from "../screens/links.js";
 import { Overview } from "../screens/overview.js";
 import { Quotas } from "../screens/quotas.js";
 import { Resources } from "../screens/resources.js";
@@ -29,6 +30,7 @@ export const SCREENS = {
   heat: { title: "Heat map", icon: Flame, screen: Heat },
   brokers: { heading: "Cluster", title: "Brokers", icon: Server, screen: Brokers },
   resources: { title: "Resources", icon: MemoryStick, screen: Resources },
+  links: { title: "Links", icon: Cable, screen: Links, item: Link },
   clients: { title: "Clients", icon: Plug, screen: Clients, item: Client },
   events: { title: "Events", icon: History, screen: Events },
   silences: { title: "Silences", icon: BellOff, screen: Silences },
