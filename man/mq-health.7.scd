@@ -74,6 +74,21 @@ _tier-unreadable_
 _tier-failing_
 	an operation on the store has failed and is being retried, a broker sees the wrong store, another cluster uses the same objects, or a broker with tiered replicas has no remote.log.storage.url. Local retention deletes only uploaded records, so disk usage grows. See 'mq help tiering'
 
+_link-late-writes_
+	a producer wrote to the source after the topic was promoted, so only the source has the named offsets. Move that producer, and copy its records by hand. The condition ends when the link is deleted
+
+_link-stopped_
+	a linked topic is no longer copied, because its source has lost records, was recreated or is damaged. The entry has the reason and the command that continues. See 'mq help migration'
+
+_link-failing_
+	a link cannot reach its source, log in, read or append. It retries, and continues by itself
+
+_link-incomplete_
+	a warning: a topic is paused, a promotion or return is unfinished, the link's login lacks a permission, or the source of promoted topics is gone
+
+_link-lagging_
+	a warning: a linked partition is over 10 minutes behind and is not catching up
+
 _plugin-hung_
 	calls into a plugin have passed their deadline and have not returned. The node goes on without their results. Repair or remove the plugin, then restart the node
 

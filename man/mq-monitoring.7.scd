@@ -31,6 +31,9 @@ Metrics of logs and of group lag are summed by topic. /metrics?detail=partition 
 *mq_group_lag_records*, *mq_group_lag_seconds*
 	How far each group is behind, by group and topic. The group's coordinator reports them.
 
+*mq_link_lag_seconds*, *mq_link_unknown_lag_partitions*
+	How far each linked topic is behind its source (*mq-migration*(7)). A lag that is unknown has no series, and the second metric counts its partitions.
+
 *mq_produce_queue_seconds*
 	From reading a Produce request to writing its batch. It grows when a shard is busy or writes block.
 
@@ -48,7 +51,7 @@ Every node reports the metrics that begin with mq\_cluster for the whole cluster
 
 Critical alerts mean that clients fail or that data is at risk: MqNodeDown, MqQuorumLost, MqPartitionsOffline, MqUnderMinIsr, MqDiskFailed, MqDiskFull, MqResourceExhausted and MqUncleanElection. MqNodeDown needs a job name that is mq or begins with mq-.
 
-Warnings mean that something needs attention soon: MqUnhealthy, MqUnderReplicated, MqIsrFlapping, MqControllerFlapping, MqDiskFilling, MqSlowDisk, MqSlowReplication, MqGroupLagging, MqTierFailing, MqCertificateExpiring, MqResourceLow, MqConnectionsRefused and MqDescriptorsLow. *mq explain* has the cause. Its silences do not affect these alerts.
+Warnings mean that something needs attention soon: MqUnhealthy, MqUnderReplicated, MqIsrFlapping, MqControllerFlapping, MqDiskFilling, MqSlowDisk, MqSlowReplication, MqGroupLagging, MqTierFailing, MqLinkStalled, MqLinkLagging, MqCertificateExpiring, MqResourceLow, MqConnectionsRefused and MqDescriptorsLow. *mq explain* has the cause. Its silences do not affect these alerts.
 
 # GRAFANA
 

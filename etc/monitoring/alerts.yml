@@ -131,6 +131,22 @@ groups:
           summary: "{{ $value }} tiered replicas cannot use their store."
           next: mq tier status
 
+      - alert: MqLinkStalled
+        expr: sum by (job) (mq_link_unknown_lag_partitions) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} linked partitions are stopped or cannot reach their source."
+          next: mq link status
+
+      - alert: MqLinkLagging
+        expr: max by (job, topic) (mq_link_lag_seconds) > 600
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The copy of {{ $labels.topic }} is more than ten minutes behind its source."
+          next: mq link status
+
       - alert: MqCertificateExpiring
         expr: mq_tls_certificate_expiry_seconds - time() < 14 * 86400
         labels: {severity: warning}

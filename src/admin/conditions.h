@@ -28,9 +28,14 @@ enum class ConditionId : uint8_t {
   certificateExpired,
   tierUnreadable,
   tierFailing,
+  linkLateWrites,
+  linkStopped,
+  linkFailing,
   pluginHung,
   retentionPolicyFailed,
   pluginFailing,
+  linkIncomplete,
+  linkLagging,
   settingsDisagree,
   cleanupPaused,
   certificateReloadFailed,
@@ -52,6 +57,7 @@ struct ConditionRow {
   bool isInMetadata = false;   // the rules find it there, with more detail
   bool affectsAllTopics = false;
   std::string_view storageFault = {};  // why the broker cannot write
+  std::string_view next = {};          // the command that shows more
 };
 const ConditionRow& rowOf(ConditionId id);
 

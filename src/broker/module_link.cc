@@ -1,4 +1,5 @@
 // The module "link": copies the records of linked topics from their sources.
+#include "broker/link_status.h"
 #include "broker/module.h"
 #include "link/copier.h"
 
@@ -17,6 +18,7 @@ class LinkModule final : public Module {
       link::CopierOptions options{node_.id, node_.options.config, {shard, *node_.controller}, throttles};
       auto copier =
           std::make_unique<link::Copier>(shard, std::move(options), base.feed, *node_.partitions[shard.index()]);
+      showCopier(shard, *copier, base);
       return copier;
     };
     co_await node_.buildOnShards(node_.copiers, std::move(make));

@@ -1,4 +1,5 @@
 // The module "link-sync": copies the topics, settings, ACLs, quotas and group offsets of the links.
+#include "broker/link_status.h"
 #include "broker/module.h"
 #include "kafka/server.h"
 #include "link/sync.h"
@@ -13,6 +14,7 @@ class LinkSyncModule final : public Module {
   Co<void> serve() override {
     auto sync = std::make_unique<link::Sync>(*node_.servers[0]);
     node_.linkSync = sync.get();
+    showLinkSync(*sync, *node_.bases[0]);
     node_.first.atEnd([sync = std::move(sync)] {});
     co_return;
   }

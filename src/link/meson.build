@@ -2,6 +2,8 @@ link_uses = [admin_dep, record_dep, wire_dep]
 link_lib = static_library('link',
   custom_target(kwargs: joined, input: files(
     'batch_scan.cc',
+    'concerns.cc',
+    'operations.cc',
     'copier.cc',
     'copy_progress.cc',
     'fetcher.cc',

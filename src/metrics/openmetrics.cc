@@ -156,6 +156,10 @@ class Printer {
     bool time = family.unit == "seconds" && gauge.value >= 0;
     number(family, "", labels, time ? seconds(static_cast<uint64_t>(gauge.value)) : fmt::format_int(gauge.value).str());
   }
+  template <class Base>
+  void sample(const Family& family, const std::string& labels, const Known<Base>& gauge) {
+    if (gauge.value >= 0) sample(family, labels, static_cast<const Gauge&>(gauge));
+  }
   void sample(const Family& family, const std::string& labels, const Histogram& histogram) {
     std::string prefix = labels.empty() ? "" : labels + ",";
     uint64_t seen = 0;
@@ -217,6 +221,7 @@ std::string openMetricsText(const Snapshot& snapshot, const TextOptions& options
   printer.print(std::get<Values<PartitionMetrics>>(snapshot.values));
   printer.print(std::get<Values<ShareMetrics>>(snapshot.values));
   printer.print(resources);
+  printer.print(std::get<Values<LinkMetrics>>(snapshot.values));
   printer.print(snapshot.groups);
   printer.print(snapshot.clients, snapshot.omittedClientSeries);
   return printer.finish();

@@ -21,6 +21,7 @@ void Snapshot::merge(const Snapshot& other) {
   mergeValues(std::get<Values<PluginMetrics>>(values), std::get<Values<PluginMetrics>>(other.values));
   mergeValues(std::get<Values<ListenerMetrics>>(values), std::get<Values<ListenerMetrics>>(other.values));
   mergeValues(std::get<Values<ShareMetrics>>(values), std::get<Values<ShareMetrics>>(other.values));
+  mergeValues(std::get<Values<LinkMetrics>>(values), std::get<Values<LinkMetrics>>(other.values));
   mergeValues(std::get<Values<TlsMetrics>>(values), std::get<Values<TlsMetrics>>(other.values));
   mergeValues(std::get<Values<ProcessMetrics>>(values), std::get<Values<ProcessMetrics>>(other.values));
 }
@@ -82,6 +83,7 @@ Snapshot Registry::snapshot(Detail detail, Cursor& cursor, size_t partitionsMax)
     collect<ShareMetrics>(part);
     collect<TlsMetrics>(part);
     collect<ProcessMetrics>(part);
+    if (measureLinks) measureLinks(detail, std::get<Values<LinkMetrics>>(part.values));
   }
   auto& values = std::get<Values<PartitionMetrics>>(part.values);
   auto slot = partitions_.lower_bound(cursor.next);

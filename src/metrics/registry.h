@@ -44,7 +44,7 @@ using Values = std::map<Labels, Set>;
 struct Snapshot {
   std::tuple<Values<ShardMetrics>, Values<ApiMetrics>, Values<PartitionMetrics>, Values<DirectoryMetrics>,
              Values<PluginMetrics>, Values<ListenerMetrics>, Values<TlsMetrics>, Values<ProcessMetrics>,
-             Values<ShareMetrics>>
+             Values<ShareMetrics>, Values<LinkMetrics>>
       values;
   std::vector<GroupSeries> groups;    // no registry has them, and merge() ignores them
   std::vector<ClientSeries> clients;  // likewise
@@ -93,6 +93,7 @@ class Registry {
   Registry& operator=(const Registry&) = delete;
 
   ShardMetrics shard;
+  std::function<void(Detail, Values<LinkMetrics>&)> measureLinks;  // may be null
 
   // The set must outlive the registration, and both this registry. `refresh`, if given, runs before the set is read:
   // for gauges that are cheaper to ask than to keep.

@@ -5,6 +5,7 @@
 //   ApiMetrics         one per request type and shard; label api
 //   PartitionMetrics   one per replica; label topic, and partition on demand
 //   GroupMetrics       one per group and topic, from a sample and not registered; label partition on demand
+//   LinkMetrics        one per copied topic and shard, measured at a scrape; label topic, and partition on demand
 //   ShareMetrics       one per share group and shard; label group
 //   DirectoryMetrics   one per log directory and shard; label directory
 //   PluginMetrics      one per loaded plugin; label plugin
@@ -46,6 +47,20 @@ struct Peak : Gauge {
     return *this;
   }
 };
+
+// A negative value is unknown. It makes the merged value unknown too, and the page leaves that out.
+template <class Base>
+struct Known : Base {
+  Known& operator+=(const Known& other) {
+    if (this->value < 0 || other.value < 0)
+      this->value = -1;
+    else
+      Base::operator+=(other);
+    return *this;
+  }
+};
+using KnownSum = Known<Gauge>;
+using KnownPeak = Known<Peak>;
 
 // A row of the catalogue.
 struct Family {
@@ -99,6 +114,18 @@ struct GroupMetrics {
   template <class Fn>
   static void rows(Fn&& fn) {
 #define MQ_GROUP_METRIC(kind, field, name, unit, help) fn(Family{name, unit, help}, &GroupMetrics::field);
+#include "metrics/catalog.def"
+  }
+};
+
+struct LinkMetrics {
+  static constexpr std::string_view kLabel = "topic";
+#define MQ_LINK_METRIC(kind, field, name, unit, help) kind field;
+#include "metrics/catalog.def"
+
+  template <class Fn>
+  static void rows(Fn&& fn) {
+#define MQ_LINK_METRIC(kind, field, name, unit, help) fn(Family{name, unit, help}, &LinkMetrics::field);
 #include "metrics/catalog.def"
   }
 };

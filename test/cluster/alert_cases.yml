@@ -46,6 +46,10 @@ tests:
       - {series: 'mq_group_lag_seconds{job="mq-well",instance="a",group="g",topic="t"}', values: 30x90}
       - {series: 'mq_tier_failing_partitions{job="mq",instance="a"}', values: 1x90}
       - {series: 'mq_tier_failing_partitions{job="mq-well",instance="a"}', values: 0x90}
+      - {series: 'mq_link_unknown_lag_partitions{job="mq",instance="a"}', values: 1x90}
+      - {series: 'mq_link_unknown_lag_partitions{job="mq-well",instance="a"}', values: 0x85 1x4}
+      - {series: 'mq_link_lag_seconds{job="mq",instance="a",topic="t"}', values: 700x90}
+      - {series: 'mq_link_lag_seconds{job="mq-well",instance="a",topic="t"}', values: 2x90}
       - {series: 'mq_tls_certificate_expiry_seconds{job="mq",instance="a"}', values: 86400x90}
       - {series: 'mq_tls_certificate_expiry_seconds{job="mq-well",instance="a"}', values: 8640000x90}
       - {series: 'process_open_fds{job="mq",instance="a"}', values: 95x90}
@@ -82,6 +86,8 @@ tests:
           - {labels: '{alertname="MqSlowReplication",job="mq"}', value: 1}
           - {labels: '{alertname="MqGroupLagging",job="mq"}', value: 1}
           - {labels: '{alertname="MqTierFailing",job="mq"}', value: 1}
+          - {labels: '{alertname="MqLinkStalled",job="mq"}', value: 1}
+          - {labels: '{alertname="MqLinkLagging",job="mq"}', value: 1}
           - {labels: '{alertname="MqCertificateExpiring",job="mq"}', value: 1}
           - {labels: '{alertname="MqDescriptorsLow",job="mq"}', value: 2}
           - {labels: '{alertname="MqResourceLow",job="mq"}', value: 1}

@@ -257,7 +257,7 @@ def test_every_metric_is_fed():
         half = Raw(node.port)
         half.send(struct.pack(">i", 100) + b"\0\3\0\1")
         crowd = [socket.create_connection(("127.0.0.1", node.port)) for _ in range(40)]
-        known = [name for name in catalog() if not name.startswith(("mq_tls_", "mq_share_"))]  # see tls_test, share_test
+        known = [name for name in catalog() if not name.startswith(("mq_tls_", "mq_share_", "mq_link_"))]  # see tls_test, share_test, link_status_test
         moved = [name for name in known if name not in QUIET]
 
         def missing():

@@ -219,6 +219,7 @@ class Doctor {
       Finding& finding = add(condition.isProblem ? Severity::problem : Severity::warning, condition.name,
                              std::move(condition.summary), std::move(condition.items), std::move(todo));
       listAs(condition.name, finding, condition.isProblem);
+      if (const std::string_view next = admin::rowOf(id).next; !next.empty()) finding.next = next;
       for (const NodeFacts& node : facts_.nodes)
         if (!admin::rowOf(id).isClusterWide && std::ranges::count(node.conditions, id, conditionIdOf) > 0)
           finding.involves.push_back(Subject::broker(NodeId(node.id)));

@@ -1,0 +1,93 @@
+#include "link/concerns.h"
+
+#include "link/progress.h"
+#include "link/sync.h"
+
+namespace mq::link {
+namespace {
+
+constexpr auto kLagOfConcern = std::chrono::minutes(10);
+
+std::string commandOnTopic(std::string_view command, const std::string& topic) {
+  return fmt::format("mq {} {}{}", command, topic.starts_with('-') ? "-- " : "", topic);
+}
+
+std::string_view cureOfStop(metadata::StopReason reason) {
+  using enum metadata::StopReason;
+  switch (reason) {
+    case diverged: return "link rewind";
+    case gap:
+    case tooFarBehind: return "link copy-anew";
+    case topicRecreated: return "topic delete";
+    case topicDeleted: return "link promote --force";
+    default: return "link resume";
+  }
+}
+
+// After the cut-over, a source that is switched off is no fault.
+Concern sourceUnwatched(const std::string& link, const std::string& detail) {
+  return {admin::ConditionId::linkIncomplete, "the source cannot be watched after the promotion: " + detail,
+          "mq link delete " + link};
+}
+
+bool isPastCutover(const metadata::LinkState& links, const std::string& link) {
+  bool hasTopics = false;
+  for (const auto& [id, topic] : links.topics) {
+    if (topic->link != link) continue;
+    if (topic->isCopy()) return false;
+    hasTopics = true;
+  }
+  return hasTopics;
+}
+
+}  // namespace
+
+std::optional<Concern> concernOf(const std::string& name, const metadata::LinkedTopic& topic) {
+  using enum admin::ConditionId;
+  if (topic.state == metadata::LinkedState::stopped) {
+    const std::string next = commandOnTopic(cureOfStop(topic.reason), name);
+    if (topic.reason == metadata::StopReason::paused) return Concern{linkIncomplete, "the copy is paused", next};
+    return Concern{linkStopped, fmt::format("{}: {}", metadata::toString(topic.reason), topic.detail), next};
+  }
+  if (topic.state == metadata::LinkedState::returning)
+    return Concern{linkIncomplete, "producers are refused until the return is finished",
+                   commandOnTopic("link return", name)};
+  if (topic.isCopy() && topic.fence != metadata::SourceFence::none)
+    return Concern{linkIncomplete, "both clusters refuse producers until the promotion is finished",
+                   commandOnTopic("link promote", name)};
+  return std::nullopt;
+}
+
+std::optional<Concern> concernOf(const PartitionStatus& status, const metadata::LinkedTopic& topic) {
+  using enum admin::ConditionId;
+  if (status.lateWrites)
+    return Concern{linkLateWrites, fmt::format("only the source has its offsets {} to {}", status.lateWrites->first,
+                                               status.lateWrites->end.value() - 1)};
+  const bool isFailing = status.problem != Problem::none;
+  if (isFailing && topic.state == metadata::LinkedState::promoted) return sourceUnwatched(topic.link, status.detail);
+  if (topic.state != metadata::LinkedState::following) return std::nullopt;
+  if (isFailing) return Concern{linkFailing, status.detail};
+  if (status.lagTime && *status.lagTime > kLagOfConcern && !Progress::of(status).timeLeftMs())
+    return Concern{linkLagging,
+                   fmt::format("the copy is over {} minutes behind and is not catching up", kLagOfConcern.count())};
+  return std::nullopt;
+}
+
+std::vector<Concern> concernsOf(const SyncStatus& status, const metadata::LinkState& links) {
+  using enum admin::ConditionId;
+  std::vector<Concern> concerns;
+  const auto check = [&](const CopyStatus& copy, std::string_view what) {
+    if (copy.problem == Problem::none) return;
+    concerns.push_back(isPastCutover(links, status.link)
+                           ? sourceUnwatched(status.link, copy.detail)
+                           : Concern{linkFailing, fmt::format("{} are not copied: {}", what, copy.detail)});
+  };
+  check(status.offsets, "group offsets");
+  if (!status.topics) return concerns;
+  check(*status.topics, "new topics and settings");
+  if (const auto& rights = status.plan.missingRights; !rights.empty())
+    concerns.push_back({linkIncomplete, "the login at the source lacks " + rights.front().toString()});
+  return concerns;
+}
+
+}  // namespace mq::link

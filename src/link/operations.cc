@@ -1,0 +1,41 @@
+#include "link/operations.h"
+
+#include <fmt/ranges.h>
+
+namespace mq::link {
+
+Co<Result<Plan>> createLink(admin::Context& context, const admin::Principal& principal, metadata::Link link,
+                            bool isDryRun) {
+  constexpr std::string_view kAction = "CreateLink";
+  if (auto allowed = context.authorize(principal, security::onCluster(admin::Operation::alter)); !allowed)
+    co_return allowed.failure();
+  Result<Plan> plan = co_await previewLink(context, link);
+  if (plan && !plan->refusals.empty()) {
+    if (isDryRun) co_return std::move(plan);
+    plan = Result<Plan>(failure(Error::policyViolation, "{}", fmt::join(plan->refusals, "; ")));
+  }
+  if (!plan) {
+    if (!isDryRun) context.audit().changed(principal, kAction, "Link:" + link.name, plan.errorCode());
+    co_return plan.failure();
+  }
+  link.sourceCluster = plan->sourceCluster;
+  controller::AlterLinkRequest request{.link = std::move(link), .validateOnly = isDryRun};
+  const Result<void> created = co_await changeLink(context, principal, kAction, std::move(request));
+  if (!created) co_return created.failure();
+  co_return std::move(plan);
+}
+
+Co<Result<void>> changeLink(admin::Context& context, const admin::Principal& principal, std::string_view action,
+                            controller::AlterLinkRequest request) {
+  if (auto allowed = context.authorize(principal, security::onCluster(admin::Operation::alter)); !allowed)
+    co_return allowed.failure();
+  Result<void> changed = co_await context.controller().alterLink(request);
+  if (request.validateOnly) co_return changed;
+  std::vector<std::string> names = request.groups.empty() ? request.link.topics : request.groups;
+  for (const auto& topic : request.topics) names.push_back(topic.name);
+  context.audit().changed(principal, action, "Link:" + request.link.name, changed.errorCode(),
+                          fmt::to_string(fmt::join(names, ", ")));
+  co_return changed;
+}
+
+}  // namespace mq::link
