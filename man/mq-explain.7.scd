@@ -171,7 +171,17 @@ The sweep and *mq doctor* have these causes.
 
 # CONDITIONS
 
-The conditions of *mq-health*(7) are causes of the sweep too: *no-quorum*, *voter-unavailable*, *node-stalled*, *shard-unresponsive*, *log-directory-failed*, *writes-refused*, *replicas-offline*, *committed-records-set-aside*, *coordinator-not-loaded*, *high-watermark-stalled*, *address-shared*, *address-closed*, *address-unconfirmed*, *certificate-expired*, *certificate-expiring*, *certificate-reload-failed*, *peer-port-open*, *security-incomplete*, *tier-unreadable*, *tier-failing*, *plugin-hung*, *plugin-failing*, *retention-policy-failed*, *settings-disagree*, *cleanup-paused* and *conditions-denied*.
+The conditions of *mq-health*(7) are causes of the sweep too: *no-quorum*, *voter-unavailable*, *node-stalled*, *shard-unresponsive*, *log-directory-failed*, *writes-refused*, *replicas-offline*, *committed-records-set-aside*, *coordinator-not-loaded*, *high-watermark-stalled*, *address-shared*, *address-closed*, *address-unconfirmed*, *certificate-expired*, *certificate-expiring*, *certificate-reload-failed*, *peer-port-open*, *security-incomplete*, *tier-unreadable*, *tier-failing*, *link-late-writes*, *link-stopped*, *link-failing*, *link-incomplete*, *link-lagging*, *plugin-hung*, *plugin-failing*, *retention-policy-failed*, *settings-disagree*, *cleanup-paused* and *conditions-denied*.
+
+# CAUSES IN A MIGRATION
+
+A linked topic also shows the condition of its link that affects it most. See *mq-migration*(7).
+
+*topic-linked* (info)
+	The topic belongs to a link. The finding has its state, its lag and the time left.
+
+*group-waits-for-source* (warning)
+	Members cannot join, because the group still runs at the source, or its offsets and records have not arrived.
 
 # CAUSES OF LEADERS AND REPLICAS
 

@@ -5,6 +5,7 @@
 
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
+#include "api/explain/migration.h"
 #include "api/explain/rules.h"
 #include "api/explain/silences.h"
 #include "api/explain/sweep.h"
@@ -89,6 +90,11 @@ class Inquiry {
     if (isAllowedOnCluster(call_, admin::Operation::describe)) start(matter, rule, subject);
   }
 
+  template <class Rule, class Argument>
+  void startIfLinked(Rule rule, const Argument& subject) {
+    if (!call_.context.image().links().byName.empty()) start("the links to other clusters", rule, subject);
+  }
+
   void cannotSee(std::string_view what) { unknown_.emplace_back(what); }
 
   // `title` names the subject if that is a partition.
@@ -168,16 +174,18 @@ Reply answerAboutGroup(Call& call) {
   Inquiry inquiry(call);
   inquiry.start("the quorum", explainStaleMetadata);
   inquiry.start("members, rebalances, lag and errors", explainGroup, group);
+  inquiry.startIfLinked(explainLinkedGroups, group);
   inquiry.cannotSee("What the consumers do with the records that they fetch.");
   // Any other failure is the rule's to explain.
   const Result<Json> status = co_await call.ask("groups.status", call.arguments);
   Result<Json> result = co_await inquiry.finish({Subject::Kind::group, group});
   // A group does not exist while all of its joins are refused.
-  const auto isOfClient = [](const Finding& finding) {
-    return finding.isConcern() && finding.subject->kind == Subject::Kind::client;
+  const auto isRefusal = [](const Finding& finding) {
+    return finding.cause == kWaitsForSourceCause ||
+           (finding.isConcern() && finding.subject->kind == Subject::Kind::client);
   };
   if (status.errorCode() == Error::groupIdNotFound && result->at("silenced").empty() &&
-      std::ranges::none_of(monitor::findingsIn(*result), isOfClient))
+      std::ranges::none_of(monitor::findingsIn(*result), isRefusal))
     co_return status.failure();
   co_return std::move(result);
 }
@@ -218,6 +226,7 @@ Reply answerAboutTopic(Call& call) {
     inquiry.start("the last stable offset", explainStableOffset, *scope);
     inquiry.start("hot keys", explainHotKeys, *scope);
     inquiry.start("retention", explainRetention, *scope);
+    inquiry.startIfLinked(explainLinkedTopic, *scope);
   }
   co_return co_await inquiry.finish(
       {Subject::Kind::topic, scope->topic},
@@ -257,6 +266,7 @@ Reply answerAboutCluster(Call& call) {
   inquiry.start("groups, writes and resources", sweepBrokers);
   inquiry.startIfAllowed(kLinksMatter, explainLinks, {});
   inquiry.start("transactions", sweepTransactions);
+  inquiry.startIfLinked(explainLinkedGroups, std::nullopt);
   inquiry.start("reassignments", explainReassignments, std::nullopt);
   inquiry.start(kErrorsMatter, explainClientErrors, monitor::IncidentFilter());
   inquiry.cannotSee(monitor::kAddressesUntried);
