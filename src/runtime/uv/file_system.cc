@@ -315,6 +315,22 @@ class RealFileSystem final : public FileSystem {
             .isInMemory = ::statfs(path.c_str(), &kind) == 0 && kind.f_type == TMPFS_MAGIC};
   }
 
+  Mount mountOf(const std::string& path) override {
+    struct stat own, parent;
+    if (::stat(path.c_str(), &own) != 0 || ::stat((path + "/..").c_str(), &parent) != 0)
+      throw ioError("look at", path, errno);
+    struct statx more;  // only this tells of a bind mount
+    const bool isBound =
+        ::statx(AT_FDCWD, path.c_str(), 0, 0, &more) == 0 && (more.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
+    return {.device = own.st_dev, .isRoot = isBound || own.st_dev != parent.st_dev};
+  }
+
+  void setModified(const std::string& path, WallMs time) override {
+    if (time < WallMs(0)) return;
+    const timespec times[] = {{0, UTIME_OMIT}, {time.value() / 1000, time.value() % 1000 * 1'000'000}};
+    if (::utimensat(AT_FDCWD, path.c_str(), times, 0) != 0) throw ioError("set the time of", path, errno);
+  }
+
   std::optional<std::unique_ptr<FileLock>> lock(const std::string& path, int64_t* holder) override {
     Descriptor file = openDescriptor(path, O_RDWR | O_CREAT);
     char text[32] = {};

@@ -13,6 +13,7 @@
 #include "runtime/uv/file_system.h"
 #include "runtime/uv/limits.h"
 #include "runtime/uv/uv_shard.h"
+#include "runtime/watched_files.h"
 
 namespace mq {
 
@@ -102,6 +103,17 @@ bool UvNode::isReserved(int descriptor, Port port) const {
   return static_cast<uint64_t>(descriptor) >= limit - reserved;
 }
 
+WorkerPool& UvNode::poolOf(DiskIndex disk, Pool pool) {
+  WorkerPool& shared = *pools_[static_cast<size_t>(pool)];
+  const bool usesDisk = pool == Pool::sync || pool == Pool::read || pool == Pool::background || pool == Pool::journal;
+  if (disk == kHomeDisk || !usesDisk) return shared;
+  const std::scoped_lock lock(diskPoolsMutex_);
+  if (areDiskPoolsStopped_) return shared;
+  std::unique_ptr<WorkerPool>& own = diskPools_[{disk, pool}];
+  if (own == nullptr) own = shared.another();
+  return *own;
+}
+
 UvNode::~UvNode() = default;
 
 void UvNode::run(Body body) {
@@ -110,6 +122,7 @@ void UvNode::run(Body body) {
 
   std::optional<kj::Exception> failure;
   {
+    markEventLoopThread();
     UvShard& first = *shards_[0];
     kj::WaitScope scope(first.loop());
     scope.setBusyPollInterval(kEventsBetweenPolls);
@@ -132,6 +145,7 @@ void UvNode::run(Body body) {
 void UvNode::serve(uint32_t index) {
   pthread_setname_np(pthread_self(), fmt::format("mq-shard-{}", index).c_str());
   {
+    markEventLoopThread();
     UvShard& shard = *shards_[index];
     kj::WaitScope scope(shard.loop());
     scope.setBusyPollInterval(kEventsBetweenPolls);
@@ -152,6 +166,8 @@ void UvNode::arrive(uint32_t index) {
     // Nothing submits work any more, and until the first shard goes its mailbox can take what jobs deliver.
     lock.unlock();
     for (auto& pool : pools_) pool->stop();
+    for (auto& [key, pool] : diskPools_) pool->stop();
+    areDiskPoolsStopped_ = true;
     resolver_->stop();
     lock.lock();
     turn_ = static_cast<int64_t>(shards_.size()) - 1;

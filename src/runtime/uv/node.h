@@ -15,6 +15,7 @@
 #pragma once
 #include <condition_variable>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <vector>
@@ -61,6 +62,7 @@ class UvNode {
   friend class UvShard;
   friend class UvNetwork;
   bool isReserved(int descriptor, Port port) const;
+  WorkerPool& poolOf(DiskIndex disk, Pool pool);
   void serve(uint32_t index);
   void arrive(uint32_t index);  // this shard has stopped; returns when it is its turn to be destroyed
   void leave(uint32_t index);
@@ -71,6 +73,9 @@ class UvNode {
   std::unique_ptr<FileSystem> files_;
   std::unique_ptr<WorkerPool> pools_[kPoolCount];  // by Pool
   std::unique_ptr<WorkerPool> resolver_;           // getaddrinfo may take many seconds: not with the others
+  std::mutex diskPoolsMutex_;
+  bool areDiskPoolsStopped_ = false;
+  std::map<std::pair<DiskIndex, Pool>, std::unique_ptr<WorkerPool>> diskPools_;  // of the disks besides the home
   std::vector<std::unique_ptr<UvShard>> shards_;
 
   std::mutex mutex_;  // of what follows: the end

@@ -35,6 +35,7 @@ class WorkerPool {
     ::sem_destroy(&wake_);
   }
 
+  std::unique_ptr<WorkerPool> another() const { return std::make_unique<WorkerPool>(name_, threadsMax_, niceness_); }
   void submit(Home& home, Task job, Task done);  // any thread
   // Lets running jobs end and joins the threads. Jobs that did not start never will: their `done` is delivered unrun,
   // for the home to destroy.

@@ -6,6 +6,8 @@
 
 #include <cerrno>
 #include <chrono>
+#include <condition_variable>
+#include <thread>
 #include <utility>
 
 #include "base/check.h"
@@ -110,6 +112,20 @@ void UvShard::drain() {
 
 void UvShard::offload(Pool pool, Task job, Task done) {
   node_.pools_[static_cast<size_t>(pool)]->submit(*this, std::move(job), std::move(done));
+}
+
+void UvShard::offloadTo(DiskIndex disk, Pool pool, Task job, Task done) {
+  node_.poolOf(disk, pool).submit(*this, std::move(job), std::move(done));
+}
+
+kj::Own<void> UvShard::startWatchdog(Duration interval, std::function<bool()> check) {
+  return kj::heap<std::jthread>([interval, check = std::move(check)](const std::stop_token& stop) {
+    pthread_setname_np(pthread_self(), "mq-watchdog");
+    std::mutex mutex;
+    std::unique_lock lock(mutex);
+    for (std::condition_variable_any wait; !wait.wait_for(lock, stop, interval, [&] { return stop.stop_requested(); });)
+      if (!check()) ::_exit(1);
+  });
 }
 
 void UvShard::resolve(Task job, Task done) { node_.resolver_->submit(*this, std::move(job), std::move(done)); }
