@@ -168,12 +168,14 @@ Co<Result<void>> Runtime::load() {
     }
     Buffer bytes;
     try {
-      bytes =
-          co_await shard_.run(Pool::read, [file = fetched.file, position = fetched.position, length = fetched.length] {
+      bytes = co_await shard_.run(
+          Pool::read,
+          [file = fetched.file, position = fetched.position, length = fetched.length] {
             Buffer read(length);
             read.resize(file->read(position, read));
             return read;
-          });
+          },
+          fetched.file->disk());
     } catch (...) {
       co_return Failure(Error::kafkaStorageError, describe(caughtException()));
     }

@@ -75,11 +75,12 @@ kj::Promise<Result<Buffer>> Partition::copy(Offset from) {
     bytes.resize(goodBytes(bytes));
     return bytes;
   };
-  return shard_.run(Pool::read, read).then([self = shared_from_this(), from](Buffer&& bytes) -> Result<Buffer> {
-    if (!bytes.empty()) return std::move(bytes);
-    self->suspect(from);
-    return Error::corruptMessage;
-  });
+  return shard_.run(Pool::read, read, slice->file->disk())
+      .then([self = shared_from_this(), from](Buffer&& bytes) -> Result<Buffer> {
+        if (!bytes.empty()) return std::move(bytes);
+        self->suspect(from);
+        return Error::corruptMessage;
+      });
 }
 
 }  // namespace mq::replica

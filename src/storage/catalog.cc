@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/crc32c.h"
 #include "storage/text_lines.h"
 
 namespace mq::storage {
@@ -16,15 +15,6 @@ constexpr size_t kListKind = Catalog::kColumns;
 constexpr size_t kCatalogFileBytesMax = 1_GiB;
 constexpr uint64_t kJournalBytesMin = 64_KiB;
 constexpr uint64_t kJournalBytesPerPartition = 512;  // a few times what a partition takes in all files together
-
-std::string crcLine(std::string_view text) { return fmt::format("crc {:08x}\n", crc32c(asBytes(text))); }
-
-std::string_view takeWord(std::string_view& line) {
-  const size_t end = std::min(line.find(' '), line.size());
-  const std::string_view word = line.substr(0, end);
-  line.remove_prefix(std::min(end + 1, line.size()));
-  return word;
-}
 
 // Takes "NAME PARTITION" from the front of the line.
 std::optional<TopicPartition> takeKey(std::string_view& line) {
@@ -105,28 +95,15 @@ std::string Catalog::fingerprint() const {
 // The last process may not have synced what is read here. So the lines become pending again, and the first write
 // replaces the journal.
 void Catalog::replay(std::string_view journal) {
-  bool isTorn = false;
-  std::string_view rest = journal;
-  size_t blockAt = 0;
-  while (auto line = takeLine(rest)) {
-    if (!line->starts_with("crc ")) continue;
-    const auto lineAt = static_cast<size_t>(line->data() - journal.data());
-    std::string_view block = journal.substr(blockAt, lineAt - blockAt);
-    blockAt = journal.size() - rest.size();
-    if (journal.substr(lineAt, blockAt - lineAt) != crcLine(block)) {
-      isTorn = true;
-      continue;
-    }
-    pending_ += block;
-    while (auto change = takeLine(block)) {
-      if (isTorn || !apply(*change)) {
-        refuseDirectory(
-            "{} is damaged before byte {}. Remove only this file. Deleted records may then reappear, and a log "
-            "whose first segments were deleted counts as damaged; see: mq help recovery",
-            path(kCatalogJournalFile), lineAt);
-      }
-    }
-  }
+  const std::optional<size_t> damage = forEachCheckedLine(journal, [this](std::string_view change) {
+    pending_.append(change) += '\n';
+    return apply(change);
+  });
+  if (!damage) return;
+  refuseDirectory(
+      "{} is damaged before byte {}. Remove only this file. Deleted records may then reappear, and a log "
+      "whose first segments were deleted counts as damaged; see: mq help recovery",
+      path(kCatalogJournalFile), *damage);
 }
 
 bool Catalog::apply(std::string_view line) {
@@ -165,6 +142,12 @@ bool Catalog::isListed(const TopicPartition& name, const TopicId& topic) const {
 void Catalog::list(const TopicPartition& name, const TopicId& topic) {
   listed_[name] = topic;
   note(kListKind, name, fmt::format("{}", topic));
+}
+
+void Catalog::copyFrom(const Catalog& other, const TopicPartition& name, const TopicId& topic) {
+  for (size_t column = 0; column < kColumns; ++column)
+    set(static_cast<Column>(column), name, topic, other.get(static_cast<Column>(column), name, topic));
+  list(name, topic);
 }
 
 void Catalog::remove(const TopicPartition& name, const TopicId& topic) {

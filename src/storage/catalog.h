@@ -50,6 +50,7 @@ class Catalog {
   const List& listed() const { return listed_; }
   bool isListed(const TopicPartition& name, const TopicId& topic) const;
   void list(const TopicPartition& name, const TopicId& topic);
+  void copyFrom(const Catalog& other, const TopicPartition& name, const TopicId& topic);  // lists it, with all offsets
   void remove(const TopicPartition& name, const TopicId& topic);  // from the list and from every column
 
   // The last two columns are keyed by topic id, the others by topic name as in Kafka. A missing entry is offset 0.

@@ -1,6 +1,7 @@
 #include "storage/cold_range.h"
 
 #include <algorithm>
+#include <map>
 
 #include "runtime/shard.h"
 
@@ -9,20 +10,28 @@ namespace {
 constexpr uint64_t kPieceBytes = 256_KiB;
 constexpr uint64_t kProbeBytes = 120_KiB;    // the smallest write that bypasses the page cache
 constexpr uint64_t kReadAheadBytes = 4_MiB;  // for a reader of large ranges, which is likely to go on
+constexpr Duration kLoadWaitMax = 10s;       // the jobs of a hung disk never end, but the next read finds it offline
 }  // namespace
 
 kj::Promise<bool> load(Shard& shard, std::vector<ColdRange> ranges) {
-  auto read = [ranges = std::move(ranges)] {
-    Buffer piece;
-    for (const ColdRange& range : ranges) {
-      for (uint64_t done = 0; done < range.length; done += kPieceBytes) {
-        piece.resize(std::min(kPieceBytes, range.length - done));
-        range.file->read(range.position + done, piece);
+  std::map<DiskIndex, std::vector<ColdRange>> byDisk;
+  for (ColdRange& range : ranges) byDisk[range.file->disk()].push_back(std::move(range));
+  auto loads = kj::heapArrayBuilder<kj::Promise<void>>(byDisk.size());
+  for (auto& [disk, ofDisk] : byDisk) {
+    auto read = [ranges = std::move(ofDisk)] {
+      Buffer piece;
+      for (const ColdRange& range : ranges) {
+        for (uint64_t done = 0; done < range.length; done += kPieceBytes) {
+          piece.resize(std::min(kPieceBytes, range.length - done));
+          range.file->read(range.position + done, piece);
+        }
+        if (range.length >= kPieceBytes) range.file->readAhead(range.position + range.length, kReadAheadBytes);
       }
-      if (range.length >= kPieceBytes) range.file->readAhead(range.position + range.length, kReadAheadBytes);
-    }
-  };
-  return shard.run(Pool::read, std::move(read)).then([] { return true; }, [](kj::Exception&&) { return false; });
+    };
+    kj::Promise<void> reading = shard.run(Pool::read, std::move(read), disk);
+    loads.add(disk == kHomeDisk ? kj::mv(reading) : reading.exclusiveJoin(shard.after(kLoadWaitMax)));
+  }
+  return kj::joinPromises(loads.finish()).then([] { return true; }, [](kj::Exception&&) { return false; });
 }
 
 // A file that somebody has cut is short, not cold.

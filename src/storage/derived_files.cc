@@ -43,8 +43,8 @@ Co<void> DerivedFiles::work() {
     bool sync = !stopping_;
     std::optional<kj::Exception> failed;
     try {
-      co_await log_.home.runRetrying(
-          Pool::sync, [&system = log_.home.shard.files(), directory = log_.directory, epochs = std::move(epochs),
+      co_await log_.home->runRetrying(
+          Pool::sync, [&system = log_.home->shard.files(), directory = log_.directory, epochs = std::move(epochs),
                        snapshots = std::move(snapshots), sealed, sync] {
             for (const auto& [offset, bytes] : snapshots) {
               if (offset.value() == 0) continue;
@@ -75,12 +75,12 @@ Co<void> DerivedFiles::work() {
       epochsDirty_ = true;
       full = true;
     } else if (failed && !log_.isRemoved()) {
-      log_.home.diskFailed("writing the index and snapshot files of " + log_.directory, *failed);
+      log_.home->diskFailed("writing the index and snapshot files of " + log_.directory, *failed);
     } else if (!failed) {
       // By value: segments may have been deleted meanwhile.
       std::erase_if(sealed_, [&](Offset base) { return std::ranges::find(sealed, base) != sealed.end(); });
-      log_.home.touch(log_);
-      if (moved) log_.home.markMoved();
+      log_.home->touch(log_);
+      if (moved) log_.home->markMoved();
     }
   }
   diskFull_ = full;
@@ -100,10 +100,10 @@ Co<void> DerivedFiles::writeFinalState() {
       noteSealed(active.base());
     } catch (...) {
       kj::Exception reason = caughtException();
-      if (!isShortage(reason)) log_.home.diskFailed("closing " + log_.directory, reason);
-      if (!log_.home.mayRetry(reason)) co_return;  // without the snapshot, the next start scans the active segment
+      if (!isShortage(reason)) log_.home->diskFailed("closing " + log_.directory, reason);
+      if (!log_.home->mayRetry(reason)) co_return;  // without the snapshot, the next start scans the active segment
     }
-    if (!isSealed) co_await log_.home.shard.after(kShortagePause);
+    if (!isSealed) co_await log_.home->shard.after(kShortagePause);
   }
   startWork();
   co_await log_.whenIdle();

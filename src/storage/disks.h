@@ -68,12 +68,13 @@ struct MoveStatus {
 
 class Disks {
  public:
-  // Each of the two may refuse the start as LogDirectory does. Only isSeveral() and close() may precede open()'s end.
+  // Each of the two may refuse the start as LogDirectory does. Only isOpen() and close() may precede open()'s end.
   Disks(Shard& shard0, DisksOptions options, DirectoryOwner owner);
   kj::Promise<void> open();
   ~Disks() noexcept(false);
   KJ_DISALLOW_COPY(Disks);
 
+  bool isOpen() const;
   bool isSeveral() const;  // the node has, or misses, a disk besides its home
   LogDirectory& home() const { return directory(kHomeDisk); }
   LogDirectory& directory(DiskIndex disk) const;

@@ -8,14 +8,19 @@ namespace {
 
 constexpr int64_t kPlainFormat = 1;
 constexpr int64_t kJournalFormat = 2;
+constexpr int64_t kDisksFormat = 3;
 
 std::string encodeIdentity(const DirectoryIdentity& identity) {
   auto unlessZero = [](std::string_view key, const Uuid& id) {
     return id.isZero() ? "" : fmt::format("{}={}\n", key, id);
   };
+  const std::string format = identity.role == DiskRole::only
+                                 ? std::to_string(identity.format)
+                                 : fmt::format("{}\nlog.format={}\ndisk.role={}", kDisksFormat, identity.format,
+                                               identity.role == DiskRole::home ? "home" : "other");
   return fmt::format(
       "# The identity of this mq data directory. Not to be edited.\nformat={}\n{}node.id={}\ndirectory.id={}\n{}",
-      identity.format, unlessZero("cluster.id", identity.clusterId), identity.node, identity.directoryId,
+      format, unlessZero("cluster.id", identity.clusterId), identity.node, identity.directoryId,
       unlessZero("journal.id", identity.journalId));
 }
 
@@ -23,23 +28,27 @@ std::string encodeIdentity(const DirectoryIdentity& identity) {
 
 DirectoryIdentity IdentityFile::read() const {
   const std::string content = files_.readFile(path(), 64_KiB);
-  std::optional<int64_t> format, node;
+  std::optional<int64_t> format, logFormat, node;
+  DiskRole role = DiskRole::only;
   std::optional<Uuid> cluster = Uuid(), journal = Uuid(), directory;
   for (std::string_view text = content; auto line = takeLine(text);) {
     const size_t equals = line->find('=');
     if (line->starts_with('#') || equals == std::string_view::npos) continue;
     const std::string_view key = line->substr(0, equals), value = line->substr(equals + 1);
     if (key == "format") format = parseNumber(value, INT64_MAX);
+    if (key == "log.format") logFormat = parseNumber(value, kJournalFormat);
+    if (key == "disk.role") role = value == "home" ? DiskRole::home : DiskRole::other;
     if (key == "cluster.id") cluster = Uuid::parse(value);
     if (key == "node.id") node = parseNumber(value, INT32_MAX);
     if (key == "directory.id") directory = Uuid::parse(value);
     if (key == "journal.id") journal = Uuid::parse(value);
   }
-  if (format && *format > kJournalFormat) {
+  if (format && *format > kDisksFormat) {
     refuseDirectory(
         "{} has format {}, written by a newer mq. This version supports formats up to {}. Nothing was changed", path(),
-        *format, kJournalFormat);
+        *format, kDisksFormat);
   }
+  if (format == kDisksFormat) format = role == DiskRole::only ? std::nullopt : logFormat;
   if (!format || *format < kPlainFormat || !cluster || !node || !directory || !journal) {
     refuseDirectory("{} is damaged", path());
   }
@@ -47,7 +56,8 @@ DirectoryIdentity IdentityFile::read() const {
           .clusterId = *cluster,
           .node = static_cast<int32_t>(*node),
           .directoryId = *directory,
-          .journalId = *format == kJournalFormat ? *journal : Uuid()};
+          .journalId = *format == kJournalFormat ? *journal : Uuid(),
+          .role = role};
 }
 
 std::unique_ptr<FileLock> IdentityFile::lockDirectory() const {
@@ -72,6 +82,10 @@ void IdentityFile::change(const std::function<void(DirectoryIdentity&)>& how) {
 
 void IdentityFile::setCluster(const Uuid& cluster) {
   change([&](DirectoryIdentity& identity) { identity.clusterId = cluster; });
+}
+
+void IdentityFile::setRole(DiskRole role) {
+  change([&](DirectoryIdentity& identity) { identity.role = role; });
 }
 
 void IdentityFile::beginCatalogJournal() {

@@ -3,6 +3,7 @@
 //   format=1   the segments and checkpoint files are complete
 //   format=2   `partitions.journal` (catalog.h) or the journal named by `journal.id` (journal/journal.h) may hold newer
 //   data
+//   format=3   one of several disks: `disk.role` says which, and `log.format` is one of the above
 //
 // A release that knows neither journal refuses format 2. All functions block, and any thread may call them.
 #pragma once
@@ -19,12 +20,15 @@ namespace mq::storage {
 
 inline constexpr std::string_view kIdentityFile = "mq-directory";
 
+enum class DiskRole : uint8_t { only, home, other };
+
 struct DirectoryIdentity {
-  int64_t format = 1;
-  Uuid clusterId;  // zero: of none yet
+  int64_t format = 1;  // of the logs: 1 or 2
+  Uuid clusterId;      // zero: of none yet
   int32_t node = 0;
   Uuid directoryId;
   Uuid journalId;  // zero: files in journal/ are void
+  DiskRole role = DiskRole::only;
 
   bool mayHaveJournals() const { return format > 1; }
 };
@@ -42,6 +46,7 @@ class IdentityFile {
   // Each change is durable when the call returns.
   void create(const DirectoryIdentity& identity);
   void setCluster(const Uuid& cluster);
+  void setRole(DiskRole role);
   void beginCatalogJournal();
   void beginJournal(const Uuid& id);
   // Makes the journal void. The format returns to 1 unless `partitions.journal` exists.

@@ -13,8 +13,14 @@ const TopicPartition& Log::name() const { return parts_->name; }
 const TopicId& Log::topic() const { return parts_->topic; }
 void Log::observe(LogObserver* observer) { parts_->observer = observer; }
 const std::optional<std::string>& Log::offlineReason() const { return parts_->offline(); }
-DiskShortage Log::shortage() const { return parts_->home.shortage; }
-bool Log::lacksSpace() const { return parts_->home.refusesWrites(); }
+DiskShortage Log::shortage() const { return parts_->location.isPlaced() ? parts_->home->shortage : DiskShortage::none; }
+bool Log::lacksSpace() const { return parts_->location.isPlaced() && parts_->home->refusesWrites(); }
+DiskIndex Log::disk() const { return parts_->home->disk; }
+bool Log::isMoving() const { return parts_->location.isMoving(); }
+Absence Log::absence() const {
+  if (!parts_->home->isAway()) return Absence::none;
+  return parts_->home->isForgotten ? Absence::forgotten : Absence::away;
+}
 void Log::setSettings(const config::TopicSettings& settings) { parts_->setSettings(settings); }
 metrics::PartitionMetrics& Log::metrics() { return parts_->metrics; }
 
@@ -84,7 +90,7 @@ kj::Promise<Result<void>> Log::restartAt(Offset offset, RestartState state, Remo
 kj::Promise<Result<void>> Log::prepend(OlderSegment segment) { return parts_->truncation.prepend(std::move(segment)); }
 const std::string& Log::directory() const { return parts_->directory; }
 
-void Log::suspect(Offset offset) { parts_->home.suspect(name(), offset); }
+void Log::suspect(Offset offset) { parts_->home->suspect(name(), offset); }
 std::vector<OffsetRange> Log::damage() const { return parts_->repair.damage(); }
 bool Log::isUnreadable() const { return parts_->repair.isUnreadable(); }
 kj::Promise<Mended> Log::mend(Offset first, Buffer copy) { return parts_->repair.mend(first, std::move(copy)); }
@@ -93,7 +99,7 @@ Offset Log::lastEpochStart() const { return epochs().empty() ? start() : epochs(
 Offset Log::compactedEnd() const { return std::max(parts_->cleaning.cleanedTo(), start()); }
 
 void Log::storeOffsetsSoon() {
-  if (parts_->isTouched && !parts_->isClosing()) parts_->home.markMoved();
+  if (parts_->isTouched && !parts_->isClosing()) parts_->home->markMoved();
 }
 
 std::vector<ProducerView> Log::producers() const {

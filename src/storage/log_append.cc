@@ -123,7 +123,7 @@ kj::Promise<Result<Appended>> LogAppender::append(AppendRequest request) {
   pending->request = request;
   isCold_ = request.isCold;
   pending->answer = kj::mv(paf.fulfiller);
-  pending->now = log_.home.shard.wallNow();
+  pending->now = log_.home->shard.wallNow();
   Pending& accepted = *pending;
   pending_.push_back(std::move(pending));
   check(accepted);
@@ -135,13 +135,13 @@ void LogAppender::check(Pending& pending) {
   if (pending.request.origin == Origin::replica) return checkCopied(pending);
   CheckRules rules = rulesOf(log_.settings(), pending.request.origin, pending.now);
   rules.store.source = std::hash<TopicId>{}(log_.topic);
-  const Instant began = log_.home.shard.now();
-  rules.store.isCpuScarce = log_.home.cpu.isScarce(began, Duration(log_.home.shard.turns().lengths.sum()));
+  const Instant began = log_.home->shard.now();
+  rules.store.isCpuScarce = log_.home->cpu.isScarce(began, Duration(log_.home->shard.turns().lengths.sum()));
   if (!isHeavy(pending.request.bytes, rules.store.compression)) {
     // A small batch may still grow large when it is opened: then it is taken off the loop like a large one.
     CheckRules bounded = rules;
     bounded.validation.plainBytesMax = 4 * kInlineBytesMax;
-    Checked checked = checkBatch(pending.request, bounded, log_.home.workspace);
+    Checked checked = checkBatch(pending.request, bounded, log_.home->workspace);
     bool compressed = pending.request.bytes.size() >= record::Layout::kHeaderBytes &&
                       record::BatchView(pending.request.bytes).isCompressed();
     if (!checked.refused || checked.refused->error != Error::messageTooLarge || !compressed) {
@@ -160,9 +160,9 @@ void LogAppender::check(Pending& pending) {
     Checked checked;
     std::optional<kj::Exception> failure;
   };
-  auto job = std::make_shared<Job>(Job{pending.request, rules, log_.home.takeWorkspace(), {}, std::nullopt});
+  auto job = std::make_shared<Job>(Job{pending.request, rules, log_.home->takeWorkspace(), {}, std::nullopt});
   log_.beginJob();
-  log_.home.shard.offload(
+  log_.home->shard.offload(
       Pool::compute,
       [job] {
         try {
@@ -174,8 +174,8 @@ void LogAppender::check(Pending& pending) {
       // The log waits for its jobs before it goes away (whenIdle), and a pending append stays queued until it is
       // checked.
       [this, &pending, job, began] {
-        log_.home.cpu.addJob(log_.home.shard.now() - began);
-        log_.home.giveBack(std::move(job->workspace));
+        log_.home->cpu.addJob(log_.home->shard.now() - began);
+        log_.home->giveBack(std::move(job->workspace));
         if (job->failure) {
           pending.refused = Failure(Error::unknownServerError, describe(*job->failure));
         } else {
@@ -221,9 +221,10 @@ void LogAppender::checkCopied(Pending& pending) {
 }
 
 bool LogAppender::mayQueue(const Pending& pending) {
-  if (log_.truncation.isRunning() || !pending.checked) return false;
-  if (pending.withdrawn || pending.refused || log_.unusable() || log_.home.shortage > pending.request.tolerates)
-    return true;  // it is refused
+  if ((log_.truncation.isRunning() && !log_.offline()) || !pending.checked) return false;
+  if (pending.withdrawn || pending.refused || log_.unusable()) return true;  // it is refused
+  if (!log_.location.admitsWrites()) return false;
+  if (log_.home->shortage > pending.request.tolerates) return true;  // refused too
   const Bytes bytes = pending.request.origin == Origin::replica ? pending.request.bytes : pending.stored;
   return log_.tail.admits(pending.request.awaitsDurability, queuedBytes_ + bytes.size());
 }
@@ -266,13 +267,13 @@ void LogAppender::sequence(std::unique_ptr<Pending> pending) {
     return refuse(std::move(pending), std::move(why));
   }
   if (auto failure = log_.unusable()) return refuse(std::move(pending), std::move(*failure));
-  if (log_.home.shortage > pending->request.tolerates) {
-    log_.home.refusedForSpace(1);
+  if (log_.home->shortage > pending->request.tolerates) {
+    log_.home->refusedForSpace(1);
     return refuse(std::move(pending),
                   Failure(Error::kafkaStorageError,
                           "the disk is full: free space is below the configured minimum (disk.free.min.bytes)"));
   }
-  if (!std::exchange(endsTurn_, true)) log_.home.flushAtEndOfTurn(log_);
+  if (!std::exchange(endsTurn_, true)) log_.home->flushAtEndOfTurn(log_);
   if (pending->request.origin != Origin::replica) {
     MutableBytes batch = pending->stored;
     if (auto queued = queueBatch(pending, batch, true); !queued) refuse(std::move(pending), queued.failure());
@@ -302,7 +303,7 @@ Result<void> LogAppender::queueBatch(std::unique_ptr<Pending>& pending, MutableB
                        batch.baseOffset() < next_ && next_ < batch.nextOffset();
   const Offset first = isFirst ? batch.baseOffset() : std::max(next_, batch.baseOffset());
   const Offset before = next_;
-  const WallMs now = log_.home.wall.now();
+  const WallMs now = log_.home->wall.now();
   const WallMs appended = pending->request.isBacklog ? appendTimeOf(batch.maxTimestamp(), now) : now;
   if (auto full = makeRoom(bytes.size(), {isFirst ? first : next_, first + batch.lastOffsetDelta()}, appended,
                            pending->request.isBacklog))
@@ -312,7 +313,7 @@ Result<void> LogAppender::queueBatch(std::unique_ptr<Pending>& pending, MutableB
     return failure(Error::kafkaStorageError, "no space for offsets [{}, {}) of {}", next_, before, log_.name);
   }
   Queued queued;
-  std::optional<ProducerMarker> marker = markerOf(batch, log_.home.workspace);
+  std::optional<ProducerMarker> marker = markerOf(batch, log_.home->workspace);
   const WallMs producedAt = pending->request.isLinked ? appendTimeOf(batch.maxTimestamp(), pending->now) : pending->now;
   if (marker) marker->timestamp = producedAt;
 
@@ -382,7 +383,7 @@ Result<void> LogAppender::queueBatch(std::unique_ptr<Pending>& pending, MutableB
   queued.bytes = bytes;
   queued.mark = {.last = lastOffset, .maxTimestamp = batch.maxTimestamp(), .size = static_cast<uint32_t>(bytes.size())};
   queued.records = batch.recordCount();
-  queued.appended = appended < now ? appended : log_.home.wall.steady();
+  queued.appended = appended < now ? appended : log_.home->wall.steady();
   queued.answer.offsets = {base, lastOffset + 1};
   if (origin == Origin::client && log_.settings().timestampType == config::TimestampType::logAppendTime) {
     queued.answer.logAppendTime = batch.maxTimestamp();
@@ -444,7 +445,7 @@ std::optional<Failure> LogAppender::noteGaps(Offset below) {
   if (log_.cleaning.isReplacing())
     return Failure(Error::kafkaStorageError, "a compaction is replacing segments: try again");
   try {
-    FileSystem& system = log_.home.shard.files();
+    FileSystem& system = log_.home->shard.files();
     if (below <= log_.segments.gapsEnd()) return std::nullopt;
     const bool isNew = !system.exists(log_.path(kCompactedFile));
     FileRef file = system.open(log_.path(kCompactedFile), OpenMode::create);
@@ -502,14 +503,14 @@ bool LogAppender::mustRoll(const HeldSegment& active, uint64_t bytes, Offset las
 
 void LogAppender::makeDirectory() {
   if (hasDirectory_) return;
-  FileSystem& system = log_.home.shard.files();
+  FileSystem& system = log_.home->shard.files();
   system.makeDirectory(log_.directory);
   FileRef metadata = system.open(log_.path(kPartitionMetadataFile), OpenMode::create);
   metadata->write(0, asBytes(encodePartitionMetadata(log_.topic)));
   log_.durability.noteFile(std::move(metadata));
   hasDirectory_ = true;
   log_.durability.noteDirectory();
-  log_.home.touch(log_);
+  log_.home->touch(log_);
 }
 
 void LogAppender::openSegment(Offset base) {
@@ -518,12 +519,12 @@ void LogAppender::openSegment(Offset base) {
   held.segment = Segment::create(log_.segments.context(), base);
   if (log_.settings().segmentJitterMs > 0) {
     held.rollAfterMs =
-        static_cast<int64_t>(log_.home.shard.random().below(static_cast<uint64_t>(log_.settings().segmentJitterMs)));
+        static_cast<int64_t>(log_.home->shard.random().below(static_cast<uint64_t>(log_.settings().segmentJitterMs)));
   }
   log_.segments.insert(std::move(held));
-  if (log_.segments.size() == 2) log_.home.rolledLogs.insert(log_.name);
+  if (log_.segments.size() == 2) log_.home->rolledLogs.insert(log_.name);
   log_.durability.noteName();
-  log_.home.touch(log_);
+  log_.home->touch(log_);
 }
 
 // At a roll: everything queued is written, so the producer state is that at the new segment's base.
@@ -542,6 +543,8 @@ Result<void> LogAppender::roll() {
   flush();
   if (auto failure = log_.unusable()) return std::move(*failure);
   if (log_.segments.empty() || log_.segments.active().segment->size() == 0) return {};
+  if (log_.location.isPaused())
+    return failure(Error::kafkaStorageError, "{} is moving to another disk: try again", log_.name);
   try {
     log_.reads.ensureIndexes(*log_.segments.active().segment);
     sealActive();
@@ -553,10 +556,10 @@ Result<void> LogAppender::roll() {
 }
 
 Result<void> LogAppender::rollIfOlderThan(int64_t ms) {
-  if (log_.truncation.isRunning() || log_.segments.empty()) return {};
+  if (log_.isHeld() || log_.segments.empty()) return {};
   const HeldSegment& active = log_.segments.active();
   if (active.segment->size() == 0 || active.firstAppend == kNoTimestamp) return {};
-  if (log_.home.wall.now() - active.firstAppend <= ms) return {};
+  if (log_.home->wall.now() - active.firstAppend <= ms) return {};
   return roll();
 }
 
@@ -610,8 +613,8 @@ void LogAppender::flush() {
       pieces.push_back(queued.bytes);
       marks.push_back(queued.mark);
       records += queued.records;
-      ++log_.home.figures.appendedBatches;
-      log_.home.figures.appendedBytes += queued.bytes.size();
+      ++log_.home->figures.appendedBatches;
+      log_.home->figures.appendedBytes += queued.bytes.size();
     }
     if (!pieces.empty()) log_.tail.append(*active->segment, mayDefer, pieces, marks);
   } catch (...) {
@@ -621,14 +624,14 @@ void LogAppender::flush() {
   end_ = next_;
   if (active != nullptr && end_ > end) {
     log_.derived.noteLogChanged();
-    log_.home.touch(log_);
+    log_.home->touch(log_);
     log_.metrics.appendedRecords.add(static_cast<uint64_t>(records));
     for (Queued& queued : writes) {
       active->lastAppend = std::max(active->lastAppend, queued.appended);
       if (queued.aborted) log_.segments.noteAborted(*queued.aborted);
       log_.metrics.appendedBatches.add(!queued.bytes.empty());
       log_.metrics.appendedBytes.add(queued.bytes.size());
-      log_.home.wrote(queued.bytes.size());
+      log_.home->wrote(queued.bytes.size());
     }
     log_.durability.wrote({.offsets = {end, end_},
                            .segment = active->segment->base(),
@@ -658,16 +661,16 @@ void LogAppender::takeBack(std::vector<Queued>& writes, Offset end, uint64_t siz
     } catch (...) {
       kj::Exception second = caughtException();
       full = isShortage(second);  // Segment::append has removed its partial write already
-      if (!full) log_.home.diskFailed("truncating " + active.path(), second);
+      if (!full) log_.home->diskFailed("truncating " + active.path(), second);
     }
   } else {
     log_.ioFailed("appending to " + active.path(), reason);  // after a shortage nothing was written
   }
   if (full) {
-    log_.home.refusedForSpace(writes.size());
-    log_.home.shard.log().warning("disk-full",
-                                  "the disk is full, so it refused {} to {}. No acknowledged record is lost ({})",
-                                  counted(writes.size(), "append"), active.path(), describe(reason));
+    log_.home->refusedForSpace(writes.size());
+    log_.home->shard.log().warning("disk-full",
+                                   "the disk is full, so it refused {} to {}. No acknowledged record is lost ({})",
+                                   counted(writes.size(), "append"), active.path(), describe(reason));
   }
   Failure answer(Error::kafkaStorageError, describe(reason));
   for (Queued& queued : writes) {

@@ -20,6 +20,7 @@ class LogAppender {
 
   Offset end() const { return end_; }  // written
   bool isIdle() const { return pending_.empty() && writes_.empty(); }
+  bool hasDirectory() const { return hasDirectory_; }
   bool isCold() const { return isCold_; }  // as the last append was
   ProducerState& producers() { return producers_; }
   LeaderEpochs& epochs() { return epochs_; }

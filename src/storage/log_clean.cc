@@ -30,18 +30,18 @@ bool isCleanedLocally(const config::TopicSettings& settings) {
 LogCleaning::LogCleaning(LogParts& log, const RecoveredLog& recovered)
     : log_(log),
       cleanedTo_(recovered.cleanedTo <= recovered.end ? recovered.cleanedTo : recovered.start),
-      cleanEpoch_(++log.home.cleanEpochs) {}
+      cleanEpoch_(++log.home->cleanEpochs) {}
 
 // The active segment is never cleaned, and a quiet one would never be sealed.
 void LogCleaning::rollForCompaction() {
   if (log_.unusable() || !log_.settings().cleanup.compacts) return;
   if (auto rolled = log_.appender.rollIfOlderThan(log_.settings().maxCompactionLagMs); !rolled) {
-    log_.home.shard.log().warning("roll-failed", "{}: {}", log_.name, rolled.failure().message);
+    log_.home->shard.log().warning("roll-failed", "{}: {}", log_.name, rolled.failure().message);
   }
 }
 
 std::optional<CleanRange> LogCleaning::cleanRange() {
-  if (!isCleanedLocally(log_.settings())) return std::nullopt;
+  if (!isCleanedLocally(log_.settings()) || log_.location.isMoving()) return std::nullopt;
   if (log_.unusable() || log_.truncation.isRunning() || uncleanable_ || !log_.durability.isListed() ||
       !log_.settings().cleanup.compacts || log_.segments.size() < 2)
     return std::nullopt;
@@ -55,7 +55,7 @@ std::optional<CleanRange> LogCleaning::cleanRange() {
   bound = std::min(bound, log_.journal.voidEnd());
   // A busy log need not wait for the next checkpoint to move these limits.
   if (log_.journal.hasUnsynced() && bound < log_.segments.active().segment->base()) log_.durability.requestSyncLater();
-  const WallMs now = log_.home.wall.now();
+  const WallMs now = log_.home->wall.now();
   range.uncleanable = log_.segments.begin()->first;
   WallMs earliest(INT64_MAX);
   for (auto at = log_.segments.begin(); std::next(at) != log_.segments.end(); ++at) {
@@ -82,9 +82,9 @@ std::optional<CleanPlan> LogCleaning::planClean(CleanRange range) {
   plan.dirty = range.dirty;
   plan.uncleanable = range.uncleanable;
   plan.isTail = isCleaningTail_ = log_.settings().remoteStorage;
-  plan.now = log_.home.wall.now();
+  plan.now = log_.home->wall.now();
   if (log_.offsets.limitsExpiry()) plan.expiresBelow = log_.offsets.compactedEverywhere();
-  plan.deleteRetentionMs = log_.home.wall.extended(log_.settings().deleteRetentionMs);
+  plan.deleteRetentionMs = log_.home->wall.extended(log_.settings().deleteRetentionMs);
   plan.segmentBytesMax = static_cast<uint64_t>(log_.settings().segmentBytes);
   plan.indexBytesMax = static_cast<uint64_t>(log_.settings().segmentIndexBytes);
   plan.indexIntervalBytes = log_.segments.context().indexIntervalBytes;
@@ -143,16 +143,16 @@ Co<bool> LogCleaning::replaceSegments(const CleanedGroup& group, uint64_t epoch)
   while (true) {
     if (cleanEpoch_ != epoch || !isReplaceable(group) || log_.derived.isDiskFull()) co_return false;
     if (!isBusy(group)) break;
-    co_await log_.home.shard.after(5ms);
+    co_await log_.home->shard.after(5ms);
   }
   replacing_ = OffsetRange{group.replaced.front().base, group.replaced.back().base + 1};
   std::optional<kj::Exception> failed;
   bool isCommitted = false;
   try {
-    co_await log_.home.shard.run(Pool::background, [&system = log_.home.shard.files(), directory = log_.directory,
-                                                    group] { commitGroup(system, directory, group); });
+    co_await log_.home->shard.run(Pool::background, [&system = log_.home->shard.files(), directory = log_.directory,
+                                                     group] { commitGroup(system, directory, group); });
     isCommitted = true;  // from here on there is no way back
-    co_await log_.home.runRetrying(Pool::background, [&system = log_.home.shard.files(), directory = log_.directory] {
+    co_await log_.home->runRetrying(Pool::background, [&system = log_.home->shard.files(), directory = log_.directory] {
       system.syncDirectory(directory);
     });
   } catch (...) {
@@ -161,15 +161,15 @@ Co<bool> LogCleaning::replaceSegments(const CleanedGroup& group, uint64_t epoch)
   replacing_.reset();
   log_.segments.setGapsEnd(std::nullopt);
   if (failed && isNoSpace(*failed) && !isCommitted) {
-    log_.home.shard.log().warning(isShortage(*failed) ? "compaction-failed" : "disk-full",
-                                  "compaction of {} is postponed: {}", log_.name, describe(*failed));
+    log_.home->shard.log().warning(isShortage(*failed) ? "compaction-failed" : "disk-full",
+                                   "compaction of {} is postponed: {}", log_.name, describe(*failed));
   } else if (failed) {
-    log_.home.diskFailed("compacting " + log_.directory, *failed);
+    log_.home->diskFailed("compacting " + log_.directory, *failed);
   } else if (!log_.isRemoved() && !log_.offline()) {  // else a start finishes it
     try {
       placeSegments(group);
     } catch (...) {
-      log_.home.diskFailed("compacting " + log_.directory, caughtException());
+      log_.home->diskFailed("compacting " + log_.directory, caughtException());
     }
   }
   if (log_.observer != nullptr) log_.observer->readable();
@@ -191,7 +191,7 @@ void LogCleaning::placeSegments(const CleanedGroup& group) {
     log_.reads.forget(facts.base);
     log_.segments.erase(facts.base);
   }
-  placeGroup(log_.home.shard.files(), log_.directory, group);
+  placeGroup(log_.home->shard.files(), log_.directory, group);
   const uint64_t replacement = log_.segments.nextReplacement();
   for (const CleanedSegment& cleaned : group.segments) {
     HeldSegment held;
@@ -211,17 +211,18 @@ Co<void> LogCleaning::finishClean(Offset end) {
   log_.beginJob();
   KJ_DEFER(log_.endJob());
   const uint64_t epoch = cleanEpoch_;
-  co_await log_.home.runRetrying(
-      Pool::sync, [&system = log_.home.shard.files(), directory = log_.directory] { system.syncDirectory(directory); });
+  co_await log_.home->runRetrying(Pool::sync, [&system = log_.home->shard.files(), directory = log_.directory] {
+    system.syncDirectory(directory);
+  });
   if (cleanEpoch_ != epoch || log_.unusable()) co_return;
   tailCleanedTo_ = end;
   if (isCleaningTail_) co_return;
   cleanedTo_ = end;
-  co_await log_.home.storeCleaned(log_.name, end);
+  co_await log_.home->storeCleaned(log_.name, end);
   if (log_.observer != nullptr) log_.observer->compacted();
 }
 
-void LogCleaning::cancelCleans() { cleanEpoch_ = ++log_.home.cleanEpochs; }
+void LogCleaning::cancelCleans() { cleanEpoch_ = ++log_.home->cleanEpochs; }
 
 void LogCleaning::truncateTo(Offset end) {
   cleanedTo_ = std::min(cleanedTo_, end);

@@ -7,7 +7,8 @@
 namespace mq::storage {
 
 std::optional<ScrubTarget> LogRepair::scrubTarget(Offset offset) {
-  if (log_.unusable() || log_.truncation.isRunning() || log_.cleaning.isReplacing() || log_.segments.empty())
+  if (log_.unusable() || log_.truncation.isRunning() || log_.cleaning.isReplacing() || log_.location.isMoving() ||
+      log_.segments.empty())
     return std::nullopt;
   auto at = log_.segments.holding(offset);
   const Segment& segment = *at->second.segment;
@@ -29,16 +30,16 @@ bool LogRepair::isUnchanged(const ScrubTarget& target) {
 
 void LogRepair::damageFound(const ScrubTarget& target, const Damage& damage) {
   if (damage.offsets.end <= log_.start.offset() || !damaged_.emplace(damage.offsets.first, damage).second) return;
-  ++log_.home.figures.damagedBatches;
-  log_.home.shard.log().error("batch-damaged", "{} {}: offsets [{}, {}) are no longer served", target.path,
-                              damage.problem, damage.offsets.first, damage.offsets.end);
+  ++log_.home->figures.damagedBatches;
+  log_.home->shard.log().error("batch-damaged", "{} {}: offsets [{}, {}) are no longer served", target.path,
+                               damage.problem, damage.offsets.first, damage.offsets.end);
   if (log_.observer != nullptr) log_.observer->foundDamage(damage.offsets);
 }
 
 void LogRepair::unreadableFound(const ScrubTarget& target, const std::string& why) {
   if (isUnreadable()) return;
   unreadable_ = target.facts.base;
-  log_.home.shard.log().error(
+  log_.home->shard.log().error(
       "segment-unreadable",
       "{}. Check the disk. If the partition has other replicas, this one is copied again from them", why);
   if (log_.observer != nullptr) log_.observer->foundDamage({target.facts.base, target.facts.end});
@@ -88,8 +89,8 @@ Co<Mended> LogRepair::mendNow(Offset first, std::shared_ptr<const Buffer> copy) 
   KJ_DEFER(log_.endJob());
   try {
     log_.tail.writeNow();
-    FileRef file = log_.home.shard.files().open(target->path, OpenMode::readWrite);
-    const auto patch = co_await log_.home.shard.run(
+    FileRef file = log_.home->shard.files().open(target->path, OpenMode::readWrite);
+    const auto patch = co_await log_.home->shard.run(
         Pool::read, [file, facts = target->facts, damage, copy] { return fitPatch(*file, facts, damage, *copy); });
     if (!isUnchanged(*target)) co_return Mended::later;
     if (!patch) co_return Mended::unfit;
@@ -101,10 +102,10 @@ Co<Mended> LogRepair::mendNow(Offset first, std::shared_ptr<const Buffer> copy) 
     held.segment->forgetReaders();
     damaged_.erase(damaged_.lower_bound(first), damaged_.lower_bound(patch->end));
     log_.cleaning.setUncleanable(false);
-    co_await log_.home.shard.run(Pool::sync, [file] { file->sync(); });
-    ++log_.home.figures.mendedBatches;
-    log_.home.shard.log().info("batch-mended", "{}: offsets [{}, {}) at byte {} were copied from another replica",
-                               target->path, first, patch->end, damage.position);
+    co_await log_.home->shard.run(Pool::sync, [file] { file->sync(); });
+    ++log_.home->figures.mendedBatches;
+    log_.home->shard.log().info("batch-mended", "{}: offsets [{}, {}) at byte {} were copied from another replica",
+                                target->path, first, patch->end, damage.position);
   } catch (...) {
     log_.ioFailed("repairing " + target->path, caughtException());
     co_return Mended::later;

@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::string_view kCleanFile = "clean-shutdown";
 constexpr std::string_view kCleanVersion = "1\n";  // older releases write only this line
-constexpr std::string_view kDeleteSuffix = "-delete";
+constexpr std::string_view kDeleteSuffix = "-delete", kFutureSuffix = "-future";
 constexpr std::string_view kKafkaFiles[] = {"meta.properties", ".kafka_cleanshutdown", "cleaner-offset-checkpoint"};
 
 template <class T>
@@ -45,9 +45,9 @@ std::string deletedName(const TopicId& topic, std::string_view partition) {
   return fmt::format("{}-{}{}", topic, partition, kDeleteSuffix);
 }
 
-bool isDeletedName(std::string_view name) {
-  if (!name.ends_with(kDeleteSuffix)) return false;
-  name.remove_suffix(kDeleteSuffix.size());
+bool isNamedById(std::string_view name, std::string_view suffix) {
+  if (!name.ends_with(suffix)) return false;
+  name.remove_suffix(suffix.size());
   return looksLikePartition(name) && Uuid::parse(name.substr(0, name.rfind('-'))).has_value();
 }
 
@@ -91,37 +91,56 @@ LogDirectory::State::State(Shard& shard0, Options o)
 
 // --- opening
 
-void LogDirectory::State::claim(const DirectoryOwner& owner) {
+std::optional<ForeignFile> findForeignFile(FileSystem& files, const Options& options) {
+  for (std::string_view name : kKafkaFiles)
+    if (files.exists(fmt::format("{}/{}", options.path, name))) return ForeignFile{std::string(name), true};
+  for (const DirectoryEntry& entry : files.list(options.path)) {
+    bool known = entry.name.starts_with('.') || entry.name == "lost+found" ||
+                 entry.name == std::string(kIdentityFile) + ".tmp" ||
+                 std::ranges::find(options.otherNames, entry.name) != options.otherNames.end();
+    if (!known) return ForeignFile{entry.name};
+  }
+  return std::nullopt;
+}
+
+void refuseForeignFile(const std::string& directory, const ForeignFile& file) {
+  if (file.isKafkas) {
+    refuseDirectory(
+        "{} is a data directory of Apache Kafka ({} is there); mq does not touch it. Choose another directory",
+        directory, file.name);
+  }
+  refuseDirectory("{} is not empty ({} is there) and not a data directory of mq. Choose another directory", directory,
+                  file.name);
+}
+
+void checkOwner(const std::string& directory, const DirectoryIdentity& found, const DirectoryOwner& owner) {
+  if (found.node != owner.node.value())
+    refuseDirectory("{} belongs to node {}, not to node {}", directory, found.node, owner.node);
+  if (owner.clusterId && !found.clusterId.isZero() && found.clusterId != *owner.clusterId)
+    refuseDirectory("{} belongs to cluster {}, not to cluster {}", directory, found.clusterId, *owner.clusterId);
+}
+
+std::string futureName(const TopicIdPartition& id) {
+  return fmt::format("{}-{}{}", id.topic, id.partition, kFutureSuffix);
+}
+
+void LogDirectory::State::load() {
+  readLists();
+  openJournal();
+  survey();
+}
+
+void LogDirectory::State::claim(const DirectoryOwner& owner, DiskRole roleIfNew) {
   FileSystem& files = shard.files();
   // Looks only: what is refused stays as it is.
   auto read = [&]() -> std::optional<DirectoryIdentity> {
     if (!files.exists(options.path)) return std::nullopt;
     if (!identity->exists()) {
-      for (std::string_view name : kKafkaFiles) {
-        if (files.exists(path(name))) {
-          refuseDirectory(
-              "{} is a data directory of Apache Kafka ({} is there); mq does not touch it. Choose another directory",
-              options.path, name);
-        }
-      }
-      for (const DirectoryEntry& entry : files.list(options.path)) {
-        bool known = entry.name.starts_with('.') || entry.name == "lost+found" ||
-                     entry.name == std::string(kIdentityFile) + ".tmp" ||
-                     std::ranges::find(options.otherNames, entry.name) != options.otherNames.end();
-        if (!known) {
-          refuseDirectory("{} is not empty ({} is there) and not a data directory of mq. Choose another directory",
-                          options.path, entry.name);
-        }
-      }
+      if (const auto foreign = findForeignFile(files, options)) refuseForeignFile(options.path, *foreign);
       return std::nullopt;
     }
     const DirectoryIdentity found = identity->read();
-    if (found.node != owner.node.value()) {
-      refuseDirectory("{} belongs to node {}, not to node {}", options.path, found.node, owner.node);
-    }
-    if (owner.clusterId && !found.clusterId.isZero() && found.clusterId != *owner.clusterId) {
-      refuseDirectory("{} belongs to cluster {}, not to cluster {}", options.path, found.clusterId, *owner.clusterId);
-    }
+    checkOwner(options.path, found, owner);
     return found;
   };
   read();
@@ -134,7 +153,8 @@ void LogDirectory::State::claim(const DirectoryOwner& owner) {
                                            : owner.joins   ? Uuid()
                                                            : shard.random().uuid(),
                               .node = owner.node.value(),
-                              .directoryId = shard.random().uuid()};
+                              .directoryId = shard.random().uuid(),
+                              .role = roleIfNew};
     identity->create(*found);
   }
   clusterId = found->clusterId;
@@ -194,11 +214,15 @@ void LogDirectory::State::survey() {
     const bool isThere = directories.erase(nameOf(name)) > 0;
     if (!isThere && directories.contains(deletedName(topic, std::to_string(name.partition)))) {
       catalog.remove(name, topic);
+    } else if (!isThere) {
+      absent.insert(name);
     }
   }
   for (const auto& [name, there] : directories) {
     if (std::ranges::find(options.otherNames, name) != options.otherNames.end()) continue;
-    if (isDeletedName(name)) {
+    if (isNamedById(name, kFutureSuffix)) {
+      unlinkPartition(files, shard.log(), options.path, name);  // before its move starts again
+    } else if (isNamedById(name, kDeleteSuffix)) {
       deleted.push_back(name);
     } else if (looksLikePartition(name)) {
       unlisted[name] = true;
@@ -302,7 +326,7 @@ void LogDirectory::State::cancelOpen(const TopicPartition& name, const TopicId& 
 // Every partition directory leaves through this function. Returns the name under which it may be unlinked, or an empty
 // string if it went to quarantine/.
 Co<std::string> LogDirectory::State::retire(std::string directory, TopicIdPartition id, Removal how) {
-  if (how != Removal::topicDeleted && how != Removal::reassigned) {
+  if (how != Removal::topicDeleted && how != Removal::reassigned && how != Removal::moved) {
     co_await quarantine(directory, how);
     co_return std::string();
   }
@@ -314,7 +338,9 @@ Co<std::string> LogDirectory::State::retire(std::string directory, TopicIdPartit
 // Removes a directory that no open log owns. The caller holds its name in `open`.
 Co<void> LogDirectory::State::clearAway(TopicPartition name, std::optional<TopicId> topic, Removal how) {
   const std::string doomed = co_await retire(nameOf(name), {topic.value_or(TopicId()), name.partition}, how);
-  if (!doomed.empty()) {
+  if (how == Removal::moved) {
+    shard.log().info("deleted", "deleting {}: a move between disks has left this copy", path(nameOf(name)));
+  } else if (!doomed.empty()) {
     shard.log().info("deleted", "deleting {}: {} while this node was down", path(nameOf(name)),
                      how == Removal::topicDeleted ? "its topic was deleted" : "it was reassigned");
   }
@@ -323,7 +349,9 @@ Co<void> LogDirectory::State::clearAway(TopicPartition name, std::optional<Topic
   // Without space the change stays pending, and is stored before the next log of this name is listed.
   bool isStored = true;
   if (wasListed) isStored = co_await stored().then([] { return true; }, [](kj::Exception&&) { return false; });
-  if (isStored && !doomed.empty()) tasks.add(unlinkDirectory(doomed));
+  if (!isStored || doomed.empty()) co_return;
+  if (how == Removal::moved) co_return co_await unlinkDirectory(doomed);
+  tasks.add(unlinkDirectory(doomed));
 }
 
 // What partition.metadata in it says; nullopt: nothing that can be read.
@@ -348,24 +376,53 @@ Co<void> LogDirectory::State::settleUnknown(RemovalOf removalOf) {
       co_await quarantine(directory, Removal::unproven);
       continue;
     }
-    if (!open.try_emplace(name).second) continue;
-    KJ_DEFER(release(name));
-    const std::optional<TopicId> topic = co_await topicOf(directory);
-    Removal how = topic ? removalOf({*topic, name.partition}, false) : Removal::unproven;
-    // A clean stop lists every log. A directory that was put here by hand is not mq's to delete.
-    const bool isPutHere = wasStopped || shard.files().exists(fmt::format("{}/{}", path(directory), kSetAsideFile));
-    if (isPutHere && holdsRecords(shard.files(), path(directory))) how = Removal::unproven;
-    co_await clearAway(name, topic, how);
-    unlisted.erase(directory);
+    co_await settle(name, removalOf);
   }
   const Catalog::List listed = catalog.listed();
-  for (const auto& entry : listed) {
-    if (!catalog.isListed(entry.first, entry.second) || !open.try_emplace(entry.first).second) continue;
-    KJ_DEFER(release(entry.first));
-    const std::optional<TopicId> owner = co_await topicOf(nameOf(entry.first));
-    co_await clearAway(entry.first, entry.second,
-                       owner ? removalOf({*owner, entry.first.partition}, owner == entry.second) : Removal::unproven);
+  for (const auto& entry : listed)
+    if (!open.contains(entry.first)) co_await settle(entry.first, removalOf);
+}
+
+Co<void> LogDirectory::State::settle(TopicPartition name, RemovalOf removalOf) {
+  if (!knows(name) || !open.try_emplace(name).second) co_return;
+  KJ_DEFER(release(name));
+  const std::string directory = nameOf(name);
+  const std::optional<TopicId> owner = co_await topicOf(directory);
+  const std::optional<TopicId> listed =
+      catalog.listed().contains(name) ? std::optional(catalog.listed().at(name)) : std::nullopt;
+  Removal how = owner ? removalOf({*owner, name.partition}, owner == listed) : Removal::unproven;
+  // A clean stop lists every log. A directory that was put here by hand is not mq's to delete.
+  const bool isPutHere =
+      !listed && (wasStopped || shard.files().exists(fmt::format("{}/{}", path(directory), kSetAsideFile)));
+  if (isPutHere && holdsRecords(shard.files(), path(directory))) how = Removal::unproven;
+  co_await clearAway(name, listed ? listed : owner, how);
+  unlisted.erase(directory);
+}
+
+bool LogDirectory::State::knows(const TopicPartition& name) const {
+  return open.contains(name) || catalog.listed().contains(name) ||
+         (!unlisted.empty() && unlisted.contains(nameOf(name)));
+}
+
+Co<std::vector<ListedPartition>> LogDirectory::State::foundAtStart() {
+  std::vector<ListedPartition> found;
+  for (const auto& [name, topic] : catalog.listed())
+    if (!absent.contains(name)) found.push_back({name, topic});
+  for (const auto& entry : unlisted) {
+    const std::optional<TopicId> topic = co_await topicOf(entry.first);
+    if (topic && nameOf(partitionNamed(entry.first)) == entry.first)
+      found.push_back({partitionNamed(entry.first), *topic});
   }
+  co_return found;
+}
+
+Co<void> LogDirectory::State::listCopy(MovedOffsets log, const Catalog& source) {
+  co_await runRetrying(Pool::sync, [&files = shard.files(), from = path(futureName({log.topic, log.name.partition})),
+                                    to = path(nameOf(log.name))] { files.rename(from, to); });
+  co_await runRetrying(Pool::sync, [&files = shard.files(), root = options.path] { files.syncDirectory(root); });
+  catalog.copyFrom(source, log.name, log.topic);
+  const std::vector<MovedOffsets> latest(1, log);
+  co_await storeOffsets(latest);
 }
 
 kj::Promise<void> LogDirectory::State::list(TopicPartition name, TopicId topic) {
@@ -385,7 +442,7 @@ kj::Promise<void> LogDirectory::State::storeCleaned(TopicPartition name, Offset 
 }
 
 bool LogDirectory::State::takeClean() {
-  if (cleans >= tuning.cleansMax) return false;
+  if (cleansOfNode() >= tuning.cleansMax) return false;
   ++cleans;
   return true;
 }
@@ -429,7 +486,11 @@ Co<void> LogDirectory::State::removePartition(TopicPartition name, TopicId topic
   catalog.remove(name, topic);
   // An earlier attempt that found no space has left the list entry's removal pending.
   if ((isListed || catalog.hasChanges()) && !offline) co_await stored();
-  if (!doomed.empty()) tasks.add(unlinkDirectory(doomed));
+  if (how == Removal::moved) {
+    co_await unlinkDirectory(doomed);  // the next move may need its name or its space
+  } else if (!doomed.empty()) {
+    tasks.add(unlinkDirectory(doomed));
+  }
   release(name);
 }
 
@@ -492,6 +553,8 @@ void LogDirectory::State::fail(const std::string& what, const kj::Exception& rea
 void LogDirectory::State::goOffline(const std::string& reason) {
   if (offline) return;
   offline = reason;
+  failureSignal.raise(reason);
+  if (onOffline) onOffline();
   for (auto& [name, holder] : open) {
     for (auto& waiter : std::exchange(holder.waiting, {})) waiter->fulfill();
   }
@@ -675,10 +738,12 @@ Co<void> LogDirectory::State::quarantine(std::string name, Removal why) {
     files.syncDirectory(aside);
     files.syncDirectory(root);
   });
-  shard.log().warning(
-      "quarantine", "{} {}: moved to {}", path(name),
-      why == Removal::damaged ? "is damaged" : "is no longer served here, and may hold the only copy of its records",
-      to);
+  shard.log().warning("quarantine", "{} {}: moved to {}", path(name),
+                      why == Removal::damaged ? "is damaged"
+                      : why == Removal::replaced
+                          ? "was copied again while this disk was away"
+                          : "is no longer served here, and may hold the only copy of its records",
+                      to);
   if (setAside.empty()) co_await refreshSetAside();  // health must not be green in between
 }
 
@@ -728,12 +793,11 @@ Co<void> LogDirectory::State::close() {
 LogDirectory::LogDirectory(Shard& shard0, Options options, DirectoryOwner owner)
     : state_(std::make_unique<State>(shard0, std::move(options))) {
   state_->claim(owner);
-  state_->readLists();
-  state_->openJournal();
-  state_->survey();
+  state_->load();
   state_->startTasks();
 }
 
+LogDirectory::LogDirectory(std::unique_ptr<State> state) : state_(std::move(state)) {}
 LogDirectory::~LogDirectory() = default;
 
 const Options& LogDirectory::options() const { return state_->options; }

@@ -18,6 +18,7 @@
 //   quarantine/                       partition directories that are unknown or damaged: moved aside, never deleted
 //   quarantine/truncated/             committed records that a truncation removed (set_aside.h)
 //   <topic>-<partition>/              a log; renamed to <topic id>-<partition>-delete when it is deleted
+//   <topic id>-<partition>-future/    the unfinished copy of a log on another disk
 //
 // LogDirectory lives on shard 0, which writes the files above; they are shared by all shards, so changes are posted to
 // it and what many shards want at once shares one write. LogShard lives on each shard, owns that shard's Logs, and
@@ -74,10 +75,11 @@ struct JournalFigures {
   uint64_t replayedBytes = 0;  // by this start
 };
 
-// Why a partition's directory goes. Only the first two reasons delete it; the others move it to quarantine/.
+// Why a partition's directory goes. Only the first three reasons delete it; the others move it to quarantine/.
 enum class Removal : uint8_t {
   topicDeleted,  // by a committed record
   reassigned,    // by a committed record that is newer than the files, and other replicas have all committed records
+  moved,         // another disk has the copy that the file `disks` names
   damaged,       // the replica is copied again
   replaced,      // it was copied again while this disk was away
   unproven,      // the records may exist nowhere else, so health reports them

@@ -10,6 +10,7 @@
 
 #include "runtime/tasks.h"
 #include "storage/catalog.h"
+#include "storage/disks/failure_signal.h"
 #include "storage/identity_file.h"
 #include "storage/journal/journal.h"
 #include "storage/log_directory.h"
@@ -40,11 +41,22 @@ struct MovedOffsets {
   StoredOffsets offsets;
 };
 
+// Why a directory without an identity is not taken.
+struct ForeignFile {
+  std::string name;
+  bool isKafkas = false;
+};
+std::optional<ForeignFile> findForeignFile(FileSystem& files, const Options& options);  // blocks
+[[noreturn]] void refuseForeignFile(const std::string& directory, const ForeignFile& file);
+void checkOwner(const std::string& directory, const DirectoryIdentity& found, const DirectoryOwner& owner);
+std::string futureName(const TopicIdPartition& id);
+
 struct LogDirectory::State {
   State(Shard& shard0, Options options);
 
   // --- opening; blocking
-  void claim(const DirectoryOwner& owner);
+  void claim(const DirectoryOwner& owner, DiskRole roleIfNew = DiskRole::only);
+  void load();  // the three steps after adopt()
   void adopt(const Uuid& cluster);
   void readLists();
   void openJournal();
@@ -68,6 +80,11 @@ struct LogDirectory::State {
   void goOffline(const std::string& reason);
   void wakeJournal();
 
+  // --- for Disks
+  bool knows(const TopicPartition& name) const;                // a log of this name is open here, or has files
+  Co<std::vector<ListedPartition>> foundAtStart();             // the partition directories, listed or not
+  Co<void> listCopy(MovedOffsets log, const Catalog& source);  // gives the copy of a move its name and its offsets
+  Co<void> settle(TopicPartition name, RemovalOf removalOf);   // removes its files, unless it is open
   Co<void> settleUnknown(RemovalOf removalOf);
   void judgeSpace();  // sets `shortage` from `space`
   Co<void> close();
@@ -121,6 +138,7 @@ struct LogDirectory::State {
 
   Catalog catalog;
   std::map<std::string, bool> unlisted;  // partition directories that the list does not name
+  std::set<TopicPartition> absent;       // found at the start: listed, but without a directory
   std::vector<std::string> deleted;      // found at the start: half-deleted
   struct Open {
     TopicId topic;
@@ -140,6 +158,7 @@ struct LogDirectory::State {
   bool keepsJournal = false;  // a shard has stopped with entries that are in no synced segment
 
   uint32_t cleans = 0;  // under way
+  std::function<uint32_t()> cleansOfNode = [this] { return cleans; };
   WallMs lastClean = kNoTimestamp;
   std::vector<uint32_t> dirtyPercents;  // of the dirtiest log, by shard
   bool writing = false;
@@ -147,6 +166,8 @@ struct LogDirectory::State {
 
   std::vector<ShardLogs*> members;  // by shard; null: none
   std::optional<std::string> offline;
+  std::function<void()> onOffline;
+  FailureSignal failureSignal;
   DiskShortage shortage = DiskShortage::none;
   uint64_t severeBelow = 0;  // half of what was free when the space fell below the floor
   bool reserved = false;

@@ -27,7 +27,7 @@ void LogDurability::noteDirectory() { newDirectory_ = newNames_ = true; }
 void LogDurability::noteTakenBack(const FileRef& segment) {
   log_.journal.bypassUntilSynced();
   if (std::ranges::count(newFiles_, segment) == 0) noteFile(segment);
-  log_.home.touch(log_);
+  log_.home->touch(log_);
 }
 
 void LogDurability::wrote(const SegmentWrite& write) {
@@ -54,11 +54,11 @@ void LogDurability::holdUntilSynced() {
   requestSync();
 }
 
-void LogDurability::requestSync() { log_.home.syncs.request(*this); }
+void LogDurability::requestSync() { log_.home->syncs.request(*this); }
 
-void LogDurability::requestSyncLater() { log_.home.syncs.requestLater(*this); }
+void LogDurability::requestSyncLater() { log_.home->syncs.requestLater(*this); }
 
-void LogDurability::stopSyncs() { log_.home.syncs.forget(*this); }
+void LogDurability::stopSyncs() { log_.home->syncs.forget(*this); }
 
 // Of the segments, and in taken_ how far.
 std::vector<FileRef> LogDurability::unsyncedFiles() {
@@ -82,7 +82,7 @@ Unsynced LogDurability::takeUnsynced() {
   unsynced.isCold = log_.appender.isCold();
   for (FileRef& file : std::exchange(newFiles_, {})) unsynced.files.push_back(std::move(file));
   if (std::exchange(newNames_, false)) unsynced.directories.push_back(log_.directory);
-  if (std::exchange(newDirectory_, false)) unsynced.directories.push_back(log_.home.options.path);
+  if (std::exchange(newDirectory_, false)) unsynced.directories.push_back(log_.home->options.path);
   takenEnd_ = log_.appender.end();
   takenStable_ = log_.offsets.lastStable(log_.offsets.highWatermark());
   unsyncedRecords_ = 0;
@@ -100,7 +100,7 @@ void LogDurability::unpinTaken() {
 
 void LogDurability::synced() {
   syncing_ = false;
-  log_.home.touch(log_);
+  log_.home->touch(log_);
   unpinTaken();
   syncedEnd_ = std::max(syncedEnd_, std::min(takenEnd_, log_.appender.end()));  // the log may have been cut meanwhile
   syncedStable_ = std::min(takenStable_, syncedEnd_);
@@ -115,13 +115,13 @@ void LogDurability::synced() {
   if (std::exchange(listing_, true)) return;
   // A log that began anew before it was listed has no file that begins at 0: without its start it would look damaged.
   auto started =
-      !log_.start.isStored() ? log_.home.storeStart(log_.name, log_.start.offset()) : kj::Promise<void>(kj::READY_NOW);
+      !log_.start.isStored() ? log_.home->storeStart(log_.name, log_.start.offset()) : kj::Promise<void>(kj::READY_NOW);
   // Only now: what the list names has files.
-  log_.tasks.add(started.then([this] { return log_.home.list(log_.name, log_.topic); })
+  log_.tasks.add(started.then([this] { return log_.home->list(log_.name, log_.topic); })
                      .then(
                          [this] {
                            listed_ = true;
-                           log_.home.touch(log_);
+                           log_.home->touch(log_);
                            listing_ = false;
                            advanceDurable();
                            log_.checkIdle();
@@ -138,20 +138,21 @@ void LogDurability::synced() {
 // is no reason for another sync.
 void LogDurability::listAgainLater() {
   if (log_.offline()) return;
-  log_.tasks.add(log_.home.shard.after(kListAgainAfter).then([this] {
+  log_.tasks.add(log_.home->shard.after(kListAgainAfter).then([this] {
     if (!listed_ && !log_.isRemoved() && !log_.offline() && !log_.isClosing()) requestSync();
   }));
 }
 
 void LogDurability::syncFailed(const kj::Exception& reason) {
   syncing_ = false;
-  if (!isShortage(reason)) return log_.home.diskFailed("syncing " + log_.directory, reason);
+  if (!isShortage(reason)) return log_.home->diskFailed("syncing " + log_.directory, reason);
   // The files are synced, but a directory could not be opened. No sync has failed, so this may be tried again.
   newNames_ = newDirectory_ = true;
-  log_.home.touch(log_);
-  log_.tasks.add(log_.home.shard.after(kShortagePause).then([this, reason] {
+  log_.home->touch(log_);
+  log_.tasks.add(log_.home->shard.after(kShortagePause).then([this, reason] {
     if ((log_.isRemoved() && !log_.journal.hasUnsynced()) || log_.offline()) return;
-    if (!log_.home.mayRetry(reason)) return log_.goOffline(describe(reason));  // ends the stop that waits for this sync
+    if (!log_.home->mayRetry(reason))
+      return log_.goOffline(describe(reason));  // ends the stop that waits for this sync
     requestSync();
   }));
 }
@@ -192,7 +193,7 @@ void LogDurability::dropWaiters(Offset from, const kj::Exception& reason) {
 
 void LogDurability::armFlushTimer() {
   if (log_.settings().flushMs == config::TopicSettings::kUnlimited || std::exchange(flushTimerArmed_, true)) return;
-  log_.tasks.add(log_.home.shard.after(durationOfMs(log_.settings().flushMs)).then([this] {
+  log_.tasks.add(log_.home->shard.after(durationOfMs(log_.settings().flushMs)).then([this] {
     flushTimerArmed_ = false;
     if (hasUnsynced()) requestSync();
   }));
@@ -204,12 +205,12 @@ Co<void> LogDurability::syncAll() {
     co_await (log_.appender.end() > durableEnd_ ? whenDurable(log_.appender.end()).catch_([](kj::Exception&&) {})
                                                 : kj::Promise<void>(kj::READY_NOW));
     if (log_.segments.empty() || syncedEnd_ >= log_.appender.end()) break;
-    co_await log_.home.shard.after(1ms);  // page-cache: durable is not synced
+    co_await log_.home->shard.after(1ms);  // page-cache: durable is not synced
   }
   // A write that was taken back needs a sync although the log has not grown.
   while (!log_.segments.empty() && !log_.offline() && !log_.isRemoved() && (syncing_ || !newFiles_.empty())) {
     if (!newFiles_.empty()) requestSync();
-    co_await log_.home.shard.after(1ms);
+    co_await log_.home->shard.after(1ms);
   }
 }
 

@@ -30,6 +30,7 @@ class LogDurability final : private Syncable {
   void noteDirectory();  // the partition's directory is new
   void noteName() { newNames_ = true; }
   void noteFile(FileRef file) { newFiles_.push_back(std::move(file)); }
+  void dropFiles() { newFiles_.clear(); }
   void wrote(const SegmentWrite& write);
   void noteTakenBack(const FileRef& segment);  // a write to it has failed and was truncated
 

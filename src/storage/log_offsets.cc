@@ -15,12 +15,12 @@ LogOffsets::LogOffsets(LogParts& log, const RecoveredLog& recovered)
 void LogOffsets::setHighWatermark(Offset highWatermark) {
   highWatermark_ = highWatermark;
   log_.appender.producers().onHighWatermark(highWatermark);
-  if (highWatermark != sent_.highWatermark) log_.home.touch(log_);
+  if (highWatermark != sent_.highWatermark) log_.home->touch(log_);
 }
 
 void LogOffsets::setCompactedEverywhere(Offset offset) {
   limitsExpiry_ = true;
-  if (std::exchange(compactedEverywhere_, offset) != offset) log_.home.touch(log_);
+  if (std::exchange(compactedEverywhere_, offset) != offset) log_.home->touch(log_);
 }
 
 Offset LogOffsets::lastStable(Offset highWatermark) const {
@@ -41,10 +41,16 @@ std::optional<Offset> LogOffsets::durableMark() const {
 
 // During a truncation the stored high watermark stays. If the process ends halfway, the next start still knows that
 // the remaining records were committed.
-std::optional<StoredOffsets> LogOffsets::take() {
+std::optional<StoredOffsets> LogOffsets::current() const {
   const std::optional<Offset> mark = durableMark();
   if (!mark) return std::nullopt;
-  return sent_ = StoredOffsets{*mark, cutTo_ ? sent_.highWatermark : highWatermark_, compactedEverywhere_};
+  return StoredOffsets{*mark, cutTo_ ? sent_.highWatermark : highWatermark_, compactedEverywhere_};
+}
+
+std::optional<StoredOffsets> LogOffsets::take() {
+  const std::optional<StoredOffsets> now = current();
+  if (now) noteSent(*now);
+  return now;
 }
 
 std::optional<StoredOffsets> LogOffsets::takeMoved() {

@@ -22,6 +22,8 @@ class LogOffsets {
   // Both count the answer as sent. nullopt: nothing may be stored, or for takeMoved(), nothing has changed.
   std::optional<StoredOffsets> take();
   std::optional<StoredOffsets> takeMoved();
+  std::optional<StoredOffsets> current() const;
+  void noteSent(const StoredOffsets& offsets) { sent_ = offsets; }
 
   // Between these two the recovery point stays at or below `mark`, and the stored high watermark does not move.
   void beginTruncation(Offset mark) { cutTo_ = mark; }

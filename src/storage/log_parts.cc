@@ -6,7 +6,7 @@ namespace mq::storage {
 
 LogParts::LogParts(ShardLogs& logs, TopicPartition partition, TopicId id, config::TopicSettings settings,
                    RecoveredLog recovered)
-    : home(logs),
+    : home(&logs),
       name(std::move(partition)),
       topic(id),
       directory(fmt::format("{}/{}", logs.options.path, name)),
@@ -28,9 +28,9 @@ LogParts::LogParts(ShardLogs& logs, TopicPartition partition, TopicId id, config
       tasks(logs.shard.log(), "log-task-failed"),
       settings_(std::move(settings)),
       offline_(std::move(recovered.damage)) {
-  if (segments.size() > 1) home.rolledLogs.insert(name);
+  if (segments.size() > 1) home->rolledLogs.insert(name);
   noteSettings();
-  if (recovered.exists) home.touch(*this);
+  if (recovered.exists) home->touch(*this);
   // The files of a log that is not listed yet may go with the name of their directory.
   if (durability.hasUnsynced()) durability.requestSync();
   durability.advanceDurable();
@@ -38,7 +38,7 @@ LogParts::LogParts(ShardLogs& logs, TopicPartition partition, TopicId id, config
 
 LogParts::~LogParts() noexcept(false) {
   durability.stopSyncs();
-  home.forget(*this);
+  home->forget(*this);
   tasks.cancelAll();
 }
 
@@ -56,9 +56,9 @@ void LogParts::setSettings(const config::TopicSettings& settings) {
 
 void LogParts::noteSettings() {
   if (settings_.cleanup.compacts && !removed_) {
-    home.compactedLogs.insert(name);
+    home->compactedLogs.insert(name);
   } else {
-    home.compactedLogs.erase(name);
+    home->compactedLogs.erase(name);
   }
 }
 
@@ -71,11 +71,11 @@ std::optional<Failure> LogParts::unusable() const {
 
 Failure LogParts::ioFailed(const std::string& what, const kj::Exception& reason) {
   if (isShortage(reason)) {
-    home.noteShortage(reason);
+    home->noteShortage(reason);
   } else if (isNoSpace(reason)) {
-    home.refusedForSpace(1);
+    home->refusedForSpace(1);
   } else {
-    home.diskFailed(what, reason);
+    home->diskFailed(what, reason);
   }
   return Failure(Error::kafkaStorageError, describe(reason));
 }
@@ -84,7 +84,7 @@ void LogParts::goOffline(const std::string& reason) {
   if (offline_) return;
   offline_ = reason;
   appender.flush();  // refuses
-  if (tail.isWriting()) tasks.add(kj::evalLater([this] { appender.pump(); }));
+  if (!appender.isIdle()) tasks.add(kj::evalLater([this] { appender.pump(); }));
   durability.dropWaiters(Offset(-1),
                          kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__, kj::str(reason.c_str())));
   if (observer != nullptr) {
@@ -92,6 +92,29 @@ void LogParts::goOffline(const std::string& reason) {
       if (observer != nullptr) observer->wentOffline(*offline_);
     }));
   }
+}
+
+void LogParts::closeFiles() {
+  tail.drop();
+  durability.dropFiles();
+  for (auto& [base, held] : segments) held.segment->dropFiles();
+}
+
+void LogParts::moveTo(ShardLogs& target) {
+  durability.stopSyncs();
+  closeFiles();
+  home->journal.forget(journal);
+  home = &target;
+  directory = fmt::format("{}/{}", target.options.path, name);
+  segments.context().files = target.files;
+  segments.context().directory = directory;
+  journal.changeJournal();
+  cleaning.cancelCleans();
+  if (segments.size() > 1) target.rolledLogs.insert(name);
+  noteSettings();
+  isTouched = false;
+  target.touch(*this);
+  if (target.offline) goOffline(*target.offline);
 }
 
 void LogParts::endJob() {

@@ -7,6 +7,7 @@
 
 #include "runtime/tasks.h"
 #include "storage/derived_files.h"
+#include "storage/disks/log_location.h"
 #include "storage/journal/log_journal.h"
 #include "storage/last_runs.h"
 #include "storage/log.h"
@@ -37,6 +38,7 @@ class LogParts {
 
   std::optional<Failure> unusable() const;
   const std::optional<std::string>& offline() const { return offline_; }
+  bool isHeld() const { return truncation.isRunning() || location.isPaused(); }  // no segment may come or go
   bool isClosing() const { return closing_; }
   bool isRemoved() const { return removed_; }
   // For a failed file operation: takes the directory offline, unless space or descriptors ran out.
@@ -46,21 +48,26 @@ class LogParts {
   // Around work on a pool that uses the log or its files. The log is not closed or removed in between.
   void beginJob() { ++jobs_; }
   void endJob();
+  bool hasJobs() const { return jobs_ > 0; }
   kj::Promise<void> whenIdle();
   void checkIdle();
 
   Co<void> close();    // to a clean stop
   Co<void> abandon();  // the partition is being removed: fails what waits, returns when nothing is in flight
 
-  ShardLogs& home;
+  void closeFiles();  // also those with unsynced bytes: the disk has failed, or another one has the log
+  void moveTo(ShardLogs& target);
+
+  ShardLogs* home;  // never null; a placement or a move changes it, and `directory`
   const TopicPartition name;
   const TopicId topic;
-  const std::string directory;
+  std::string directory;
   LogObserver* observer = nullptr;
   metrics::PartitionMetrics metrics;
   LastRuns lastRuns;
   bool isTouched = false;  // see ShardLogs::touch()
 
+  LogLocation location{*this};
   SegmentList segments;
   LogAppender appender;
   LogTail tail;

@@ -26,7 +26,7 @@ IndexCounts placeOlderSegment(FileSystem& files, const std::string& directory, c
 Co<std::optional<Failure>> storeEpochs(LogParts& log) {
   log.derived.noteEpochsChanged();
   log.derived.startWork();
-  while (log.derived.isWorking()) co_await log.home.shard.after(1ms);
+  while (log.derived.isWorking()) co_await log.home->shard.after(1ms);
   if (auto unusable = log.unusable()) co_return unusable;
   if (log.derived.isDiskFull())
     co_return failure(Error::kafkaStorageError, "{}: the disk has no space for the leader epoch checkpoint", log.name);
@@ -44,15 +44,18 @@ kj::Promise<Result<void>> LogTruncation::prepend(OlderSegment older) {
 
 Co<void> LogTruncation::prependNow(OlderSegment older, Answer answer) {
   const bool hasFile = older.offsets.first < older.offsets.end;
+  const std::string directory = log_.directory;
   Result<CheckedSegment> checked = CheckedSegment();
-  if (hasFile) checked = co_await checkOlder(older.offsets);
+  if (log_.location.isMoving()) checked = failure(Error::invalidRequest, "{} is moving to another disk", log_.name);
+  if (hasFile && checked) checked = co_await checkOlder(older.offsets);
   if (!checked) co_return answer->fulfill(checked.failure());
 
   log_.appender.flush();
   if (auto failure = log_.unusable()) co_return answer->fulfill(std::move(*failure));
   const Offset first = log_.segments.empty() ? log_.start.offset() : log_.segments.begin()->first;
-  if (exclusive_ || log_.cleaning.isReplacing() || !log_.start.isStored() || !log_.durability.isListed() ||
-      older.offsets.end != first || older.start < older.offsets.first || older.start >= log_.start.offset())
+  if (exclusive_ || log_.location.isMoving() || log_.directory != directory || log_.cleaning.isReplacing() ||
+      !log_.start.isStored() || !log_.durability.isListed() || older.offsets.end != first ||
+      older.start < older.offsets.first || older.start >= log_.start.offset())
     co_return answer->fulfill(failure(Error::invalidRequest, "{} has changed in the meantime", log_.name));
 
   exclusive_ = true;
@@ -74,9 +77,10 @@ Co<void> LogTruncation::prependNow(OlderSegment older, Answer answer) {
 
 // Reads and syncs the whole file, while appends go on.
 Co<Result<LogTruncation::CheckedSegment>> LogTruncation::checkOlder(OffsetRange offsets) {
-  auto check = [&files = log_.home.shard.files(), path = olderSegmentPath(log_.directory, offsets.first),
+  auto check = [&files = log_.home->shard.files(), path = olderSegmentPath(log_.directory, offsets.first),
                 offsets]() -> Result<CheckedSegment> {
     const auto [base, end] = offsets;
+    if (!files.exists(path)) return failure(Error::invalidRequest, "{} is not there; the log may have moved", path);
     const FileRef file = files.open(path, OpenMode::readWrite);
     int64_t covered = 0;
     auto count = [&](const record::BatchView& batch, uint64_t) { covered += batch.nextOffset() - batch.baseOffset(); };
@@ -92,7 +96,7 @@ Co<Result<LogTruncation::CheckedSegment>> LogTruncation::checkOlder(OffsetRange 
   log_.beginJob();
   KJ_DEFER(log_.endJob());
   try {
-    co_return co_await log_.home.shard.run(Pool::background, std::move(check));
+    co_return co_await log_.home->shard.run(Pool::background, std::move(check));
   } catch (...) {
     co_return log_.ioFailed("checking a recalled segment of " + log_.directory, caughtException());
   }
@@ -103,18 +107,18 @@ Co<void> LogTruncation::insertOlder(const OlderSegment& older, CheckedSegment ch
     log_.appender.openSegment(log_.appender.end());
     log_.durability.requestSync();
   }
-  auto place = [&files = log_.home.shard.files(), directory = log_.directory, older, checked,
+  auto place = [&files = log_.home->shard.files(), directory = log_.directory, older, checked,
                 interval = log_.segments.context().indexIntervalBytes] {
     return placeOlderSegment(files, directory, older, checked.facts, checked.hasGaps, interval);
   };
-  const IndexCounts indexes = co_await log_.home.shard.run(Pool::sync, std::move(place));
+  const IndexCounts indexes = co_await log_.home->shard.run(Pool::sync, std::move(place));
   auto segment = std::make_unique<Segment>(log_.segments.context(), checked.facts);
   segment->adoptIndexes(indexes);
   segment->adoptTransactions(older.aborted.size());
   log_.segments.insert(
       {.segment = std::move(segment), .firstAppend = older.lastAppend, .lastAppend = older.lastAppend});
   log_.segments.setGapsEnd(std::nullopt);
-  log_.home.rolledLogs.insert(log_.name);
+  log_.home->rolledLogs.insert(log_.name);
 }
 
 std::string olderSegmentPath(const std::string& directory, Offset base) {

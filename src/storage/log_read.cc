@@ -9,11 +9,11 @@ namespace mq::storage {
 
 // Derived files are checked once, when they are first needed, and rebuilt if they are wrong.
 void LogReads::ensureIndexes(Segment& segment) {
-  if (segment.indexesChecked()) return;
+  if (segment.indexesChecked() || log_.location.isFrozen()) return;
   IndexCounts counts;
   try {
     if (TailFile* tail = segment.tail()) tail->writeOut(TailFile::Extent::all);
-    counts = checkIndexes(log_.home.shard.files(), log_.directory, segment.facts(),
+    counts = checkIndexes(log_.home->shard.files(), log_.directory, segment.facts(),
                           log_.segments.context().indexIntervalBytes);
   } catch (...) {
     kj::Exception reason = caughtException();
@@ -21,7 +21,7 @@ void LogReads::ensureIndexes(Segment& segment) {
     return;  // a full disk cannot be mended on; without indexes the segment walks
   }
   if (!counts.mended.empty()) {
-    log_.home.shard.log().warning("index-mended", "the indexes of {} were rebuilt: {}", segment.path(), counts.mended);
+    log_.home->shard.log().warning("index-mended", "the indexes of {} were rebuilt: {}", segment.path(), counts.mended);
   }
   segment.adoptIndexes(counts);
 }
@@ -30,9 +30,10 @@ void LogReads::ensureIndexes(Segment& segment) {
 // and the walk over a damaged one long, that happens on a pool, and then the observer hears of it.
 bool LogReads::indexesReady(Segment& segment) {
   if (segment.indexesChecked()) return true;
-  if (log_.cleaning.isReplacing(segment.base())) return false;  // observer.readable() follows
+  if (log_.cleaning.isReplacing(segment.base()) || log_.location.isPaused())
+    return false;  // observer.readable() follows
   bool isActive = &segment == log_.segments.active().segment.get();
-  if (isActive || segment.tail() != nullptr || segment.size() <= log_.home.options.inlineCheckBytesMax ||
+  if (isActive || segment.tail() != nullptr || segment.size() <= log_.home->options.inlineCheckBytesMax ||
       checkFailed_.contains(segment.base())) {
     ensureIndexes(segment);
     return true;
@@ -45,9 +46,9 @@ bool LogReads::indexesReady(Segment& segment) {
   };
   auto job = std::make_shared<Job>(Job{segment.facts(), {}, std::nullopt});
   log_.beginJob();
-  log_.home.shard.offload(
+  log_.home->shard.offload(
       Pool::read,
-      [job, &system = log_.home.shard.files(), directory = log_.directory,
+      [job, &system = log_.home->shard.files(), directory = log_.directory,
        interval = log_.segments.context().indexIntervalBytes] {
         try {
           job->counts = checkIndexes(system, directory, job->facts, interval);
@@ -74,8 +75,8 @@ void LogReads::adoptIndexes(const SegmentFacts& facts, const IndexCounts& counts
   if (at == log_.segments.end() || at->second.segment->indexesChecked() || at->second.segment->size() != facts.size)
     return;
   if (!counts.mended.empty()) {
-    log_.home.shard.log().warning("index-mended", "the indexes of {} were rebuilt: {}", at->second.segment->path(),
-                                  counts.mended);
+    log_.home->shard.log().warning("index-mended", "the indexes of {} were rebuilt: {}", at->second.segment->path(),
+                                   counts.mended);
   }
   at->second.segment->adoptIndexes(counts);
 }
@@ -106,7 +107,7 @@ Result<LogSlice> LogReads::read(Offset from, uint32_t bytesMax, Offset upTo, boo
                                  .atLeastOneBatch = atLeastOne},
                                 disk);
       if (!found) {
-        log_.home.suspect(log_.name, from);
+        log_.home->suspect(log_.name, from);
         return found.failure();
       }
       Slice& slice = *found;
@@ -117,7 +118,7 @@ Result<LogSlice> LogReads::read(Offset from, uint32_t bytesMax, Offset upTo, boo
           (slice.firstBatchBytes > 0 ? slice.base : segment.end()) > from && from >= log_.segments.gapsEnd();
       const bool overhangs = slice.firstBatchBytes > 0 && slice.length == 0 && atLeastOne && upper >= segment.end();
       if (skips || overhangs) {
-        log_.home.suspect(log_.name, from);
+        log_.home->suspect(log_.name, from);
         return failure(Error::corruptMessage, "{}: a batch at offset {} has a damaged header", segment.path(), from);
       }
       if (slice.length == 0 && slice.firstBatchBytes == 0) continue;
@@ -130,8 +131,8 @@ Result<LogSlice> LogReads::read(Offset from, uint32_t bytesMax, Offset upTo, boo
   } catch (...) {
     kj::Exception reason = caughtException();
     if (isShortage(reason)) return log_.ioFailed("reading " + log_.directory, reason);
-    log_.home.shard.log().error("read-failed", "{} at offset {}: {}", log_.name, from, describe(reason));
-    log_.home.suspect(log_.name, from);
+    log_.home->shard.log().error("read-failed", "{} at offset {}: {}", log_.name, from, describe(reason));
+    log_.home->suspect(log_.name, from);
     return Failure(Error::kafkaStorageError, describe(reason));
   }
   return LogSlice{.file = nullptr, .base = from, .end = from};
@@ -144,7 +145,7 @@ Result<std::vector<AbortedTransaction>> LogReads::abortedTransactions(Offset fir
   } catch (...) {
     kj::Exception reason = caughtException();
     if (isShortage(reason)) return log_.ioFailed("reading " + log_.directory, reason);
-    log_.home.shard.log().error("read-failed", "transaction index of {}: {}", log_.name, describe(reason));
+    log_.home->shard.log().error("read-failed", "transaction index of {}: {}", log_.name, describe(reason));
     return Failure(Error::kafkaStorageError, describe(reason));
   }
 }
@@ -170,8 +171,8 @@ kj::Promise<Result<TimestampedOffset>> LogReads::offsetForTime(int64_t timestamp
   log_.tasks.add(timeLookUp(timestamp)
                      .then([&answer](Answer&& found) { answer.fulfill(kj::mv(found)); },
                            [this, &answer](kj::Exception&& reason) {
-                             log_.home.shard.log().error("read-failed", "time look-up in {}: {}", log_.name,
-                                                         describe(reason));
+                             log_.home->shard.log().error("read-failed", "time look-up in {}: {}", log_.name,
+                                                          describe(reason));
                              answer.fulfill(Answer(Failure(Error::kafkaStorageError, describe(reason))));
                            })
                      .attach(kj::mv(paf.fulfiller)));
@@ -202,11 +203,12 @@ Co<Result<TimestampedOffset>> LogReads::timeLookUp(int64_t timestamp) {
   for (const Candidate& candidate : candidates) {
     // A segment's largest timestamp may lie below the start, so the first candidate need not have the answer.
     if (found && (!wantMax || found->timestamp >= candidate.maxTimestamp)) break;
+    if (log_.location.isFrozen()) co_await log_.location.whenResumed();  // view() writes index entries
     auto at = log_.segments.find(candidate.base);
     if (at == log_.segments.end()) continue;  // deleted meanwhile
     Segment& segment = *at->second.segment;
     ensureIndexes(segment);
-    auto answer = co_await log_.home.shard.run(
+    auto answer = co_await log_.home->shard.run(
         Pool::read, [view = segment.view(), time = WallMs(timestamp), wantMax, from, upper]() mutable {
           return wantMax ? view.findMaxTimestamp(from, upper) : view.findTimestamp(time, from, upper);
         });
@@ -227,13 +229,13 @@ kj::Promise<Result<Buffer>> LogReads::producerSnapshotAt(Offset end) {
                           log_.appender.end(), log_.name));
   }
   const Failure changed = failure(Error::kafkaStorageError, "the segments of {} are changing: try again", log_.name);
-  if (log_.truncation.isRunning() || log_.cleaning.isReplacing()) return Answer(changed);
+  if (log_.isHeld() || log_.cleaning.isReplacing()) return Answer(changed);
   auto paf = kj::newPromiseAndFulfiller<Answer>();
   log_.tasks.add(
-      log_.home.shard
+      log_.home->shard
           .run(Pool::background,
-               [&system = log_.home.shard.files(), directory = log_.directory, facts = log_.segments.facts(), end,
-                now = log_.home.wall.now(), tails = log_.tail.files()] {
+               [&system = log_.home->shard.files(), directory = log_.directory, facts = log_.segments.facts(), end,
+                now = log_.home->wall.now(), tails = log_.tail.files()] {
                  for (const auto& tail : tails) tail->writeOut(TailFile::Extent::all);
                  return Answer(rebuildProducers(system, directory, facts, end, now).encodeSnapshot());
                })

@@ -53,7 +53,7 @@ kj::Promise<Result<Offset>> LogStart::deleteRecordsTo(Offset offset) {
   auto paf = kj::newPromiseAndFulfiller<Result<Offset>>();
   if (offset > start_) {
     log_.lastRuns.deletion =
-        DeletionRun{.at = log_.home.shard.wallNow(),
+        DeletionRun{.at = log_.home->shard.wallNow(),
                     .reason = trimming_ ? DeletionRun::Reason::fullDisk : DeletionRun::Reason::request,
                     .first = start_,
                     .end = offset};
@@ -86,8 +86,9 @@ void LogStart::storeStart(Answer answer) {
   const Offset start = start_;
   kj::Promise<void> ready =
       log_.durability.isListed() ? kj::Promise<void>(kj::READY_NOW) : log_.durability.whenDurable(log_.appender.end());
+  if (log_.location.isFrozen()) ready = log_.location.whenResumed();
   auto* waiting = answer.get();  // null: nobody waits
-  log_.tasks.add(ready.then([this, start] { return log_.home.storeStart(log_.name, start); })
+  log_.tasks.add(ready.then([this, start] { return log_.home->storeStart(log_.name, start); })
                      .then(
                          [this, start, waiting] {
                            --startStores_;
@@ -111,9 +112,9 @@ void LogStart::storeStart(Answer answer) {
 
 // The active segment is never deleted, and no producer can fill it now.
 void LogStart::sealDeletedOnFullDisk() {
-  if (log_.home.shortage == DiskShortage::none || log_.truncation.isRunning() || start_ < log_.appender.end()) return;
+  if (log_.home->shortage == DiskShortage::none || log_.isHeld() || start_ < log_.appender.end()) return;
   if (const Result<void> rolled = log_.appender.roll(); !rolled && !log_.unusable())
-    log_.home.shard.log().warning("roll-failed", "{}: {}", log_.name, rolled.failure().message);
+    log_.home->shard.log().warning("roll-failed", "{}: {}", log_.name, rolled.failure().message);
 }
 
 // The files alone do not tell the start any more.
@@ -131,7 +132,7 @@ Co<std::optional<Failure>> LogStart::storeNewStart() {
   for (Duration pause = 1ms; !log_.unusable(); pause = std::min(2 * pause, kPauseMax)) {
     try {
       if (log_.durability.isListed()) {
-        co_await log_.home.storeStart(log_.name, start_);
+        co_await log_.home->storeStart(log_.name, start_);
         storedStart_ = start_;
         co_return std::nullopt;
       }
@@ -141,30 +142,30 @@ Co<std::optional<Failure>> LogStart::storeNewStart() {
       kj::Exception reason = caughtException();
       if (!isNoSpace(reason)) throw reason;
       if (!isShortage(reason)) {
-        log_.home.shard.log().warning("disk-full", "{} waits for disk space to restart its log at offset {}", log_.name,
-                                      start_);
+        log_.home->shard.log().warning("disk-full", "{} waits for disk space to restart its log at offset {}",
+                                       log_.name, start_);
       }
     }
-    co_await log_.home.shard.after(pause);
+    co_await log_.home->shard.after(pause);
   }
   co_return log_.unusable();
 }
 
 Co<std::optional<Failure>> LogStart::lowerTo(Offset start) {
   const Offset before = start_;
-  co_await log_.home.storeStart(log_.name, start);
+  co_await log_.home->storeStart(log_.name, start);
   if (start_ == before) {
     start_ = storedStart_ = start;
     co_return std::nullopt;
   }
-  co_await log_.home.storeStart(log_.name, start_);
+  co_await log_.home->storeStart(log_.name, start_);
   co_return failure(Error::invalidRequest, "records of {} were deleted in the meantime", log_.name);
 }
 
 // Not before the producer snapshot behind them is safe, else what only they tell of producers would be forgotten;
 // unless there is no space for it, since deleting must work on a full disk.
 void LogStart::dropSegmentsBelowStart() {
-  if (log_.offline() || log_.isRemoved() || log_.truncation.isRunning() || log_.cleaning.isReplacing()) return;
+  if (log_.offline() || log_.isRemoved() || log_.isHeld() || log_.cleaning.isReplacing()) return;
   std::vector<std::string> paths;
   const Offset below = std::min(storedStart_, log_.journal.voidEnd());
   while (log_.segments.size() > 1 && std::next(log_.segments.begin())->first <= below) {
@@ -173,11 +174,11 @@ void LogStart::dropSegmentsBelowStart() {
     const uint64_t bytes = segment.size();
     Offset base = segment.base();
     log_.derived.forget(base);
-    log_.home.touch(log_);
+    log_.home->touch(log_);
     try {
       segment.markDeleted();
     } catch (...) {
-      log_.home.diskFailed("deleting " + segment.path(), caughtException());
+      log_.home->diskFailed("deleting " + segment.path(), caughtException());
       return;
     }
     for (std::string_view suffix : {kLogSuffix, kOffsetIndexSuffix, kTimeIndexSuffix, kTransactionIndexSuffix}) {
@@ -185,7 +186,7 @@ void LogStart::dropSegmentsBelowStart() {
     }
     if (base.value() > 0) paths.push_back(filePath(log_.directory, base, kSnapshotSuffix));
     log_.segments.erase(base);
-    ++log_.home.figures.deletedSegments;
+    ++log_.home->figures.deletedSegments;
     log_.metrics.deletedBytes.add(bytes);
   }
   if (!paths.empty()) unlinkLater(std::move(paths));
@@ -193,23 +194,22 @@ void LogStart::dropSegmentsBelowStart() {
 
 // After file.delete.delay.ms, or at once where the space is needed. What a stop leaves over, recovery removes.
 void LogStart::unlinkLater(std::vector<std::string> paths) {
-  const bool now = trimming_ || log_.home.shortage != DiskShortage::none;
-  log_.home.unlinking += now;
-  log_.tasks.add(log_.home.shard.after(durationOfMs(now ? 0 : log_.settings().fileDeleteDelayMs))
-                     .then([this, paths = std::move(paths)]() mutable {
-                       return log_.home.shard.run(Pool::background,
-                                                  [&system = log_.home.shard.files(), paths = std::move(paths)] {
-                                                    for (const std::string& path : paths) {
-                                                      if (system.exists(path)) system.remove(path);
-                                                    }
-                                                  });
+  const bool now = trimming_ || log_.home->shortage != DiskShortage::none;
+  log_.home->unlinking += now;
+  log_.tasks.add(log_.home->shard.after(durationOfMs(now ? 0 : log_.settings().fileDeleteDelayMs))
+                     .then([&shard = log_.home->shard, paths = std::move(paths)]() mutable {
+                       return shard.run(Pool::background, [&system = shard.files(), paths = std::move(paths)] {
+                         for (const std::string& path : paths) {
+                           if (system.exists(path)) system.remove(path);
+                         }
+                       });
                      })
                      .then([] {},
                            [this](kj::Exception&& reason) {
                              if (!log_.isRemoved())
-                               log_.home.shard.log().warning("unlink-failed", "{}", describe(reason));
+                               log_.home->shard.log().warning("unlink-failed", "{}", describe(reason));
                            })
-                     .attach(kj::defer([&home = log_.home, now] { home.unlinking -= now; })));
+                     .attach(kj::defer([&home = *log_.home, now] { home.unlinking -= now; })));
 }
 
 // Neither retention nor a full disk deletes a segment that reaches above this offset.
@@ -226,13 +226,13 @@ RetentionRules LogStart::retentionRules() const {
   const auto& [tier, policy] = limits_;
   return {.ms = tier.ms.value_or(policy.ms.value_or(log_.settings().retentionMs)),
           .bytes = tier.bytes.value_or(policy.bytes.value_or(log_.settings().retentionBytes)),
-          .now = log_.home.wall.now(),
+          .now = log_.home->wall.now(),
           .start = start_,
           .keepFrom = keepFrom()};
 }
 
 void LogStart::enforceRetention() {
-  if (log_.unusable() || log_.truncation.isRunning() || log_.segments.empty()) return;
+  if (log_.unusable() || log_.isHeld() || log_.segments.empty()) return;
   if (!log_.settings().cleanup.deletes) return;
   sealDeletedOnFullDisk();
   const std::vector<SegmentInfo> segments = agedSegments(log_);
@@ -244,14 +244,13 @@ void LogStart::enforceRetention() {
     return;
   }
   if (rollActive && !log_.appender.roll()) return;
-  log_.home.shard.log().info("retention", "{}: log start moves from {} to {}", log_.name, start_, start);
+  log_.home->shard.log().info("retention", "{}: log start moves from {} to {}", log_.name, start_, start);
   log_.lastRuns.deletion = retentionRunOf(segments, rules, start);
   advanceStart(start, {});
 }
 
 std::optional<LogStart::Trimmable> LogStart::trimmable() const {
-  if (log_.unusable() || log_.truncation.isRunning() || trimming_ || log_.segments.size() < 2 ||
-      !log_.settings().cleanup.deletes)
+  if (log_.unusable() || log_.isHeld() || trimming_ || log_.segments.size() < 2 || !log_.settings().cleanup.deletes)
     return std::nullopt;
   const HeldSegment& oldest = log_.segments.begin()->second;
   Offset end = log_.segments.endOf(log_.segments.begin());

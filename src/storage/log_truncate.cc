@@ -55,18 +55,18 @@ Co<Result<std::string>> LogTruncation::prepareSetAside(Offset from, std::optiona
       if (!found) co_return found.failure();
       position = *found;
       size = holder.size();
-      segment = log_.home.shard.files().open(holder.path(), OpenMode::read);
+      segment = log_.home->shard.files().open(holder.path(), OpenMode::read);
     }
     const OffsetRange committed{
         from, log_.offsets.highWatermark() > from ? log_.offsets.highWatermark() : log_.appender.end()};
-    std::string directory = co_await log_.home.runRetrying(
-        Pool::background, [&system = log_.home.shard.files(), root = log_.home.options.path, name = log_.name,
+    std::string directory = co_await log_.home->runRetrying(
+        Pool::background, [&system = log_.home->shard.files(), root = log_.home->options.path, name = log_.name,
                            committed, segment, position, size] {
           std::string made = makeSetAsideDirectory(system, root, name, committed);
           if (position < size) copyAside(system, *segment, position, size, filePath(made, committed.first, kLogSuffix));
           return made;
         });
-    log_.home.shard.log().error(
+    log_.home->shard.log().error(
         "records-set-aside",
         "{}: committed records at offsets [{}, {}) are being truncated and are kept in {}; see: mq help quarantine",
         log_.name, committed.first, committed.end, directory);
@@ -88,8 +88,8 @@ Co<void> LogTruncation::removeSegmentsFrom(Offset base, std::string aside) {
     log_.segments.erase(bases.back());
   }
   log_.repair.forgetSegmentsFrom(base);
-  co_await log_.home.runRetrying(
-      Pool::sync, [&system = log_.home.shard.files(), directory = log_.directory, bases, base, aside] {
+  co_await log_.home->runRetrying(
+      Pool::sync, [&system = log_.home->shard.files(), directory = log_.directory, bases, base, aside] {
         if (!system.exists(directory)) return;
         for (Offset segment : bases) {
           const std::string log = filePath(directory, segment, kLogSuffix);
@@ -120,7 +120,7 @@ Co<void> LogTruncation::truncateNow(Offset offset, Removed removed, Answer answe
     if (holder.end() > offset && holder.base() < offset) {
       auto batch = holder.read({.offset = offset, .upper = holder.end(), .bytesMax = 1, .atLeastOneBatch = true});
       if (!batch) {
-        log_.home.suspect(log_.name, offset);
+        log_.home->suspect(log_.name, offset);
         failed = batch.failure();
       } else if (batch->length > 0) {
         offset = std::min(offset, batch->base);
@@ -160,16 +160,16 @@ Co<void> LogTruncation::truncateNow(Offset offset, Removed removed, Answer answe
           truncateLastSegment();
           isDone = true;
         } catch (const kj::Exception& reason) {
-          if (!log_.home.mayRetry(reason)) throw;
+          if (!log_.home->mayRetry(reason)) throw;
         }
-        if (!isDone) co_await log_.home.shard.after(kShortagePause);
+        if (!isDone) co_await log_.home->shard.after(kShortagePause);
       }
       Segment& last = *log_.segments.active().segment;
       const std::vector<SegmentFacts> facts = log_.segments.facts();
       std::vector<FileRef> files = log_.durability.unsyncedFiles();
-      log_.appender.producers() = co_await log_.home.runRetrying(
-          Pool::sync, [&system = log_.home.shard.files(), directory = log_.directory, files = std::move(files), facts,
-                       end = log_.appender.end(), now = log_.home.wall.now(), path = last.path()] {
+      log_.appender.producers() = co_await log_.home->runRetrying(
+          Pool::sync, [&system = log_.home->shard.files(), directory = log_.directory, files = std::move(files), facts,
+                       end = log_.appender.end(), now = log_.home->wall.now(), path = last.path()] {
             for (const FileRef& file : files) file->sync();
             system.open(path, OpenMode::readWrite)->sync();  // its cut, also where nothing had been appended
             return rebuildProducers(system, directory, facts, end, now);
@@ -184,7 +184,7 @@ Co<void> LogTruncation::truncateNow(Offset offset, Removed removed, Answer answe
     failed = co_await storeLoweredOffsets();
   } catch (...) {
     kj::Exception reason = caughtException();
-    log_.home.diskFailed("truncating " + log_.directory, reason);
+    log_.home->diskFailed("truncating " + log_.directory, reason);
     failed = Failure(Error::kafkaStorageError, describe(reason));
   }
   finishCut(std::move(failed), *answer);
@@ -208,10 +208,10 @@ Co<std::optional<Failure>> LogTruncation::storeLoweredOffsets() {
   if (!log_.offsets.areStoredTooHigh()) co_return std::nullopt;
   log_.offsets.endTruncation();
   while (!log_.unusable()) {
-    if (co_await log_.home.storeOffsets(log_).then([] { return true; }, [](kj::Exception&&) { return false; })) {
+    if (co_await log_.home->storeOffsets(log_).then([] { return true; }, [](kj::Exception&&) { return false; })) {
       co_return std::nullopt;
     }
-    co_await log_.home.shard.after(kPause);
+    co_await log_.home->shard.after(kPause);
   }
   co_return log_.unusable();
 }
@@ -219,20 +219,23 @@ Co<std::optional<Failure>> LogTruncation::storeLoweredOffsets() {
 // Before a cut: what is under way ends, and the stored durable mark goes down first, since a log shorter than its mark
 // looks like loss. A full disk may refuse that; then nothing has changed.
 Co<std::optional<Failure>> LogTruncation::lowerMark(Offset mark) {
+  if (!log_.location.isPlaced() || log_.location.isPaused()) {
+    if (auto failure = co_await log_.location.whenWritable()) co_return std::move(failure);
+  }
   log_.offsets.beginTruncation(mark);
   co_await log_.journal.releaseAll();
   co_await log_.tail.end();
   while (log_.derived.isWorking() || log_.durability.isListing() || log_.durability.isSyncing() ||
          log_.cleaning.isReplacing())
-    co_await log_.home.shard.after(1ms);
+    co_await log_.home->shard.after(1ms);
   if (auto failure = log_.unusable()) co_return std::move(failure);
   log_.cleaning.cancelCleans();
   if (!log_.durability.isListed()) co_return std::nullopt;
   try {
     // Nor may what will be written above the cut be taken for clean.
-    if (log_.cleaning.cleanedTo() > mark) co_await log_.home.storeCleaned(log_.name, mark);
+    if (log_.cleaning.cleanedTo() > mark) co_await log_.home->storeCleaned(log_.name, mark);
     log_.offsets.keepHighWatermark();
-    co_await log_.home.storeOffsets(log_);
+    co_await log_.home->storeOffsets(log_);
   } catch (...) {
     co_return Failure(Error::kafkaStorageError, describe(caughtException()));
   }
@@ -243,7 +246,7 @@ Co<std::optional<Failure>> LogTruncation::lowerMark(Offset mark) {
 void LogTruncation::finishCut(std::optional<Failure> failed, kj::PromiseFulfiller<Result<void>>& answer) {
   exclusive_ = false;
   log_.offsets.endTruncation();
-  log_.home.touch(log_);
+  log_.home->touch(log_);
   answer.fulfill(failed ? Result<void>(std::move(*failed)) : Result<void>());
   log_.durability.advanceDurable();
   log_.derived.startWork();
@@ -259,8 +262,8 @@ Co<std::optional<Failure>> LogTruncation::storeRestartState(Offset offset, Buffe
   while (!log_.unusable()) {
     try {
       log_.appender.makeDirectory();
-      co_await log_.home.runRetrying(Pool::sync, [&system = log_.home.shard.files(), directory = log_.directory, offset,
-                                                  snapshot, epochs = log_.appender.epochs().encode()] {
+      co_await log_.home->runRetrying(Pool::sync, [&system = log_.home->shard.files(), directory = log_.directory,
+                                                   offset, snapshot, epochs = log_.appender.epochs().encode()] {
         if (!snapshot.empty()) system.replaceFile(filePath(directory, offset, kSnapshotSuffix), snapshot);
         system.replaceFile(directory + "/" + std::string(kLeaderEpochFile), epochs);
       });
@@ -268,7 +271,7 @@ Co<std::optional<Failure>> LogTruncation::storeRestartState(Offset offset, Buffe
     } catch (const kj::Exception& reason) {
       if (!isNoSpace(reason)) throw;
     }
-    co_await log_.home.shard.after(kPause);
+    co_await log_.home->shard.after(kPause);
   }
   co_return log_.unusable();
 }
@@ -307,7 +310,7 @@ Co<void> LogTruncation::restartNow(Offset offset, RestartState state, Removed re
   } catch (...) {
     kj::Exception reason = caughtException();
     // Old segments may be left, which the log no longer knows. Only a restart can sort that out.
-    log_.home.diskFailed("emptying " + log_.directory, reason);
+    log_.home->diskFailed("emptying " + log_.directory, reason);
     failed = Failure(Error::kafkaStorageError, describe(reason));
   }
   finishCut(std::move(failed), *answer);

@@ -29,7 +29,7 @@ Co<void> takeOffline(LogParts& log, std::string missing) {
   co_await log.journal.releaseAll();
   if (log.unusable()) co_return;
   const std::string reason = fmt::format("{} has disappeared or was replaced while the node was running", missing);
-  log.home.shard.log().error("log-damaged", "{} is offline: {}", log.name, reason);
+  log.home->shard.log().error("log-damaged", "{} is offline: {}", log.name, reason);
   log.goOffline(reason);
 }
 

@@ -276,7 +276,7 @@ Segment::~Segment() = default;
 std::unique_ptr<Segment> Segment::create(SegmentContext& context, Offset base) {
   auto segment =
       std::make_unique<Segment>(context, SegmentFacts{.base = base, .end = base, .maxTimestampOffset = base});
-  context.files.use(segment->logSlot_, OpenMode::createNew, [&] { return segment->path(); });
+  context.files.get().use(segment->logSlot_, OpenMode::createNew, [&] { return segment->path(); });
   return segment;
 }
 
@@ -284,12 +284,13 @@ std::string Segment::path() const { return filePath(context_.directory, facts_.b
 
 FileRef Segment::logFile() {
   if (tail_) return tail_;
-  return context_.files.use(logSlot_, OpenMode::readWrite, [&] { return path(); });
+  return context_.files.get().use(logSlot_, OpenMode::readWrite, [&] { return path(); });
 }
 
 FileRef Segment::indexFile(FileCache::Slot& slot, std::string_view suffix, size_t written) {
   if (written == 0) return nullptr;
-  return context_.files.use(slot, OpenMode::create, [&] { return filePath(context_.directory, facts_.base, suffix); });
+  return context_.files.get().use(slot, OpenMode::create,
+                                  [&] { return filePath(context_.directory, facts_.base, suffix); });
 }
 
 void Segment::resumeIndexes() {
@@ -318,7 +319,7 @@ void Segment::reserve(File& file, uint64_t bytes) {
 }
 
 std::shared_ptr<TailFile> Segment::beginTail(std::shared_ptr<TailMemory> memory, TailMemory::Seat seat) {
-  FileRef direct = context_.files.fileSystem().open(path(), OpenMode::direct);
+  FileRef direct = context_.files.get().fileSystem().open(path(), OpenMode::direct);
   // A copy may have taken the file's place, which LogWatch finds only while that copy does not grow.
   if (direct->size() != facts_.size || direct->created() != logFile()->created()) throw ioError("open", path(), ESTALE);
   tail_ = std::make_shared<TailFile>(logFile(), std::move(direct), facts_.size, std::move(memory), std::move(seat));
@@ -577,9 +578,15 @@ void Segment::close() {
   transactionSlot_.close();
 }
 
+void Segment::dropFiles() {
+  close();
+  unsynced_ = tail_ = nullptr;
+  reserved_ = 0;
+}
+
 void Segment::markDeleted() {
   close();
-  markFilesDeleted(context_.files.fileSystem(), context_.directory, facts_.base);
+  markFilesDeleted(context_.files.get().fileSystem(), context_.directory, facts_.base);
 }
 
 }  // namespace mq::storage

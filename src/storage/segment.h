@@ -16,6 +16,7 @@
 // if the failure was lack of space (isNoSpace).
 #pragma once
 #include <array>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -33,7 +34,7 @@
 namespace mq::storage {
 
 struct SegmentContext {  // of one Log, shared by its segments
-  FileCache& files;
+  std::reference_wrapper<FileCache> files;
   std::string directory;               // of the partition; changed by the Log when it renames it (close() all first)
   uint32_t indexIntervalBytes = 4096;  // may change at any time
 };
@@ -169,6 +170,7 @@ class Segment {
 
   // Closes the files (a later use opens them again). For renames of the directory, and under descriptor pressure.
   void close();
+  void dropFiles();  // the same, and lets go of the tail and the unsynced file
   // Pins survive both. markDeleted renames the files to NAME.deleted; the Segment must not be used any more.
   void markDeleted();
 

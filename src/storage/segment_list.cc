@@ -92,7 +92,7 @@ std::vector<AbortedTransaction> SegmentList::aborted(Offset first, Offset end) {
 }
 
 Offset SegmentList::gapsEnd() {
-  if (!gapsEnd_) gapsEnd_ = gapsBelow(context_.files.fileSystem(), context_.directory);
+  if (!gapsEnd_) gapsEnd_ = gapsBelow(context_.files.get().fileSystem(), context_.directory);
   return *gapsEnd_;
 }
 

@@ -16,27 +16,18 @@ constexpr size_t kScratchKept = 4_MiB;
 constexpr Duration kRefusalReportedFor = 10s;
 constexpr Duration kShortageWarningEvery = 10s;
 
-// A promise for work that goes on whoever waits for it.
-kj::Promise<void> detached(Tasks& tasks, kj::Promise<void> work) {
-  auto paf = kj::newPromiseAndFulfiller<void>();
-  auto& fulfiller = *paf.fulfiller;
-  tasks.add(work.then([&fulfiller] { fulfiller.fulfill(); },
-                      [&fulfiller](kj::Exception&& reason) { fulfiller.reject(kj::mv(reason)); })
-                .attach(kj::mv(paf.fulfiller)));
-  return kj::mv(paf.promise);
-}
-
 }  // namespace
 
-ShardLogs::ShardLogs(Shard& s, LogDirectory::State& directory)
+ShardLogs::ShardLogs(Shard& s, LogDirectory::State& directory, DiskIndex index, AgeClock clock)
     : shard(s),
+      disk(index),
       options(directory.options),
       tuning(directory.options.tuning),
       files(s.files(), directory.options.openFilesMax),
       tails(directory.tails),
       syncs(s, directory.options.syncParallel),
       journal(*this, directory.journal, [&s, &directory] { s.post(0, [&directory] { directory.wakeJournal(); }); }),
-      wall(s),
+      wall(clock),
       directory_(directory),
       scrubber_(std::make_unique<Scrubber>(*this)),
       compactor_(std::make_unique<Compactor>(*this)),
@@ -57,11 +48,14 @@ ShardLogs::ShardLogs(Shard& s, LogDirectory::State& directory)
   tasks_.add(expireProducersRegularly());
 }
 
-ShardLogs::~ShardLogs() {
+ShardLogs::~ShardLogs() { dropLogs(); }
+
+void ShardLogs::dropLogs() {
   tasks_.cancelAll();
   scrubber_ = nullptr;
   compactor_ = nullptr;
   logs.clear();
+  displaced_.clear();
 }
 
 // --- opening and removing
@@ -70,8 +64,12 @@ kj::Promise<Result<Log*>> ShardLogs::open(TopicPartition name, TopicId topic, co
                                           WasDeleted wasDeleted) {
   auto paf = kj::newPromiseAndFulfiller<Result<Log*>>();
   auto& answer = *paf.fulfiller;
-  tasks_.add(openNow(std::move(name), topic, std::move(settings), std::move(wasDeleted), answer)
-                 .catch_([this, &answer](kj::Exception&& reason) {
+  kj::Promise<void> opening = openNow(name, topic, settings, std::move(wasDeleted), answer);
+  if (disk != kHomeDisk) opening = failureSignal.unlessRaised(kj::mv(opening));
+  tasks_.add(opening
+                 .catch_([this, &answer, name, topic, settings](kj::Exception&& reason) {
+                   if (!answer.isWaiting()) return;
+                   if (isAway()) return answer.fulfill(Result<Log*>(addLog(name, topic, settings, {})));
                    if (isNoSpace(reason)) refusedForSpace(0);
                    answer.fulfill(Result<Log*>(Failure(Error::kafkaStorageError, describe(reason))));
                  })
@@ -95,10 +93,7 @@ Co<void> ShardLogs::openNow(TopicPartition name, TopicId topic, config::TopicSet
     answer.fulfill(Result<Log*>(failure(Error::notLeaderOrFollower, "{} was removed from this node", name)));
     co_return;
   }
-  if (offline) {
-    answer.fulfill(Result<Log*>(Failure(Error::kafkaStorageError, *offline)));
-    co_return;
-  }
+  if (offline) throw kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__, kj::str(offline->c_str()));
   RecoveredLog recovered;
   recovered.start = recovered.end = ticket.start;
   recovered.isNew = ticket.isNew;
@@ -159,12 +154,36 @@ Co<void> ShardLogs::openNow(TopicPartition name, TopicId topic, config::TopicSet
       co_await shard.call(0, [&directory = directory_, lowered] { return directory.storeOffsets(lowered); });
     }
   }
+  answer.fulfill(Result<Log*>(addLog(name, topic, std::move(settings), std::move(recovered))));
+}
+
+Log* ShardLogs::addLog(const TopicPartition& name, const TopicId& topic, config::TopicSettings settings,
+                       RecoveredLog recovered) {
   auto log =
       std::make_unique<Log>(std::make_unique<LogParts>(*this, name, topic, std::move(settings), std::move(recovered)));
   if (offline) log->parts().goOffline(*offline);
-  Log* opened = log.get();
-  logs[std::move(name)] = std::move(log);
-  answer.fulfill(Result<Log*>(opened));
+  return hold(std::move(log));
+}
+
+// An offline directory no longer keeps two topics of one name apart, and the older log may still be in use.
+Log* ShardLogs::hold(std::unique_ptr<Log> log) {
+  std::unique_ptr<Log>& place = logs[log->name()];
+  if (place != nullptr) displaced_.push_back(std::move(place));
+  place = std::move(log);
+  return place.get();
+}
+
+std::unique_ptr<Log> ShardLogs::take(const TopicPartition& name) {
+  touched_.erase(name);
+  compactedLogs.erase(name);
+  rolledLogs.erase(name);
+  return std::move(logs.extract(name).mapped());
+}
+
+void ShardLogs::handOver(LogParts& log, ShardLogs& target) {
+  if (std::erase(toFlush_, &log) > 0) target.flushAtEndOfTurn(log);
+  target.hold(take(log.name));
+  log.moveTo(target);
 }
 
 kj::Promise<void> ShardLogs::remove(TopicPartition name, TopicId topic, Removal how) {
@@ -183,11 +202,7 @@ kj::Promise<void> ShardLogs::forget(TopicPartition name, TopicId topic) {
 Co<void> ShardLogs::forgetNow(TopicPartition name, TopicId topic) {
   auto at = logs.find(name);
   if (at != logs.end() && at->second->topic() == topic) {
-    std::unique_ptr<Log> log = std::move(at->second);
-    logs.erase(at);
-    touched_.erase(name);
-    compactedLogs.erase(name);
-    rolledLogs.erase(name);
+    const std::unique_ptr<Log> log = take(name);
     co_await log->parts().abandon();
   }
 }
@@ -429,7 +444,12 @@ void ShardLogs::goOffline(const std::string& reason) {
   if (offline) return;
   offline = reason;
   for (auto& [name, log] : logs) log->parts().goOffline(reason);
-  for (auto& call : offlineCalls) call(reason);
+  failureSignal.raise(reason);
+  if (!isAway()) return;
+  tasks_.add(kj::evalLater([this] {
+    scrubber_->stop();
+    for (auto& [name, log] : logs) log->parts().closeFiles();
+  }));
 }
 
 // --- end of turn
@@ -461,58 +481,5 @@ void ShardLogs::giveBack(std::unique_ptr<record::Workspace> used) {
   used->plain.releaseAbove(kScratchKept);
   if (idle_.size() < kIdleWorkspacesMax) idle_.push_back(std::move(used));
 }
-
-// --- LogShard
-
-LogShard::LogShard(Shard& shard, LogDirectory& directory)
-    : logs_(std::make_unique<ShardLogs>(shard, *directory.state_)) {}
-LogShard::~LogShard() = default;
-
-kj::Promise<Result<Log*>> LogShard::open(TopicPartition name, TopicId topic, config::TopicSettings settings,
-                                         WasDeleted wasDeleted) {
-  return logs_->open(std::move(name), topic, std::move(settings), std::move(wasDeleted));
-}
-
-void LogShard::cancelOpen(TopicPartition name, TopicId topic) { logs_->cancelOpen(std::move(name), topic); }
-
-Log* LogShard::find(const TopicPartition& name) {
-  auto at = logs_->logs.find(name);
-  return at == logs_->logs.end() ? nullptr : at->second.get();
-}
-
-std::vector<Log*> LogShard::logs() {
-  std::vector<Log*> all;
-  for (auto& [name, log] : logs_->logs) all.push_back(log.get());
-  return all;
-}
-
-kj::Promise<void> LogShard::remove(TopicPartition name, TopicId topic, Removal how) {
-  return logs_->remove(std::move(name), topic, how);
-}
-int LogShard::checkLogs() { return logs_->checkLogs(); }
-kj::Promise<Result<Offset>> LogShard::trimDamaged(TopicPartition name, TopicId topic, Offset start) {
-  return logs_->trimDamaged(std::move(name), topic, start);
-}
-kj::Promise<void> LogShard::forget(TopicPartition name, TopicId topic) { return logs_->forget(std::move(name), topic); }
-bool LogShard::writable() const { return logs_->shortage == DiskShortage::none; }
-bool LogShard::refusesWrites() const { return logs_->refusesWrites(); }
-std::vector<std::string> LogShard::setAside() const { return logs_->setAside(); }
-const std::optional<std::string>& LogShard::offlineReason() const { return logs_->offline; }
-void LogShard::onOffline(std::function<void(const std::string& reason)> call) {
-  logs_->offlineCalls.push_back(std::move(call));
-}
-
-LogShard::Figures LogShard::figures() const {
-  Figures figures = logs_->figures;
-  figures.syncRounds = logs_->syncs.figures().rounds;
-  figures.syncedFiles = logs_->syncs.figures().files;
-  figures.syncTime = logs_->syncs.figures().time;
-  figures.openFiles = logs_->files.openCount();
-  figures.openedFiles = logs_->files.opened();
-  figures.uncleanable = logs_->uncleanable();
-  return figures;
-}
-
-kj::Promise<void> LogShard::close() { return logs_->close(); }
 
 }  // namespace mq::storage

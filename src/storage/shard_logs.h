@@ -1,6 +1,6 @@
-// ShardLogs: the Logs of one shard, what they share, and how they reach the log directory on shard 0. What LogShard
-// shows of it is for the modules above; this is for Log. Inside storage/ only. Belongs to its shard and outlives its
-// Logs.
+// ShardLogs: the Logs of one shard on one disk, what they share, and how they reach the log directory on shard 0. What
+// LogShard shows of it is for the modules above; this is for Log. Inside storage/ only. Belongs to its shard and
+// outlives its Logs.
 #pragma once
 #include <functional>
 #include <map>
@@ -30,10 +30,26 @@ namespace mq::storage {
 class Compactor;
 class Scrubber;
 
+// A promise for work that goes on whoever waits for it.
+template <class T>
+kj::Promise<T> detached(Tasks& tasks, kj::Promise<T> work) {
+  auto paf = kj::newPromiseAndFulfiller<T>();
+  auto& fulfiller = *paf.fulfiller;
+  auto reject = [&fulfiller](kj::Exception&& reason) { fulfiller.reject(kj::mv(reason)); };
+  if constexpr (std::is_void_v<T>) {
+    tasks.add(work.then([&fulfiller] { fulfiller.fulfill(); }, kj::mv(reject)).attach(kj::mv(paf.fulfiller)));
+  } else {
+    tasks.add(work.then([&fulfiller](T&& value) { fulfiller.fulfill(kj::mv(value)); }, kj::mv(reject))
+                  .attach(kj::mv(paf.fulfiller)));
+  }
+  return kj::mv(paf.promise);
+}
+
 class ShardLogs {
  public:
-  ShardLogs(Shard& shard, LogDirectory::State& directory);
+  ShardLogs(Shard& shard, LogDirectory::State& directory, DiskIndex index, AgeClock clock);
   ~ShardLogs();
+  void dropLogs();  // only the destructor may follow
   KJ_DISALLOW_COPY(ShardLogs);
 
   // --- for LogShard
@@ -43,6 +59,8 @@ class ShardLogs {
   kj::Promise<void> remove(TopicPartition name, TopicId topic, Removal how);
   kj::Promise<void> close();
 
+  void handOver(LogParts& log, ShardLogs& target);  // it has no files, or the same ones there
+  bool isAway() const { return offline && disk != kHomeDisk; }
   int checkLogs() { return watch_.check(touched_); }
   size_t uncleanable() const;
   bool refusesWrites() const;
@@ -95,6 +113,7 @@ class ShardLogs {
   void giveBack(std::unique_ptr<record::Workspace> workspace);
 
   Shard& shard;
+  const DiskIndex disk;
   const Options options;
   Tuning tuning;
   FileCache files;
@@ -109,13 +128,18 @@ class ShardLogs {
   size_t unlinking = 0;  // jobs of trim()
   uint64_t cleanEpochs = 0;
   std::optional<std::string> offline;
-  std::vector<std::function<void(const std::string&)>> offlineCalls;
+  FailureSignal failureSignal;
+  bool isForgotten = false;
+  std::function<void(LogParts&)> place;  // begins to find a disk for the log
   std::map<TopicPartition, std::unique_ptr<Log>> logs;
   // Subsets of `logs`, so that periodic work does not visit every idle log.
   std::set<TopicPartition> compactedLogs;  // with cleanup.policy=compact
   std::set<TopicPartition> rolledLogs;     // that have or had a sealed segment
 
  private:
+  Log* addLog(const TopicPartition& name, const TopicId& topic, config::TopicSettings settings, RecoveredLog recovered);
+  Log* hold(std::unique_ptr<Log> log);
+  std::unique_ptr<Log> take(const TopicPartition& name);
   Co<void> forgetNow(TopicPartition name, TopicId topic);
   Co<void> openNow(TopicPartition name, TopicId topic, config::TopicSettings settings, WasDeleted wasDeleted,
                    kj::PromiseFulfiller<Result<Log*>>& answer);
@@ -136,6 +160,7 @@ class ShardLogs {
   std::optional<Instant> lastRefusal_;  // of a write, for lack of space
   Instant nextShortageWarning_;
   Instant nextShortageRelief_;
+  std::vector<std::unique_ptr<Log>> displaced_;
   std::vector<LogParts*> toFlush_;
   std::vector<std::unique_ptr<record::Workspace>> idle_;
   size_t removals_ = 0;  // under way

@@ -7,6 +7,7 @@
 
 #include <kj/exception.h>
 
+#include "base/crc32c.h"
 #include "base/error.h"
 
 namespace mq::storage {
@@ -25,6 +26,37 @@ inline std::optional<std::string_view> takeLine(std::string_view& text) {
   std::string_view line = text.substr(0, end);
   text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
   return line;
+}
+
+inline std::string_view takeWord(std::string_view& line) {
+  const size_t end = std::min(line.find(' '), line.size());
+  const std::string_view word = line.substr(0, end);
+  line.remove_prefix(std::min(end + 1, line.size()));
+  return word;
+}
+
+inline std::string crcLine(std::string_view text) { return fmt::format("crc {:08x}\n", crc32c(asBytes(text))); }
+
+// Calls take(line) for the lines of blocks that each end with their crcLine(). Bad blocks at the end are a torn write.
+// Returns where the text is damaged: take() has returned false, or a good block follows a bad one.
+template <class Take>
+std::optional<size_t> forEachCheckedLine(std::string_view text, Take take) {
+  bool isTorn = false;
+  std::string_view rest = text;
+  size_t blockAt = 0;
+  while (auto line = takeLine(rest)) {
+    if (!line->starts_with("crc ")) continue;
+    const auto lineAt = static_cast<size_t>(line->data() - text.data());
+    std::string_view block = text.substr(blockAt, lineAt - blockAt);
+    blockAt = text.size() - rest.size();
+    if (text.substr(lineAt, blockAt - lineAt) != crcLine(block)) {
+      isTorn = true;
+      continue;
+    }
+    while (auto inside = takeLine(block))
+      if (isTorn || !take(*inside)) return lineAt;
+  }
+  return std::nullopt;
 }
 
 // Digits only, at most `max`.

@@ -54,7 +54,7 @@ Co<Result<void>> downloadSegment(StoreClient& store, ObjectEntry object, std::st
 
 Co<Result<void>> recallObject(StoreClient& store, replica::Partition& partition, ManifestRef manifest) {
   storage::Log* log = partition.tieredLog();
-  if (log == nullptr) co_return cannotRecallNow(partition);
+  if (log == nullptr || log->isMoving()) co_return cannotRecallNow(partition);
   const std::vector<storage::SegmentInfo> local = log->segments();
   const Offset end = local.empty() ? log->start() : local.front().base;
   storage::OlderSegment segment{.offsets = {end, end}, .start = {}, .aborted = {}, .epochs = manifest->epochs};

@@ -16,9 +16,14 @@ constexpr Duration kReleasePoll = 1ms;
 }  // namespace
 
 LogJournal::LogJournal(LogParts& log, const RecoveredLog& recovered)
-    : log_(log), key_(log.home.journal.newKey()), isNew_(recovered.isNew), coversCreation_(recovered.isAdopted) {}
+    : log_(log), key_(log.home->journal.newKey()), isNew_(recovered.isNew), coversCreation_(recovered.isAdopted) {}
 
-LogJournal::~LogJournal() { log_.home.journal.forget(*this); }
+LogJournal::~LogJournal() { log_.home->journal.forget(*this); }
+
+void LogJournal::changeJournal() {
+  key_ = log_.home->journal.newKey();
+  last_ = {};
+}
 
 bool LogJournal::mayAdd(const SegmentWrite& write) const {
   if (isStopped_) return false;
@@ -27,7 +32,7 @@ bool LogJournal::mayAdd(const SegmentWrite& write) const {
 }
 
 bool LogJournal::add(const SegmentWrite& write) {
-  ShardJournal& journal = log_.home.journal;
+  ShardJournal& journal = log_.home->journal;
   if (!journal.isOn()) return false;
   commitBytes_ += write.bytes;
   const bool isListed = log_.durability.isListed();
@@ -40,7 +45,7 @@ bool LogJournal::add(const SegmentWrite& write) {
   const std::optional<uint64_t> frame = mayAdd(write) ? journal.add(*this, entry) : std::nullopt;
   isNew_ = false;
   if (!frame) {
-    log_.home.figures.bypassedBytes += write.bytes;
+    log_.home->figures.bypassedBytes += write.bytes;
     return false;
   }
   coversCreation_ |= !isListed;
@@ -52,7 +57,7 @@ bool LogJournal::add(const SegmentWrite& write) {
 }
 
 Offset LogJournal::extend(Offset syncedEnd) {
-  const uint64_t written = log_.home.journal.progress().written;
+  const uint64_t written = log_.home->journal.progress().written;
   Offset end = std::max(journaledEnd_, syncedEnd);
   auto entry = pending_.begin();
   for (; entry != pending_.end(); ++entry) {
@@ -81,7 +86,7 @@ void LogJournal::endSync(Offset syncedEnd) {
   if (hasFailed()) return;
   awaitsSync_ = false;
   if (std::exchange(syncedEntries_, syncingEntries_) == syncingEntries_) return;
-  ShardJournal& journal = log_.home.journal;
+  ShardJournal& journal = log_.home->journal;
   if (!hasUnsynced()) {
     journal.noteSynced(*this);
     journaledEnd_ = Offset(0);  // the synced end has caught up, and a truncation may lower it
@@ -94,7 +99,7 @@ void LogJournal::endSync(Offset syncedEnd) {
 
 void LogJournal::advance() {
   log_.durability.advanceDurable();
-  const Journal::Progress progress = log_.home.journal.progress();
+  const Journal::Progress progress = log_.home->journal.progress();
   const std::optional<Offset> before = liveFrom_;
   auto release = releases_.begin();
   for (; release != releases_.end(); ++release) {
@@ -106,16 +111,16 @@ void LogJournal::advance() {
   if (liveFrom_ != before) log_.start.dropSegmentsBelowStart();
 }
 
-bool LogJournal::isWaiting() const { return !releases_.empty() || last_.frame > log_.home.journal.progress().written; }
+bool LogJournal::isWaiting() const { return !releases_.empty() || last_.frame > log_.home->journal.progress().written; }
 
 // A log that is being removed is not told when its directory goes offline.
-bool LogJournal::hasFailed() const { return log_.offline() || log_.home.offline; }
+bool LogJournal::hasFailed() const { return log_.offline() || log_.home->offline; }
 
 void LogJournal::requestSync() { log_.durability.requestSyncLater(); }
 
 Co<void> LogJournal::releaseAll() {
   if (hasUnsynced()) log_.durability.requestSync();
-  while (liveFrom_ && !hasFailed() && !log_.isClosing()) co_await log_.home.shard.after(kReleasePoll);
+  while (liveFrom_ && !hasFailed() && !log_.isClosing()) co_await log_.home->shard.after(kReleasePoll);
 }
 
 }  // namespace mq::storage

@@ -44,6 +44,8 @@ class LogJournal {
   void endSync(Offset syncedEnd);
 
   Offset voidEnd() const { return liveFrom_.value_or(Offset(INT64_MAX)); }
+  bool isVoid() const { return !liveFrom_ && !isWaiting(); }
+  void changeJournal();  // to that of the log's new disk; isVoid() was true
   // Syncs the log and waits until no entry is live. Ends early if the log goes offline or the node stops.
   Co<void> releaseAll();
 
@@ -72,7 +74,7 @@ class LogJournal {
   bool mayAdd(const SegmentWrite& write) const;
 
   LogParts& log_;
-  const uint64_t key_;
+  uint64_t key_;
   std::vector<Entry> pending_;  // that extend() has not counted yet
   Offset journaledEnd_{0};
   std::vector<Release> releases_;   // not yet durable

@@ -33,8 +33,11 @@ struct LogTail::Tails {
 
 LogTail::LogTail(LogParts& log) : log_(log) {}
 
-LogTail::~LogTail() {
+LogTail::~LogTail() { drop(); }
+
+void LogTail::drop() {
   for (const auto& file : files()) file->end();
+  if (tails_) tails_->held.clear();
 }
 
 std::vector<std::shared_ptr<TailFile>> LogTail::files() const {
@@ -52,8 +55,9 @@ bool LogTail::isWriting() const { return tails_ && tails_->isWriting; }
 // --- appending
 
 bool LogTail::isBusy(uint64_t bytes) {
-  const size_t blockBytes = log_.home.tails->blockBytes();
-  const Instant now = log_.home.shard.now();
+  if (!log_.home->tails) return false;  // the log has moved to a disk without a journal
+  const size_t blockBytes = log_.home->tails->blockBytes();
+  const Instant now = log_.home->shard.now();
   if (const Duration elapsed = now - windowStart_; elapsed >= kBusyWindow) {
     rate_ = std::exchange(windowWeight_, 0) * 1000 / static_cast<uint64_t>(elapsed / 1ms);
     windowStart_ = now;
@@ -65,9 +69,9 @@ bool LogTail::isBusy(uint64_t bytes) {
 
 // One append that cannot be deferred is seldom the last, and each would wait for the tail.
 bool LogTail::isDeferrable(bool mayDefer) {
-  if (!mayDefer) pausedUntil_ = log_.home.shard.now() + kTailPause;
+  if (!mayDefer) pausedUntil_ = log_.home->shard.now() + kTailPause;
   return mayDefer && log_.settings().durability == config::Durability::fsync &&
-         log_.home.shortage == DiskShortage::none;
+         log_.home->shortage == DiskShortage::none;
 }
 
 bool LogTail::admits(bool mayDefer, uint64_t bytes) {
@@ -85,34 +89,34 @@ void LogTail::append(Segment& active, bool mayDefer, std::span<const Bytes> piec
                      std::span<const BatchMark> batches) {
   uint64_t bytes = 0;
   for (const Bytes piece : pieces) bytes += piece.size();
-  const bool defers = log_.home.tails && isDeferrable(mayDefer) && isBusy(bytes);
+  const bool defers = log_.home->tails && isDeferrable(mayDefer) && isBusy(bytes);
   if (defers && active.tail() == nullptr) begin(active);
   TailFile* file = active.tail();
   if (file == nullptr) return active.append(pieces, batches);
   // Behind unwritten bytes, admits() has made the room.
   active.append(pieces, batches, file->unwrittenBytes() > 0 || (defers && file->makeRoom(bytes)));
-  if (file->unwrittenBytes() >= log_.home.tails->chunkBytes() || (defers && file->isReservationLow()))
+  if (file->unwrittenBytes() >= log_.home->tails->chunkBytes() || (defers && file->isReservationLow()))
     writeSoon(Extent::wholeBlocks);
 }
 
 void LogTail::begin(Segment& active) {
-  TailMemory& memory = *log_.home.tails;
+  TailMemory& memory = *log_.home->tails;
   TailMemory::Seat seat = memory.takeSeat(rate_ >= kFastFrom * memory.blockBytes());
   if (seat == nullptr) return;
   std::shared_ptr<TailFile> file;
   try {
-    file = active.beginTail(log_.home.tails, std::move(seat));
+    file = active.beginTail(log_.home->tails, std::move(seat));
   } catch (const kj::Exception& reason) {  // the append meets any failure of the disk itself
-    pausedUntil_ = log_.home.shard.now() + kTailPause;
+    pausedUntil_ = log_.home->shard.now() + kTailPause;
     if (isDirectIoRefused(reason) && memory.refuseSeats()) {
-      log_.home.shard.log().info("tails-off", "the file system has no direct I/O, so appends are written at once ({})",
-                                 describe(reason));
+      log_.home->shard.log().info("tails-off", "the file system has no direct I/O, so appends are written at once ({})",
+                                  describe(reason));
     }
     return;
   }
   const bool isFirst = !tails_;
   if (isFirst) tails_ = std::make_unique<Tails>();
-  const Instant now = log_.home.shard.now();
+  const Instant now = log_.home->shard.now();
   file->setReaders(now < tails_->readUntil, now < tails_->readBehindUntil);
   tails_->held.push_back({active.base(), std::move(file)});
   if (isFirst) log_.tasks.add(watch());
@@ -120,9 +124,9 @@ void LogTail::begin(Segment& active) {
 
 void LogTail::noteRead(const Segment& segment, uint64_t position) {
   if (!tails_ || tails_->held.empty()) return;
-  const Instant now = log_.home.shard.now();
+  const Instant now = log_.home->shard.now();
   const uint64_t inMemoryFrom = segment.tail() != nullptr ? segment.tail()->memoryBegin() : segment.size();
-  const bool isBehind = position + log_.home.tails->chunkBytes() < inMemoryFrom;
+  const bool isBehind = position + log_.home->tails->chunkBytes() < inMemoryFrom;
   const bool isNews = now >= tails_->readUntil || (isBehind && now >= tails_->readBehindUntil);
   tails_->readUntil = now + kReaderRemembered;
   if (isBehind) tails_->readBehindUntil = tails_->readUntil;
@@ -140,25 +144,25 @@ void LogTail::writeSoon(Extent extent) {
 
 Co<void> LogTail::runWrites() {
   while (const std::optional<Extent> extent = std::exchange(tails_->wanted, std::nullopt)) {
-    if (log_.home.offline || log_.isRemoved()) break;
+    if (log_.home->offline || log_.isRemoved()) break;
     const bool isActive = !log_.segments.empty() && log_.segments.active().segment->tail() != nullptr;
     const bool reserves = isActive && !log_.unusable() && isDeferrable(true) && isBusy(0);
     tails_->hasWrittenChunk |= hasUnwritten();
     try {
-      const bool isReserved = co_await log_.home.shard.run(Pool::sync, [all = files(), extent = *extent, reserves] {
+      const bool isReserved = co_await log_.home->shard.run(Pool::sync, [all = files(), extent = *extent, reserves] {
         for (const auto& file : all) file->writeOut(file == all.back() ? extent : Extent::all);
         return !reserves || all.back()->reserveAhead();
       });
-      if (!isReserved) pausedUntil_ = log_.home.shard.now() + kTailPause;
+      if (!isReserved) pausedUntil_ = log_.home->shard.now() + kTailPause;
     } catch (const kj::Exception& reason) {
-      if (!log_.isRemoved()) log_.home.diskFailed("writing a segment of " + log_.directory, reason);
+      if (!log_.isRemoved()) log_.home->diskFailed("writing a segment of " + log_.directory, reason);
     }
     for (const auto& held : tails_->held) held.file->freeWritten();
     if (tails_->held.size() > 1) endWritten(false);
     if (tails_->held.empty()) break;
     // Appends during the write have asked for another one, which may be too small now.
     const TailFile& last = *tails_->held.back().file;
-    if (tails_->wanted == Extent::wholeBlocks && last.unwrittenBytes() < log_.home.tails->chunkBytes() &&
+    if (tails_->wanted == Extent::wholeBlocks && last.unwrittenBytes() < log_.home->tails->chunkBytes() &&
         !last.isReservationLow())
       tails_->wanted.reset();
     log_.appender.pump();
@@ -175,8 +179,8 @@ void LogTail::writeNow() {
 
 Co<void> LogTail::watch() {
   while (!tails_->held.empty() || tails_->isWriting) {
-    co_await log_.home.shard.after(kTailTick);
-    const Instant now = log_.home.shard.now();
+    co_await log_.home->shard.after(kTailTick);
+    const Instant now = log_.home->shard.now();
     const bool isOver = !isBusy(0) || !isDeferrable(true) || log_.unusable();
     for (const auto& held : tails_->held) {
       held.file->setReaders(now < tails_->readUntil, now < tails_->readBehindUntil);
@@ -212,9 +216,9 @@ void LogTail::endWritten(bool evenActive) {
 }
 
 Co<void> LogTail::end() {
-  while (tails_ && (tails_->isWriting || (hasUnwritten() && !log_.home.offline && !log_.isRemoved()))) {
+  while (tails_ && (tails_->isWriting || (hasUnwritten() && !log_.home->offline && !log_.isRemoved()))) {
     if (hasUnwritten()) writeSoon(Extent::all);
-    co_await log_.home.shard.after(1ms);
+    co_await log_.home->shard.after(1ms);
   }
   if (tails_) endWritten(true);
 }

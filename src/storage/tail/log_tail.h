@@ -33,6 +33,7 @@ class LogTail {
   // For those who open a segment by its path. They call writeOut() on each file first.
   std::vector<std::shared_ptr<TailFile>> files() const;
   void writeNow();  // blocks, for rare work that blocks anyway
+  void drop();      // ends all tails without writing them
   Co<void> end();   // writes and ends all tails; nothing is being appended
 
  private:

@@ -56,6 +56,7 @@ class TailFile final : public File {
   void startSync() override;
 
   const std::string& path() const override { return file_->path(); }
+  DiskIndex disk() const override { return file_->disk(); }
   int descriptor() const override { return file_->descriptor(); }
   void writeBack(uint64_t first, uint64_t end) override { file_->writeBack(first, end); }
   void evict(uint64_t first, uint64_t end) override { file_->evict(first, end); }

@@ -1,0 +1,294 @@
+#include "storage/disks/log_move.h"
+
+#include <algorithm>
+
+#include "storage/directory_files.h"
+#include "storage/file_names.h"
+
+namespace mq::storage {
+namespace {
+
+constexpr uint64_t kMovePieceBytes = 1_MiB;  // also what may be left to copy while appends wait
+constexpr uint64_t kMoveSyncBytes = 8_MiB;   // a larger sync would delay the target's journal
+constexpr Duration kMovePoll = 100ms;
+constexpr Duration kMoveDrainLimit = 10s;
+
+[[noreturn]] void endMove(const std::string& why) {
+  throw kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__, kj::str(why.c_str()));
+}
+
+bool isWorthCopying(const DirectoryEntry& entry) {
+  return !entry.isDirectory && isPartitionFile(entry.name) && !entry.name.ends_with(kDeletedSuffix) &&
+         !entry.name.ends_with(kCleanedSuffix) && !entry.name.ends_with(".tmp");
+}
+
+// Null if retention has deleted it.
+FileRef openIfPresent(FileSystem& files, const std::string& path) try {
+  return files.open(path, OpenMode::read);
+} catch (const kj::Exception&) {
+  if (files.exists(path)) throw;
+  return nullptr;
+}
+
+std::shared_ptr<Buffer> readUpTo(const File& file, uint64_t position, uint64_t length) {
+  auto bytes = std::make_shared<Buffer>(length);
+  bytes->resize(file.read(position, *bytes));
+  return bytes;
+}
+
+template <class Job>
+auto readOn(ShardLogs& disk, Job job) {
+  return disk.failureSignal.unlessRaised(disk.runRetrying(Pool::background, std::move(job)));
+}
+
+}  // namespace
+
+LogMove::LogMove(LogParts& log, ShardLogs& target, Disks::State& disks, const std::optional<Failure>& interruption)
+    : log_(log),
+      source_(*log.home),
+      target_(target),
+      disks_(disks),
+      interruption_(interruption),
+      id_{log.topic, log.name.partition},
+      future_(fmt::format("{}/{}", target.options.path, futureName(id_))),
+      pacedUntil_(target.shard.now()) {}
+
+Co<Result<void>> LogMove::run() {
+  log_.location.enter(LogLocation::Stage::copying);
+  try {
+    co_await copyAll();
+    checkInterrupted();
+  } catch (const kj::Exception& reason) {
+    co_return interruption_.value_or(Failure(Error::kafkaStorageError, describe(reason)));
+  }
+  offsets_ = log_.offsets.current();
+  try {
+    co_return co_await source_.shard.call(
+        0, [&disks = disks_, id = id_, offsets = offsets_] { return disks.commitMove(id, offsets); });
+  } catch (const kj::Exception& reason) {
+    log_.goOffline(describe(reason));  // the next start may take either copy, so neither may change
+    co_return Failure(Error::kafkaStorageError, describe(reason));
+  }
+}
+
+void LogMove::switchToCopy() {
+  if (offsets_) log_.offsets.noteSent(*offsets_);
+  source_.handOver(log_, target_);
+}
+
+Co<void> LogMove::copyAll() {
+  do {
+    co_await restart();
+    co_await copySegments(kMovePieceBytes);
+    co_await copyOtherFiles();
+    if (log_.durability.hasUnsynced()) log_.durability.requestSync();  // so that little is left for drain()
+    co_await copySegments(kMovePieceBytes);
+  } while (wasTruncated());
+  co_await drain();
+  co_await copySegments(0);
+  co_await copyOtherFiles();
+  co_await onTarget([path = future_](FileSystem& files) { files.syncDirectory(path); });
+}
+
+void LogMove::checkInterrupted() const {
+  if (const std::optional<Failure> why = interruption_ ? interruption_ : log_.unusable()) endMove(why->message);
+}
+
+// One that is requested while appends wait has not begun.
+bool LogMove::wasTruncated() const {
+  return !log_.location.isPaused() && (log_.truncation.isRunning() || log_.cleaning.epoch() != epoch_);
+}
+
+Co<void> LogMove::restart() {
+  while (log_.truncation.isRunning() || log_.cleaning.isReplacing() || log_.repair.areNamesHeld()) {
+    co_await pace(0);
+    co_await source_.shard.after(5ms);
+  }
+  log_.cleaning.cancelCleans();
+  epoch_ = log_.cleaning.epoch();
+  segments_.clear();
+  copied_.clear();
+  copiedBytes_ = 0;
+  co_await syncOutput();
+  co_await pace(0);
+  co_await onTarget([path = future_](FileSystem& files) {
+    if (files.exists(path)) removeOwnDirectory(files, path, isPartitionFile);
+    files.makeDirectory(path);
+  });
+}
+
+MoveProgress LogMove::progress() const {
+  const Offset copiedEnd = segments_.empty() ? Offset(0) : segments_.rbegin()->second.offset;
+  return {.copiedBytes = std::min(copiedBytes_, log_.segments.bytes()),
+          .totalBytes = log_.segments.bytes(),
+          .offsetLag = std::max<int64_t>(log_.appender.end() - std::max(copiedEnd, log_.start.offset()), 0)};
+}
+
+// Reports the progress, and waits as long as the rate demands. The rate may change meanwhile.
+Co<void> LogMove::pace(uint64_t bytes) {
+  Shard& shard = source_.shard;
+  for (checkInterrupted(); !log_.location.isPaused(); checkInterrupted()) {
+    const Result<uint64_t> rate =
+        co_await shard.call(0, [&disks = disks_, id = id_, now = progress()] { return disks.noteProgress(id, now); });
+    if (!rate) endMove(rate.failure().message);
+    const Instant due = pacedUntil_ + Duration(static_cast<int64_t>(bytes * 1'000'000'000 / *rate));
+    if (due <= shard.now()) {
+      pacedUntil_ = std::max<Instant>(due, shard.now() - kMovePoll);
+      co_return;
+    }
+    co_await shard.after(std::min<Duration>(due - shard.now(), kMovePoll));
+  }
+}
+
+// --- copying
+
+Co<void> LogMove::copySegments(uint64_t bytesLeftMax) {
+  while (!wasTruncated() && !log_.segments.empty()) {
+    if (!segments_.empty() && !log_.segments.contains(segments_.begin()->first)) {
+      while (!segments_.empty() && !log_.segments.contains(segments_.begin()->first))
+        copiedBytes_ -= segments_.extract(segments_.begin()).mapped().position;
+      co_await copyOtherFiles();  // deletes what retention has deleted
+      continue;
+    }
+    auto next = segments_.empty() ? log_.segments.begin() : log_.segments.find(segments_.rbegin()->first);
+    if (!segments_.empty() && segments_.rbegin()->second.position == next->second.segment->size()) ++next;
+    if (next == log_.segments.end()) break;
+    if (!segments_.empty() && log_.segments.bytes() - copiedBytes_ < bytesLeftMax) break;
+    co_await copyPiece(next->first);
+  }
+}
+
+Co<void> LogMove::copyPiece(Offset base) {
+  const Segment& segment = *log_.segments.at(base).segment;
+  const std::string path = segment.path();
+  const SegmentPlace from = segments_.contains(base) ? segments_.at(base) : SegmentPlace{0, base};
+  auto read = [&files = source_.shard.files(), path, tail = segment.tailFile(), facts = segment.facts(), from,
+               isDense = base >= log_.segments.gapsEnd()] {
+    const FileRef file = tail ? tail : openIfPresent(files, path);
+    if (file == nullptr) return Piece();
+    CheckedPiece checked = checkPiece(*file, facts, from, kMovePieceBytes, isDense);
+    const uint64_t length = checked.damage.empty() ? checked.next.position - from.position : 0;
+    return Piece{readUpTo(*file, from.position, length), std::move(checked)};
+  };
+  const Piece piece = co_await readOn(source_, std::move(read));
+  if (wasTruncated() || !log_.segments.contains(base)) co_return;
+  if (!piece.checked.damage.empty()) {
+    const Damage& damage = piece.checked.damage.front();
+    source_.suspect(log_.name, damage.offsets.first);
+    endMove(fmt::format("{} {}. Move it after its repair; see: mq help recovery", path, damage.problem));
+  }
+  if (piece.bytes == nullptr || from.position + piece.bytes->size() != piece.checked.next.position)
+    endMove(path + " has disappeared or was truncated");
+  co_await write(fileName(base, kLogSuffix), from.position, piece.bytes);
+  segments_[base] = piece.checked.next;
+  copiedBytes_ += piece.bytes->size();
+  co_await pace(piece.bytes->size());
+}
+
+// Also deletes the copies of files that are gone, and gives each copy the time of its source, by which segments age.
+Co<void> LogMove::copyOtherFiles() {
+  if (!log_.appender.hasDirectory()) co_return;
+  // While appends go on, only the files of sealed segments are final.
+  const bool isLast = log_.location.isFrozen();
+  const Offset copying = segments_.empty() ? Offset(0) : segments_.rbegin()->first;
+  const Offset finalBelow = std::min(copying, log_.derived.firstPending().value_or(copying));
+  const std::vector<DirectoryEntry> entries =
+      co_await readOn(source_, [&files = source_.shard.files(), path = log_.directory] { return files.list(path); });
+  std::map<std::string, DirectoryEntry> gone = copied_;
+  for (const DirectoryEntry& entry : entries) {
+    const bool isCopied = gone.erase(entry.name) > 0;
+    const std::optional<OffsetName> name = parseFileName(entry.name);
+    const bool isSegment = name && name->suffix == kLogSuffix;
+    if (!isWorthCopying(entry) || !(isLast || (name && name->base < finalBelow)) || (isSegment && !isCopied)) continue;
+    if (isCopied && copied_[entry.name].size == entry.size && copied_[entry.name].modified == entry.modified) continue;
+    if (!isSegment) co_await copyFile(entry);
+    if (!copied_.contains(entry.name)) continue;
+    copied_[entry.name] = entry;
+    co_await onTarget([path = future_ + "/" + entry.name, time = entry.modified](FileSystem& files) {
+      files.setModified(path, time);
+    });
+  }
+  co_await syncOutput();
+  for (const auto& entry : gone) {
+    const std::optional<OffsetName> name = parseFileName(entry.first);
+    if (name && name->suffix == kLogSuffix && log_.segments.contains(name->base)) continue;
+    copied_.erase(entry.first);
+    co_await onTarget([path = future_ + "/" + entry.first](FileSystem& files) { files.remove(path); });
+  }
+}
+
+Co<void> LogMove::copyFile(DirectoryEntry entry) {
+  for (uint64_t position = 0; position == 0 || position < entry.size; position += kMovePieceBytes) {
+    auto read = [&files = source_.shard.files(), path = log_.path(entry.name), position, left = entry.size - position] {
+      const FileRef file = openIfPresent(files, path);
+      return Piece{file ? readUpTo(*file, position, std::min(left, kMovePieceBytes)) : nullptr, {}};
+    };
+    const Piece piece = co_await readOn(source_, std::move(read));
+    if (piece.bytes == nullptr) co_return;
+    co_await write(entry.name, position, piece.bytes);
+    co_await pace(piece.bytes->size());
+  }
+}
+
+// A file stays open until its sync, or a write-back error could go unreported.
+Co<void> LogMove::write(std::string name, uint64_t position, std::shared_ptr<Buffer> bytes) {
+  if (name != outputName_ || unsyncedBytes_ >= kMoveSyncBytes) co_await syncOutput();
+  if (output_ == nullptr) output_ = std::make_shared<FileRef>();
+  outputName_ = name;
+  unsyncedBytes_ += bytes->size();
+  copied_[name] = {.size = UINT64_MAX};
+  co_await onTarget([output = output_, path = future_ + "/" + name, position, bytes](FileSystem& files) {
+    if (*output == nullptr) *output = files.open(path, OpenMode::create);
+    if ((*output)->size() > position) (*output)->truncate(position);
+    if (!bytes->empty()) (*output)->write(position, Bytes(*bytes));
+  });
+}
+
+Co<void> LogMove::syncOutput() {
+  if (output_ == nullptr) co_return;
+  unsyncedBytes_ = 0;
+  co_await onTarget([output = std::exchange(output_, nullptr), isCold = !log_.location.isPaused()](FileSystem&) {
+    const FileRef file = std::move(*output);
+    file->sync();
+    if (isCold) file->evict(0, file->size());
+  });
+}
+
+Co<void> LogMove::onTarget(std::function<void(FileSystem&)> job) {
+  try {
+    co_await target_.failureSignal.unlessRaised(
+        target_.runRetrying(Pool::sync, [&files = target_.shard.files(), job = std::move(job)] { job(files); }));
+  } catch (const kj::Exception& reason) {
+    if (!isNoSpace(reason)) target_.diskFailed("writing " + future_, reason);
+    throw;
+  }
+}
+
+// --- the pause
+
+// All is synced and listed, no journal entry is live, and no job uses the files.
+bool LogMove::isQuiet() const {
+  const LogDurability& durability = log_.durability;
+  return !durability.hasUnsynced() && !durability.isSyncing() &&
+         durability.isListed() == log_.appender.hasDirectory() && log_.journal.isVoid() && !log_.hasJobs() &&
+         !log_.derived.isWorking() && !log_.repair.areNamesHeld();
+}
+
+Co<void> LogMove::drain() {
+  log_.location.enter(LogLocation::Stage::draining);
+  log_.appender.flush();
+  co_await source_.failureSignal.unlessRaised<void>(log_.tail.end());
+  for (const Instant deadline = source_.shard.now() + kMoveDrainLimit; !isQuiet();) {
+    checkInterrupted();
+    if (source_.shard.now() > deadline)
+      endMove(fmt::format("{} has not completed its writes within {} s; try again", source_.options.path,
+                          kMoveDrainLimit / 1s));
+    if ((log_.durability.hasUnsynced() || log_.journal.hasUnsynced()) && !log_.durability.isSyncing())
+      log_.durability.requestSync();
+    co_await source_.shard.after(1ms);
+  }
+  log_.durability.stopSyncs();
+  log_.location.enter(LogLocation::Stage::frozen);
+}
+
+}  // namespace mq::storage

@@ -1,0 +1,65 @@
+// LogMove: copies the files of one log to another disk, and has the copy committed. Belongs to the log's shard.
+//
+// The copy is the same byte for byte, so all that the log keeps in memory stays valid. Each job uses one of the two
+// disks, so a hung disk takes no thread of the other.
+#pragma once
+#include <map>
+
+#include "storage/damage.h"
+#include "storage/disks/state.h"
+#include "storage/shard_logs.h"
+
+namespace mq::storage {
+
+class LogMove {
+ public:
+  // It ends soon after `interruption` is set.
+  LogMove(LogParts& log, ShardLogs& target, Disks::State& disks, const std::optional<Failure>& interruption);
+
+  // The caller then calls switchToCopy() if it has succeeded, and lets the appends go on.
+  Co<Result<void>> run();
+  void switchToCopy();
+
+ private:
+  struct Piece {
+    std::shared_ptr<Buffer> bytes;  // null: the file is gone
+    CheckedPiece checked;
+  };
+
+  // These throw why the move ends.
+  Co<void> copyAll();
+  Co<void> restart();
+  Co<void> copySegments(uint64_t bytesLeftMax);
+  Co<void> copyPiece(Offset base);
+  Co<void> copyOtherFiles();
+  Co<void> copyFile(DirectoryEntry entry);
+  Co<void> write(std::string name, uint64_t position, std::shared_ptr<Buffer> bytes);
+  Co<void> syncOutput();
+  Co<void> onTarget(std::function<void(FileSystem&)> job);
+  Co<void> drain();
+  Co<void> pace(uint64_t bytes);
+  void checkInterrupted() const;
+
+  bool wasTruncated() const;
+  bool isQuiet() const;
+  MoveProgress progress() const;
+
+  LogParts& log_;
+  ShardLogs &source_, &target_;
+  Disks::State& disks_;
+  const std::optional<Failure>& interruption_;
+  const TopicIdPartition id_;
+  const std::string future_;  // the directory of the copy
+
+  uint64_t epoch_ = 0;                            // of the log's cleaning, when the copy began
+  std::map<Offset, SegmentPlace> segments_;       // how far each is copied
+  uint64_t copiedBytes_ = 0;                      // of them all
+  std::map<std::string, DirectoryEntry> copied_;  // every file of the copy, and its source as it was when last copied
+  std::shared_ptr<FileRef> output_;               // the one with unsynced bytes
+  std::string outputName_;
+  uint64_t unsyncedBytes_ = 0;
+  std::optional<StoredOffsets> offsets_;  // that the target stores
+  Instant pacedUntil_;
+};
+
+}  // namespace mq::storage

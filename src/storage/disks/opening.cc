@@ -1,0 +1,348 @@
+// Disks: what a start finds at the paths of log.dirs, and the disk that replaces a forgotten one.
+#include <algorithm>
+
+#include "storage/disks/state.h"
+#include "storage/text_lines.h"
+
+namespace mq::storage {
+namespace {
+
+// On each disk: a random id of the last run that used it, and where the home was then, in words of one length.
+constexpr std::string_view kStampFile = "last-run";
+constexpr std::string_view kHomeAtMount = " at-mount\n", kHomeInMount = " in-mount\n", kHomeInRoot = " no-mount\n";
+constexpr size_t kDisksFileBytesMax = 1_GiB;
+
+struct FoundAtPath {
+  std::optional<std::string> error;  // it cannot be read
+  bool exists = false;
+  std::optional<DirectoryIdentity> identity;
+  std::optional<ForeignFile> foreign;  // without an identity
+  Mount mount;
+  std::string stamp;
+
+  bool isEmpty() const { return !error && !identity && !foreign; }
+};
+
+std::string_view placeOfHome(FileSystem& files, std::string path) {
+  if (files.exists(path) && files.mountOf(path).isRoot) return kHomeAtMount;
+  while (path.contains('/') && !files.exists(path)) path.erase(path.rfind('/'));
+  return path.contains('/') && files.mountOf(path).device != files.mountOf("/").device ? kHomeInMount : kHomeInRoot;
+}
+
+FoundAtPath inspectPath(FileSystem& files, const Options& options) {
+  FoundAtPath found;
+  found.exists = files.exists(options.path);
+  if (!found.exists) return found;
+  found.mount = files.mountOf(options.path);
+  if (const IdentityFile identity(files, options.path); identity.exists()) {
+    found.identity = identity.read();
+  } else {
+    found.foreign = findForeignFile(files, options);
+  }
+  const std::string stamp = fmt::format("{}/{}", options.path, kStampFile);
+  if (files.exists(stamp)) found.stamp = files.readFile(stamp, 64_KiB);
+  return found;
+}
+
+kj::Promise<FoundAtPath> inspectDisk(DiskParts& disk) {
+  auto job = [&files = *disk.files, options = disk.directory->options] { return inspectPath(files, options); };
+  return disk.directory->failureSignal.unlessRaised(disk.shard->run(Pool::background, std::move(job)))
+      .catch_([](kj::Exception&& reason) { return FoundAtPath{.error = describe(reason)}; });
+}
+
+// One start. Nothing is written before write(), so a refusal changes nothing.
+class Opening {
+ public:
+  explicit Opening(Disks::State& state) : state_(state), home_(*state.disks[kHomeDisk]), owner_(state.owner) {}
+
+  Co<void> run() {
+    readTable();
+    co_await inspect();
+    checkHome();
+    for (const auto& disk : state_.disks) identify(*disk);
+    for (const auto& disk : state_.disks)
+      if (disk->id.isZero() && disk->index != kHomeDisk) matchByPath(*disk);
+    addUnconfigured();
+    co_await write();
+  }
+
+ private:
+  std::string tableText() const {
+    const std::string path = state_.home().path(kDisksFile);
+    return home_.files->exists(path) ? home_.files->readFile(path, kDisksFileBytesMax) : "";
+  }
+
+  void readTable() {
+    text_ = tableText();
+    if (!home_.files->exists(state_.home().path(kDisksFile))) return;
+    Result<DiskTable> table = DiskTable::decode(text_);
+    if (!table) {
+      refuseDirectory(
+          "{}, the list of disks: {}. Make sure that every disk is mounted, then remove only this file; the next start "
+          "rebuilds it",
+          state_.home().path(kDisksFile), table.failure().message);
+    }
+    state_.table = std::move(*table);
+  }
+
+  Co<void> inspect() {
+    for (const std::string& path : state_.options.paths)
+      if (path != home_.path()) state_.addDisk(path);
+    for (const auto& [id, record] : state_.table.disks()) {
+      const Result<DiskParts*> disk = state_.find(record.path);
+      if (!disk || *disk == &home_ || !home_.files->exists(state_.hangs->markPath(id))) continue;
+      if (record.has(DiskRecord::forgotten)) continue;
+      state_.takeOffline(**disk, DiskState::hung,
+                         fmt::format("log directory {} is offline: it did not respond in an earlier run; see: mq help "
+                                     "disk retry",
+                                     record.path));
+    }
+    std::vector<kj::Promise<FoundAtPath>> looks;
+    for (const auto& disk : state_.disks) looks.push_back(inspectDisk(*disk));
+    for (auto& look : looks) found_.push_back(co_await look);
+  }
+
+  void checkHome() const {
+    const FoundAtPath& home = found_[kHomeDisk];
+    if (home.error) refuseDirectory("{}", *home.error);
+    if (home.foreign) refuseForeignFile(home_.path(), *home.foreign);
+    if (home.identity && home.identity->role == DiskRole::other) {
+      refuseDirectory(
+          "{} is one of several disks of node {}, but not the one with its metadata. Set data.dir to that one, and "
+          "name the disks in log.dirs",
+          home_.path(), home.identity->node);
+    }
+    const std::string_view place = placeOfHome(*home_.files, home_.path());
+    if (home.identity || place == kHomeAtMount) return;
+    for (const FoundAtPath& other : found_) {
+      if (!other.stamp.ends_with(kHomeAtMount) && !(other.stamp.ends_with(kHomeInMount) && place == kHomeInRoot))
+        continue;
+      refuseDirectory(
+          "{} is empty and has no disk mounted, but the metadata of this node was on a mounted disk. Mount that disk "
+          "or "
+          "its replacement. To start without it, remove the file {} from each disk",
+          home_.path(), kStampFile);
+    }
+  }
+
+  void identify(DiskParts& disk) {
+    const FoundAtPath& found = found_[disk.index];
+    disk.mount = found.mount;
+    if (found.foreign && found.foreign->isKafkas) refuseForeignFile(disk.path(), *found.foreign);
+    if (!found.identity) return;
+    const DirectoryIdentity& identity = *found.identity;
+    checkOwner(disk.path(), identity, owner_);
+    if (!identity.clusterId.isZero()) owner_.clusterId = identity.clusterId;
+    if (const DiskParts* same = state_.find(identity.directoryId)) {
+      refuseDirectory("{} and {} are the same disk, or one is a copy of the other. Remove one of them from log.dirs",
+                      same->path(), disk.path());
+    }
+    if (disk.index != kHomeDisk && identity.role != DiskRole::other) {
+      refuseDirectory("{} holds the metadata of node {}, but data.dir (or metadata.log.dir) is {}. Set it to {}",
+                      disk.path(), identity.node, home_.path(), disk.path());
+    }
+    disk.id = identity.directoryId;
+    if (isForgotten(disk.id)) return setMissing(disk, "");
+    isStale_ |= found.stamp != found_[kHomeDisk].stamp;
+  }
+
+  bool isForgotten(const Uuid& id) const {
+    const auto at = state_.table.disks().find(id);
+    return at != state_.table.disks().end() && at->second.has(DiskRecord::forgotten);
+  }
+
+  // The disk that should be at a path without one. If the path's own disk is elsewhere, that is the one it displaced.
+  Uuid expectedAt(const std::string& path) const {
+    Uuid forgotten;
+    std::string last = path;
+    for (size_t step = 0; step < state_.disks.size(); ++step) {
+      const DiskParts* elsewhere = nullptr;
+      for (const auto& [id, record] : state_.table.disks()) {
+        if (record.path != last) continue;
+        if (const DiskParts* found = state_.find(id)) {
+          elsewhere = found;
+        } else if (!record.has(DiskRecord::forgotten)) {
+          return id;
+        } else if (forgotten.isZero() || record.has(DiskRecord::mountPoint)) {
+          forgotten = id;
+        }
+      }
+      if (elsewhere == nullptr) break;
+      last = elsewhere->path();
+    }
+    return forgotten;
+  }
+
+  void matchByPath(DiskParts& disk) {
+    const FoundAtPath& found = found_[disk.index];
+    disk.id = expectedAt(disk.path());
+    if (disk.id.isZero()) {
+      if (found.error) refuseDirectory("{}. Repair this new entry of log.dirs, or remove it", *found.error);
+      if (found.foreign) refuseForeignFile(disk.path(), *found.foreign);
+      return;
+    }
+    setMissing(disk, found.error       ? *found.error
+                     : !found.exists   ? "the path does not exist; is the disk mounted?"
+                     : found.isEmpty() ? "the path is empty; is the disk mounted?"
+                                       : "the path holds other files; is the disk mounted?");
+  }
+
+  void setMissing(DiskParts& disk, std::string_view why) {
+    if (!isForgotten(disk.id)) {
+      return state_.takeOffline(disk, DiskState::missing,
+                                fmt::format("log directory {} is missing: {}", disk.path(), why));
+    }
+    state_.takeOffline(disk, DiskState::forgotten, fmt::format("log directory {} was forgotten", disk.path()));
+    disk.state = DiskState::forgotten;  // also if it hangs
+  }
+
+  void addUnconfigured() {
+    const std::map<Uuid, DiskRecord> known = state_.table.disks();
+    for (const auto& [id, record] : known) {
+      if (state_.find(id) != nullptr) continue;
+      if (state_.table.countOn(id) == 0) {
+        if (!record.has(DiskRecord::wasAway)) state_.table.eraseDisk(id);
+        continue;
+      }
+      DiskParts& disk = state_.addDisk(record.path);
+      disk.id = id;
+      disk.isConfigured = false;
+      setMissing(disk, "it has replicas, but no path of log.dirs leads to it");
+    }
+  }
+
+  Co<void> write() {
+    const FoundAtPath& found = found_[kHomeDisk];
+    const bool hadSeveral = found.identity && found.identity->role == DiskRole::home;
+    if (text_.empty() && hadSeveral && state_.disks.size() == 1)
+      refuseDirectory("{} is one of several disks, and its file {} is missing. Name all disks in log.dirs",
+                      home_.path(), kDisksFile);
+    state_.home().claim(owner_);
+    if (tableText() != text_) refuseDirectory("{} was in use by another process; try again", home_.path());
+    home_.id = state_.home().directoryId;
+    state_.runStamp = fmt::format("{}{}", state_.shard.random().uuid(), placeOfHome(*home_.files, home_.path()));
+    std::vector<kj::Promise<void>> loading;
+    for (const auto& disk : state_.disks) loading.push_back(state_.load(*disk));
+    for (auto& promise : loading) co_await promise;
+    for (const auto& disk : state_.disks) {
+      const bool isNeeded = disk->id.isZero() || disk->index == kHomeDisk;
+      if (isNeeded && !disk->isOnline()) refuseDirectory("{}", disk->directory->offline.value_or(""));
+    }
+    state_.isAltered = isStale_ || (hadSeveral && text_.empty());
+    if (isStale_)
+      state_.shard.log().warning("directory-altered",
+                                 "a disk has missed a run of this node, so the last stop counts as unclean");
+    co_await state_.adoptCopies();
+    co_await state_.stored();
+    state_.isSeveral = state_.disks.size() > 1;
+    state_.home().identity->setRole(state_.isSeveral ? DiskRole::home : DiskRole::only);
+    if (state_.table.disks().size() == 1) {
+      for (const std::string_view name : {kStampFile, kDisksFile})
+        if (home_.files->exists(state_.home().path(name))) home_.files->remove(state_.home().path(name));
+    }
+    warnOfSharedSpace();
+  }
+
+  void warnOfSharedSpace() const {
+    std::map<uint64_t, std::string> first;
+    for (const auto& disk : state_.disks) {
+      if (!disk->isOnline() || !disk->isConfigured || disk->mount.device == 0) continue;
+      if (const auto [at, isFirst] = first.emplace(disk->mount.device, disk->path()); !isFirst) {
+        state_.shard.log().warning("config-notice", "{} and {} are on one file system, so they fill and fail together",
+                                   at->second, disk->path());
+      }
+    }
+  }
+
+  Disks::State& state_;
+  DiskParts& home_;
+  DirectoryOwner owner_;
+  std::string text_;                // of the table
+  std::vector<FoundAtPath> found_;  // by index, for the home and log.dirs
+  bool isStale_ = false;
+};
+
+}  // namespace
+
+Co<void> Disks::State::open() {
+  if (isOpen) co_return;
+  tasks.add(watchHangs());
+  Opening opening(*this);
+  co_await opening.run();
+  isOpen = true;
+  checkDisksLeft();
+  if (offline) refuseDirectory("{}", *offline);
+}
+
+// Opens a disk on its own threads, and enters it in the table. One without an id is formatted.
+Co<void> Disks::State::load(DiskParts& disk) {
+  LogDirectory::State& directory = *disk.directory;
+  DirectoryOwner ofHome{.clusterId = std::nullopt, .node = owner.node, .joins = true};
+  if (!home().clusterId.isZero()) ofHome.clusterId = home().clusterId;
+  auto job = [&directory, ofHome, isHome = disk.index == kHomeDisk] {
+    if (!isHome) directory.claim(ofHome, DiskRole::other);
+    directory.load();
+    return directory.shard.files().mountOf(directory.options.path);
+  };
+  try {
+    if (disk.isOnline()) {
+      disk.mount = co_await directory.failureSignal.unlessRaised(disk.shard->run(Pool::background, std::move(job)));
+      disk.id = directory.directoryId;
+      disk.isLoaded = true;
+      hangs->watch(disk.index, disk.files, disk.path(), disk.id);
+      directory.startTasks();
+    }
+  } catch (const kj::Exception& reason) {
+    if (disk.isOnline()) directory.lock = nullptr;  // the job has ended
+    takeOffline(disk, DiskState::missing,
+                fmt::format("log directory {} cannot be opened: {}", disk.path(), describe(reason)));
+  }
+  if (disk.id.isZero()) co_return;
+  table.setDisk(disk.id, {disk.path(), table.disks().contains(disk.id) ? table.disks().at(disk.id).flags : uint8_t{0}});
+  if (disk.isOnline()) {
+    table.setFlag(disk.id, DiskRecord::mountPoint, disk.mount.isRoot);
+  } else {
+    table.setFlag(disk.id, DiskRecord::wasAway, true);
+  }
+}
+
+// In place, so that it needs no space. Without it, the next start counts as unclean.
+Co<void> Disks::State::stamp(DiskParts& disk) {
+  LogDirectory::State& directory = *disk.directory;
+  auto job = [&files = *disk.files, path = directory.path(kStampFile), text = runStamp] {
+    const FileRef file = files.open(path, OpenMode::create);
+    file->write(0, asBytes(text));
+    file->sync();
+  };
+  try {
+    co_await directory.failureSignal.unlessRaised(directory.runRetrying(Pool::sync, std::move(job)));
+  } catch (const kj::Exception& reason) {
+    if (!isNoSpace(reason)) directory.fail("writing " + directory.path(kStampFile), reason);
+  }
+}
+
+// An unmounted disk leaves an empty directory too. So a mount point is replaced only by a mount point.
+Co<void> Disks::State::awaitReplacement(DiskParts& forgotten) {
+  const bool needsMount = table.disks().at(forgotten.id).has(DiskRecord::mountPoint);
+  for (Duration pause = 1s; forgotten.isConfigured; pause *= 2) {
+    DiskParts& disk = addDisk(forgotten.path());
+    disk.isAttached = disk.isConfigured = false;
+    for (bool isReady = false; !isReady && disk.isOnline();) {
+      co_await shard.after(pause);
+      const FoundAtPath found = co_await inspectDisk(disk);
+      if (isClosing) co_return;
+      isReady = found.exists && found.isEmpty() && (found.mount.isRoot || !needsMount);
+    }
+    co_await load(disk);
+    if (!disk.isLoaded) continue;
+    disk.outside->tune(tuning.directory);
+    co_await stamp(disk);
+    co_await storedOrFailed();
+    co_await tellShards(disk.index);
+    disk.isAttached = disk.isConfigured = true;
+    forgotten.isConfigured = false;
+    shard.log().info("disk-added", "{} is a new disk", disk.path());
+  }
+}
+
+}  // namespace mq::storage

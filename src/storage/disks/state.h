@@ -1,0 +1,125 @@
+// What Disks keeps on shard 0. Other shards reach it by calls to that shard. Inside storage/ only.
+#pragma once
+#include <deque>
+#include <map>
+#include <memory>
+#include <set>
+
+#include "runtime/disk_shard.h"
+#include "storage/disks.h"
+#include "storage/disks/hang_watch.h"
+#include "storage/disks/table.h"
+#include "storage/log_directory_state.h"
+
+namespace mq::storage {
+
+// A disk that is missing has all of these too, and its directory is offline.
+struct DiskParts {
+  DiskIndex index = 0;
+  std::shared_ptr<WatchedFiles> files;  // both null on a node with one directory
+  std::unique_ptr<DiskShard> shard;
+  std::unique_ptr<LogDirectory> outside;
+  LogDirectory::State* directory = nullptr;  // the inside of that
+
+  Uuid id;
+  DiskState state = DiskState::online;
+  bool isConfigured = true;
+  bool isAttached = true;  // every shard knows it
+  bool isLoaded = false;   // until then, a pool may be using `directory`
+  Mount mount;
+  std::deque<Instant> placements;  // of the last hour
+
+  const std::string& path() const { return directory->options.path; }
+  bool isOnline() const { return state == DiskState::online; }
+};
+
+struct MoveProgress {
+  uint64_t copiedBytes = 0, totalBytes = 0;
+  int64_t offsetLag = 0;
+};
+
+struct Disks::State {
+  State(Shard& shard0, DisksOptions given, DirectoryOwner ownedBy);
+
+  // --- disks.cc: the disks, their table and their failures
+  DiskParts& addDisk(const std::string& path);
+  LogDirectory::State& home() const { return *disks[kHomeDisk]->directory; }
+  DiskParts* find(const Uuid& id) const;
+  Result<DiskParts*> find(const std::string& path) const;
+  bool isShown(const DiskParts& disk) const;
+  Co<void> stored();          // resolves when the table's changes so far are durable. They stay pending if it rejects
+  Co<void> storedOrFailed();  // the same, but it rejects only once the home is offline
+  Co<void> writeTable();
+  void takeOffline(DiskParts& disk, DiskState state, const std::string& reason);
+  void wentOffline(DiskParts& disk);
+  void checkDisksLeft();
+  Co<void> watchHangs();
+  Co<void> closeFiles(DiskParts& disk);
+  Co<void> tellShards(DiskIndex disk);
+  Co<Result<void>> forget(std::string path);
+  Co<Result<void>> retry(std::string path);
+  Co<void> adopt(Uuid cluster);
+  Co<void> close();
+
+  // --- opening.cc
+  Co<void> open();
+  Co<void> load(DiskParts& disk);
+  Co<void> stamp(DiskParts& disk);
+  Co<void> awaitReplacement(DiskParts& forgotten);
+
+  // --- copies.cc: copies that the table does not name
+  Co<void> adoptCopies();
+  Removal removalOfCopy(const DiskParts& disk, const TopicIdPartition& id, Removal otherwise) const;
+  Co<void> settleUnknown(RemovalOf removalOf);
+  Co<void> settleDisk(DiskParts& disk, RemovalOf removalOf);
+
+  // --- placement.cc
+  bool isCordoned(const DiskParts& disk) const;
+  bool takesReplicas(const DiskParts& disk) const;
+  DiskParts* choose(const TopicIdPartition& id, const TopicPartition& name);
+  bool hasRoomForRefill(uint64_t bytes) const;
+  // Where a log is to be opened. nullopt: in the home, and it must be placed before it gets files.
+  Co<std::optional<DiskIndex>> locate(TopicPartition name, TopicId topic, uint32_t onShard, WasDeleted wasDeleted);
+  Co<Result<DiskIndex>> place(TopicPartition name, TopicId topic);
+  Co<void> erase(TopicIdPartition id);
+  Co<std::vector<ReplicaOnDisk>> replicas();
+
+  // --- moves.cc
+  Co<Result<void>> requestMove(TopicIdPartition id, std::string path);
+  void startMoves();
+  Co<void> runMove(TopicIdPartition id);
+  Co<Result<void>> copyAndCommit(MoveStatus move);
+  Co<void> removeSpare(MoveStatus move);
+  Result<uint64_t> noteProgress(const TopicIdPartition& id, MoveProgress progress);  // bytes per second, or why to stop
+  // `offsets` is unset for a log without files. It rejects only if the home has failed, and the outcome is unknown.
+  Co<Result<void>> commitMove(TopicIdPartition id, std::optional<StoredOffsets> offsets);
+
+  Shard& shard;
+  const DisksOptions options;
+  const DirectoryOwner owner;
+  bool isSeveral = false;
+  DisksTuning tuning;
+  std::vector<std::unique_ptr<DiskParts>> disks;  // by index; it grows at run time only after settleUnknown()
+  std::vector<ShardDisks*> members;               // by shard; null: none
+  std::unique_ptr<HangWatch> hangs;
+  std::string runStamp;  // what each disk gets in this run
+  bool isOpen = false, isAltered = false, isSettled = false, isClosing = false;
+  std::optional<std::string> offline;
+  kj::Own<kj::PromiseFulfiller<std::string>> offlineWaiter;
+
+  DiskTable table;
+  std::vector<kj::Own<kj::PromiseFulfiller<void>>> tableWaiters;
+  bool isWritingTable = false;
+
+  struct OpenLog {
+    TopicPartition name;
+    uint32_t shard = 0;
+  };
+  std::map<TopicIdPartition, OpenLog> openLogs;
+  std::set<TopicIdPartition> placing;                    // their entries may still be taken back
+  std::map<TopicIdPartition, DiskIndex> requestedDisks;  // for logs that have none yet
+  std::map<TopicIdPartition, MoveStatus> queuedMoves, runningMoves, failedMoves;
+  Tasks tasks;
+};
+
+}  // namespace mq::storage
