@@ -34,7 +34,7 @@ class ApplyModule final : public Module {
   using Module::Module;
 
   Co<void> build() override {
-    hadPartitions_ = !node_.directory().partitions().empty();
+    hadPartitions_ = node_.disks->partitionCount() > 0;
     co_return;
   }
 

@@ -84,7 +84,7 @@ class MetadataModule final : public Module {
     for (ShardBase* base : node_.shards) feeds.push_back(&base->feed);
     // Partitions without the metadata that names them mean an incomplete restore. The directory's age does not tell,
     // because the very first start may have been killed before it created the metadata log.
-    const bool hasPartitions = !node_.directory().partitions().empty();
+    const bool hasPartitions = node_.disks->partitionCount() > 0;
     const bool hasJoined = node_.isClustered() && !node_.directory().clusterId().isZero();
     node_.controller =
         kj::heap<controller::Controller>(node_.first,

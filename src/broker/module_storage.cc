@@ -36,13 +36,13 @@ class StorageModule final : public Module {
   using Module::Module;
 
   Co<void> build() override {
-    co_await node_.buildOnShards(node_.logs, [this, &directory = node_.directory()](Shard& shard, ShardBase& base) {
+    co_await node_.buildOnShards(node_.logs, [this, &disks = *node_.disks](Shard& shard, ShardBase& base) {
       if (shard.index() == 0) {
         base.conditions.add([this](ConditionReport& report) {
           if (isCleanupPaused_) report.add(ConditionId::cleanupPaused, "broker {}", node_.id);
         });
       }
-      auto logs = std::make_unique<storage::LogShard>(shard, directory);
+      auto logs = std::make_unique<storage::LogShard>(shard, disks);
       base.gauges.add([&logs = *logs](auto& shown, auto& ofDirectory) { showLogs(logs, shown, ofDirectory); });
       return logs;
     });
@@ -61,7 +61,7 @@ class StorageModule final : public Module {
   }
 
   Co<void> serve() override {
-    co_await node_.directory().settleUnknown([this](const TopicIdPartition& id, bool isListed) {
+    co_await node_.disks->settleUnknown([this](const TopicIdPartition& id, bool isListed) {
       const metadata::Image& image = *node_.controller->image();
       const metadata::Partition* partition = image.partition(id);
       // A replica that was not opened from these files has them under another name.
@@ -81,7 +81,8 @@ class StorageModule final : public Module {
   void applySettings(const metadata::Image& image) {
     const config::BrokerConfig config = controller::configOf(node_.id, node_.options.config, image);
     isCleanupPaused_ = config.settings().cleanupPaused;
-    node_.directory().tune(storageTuning(config.settings(), node_.first.count()));
+    node_.disks->tune({storageTuning(config.settings(), node_.first.count()), config.settings().cordonedLogDirs.items,
+                       static_cast<uint64_t>(config.settings().logDirMoveBytesPerSecond)});
   }
 
   std::unique_ptr<RollbackGuard> guard_;

@@ -38,18 +38,20 @@ class Node::Impl {
     }
     const uint64_t descriptors = node_.options.process ? node_.options.process().maxDescriptors : 0;
     const bool takesIdFromMetadata = node_.isClustered() || !node_.settings.clusterId.empty();
-    node_.openDirectory.emplace(first,
-                                storageOptions(node_.settings, node_.options.dataDirectory, first.count(), descriptors),
-                                storage::DirectoryOwner{std::nullopt, node_.id, takesIdFromMetadata});
+    storage::DisksOptions disks{storageOptions(node_.settings, node_.options.dataDirectory, first.count(), descriptors),
+                                node_.settings.logDirs.items, durationOfMs(node_.settings.logDirFailureTimeoutMs)};
+    node_.disks = std::make_unique<storage::Disks>(
+        first, std::move(disks), storage::DirectoryOwner{std::nullopt, node_.id, takesIdFromMetadata});
   }
 
   Co<Serving> start(std::function<void(RecoveryProgress)> progress) {
+    if (!node_.disks->isOpen()) co_await node_.disks->open();
     storage::LogDirectory& directory = node_.directory();
     Serving serving;
     serving.node = node_.id;
     serving.modules = names_;
     for (const plugin::PluginInfo& info : node_.options.plugins->describe()) serving.plugins.push_back(info.name);
-    serving.wasClean = directory.wasClean();
+    serving.wasClean = node_.disks->wasClean();
     serving.newDirectory = directory.isNew();
     node_.onProgress = std::move(progress);
     checkHoldsNothing();
@@ -69,7 +71,7 @@ class Node::Impl {
     node_.phase = Phase::joining;
     co_await inOrder(&Module::join);
     serving.clusterId = node_.controller->image()->clusterId();
-    directory.adopt(serving.clusterId);
+    co_await node_.disks->adopt(serving.clusterId);
     if (const std::string& given = node_.settings.clusterId; !given.empty() && given != serving.clusterId.toString())
       shard().log().warning("config-notice", "cluster.id {} is ignored: this cluster already has the ID {}", given,
                             serving.clusterId);
@@ -83,7 +85,7 @@ class Node::Impl {
   }
 
   Co<bool> stop() {
-    const bool recovered = node_.hasServed || node_.directory().wasClean();
+    const bool recovered = node_.hasServed || (node_.disks->isOpen() && node_.disks->wasClean());
     // A cancelled start may have left calls on other shards. Their results arrive before these do.
     if (!node_.hasServed) co_await node_.onShards(node_.shards, [](ShardBase&) {});
     co_await inOrder(&Module::leave);
@@ -92,21 +94,16 @@ class Node::Impl {
     node_.options.plugins->stop();
     co_await inReverse(&Module::drain);
     co_await inReverse(&Module::close);
-    co_await node_.directory().close();
-    co_return recovered && !node_.directory().offlineReason();
+    co_await node_.disks->close();
+    co_return recovered && !node_.disks->offlineReason();
   }
 
   kj::Promise<std::string> failed() {
     auto metadata = node_.controller->failed().then(
         [](kj::Exception&& exception) { return std::string(exception.getDescription().cStr()); });
-    if (!node_.isClustered()) return metadata;
+    if (!node_.isClustered() && !node_.disks->isSeveral()) return metadata;
     // Others hold what is here: they get its leaderships, and a restart gets what it missed from them.
-    auto disk = kj::newPromiseAndFulfiller<std::string>();
-    diskFailed_ = kj::mv(disk.fulfiller);
-    if (const auto& reason = node_.directory().offlineReason()) diskFailed_->fulfill(std::string(*reason));
-    if (!node_.logs.empty())
-      node_.logs[0]->onOffline([this](const std::string& reason) { diskFailed_->fulfill(std::string(reason)); });
-    return metadata.exclusiveJoin(kj::mv(disk.promise));
+    return metadata.exclusiveJoin(node_.disks->whenOffline());
   }
 
   Duration stopWithin() const { return durationOfMs(node_.settings.shutdownTimeoutMs); }
@@ -124,7 +121,7 @@ class Node::Impl {
 
   // What lies here would be served by nobody, and its replicas would be missing without a word.
   void checkHoldsNothing() {
-    if (size_t count = node_.directory().partitions().size(); !node_.settings.roles.broker && count > 0)
+    if (size_t count = node_.disks->partitionCount(); !node_.settings.roles.broker && count > 0)
       kj::throwFatalException(KJ_EXCEPTION(
           FAILED,
           fmt::format("{} holds {}, which a node without the role broker does not serve: start it as a broker, move "
@@ -143,7 +140,6 @@ class Node::Impl {
   NodeParts node_;
   std::vector<std::string> names_;
   Modules modules_;
-  kj::Own<kj::PromiseFulfiller<std::string>> diskFailed_;
 };
 
 // The parts of the other shards live until all loops have stopped, and use what is here: so it goes last.

@@ -61,7 +61,7 @@ Co<void> Watchdog::run() {
     controller::Vitals vitals = judge();
     if (vitals.pace == Pace::stalled && node_.controller->vitals().pace != Pace::stalled)
       node_.first.log().error("node-stalled", "node {} is stalled: {}", node_.id, vitals.cause);
-    vitals.shortage = node_.directory().shortage();
+    vitals.shortage = node_.disks->shortage();
     node_.controller->setVitals(std::move(vitals));
   }
 }

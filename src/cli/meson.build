@@ -64,7 +64,7 @@ cli_sources = files(
   'flag_values.cc',
   'formats/input_warnings.cc',
   'guesses.cc',
-  'health_file.cc',
+  'health_file.cc', 'log_directories.cc',
   'json_output.cc',
   'kcat/kcat.cc',
   'kcat/kcat_list.cc',

@@ -22,6 +22,7 @@
 #include "cli/dev_directory.h"
 #include "cli/health_file.h"
 #include "cli/json_output.h"
+#include "cli/log_directories.h"
 #include "cli/output.h"
 #include "cli/small_files.h"
 #include "config/broker_settings.h"
@@ -192,7 +193,7 @@ ServeConfig loadConfig(const Arguments& arguments, const std::string& temporary)
       input.environment.emplace_back(entry.substr(0, equals), entry.substr(equals + 1));
   }
   // A file or a variable may name the data of a real node, so only another flag overrides this.
-  if (arguments.has("dev")) input.flags.push_back({"data.dir", temporary, "--dev"});
+  if (arguments.has("dev")) input.flags = {{"data.dir", temporary, "--dev"}, {"log.dirs", "", "--dev"}};
   for (const FlagSetting& row : kFlagSettings) {
     const auto& given = arguments.all(row.flag);
     if (given.empty()) continue;
@@ -216,7 +217,9 @@ ServeConfig loadConfig(const Arguments& arguments, const std::string& temporary)
   ServeConfig loaded{.config = loadOrComplain(input)};
   loaded.lowered = budgetsWithinLimits(loaded.config);
   input.flags.insert(input.flags.end(), loaded.lowered.begin(), loaded.lowered.end());
-  if (!loaded.lowered.empty()) loaded.config = loadOrComplain(input);
+  const std::vector<config::Given> paths = resolveLogDirectories(loaded.config);
+  input.flags.insert(input.flags.end(), paths.begin(), paths.end());
+  if (!loaded.lowered.empty() || !paths.empty()) loaded.config = loadOrComplain(input);
   if (arguments.has("dev")) {
     loaded.ifPortTaken = withDevApi(input, loaded.config, "127.0.0.1:0");
     loaded.config =

@@ -420,6 +420,7 @@ BrokerSettings BrokerConfig::resolve() const {
       if (row != nullptr && row->change == Change::live) (void)assign(*row, value, ownerOf(*row, settings));
     }
   }
+  if (!settings.logDirs.items.empty() && !isSet("data.dir")) settings.dataDir = settings.logDirs.items.front();
   // This setting asks for security even if it is given with its default value.
   if (settings.security.protocols.empty() && isSet("sasl.enabled.mechanisms")) mapListenersByName(settings);
   return settings;
@@ -442,6 +443,7 @@ std::vector<Entry> BrokerConfig::describe() const {
       entry.where = first.where;
       // A list keeps the order in which it was given.
       entry.value = first.name == row.name ? first.value : row.field->print(ownerOf(row, settings));
+      if (row.name == "log.dirs" && entry.value.empty()) entry.value = settings.dataDir;
       if (row.secret) entry.value.clear();
       entries.push_back(std::move(entry));
     }

@@ -61,6 +61,11 @@ struct BrokerSettings {
   std::string clusterName;
   std::string clusterId;  // empty: the stored one, or a random one at the first start
   std::string dataDir = "./mq-data";
+  Words logDirs;  // empty: dataDir alone
+  Words cordonedLogDirs;
+  int64_t logDirFailureTimeoutMs = 30000;
+  int64_t logDirRefillDelayMs = 600000;
+  int64_t logDirMoveBytesPerSecond = INT64_MAX;
   int32_t shards = 0;  // 0: one per processor
   int64_t shutdownTimeoutMs = 30000;
   LogDetail logDetail = LogDetail::info;

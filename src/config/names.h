@@ -100,7 +100,6 @@ inline constexpr std::pair<std::string_view, std::string_view> kKafkaEquivalents
     {"process.roles", "roles"},
     {"broker.id", "node.id"},
     {"log.dir", "data.dir"},
-    {"log.dirs", "data.dir"},
     {"controller.quorum.voters", "controllers"},
 };
 // mq's name for a key of Kafka's that has another name here; otherwise empty.

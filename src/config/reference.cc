@@ -98,7 +98,7 @@ name, except one that ends in .toml, is recognized by Kafka's keys. It may also 
 Settings that it does not contain get mq's defaults; for example, auto.create.topics.enable is false.
 
 - process.roles is roles, and broker.id is node.id.
-- log.dirs and log.dir are data.dir. mq uses one directory, and it does not read Kafka's data.
+- One directory in log.dirs or log.dir is data.dir. With several, metadata.log.dir is. mq does not read Kafka's data.
 - controller.quorum.voters is controllers. controller.quorum.bootstrap.servers is accepted if it lists only this node.
 - The first listener in controller.listener.names is peer.listen. A node without such a listener uses port 9093 of its
   advertised host, unless peer.listen is set. If a controller or a listener has that port, it uses its client port plus

@@ -176,9 +176,8 @@ class ServerProperties {
     std::vector<std::string> paths = listItems(directories.value);
     if (paths.size() == 1) give("data.dir", paths.front(), directories);
     if (paths.size() > 1) {
-      refuse(directories, fmt::format("{} lists {} directories, but an mq node uses one; choose one, or combine the "
-                                      "disks into one file system",
-                                      directories.key, paths.size()));
+      give("log.dirs", directories.value, directories);
+      if (JavaProperty home = take("metadata.log.dir"); !home.value.empty()) give("data.dir", home.value, home);
     }
   }
 
@@ -433,7 +432,8 @@ class ServerProperties {
 bool isKafkaOnly(const JavaProperty& property) {
   if (property.value.starts_with('"') || property.value.starts_with('\'') || property.value.starts_with('['))
     return false;
-  return !equivalentOfKafkaKey(property.key).empty() || (property.key == "listeners" && property.value.contains("://"));
+  return !equivalentOfKafkaKey(property.key).empty() || property.key == "log.dirs" ||
+         (property.key == "listeners" && property.value.contains("://"));
 }
 
 }  // namespace

@@ -30,8 +30,6 @@ constexpr Setting kUnusedBrokerRows[] = {
     unusedRow<int32_t, 3>("num.network.threads", 1, kNoThreadPools),
     unusedRow<int32_t, 1>("num.replica.fetchers", 1, kNoThreadPools),
     unusedRow<int32_t, 10>("background.threads", 1, kNoThreadPools),
-    unusedRow<int64_t, INT64_MAX>("replica.alter.log.dirs.io.max.bytes.per.second", 0,
-                                  "No effect: a node has one data directory."),
     unusedRow<int64_t, 60000>("sasl.kerberos.min.time.before.relogin", kAnyValue, "No effect: mq has no Kerberos."),
     unusedRow<bool, 1>("transaction.partition.verification.enable", kAnyValue,
                        "No effect: mq always verifies that a partition belongs to the producer's transaction."),

@@ -47,7 +47,7 @@ def test_variables_are_named_without_the_flag_and_used_with_it():
             settings, notices = configuration(sh, f"--kafka-env --config {file}", f"{variables} {more}")
             assert [settings[key][0] for key in ("log.retention.ms", "num.partitions", "peer.listen")] == ["7200000", "6", "localhost:19093"]
             assert "KAFKA_HEAP_OPTS" in notices and "hidden" not in notices, notices
-        sh.refuses("MQ_CFG_LOG_DIRS=/data mq serve --check-config", 2, "MQ_CFG_DATA_DIR")
+        sh.refuses("MQ_CFG_LOG_DIR=/data mq serve --check-config", 2, "MQ_CFG_DATA_DIR")
 
 
 def test_the_images_own_variables_for_tls():

@@ -66,10 +66,9 @@ TEST_CASE("configuration files: encoding, line ends and name do not change the r
 }
 
 TEST_CASE("server.properties: what mq cannot honour stops the start, and no secret is printed") {
-  for (const char* line :
-       {"listener.security.protocol.map=CONTROLLER:SASL_SSL", "principal.builder.class=x",
-        "ssl.engine.factory.class=hunter2", "listener.name.a.plain.sasl.jaas.config=hunter2", "log.dirs=/a,/b",
-        "broker.id=5", "controller.quorum.bootstrap.servers=other:9093", "hunter2"}) {
+  for (const char* line : {"listener.security.protocol.map=CONTROLLER:SASL_SSL", "principal.builder.class=x",
+                           "ssl.engine.factory.class=hunter2", "listener.name.a.plain.sasl.jaas.config=hunter2",
+                           "broker.id=5", "controller.quorum.bootstrap.servers=other:9093", "hunter2"}) {
     CAPTURE(line);
     std::string refusal = refusalOfExtraLine(line);
     CHECK(refusal.starts_with("server.properties:"));
