@@ -47,9 +47,7 @@ Result<void> LinkedTopicChange::change() {
     case Kind::rewind: return rewind();
     case Kind::copyAnew: return copyAnew();
     case Kind::promote: return promote();
-    case Kind::beginReturn:
-      return next_.state == LinkedState::returned ? Result<void>()
-                                                  : move(LinkedState::promoted, LinkedState::returning);
+    case Kind::beginReturn: return move(LinkedState::promoted, LinkedState::returning);
     case Kind::finishReturn: return move(LinkedState::returning, LinkedState::returned);
     case Kind::remove:
     case Kind::detach: return detach();

@@ -28,7 +28,8 @@ PartitionCopy::PartitionCopy(CopyContext& context, std::shared_ptr<replica::Part
       shard_(context.shard),
       replica_(std::move(replica)),
       epoch_(replica_->leaderEpoch()),
-      topic_(replica_->asLink().topic()) {
+      topic_(replica_->asLink().topic()),
+      markersEnd_(linked().promotedEnd) {
   if (previous == nullptr || previous->replica_ != replica_ || !previous->topic_->isCopy()) return;
   progress_ = previous->progress_;
   wasEmptyAt_ = previous->wasEmptyAt_;
@@ -47,6 +48,7 @@ const metadata::LinkedPartition& PartitionCopy::linked() const {
 // The other partitions of a topic that one has stopped compare themselves too, so that one command cures them all.
 bool PartitionCopy::fetches() const {
   if (isFollowing()) return true;
+  if (!topic_->isCopy()) return !hasLateWrite_ && progress_.sourceEnd() > markersEnd_;
   const bool mayBeAffected = topic_->reason == Reason::diverged || topic_->reason == Reason::gap;
   return mayBeAffected && linked().reason == Reason::none && overlap_ != Overlap::checked;
 }
@@ -127,6 +129,7 @@ void PartitionCopy::takeMetadata(const wire::MetadataResponse::MetadataResponseT
 
 FetchPosition PartitionCopy::nextPosition() const {
   if (afterAppend_) return *afterAppend_;
+  if (!topic_->isCopy()) return {markersEnd_, kNoLeaderEpoch, sourceEpoch_};
   return {replica_->logEnd() - (overlap_ == Overlap::fetching ? 1 : 0),
           sourceLacksLastEpoch_ ? kNoLeaderEpoch : replica_->lastEpoch(), sourceEpoch_};
 }
@@ -155,8 +158,8 @@ Co<void> PartitionCopy::takeFetched(FetchPosition asked, const Fetched& fetched,
   if (sourceLeader() < 0) co_return;
   if (afterAppend_ || asked != nextPosition()) co_return retryLater(problem_, detail_);
   if (fetched.errorCode == Error::offsetOutOfRange) {
-    isOutOfRange_ = overlap_ != Overlap::fetching;
-    overlap_ = Overlap::unchecked;
+    if (overlap_ == Overlap::fetching) co_return retryLater(problem_, detail_);
+    isOutOfRange_ = true;
     co_return;
   }
   if (fetched.errorCode != Error::none) co_return fail(fetched.errorCode);
@@ -168,6 +171,7 @@ Co<void> PartitionCopy::takeFetched(FetchPosition asked, const Fetched& fetched,
 
   const Offset end = replica_->logEnd();
   Bytes records = fetched.records ? fetched.records->view() : Bytes();
+  if (!topic_->isCopy()) co_return findLateWrite(records);
   if (overlap_ == Overlap::unchecked && std::max(Offset(fetched.logStartOffset), replica_->localStart()) >= end)
     overlap_ = Overlap::checked;  // the logs have no batch in common
   if (overlap_ == Overlap::unchecked && Offset(fetched.highWatermark) >= end) co_return co_await beginOverlapCheck();
@@ -187,13 +191,23 @@ Co<void> PartitionCopy::takeFetched(FetchPosition asked, const Fetched& fetched,
   if (mayAppend(scan)) co_await append(scan, frame);
 }
 
+// A producer that the fence has refused aborts its transaction, so markers alone are no late write.
+void PartitionCopy::findLateWrite(Bytes records) {
+  succeed();
+  for (record::NextBatch next; (next = record::nextBatch(records)).kind != record::NextBatch::Kind::end;) {
+    if (next.kind == record::NextBatch::Kind::torn) return;
+    hasLateWrite_ = next.kind == record::NextBatch::Kind::bad || !record::BatchView(next.batch).isControl();
+    if (hasLateWrite_) return;
+    markersEnd_ = record::BatchView(next.batch).nextOffset();
+    records = records.subspan(next.sizeBytes);
+  }
+}
+
 void PartitionCopy::takeDivergence(LeaderEpoch epoch, Offset end) {
   const Offset own = replica_->logEnd();
   // A source leader that has copied a compacted log lacks the epochs whose records were all superseded.
-  if (replica_->settings().cleanup.compacts && end >= own && !std::exchange(sourceLacksLastEpoch_, true)) {
-    overlap_ = Overlap::unchecked;
-    return;
-  }
+  if (replica_->settings().cleanup.compacts && end >= own && !std::exchange(sourceLacksLastEpoch_, true))
+    return retryLater(problem_, detail_);
   const Offset first = std::min(end, replica_->asLink().endOfEpoch(epoch));
   stop(Reason::diverged, {first < own ? first : Offset(-1), own},
        fmt::format("the source has lost the offsets [{}, {}), which this cluster has copied", first, own));
@@ -295,7 +309,9 @@ void PartitionCopy::takeOffset(replica::Position which, Offset offset) {
   }
   isOutOfRange_ = false;
   const Offset end = replica_->logEnd();
-  if (offset == end && replica_->lastEpoch() != kNoLeaderEpoch && !sourceLacksLastEpoch_) {
+  if (!topic_->isCopy()) {
+    markersEnd_ = std::max(markersEnd_, offset);
+  } else if (offset == end && replica_->lastEpoch() != kNoLeaderEpoch && !sourceLacksLastEpoch_) {
     sourceLacksLastEpoch_ = true;  // the source has deleted all of its records, and with them their epochs
   } else if (offset <= end) {
     stopIfLasting(Reason::diverged, {Offset(-1), end},
@@ -345,7 +361,7 @@ void PartitionCopy::retryLater(Problem problem, std::string detail) {
 
 // If the controller does not get the request, the next attempt meets the same fault.
 void PartitionCopy::stop(Reason reason, OffsetRange offsets, const std::string& detail) {
-  if (fetches()) {
+  if (topic_->isCopy() && fetches()) {
     context_.proposer.add(Proposer::Request::Kind::stop, *replica_, {.offset = offsets.first, .end = offsets.end},
                           reason, fmt::format("{}: {}", name(), detail));
   }
@@ -376,10 +392,10 @@ PartitionStatus PartitionCopy::status() {
     status.lagRecords.reset();
     status.lagTime.reset();
   }
-  if (topic_->state == metadata::LinkedState::promoted && status.sourceEnd && *status.sourceEnd > linked().promotedEnd)
-    status.lateWrites = OffsetRange{linked().promotedEnd, *status.sourceEnd};
-  for (const replica::ActiveProducer& producer :
-       replica_->producers().value_or(std::vector<replica::ActiveProducer>())) {
+  if (hasLateWrite_) status.lateWrites = OffsetRange{markersEnd_, status.sourceEnd.value_or(markersEnd_)};
+  const auto producers = replica_->producers();
+  if (!producers) status.leaderEpoch = kNoLeaderEpoch;  // it does not serve, so no cut-over may rely on this status
+  for (const replica::ActiveProducer& producer : producers.value_or(std::vector<replica::ActiveProducer>())) {
     if (producer.transactionStart >= Offset(0))
       status.openTransactions.push_back({producer.id, producer.epoch, producer.transactionStart});
   }

@@ -68,6 +68,7 @@ class PartitionCopy {
   const metadata::LinkedPartition& linked() const;
   FetchPosition nextPosition() const;
 
+  void findLateWrite(Bytes records);
   void takeDivergence(LeaderEpoch epoch, Offset end);
   Co<void> beginOverlapCheck();
   bool checkOverlap(Bytes& records);
@@ -103,6 +104,10 @@ class PartitionCopy {
   bool checksCrc_ = false;
   std::optional<FetchPosition> afterAppend_;  // while an append is under way
   WallMs wasEmptyAt_ = kNoTimestamp;
+
+  // After the promotion.
+  Offset markersEnd_;  // from the promoted end up to here, the source has only transaction markers
+  bool hasLateWrite_ = false;
   bool hasAborted_ = false;
 
   Problem problem_ = Problem::none;

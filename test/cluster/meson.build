@@ -41,5 +41,6 @@ test('long upgrades', python, args: files('run.py', '../released/upgrade_test.py
 test('long sim cluster', mq_sim, args: ['--fresh', '2000'], suite: 'long', timeout: 0)
 test('long sim share', mq_sim, args: ['--fault', 'share', '--fresh', '1000'], suite: 'long', timeout: 0)
 test('long sim restores', mq_sim, args: ['--restores', '--fresh', '1000'], suite: 'long', timeout: 0)
+test('long sim links', mq_sim, args: ['--links', '--fresh', '500'], suite: 'long', timeout: 0)
 test('long sim 60 nodes', mq_sim, args: ['--fresh', '1', '--nodes', '60'], suite: 'long', timeout: 0)
 test('long sim raft', mq_raft_sim, args: ['--fresh', '2000'], suite: 'long', timeout: 0)

@@ -7,8 +7,8 @@
 //
 // Each of these with --nodes N: so many brokers, whatever the seeds say; above 5 with 500 partitions for each.
 // With --fault KIND, which may be repeated: these kinds of fault_kinds.h instead of the drawn ones; `none` for none.
-// With --availability, except --suite: the runs of availability.h instead. Likewise --queues, --recovery, --restores
-// and --tiers.
+// With --availability, except --suite: the runs of availability.h instead. Likewise --queues, --recovery, --restores,
+// --links and --tiers.
 //
 // Prints a line per run; exit 1 when a promise was broken, with the command that repeats it.
 #include <fmt/format.h>
@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "availability.h"
+#include "links.h"
 #include "queue_stories.h"
 #include "recoveries.h"
 #include "restores.h"
@@ -220,7 +221,7 @@ int usage() {
   fmt::print(stderr,
              "usage: mq_sim SEED [--trace] [--until SECONDS] | --runs N [--from SEED] [--keep-going] | --fresh N |"
              " --suite\n       each with [--nodes N] [--fault KIND]..., or with --availability, --queues, --recovery, "
-             "--restores "
+             "--restores, --links "
              "or --tiers\n"
              "KIND is one of: {}none\n",
              names);
@@ -257,6 +258,9 @@ int main(int count, char** arguments) {
     } else if (word == "--tiers") {
       runKind = runTierEpisodes;
       runFlag = " --tiers";
+    } else if (word == "--links") {
+      runKind = runLinks;
+      runFlag = " --links";
     } else if (word == "--queues") {
       runKind = runQueueStory;
       runFlag = " --queues";

@@ -4,7 +4,7 @@ mq_sim_sources = files(
   'answers.cc', 'cluster_client.cc', 'fleet.cc', 'group_history.cc', 'group_members.cc', 'history.cc', 'kafka_client.cc',
   'last_epoch.cc', 'main.cc', 'operator.cc', 'outages.cc', 'peer_tls.cc', 'replicas.cc', 'reused_name.cc', 'rollback.cc', 'run.cc',
   'safety_settings.cc', 'scarcity.cc', 'sim_store.cc', 'table.cc', 'tier_episodes.cc', 'tiering.cc', 'transactions.cc',
-  'restores.cc', 'twin_tables.cc', 'twins.cc', 'workload.cc', 'ledger.cc', 'recoveries.cc')
+  'links.cc', 'restores.cc', 'twin_tables.cc', 'twins.cc', 'workload.cc', 'ledger.cc', 'recoveries.cc')
 # A run spends much of its time in the allocator. The other tests keep glibc's, in which Meson poisons freed memory.
 sim_allocator = get_option('b_sanitize') == 'none' ? cpp.find_library('mimalloc', required: false) : []
 mq_sim = executable('mq_sim', custom_target(kwargs: joined_many, input: mq_sim_sources),
@@ -12,6 +12,7 @@ mq_sim = executable('mq_sim', custom_target(kwargs: joined_many, input: mq_sim_s
   cpp_pch: '../../../src/runtime/precompiled.h', dependencies: [sim_world_dep, broker_dep, tier_dep, wire_dep, record_dep, sim_allocator])
 test('sim availability', mq_sim, args: ['--availability', '--runs', '84'], suite: 'sim', timeout: 900)
 test('sim cluster', mq_sim, args: ['--suite'], suite: 'sim', timeout: 1500, priority: 50)
+test('sim links', mq_sim, args: ['--links', '--runs', '15'], suite: 'sim', timeout: 900)
 test('sim queues', mq_sim, args: ['--queues', '--runs', '100'], suite: 'sim', timeout: 900)
 test('sim recovery', mq_sim, args: ['--recovery', '--runs', '30'], suite: 'sim', timeout: 900)
 test('sim full store', mq_sim, args: ['--tiers', '7330113'], suite: 'sim')  # it fills between an upload and its manifest

@@ -1,0 +1,350 @@
+"""A link copies the records of another mq through the faults of both clusters, and stops where it would have to guess."""
+import contextlib
+import shutil
+import struct
+import subprocess
+import time
+
+from links import WITHIN, create_link, linked_topic, target_cluster, target_node, wait_topic
+from node import Node
+from quorum import Quorum
+from records import Client, batch, keyed, produce, produced
+from tiered import DirectoryStore, Reader, create, expected, fill, send, settings, value, wait_tiered
+from transactional import Producer, settled, visible
+from wire import eventually, frame
+
+NOT_ENOUGH_REPLICAS, POLICY_VIOLATION, OFFSET_NOT_AVAILABLE = 19, 44, 78
+SMALL = settings(shards=2, offsets_topic_num_partitions=1, transaction_state_log_num_partitions=1, group_initial_rebalance_delay_ms=0,
+                 log_retention_ms=-1, compression_type="producer", log_cleaner_backoff_ms=100)
+
+
+@contextlib.contextmanager
+def linked_nodes(*arguments):
+    with Node(*SMALL) as source, target_node(source, *SMALL, *arguments) as target:
+        yield source, target
+
+
+def leader_of(cluster, topic, partition=0):
+    if not isinstance(cluster, Quorum):
+        return cluster
+    def running():
+        with contextlib.suppress(AssertionError):  # the topic is not there yet
+            leader = cluster.leader(topic, partition)
+            return leader if leader and leader.running() else None
+    return eventually(running, WITHIN)
+
+
+def contents(cluster, topic, partition=0):
+    """The log start, the high watermark and all bytes between them; or the error."""
+    with Reader(leader_of(cluster, topic, partition)) as reader:
+        error, start = reader.offset(topic, partition, -2)
+        offset, held = start, b""
+        while not error:
+            error, high, *_, data = reader.wait_fetch(topic, offset, 1 << 24, partition=partition, wait_ms=50)
+            held += data
+            while data:
+                base, length, last_delta = struct.unpack_from(">qi11xi", data)
+                offset, data = base + last_delta + 1, data[12 + length:]
+            if not error and offset >= high:
+                return start, high, held
+        return error
+
+
+def wait_equal(source, target, topic, partition=0):
+    """Returns the log start and the high watermark."""
+    def equal():
+        wanted = contents(source, topic, partition)
+        return isinstance(wanted, tuple) and contents(target, topic, partition) == wanted and wanted[:2]
+    offsets = eventually(equal, WITHIN, 0.2)
+    assert offsets, (topic, partition, linked_topic(target, topic), leader_of(target, topic, partition).log())
+    return offsets
+
+
+def trim(node, topic, offset, partition=0):
+    with Client(node.port, timeout=WITHIN) as client:
+        return client.delete_records(topic, partition, offset)[0]
+
+
+def set_aside(node):
+    return b"".join(path.read_bytes() for path in (node.data / "quarantine").rglob("*.log"))
+
+
+def now_ms():
+    return int(time.time() * 1000)
+
+
+def test_replicas_equal_the_source_through_kills_and_a_reassignment():
+    with Node(*SMALL) as source, target_cluster(source, *SMALL) as target:
+        create(source, "t", 2)
+        fill(source, "t", 0, 100)
+        create_link(target, rate=20_000)
+        for number, node in target.nodes.items():  # the leader, the followers and the controller are among them
+            fill(source, "t", number * 100, number * 100 + 100)
+            fill(source, "t", number * 50 - 50, number * 50, partition=1)
+            wait_topic(target, "t", state="following")
+            node.kill()
+            node.start(WITHIN)
+            target.wait_in_sync("t", WITHIN)
+        for replicas in ("2,3", "1,3,2"):
+            target.mq("reassign", "move", "t", "--to", replicas, "--wait", "50")
+        assert wait_equal(source, target, "t") == (0, 400)
+        assert wait_equal(source, target, "t", 1) == (0, 150)
+        target.wait_equal("t", WITHIN)
+
+        assert trim(source, "t", 203) == 0  # inside a batch; no write follows
+        leader_of(target, "t").kill()
+        assert wait_equal(source, target, "t") == (203, 400)
+
+
+def test_a_copy_refuses_other_writers_and_lets_a_reader_wait():
+    with linked_nodes() as (source, target):
+        create(source, "t")
+        fill(source, "t", 0, 10)
+        send(source, "t", batch([b"x" * 500_000], now_ms()))
+        source.mq("topic", "config", "set", "t", "max.message.bytes=1000")
+        create_link(target)
+        assert wait_equal(source, target, "t") == (0, 11)
+
+        with Reader(target) as client:
+            client.send(produce("t", 0, batch([b"no"], now_ms()), -1, 1))
+            assert produced(client.receive())[1] == NOT_ENOUGH_REPLICAS
+            assert client.fetch("t", 0, 16)[0] == OFFSET_NOT_AVAILABLE
+            assert client.epoch_end("t", 0)[2] > 16
+        assert trim(target, "t", 5) == POLICY_VIOLATION
+        assert "read-only" in target.mq("topic", "grow", "t", "2", check=False).stderr
+        assert "mq link delete old" in target.mq("cluster", "features", "cluster.version=2", "--downgrade", check=False).stderr
+
+        ahead = ["kcat", "-C", "-b", target.address, "-t", "t", "-p", "0", "-o", "16", "-c", "1", "-f", "%o", "-d", "fetch",
+                 "-X", "auto.offset.reset=earliest"]
+        log = target.base / "kcat"
+        with log.open("w") as errors, subprocess.Popen(ahead, stdout=subprocess.PIPE, stderr=errors, text=True) as reader:
+            try:
+                assert eventually(lambda: log.read_text().count("at offset 16") > 2, WITHIN), log.read_text()
+                fill(source, "t", 11, 21)
+                assert reader.communicate(timeout=WITHIN)[0] == "16"
+            finally:
+                reader.kill()
+
+
+def test_deleting_a_link_aborts_the_copied_transactions():
+    with linked_nodes() as (source, target):
+        create(source, "t")
+        fill(source, "t", 0, 5)
+        producer = Producer(source, "open", 600_000).init()
+        assert producer.add("t", [0]) == producer.write("t", 0, [b"never"]) == 0
+        create_link(target)
+        wait_equal(source, target, "t")
+        assert not settled(target, [("t", 0)])
+        target.mq("link", "delete", "old", "--yes")
+        send(target, "t", batch([b"own"], now_ms()))
+        assert eventually(lambda: visible(target, "t", 0) == [*expected(0, 5).values(), b"own"], WITHIN)
+        target.mq("cluster", "features", "cluster.version=2", "--downgrade")
+
+
+def elect(client, replicas):
+    """Makes the first replica the leader of t-0: AlterPartitionReassignments v0, then ElectLeaders v1."""
+    client.send(frame(45, 0, struct.pack(">iBBcBiB2i3x", 60_000, 2, 2, b"t", 2, 0, 3, *replicas), flexible=True))
+    client.receive()
+    client.ask(43, 1, struct.pack(">bihciii", 0, 1, 1, b"t", 1, 0, 60_000))
+
+
+def two_thousand_elections_at_the_source():
+    with Quorum(1, *SMALL, brokers=2) as source, target_cluster(source, *SMALL) as target:
+        source.create("t", replicas=2)
+        create_link(target)
+        wait_equal(source, target, "t")
+        with Client(source.any().port, timeout=WITHIN) as client:
+            for step in range(21):
+                for _ in range(50):
+                    elect(client, (2, 3))
+                    elect(client, (3, 2))
+                fill(source[3], "t", step * 5, step * 5 + 5)
+        with Reader(source[3]) as reader:
+            newest = reader.position("t", -1)[3]
+            assert newest >= 2000
+            commit = struct.pack(">hcihihciiqih", 1, b"g", -1, 0, 1, 1, b"t", 1, 0, 102, newest, 0)  # OffsetCommit v6
+        source.mq("consume", "t", "-g", "g", "-n", "1", "--from", "start")
+        for number in (2, 3):
+            with Client(source[number].port) as client:
+                client.ask(8, 6, commit)
+        assert wait_equal(source, target, "t") == (0, 105)
+        target.wait_in_sync("t", WITHIN)
+        target.wait_equal("t", WITHIN)
+        group = ["kcat", "-b", target.brokers, "-G", "g", "-c", "3", "-f", "%o ", "t"]
+        assert subprocess.run(group, capture_output=True, text=True, timeout=WITHIN, check=True).stdout == "102 103 104 "
+
+
+def test_a_source_that_loses_its_tail_stops_the_topic_until_a_rewind():
+    with Quorum(1, *SMALL, brokers=2) as source, target_node(source, *SMALL) as target:
+        source.create("t", partitions=2, replicas=2, min_insync_replicas=1, unclean_leader_election_enable="true")
+        for partition in (0, 1):
+            fill(leader_of(source, "t", partition), "t", 0, 10, partition)
+        source.wait_in_sync("t", WITHIN, replicas=2)
+        source[3].stop()
+        create_link(target)
+        for partition in (0, 1):
+            assert send(source[2], "t", batch([b"only-copy-%d" % partition] * 5, now_ms()), partition) == 10
+            wait_equal(source, target, "t", partition)
+        copied = contents(target, "t")
+
+        target.kill()
+        source[2].kill()
+        source[3].start(WITHIN)
+        fill(source[3], "t", 10, 30)  # past the copy's end; partition 1 stays shorter
+        target.start(WITHIN)
+        assert "[10, 15)" in wait_topic(target, "t", state="stopped", reason="diverged")["problem"]
+        assert contents(target, "t") == copied
+        def planned():
+            return [(row["first"], row["end"]) for row in target.api.post("/links/old/rewind", {"topics": ["t"], "dry_run": True})["partitions"]]
+        assert eventually(lambda: planned() == [(10, 15)] * 2, WITHIN), planned()
+
+        target.mq("link", "rewind", "t", "--yes")
+        assert wait_equal(source, target, "t") == (0, 30)
+        assert wait_equal(source, target, "t", 1) == (0, 10)
+        assert set_aside(target).count(b"only-copy") == 10
+
+
+def test_a_source_from_a_backup_has_diverged_although_its_epochs_agree():
+    with linked_nodes() as (source, target):
+        create(source, "t")
+        fill(source, "t", 0, 10)
+        source.stop()
+        shutil.copytree(source.data, source.base / "backup")
+        source.start(WITHIN)
+        send(source, "t", batch([b"only-copy"] * 5, now_ms()))
+        create_link(target)
+        wait_equal(source, target, "t")
+
+        target.stop()
+        source.stop()
+        source.data = source.base / "backup"
+        source.start(WITHIN)
+        fill(source, "t", 10, 30)
+        target.start(WITHIN)
+        assert "another record at offset 14" in wait_topic(target, "t", state="stopped", reason="diverged")["problem"]
+        target.mq("link", "rewind", "t", "--yes")
+        assert wait_equal(source, target, "t") == (0, 30)
+        assert set_aside(target).count(b"only-copy") == 5
+
+
+def test_a_recreated_topic_and_another_cluster_change_nothing():
+    with linked_nodes() as (source, target):
+        for topic in ("remade", "t"):
+            create(source, topic)
+            fill(source, topic, 0, 10)
+        create_link(target)
+        for topic in ("remade", "t"):
+            wait_equal(source, target, topic)
+        copied = contents(target, "t")
+
+        source.mq("topic", "delete", "remade", "--yes")
+        create(source, "remade")
+        fill(source, "remade", 0, 30)
+        wait_topic(target, "remade", state="stopped", reason="topic-recreated")
+
+        source.stop()
+        own, source.data = source.data, source.base / "other"
+        source.start(WITHIN)
+        create(source, "t")
+        fill(source, "t", 0, 30)
+        wait_topic(target, "t", state="stopped", reason="other-cluster", lag_records=None)
+        assert contents(target, "t") == contents(target, "remade") == copied
+
+        source.stop()
+        source.data = own
+        source.start(WITHIN)
+        fill(source, "t", 10, 15)
+        target.mq("link", "resume", "t")
+        target.mq("topic", "delete", "remade", "--yes")
+        assert wait_equal(source, target, "t") == (0, 15)
+        assert wait_equal(source, target, "remade") == (0, 30)
+
+
+def test_a_damaged_batch_and_a_deleted_topic_are_named():
+    with linked_nodes() as (source, target):
+        for topic in ("gone", "t"):
+            create(source, topic, internal_segment_bytes=4096)
+            fill(source, topic, 0, 100)
+        source.stop()
+        segment = min((source.data / "t-0").glob("*.log"))
+        segment.write_bytes(segment.read_bytes().replace(value(12), value(99)))
+        source.start(WITHIN)
+        create_link(target)
+        wait_equal(source, target, "gone")
+        source.mq("topic", "delete", "gone", "--yes")
+        assert "offset 10" in wait_topic(target, "t", state="stopped", reason="corrupt-batch")["problem"]
+        wait_topic(target, "gone", state="stopped", reason="topic-deleted")
+        assert (contents(target, "t")[:2], contents(target, "gone")[:2]) == ((0, 10), (0, 100))
+
+
+def test_the_copy_starts_where_the_source_does_and_names_a_gap():
+    with linked_nodes() as (source, target):
+        create(source, "t", 2)
+        for partition, start in enumerate((200, 103)):
+            fill(source, "t", 0, 200, partition)
+            assert trim(source, "t", start, partition) == 0
+        create_link(target)
+        assert wait_equal(source, target, "t") == (200, 200)
+        assert wait_equal(source, target, "t", 1) == (103, 200)
+
+        target.kill()
+        fill(source, "t", 200, 250)
+        assert trim(source, "t", 230) == 0
+        target.start(WITHIN)
+        assert "[200, 230)" in wait_topic(target, "t", state="stopped", reason="gap")["problem"]
+        target.mq("link", "copy-anew", "t", "--yes")
+        assert wait_equal(source, target, "t") == (230, 250)
+
+
+def test_a_compacted_topic_that_may_have_missed_tombstones_is_copied_anew():
+    with linked_nodes() as (source, target):
+        create(source, "t", internal_segment_bytes=1024, delete_retention_ms=200, min_cleanable_dirty_ratio=0.01)
+        send(source, "t", keyed([(b"deleted", b"old"), (b"kept", b"value")], now_ms()))
+        producer = Producer(source, "aborts", 600_000).init()
+        assert producer.add("t", [0]) == producer.write("t", 0, [b"aborted"]) == 0
+        source.mq("topic", "config", "set", "t", "cleanup.policy=compact")
+        create_link(target)
+        wait_equal(source, target, "t")
+
+        target.mq("link", "pause", "t")
+        assert producer.end(False) == 0
+        send(source, "t", keyed([(b"deleted", None)], now_ms()))
+        def is_compacted():
+            send(source, "t", keyed([(b"filler", b"x" * 600)], now_ms()))
+            return b"deleted" not in contents(source, "t")[2]
+        assert eventually(is_compacted, WITHIN, 0.2)
+
+        target.mq("link", "resume", "t")
+        wait_topic(target, "t", state="following", lag_records=0)
+        _, end, held = contents(target, "t")
+        assert end == contents(source, "t")[1] and settled(target, [("t", 0)])
+        assert b"kept" in held and b"deleted" not in held and b"aborted" not in held
+
+
+def test_a_tiered_copy_follows_the_start_is_copied_anew_and_can_be_restored():
+    with DirectoryStore() as store, linked_nodes(*store.arguments) as (source, target):
+        create(source, "t", internal_segment_bytes=4096)
+        create_link(target)
+        wait_equal(source, target, "t")
+        target.mq("topic", "config", "set", "t", "remote.storage.enable=true", "local.retention.bytes=1", "internal.segment.bytes=4096")
+        fill(source, "t", 0, 200)
+        wait_equal(source, target, "t")
+        wait_tiered(target, "t")
+        assert trim(source, "t", 42) == 0
+        assert wait_equal(source, target, "t") == (42, 200)
+
+        target.mq("link", "pause", "t")
+        fill(source, "t", 200, 400)
+        assert trim(source, "t", 250) == 0
+        target.mq("link", "resume", "t")
+        wait_topic(target, "t", state="stopped", reason="gap")
+        target.mq("link", "copy-anew", "t", "--yes")
+        assert wait_equal(source, target, "t") == (250, 400)
+        end = wait_tiered(target, "t")[0]["tieredEnd"]
+
+        target.stop()
+        with Node(*store.arguments) as restored:
+            restored.mq("tier", "restore", "--yes")
+            assert send(restored, "t", batch([b"own"], now_ms())) == end
+            with Reader(restored) as reader:
+                assert reader.values("t", 250, end) == expected(250, end)
