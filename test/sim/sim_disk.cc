@@ -247,25 +247,26 @@ class SimFileSystem final : public FileSystem {
       : disk_(disk), frozen_(std::move(frozen)), processId_(processId) {}
 
   FileRef open(const std::string& path, OpenMode mode) override {
+    SimDisk& disk = disk_.diskAt(path);
     check(DiskOperation::open, "open", path);
-    SimDisk::InodeRef inode = disk_.find(path);
+    SimDisk::InodeRef inode = disk.find(path);
     if (inode != nullptr && inode->directory && mode != OpenMode::read) {
       throw ioError("open", path, mode == OpenMode::createNew ? EEXIST : EISDIR);
     }
     if (inode != nullptr && mode == OpenMode::createNew) throw ioError("open", path, EEXIST);
-    if (mode == OpenMode::direct && !disk_.hasDirectIo_) throw ioError("open", path, EINVAL);
+    if (mode == OpenMode::direct && !disk.hasDirectIo_) throw ioError("open", path, EINVAL);
     if (inode == nullptr) {
       if (mode != OpenMode::create && mode != OpenMode::createNew) throw ioError("open", path, ENOENT);
       auto [directory, name] = parent("open", path);
-      inode = disk_.newInode(false);
-      disk_.apply({{directory, name, inode}});
+      inode = disk.newInode(false);
+      disk.apply({{directory, name, inode}});
     }
-    return std::make_shared<SimFile>(disk_, frozen_, path, std::move(inode), mode);
+    return std::make_shared<SimFile>(disk, frozen_, path, std::move(inode), mode);
   }
 
   std::vector<DirectoryEntry> list(const std::string& directory) override {
     check(DiskOperation::list, "list", directory);
-    SimDisk::InodeRef inode = disk_.find(directory);
+    SimDisk::InodeRef inode = disk_.diskAt(directory).find(directory);
     if (inode == nullptr) throw ioError("list", directory, ENOENT);
     if (!inode->directory) throw ioError("list", directory, ENOTDIR);
     std::vector<DirectoryEntry> entries;
@@ -276,18 +277,32 @@ class SimFileSystem final : public FileSystem {
     return entries;
   }
 
-  bool exists(const std::string& path) override { return disk_.find(path) != nullptr; }
+  bool exists(const std::string& path) override { return disk_.diskAt(path).find(path) != nullptr; }
+
+  Mount mountOf(const std::string& path) override {
+    const SimDisk& disk = disk_.diskAt(path);
+    return {.device = disk.device_, .isRoot = disk.namesTo(path).empty()};
+  }
+
+  void setModified(const std::string& path, WallMs time) override {
+    if (ignored()) return;
+    check(DiskOperation::open, "set the time of", path);
+    SimDisk::InodeRef inode = disk_.diskAt(path).find(path);
+    if (inode == nullptr) throw ioError("set the time of", path, ENOENT);
+    inode->modified = time;
+  }
 
   void makeDirectory(const std::string& path) override {
+    SimDisk& disk = disk_.diskAt(path);
     if (ignored()) return;
     check(DiskOperation::makeDirectory, "make directory", path);
-    SimDisk::InodeRef at = disk_.root_;
-    for (auto& name : namesIn(path)) {
+    SimDisk::InodeRef at = disk.root_;
+    for (auto& name : disk.namesTo(path)) {
       if (!at->directory) throw ioError("make directory", path, ENOTDIR);
       auto found = at->entries.find(name);
       if (found == at->entries.end()) {
-        SimDisk::InodeRef made = disk_.newInode(true);
-        disk_.apply({{at, name, made}});
+        SimDisk::InodeRef made = disk.newInode(true);
+        disk.apply({{at, name, made}});
         at = made;
       } else {
         at = found->second;
@@ -297,31 +312,35 @@ class SimFileSystem final : public FileSystem {
   }
 
   void removeDirectory(const std::string& path) override {
+    SimDisk& disk = disk_.diskAt(path);
     if (ignored()) return;
     check(DiskOperation::remove, "remove directory", path);
-    SimDisk::InodeRef inode = disk_.find(path);
+    SimDisk::InodeRef inode = disk.find(path);
     if (inode == nullptr) throw ioError("remove directory", path, ENOENT);
     if (!inode->directory) throw ioError("remove directory", path, ENOTDIR);
     if (!inode->entries.empty()) throw ioError("remove directory", path, ENOTEMPTY);
     auto [directory, name] = parent("remove directory", path);
-    disk_.apply({{directory, name, nullptr}});
+    disk.apply({{directory, name, nullptr}});
   }
 
   void remove(const std::string& path) override {
+    SimDisk& disk = disk_.diskAt(path);
     if (ignored()) return;
     check(DiskOperation::remove, "remove", path);
-    SimDisk::InodeRef inode = disk_.find(path);
+    SimDisk::InodeRef inode = disk.find(path);
     if (inode == nullptr) throw ioError("remove", path, ENOENT);
     if (inode->directory) throw ioError("remove", path, EISDIR);
     auto [directory, name] = parent("remove", path);
-    disk_.apply({{directory, name, nullptr}});
+    disk.apply({{directory, name, nullptr}});
   }
 
   void rename(const std::string& from, const std::string& to) override {
+    SimDisk& disk = disk_.diskAt(from);
     if (ignored()) return;
     std::string operation = "rename to " + to + " the file";
     check(DiskOperation::rename, operation.c_str(), from);
-    SimDisk::InodeRef inode = disk_.find(from), replaced = disk_.find(to);
+    if (&disk != &disk_.diskAt(to)) throw ioError(operation.c_str(), from, EXDEV);
+    SimDisk::InodeRef inode = disk.find(from), replaced = disk.find(to);
     if (inode == nullptr) throw ioError(operation.c_str(), from, ENOENT);
     if (inode == replaced) return;
     if (replaced != nullptr) {
@@ -331,31 +350,34 @@ class SimFileSystem final : public FileSystem {
     }
     auto [fromDirectory, fromName] = parent(operation.c_str(), from);
     auto [toDirectory, toName] = parent(operation.c_str(), to);
-    disk_.apply({{fromDirectory, fromName, nullptr}, {toDirectory, toName, inode}});
+    disk.apply({{fromDirectory, fromName, nullptr}, {toDirectory, toName, inode}});
   }
 
   void syncDirectory(const std::string& path) override {
+    SimDisk& disk = disk_.diskAt(path);
     if (ignored()) return;
-    if (int error = disk_.fault(DiskOperation::syncDirectory, path)) throw ioError("sync directory", path, error);
-    SimDisk::InodeRef inode = disk_.find(path);
+    if (int error = disk.fault(DiskOperation::syncDirectory, path)) throw ioError("sync directory", path, error);
+    SimDisk::InodeRef inode = disk.find(path);
     if (inode == nullptr) throw ioError("open", path, ENOENT);
     if (!inode->directory) throw ioError("open", path, ENOTDIR);
-    disk_.commit(inode);
+    disk.commit(inode);
   }
 
-  DiskSpace space(const std::string&) override {
-    return {.total = disk_.capacity_, .available = disk_.capacity_ - std::min(disk_.capacity_, disk_.used_)};
+  DiskSpace space(const std::string& path) override {
+    SimDisk& disk = disk_.diskAt(path);
+    return {.total = disk.capacity_, .available = disk.capacity_ - std::min(disk.capacity_, disk.used_)};
   }
 
   std::optional<std::unique_ptr<FileLock>> lock(const std::string& path, int64_t* holder) override {
+    SimDisk& disk = disk_.diskAt(path);
     check(DiskOperation::lock, "lock", path);
     open(path, OpenMode::create);
-    auto [held, first] = disk_.locks_.try_emplace(path, processId_);
+    auto [held, first] = disk.locks_.try_emplace(path, processId_);
     if (!first) {
       if (holder != nullptr) *holder = held->second;
       return std::nullopt;
     }
-    return std::make_unique<SimLock>(disk_, frozen_, path);
+    return std::make_unique<SimLock>(disk, frozen_, path);
   }
 
  private:
@@ -366,10 +388,10 @@ class SimFileSystem final : public FileSystem {
   }
   void check(DiskOperation operation, const char* name, const std::string& path) {
     if (*frozen_) throw ioError(name, path, EIO);
-    if (int error = disk_.fault(operation, path)) throw ioError(name, path, error);
+    if (int error = disk_.diskAt(path).fault(operation, path)) throw ioError(name, path, error);
   }
   std::pair<SimDisk::InodeRef, std::string> parent(const char* operation, const std::string& path) {
-    auto found = disk_.parentOf(path);
+    auto found = disk_.diskAt(path).parentOf(path);
     if (found.first == nullptr) throw ioError(operation, path, ENOENT);
     if (!found.first->directory) throw ioError(operation, path, ENOTDIR);
     return found;
@@ -401,11 +423,71 @@ void SimDisk::clear() {
 void SimDisk::wipe() {
   clear();
   root_ = newInode(true);
+  for (const auto& other : others_)
+    if (!other->point_.empty()) makeMountPoint(other->point_);
   countSpace();
+}
+
+uint64_t SimDisk::changesAfterCrash() const {
+  uint64_t changes = changesAfterCrash_;
+  for (const auto& other : others_) changes += other->changesAfterCrash_;
+  return changes;
+}
+
+SimDisk& SimDisk::addDisk() {
+  SimDisk& disk = *others_.emplace_back(std::make_unique<SimDisk>(random_.fork()));
+  disk.clock_ = clock_;
+  disk.device_ = device_ + others_.size();
+  return disk;
+}
+
+void SimDisk::makeMountPoint(const std::string& point) {
+  MQ_CHECK(point.rfind('/') == 0, point);
+  if (find(point) == nullptr) apply({{root_, point.substr(1), newInode(true)}});
+  commit(root_);
+}
+
+void SimDisk::attach(const std::string& point, SimDisk& disk) {
+  makeMountPoint(point);
+  detach(point);
+  disk.point_ = point;
+}
+
+void SimDisk::detach(const std::string& point) { diskAt(point).point_.clear(); }
+
+SimDisk& SimDisk::diskAt(const std::string& path) {
+  const std::string_view top = std::string_view(path).substr(0, path.find('/', 1));
+  for (const auto& other : others_)
+    if (!top.empty() && other->point_ == top) return *other;
+  return *this;
+}
+
+std::vector<std::string> SimDisk::namesTo(const std::string& path) const { return namesIn(path.substr(point_.size())); }
+
+SimDisk::InodeRef SimDisk::copyOf(const Inode& original) {
+  InodeRef copy = newInode(original.directory);
+  copy->content = original.content;
+  copy->durableSize = original.content.size();
+  copy->modified = original.modified;
+  for (const auto& [name, entry] : original.entries) copy->entries[name] = copyOf(*entry);
+  copy->durableEntries = copy->entries;
+  return copy;
+}
+
+SimDisk& SimDisk::snapshot(const SimDisk& disk) {
+  SimDisk& copy = addDisk();
+  copy.root_ = copy.copyOf(*disk.root_);
+  copy.countSpace();
+  return copy;
+}
+
+bool SimDisk::isBusy() const {
+  return !locks_.empty() || std::ranges::any_of(all_, [](const auto& one) { return one.second.lock()->handles > 0; });
 }
 
 std::unique_ptr<FileSystem> SimDisk::mount(std::shared_ptr<const bool> frozen, int64_t processId) {
   locks_.clear();  // of the process before
+  for (const auto& other : others_) other->locks_.clear();
   return std::make_unique<SimFileSystem>(*this, std::move(frozen), processId);
 }
 
@@ -418,7 +500,7 @@ SimDisk::InodeRef SimDisk::newInode(bool directory) {
 
 SimDisk::InodeRef SimDisk::find(const std::string& path) const {
   InodeRef at = root_;
-  for (auto& name : namesIn(path)) {
+  for (auto& name : namesTo(path)) {
     auto found = at->entries.find(name);
     if (found == at->entries.end()) return nullptr;
     at = found->second;
@@ -427,7 +509,7 @@ SimDisk::InodeRef SimDisk::find(const std::string& path) const {
 }
 
 std::pair<SimDisk::InodeRef, std::string> SimDisk::parentOf(const std::string& path) const {
-  std::vector<std::string> names = namesIn(path);
+  std::vector<std::string> names = namesTo(path);
   if (names.empty()) return {nullptr, ""};
   InodeRef at = root_;
   for (size_t i = 0; i + 1 < names.size(); ++i) {
@@ -566,11 +648,13 @@ void SimDisk::loseUnsyncedData(Inode& file) {
 }
 
 void SimDisk::dropCache() {
+  for (const auto& other : others_) other->dropCache();
   for (auto& [number, weak] : all_)
     if (auto inode = weak.lock()) inode->evict(0, UINT64_MAX);
 }
 
 void SimDisk::loseUnsynced() {
+  for (const auto& other : others_) other->loseUnsynced();
   std::vector<InodeRef> inodes;
   for (auto& [number, weak] : all_) {
     if (auto inode = weak.lock()) inodes.push_back(std::move(inode));
@@ -606,7 +690,7 @@ void SimDisk::loseUnsynced() {
 }
 
 bool SimDisk::flipBit(const std::string& path, uint64_t offset, unsigned bit) {
-  InodeRef inode = find(path);
+  InodeRef inode = diskAt(path).find(path);
   if (inode == nullptr || inode->directory || offset >= inode->content.size()) return false;
   auto mask = static_cast<uint8_t>(1u << (bit % 8));
   inode->content[offset] ^= mask;

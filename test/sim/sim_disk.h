@@ -13,6 +13,9 @@
 // as they were written until a power cut, or until File::evict() shows what the platter has.
 //
 // Faults come from the hook: it is asked before each operation and may answer an errno.
+//
+// Further disks can be attached to directories of a node's first disk. Each has its own space, faults and unsynced
+// state. loseUnsynced(), dropCache(), flipBit() and changesAfterCrash() of the first disk cover the others too.
 #pragma once
 #include <functional>
 #include <map>
@@ -61,7 +64,15 @@ class SimDisk {
   // Changes what is stored, behind everybody's back. False: no such byte.
   bool flipBit(const std::string& path, uint64_t offset, unsigned bit);
   // How often a process that had crashed tried to change something: destructors must not.
-  uint64_t changesAfterCrash() const { return changesAfterCrash_; }
+  uint64_t changesAfterCrash() const;
+
+  SimDisk& addDisk();  // empty and not attached; it lives as long as this one
+  // `point` is a directory of the root, which is made. It stays when the disk is detached or another takes its place.
+  void attach(const std::string& point, SimDisk& disk);
+  void detach(const std::string& point);
+  SimDisk& diskAt(const std::string& path);  // this one, unless the path is on an attached disk
+  SimDisk& snapshot(const SimDisk& disk);    // as addDisk(), with a durable copy of what processes see on `disk`
+  bool isBusy() const;                       // a file is open or locked, so a real disk could not be unmounted
 
   // --- for the node: one process's view. After `*frozen` turns true it changes nothing: changes are ignored, the rest
   // fails.
@@ -78,7 +89,10 @@ class SimDisk {
 
   int fault(DiskOperation operation, const std::string& path) const { return fault_ ? fault_(operation, path) : 0; }
   InodeRef newInode(bool directory);
-  InodeRef find(const std::string& path) const;  // null: not there
+  InodeRef copyOf(const Inode& original);
+  void makeMountPoint(const std::string& point);
+  std::vector<std::string> namesTo(const std::string& path) const;  // from this disk's root
+  InodeRef find(const std::string& path) const;                     // null: not there
   // The directory that holds the path's last name, and that name. Null directory: not there.
   std::pair<InodeRef, std::string> parentOf(const std::string& path) const;
   void apply(std::vector<Change> changes);  // one operation: all of it survives or none
@@ -102,6 +116,9 @@ class SimDisk {
   std::map<uint64_t, std::weak_ptr<Inode>> all_;  // by number, so that chance falls the same way each time
   InodeRef root_;
   std::map<std::string, int64_t> locks_;  // path to process
+  uint64_t device_ = 1;
+  std::string point_;  // where this disk is attached; empty: nowhere
+  std::vector<std::unique_ptr<SimDisk>> others_;
 };
 
 }  // namespace mq::sim

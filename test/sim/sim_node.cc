@@ -45,6 +45,7 @@ class SimShard final : public Shard, private SyncedWriter {
   SyncedWriter* syncedWriter() override { return node_.options_.hasSyncedWriter ? this : nullptr; }
   void post(uint32_t shard, Task task) override;
   void offload(Pool pool, Task job, Task done) override;
+  void offloadTo(DiskIndex disk, Pool pool, Task job, Task done) override;
   void spawn(kj::Promise<void> task) override { spawned_.add(kj::mv(task)); }
   void atEnd(Task task) override { atEnd_.push_back(std::move(task)); }
   const TurnStats& turns() const override { return turns_; }
@@ -138,6 +139,7 @@ void SimShard::post(uint32_t shard, Task task) {
 }
 
 void SimShard::write(FileRef file, uint64_t offset, Bytes bytes, Done done) {
+  const DiskIndex disk = file->disk();
   auto failure = std::make_shared<std::optional<kj::Exception>>();
   auto job = [file = std::move(file), offset, bytes, failure] {
     try {
@@ -147,7 +149,8 @@ void SimShard::write(FileRef file, uint64_t offset, Bytes bytes, Done done) {
       failure->emplace(caughtException());
     }
   };
-  offload(Pool::sync, std::move(job), [done = std::move(done), failure]() mutable { done(std::move(*failure)); });
+  offloadTo(disk, Pool::sync, std::move(job),
+            [done = std::move(done), failure]() mutable { done(std::move(*failure)); });
 }
 
 void SimShard::offload(Pool pool, Task job, Task done) {
@@ -165,6 +168,16 @@ void SimShard::offload(Pool pool, Task job, Task done) {
                       job();
                       job = nullptr;
                       node_.loop_.after(rest, &node_, unlessHung(index_, std::move(done)));
+                    });
+}
+
+void SimShard::offloadTo(DiskIndex disk, Pool pool, Task job, Task done) {
+  if (ended_ || *node_.process_->frozen) return;
+  const auto slow = node_.options_.slowDisks.find(disk);
+  if (slow == node_.options_.slowDisks.end()) return offload(pool, std::move(job), std::move(done));
+  node_.loop_.after(slow->second.draw(fate_), &node_,
+                    [this, pool, job = std::move(job), done = std::move(done)]() mutable {
+                      offload(pool, std::move(job), std::move(done));
                     });
 }
 

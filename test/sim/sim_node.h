@@ -14,6 +14,7 @@
 #include <kj/async.h>
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -43,8 +44,9 @@ struct NodeOptions {
   Latency read{20us, 2ms};
   Latency compute{10us, 1ms};
   Latency background{50us, 10ms};
-  Latency store{500us, 30ms};    // a call to the segment store
-  bool hasSyncedWriter = false;  // as with io_uring
+  Latency store{500us, 30ms};                   // a call to the segment store
+  bool hasSyncedWriter = false;                 // as with io_uring
+  std::map<DiskIndex, Latency> slowDisks = {};  // each job of such a disk waits this long before it begins
 };
 
 class SimNode {
