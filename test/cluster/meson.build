@@ -39,6 +39,7 @@ endforeach
 test('long upgrades', python, args: files('run.py', '../released/upgrade_test.py'), suite: 'long', env: cluster_env, timeout: 0,
   is_parallel: false)
 test('long sim cluster', mq_sim, args: ['--fresh', '2000'], suite: 'long', timeout: 0)
+test('long sim disks', mq_sim, args: ['--fault', 'disks', '--fresh', '500'], suite: 'long', timeout: 0)
 test('long sim share', mq_sim, args: ['--fault', 'share', '--fresh', '1000'], suite: 'long', timeout: 0)
 test('long sim restores', mq_sim, args: ['--restores', '--fresh', '1000'], suite: 'long', timeout: 0)
 test('long sim links', mq_sim, args: ['--links', '--fresh', '500'], suite: 'long', timeout: 0)

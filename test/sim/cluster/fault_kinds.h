@@ -23,7 +23,8 @@ enum class FaultKind : uint8_t {
   hang,
   share,
   tiered,
-  tls
+  tls,
+  disks
 };
 using FaultKinds = std::set<FaultKind>;
 
@@ -59,6 +60,12 @@ inline constexpr FaultKindInfo kFaultKinds[] = {
     {FaultKind::tls, "tls", 2, 4, {"peer-tls-steps-differ", "peer-tls-required"}},
     {FaultKind::hang, "hang", 2, 5, {"disk-hung", "shard-hung", "broker-relieved"}},
     {FaultKind::share, "share", 1, 4, {"share-confirmed", "share-refused", "share-redelivered", "share-letters"}},
+    {FaultKind::disks,
+     "disks",
+     1,
+     5,
+     {"move-accepted", "fault-near-commit", "disk-failed", "disk-filled", "disk-slowed", "disk-missing",
+      "disks-swapped", "disk-drained", "disk-replaced", "disk-rolled-back"}},
 };
 
 // Coverage counters by name: how often a run went through something.

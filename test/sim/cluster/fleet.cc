@@ -12,6 +12,12 @@ constexpr Duration kSettledWithin = 30s;
 
 }  // namespace
 
+std::set<std::string> Broker::directories() const {
+  std::set<std::string> all(logDirs.begin(), logDirs.end());
+  all.insert("/data");
+  return all;
+}
+
 std::vector<Broker*> Fleet::shuffled() {
   std::vector<Broker*> order;
   for (auto& broker : brokers) {
@@ -52,6 +58,8 @@ Co<void> Fleet::process(Broker& broker, Shard& first, kj::Promise<void> stopped,
   config::StartInput input = broker.input;
   const Address peer{broker.node.host(), static_cast<uint16_t>(9093 + (broker.mayMove ? number : 0))};
   if (!isAlone()) input.flags.push_back({"peer.listen", peer.toString(), "sim"});
+  if (!broker.logDirs.empty())
+    input.flags.push_back({"log.dirs", fmt::to_string(fmt::join(broker.logDirs, ",")), "sim"});
   if (configure) configure(broker, input);
   auto config = config::BrokerConfig::load(input);
   if (!config) kj::throwFatalException(KJ_EXCEPTION(FAILED, config.error().front().toString().c_str()));
@@ -81,7 +89,11 @@ Co<void> Fleet::process(Broker& broker, Shard& first, kj::Promise<void> stopped,
     world.tell("the node gives up: {}", why);
     ++marks["node-gave-up"];
   });
-  co_await signalled.addBranch().exclusiveJoin(kj::mv(failed));
+  {
+    broker.disks = &node.disks();
+    KJ_DEFER(broker.disks = nullptr);
+    co_await signalled.addBranch().exclusiveJoin(kj::mv(failed));
+  }
   co_await node.stop();
 }
 

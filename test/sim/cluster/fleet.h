@@ -10,6 +10,10 @@
 #include "plugin/plugin_set.h"
 #include "sim_world.h"
 
+namespace mq::storage {
+class Disks;
+}
+
 namespace mq::sim {
 
 // One broker of the cluster, and its process if it has one.
@@ -21,9 +25,12 @@ struct Broker {
   uint64_t starts = 0;
   bool ready = false;
   kj::Own<kj::PromiseFulfiller<void>> stop;
+  std::vector<std::string> logDirs = {};  // of the next start; empty: the home alone
+  storage::Disks* disks = nullptr;        // while it serves and has not begun to stop
 
   NodeId id() const { return NodeId(static_cast<int32_t>(node.id())); }
   bool isServing() const { return ready && node.running(); }
+  std::set<std::string> directories() const;  // the home and logDirs
 };
 
 class Fleet {

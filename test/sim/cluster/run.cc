@@ -7,6 +7,8 @@
 #include <memory>
 
 #include "answers.h"
+#include "disk_faults.h"
+#include "disk_operator.h"
 #include "fleet.h"
 #include "group_members.h"
 #include "last_epoch.h"
@@ -52,6 +54,9 @@ FaultKinds kindsOf(const RunOptions& options, uint32_t nodes) {
     if (nodes >= info.nodesMin && (options.kinds ? options.kinds->contains(info.kind) : isDrawn))
       kinds.insert(info.kind);
   }
+  // These look for logs in the home alone.
+  for (const FaultKind kind : {FaultKind::rollback, FaultKind::limits, FaultKind::skew})
+    if (kinds.contains(kind)) kinds.erase(FaultKind::disks);
   return kinds;
 }
 
@@ -84,6 +89,7 @@ class Cluster {
     for (const FaultKindInfo& info : kFaultKinds)
       if (has(info.kind)) world_.tell("fault kind {}", info.name);
     fleet_.isSynced = has(FaultKind::crashAll) ? random_.chance(1, 3) : random_.chance(4, 5);
+    if (has(FaultKind::disks)) fleet_.isSynced = true;
     fleet_.shardsMax = has(FaultKind::shards) ? 16 : isLarge() ? 1 : has(FaultKind::scarcity) ? 6 : 3;
     world_.network().options().delayMax = std::chrono::microseconds(random_.between(100, 3000));
     world_.network().options().resetOneIn = !isLarge() && random_.chance(1, 3) ? random_.between(300, 3000) : 0;
@@ -109,6 +115,11 @@ class Cluster {
       set("durability", fleet_.isSynced && !options.lyingDisk ? "fsync" : "page-cache");
     }
     if (has(FaultKind::hang)) draw("node.stall.timeout.ms", 1000, 4000);
+    if (has(FaultKind::disks)) {
+      disks_.emplace(fleet_);
+      draw("log.dir.failure.timeout.ms", 3000, 10'000);
+      draw("log.dir.refill.delay.ms", 0, 5000);
+    }
     if (has(FaultKind::tls)) peerTls_.emplace(shape.fork(), fleet_);
     if (has(FaultKind::scarcity)) {
       set("socket.request.max.bytes", std::to_string(kScarceRequestBytes));
@@ -372,6 +383,7 @@ class Cluster {
     KJ_DEFER(world_.network().options().resetOneIn = resets);
     if (!isHarming_) co_return;
     world_.network().heal();
+    if (disks_) co_await disks_->heal();
     co_await fleet_.ensureServing();
     const Instant limit = world_.now() + 30s;
     InSyncState state = co_await lookAtReplicas(*workload_);
@@ -381,12 +393,14 @@ class Cluster {
     }
     if (!state.problem.empty() || state.replicasMin < 2) co_return;
     isHarming_ = false;
-    const uint64_t kind = random_.below(3);
-    if (kind == 0) {
+    const uint64_t kind = random_.below(disks_ && !has(FaultKind::damage) ? 12 : 3);
+    if (kind >= 3) {
+      co_await disks_->destroyOne(broker);
+    } else if (kind == 0) {
       fleet_.takeDown(broker, false);
       broker.node.disk().wipe();
     } else if (co_await fleet_.stop(broker)) {  // else damage cannot be told from a torn write
-      damageSegment(broker.node.disk(), kind == 1);
+      damageSegment(broker, kind == 1);
     }
     co_await world_.sleep(fleet_.downTime());
     co_await fleet_.ensureServing();
@@ -406,15 +420,18 @@ class Cluster {
     workload_->isQuiet = random_.chance(1, 2);
   }
 
-  void damageSegment(SimDisk& disk, bool isLost) {
+  void damageSegment(Broker& broker, bool isLost) {
+    SimDisk& disk = broker.node.disk();
     auto files = disk.mount(std::make_shared<bool>(false), 0);
     std::vector<std::string> segments;
     for (const std::string& topic :
          random_.chance(1, 3) ? std::vector{std::string(kTableTopic)} : history_.livingTopics()) {
-      const std::string directory = fmt::format("/data/{}-0", topic);
-      if (!files->exists(directory)) continue;
-      for (const DirectoryEntry& entry : files->list(directory))
-        if (entry.name.ends_with(".log") && entry.size > 0) segments.push_back(directory + "/" + entry.name);
+      for (const std::string& root : broker.directories()) {
+        const std::string directory = fmt::format("{}/{}-0", root, topic);
+        if (!files->exists(directory)) continue;
+        for (const DirectoryEntry& entry : files->list(directory))
+          if (entry.name.ends_with(".log") && entry.size > 0) segments.push_back(directory + "/" + entry.name);
+      }
     }
     if (segments.empty()) return;
     const std::string path = segments[random_.below(segments.size())];
@@ -446,7 +463,9 @@ class Cluster {
 
   // Random faults, and between them those of the run's kinds, which take the place of some.
   std::vector<std::function<Co<void>()>> drawFaults() {
-    std::vector<std::function<Co<void>()>> faults(random_.between(1, kinds_.empty() ? 8 : 5),
+    std::vector<std::function<Co<void>()>> faults(random_.between(1, kinds_.empty() ? 8
+                                                                     : disks_       ? 2
+                                                                                    : 5),
                                                   [this] { return strikeAtRandom(); });
     auto insert = [&](size_t earliest, std::function<Co<void>()> fault) {
       const size_t at = random_.between(earliest, faults.size());
@@ -458,7 +477,8 @@ class Cluster {
     if (has(FaultKind::expiry) && !isAlone()) insert(0, [this] { return stayAway(fleet_); });
     if (has(FaultKind::hang)) insert(0, [this] { return hangOnePart(fleet_); });
     if (has(FaultKind::scarcity)) insert(0, [this] { return exhaustDescriptors(fleet_); });
-    if (has(FaultKind::damage)) insert(0, [this] { return harm(fleet_.anyBroker()); });
+    for (int count = disks_ ? 4 : 0; count > 0; --count) insert(0, [this] { return disks_->strike(*workload_); });
+    if (has(FaultKind::damage) || (disks_ && isHarming_)) insert(0, [this] { return harm(fleet_.anyBroker()); });
     for (int count = tiering_ ? 2 : 0; count > 0; --count) insert(0, [this] { return tiering_->strike(); });
     if (has(FaultKind::rollback)) {
       const size_t copiedAt = insert(0, [this] { return rollback_.takeCopy(); });
@@ -470,7 +490,7 @@ class Cluster {
   Co<void> faults() {
     const auto drawn = drawFaults();
     for (size_t i = 0; i < drawn.size(); ++i) {
-      co_await fleet_.sleepMs(100, 4000);
+      co_await fleet_.sleepMs(100, disks_ ? 1500 : 4000);
       // Most kinds need records to lose, so their producers fall silent later.
       if (!isAlone() && drawn.size() - i <= (kinds_.empty() ? 2 : 1) && random_.chance(1, 3)) {
         ++marks["quiet"];
@@ -505,9 +525,11 @@ class Cluster {
       broker->node.disk().setCapacity(UINT64_MAX);
     }
     if (tiering_) tiering_->heal();
+    if (disks_) co_await disks_->heal();
     workload_->stopping = true;
     co_await fleet_.ensureServing();
     co_await clientsEnded.addBranch().exclusiveJoin(watch());
+    if (disks_) co_await disks_->checkAtRest();
     for (auto& broker : fleet_.brokers) {
       marks["cold-pages"] += broker->node.disk().pagesRead();
       KJ_REQUIRE(broker->node.disk().changesAfterCrash() == 0, "a process changed the disk after it had died",
@@ -536,12 +558,14 @@ class Cluster {
   void checkNothingSetAside() {
     for (auto& broker : fleet_.brokers) {
       auto files = broker->node.disk().mount(std::make_shared<bool>(false), 0);
-      if (!files->exists("/data/quarantine")) continue;
-      for (const DirectoryEntry& entry : files->list("/data/quarantine")) {
-        if (entry.name.starts_with(kLooseTopic)) continue;  // these lose committed records, which are then kept aside
-        const std::string metadata = "/data/quarantine/" + entry.name + "/partition.metadata";
-        if (files->exists(metadata) && storage::decodePartitionMetadata(files->readFile(metadata, 64_KiB)))
-          violated("nothing-set-aside: node {} keeps {}", broker->node.id(), entry.name);
+      for (const std::string& root : broker->directories()) {
+        if (!files->exists(root + "/quarantine")) continue;
+        for (const DirectoryEntry& entry : files->list(root + "/quarantine")) {
+          if (entry.name.starts_with(kLooseTopic)) continue;  // these lose committed records, which are then kept aside
+          const std::string metadata = root + "/quarantine/" + entry.name + "/partition.metadata";
+          if (files->exists(metadata) && storage::decodePartitionMetadata(files->readFile(metadata, 64_KiB)))
+            violated("nothing-set-aside: node {} keeps {}", broker->node.id(), entry.name);
+        }
       }
     }
   }
@@ -600,6 +624,7 @@ class Cluster {
     started->fulfill();
     std::vector<kj::Promise<void>> actors;
     if (queue) queue->startActors(actors);
+    if (disks_) actors.push_back(moveReplicasUntilStopped(w, marks));
     if (tiering_) actors.push_back(twins->runUntilStopped());
     if (tiering_) actors.push_back(Tiering::reconfigureUntilStopped(w));
     if (hasCachedTopic) actors.push_back(produceLooselyUntilStopped(w, kCachedTopic));
@@ -692,6 +717,7 @@ class Cluster {
   Rollback rollback_{fleet_};
   std::optional<SafetySettings> safety_;
   std::optional<PeerTlsSteps> peerTls_;
+  std::optional<DiskFaults> disks_;
   SimNode* clients_ = nullptr;
   History history_;
   std::optional<Tiering> tiering_;

@@ -15,9 +15,11 @@ std::vector<int64_t> segmentBases(Broker& broker, const TopicPartition& partitio
   std::vector<int64_t> bases;
   try {
     const auto files = broker.node.disk().mount(std::make_shared<bool>(false), 0);
-    const std::string directory = fmt::format("/data/{}-{}", partition.topic, partition.partition);
-    if (!files->exists(directory)) return {};
-    for (const DirectoryEntry& entry : files->list(directory)) {
+    std::vector<std::string> copies;
+    for (const std::string& disk : broker.directories())
+      if (std::string path = fmt::format("{}/{}", disk, partition); files->exists(path)) copies.push_back(path);
+    if (copies.size() != 1) return {};
+    for (const DirectoryEntry& entry : files->list(copies[0])) {
       if (!entry.name.ends_with(".log")) continue;
       std::from_chars(entry.name.data(), entry.name.data() + entry.name.size(), bases.emplace_back());
     }
