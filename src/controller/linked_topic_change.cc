@@ -53,7 +53,8 @@ Result<void> LinkedTopicChange::change() {
     case Kind::detach: return detach();
     case Kind::setFence: next_.fence = asked_.fence; return {};
     case Kind::setVerified:
-      for (const auto& partition : asked_.partitions) linked(partition.index).verifiedEnd = partition.offset;
+      for (const auto& partition : asked_.partitions)
+        if (!isStale(partition)) linked(partition.index).verifiedEnd = partition.offset;
       return {};
     case Kind::truncated:
       for (const auto& partition : asked_.partitions) takeFromReplica(partition);
@@ -120,10 +121,9 @@ Result<void> LinkedTopicChange::copyAnew() {
   if (!next_.isCopy()) return wrongState("following or stopped");
   const StopReason why = next_.reason;
   if (why == StopReason::topicRecreated || why == StopReason::topicDeleted || why == StopReason::otherCluster) {
-    return failure(
-        Error::invalidRequest,
-        "the source no longer has the topic that {} is a copy of. To give the copy up, run: mq topic delete {}",
-        asked_.name, asked_.name);
+    return failure(Error::invalidRequest,
+                   "the source no longer has the topic that {} is a copy of. To give the copy up, delete it",
+                   asked_.name);
   }
   const bool isAll = why == StopReason::none || why == StopReason::paused;
   for (int32_t index = 0; index < std::ssize(next_.partitions); ++index) {
@@ -146,8 +146,7 @@ Result<void> LinkedTopicChange::promote() {
     const bool isTruncating = std::ranges::any_of(linked(asked.index).truncations, [&](const auto& truncation) {
       return std::ranges::count(partition.isr, truncation.node) > 0;
     });
-    const bool isStale = asked.leaderEpoch != kNoLeaderEpoch && asked.leaderEpoch != partition.leaderEpoch;
-    if (isTruncating || isStale || asked.offset < Offset(0))
+    if (isTruncating || isStale(asked) || asked.offset < Offset(0))
       return failure(Error::leaderNotAvailable, "the end of {}-{} is not known yet; try again", asked_.name,
                      asked.index);
     linked(asked.index).promotedEnd = asked.offset;
@@ -161,8 +160,8 @@ Result<void> LinkedTopicChange::promote() {
 Result<void> LinkedTopicChange::detach() {
   const bool isFenced = next_.isCopy() && next_.fence != metadata::SourceFence::none;
   if (!request_.isForced && (isFenced || next_.state == LinkedState::returning)) {
-    return failure(Error::invalidRequest, "the {} of {} has not finished. First run: mq link return {}",
-                   isFenced ? "promotion" : "return", asked_.name, asked_.name);
+    return failure(Error::invalidRequest, "the {} of {} has not finished. Return the topic first",
+                   isFenced ? "promotion" : "return", asked_.name);
   }
   next_.link.clear();
   enter(LinkedState::detached);
@@ -179,7 +178,7 @@ Result<void> LinkedTopicChange::move(LinkedState from, LinkedState to) {
 
 Result<void> LinkedTopicChange::takeFromLeader(const AlterLinkRequest::Partition& asked) {
   using Kind = AlterLinkRequest::Kind;
-  if (!next_.isCopy() || topic_->partition(asked.index)->leaderEpoch != asked.leaderEpoch) return {};
+  if (!next_.isCopy() || isStale(asked)) return {};
   if (request_.kind == Kind::raiseEpoch) return raiseAbove(asked.index, asked.sourceEpoch);
   if (request_.kind == Kind::restart) return truncate(asked.index, Offset(0), false);
   if (request_.kind == Kind::setComplete) {
@@ -227,10 +226,10 @@ Result<void> LinkedTopicChange::truncate(int32_t index, Offset end, bool setsAsi
   if (config::resolveTopic(defaults_, *image_.topicConfigs(topic_->name)).cleanup.compacts) end = Offset(0);
   if (const metadata::TierHead& head = *image_.tierHead(id); end < std::max(head.start, head.end)) {
     if (setsAside && !head.isEmpty()) {
-      return failure(Error::invalidRequest,
-                     "the offsets [{}, {}) of {}-{} are in tiered storage, where they cannot be set aside. First run: "
-                     "mq tier recall {}",
-                     std::max(end, head.start), head.end, asked_.name, index, asked_.name);
+      return failure(
+          Error::invalidRequest,
+          "the offsets [{}, {}) of {}-{} are in tiered storage, where they cannot be set aside. Recall them first",
+          std::max(end, head.start), head.end, asked_.name, index);
     }
     records_.push_back(metadata::recordOf(id, {.sequence = head.sequence + 1, .manifest = {}}));
   }
@@ -269,6 +268,10 @@ metadata::Partition& LinkedTopicChange::edit(int32_t index) {
   return entry->second;
 }
 
+bool LinkedTopicChange::isStale(const AlterLinkRequest::Partition& asked) const {
+  return asked.leaderEpoch != kNoLeaderEpoch && asked.leaderEpoch != topic_->partition(asked.index)->leaderEpoch;
+}
+
 Result<void> LinkedTopicChange::checkNamesAllPartitions() const {
   std::set<int32_t> named;
   for (const auto& partition : asked_.partitions)
@@ -281,7 +284,7 @@ Result<void> LinkedTopicChange::checkNamesAllPartitions() const {
 Failure LinkedTopicChange::wrongState(std::string_view needed) const {
   const std::string why =
       next_.reason == StopReason::none ? "" : fmt::format(" ({})", metadata::toString(next_.reason));
-  return failure(Error::invalidRequest, "the topic {} is {}{}, and must be {}; see: mq link status", asked_.name,
+  return failure(Error::invalidRequest, "the topic {} is {}{}, and must be {}", asked_.name,
                  metadata::toString(next_.state), why, needed);
 }
 

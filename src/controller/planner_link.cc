@@ -44,7 +44,7 @@ class LinkChange {
     if (request_.kind == Kind::create) return create();
     const bool isFromReplica = request_.kind >= Kind::stop;
     if (!isFromReplica && image_->links().byName.find(name()) == nullptr)
-      return failure(Error::resourceNotFound, "there is no link {}; see: mq link list", quoteShort(name()));
+      return failure(Error::resourceNotFound, "there is no link {}", quoteShort(name()));
     if (request_.kind == Kind::remove) return remove();
     if (request_.kind == Kind::releaseGroups || request_.kind == Kind::reclaimGroups) {
       const bool hasMoved = request_.kind == Kind::releaseGroups;
@@ -174,7 +174,7 @@ Result<std::vector<metadata::Record>> linkRecordsForLevel(const metadata::Image&
   std::vector<metadata::Record> records;
   if (level >= metadata::kClusterVersionDisksAndLinks) return records;
   if (!image.links().byName.empty()) {
-    return failure(Error::invalidUpdateVersion, "{} {} does not support links. Run: mq link delete {}",
+    return failure(Error::invalidUpdateVersion, "{} {} does not support links. Delete the link {} first",
                    metadata::kClusterVersion, level, image.links().byName.begin()->first);
   }
   for (const auto& [id, topic] : image.links().topics) {

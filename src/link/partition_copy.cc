@@ -402,7 +402,7 @@ PartitionStatus PartitionCopy::status() {
   if (const auto& offline = replica_->offlineReason();
       offline || progress_.uncommittedFor(shard_.now()) >= kCommitsWithin) {
     status.problem = Problem::localError;
-    status.detail = offline.value_or("the copied records are not replicated; see: mq cluster health");
+    status.detail = offline.value_or("the copied records have not reached enough replicas");
   }
   return status;
 }

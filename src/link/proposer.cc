@@ -21,7 +21,7 @@ void Proposer::send() {
     for (const auto& [name, topic] : topics) {
       request.topics.push_back({.name = name, .id = topic.id, .reason = reason, .detail = topic.detail});
       for (const auto& [index, change] : topic.partitions) request.topics.back().partitions.push_back(change);
-      if (kind == Request::Kind::stop) shard_.log().error("link-stopped", "{}; see: mq link status", topic.detail);
+      if (kind == Request::Kind::stop) shard_.log().error("link-stopped", "{}", topic.detail);
     }
     tasks_.add(controller_.alterLink(std::move(request)).then([this](const Result<void>& done) {
       if (!done) shard_.log().warning("link-change-failed", "{}; it is tried again", done.failure().message);

@@ -29,8 +29,8 @@ kj::Promise<Result<void>> LinkRole::detached(kj::Promise<Result<void>> work) {
 Result<void> LinkRole::admitsWrite(Bytes batch, storage::Origin origin) const {
   const std::string& name = replica_.name_.topic;
   if (isCopy()) {
-    return failure(Error::notEnoughReplicas, "{} is a read-only copy of the link {} until: mq link promote {}", name,
-                   topic_->link, name);
+    return failure(Error::notEnoughReplicas, "{} is a read-only copy of the link {} until it is promoted", name,
+                   topic_->link);
   }
   // The previous leader has restarted its empty log at the source's start, and this replica has yet to do so.
   if (linked() != nullptr && log().end() == Offset(0) && linked()->promotedEnd > Offset(0))
@@ -39,8 +39,8 @@ Result<void> LinkRole::admitsWrite(Bytes batch, storage::Origin origin) const {
   const record::BatchView header(batch);
   if (origin == storage::Origin::coordinator && header.isControl()) return {};
   if (!topic_->isWritable()) {
-    return failure(Error::notEnoughReplicas, "{} is read-only after mq link return: write to the source of the link {}",
-                   name, topic_->link);
+    return failure(Error::notEnoughReplicas,
+                   "{} is read-only since its return began: write to the source of the link {}", name, topic_->link);
   }
   if (header.hasProducerId() && header.producerId().value() < metadata::kDistinctProducerIdMin) {
     return failure(Error::invalidProducerIdMapping,

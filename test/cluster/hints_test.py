@@ -427,7 +427,7 @@ def test_pointers_to_the_help_in_messages_about_damaged_nodes():
     """Most take a damaged disk or store to provoke. A pointer to the help needs no address, so the source's text is pasted."""
     files = {"catalog.cc", "log_print.cc", "quarantine.cc", "raft_log.cc", "recovery.cc", "rollback_guard.cc", "offsets.cc",
              "diagnosis.cc", "conditions.cc", "elections.cc", "planner.cc", "controller.cc", "raft_driver.cc", "follower.cc", "rollback.cc", "log_truncate.cc",
-             "settings.cc", "tier.cc", "first_admin.cc", "client_token.cc", "planner_tier.cc", "policy_retention.cc", "loader.cc",
+             "settings.cc", "tier.cc", "first_admin.cc", "client_token.cc", "planner_tier.cc", "planner_link.cc", "policy_retention.cc", "loader.cc",
              "plugin_set.h", "cluster_copy.cc", "garbage.cc", "ownership.cc", "restore.cc", "tiered_partition.cc", "upload.cc",
              "lost_commit.cc", "store_guard.cc",
              "group_types.cc"}

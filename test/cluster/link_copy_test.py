@@ -101,7 +101,7 @@ def test_a_copy_refuses_other_writers_and_lets_a_reader_wait():
         create(source, "t")
         fill(source, "t", 0, 10)
         send(source, "t", batch([b"x" * 500_000], now_ms()))
-        source.mq("topic", "config", "set", "t", "max.message.bytes=1000")
+        source.mq("topic", "alter", "t", "-c", "max.message.bytes=1000")
         create_link(target)
         assert wait_equal(source, target, "t") == (0, 11)
 
@@ -111,8 +111,8 @@ def test_a_copy_refuses_other_writers_and_lets_a_reader_wait():
             assert client.fetch("t", 0, 16)[0] == OFFSET_NOT_AVAILABLE
             assert client.epoch_end("t", 0)[2] > 16
         assert trim(target, "t", 5) == POLICY_VIOLATION
-        assert "read-only" in target.mq("topic", "grow", "t", "2", check=False).stderr
-        assert "mq link delete old" in target.mq("cluster", "features", "cluster.version=2", "--downgrade", check=False).stderr
+        assert "read-only" in target.mq("topic", "alter", "t", "--partitions", "2", check=False).stderr
+        assert "Delete the link old" in target.mq("cluster", "finalize", "cluster.version=2", "--downgrade", check=False).stderr
 
         ahead = ["kcat", "-C", "-b", target.address, "-t", "t", "-p", "0", "-o", "16", "-c", "1", "-f", "%o", "-d", "fetch",
                  "-X", "auto.offset.reset=earliest"]
@@ -138,7 +138,7 @@ def test_deleting_a_link_aborts_the_copied_transactions():
         target.mq("link", "delete", "old", "--yes")
         send(target, "t", batch([b"own"], now_ms()))
         assert eventually(lambda: visible(target, "t", 0) == [*expected(0, 5).values(), b"own"], WITHIN)
-        target.mq("cluster", "features", "cluster.version=2", "--downgrade")
+        target.mq("cluster", "finalize", "cluster.version=2", "--downgrade")
 
 
 def elect(client, replicas):
@@ -163,7 +163,7 @@ def two_thousand_elections_at_the_source():
             newest = reader.position("t", -1)[3]
             assert newest >= 2000
             commit = struct.pack(">hcihihciiqih", 1, b"g", -1, 0, 1, 1, b"t", 1, 0, 102, newest, 0)  # OffsetCommit v6
-        source.mq("consume", "t", "-g", "g", "-n", "1", "--from", "start")
+        source.mq("consume", "t", "-g", "g", "-n", "1")
         for number in (2, 3):
             with Client(source[number].port) as client:
                 client.ask(8, 6, commit)
@@ -302,7 +302,7 @@ def test_a_compacted_topic_that_may_have_missed_tombstones_is_copied_anew():
         send(source, "t", keyed([(b"deleted", b"old"), (b"kept", b"value")], now_ms()))
         producer = Producer(source, "aborts", 600_000).init()
         assert producer.add("t", [0]) == producer.write("t", 0, [b"aborted"]) == 0
-        source.mq("topic", "config", "set", "t", "cleanup.policy=compact")
+        source.mq("topic", "alter", "t", "-c", "cleanup.policy=compact")
         create_link(target)
         wait_equal(source, target, "t")
 
@@ -326,7 +326,7 @@ def test_a_tiered_copy_follows_the_start_is_copied_anew_and_can_be_restored():
         create(source, "t", internal_segment_bytes=4096)
         create_link(target)
         wait_equal(source, target, "t")
-        target.mq("topic", "config", "set", "t", "remote.storage.enable=true", "local.retention.bytes=1", "internal.segment.bytes=4096")
+        target.mq("topic", "alter", "t", "-c", "remote.storage.enable=true", "-c", "local.retention.bytes=1", "-c", "internal.segment.bytes=4096")
         fill(source, "t", 0, 200)
         wait_equal(source, target, "t")
         wait_tiered(target, "t")
@@ -344,7 +344,7 @@ def test_a_tiered_copy_follows_the_start_is_copied_anew_and_can_be_restored():
 
         target.stop()
         with Node(*store.arguments) as restored:
-            restored.mq("tier", "restore", "--yes")
+            restored.mq("tier", "restore", "t", "--yes")
             assert send(restored, "t", batch([b"own"], now_ms())) == end
             with Reader(restored) as reader:
                 assert reader.values("t", 250, end) == expected(250, end)

@@ -131,6 +131,7 @@ class LinkRun {
       set("transaction.state.log.num.partitions", "1");
       set("log.cleaner.backoff.ms", "500");
       set("log.cleaner.dedupe.buffer.size", "1048576");
+      set("metadata.log.max.record.bytes.between.snapshots", std::to_string(random_.between(2000, 20000)));
       set("disk.reserve.bytes", "0");
       set("log.journal.bytes", "65536");
     }
