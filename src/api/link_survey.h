@@ -56,7 +56,7 @@ Co<LinkSyncView> surveyLinkSync(Call& call, std::string link, std::set<NodeId>& 
 
 template <>
 inline constexpr auto kMembers<link::NotCopied> =
-    std::array{member<&link::NotCopied::kind>("kind", text(), "One of topic, setting, acl, quota and group."),
+    std::array{member<&link::NotCopied::kind>("kind", text(), "One of topic, setting, acl, quota, user and group."),
                member<&link::NotCopied::name>("name", text(), "Its name at the source."),
                member<&link::NotCopied::reason>("reason", text(), "Why it is not copied.")};
 template <>

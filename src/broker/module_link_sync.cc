@@ -14,7 +14,7 @@ class LinkSyncModule final : public Module {
   Co<void> serve() override {
     auto sync = std::make_unique<link::Sync>(*node_.servers[0]);
     node_.linkSync = sync.get();
-    showLinkSync(*sync, *node_.bases[0]);
+    showLinkSync(*sync, *node_.shards[0]);
     node_.first.atEnd([sync = std::move(sync)] {});
     co_return;
   }

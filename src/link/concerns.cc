@@ -1,6 +1,7 @@
 #include "link/concerns.h"
 
 #include "link/progress.h"
+#include "link/selection.h"
 #include "link/sync.h"
 
 namespace mq::link {
@@ -28,16 +29,6 @@ std::string_view cureOfStop(metadata::StopReason reason) {
 Concern sourceUnwatched(const std::string& link, const std::string& detail) {
   return {admin::ConditionId::linkIncomplete, "the source cannot be watched after the promotion: " + detail,
           "mq link delete " + link};
-}
-
-bool isPastCutover(const metadata::LinkState& links, const std::string& link) {
-  bool hasTopics = false;
-  for (const auto& [id, topic] : links.topics) {
-    if (topic->link != link) continue;
-    if (topic->isCopy()) return false;
-    hasTopics = true;
-  }
-  return hasTopics;
 }
 
 }  // namespace

@@ -16,6 +16,9 @@ Co<Result<Plan>> createLink(admin::Context& context, const admin::Principal& pri
   }
   if (!plan) {
     if (!isDryRun) context.audit().changed(principal, kAction, "Link:" + link.name, plan.errorCode());
+    // That error would tell an HTTP client that its own login has failed.
+    if (plan.errorCode() == Error::saslAuthenticationFailed)
+      co_return Failure(Error::invalidConfig, plan.failure().message);
     co_return plan.failure();
   }
   link.sourceCluster = plan->sourceCluster;

@@ -54,7 +54,9 @@ class LinkPlanner {
     if (!selection) co_return selection.failure();
     selection_ = *selection;
     Result<void> done = co_await planTopics();
-    const bool copiesAccess = !link_.topics.empty() && (!plan_.topics.empty() || !hasOnlyPromotedTopics());
+    // After the cut-over, this cluster's operators own the ACLs and quotas.
+    const bool copiesAccess =
+        !link_.topics.empty() && (!plan_.topics.empty() || !isPastCutover(image().links(), link_.name));
     if (done) done = co_await planSettings();
     if (done && copiesAccess && link_.copiesAcls) done = co_await planAcls();
     if (done && copiesAccess) done = co_await planQuotas();
@@ -83,17 +85,6 @@ class LinkPlanner {
   }
   static Failure cannotRead(std::string_view what, Error error) {
     return failure(error, "the source does not return its {}: {}", what, meaningOf(error));
-  }
-
-  // Then the clients run here, and this cluster's operators own the ACLs and quotas.
-  bool hasOnlyPromotedTopics() const {
-    bool hasTopics = false;
-    for (const auto& [id, topic] : image().links().topics) {
-      if (topic->link != link_.name) continue;
-      if (topic->isCopy()) return false;
-      hasTopics = true;
-    }
-    return hasTopics;
   }
 
   Co<Result<void>> planTopics() {

@@ -54,4 +54,15 @@ inline metadata::LinkedTopicRef topicOfLink(const metadata::Image& image, std::s
   return linked != nullptr && linked->link == link ? linked : nullptr;
 }
 
+// The link has topics, and copies none of them any more.
+inline bool isPastCutover(const metadata::LinkState& links, const std::string& link) {
+  bool hasTopics = false;
+  for (const auto& [id, topic] : links.topics) {
+    if (topic->link != link) continue;
+    if (topic->isCopy()) return false;
+    hasTopics = true;
+  }
+  return hasTopics;
+}
+
 }  // namespace mq::link
