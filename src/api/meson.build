@@ -53,6 +53,7 @@ api_sources = files(
   'routes/heat_map.cc',
   'routes/keys.cc',
   'routes/leaders.cc',
+  'routes/link_cutover.cc',
   'routes/link_changes.cc',
   'routes/links.cc',
   'routes/partitions.cc',

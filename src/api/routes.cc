@@ -21,6 +21,7 @@ std::span<const Route* const> routes() {
         linkStatusRoutes(),
         linkChangeRoutes(),
         linkSurveyRoutes(),
+        linkCutoverRoutes(),
         pluginRoutes(),
         brokerSurveyRoutes(),
         metadataChangeRoutes(),

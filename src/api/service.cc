@@ -8,6 +8,7 @@
 #include "api/sorted_page.h"
 #include "base/escape.h"
 #include "base/wording.h"
+#include "link/cutover/jobs.h"
 #include "monitor/groups/group_watch.h"
 #include "security/refusal.h"
 
@@ -52,6 +53,7 @@ Service::Service(admin::Context& context, ServiceOptions options)
       .times = [this](std::vector<RecordPlace> places,
                       Duration budget) { return gatherRecordTimes(*this, std::move(places), budget); }};
   groups_ = std::make_unique<GroupWatch>(context, events(), std::move(leaders));
+  cutoverJobs_ = std::make_unique<link::CutoverJobs>(context);
 }
 
 Service::~Service() noexcept(false) = default;
@@ -59,6 +61,7 @@ Service::~Service() noexcept(false) = default;
 void Service::stop() {
   isStopped_ = true;
   groups_->stop();
+  cutoverJobs_->stop();
   calls_.cancel("the broker is stopping");
 }
 

@@ -17,6 +17,10 @@ namespace mq::telemetry {
 struct ShardState;
 }
 
+namespace mq::link {
+class CutoverJobs;
+}
+
 namespace mq::monitor {
 struct ClientConnection;
 class ClientHistory;
@@ -79,6 +83,7 @@ class Service {
   monitor::ResourceWatch& resources() const { return *options_.resources; }
   Budgets& budgets() { return budgets_; }
   GroupWatch& groups() const { return *groups_; }
+  link::CutoverJobs& cutoverJobs() const { return *cutoverJobs_; }
   const ServiceOptions& options() const { return options_; }
 
  private:
@@ -96,6 +101,7 @@ class Service {
   Budgets budgets_;
   kj::Canceler calls_;
   std::unique_ptr<GroupWatch> groups_;
+  std::unique_ptr<link::CutoverJobs> cutoverJobs_;
   Tasks changes_;  // they outlive their clients
 };
 

@@ -5,6 +5,7 @@
 
 #include "cli/admin/share_locks.h"
 #include "cli/apply/apply_commands.h"
+#include "cli/link/link_commands.h"
 
 namespace mq::cli {
 
@@ -26,6 +27,8 @@ const std::vector<Command>& allCommands() {
     all.push_back({.path = "share", .summary = "Work with the records of share groups"});
     all.push_back(shareLocksCommand());
     all.insert(all.end(), {applyCommand(), exportCommand()});
+    for (const auto& group : {linkStatusCommands(), linkChangeCommands(), linkCutoverCommands()})
+      all.insert(all.end(), group.begin(), group.end());
     std::sort(all.begin(), all.end(), [](const Command& a, const Command& b) { return a.path < b.path; });
     return all;
   }();

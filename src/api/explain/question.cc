@@ -15,9 +15,33 @@ Json silenceArguments(const wire::ExplainRequest& question) {
           {"for_ms", question.offset}};
 }
 
+Co<Result<std::string>> runAskedRoute(Service& service, const Route& route, security::Principal principal,
+                                      Json arguments) {
+  Budget::Share slot(service.budgets().calls, principal);
+  if (const Result<void> taken = slot.take(1); !taken) co_return taken.failure();
+  const Result<Json> result = co_await service.call(route, std::move(principal), std::move(arguments));
+  if (!result) co_return result.failure();
+  co_return jsonText(*result);
+}
+
+Result<Json> linkRouteArguments(const wire::ExplainRequest& question) {
+  constexpr size_t kBytesMax = 1_MiB;
+  if (question.arguments.size() > kBytesMax)
+    return failure(Error::invalidRequest, "The arguments exceed {} bytes.", kBytesMax);
+  Result<Json> arguments = parseJson(asText(question.arguments.view()));
+  if (arguments && !arguments->is_object()) return failure(Error::invalidRequest, "The arguments are no JSON object.");
+  return arguments;
+}
+
 }  // namespace
 
 Co<Result<std::string>> answerQuestion(Service& service, security::Principal principal, wire::ExplainRequest question) {
+  if (const Route* named = findRoute(question.subject);
+      named != nullptr && !named->isInternal() && named->name.starts_with("links.")) {
+    Result<Json> arguments = linkRouteArguments(question);
+    if (!arguments) co_return arguments.failure();
+    co_return co_await runAskedRoute(service, *named, std::move(principal), std::move(*arguments));
+  }
   const bool isClientList = question.subject == "clients";  // `name` is the cursor
   const bool isLockList = question.subject == "locks";
   if (isLockList) question.subject = "group";
@@ -26,8 +50,6 @@ Co<Result<std::string>> answerQuestion(Service& service, security::Principal pri
                                               : "explain." + question.subject);
   if (route == nullptr || (!isClientList && !isLockList && !route->path.starts_with("/explain")))
     co_return failure(Error::invalidRequest, "This broker cannot explain a {}.", quoteShort(question.subject));
-  Budget::Share slot(service.budgets().calls, principal);
-  if (const Result<void> taken = slot.take(1); !taken) co_return taken.failure();
   Json arguments = Json::object();
   if (question.subject != "broker" && question.subject != "cluster")
     arguments[question.subject == "partition" ? "topic" : question.subject] = question.name;
@@ -38,9 +60,7 @@ Co<Result<std::string>> answerQuestion(Service& service, security::Principal pri
   if (question.subject == "silences") arguments = Json::object();
   if (isClientList) arguments = {{"limit", 1000}};
   if (isClientList && !question.name.empty()) arguments["after"] = question.name;
-  const Result<Json> result = co_await service.call(*route, std::move(principal), std::move(arguments));
-  if (!result) co_return result.failure();
-  co_return jsonText(*result);
+  co_return co_await runAskedRoute(service, *route, std::move(principal), std::move(arguments));
 }
 
 }  // namespace mq::api

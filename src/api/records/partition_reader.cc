@@ -4,6 +4,7 @@
 #include <atomic>
 #include <set>
 
+#include "admin/fetch_slice.h"
 #include "api/quota_charge.h"
 #include "api/records/plugin_decoding.h"
 #include "api/service.h"
@@ -31,30 +32,6 @@ namespace {
 // Slices grow, because a page often needs only a few records of a partition.
 constexpr uint32_t kFirstSliceBytes = 32_KiB;
 constexpr uint32_t kSliceBytesMax = 1_MiB;
-constexpr int kFetchAttemptsMax = 16;
-
-// Runs on the shard of the partition. Waits for the disk, a download or an index check, but not beyond `deadline`.
-Co<replica::Fetched> fetchSlice(Shard& shard, replica::Partitions& partitions, TopicIdPartition id,
-                                replica::Fetch request, uint64_t token, Instant deadline) {
-  for (int attempt = 1, loads = 0;; ++attempt) {
-    replica::Partition* partition = partitions.find(id);
-    if (partition == nullptr) co_return replica::Fetched{.error = partitions.whyMissing(id).error};
-    request.disk = loads < storage::kLoadsMax ? storage::Disk::avoid : storage::Disk::await;
-    replica::Fetched fetched = partition->fetch(request);
-    if (fetched.cold.file) {
-      std::vector<storage::ColdRange> cold{std::move(fetched.cold)};
-      const bool isLoaded = co_await storage::load(shard, std::move(cold));
-      loads += isLoaded ? 1 : storage::kLoadsMax;
-      continue;
-    }
-    if (fetched.error != Error::none || fetched.length > 0 || attempt >= kFetchAttemptsMax || shard.now() >= deadline)
-      co_return std::move(fetched);
-    const bool isCommittedOnly = request.isolation == replica::Isolation::readCommitted;
-    std::vector<replica::WaitOn> awaited{
-        {id, isCommittedOnly ? fetched.lastStableOffset : fetched.highWatermark, request.isolation, fetched.downloads}};
-    co_await partitions.waitForData(token, std::move(awaited), 1, deadline - shard.now());
-  }
-}
 
 Failure unreadableAt(std::string_view topic, int32_t partition, Offset offset, Error error, std::string_view why) {
   return failure(error, "{}:{} cannot be read at offset {}: {}.", topic, partition, offset, why);
@@ -207,19 +184,12 @@ Co<ReadProgress> PartitionReader::read(int32_t partition, OffsetRange range, std
 }
 
 kj::Promise<replica::Fetched> PartitionReader::fetch(int32_t partition, Offset from, uint32_t bytesMax) {
-  admin::Context& context = call_.context;
-  const TopicIdPartition id{topic_->id, partition};
-  const uint32_t owner = context.shardOf(id);
   const replica::Fetch request{
       .from = from,
       .bytesMax = bytesMax,
       .firstBatchWhole = true,
       .isolation = options_.isCommittedOnly ? replica::Isolation::readCommitted : replica::Isolation::readUncommitted};
-  return context.shard().call(owner,
-                              [&partitions = context.partitionsOf(owner), id, request, token = context.nextWaitToken(),
-                               deadline = deadline_](Shard& there) -> kj::Promise<replica::Fetched> {
-                                return fetchSlice(there, partitions, id, request, token, deadline);
-                              });
+  return admin::fetchSlice(call_.context, {topic_->id, partition}, request, deadline_);
 }
 
 void PartitionReader::charge(int32_t partition, uint64_t bytes) {

@@ -12,6 +12,7 @@
 #include "cli/client/group_admin.h"
 #include "cli/commands.h"
 #include "cli/help/help_text.h"
+#include "cli/link/link_commands.h"
 #include "cli/output.h"
 #include "cli/profiles.h"
 #include "config/broker_settings.h"
@@ -59,7 +60,7 @@ complete -c mq -f -a '(__mq_complete)')sh";
 
 constexpr suseconds_t kBudgetMicroseconds = 150'000;
 
-std::vector<std::string> liveNames(Arguments& typed, bool ofTopics) {
+std::vector<std::string> liveNames(Arguments& typed, std::string_view kind) {
   // One timer bounds it all, also a resolver that hangs. Nothing has been printed yet.
   std::signal(SIGALRM, [](int) { _exit(exitDone); });
   const itimerval budget{.it_value = {.tv_usec = kBudgetMicroseconds}}, off{};
@@ -68,7 +69,8 @@ std::vector<std::string> liveNames(Arguments& typed, bool ofTopics) {
   applyDestination(typed, /*mayAsk=*/false);
   Client client(clientOptions(typed));
   std::vector<std::string> names;
-  if (ofTopics) {
+  if (kind == "LINK") return linkNames(client);
+  if (kind != "GROUP") {
     auto metadata = client.metadata(nullptr);
     for (const auto& topic : metadata.topics)
       if (!topic.isInternal && topic.name) names.push_back(*topic.name);
@@ -179,8 +181,8 @@ class Completer {
 
   void offerValues(std::string_view name) {
     if (name == "SHELL") name = "bash|zsh|fish";
-    if (name.starts_with("TOPIC") || name == "TARGET" || name == "GROUP") {
-      for (const std::string& live : liveNames(typed_, name != "GROUP")) offer(live);
+    if (name.starts_with("TOPIC") || name == "TARGET" || name == "GROUP" || name == "LINK") {
+      for (const std::string& live : liveNames(typed_, name)) offer(live);
     } else if (name == "PROFILE") {
       for (const auto& [profile, content] : readProfiles()) offer(profile, content.brokers);
     } else if (name == "KEY" || name == "KEY=VALUE") {

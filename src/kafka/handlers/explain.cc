@@ -1,4 +1,4 @@
-// Explain: mq's own request, which `mq explain` sends.
+// Explain: mq's own request, which `mq explain` and `mq link` send.
 #include "kafka/handlers/handlers.h"
 #include "kafka/server.h"
 #include "wire/explain_request.h"
@@ -11,7 +11,8 @@ namespace {
 Result<void> authorizeQuestion(Request& request, const wire::ExplainRequest& asked) {
   const Needs& needs = request.api.needs;
   if (asked.subject == "cluster" || asked.subject == "client" || asked.subject == "clients")
-    return {};  // they show what the principal may see
+    return {};                                         // they show what the principal may see
+  if (asked.subject.starts_with("links.")) return {};  // each of these routes has its own permissions
   security::Access access = security::onCluster(needs.cluster);
   if (asked.subject == "group" || asked.subject == "locks") access = security::onGroup(needs.group, asked.name);
   if (asked.subject == "topic" || asked.subject == "partition") access = security::onTopic(needs.topic, asked.name);
@@ -23,6 +24,7 @@ kj::Promise<Result<std::string>> answerQuestion(Request& request, wire::ExplainR
   if (auto allowed = authorizeQuestion(request, asked); !allowed) return Answer(allowed.failure());
   const auto& explain = request.server.options().explain;
   if (!explain) return Answer(failure(Error::unsupportedVersion, "This broker has no explanations."));
+  asked.arguments = wire::Blob::copyOf(asked.arguments.view());  // shard 0 may outlive the frame
   return explain(request.server.shard(), request.session.principal, std::move(asked));
 }
 

@@ -1,0 +1,19 @@
+// The fence: ACLs at the source that deny Write on a topic to every user.
+#pragma once
+#include "link/cutover/source_requests.h"
+#include "metadata/links.h"
+
+namespace mq::link {
+
+using Fences = std::map<std::string, metadata::SourceFence>;  // by topic
+
+// Under allow.everyone.if.no.acl.found, a topic's first ACL locks out its readers, so it also needs an Allow.
+// `allowsEveryone` is that setting, for a source that hides it. `broker` is any broker of the source.
+Co<Result<Fences>> planFences(Source& source, int32_t broker, std::vector<std::string> topics,
+                              std::optional<bool> allowsEveryone);
+Co<Result<void>> createFences(Source& source, Fences fences);
+Co<Result<void>> deleteFences(Source& source, Fences fences);
+// Pending unless each leader shows the fence of its topics, or with `isFenced` false, none does.
+Co<Result<void>> checkFences(Source& source, SourceLeaders leaders, bool isFenced);
+
+}  // namespace mq::link

@@ -1,0 +1,109 @@
+#include "link/cutover/jobs.h"
+
+#include <algorithm>
+
+#include "link/cutover/pending.h"
+#include "link/cutover/source_requests.h"
+
+namespace mq::link {
+namespace {
+
+constexpr size_t kJobWorkers = 8;
+constexpr Duration kJobPollWait = 2s, kJobLifetime = 30s;
+
+bool servesRequest(const CutoverJob& job, const JobRequest& request) {
+  const JobRequest& own = job.request;
+  return own.leaderEpoch == request.leaderEpoch && own.kind == request.kind && own.offsets == request.offsets &&
+         (own.run == request.run || (!job.progress.isDone && own.from <= request.from));
+}
+
+Co<Result<void>> runJob(CutoverJob& job) {
+  if (job.context.shard().now() >= job.expiresAt) co_return Failure(kPending, "The job has expired.");
+  std::map<std::string, TopicId> topics;
+  topics[job.request.topic] = job.sourceTopicId;
+  const auto leaders = co_await findSourceLeaders(*job.source, std::move(topics));
+  if (!leaders) co_return leaders.failure();
+  const auto leader = leaders->find(job.name());
+  if (leader == leaders->end()) co_return failure(kRefused, "The source has no partition {}.", job.name());
+  job.sourceLeader = leader->second.broker;
+  if (job.request.kind == JobKind::verify) co_return co_await verifyPartition(job);
+  co_return co_await returnPartition(job);
+}
+
+}  // namespace
+
+config::TopicSettings effectiveSettings(const admin::Context& context, const std::string& topic) {
+  return config::resolveTopic(context.settings().topicDefaults, *context.image().topicConfigs(topic));
+}
+
+CutoverJobs::JobRef CutoverJobs::findOrQueue(JobRequest request) {
+  const metadata::Image& image = context_.image();
+  const metadata::TopicRef topic = image.topic(request.topic);
+  const metadata::Partition* partition = topic ? topic->partition(request.partition) : nullptr;
+  if (partition == nullptr || partition->leaderEpoch != request.leaderEpoch) return nullptr;
+  const metadata::LinkedTopicRef linked = image.links().topic(topic->id);
+  const metadata::Link* link = linked ? image.links().byName.find(linked->link) : nullptr;
+  if (link == nullptr) return nullptr;
+
+  if (jobs_.empty()) tasks_.add(dropExpired());
+  JobRef& job = jobs_[{topic->id, request.partition}];
+  const Instant now = context_.shard().now();
+  if (job && now < job->expiresAt && servesRequest(*job, request)) {
+    job->request.run = request.run;
+  } else {
+    if (job) job->expiresAt = now;
+    std::shared_ptr<Source>& source = sources_[{link->name, link->sourceCluster}];
+    if (!source)
+      source = std::make_shared<Source>(context_.shard(), context_.startConfig(), link->name, link->sourceCluster);
+    job = std::make_shared<CutoverJob>(CutoverJob{context_, source, std::move(request), topic->id, linked->sourceId});
+    queue_.push_back(job);
+  }
+  job->expiresAt = now + kJobLifetime;
+  return job;
+}
+
+Co<std::vector<JobProgress>> CutoverJobs::poll(std::vector<JobRequest> requests) {
+  Shard& shard = context_.shard();
+  std::vector<JobRef> polled;
+  polled.reserve(requests.size());
+  for (JobRequest& request : requests) polled.push_back(findOrQueue(std::move(request)));
+  while (workers_ < kJobWorkers && !queue_.empty()) tasks_.add(work());
+  const auto isRunning = [](const JobRef& job) { return job && !job->progress.isDone; };
+  for (const Instant limit = shard.now() + kJobPollWait; shard.now() < limit && std::ranges::any_of(polled, isRunning);)
+    co_await shard.after(10ms);
+  std::vector<JobProgress> progress;
+  for (const JobRef& job : polled) {
+    progress.push_back(job ? job->progress : JobProgress());
+    if (job && isPending(job->progress.error)) job->expiresAt = shard.now();
+  }
+  co_return std::move(progress);
+}
+
+Co<void> CutoverJobs::work() {
+  ++workers_;
+  while (!queue_.empty()) {
+    const JobRef job = std::move(queue_.front());
+    queue_.pop_front();
+    Result<void> outcome;
+    try {
+      outcome = co_await runJob(*job);
+    } catch (...) {
+      outcome =
+          failure(kRefused, "Broker {} cannot read {}: {}", context_.node(), job->name(), describe(caughtException()));
+    }
+    job->progress.isDone = true;
+    job->progress.error = outcome.errorCode();
+    if (!outcome) job->progress.message = outcome.failure().message;
+  }
+  --workers_;
+}
+
+Co<void> CutoverJobs::dropExpired() {
+  do {
+    co_await context_.shard().after(kJobLifetime);
+    std::erase_if(jobs_, [now = context_.shard().now()](const auto& job) { return now >= job.second->expiresAt; });
+  } while (!jobs_.empty());
+  sources_.clear();
+}
+
+}  // namespace mq::link

@@ -1,0 +1,268 @@
+// Gives promoted topics back to their source. Kafka gets the records from a producer; another mq copies them itself.
+#include <algorithm>
+#include <set>
+
+#include "admin/coordinators.h"
+#include "admin/groups.h"
+#include "base/escape.h"
+#include "base/wording.h"
+#include "link/cutover/follow.h"
+
+namespace mq::link {
+namespace {
+
+using metadata::LinkedState;
+
+StepResult chooseMethod(Cutover& cutover) {
+  const Result<bool> isMq = co_await isSourceMq(*cutover.source);
+  if (!isMq) co_return isMq.failure();
+  if (!*isMq) cutover.request.asProducer = true;
+  co_return Result<void>();
+}
+
+StepResult readGroups(Cutover& cutover) {
+  cutover.groups.clear();
+  const metadata::TopicRef offsets = cutover.context.image().topic(coordinator::kOffsetsTopic);
+  if (offsets == nullptr) co_return Result<void>();
+  std::set<NodeId> coordinators;
+  for (const auto& partition : offsets->partitions) coordinators.insert(partition->leader);
+  if (coordinators.contains(kNoNode)) co_return failure(kPending, "Some groups have no coordinator.");
+  for (const NodeId broker : coordinators) {
+    auto groups = co_await cutover.peers.groups(broker, cutover.names());
+    if (!groups) co_return groups.failure();
+    std::ranges::move(*groups, std::back_inserter(cutover.groups));
+  }
+  if (cutover.context.image().topic(coordinator::kOffsetsTopic) != offsets)
+    co_return failure(kPending, "The coordinators of some groups have changed.");
+  std::ranges::sort(cutover.groups, {}, &GroupPositions::group);
+  co_return Result<void>();
+}
+
+StepResult requireEmptyGroups(Cutover& cutover) {
+  if (auto read = co_await readGroups(cutover); !read) co_return read;
+  for (const GroupPositions& group : cutover.groups) {
+    if (!group.hasMembers) continue;
+    std::string message = fmt::format("The group {} has members in this cluster. Stop them.", quoteShort(group.group));
+    if (!cutover.request.isDryRun) co_return Failure(kPending, std::move(message));
+    cutover.report.warnings.push_back(std::move(message));
+  }
+  co_return Result<void>();
+}
+
+// Compaction may have removed a tombstone here whose key the source still has.
+StepResult checkTombstones(Cutover& cutover) {
+  for (const CutoverTopic& topic : cutover.topics) {
+    const config::TopicSettings settings = effectiveSettings(cutover.context, topic.name());
+    if (!cutover.request.isForced && settings.cleanup.compacts &&
+        cutover.context.shard().wallNow() - topic.linked->promotedAt > settings.deleteRetentionMs)
+      co_return failure(kRefused,
+                        "The topic {} was promoted longer ago than its delete.retention.ms, so keys that were deleted "
+                        "since may live on at the source. --force accepts that.",
+                        topic.name());
+  }
+  co_return Result<void>();
+}
+
+StepResult checkSourceEnds(Cutover& cutover) {
+  std::vector<JobRequest> jobs = cutover.jobs(JobKind::checkReturn);
+  if (!cutover.request.asProducer) {
+    if (auto able = co_await askSourceToFollow(cutover, FollowStage::check); !able) co_return able;
+    std::set<std::string> settingAside;
+    for (const CutoverTopic& topic : cutover.topics)
+      if (cutover.request.isForced || topic.linked->wasForced) settingAside.insert(topic.name());
+    std::erase_if(jobs, [&](const JobRequest& job) { return settingAside.contains(job.topic); });
+  }
+  const std::vector<JobProgress> progress = co_await cutover.poll(std::move(jobs));
+  co_return cutover.outcomeOf(progress);
+}
+
+StepResult beginReturn(Cutover& cutover) {
+  return cutover.commit(cutover.change(LinkChange::Kind::beginReturn), "ReturnLinkedTopic");
+}
+
+StepResult settle(Cutover& cutover) {
+  if (auto read = co_await readStatus(cutover); !read) co_return read;
+  for (const auto& [name, status] : cutover.status) {
+    if (auto settled = checkSettled(status); !settled) co_return settled;
+    cutover.rows[name].end = cutover.rows[name].sourceEnd = status.logEnd;
+  }
+  co_return Result<void>();
+}
+
+StepResult liftFences(Cutover& cutover) {
+  const Fences fences = cutover.fences();
+  if (fences.empty()) co_return Result<void>();
+  if (auto deleted = co_await deleteFences(*cutover.source, fences); !deleted) co_return deleted;
+  SourceLeaders leaders = cutover.leaders;
+  std::erase_if(leaders, [&](const auto& leader) { return !fences.contains(leader.first.topic); });
+  co_return co_await checkFences(*cutover.source, std::move(leaders), false);
+}
+
+StepResult forgetFences(Cutover& cutover) {
+  Fences fences = cutover.fences();
+  for (auto& fence : fences) fence.second = metadata::SourceFence::none;
+  return cutover.storeFences(fences);
+}
+
+// Also translates the offsets of cutover.groups.
+StepResult produceToSource(Cutover& cutover) {
+  std::map<TopicPartition, std::map<Offset, Offset>> translations;
+  for (const GroupPositions& group : cutover.groups)
+    for (const GroupPosition& position : group.positions)
+      translations[{position.topic, position.partition}].emplace(position.offset, position.offset);
+  std::vector<JobRequest> jobs = cutover.jobs(JobKind::sendBack);
+  for (JobRequest& job : jobs)
+    for (const auto& offset : translations[{job.topic, job.partition}]) job.offsets.push_back(offset.first);
+  const std::vector<JobProgress> progress = co_await cutover.poll(jobs);
+  if (auto sent = cutover.outcomeOf(progress); !sent) co_return sent;
+  for (size_t i = 0; i < jobs.size(); ++i) {
+    const TopicPartition name{jobs[i].topic, jobs[i].partition};
+    size_t next = 0;
+    for (auto& offset : translations[name]) offset.second = progress[i].translated.at(next++);
+    cutover.rows[name].sourceEnd = progress[i].reached;
+    if (progress[i].offsetsDeleted > 0)
+      cutover.report.warnings.push_back(
+          fmt::format("The offsets {} to {} of {} were deleted here, so the source did not get them.", jobs[i].from,
+                      jobs[i].from + progress[i].offsetsDeleted - 1, name));
+  }
+  for (GroupPositions& group : cutover.groups)
+    for (GroupPosition& position : group.positions)
+      position.offset = translations[{position.topic, position.partition}].at(position.offset);
+  co_return Result<void>();
+}
+
+StepResult sendRecords(Cutover& cutover) {
+  if (!cutover.request.asProducer)
+    if (auto copied = co_await askSourceToFollow(cutover, FollowStage::copy); !copied) co_return copied;
+  if (auto lifted = co_await liftFences(cutover); !lifted || !cutover.request.asProducer) co_return lifted;
+  co_return co_await produceToSource(cutover);
+}
+
+// The offsets of a group that has not moved are a copy, which may be out of date.
+StepResult sendGroups(Cutover& cutover) {
+  constexpr size_t kGroupsAtOnce = 16;
+  for (size_t first = 0; first < cutover.groups.size(); first += kGroupsAtOnce) {
+    std::vector<kj::Promise<Result<void>>> commits;
+    for (size_t i = first; i < std::min(first + kGroupsAtOnce, cutover.groups.size()); ++i) {
+      const GroupPositions& group = cutover.groups[i];
+      commits.push_back(commitAtSource(*cutover.source, group,
+                                       cutover.context.image().links().hasMoved(cutover.request.link, group.group)));
+      cutover.report.groups.push_back(group.group);
+    }
+    for (auto& commit : commits)
+      if (auto committed = co_await commit; !committed) co_return committed;
+  }
+  co_return Result<void>();
+}
+
+StepResult finishReturn(Cutover& cutover) { return cutover.commit(cutover.change(LinkChange::Kind::finishReturn)); }
+
+// The source becomes writable only now that no call can make it truncate again. This cluster then follows it.
+StepResult becomeStandby(Cutover& cutover) {
+  if (cutover.request.asProducer) co_return Result<void>();
+  if (auto writable = co_await askSourceToFollow(cutover, FollowStage::finish); !writable || cutover.topics.empty())
+    co_return writable;
+  if (auto located = co_await locateAtSource(cutover); !located) co_return located;
+  if (auto read = co_await readGroups(cutover); !read) co_return read;
+  LinkChange reclaim{.kind = LinkChange::Kind::reclaimGroups, .link = {.name = cutover.request.link}};
+  for (const GroupPositions& group : cutover.groups) reclaim.groups.push_back(group.group);
+  if (auto reclaimed = co_await cutover.commit(std::move(reclaim)); !reclaimed) co_return reclaimed;
+  LinkChange follow = cutover.change(LinkChange::Kind::follow);
+  auto topic = follow.topics.begin();
+  for (const auto& [name, leader] : cutover.leaders) {
+    if (topic->name != name.topic) ++topic;
+    topic->partitions.push_back({.index = name.partition, .sourceEpoch = leader.epoch});
+  }
+  co_return co_await cutover.commit(std::move(follow));
+}
+
+StepResult cancelReturn(Cutover& cutover) {
+  if (!cutover.request.isForced)
+    if (auto fenced = co_await createFences(*cutover.source, cutover.fences()); !fenced) co_return fenced;
+  co_return co_await cutover.commit(cutover.change(LinkChange::Kind::resume), "CancelLinkReturn");
+}
+
+StepResult listPartitions(Cutover& cutover) {
+  for (const CutoverTopic& topic : cutover.topics) {
+    if (cutover.request.cancels && topic.linked->state == LinkedState::returned)
+      co_return failure(kRefused, "The topic {} has already returned.", topic.name());
+    for (int32_t index = 0; index < topic.topic->partitionCount(); ++index)
+      cutover.rows.try_emplace({topic.name(), index});
+  }
+  co_return Result<void>();
+}
+
+constexpr LinkedState kEveryState[] = {LinkedState::following, LinkedState::stopped, LinkedState::promoted,
+                                       LinkedState::returning, LinkedState::returned};
+constexpr LinkedState kOnlyPromoted[] = {LinkedState::promoted};
+constexpr LinkedState kOnlyReturning[] = {LinkedState::returning};
+constexpr LinkedState kOnlyReturned[] = {LinkedState::returned};
+
+constexpr CutoverStep kRowSteps[] = {{"check", listPartitions}};
+constexpr CutoverStep kCancelSteps[] = {{"fence", cancelReturn}};
+constexpr CutoverStep kUnfenceSteps[] = {{"fence", liftFences}, {"fence", forgetFences}};
+constexpr CutoverStep kBeginSteps[] = {
+    {"check", checkTombstones}, {"check", chooseMethod},       {"check", locateAtSource},
+    {"check", checkSourceEnds}, {"check", requireEmptyGroups}, {"check", beginReturn},
+};
+constexpr CutoverStep kSendSteps[] = {
+    {"drain", chooseMethod}, {"drain", locateAtSource}, {"drain", settle},        {"drain", requireEmptyGroups},
+    {"copy", sendRecords},   {"groups", sendGroups},    {"switch", finishReturn},
+};
+constexpr CutoverStep kEndSteps[] = {
+    {"switch", forgetFences}, {"switch", chooseMethod}, {"switch", locateAtSource}, {"switch", becomeStandby}};
+
+StepResult runReturn(Cutover& cutover) {
+  const CutoverRequest& request = cutover.request;
+  Result<void> outcome = co_await cutover.run(kEveryState, kRowSteps);
+  if (outcome && !request.cancels) outcome = co_await cutover.run(kOnlyPromoted, kBeginSteps);
+  if (!outcome || request.isDryRun) co_return outcome;
+  if (request.cancels) co_return co_await cutover.run(kOnlyReturning, kCancelSteps);
+  outcome = co_await cutover.run(kCopyStates, kUnfenceSteps);
+  if (outcome) outcome = co_await cutover.run(kOnlyReturning, kSendSteps);
+  if (outcome) outcome = co_await cutover.run(kOnlyReturned, kEndSteps);
+  co_return outcome;
+}
+
+}  // namespace
+
+Co<Result<CutoverReport>> returnTopics(CutoverCaller caller, CutoverRequest request) {
+  Cutover cutover(caller, std::move(request));
+  if (auto opened = cutover.open(); !opened) co_return opened.failure();
+  const Result<void> outcome = co_await runReturn(cutover);
+  co_return cutover.finish(outcome);
+}
+
+Co<Result<std::vector<GroupPositions>>> groupsOfBroker(admin::Context& context, const security::Principal& principal,
+                                                       std::vector<std::string> topics) {
+  std::ranges::sort(topics);
+  const wire::ListGroupsResponse listed = co_await admin::listGroups(context, principal, wire::ListGroupsRequest());
+  if (listed.errorCode != Error::none)
+    co_return failure(listed.errorCode, "Broker {} cannot list its groups: {}.", context.node(),
+                      meaningOf(listed.errorCode));
+  std::vector<GroupPositions> groups;
+  for (const auto& entry : listed.groups) {
+    if (entry.groupType == "share") continue;
+    admin::OffsetsQuery query{.groupId = entry.groupId, .topics = std::nullopt};
+    const admin::GroupOffsets offsets = co_await admin::fetchOffsets(context, principal, std::move(query),
+                                                                     admin::TopicsBy::name, /*requireStable=*/true);
+    GroupPositions group{.group = entry.groupId, .hasMembers = entry.groupState != "Empty"};
+    Error error = offsets.errorCode;
+    for (const auto& topic : offsets.topics) {
+      if (!std::ranges::binary_search(topics, topic.name)) continue;
+      for (const auto& partition : topic.partitions) {
+        if (error == Error::none) error = partition.errorCode;
+        if (partition.committedOffset >= 0)
+          group.positions.push_back({topic.name, partition.partitionIndex, Offset(partition.committedOffset),
+                                     partition.metadata.value_or("")});
+      }
+    }
+    if (error != Error::none)
+      co_return failure(error, "The offsets of the group {} cannot be read: {}.", quoteShort(group.group),
+                        meaningOf(error));
+    if (!group.positions.empty()) groups.push_back(std::move(group));
+  }
+  co_return std::move(groups);
+}
+
+}  // namespace mq::link

@@ -1,0 +1,183 @@
+// Produces a partition's committed records since the promotion to the source, and translates offsets on the way.
+//
+// Each attempt first matches what the source has beyond the promoted end against those records, and sends the rest.
+// All attempts use the same producer id and sequences, so the source refuses a delayed batch of an earlier one.
+#include <algorithm>
+
+#include "link/cutover/log_reader.h"
+#include "link/cutover/pending.h"
+#include "link/cutover/source_requests.h"
+#include "record/builder.h"
+#include "wire/produce_request.h"
+#include "wire/produce_response.h"
+
+namespace mq::link {
+namespace {
+
+constexpr CallOptions kProduceByName{.versionMax = 11, .timeout = 20s};
+
+// Above the ids that clusters issue, and exact in JSON.
+ProducerId returningProducer(const TopicId& topic) {
+  constexpr int64_t kFirst = int64_t{3} << 51, kMask = (int64_t{1} << 51) - 1;
+  return ProducerId(kFirst | (loadBigEndian<int64_t>(topic.bytes.data() + 8) & kMask));
+}
+
+std::optional<Bytes> viewOfText(const std::optional<std::string>& text) {
+  return text ? std::optional(asBytes(*text)) : std::nullopt;
+}
+
+class PartitionReturn {
+ public:
+  explicit PartitionReturn(CutoverJob& job)
+      : job_(job),
+        local_(job, LogReader::Side::local, LogReader::Unit::committedRecords, job.request.from),
+        next_(job.request.from) {}
+
+  Co<Result<void>> run() {
+    for (const Offset offset : job_.request.offsets)
+      if (offset <= next_) job_.progress.translated.push_back(offset);
+    if (auto read = co_await readLocal(); !read) co_return read;
+    job_.progress.offsetsDeleted = std::max<int64_t>(0, local_.start() - job_.request.from);
+    if (auto matched = co_await matchSource(); !matched) co_return matched;
+    while (job_.request.kind == JobKind::sendBack) {
+      if (auto read = co_await readLocal(); !read) co_return read;
+      if (local_.entries().empty()) break;
+      if (auto sent = co_await sendBatch(); !sent) co_return sent;
+    }
+    job_.progress.translated.resize(job_.request.offsets.size(), next_);
+    job_.progress.reached = next_;
+    co_return Result<void>();
+  }
+
+ private:
+  // Leaves no entries only at the end of the log.
+  Co<Result<void>> readLocal() {
+    while (local_.entries().empty() && (local_.end() < Offset(0) || local_.next() < local_.end()))
+      if (auto read = co_await local_.fill(); !read) co_return read;
+    job_.progress.offsetsLeft = local_.end() - local_.next() + std::ssize(local_.entries());
+    co_return Result<void>();
+  }
+
+  // The first local record is at `next_` at the source.
+  void advance() {
+    const std::vector<Offset>& asked = job_.request.offsets;
+    std::vector<Offset>& translated = job_.progress.translated;
+    while (translated.size() < asked.size() && asked[translated.size()] <= local_.entries().front().offset)
+      translated.push_back(next_);
+    local_.entries().pop_front();
+    sequence_ = record::sequenceAfter(sequence_, 1);
+    ++next_;
+  }
+
+  Co<Result<void>> matchSource() {
+    SourceLeaders leader;
+    leader[job_.name()].broker = job_.sourceLeader;
+    const auto ends = co_await listSourceOffsets(*job_.source, std::move(leader), LogEdge::end);
+    if (!ends) co_return ends.failure();
+    const Offset end = ends->at(job_.name());
+    if (end < next_)
+      co_return failure(kRefused, "{} was promoted at offset {}, but the source now ends at {}.", job_.name(), next_,
+                        end);
+    LogReader source(job_, LogReader::Side::source, LogReader::Unit::allRecords, next_);
+    while (next_ < end) {
+      while (source.entries().empty() && source.next() < end)
+        if (auto read = co_await source.fill(); !read) co_return read;
+      if (local_.entries().empty())
+        if (auto read = co_await readLocal(); !read) co_return read;
+      if (!matchOffset(source.entries()))
+        co_return failure(kRefused,
+                          "{} has records at the source that this cluster did not send, between the offsets {} and {}.",
+                          job_.name(), next_, end - 1);
+    }
+    co_return Result<void>();
+  }
+
+  // A record that the source has compacted away counts as sent, if a later one matches. A marker is the end of a
+  // transaction whose first write met the fence.
+  bool matchOffset(std::deque<LogEntry>& source) {
+    if (source.empty()) return false;
+    const LogEntry& there = source.front();
+    const bool isPresent = there.offset == next_;
+    if (there.isMarker) {
+      if (!isPresent) return false;
+      ++next_;
+    } else {
+      if (local_.entries().empty() || (isPresent && !there.hasContentOf(local_.entries().front()))) return false;
+      advance();
+    }
+    if (isPresent) source.pop_front();
+    return true;
+  }
+
+  record::BatchBuilder nextBatch() {
+    record::BatchBuilder builder({.codec = local_.entries().front().codec,
+                                  .producerId = returningProducer(job_.topicId),
+                                  .producerEpoch = 0,
+                                  .baseSequence = sequence_});
+    for (const LogEntry& entry : local_.entries()) {
+      if (!builder.empty() && builder.plainSizeBytes() + entry.sizeBytes() > batchBytes_) break;
+      builder.addCopy({.offset = Offset(builder.recordCount()),
+                       .timestamp = entry.timestamp,
+                       .key = viewOfText(entry.key),
+                       .value = viewOfText(entry.value),
+                       .headers = record::HeadersView(entry.headerCount, asBytes(entry.headers))});
+    }
+    return builder;
+  }
+
+  Co<Result<void>> sendBatch() {
+    if (auto isLive = co_await local_.fill(); !isLive) co_return isLive;  // only checks that the job has not expired
+    record::BatchBuilder builder = nextBatch();
+    const int32_t count = builder.recordCount();
+    const size_t plainBytes = builder.plainSizeBytes();
+    auto compress = [full = std::move(builder)]() mutable {
+      record::Workspace workspace;
+      return full.build(workspace);
+    };
+    Buffer batch = co_await job_.context.shard().run(Pool::compute, std::move(compress));
+    const Result<void> produced = co_await produce(std::move(batch));
+    const Error error = produced.errorCode();
+    if (count > 1 && (error == Error::messageTooLarge || error == Error::recordListTooLarge)) {
+      batchBytes_ = plainBytes / 2;
+      co_return Result<void>();
+    }
+    for (int32_t i = 0; produced && i < count; ++i) advance();
+    job_.progress.offsetsRead += count;
+    co_return produced;
+  }
+
+  Co<Result<void>> produce(Buffer batch) {
+    wire::ProduceRequest request{.acks = -1, .timeoutMs = 15'000};
+    request.topicData.emplace_back().name = job_.request.topic;
+    request.topicData.back().partitionData.push_back(
+        {.index = job_.request.partition, .records = wire::Blob::owning(std::move(batch))});
+    const auto response = co_await job_.source->call(std::move(request), job_.sourceLeader, kProduceByName);
+    if (!response) co_return response.failure();
+    for (const auto& topic : response->responses) {
+      for (const auto& partition : topic.partitionResponses) {
+        const Error error = partition.errorCode;
+        if (error == Error::none && Offset(partition.baseOffset) == next_) co_return Result<void>();
+        if (error != Error::none && error != Error::outOfOrderSequenceNumber && error != Error::duplicateSequenceNumber)
+          co_return sourceFailure(fmt::format("append offset {} of {}", local_.entries().front().offset, job_.name()),
+                                  error, partition.errorMessage);
+      }
+    }
+    // The next attempt finds out what else was written.
+    co_return failure(kPending, "The source did not append to {} at offset {}.", job_.name(), next_);
+  }
+
+  CutoverJob& job_;
+  LogReader local_;
+  Offset next_;  // at the source
+  int32_t sequence_ = 0;
+  size_t batchBytes_ = 900_KiB;
+};
+
+}  // namespace
+
+Co<Result<void>> returnPartition(CutoverJob& job) {
+  PartitionReturn partition(job);
+  co_return co_await partition.run();
+}
+
+}  // namespace mq::link

@@ -1,0 +1,74 @@
+// Has the leaders compare their partitions with the source, and stores how far they came.
+#include "link/cutover/steps.h"
+
+namespace mq::link {
+namespace {
+
+StepResult storeVerified(Cutover& cutover, const std::vector<JobRequest>& jobs,
+                         const std::vector<JobProgress>& progress) {
+  LinkChange change = cutover.change(LinkChange::Kind::setVerified);
+  for (size_t i = 0, topic = 0; i < jobs.size(); ++i) {
+    while (change.topics[topic].name != jobs[i].topic) ++topic;
+    const Offset stored = cutover.topics[topic].verifiedEnd(jobs[i].partition);
+    const Offset reached = std::max(progress[i].reached, jobs[i].from);
+    // A full verification can find a difference below the stored offset.
+    if (reached > stored || (reached < stored && progress[i].error == kDifferent))
+      change.topics[topic].partitions.push_back(
+          {.index = jobs[i].partition, .offset = reached, .leaderEpoch = jobs[i].leaderEpoch});
+  }
+  std::erase_if(change.topics, [](const LinkChange::Topic& topic) { return topic.partitions.empty(); });
+  return cutover.commit(std::move(change));
+}
+
+enum class OnDifference : bool { fail, report };
+
+StepResult runVerification(Cutover& cutover, std::vector<JobRequest> jobs, OnDifference onDifference) {
+  std::vector<JobProgress> progress = co_await cutover.poll(jobs);
+  if (auto stored = co_await storeVerified(cutover, jobs, progress); !stored) co_return stored;
+  for (size_t i = 0; i < jobs.size(); ++i) {
+    CutoverPartition& row = cutover.rows[{jobs[i].topic, jobs[i].partition}];
+    row.end = std::max(progress[i].reached, jobs[i].from);
+    if (progress[i].error != kDifferent || onDifference == OnDifference::fail) continue;
+    row.difference = progress[i].message;
+    progress[i].error = Error::none;
+  }
+  co_return cutover.outcomeOf(progress);
+}
+
+StepResult reportDifferences(Cutover& cutover) {
+  return runVerification(cutover, cutover.jobs(JobKind::verify), OnDifference::report);
+}
+
+constexpr CutoverStep kVerifySteps[] = {{"verify", reportDifferences}};
+
+}  // namespace
+
+StepResult verifyRound(Cutover& cutover) {
+  return runVerification(cutover, cutover.jobs(JobKind::verify), OnDifference::fail);
+}
+
+StepResult verifyTail(Cutover& cutover) {
+  std::vector<JobRequest> jobs = cutover.jobs(JobKind::verify);
+  const auto isVerified = [&](const JobRequest& job) {
+    return job.from >= cutover.status.at({job.topic, job.partition}).logEnd;
+  };
+  std::erase_if(jobs, isVerified);
+  if (auto equal = co_await runVerification(cutover, std::move(jobs), OnDifference::fail); !equal) co_return equal;
+  if (std::ranges::all_of(cutover.jobs(JobKind::verify), isVerified)) co_return Result<void>();
+  cutover.report.cursor += kCursorRounds;  // the jobs had begun before the drain, so they run again
+  co_return failure(kPending, "The last records are not verified yet.");
+}
+
+Co<Result<CutoverReport>> verifyTopics(CutoverCaller caller, CutoverRequest request) {
+  const bool namesTopics = !request.topics.empty();
+  Cutover cutover(caller, std::move(request));
+  if (auto opened = cutover.open(); !opened) co_return opened.failure();
+  const Result<void> outcome = co_await cutover.run(kCopyStates, kVerifySteps);
+  if (outcome && (namesTopics || cutover.rows.empty()))
+    for (const std::string& name : cutover.request.topics)
+      if (!cutover.rows.contains({name, 0}))
+        co_return failure(kRefused, "The topic {} was promoted, so it is no longer a copy of its source.", name);
+  co_return cutover.finish(outcome);
+}
+
+}  // namespace mq::link
