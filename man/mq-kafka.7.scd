@@ -78,36 +78,11 @@ Kafka's scripts correspond to these commands:
 
 *mq group import* reads the CSV of kafka-consumer-groups --reset-offsets --export, but not the table of --describe. No command reads topic definitions or ACLs in YAML.
 
-# FROM KAFKA TO MQ
+# MOVING BETWEEN KAFKA AND MQ
 
-MirrorMaker 2 copies records, topic settings and group offsets. Save this as _mm2.properties_ and run Kafka's *connect-mirror-maker.sh mm2.properties*:
+*mq link* moves a running Kafka cluster to mq with its offsets, and back; see *mq-migration*(7).
 
-```
-clusters = kafka, mq
-kafka.bootstrap.servers = kafka.example.org:9092
-mq.bootstrap.servers = mq.example.org:9092
-kafka->mq.enabled = true
-kafka->mq.topics = .*
-replication.policy.class = org.apache.kafka.connect.mirror.IdentityReplicationPolicy
-kafka.consumer.isolation.level = read_committed
-sync.group.offsets.enabled = true
-sync.topic.acls.enabled = false
-replication.factor = 3
-```
-
-The identity policy keeps the topic names; use it for one direction at a time. If a cluster has fewer than three brokers, lower *replication.factor* and the replication factors of MirrorMaker's own topics.
-
-To switch over:
-
-. Stop the producers, and wait until MirrorMaker has copied everything.
-. Stop the consumers, and wait until *mq group lag* shows their groups on mq.
-. Stop MirrorMaker. Start the consumers and the producers with mq's address.
-
-Offsets differ between the clusters. MirrorMaker translates them conservatively, so consumers may read some records again.
-
-# FROM MQ TO KAFKA
-
-Swap the two names in the lines with *->* and in the isolation level. Kafka refuses the settings *durability*, *retention.policy* and *remote.log.recall*, and the value *compression.type=auto*, so exclude them. The list replaces MirrorMaker's default exclusions, so it also names the settings that should stay specific to each cluster:
+MirrorMaker 2 works in both directions too, but it changes the offsets. Use it to copy topics to Kafka that began on mq. Kafka refuses the settings *durability*, *retention.policy* and *remote.log.recall*, and the value *compression.type=auto*, so exclude them. The list replaces MirrorMaker's default exclusions, so it also names the settings that should stay specific to each cluster:
 
 ```
 config.properties.exclude = durability, retention.policy, remote.log.recall, compression.type, .*throttled.replicas, message.timestamp.difference.max.ms, message.timestamp.type, unclean.leader.election.enable, min.insync.replicas
@@ -115,4 +90,4 @@ config.properties.exclude = durability, retention.policy, remote.log.recall, com
 
 # SEE ALSO
 
-*mq-concepts*(7), *mq-cluster*(7), *mq-delivery*(7), *mq.toml*(5)
+*mq-concepts*(7), *mq-cluster*(7), *mq-delivery*(7), *mq-migration*(7), *mq.toml*(5)

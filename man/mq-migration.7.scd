@@ -1,0 +1,152 @@
+mq-migration(7)
+
+# NAME
+
+mq-migration - move a running Kafka cluster to mq, with its offsets, and back
+
+# DESCRIPTION
+
+A *link* copies another cluster, its *source*, into mq. Records keep their offsets, timestamps and transactions, so committed offsets and the checkpoints of stream processors stay valid. The source needs no plugin. It can be Apache Kafka or another mq.
+
+A migration has four steps: create the link, move the consumers, promote the topics, and restart the producers. Run all *mq link* commands against the cluster that receives the copy. An upgraded cluster needs *cluster.version* 3; see *mq-upgrading*(7).
+
+The link is tested with Kafka 4.4.0, and with this release of mq.
+
+# CREATE THE LINK
+
+Add the source to the file of every broker, and restart them one at a time. The table takes the TLS and SASL properties of a client; see *mq.toml*(5).
+
+	```
+	[link.old]
+	bootstrap.servers = "kafka.example.org:9092"
+	```
+
+A dry run shows what the link would copy, what it would not, and which rights its user lacks at the source.
+
+```
+$ mq link create old --topics '.*' --dry-run
+topic orders: 2 partitions...
+group billing
+...
+$ mq link create old --topics '.*'
+...
+created link old from cluster ...: 1 topic, 1 group, 0 ACLs, 0 quotas
+$ mq link status
+LINK  TOPIC   STATE      PARTITIONS  LAG  BEHIND  TIME LEFT  LAST CONTACT
+old   orders  following           2    0    0 ms       0 ms  ...
+$ mq link verify
+TOPIC   PARTITION  VERIFIED  RESULT
+orders          0       600  equal
+orders          1       400  equal
+```
+
+The link keeps copying new topics and partitions, effective topic settings, ACLs, quotas and group offsets. It never deletes a topic, and never takes over one that exists. Topics get mq's default replication factor. No request reveals SCRAM credentials, so create the users that *mq link status* lists with *mq user add*. *--rate* limits the load on the source.
+
+The console shows the lag too, as do the metrics *mq_link_lag_records* and *mq_link_lag_seconds*.
+
+# MOVE THE CONSUMERS
+
+Restart the members of a group with mq's address, at any time. Those on mq wait until the group is empty at the source and its last offsets have arrived, so no record is read twice. From then on the link leaves the group alone. *mq link release* ends the wait early.
+
+```
+$ mq consume orders -g billing -n 1
+601
+$ mq link status --groups
+LINK  GROUP    STATE  AT SOURCE  WAITS FOR
+old   billing  moved  ...
+```
+
+An application that reads and writes in transactions, such as Kafka Streams, moves with its output: stop it, promote its output and internal topics, and start it on mq.
+
+# PROMOTE THE TOPICS
+
+Until a topic is promoted, its producers on mq get NOT_ENOUGH_REPLICAS and retry. Promote topics together if they share transactions; *--all* takes every topic.
+
+```
+$ mq link promote orders
+TOPIC   PARTITION  END  STATE
+orders          0  600  promoted
+orders          1  400  promoted
+$ seq 1001 1010 | mq produce orders -p 0
+...
+```
+
+The command does this:
+
+. It verifies the copy, and refuses if the lag is over 10 s.
+. It *fences* the source with an ACL that denies Write to every user. Producers there now fail with TOPIC_AUTHORIZATION_FAILED.
+. It waits until no transaction is open and the last records have arrived, and verifies those.
+. It makes all the topics writable at once.
+
+Now restart the producers with mq's address. A producer that was already connected to mq before its first link was created must restart too.
+
+If the command is interrupted, repeat it, or lift the fence with *mq link return*. If a transaction hangs, the command names its producer; end it with *mq txn abort* against the source.
+
+The fence does not stop super users. The link keeps watching the source, and *mq cluster health* names the offsets of a late write. A source without an authorizer cannot be fenced: stop its producers, and pass *--unfenced*.
+
+Under *allow.everyone.if.no.acl.found*, a topic's first ACL would lock out its readers, so the fence also allows everything else on such a topic. If the source hides that setting, the command asks for *--allow-everyone*.
+
+When you no longer need the way back, run *mq link delete old*. The topics stay.
+
+# THE WAY BACK
+
+Before a promotion the source is unchanged: delete the link and the copies. Groups that have moved take their offsets along with *mq group export* and *mq group import*.
+
+After a promotion, stop the clients of the topics on both sides, and return the topics. Start the clients with the source's address when the command has ended.
+
+```
+$ mq link return orders
+TOPIC   PARTITION  END  SOURCE END  STATE
+orders          0  610         610  returned
+orders          1  400         400  returned
+mq: the source has the offsets of 1 group
+```
+
+The command makes the topics read-only, lifts the fence, produces the committed records since the promotion, and commits the groups' offsets. If it is interrupted, repeat it; no record is written twice. *--cancel* makes the topics writable on mq again.
+
+- Kafka assigns the offsets, so they shift where mq has transaction markers, aborted records or gaps. Group offsets are translated exactly. Offsets that are stored elsewhere are not: delete the local state of a Streams application.
+- A topic with LogAppendTime gets new timestamps.
+- The command refuses if Kafka has records of its own beyond the promoted end, because Kafka cannot truncate them.
+- Return a compacted topic within its *delete.retention.ms*. Later, mq may have removed tombstones that the source needs, so the command asks for *--force*.
+- New topics and partitions, settings, ACLs and the state of share groups do not go back.
+
+# A STANDBY CLUSTER
+
+A link from another mq keeps a standby. Give the brokers of each cluster a table for the other one, and create the link on the standby only.
+
+If the source is lost, run *mq link promote --all --force*. It aborts and lists the transactions that are open in the copy, and reports the last known lag as lost. Whatever the source accepted after the last contact is lost too. The source is not fenced, so keep clients away from it when it comes back.
+
+*mq link return --all* then has the source set aside the records that the standby never got (*mq quarantine list*), and copy the new ones with their offsets. The topics are read-only meanwhile. Afterwards the source is writable, and the standby follows it again.
+
+# WHEN A TOPIC STOPS
+
+The link stops a topic if its copy can no longer be exact. *mq link status* shows the reason, and *mq explain* the offsets.
+
+*diverged*
+	The source has lost records that were copied, so mq may have the only copy. *mq link rewind* sets them aside and continues.
+
+*gap*, *too-far-behind*
+	The source has deleted records or tombstones before they were copied. *mq link copy-anew* copies what it still has.
+
+*topic-recreated*, *topic-deleted*
+	The source's topic is gone. Keep the copy with *mq link promote --force*, or delete it so that a new topic can be copied.
+
+*other-cluster*, *corrupt-batch*, *old-format*, *paused*
+	Correct the address or the source's log, and run *mq link resume*.
+
+An unreachable source or a refused login stops nothing. The lag is *unknown* until the link recovers.
+
+# RIGHTS AT THE SOURCE
+
+To copy
+	Read and DescribeConfigs on the topics, Describe on the groups, and Describe and DescribeConfigs on the cluster.
+
+To promote
+	Also Alter on the cluster, for the fence.
+
+To return
+	Also Write on the topics and Read on the groups. A source that is mq needs Delete on the topics in place of Write.
+
+# SEE ALSO
+
+*mq-link*(1), *mq-kafka*(7), *mq-security*(7), *mq-recovery*(7)
