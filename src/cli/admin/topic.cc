@@ -11,6 +11,7 @@
 #include "cli/commands.h"
 #include "cli/flag_values.h"
 #include "cli/json_output.h"
+#include "cli/link/link_client.h"
 #include "cli/output.h"
 #include "config/setting.h"
 #include "wire/create_partitions_request.h"
@@ -115,6 +116,9 @@ int runDescribe(const Arguments& arguments) {
       out.line("id          {}", topic.topicId);
       out.line("partitions  {}", topic.partitions.size());
       out.line("bytes       {}", bytesCell(arguments, sizes.of(topic)));
+      if (const auto linked = tryLinkRoute(client, "of-topic", {{"topic", name}});
+          linked && !linked->at("link").is_null())
+        out.line("link        {} ({})", escapeText(textIn(*linked, "link")), escapeText(textIn(*linked, "state")));
       const TopicLayout layout = findLayout(client, name).value_or(TopicLayout());
       if (layout.settings.empty()) out.write("config      (not available)\n");
       for (const std::string& key : layout.ownSettings) out.line("config      {}={}", key, layout.settings.at(key));
@@ -288,7 +292,7 @@ std::vector<Command> topicCommands() {
        .details = kBytesDetails,
        .positionals = {kTopics},
        .flags = withBrokerFlags(withTableFlags({})),
-       .run = runDescribe},
+       .run = withLinkResponses<runDescribe>},
       {.path = "topic alter",
        .summary = "Change settings or add partitions",
        .positionals = {kTopic},
