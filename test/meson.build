@@ -5,6 +5,7 @@ subdir('fuzz')
 subdir('sim')
 subdir('parity')
 subdir('unit/storage')  # on the simulated world, like the next: so behind it
+subdir('unit/disks')
 subdir('unit/controller')
 subdir('unit/coordinator')
 subdir('unit/peer')

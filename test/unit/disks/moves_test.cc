@@ -1,0 +1,335 @@
+// Moves between disks. Most cases move partition 0 from /a to /b many times, and disturb it a step later each time.
+#include <doctest/doctest.h>
+
+#include "../seeds.h"
+#include "disk_site.h"
+
+namespace mq::storage::test {
+namespace {
+
+constexpr int kStride = kRunsAllSeeds ? 1 : 5;
+
+// Three segments of which one is deleted, a start inside the next, an open transaction, and journal entries.
+void prepareLog(DiskSite& site) {
+  if (site.world.random().chance(1, 2)) site.options.home.journalFromPartitions = 0;
+  site.start();
+  site.create(0, "/a", 24);
+  site.deleteTo(0, 13);
+  site.log(0).setCompactedEverywhere(Offset(5));
+  site.sleep(100ms);
+  site.log(0).storeOffsetsSoon();
+  site.sleep(100ms);
+  site.model[0].storedHighWatermark = 24;
+  REQUIRE(site.append(0, 2));
+}
+
+// The log works, has one copy, and keeps it through a power cut. Returns its disk.
+std::string requireOneCopy(DiskSite& site) {
+  site.finishMoves();
+  site.verify(0);
+  REQUIRE(!site.log(0).isMoving());
+  REQUIRE(site.append(0, 2));
+  std::string path = site.copiesOf(0);
+  REQUIRE(site.log(0).directory() == path + "/t0-0");
+  site.restart();
+  site.finishMoves();
+  REQUIRE(site.log(0).directory() == site.copiesOf(0) + "/t0-0");
+  REQUIRE(site.quarantined() == 0);
+  return path;
+}
+
+// All calls below `prefix` fail from one step of the move on. Appends go on meanwhile.
+void failAtEachStep(const std::string& prefix, const std::function<void(DiskSite&)>& then) {
+  for (int step = 1, unharmed = 0; unharmed < 3; step += kStride) {
+    CAPTURE(step);
+    DiskSite site(step);
+    prepareLog(site);
+    site.failFrom(step, prefix);
+    site.moveInBackground(0, "/b");
+    site.appendInBackground(0, 30);
+    site.waitUntil([&] { return site.hasFailed || !site.isMoving(); });
+    site.sleep(10ms);
+    unharmed += !site.hasFailed;
+    if (site.hasFailed) then(site);
+    REQUIRE((site.hasFailed || step > 5));
+  }
+}
+
+// Calls `disturb` after the first job of the move that uses a disk, then after the second, and so on.
+void disturbAtEachStep(const std::function<void(DiskSite&)>& disturb) {
+  for (int step = 1, left = 0; left <= 0; step += kStride) {
+    CAPTURE(step);
+    DiskSite site(step);
+    prepareLog(site);
+    REQUIRE(site.move(0, "/b") == Error::none);
+    auto reached = kj::newPromiseAndFulfiller<void>();
+    Instant last;
+    left = step;
+    site.setFault([&](sim::DiskOperation, const std::string&) {
+      if (std::exchange(last, site.world.now()) != site.world.now() && --left == 0) reached.fulfiller->fulfill();
+      return 0;
+    });
+    site.wait(reached.promise.exclusiveJoin(site.world.sleep(500ms)));
+    site.setFault(nullptr);
+    disturb(site);
+    REQUIRE((left <= 0 || step > 5));
+  }
+}
+
+TEST_CASE("move: a large log moves at its rate under appends, and a slice of the old copy stays readable") {
+  DiskSite site;
+  site.settings.segmentBytes = 2_MiB;
+  site.recordBytes = 100'000;
+  site.start();
+  site.create(0, "/a", 54);
+  const auto slice = site.log(0).read(Offset(0), 1, Offset(1), true);
+  site.recordBytes = 100;
+  site.limitMoves(1_MiB);
+  REQUIRE(site.move(0, "/b") == Error::none);
+  site.sleep(1s);
+  CHECK(site.copiesOf(0) == "/a /b-future");
+  CHECK(site.disks->moves().at(0).offsetLag > 0);
+  while (site.isMoving()) {
+    REQUIRE(site.append(0));
+    site.sleep(20ms);
+    REQUIRE(site.log(0).end().value() < 1000);
+  }
+  site.finishMoves();
+  Buffer bytes(slice->length);
+  CHECK(slice->file->read(slice->position, bytes) == bytes.size());
+  CHECK(requireOneCopy(site) == "/b");
+  CHECK(site.disk("/a").used() < 3_MiB);
+}
+
+TEST_CASE("move: a power cut at each step") {
+  failAtEachStep("/", [](DiskSite& site) {
+    site.restart();
+    REQUIRE(site.log(0).compactedEverywhere().value() == 5);
+    requireOneCopy(site);
+  });
+}
+
+TEST_CASE("move: it goes on after a stop, a kill or a power cut") {
+  disturbAtEachStep([](DiskSite& site) {
+    site.stop();
+    site.start();
+    REQUIRE((site.disks->wasClean() && !site.disks->wasAltered()));
+    REQUIRE(requireOneCopy(site) == "/b");
+  });
+  disturbAtEachStep([](DiskSite& site) {
+    site.node.kill();
+    site.start();
+    REQUIRE(site.append(0));
+    site.restart();
+    REQUIRE(requireOneCopy(site) == "/b");
+  });
+}
+
+TEST_CASE("move: an append is not acknowledged on the target before a slow home has the commit") {
+  disturbAtEachStep([](DiskSite& site) {
+    site.node.options().slowDisks[kHomeDisk] = {100ms, 100ms};
+    REQUIRE(site.append(0));
+    site.node.options().slowDisks.clear();
+    site.restart();
+    REQUIRE(requireOneCopy(site) == "/b");
+  });
+}
+
+TEST_CASE("move: after a power cut, one of the two disks is absent") {
+  for (const std::string path : {"/a", "/b"}) {
+    CAPTURE(path);
+    disturbAtEachStep([&](DiskSite& site) {
+      site.node.crash();
+      sim::SimDisk& disk = site.disk(path);
+      site.node.disk().detach(path);
+      site.start();
+      site.finishMoves();
+      if (site.log(0).absence() == Absence::none) REQUIRE(site.append(0));
+      site.node.crash();
+      site.node.disk().attach(path, disk);
+      site.start();
+      requireOneCopy(site);
+    });
+  }
+}
+
+TEST_CASE("move: the source fails") {
+  failAtEachStep("/a", [](DiskSite& site) {
+    site.finishMoves();
+    REQUIRE(site.stateOf("/b") == DiskState::online);
+    if (!site.log(0).offlineReason()) site.append(0);
+    if (site.stateOf("/a") == DiskState::failed) site.waitUntil([&] { return !site.disk("/a").isBusy(); });
+    site.restart();
+    requireOneCopy(site);
+  });
+}
+
+TEST_CASE("move: the target fails") {
+  failAtEachStep("/b", [](DiskSite& site) {
+    site.finishMoves();
+    REQUIRE(site.stateOf("/a") == DiskState::online);
+    if (site.log(0).directory() == "/a/t0-0") REQUIRE(site.append(0));
+    if (site.stateOf("/b") == DiskState::failed) site.waitUntil([&] { return !site.disk("/b").isBusy(); });
+    site.restart();
+    requireOneCopy(site);
+  });
+}
+
+TEST_CASE("move: the source, the target or the home fills") {
+  for (const std::string path : {"/a", "/b", "/data"}) {
+    CAPTURE(path);
+    disturbAtEachStep([&](DiskSite& site) {
+      site.disk(path).setCapacity(0);
+      site.sleep(2s);
+      if (path != "/a" && site.log(0).directory() == "/a/t0-0") REQUIRE(site.append(0));
+      site.disk(path).setCapacity(100_GiB);
+      site.sleep(3s);
+      requireOneCopy(site);
+    });
+  }
+}
+
+TEST_CASE("move: it frees a full disk") {
+  DiskSite site;
+  site.options.home.reserveBytes = 20'000;
+  site.options.home.tuning.freeBytesMin = 1000;
+  prepareLog(site);
+  site.create(1, "/a", 4);
+  site.disk("/a").setCapacity(site.disk("/a").used());
+  site.sleep(3s);
+  REQUIRE(site.move(0, "/b") == Error::none);
+  site.finishMoves();
+  site.sleep(3s);
+  CHECK(site.append(1));
+  CHECK(requireOneCopy(site) == "/b");
+}
+
+TEST_CASE("move: a damaged batch is not copied") {
+  DiskSite site;
+  prepareLog(site);
+  const auto slice = site.log(0).read(Offset(14), 1, Offset(15), true);
+  REQUIRE(site.disk("/a").flipBit(slice->file->path(), slice->position + 100, 0));
+  REQUIRE(site.move(0, "/b") == Error::none);
+  site.finishMoves();
+  CHECK(site.disks->moves().at(0).failure.has_value());
+  CHECK(site.copiesOf(0) == "/a");
+  CHECK(site.append(0));
+}
+
+TEST_CASE("move: a truncation") {
+  disturbAtEachStep([](DiskSite& site) {
+    site.truncate(0, 18);
+    REQUIRE(site.append(0, 9));
+    REQUIRE(requireOneCopy(site) == "/b");
+  });
+}
+
+TEST_CASE("move: records are deleted, by request and by retention") {
+  disturbAtEachStep([](DiskSite& site) {
+    site.deleteTo(0, 25);
+    if (site.world.random().chance(1, 2)) site.restart();
+    REQUIRE(requireOneCopy(site) == "/b");
+    REQUIRE(site.log(0).segmentCount() == 1);
+  });
+  disturbAtEachStep([](DiskSite& site) {
+    site.model[0].startMin = site.model[0].startMax = 26;
+    site.log(0).limitRetention(RetentionOwner::policy, {.ms = 1});
+    site.log(0).enforceRetention();
+    site.finishMoves();
+    site.log(0).enforceRetention();
+    REQUIRE(requireOneCopy(site) == "/b");
+  });
+}
+
+TEST_CASE("move: the replica is removed, and assigned again") {
+  disturbAtEachStep([](DiskSite& site) {
+    site.remove(0, Removal::reassigned);
+    if (site.world.random().chance(1, 2)) {
+      site.finishMoves();
+      REQUIRE(site.copiesOf(0) == "");
+    }
+    site.open(0);
+    if (site.world.random().chance(1, 2)) site.restart();
+    requireOneCopy(site);
+  });
+}
+
+TEST_CASE("move: a second request cancels, repeats or redirects it") {
+  for (const std::string path : {"/a", "/b", "/c"}) {
+    CAPTURE(path);
+    disturbAtEachStep([&](DiskSite& site) {
+      site.appendInBackground(0, 10);
+      REQUIRE(site.move(0, path) == Error::none);
+      REQUIRE(requireOneCopy(site) == path);
+    });
+  }
+}
+
+TEST_CASE("move: compaction runs afterwards, and a compacted log moves") {
+  disturbAtEachStep([](DiskSite& site) {
+    site.settings.cleanup = {.deletes = false, .compacts = true};
+    site.log(0).setSettings(site.settings);
+    if (site.world.random().chance(1, 2)) REQUIRE(site.move(0, "/a") == Error::none);
+    REQUIRE(site.append(0, 10));
+    site.waitUntil([&] { return site.log(0).compactedEnd() > Offset(13); });
+    const int64_t compacted = site.log(0).compactedEnd().value();
+    REQUIRE(site.move(0, "/c") == Error::none);
+    site.finishMoves();
+    site.restart();
+    REQUIRE(site.log(0).compactedEnd().value() >= compacted);
+    REQUIRE(site.copiesOf(0) == "/c");
+  });
+}
+
+void takeRandomStep(DiskSite& site) {
+  Prng& random = site.world.random();
+  const auto partition = static_cast<int>(random.below(3));
+  const std::string path = site.options.paths[random.below(3)];
+  const Promised& promised = site.model.at(partition);
+  const auto offset =
+      static_cast<int64_t>(random.between(promised.startMax, std::max(promised.startMax, promised.durable)));
+  const uint64_t step = random.below(20);
+  site.world.tell("step {}: partition {}, {}, offset {}", step, partition, path, offset);
+  switch (step) {
+    case 0: return site.truncate(partition, offset);
+    case 1: return site.deleteTo(partition, offset);
+    case 2: site.remove(partition, Removal::reassigned); return site.open(partition);
+    case 3: site.node.kill(); return site.start();
+    case 4: site.stop(); return site.start();
+    case 5:
+      if (site.settings.durability != config::Durability::fsync) return;
+      site.failFrom(static_cast<int>(random.between(1, 40)), random.chance(1, 2) ? "/" : path);
+      site.sleep(100ms);
+      return site.restart();
+    case 6: site.node.options().slowDisks = {{static_cast<DiskIndex>(random.below(4)), {0ms, 30ms}}}; return;
+    default: return step % 2 == 0 ? site.moveInBackground(partition, path) : site.appendInBackground(partition, 12);
+  }
+}
+
+TEST_CASE("move: random histories") {
+  for (uint64_t seed = 1; seed <= seedsToRun(40); ++seed) {
+    CAPTURE(seed);
+    DiskSite site(seed);
+    Prng& random = site.world.random();
+    if (random.chance(1, 2)) site.options.paths.back() = "/data";
+    if (random.chance(1, 5)) site.options.home.journalBytes = 0;
+    if (random.chance(1, 2)) site.options.home.journalFromPartitions = 0;
+    if (random.chance(1, 5)) site.settings.durability = config::Durability::pageCache;
+    site.start();
+    for (int partition = 0; partition < 3; ++partition) site.open(partition);
+    for (int step = 0; step < 60; ++step) {
+      takeRandomStep(site);
+      site.sleep(random.below(40'000) * 1us);
+    }
+    site.node.options().slowDisks.clear();
+    site.finishMoves();
+    for (int partition = 0; partition < 3; ++partition) {
+      REQUIRE(site.append(partition));
+      site.verify(partition);
+      REQUIRE(site.log(partition).directory() == fmt::format("{}/t0-{}", site.copiesOf(partition), partition));
+    }
+  }
+}
+
+}  // namespace
+}  // namespace mq::storage::test
