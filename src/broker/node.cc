@@ -107,6 +107,7 @@ class Node::Impl {
   }
 
   Duration stopWithin() const { return durationOfMs(node_.settings.shutdownTimeoutMs); }
+  storage::Disks& disks() { return *node_.disks; }
   Shard& shard() { return node_.first; }
   controller::MetadataFeed& feed() { return node_.shards[0]->feed; }
 
@@ -156,6 +157,7 @@ kj::Promise<bool> Node::stop() { return impl_->shard().within(impl_->stopWithin(
 kj::Own<void> Node::watchMetadata(controller::MetadataFeed::Subscriber subscriber) {
   return impl_->feed().subscribe(std::move(subscriber));
 }
+storage::Disks& Node::disks() { return impl_->disks(); }
 kj::Promise<std::string> Node::failed() { return impl_->failed(); }
 
 }  // namespace mq::broker

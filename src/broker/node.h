@@ -16,6 +16,10 @@ namespace mq::admin {
 struct Declarations;
 }
 
+namespace mq::storage {
+class Disks;
+}
+
 namespace mq::broker {
 
 struct NodeOptions {
@@ -71,6 +75,7 @@ class Node {
   kj::Promise<std::string> failed();
   // After start(); as MetadataFeed::subscribe.
   kj::Own<void> watchMetadata(controller::MetadataFeed::Subscriber subscriber);
+  storage::Disks& disks();  // between start() and stop()
 
  private:
   class Impl;

@@ -18,7 +18,7 @@ std::vector<DirectoryEntry> entriesAt(Broker& broker, const std::string& path) {
 std::optional<storage::DiskState> diskStateAt(const Broker& broker, const std::string& path) {
   if (broker.disks == nullptr) return std::nullopt;
   for (const storage::DiskStatus& disk : broker.disks->status())
-    if (disk.path == path) return disk.state;
+    if (disk.path == path && disk.isConfigured) return disk.state;
   return std::nullopt;
 }
 
@@ -99,13 +99,11 @@ Co<void> DiskFaults::bringOnline(Broker& broker) {
                          fmt::format("ready: node {} does not start", broker.id()));
     std::string offline;
     for (const storage::DiskStatus& disk : broker.disks->status()) {
-      if (disk.state != storage::DiskState::online) offline = fmt::format("{}: {}", disk.path, disk.reason);
-      if (disk.state == storage::DiskState::hung)
-        broker.node.shard(0).spawn(broker.disks->retry(disk.path).ignoreResult());
+      if (disk.state != storage::DiskState::online && disk.state != storage::DiskState::forgotten)
+        offline = fmt::format("{}: {}", disk.path, disk.reason);
     }
     if (offline.empty()) co_return;
-    if (restarts == 3) violated("disk-online: node {}: {}", broker.id(), offline);
-    co_await fleet_.world.sleep(100ms);
+    if (restarts == 1) violated("disk-online: node {}: {}", broker.id(), offline);
     co_await endProcess(broker);
   }
 }
@@ -125,18 +123,25 @@ Co<void> DiskFaults::cutPower(Broker& broker) {
   fleet_.takeDown(broker, true);
 }
 
-// One call fails, or all from then on.
+// One call fails, or all from then on. The jobs of the disk may also hang; only a real node has the thread that times
+// them.
 Co<void> DiskFaults::fail(Broker& broker) {
   co_await nearCommit(broker);
   const std::string path = anyMount(broker);
   fleet_.world.tell("{} of node {} fails", path, broker.id());
   SimDisk& disk = broker.node.disk().diskAt(path);
+  if (broker.disks != nullptr && random_.chance(1, 3)) {
+    for (const storage::DiskStatus& one : broker.disks->status())
+      if (one.path == path) broker.node.options().slowDisks[one.index] = {3600s, 3600s};
+    co_await fleet_.sleepMs(0, 50);
+  }
   disk.setFault(
       [left = static_cast<int>(random_.between(1, 20)), lasts = random_.chance(1, 2)](
           DiskOperation, const std::string&) mutable { return --left == 0 || (lasts && left < 0) ? EIO : 0; });
   co_await fleet_.sleepMs(100, 5000);
   fleet_.marks["disk-failed"] += diskStateAt(broker, path) == storage::DiskState::failed;
   disk.setFault(nullptr);
+  broker.node.options().slowDisks.clear();
   co_await endProcess(broker);
 }
 
@@ -153,10 +158,9 @@ Co<void> DiskFaults::fill(Broker& broker) {
 
 Co<void> DiskFaults::slowDown(Broker& broker) {
   const auto index = static_cast<DiskIndex>(random_.below(broker.directories().size()));
-  const bool hangs = index != kHomeDisk && random_.chance(1, 2);
-  fleet_.world.tell("disk {} of node {} {}", index, broker.id(), hangs ? "hangs" : "is slow");
-  broker.node.options().slowDisks[index] = hangs ? Latency{8s, 9s} : Latency{0ms, 200ms};
-  co_await fleet_.sleepMs(hangs ? 6000 : 500, hangs ? 10'000 : 3000);
+  fleet_.world.tell("disk {} of node {} is slow", index, broker.id());
+  broker.node.options().slowDisks[index] = {0ms, 100ms};
+  co_await fleet_.sleepMs(500, 3000);
   co_await cutPower(broker);
   broker.node.options().slowDisks.clear();
   ++fleet_.marks["disk-slowed"];
