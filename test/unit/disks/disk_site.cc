@@ -308,7 +308,8 @@ size_t DiskSite::quarantined() {
 }
 
 DiskState DiskSite::stateOf(const std::string& path) const {
-  const std::vector<DiskStatus> all = disks->status();
+  std::vector<DiskStatus> all = disks->status();
+  std::erase_if(all, [](const DiskStatus& one) { return !one.isConfigured; });
   REQUIRE(std::ranges::count(all, path, &DiskStatus::path) == 1);
   return std::ranges::find(all, path, &DiskStatus::path)->state;
 }

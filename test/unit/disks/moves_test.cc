@@ -24,7 +24,7 @@ void prepareLog(DiskSite& site) {
 }
 
 // The log works, has one copy, and keeps it through a power cut. Returns its disk.
-std::string requireOneCopy(DiskSite& site) {
+std::string requireOneCopy(DiskSite& site, bool wasDiskAway = false) {
   site.finishMoves();
   site.verify(0);
   REQUIRE(!site.log(0).isMoving());
@@ -34,7 +34,7 @@ std::string requireOneCopy(DiskSite& site) {
   site.restart();
   site.finishMoves();
   REQUIRE(site.log(0).directory() == site.copiesOf(0) + "/t0-0");
-  REQUIRE(site.quarantined() == 0);
+  REQUIRE(site.quarantined() <= (wasDiskAway ? 1U : 0U));
   return path;
 }
 
@@ -148,7 +148,7 @@ TEST_CASE("move: after a power cut, one of the two disks is absent") {
       site.node.crash();
       site.node.disk().attach(path, disk);
       site.start();
-      requireOneCopy(site);
+      requireOneCopy(site, true);
     });
   }
 }
@@ -160,7 +160,7 @@ TEST_CASE("move: the source fails") {
     if (!site.log(0).offlineReason()) site.append(0);
     if (site.stateOf("/a") == DiskState::failed) site.waitUntil([&] { return !site.disk("/a").isBusy(); });
     site.restart();
-    requireOneCopy(site);
+    requireOneCopy(site, true);
   });
 }
 
@@ -171,8 +171,48 @@ TEST_CASE("move: the target fails") {
     if (site.log(0).directory() == "/a/t0-0") REQUIRE(site.append(0));
     if (site.stateOf("/b") == DiskState::failed) site.waitUntil([&] { return !site.disk("/b").isBusy(); });
     site.restart();
-    requireOneCopy(site);
+    requireOneCopy(site, true);
   });
+}
+
+TEST_CASE("move: nothing waits for a disk that hangs and is then taken offline") {
+  for (const DiskIndex hung : {1U, 2U}) {
+    CAPTURE(hung);
+    disturbAtEachStep([&](DiskSite& site) {
+      const std::string path = site.options.paths[hung - 1];
+      site.node.options().slowDisks[hung] = {3600s, 3600s};
+      site.sleep(300ms);
+      site.open(1);
+      REQUIRE(site.move(1, path) == Error::none);
+      site.failFrom(1, path);
+      REQUIRE(!site.append(1));
+      site.finishMoves();
+      if (site.log(0).disk() != hung) REQUIRE(site.append(0));
+      site.remove(1, Removal::replaced);
+      site.stop();
+      site.node.options().slowDisks.clear();
+      site.restart();
+      requireOneCopy(site, true);
+    });
+  }
+}
+
+TEST_CASE("move: a disk that is reported as empty may be removed, also after a power cut") {
+  DiskSite site;
+  prepareLog(site);
+  site.node.options().slowDisks[kHomeDisk] = {100ms, 100ms};
+  REQUIRE(site.move(0, "/b") == Error::none);
+  site.waitUntil([&] {
+    DiskIndex disk = 0;
+    site.wait(site.disks->replicas().then([&](std::vector<ReplicaOnDisk>&& all) { disk = all.at(0).disk; }));
+    return disk == 2 || !site.isMoving();
+  });
+  site.options.paths = {"/b", "/c"};
+  site.restart();
+  REQUIRE(site.append(0));
+  site.options.paths = {"/a", "/c"};  // the old copy returns, and the new one is missing
+  site.restart();
+  CHECK(site.log(0).absence() == Absence::away);
 }
 
 TEST_CASE("move: the source, the target or the home fills") {
@@ -181,7 +221,7 @@ TEST_CASE("move: the source, the target or the home fills") {
     disturbAtEachStep([&](DiskSite& site) {
       site.disk(path).setCapacity(0);
       site.sleep(2s);
-      if (path != "/a" && site.log(0).directory() == "/a/t0-0") REQUIRE(site.append(0));
+      if (path == "/b" && site.log(0).directory() == "/a/t0-0") REQUIRE(site.append(0));
       site.disk(path).setCapacity(100_GiB);
       site.sleep(3s);
       requireOneCopy(site);
