@@ -17,6 +17,7 @@ fuzz_targets = [
   ['share_state_fuzz', [share_dep]],
   ['storage_files_fuzz', [storage_dep]],
   ['storage_log_fuzz', [storage_dep]],
+  ['disk_table_fuzz', [storage_dep]],
   ['journal_fuzz', [storage_dep]],
   ['s3_response_fuzz', [stores_dep]],
   ['schema_decoder_fuzz', [schemas_dep]],
