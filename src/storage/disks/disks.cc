@@ -344,7 +344,8 @@ std::vector<DiskStatus> Disks::status() const {
 std::vector<MoveStatus> Disks::moves() const {
   std::map<TopicIdPartition, MoveStatus> latest = state_->queuedMoves;
   for (const auto& [id, move] : state_->runningMoves)
-    if (state_->table.replica(id).target == state_->disks[move.to]->id) latest.emplace(id, move);
+    if (state_->table.replica(id).target == state_->disks[move.to]->id || state_->committing.contains(id))
+      latest.emplace(id, move);
   latest.insert(state_->failedMoves.begin(), state_->failedMoves.end());
   std::vector<MoveStatus> all;
   all.reserve(latest.size());

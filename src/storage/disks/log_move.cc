@@ -10,6 +10,7 @@ namespace {
 
 constexpr uint64_t kMovePieceBytes = 1_MiB;  // also what may be left to copy while appends wait
 constexpr uint64_t kMoveSyncBytes = 8_MiB;   // a larger sync would delay the target's journal
+constexpr size_t kMovePausedSegments = 2;    // that may be left; each has several files to sync
 constexpr Duration kMovePoll = 100ms;
 constexpr Duration kMoveDrainLimit = 10s;
 
@@ -153,7 +154,8 @@ Co<void> LogMove::copySegments(uint64_t bytesLeftMax) {
     auto next = segments_.empty() ? log_.segments.begin() : log_.segments.find(segments_.rbegin()->first);
     if (!segments_.empty() && segments_.rbegin()->second.position == next->second.segment->size()) ++next;
     if (next == log_.segments.end()) break;
-    if (!segments_.empty() && log_.segments.bytes() - copiedBytes_ < bytesLeftMax) break;
+    const bool areFewLeft = !segments_.empty() && log_.segments.size() <= segments_.size() + kMovePausedSegments;
+    if (areFewLeft && log_.segments.bytes() - copiedBytes_ < bytesLeftMax) break;
     co_await copyPiece(next->first);
   }
 }

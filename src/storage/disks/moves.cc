@@ -31,7 +31,7 @@ Co<Result<void>> Disks::State::requestMove(TopicIdPartition id, std::string path
     if (members[i] != nullptr && (!isSeveral || (openLogs.contains(id) && openLogs.at(id).shard == i)))
       size = co_await shard.call(i, [member = members[i], id] { return member->sizeOf(id); });
   }
-  while (placing.contains(id)) co_await shard.after(1ms);
+  while (placing.contains(id) || committing.contains(id)) co_await shard.after(1ms);
   ReplicaRecord record = table.replica(id);
   const DiskParts* source = !isSeveral && size ? &target : find(record.disk);
   if (!target.isOnline()) co_return diskOffline(target);
@@ -122,6 +122,7 @@ Co<Result<void>> Disks::State::copyAndCommit(MoveStatus move) {
     co_return failure(Error::kafkaStorageError, "an earlier copy of {} is not removed yet; try again", move.name);
   record.spare = target.id;
   table.setReplica(move.id, record);
+  directory.catalog.remove(move.name, move.id.topic);  // a crash in listCopy() may have left offsets
   const uint32_t onShard = openLogs.at(move.id).shard;
   co_await directory.failureSignal.unlessRaised<OpenTicket>(directory.prepareOpen(move.name, move.id.topic, nullptr));
   co_await stored();
@@ -160,6 +161,8 @@ Co<Result<void>> Disks::State::commitMove(TopicIdPartition id, std::optional<Sto
   }
   if (table.replica(id).target != target.id) co_return Failure(Error::invalidRequest, "the move was cancelled");
   if (!source.isOnline()) co_return diskOffline(source);
+  committing.insert(id);
+  KJ_DEFER(committing.erase(id));
   table.setReplica(id, {.disk = target.id, .spare = source.id});
   co_await storedOrFailed();
   if (target.isOnline()) co_return Result<void>();

@@ -197,6 +197,10 @@ class Opening {
   }
 
   void addUnconfigured() {
+    // A drained disk may have left before its last copy was deleted.
+    for (const auto& [id, replica] : state_.table.replicas())
+      if (state_.table.disks().contains(replica.spare) && state_.find(replica.spare) == nullptr)
+        state_.table.setFlag(replica.spare, DiskRecord::wasAway, true);
     const std::map<Uuid, DiskRecord> known = state_.table.disks();
     for (const auto& [id, record] : known) {
       if (state_.find(id) != nullptr) continue;

@@ -90,6 +90,7 @@ Co<Result<DiskIndex>> Disks::State::place(TopicPartition name, TopicId topic) {
   LogDirectory::State& directory = *disk->directory;
   const bool isHome = disk->index == kHomeDisk;
   table.setReplica(id, {.disk = disk->id});
+  directory.catalog.remove(name, topic);  // a crash in listCopy() may have left offsets
   disk->placements.push_back(shard.now());
   try {
     if (!isHome) co_await directory.failureSignal.unlessRaised<OpenTicket>(directory.prepareOpen(name, topic, nullptr));
@@ -124,6 +125,7 @@ Co<std::vector<ReplicaOnDisk>> Disks::State::replicas() {
       const DiskParts* disk = isSeveral ? find(table.replica(replica.id).disk) : nullptr;
       if (disk == nullptr && !replica.isPlaced) disk = choose(replica.id, replica.name);
       if (disk != nullptr) replica.disk = disk->index;
+      if (committing.contains(replica.id)) replica.disk = runningMoves.at(replica.id).from;
       all.push_back(std::move(replica));
     }
   }

@@ -117,6 +117,7 @@ struct Disks::State {
   };
   std::map<TopicIdPartition, OpenLog> openLogs;
   std::set<TopicIdPartition> placing;                    // their entries may still be taken back
+  std::set<TopicIdPartition> committing;                 // the same, at the end of a move
   std::map<TopicIdPartition, DiskIndex> requestedDisks;  // for logs that have none yet
   std::map<TopicIdPartition, MoveStatus> queuedMoves, runningMoves, failedMoves;
   Tasks tasks;
