@@ -20,7 +20,7 @@ Behavior that an older node would not understand stays off until you raise the f
 
 ```
 mq cluster features
-mq cluster finalize cluster.version=2
+mq cluster finalize cluster.version=3
 ```
 
 The command is refused until every node runs the new release and is reachable. A new cluster starts at the highest level.
@@ -31,6 +31,8 @@ Level 1 turns on two protections:
 - All nodes enforce the same *min.insync.replicas*, *durability* and *unclean.leader.election.enable*.
 
 Level 2 adds users, ACLs, quotas, tiered topics and *retention.policy*.
+
+Level 3 adds nodes with several disks, and links to other clusters. Below it, a broker with several disks does not start.
 
 *mq doctor* warns of the levels that are left to raise.
 
@@ -51,6 +53,9 @@ mq cluster finalize cluster.version=0 share.version=0 streams.version=0 --downgr
 ```
 
 Then install the old release node by node, as in the rolling upgrade.
+
+A cluster that was created at level 3 can go back to a release that knows level 2, if each broker has one directory and it
+never had a link. Lower the level all the same: that keeps both features off while an old node runs.
 
 Stop each node cleanly before you start the old release on it. A running node keeps recent records and offsets in
 journals, and marks its data directory as format 2 until a clean stop. The old release refuses such a directory and changes

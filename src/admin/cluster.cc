@@ -170,27 +170,6 @@ Co<Result<std::vector<metrics::Condition>>> listConditions(Context& context, con
   co_return co_await context.conditions();
 }
 
-Co<Result<LogDirectoryUsage>> describeLogDirectory(Context& context, const Principal& principal) {
-  if (auto allowed = context.authorize(principal, security::onCluster(Operation::describe)); !allowed)
-    co_return allowed.failure();
-  Shard& shard = context.shard();
-  auto shards = onEachShard(context, &Context::partitionsOf, [](auto& partitions) { return partitions.usage(); });
-  const std::string& path = context.logDirectory();
-  const auto space =
-      co_await shard.run(Pool::background, [&files = shard.files(), path = path] { return files.space(path); });
-
-  LogDirectoryUsage usage{.path = path, .totalBytes = space.total, .usableBytes = space.available};
-  for (auto& pending : shards) {
-    auto replicas = co_await kj::mv(pending);
-    std::ranges::move(replicas, std::back_inserter(usage.replicas));
-  }
-  // A topic that was deleted and created again can be listed twice for a moment.
-  std::ranges::sort(usage.replicas, {}, &replica::Partitions::Usage::name);
-  const auto repeated = std::ranges::unique(usage.replicas, {}, &replica::Partitions::Usage::name);
-  usage.replicas.erase(repeated.begin(), repeated.end());
-  co_return usage;
-}
-
 Co<Result<DiskSummary>> summarizeDisk(Context& context, const Principal& principal) {
   if (auto allowed = context.authorize(principal, security::onCluster(Operation::describe)); !allowed)
     co_return allowed.failure();

@@ -30,14 +30,6 @@ Co<Result<std::vector<controller::Event>>> listEvents(Context& context, const Pr
 // What this node knows to be wrong with itself or the cluster.
 Co<Result<std::vector<metrics::Condition>>> listConditions(Context& context, const Principal& principal);
 
-struct LogDirectoryUsage {
-  std::string path;
-  uint64_t totalBytes = 0, usableBytes = 0;
-  std::vector<replica::Partitions::Usage> replicas;  // by topic and partition
-};
-// Of this node.
-Co<Result<LogDirectoryUsage>> describeLogDirectory(Context& context, const Principal& principal);
-
 struct DiskSummary {
   DiskSpace space;
   uint64_t replicas = 0, offlineReplicas = 0, logBytes = 0;

@@ -68,6 +68,7 @@ struct ContextOptions {
   link::Sync* const* linkSync = nullptr;    // for shard 0; it is built after the contexts
   // link::Sync::admit(). Called on the given shard. May be null.
   std::function<kj::Promise<Result<void>>(Shard&, const std::string& group, GroupUse)> admitGroup = nullptr;
+  storage::Disks* disks = nullptr;
 };
 
 class Context {
@@ -81,6 +82,7 @@ class Context {
   Shard& shard() { return shard_; }
   NodeId node() const { return options_.node; }
   const std::string& logDirectory() const { return options_.logDirectory; }
+  storage::Disks& disks() { return *options_.disks; }  // only tasks on shard 0 may use it
   const metadata::Image& image() const { return *feed_.image(); }
   controller::MetadataFeed& feed() { return feed_; }
   controller::ControllerClient& controller() { return controller_; }

@@ -9,10 +9,12 @@
 #include "broker/options.h"
 #include "broker/registration.h"
 #include "broker/replica_logs.h"
+#include "controller/planner.h"
 #include "kafka/listener.h"
 #include "kafka/plain_batches.h"
 #include "kafka/server.h"
 #include "link/sync.h"
+#include "storage/text_lines.h"
 
 namespace mq::broker {
 namespace {
@@ -47,6 +49,7 @@ class KafkaModule final : public Module {
       options.shares = node_.shares;
       options.tiering = node_.tiering;
       options.copiers = node_.copiers;
+      options.disks = node_.disks.get();
       options.tlsPorts = node_.tls;
       options.tryKeyStores = [this](Shard& from, const auto& principal, const auto& resource, const auto& next) {
         return from.call(0, [this, principal, resource, next]() -> kj::Promise<Result<void>> {
@@ -104,7 +107,7 @@ class KafkaModule final : public Module {
 
   Co<void> leave() override {
     // After a disk failure the node does not wait: its connections close, and other brokers take over.
-    if (node_.hasServed && !node_.directory().offlineReason())
+    if (node_.hasServed && !node_.disks->offlineReason())
       co_await registration_->leave(durationOfMs(node_.settings.shutdownTimeoutMs) / 3);
     sockets_.clear();
     if (acceptor_) acceptor_->stop();
@@ -118,7 +121,7 @@ class KafkaModule final : public Module {
 
   Co<void> close() override {
     // It counts only together with the clean-shutdown file, which the directory writes last.
-    if (node_.hasServed && node_.isClustered() && !node_.directory().offlineReason()) storeIncarnation(true);
+    if (node_.hasServed && node_.isClustered() && !node_.disks->offlineReason()) storeIncarnation(true);
     co_return;
   }
 
@@ -224,18 +227,31 @@ class KafkaModule final : public Module {
     return "";
   }
 
+  // The controller takes any change of `directories` for a wiped node, so it gets only the home's id.
+  void describeDisks(controller::BrokerRegistration& registration) {
+    const storage::Disks& disks = *node_.disks;
+    registration.directories = {disks.home().directoryId()};
+    const bool isUsed = !disks.home().isNew() || (disks.isSeveral() && disks.partitionCount() > 0);
+    registration.mayLack = isUsed && !disks.wasClean();
+    if (node_.isClustered() && disks.wasClean() && node_.controller->image()->level(metadata::kClusterVersion) >= 1)
+      registration.stoppedIncarnation = readStoppedIncarnation(node_.first.files(), node_.options.dataDirectory);
+    if (disks.wasAltered()) registration.stoppedIncarnation = controller::kAlteredDirectory;
+    registration.away = disks.away();
+    registration.hasSeveralDisks = !std::ranges::all_of(disks.status(), &storage::DiskStatus::isHome);
+    registration.isCordoned = std::ranges::count(node_.settings.cordonedLogDirs.items, "*") > 0;
+    if (!registration.hasSeveralDisks) return;
+    // A controller of an older release would not refuse it.
+    if (const Result<void> allowed = controller::checkDisksLevel(*node_.controller->image(), node_.id); !allowed)
+      storage::refuseDirectory("{}", allowed.failure().message);
+  }
+
   controller::BrokerRegistration brokerRegistration() {
     controller::BrokerRegistration registration;
     registration.id = node_.id;
     registration.clusterId = node_.directory().clusterId();
     registration.incarnation = node_.incarnation;
     if (!node_.settings.rack.empty()) registration.rack = node_.settings.rack;
-    registration.directories = {node_.directory().directoryId()};
-    registration.mayLack = !node_.directory().isNew() && !node_.directory().wasClean();
-    if (node_.isClustered() && node_.directory().wasClean() &&
-        node_.controller->image()->level(metadata::kClusterVersion) >= 1)
-      registration.stoppedIncarnation = readStoppedIncarnation(node_.first.files(), node_.options.dataDirectory);
-    if (node_.directory().wasAltered()) registration.stoppedIncarnation = controller::kAlteredDirectory;
+    describeDisks(registration);
     for (const kafka::ListenerOptions& listener : listeners_) {
       metadata::Listener row;
       row.name = listener.name;

@@ -92,6 +92,7 @@ class ReplicationModule final : public Module {
   }
 
   Co<void> join() override {
+    if (node_.disks->isSeveral()) co_await watchDisks();
     if (!node_.neighbours) co_return;
     auto throttles = std::make_shared<replica::Throttles>();
     for (uint32_t i = 0; i < shards_.size(); ++i) {
@@ -146,6 +147,19 @@ class ReplicationModule final : public Module {
   }
 
  private:
+  Co<void> watchDisks() {
+    for (uint32_t i = 0; i < shards_.size(); ++i) {
+      co_await node_.first.call(i, [this, parts = shards_[i]](Shard& shard) {
+        controller::ControllerClient client(shard, *node_.controller);
+        parts->partitions.watchDisks(
+            [client](auto request) mutable { return client.withdrawReplicas(std::move(request)); },
+            [this, &shard](const std::string& reason) {
+              shard.post(0, [this, reason] { node_.fatal.fulfiller->fulfill(std::string(reason)); });
+            });
+      });
+    }
+  }
+
   std::vector<ShardReplication*> shards_;
 };
 

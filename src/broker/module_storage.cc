@@ -57,7 +57,8 @@ class StorageModule final : public Module {
       guard_->metadataChanged();
       if (controller::changesConfigOf(node_.id, delta)) applySettings(*image);
     });
-    if (guard_->isContinued() || node_.directory().isNew()) co_await guard_->follow();
+    const bool isEmpty = node_.directory().isNew() && node_.disks->partitionCount() == 0;
+    if (guard_->isContinued() || isEmpty) co_await guard_->follow();
   }
 
   Co<void> serve() override {

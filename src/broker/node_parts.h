@@ -145,6 +145,7 @@ struct NodeParts {
   size_t cutOffLeaders = 0;          // replica::Partition::judgeContact()
   bool isIsolated = false;           // some are, and no other leader has a follower
   bool isRelieved = false;           // the controller has moved partitions away because this broker is stalled
+  kj::PromiseFulfillerPair<std::string> fatal = kj::newPromiseAndFulfiller<std::string>();  // see Node::failed()
   Watchdog watchdog{*this};
 };
 

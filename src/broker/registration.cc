@@ -39,6 +39,7 @@ kj::Promise<void> Registration::begin() {
       auto answer = co_await self.controller_.ask(self.broker_, kRegisterWithin * self.shard_.timeoutFactor());
       if (answer) {
         self.epoch_ = std::get<controller::RegisteredBroker>(answer->response).epoch;
+        self.broker_.away.clear();  // from now on the shards withdraw and refill them
         break;
       }
       const Failure& why = answer.failure();

@@ -51,7 +51,7 @@ class Registration {
 
   Shard& shard_;
   controller::Controller& controller_;
-  const controller::BrokerRegistration broker_;
+  controller::BrokerRegistration broker_;
   const std::optional<Duration> interval_;
   int64_t epoch_ = -1;
   bool wantsStop_ = false;

@@ -10,7 +10,7 @@ std::vector<TopicIdPartition> awaitingComparison(const metadata::Image& image, N
   for (const auto& [name, topic] : image.topics()) {
     for (int32_t index = 0; index < topic->partitionCount(); ++index) {
       const metadata::Partition& partition = *topic->partition(index);
-      if (partition.leader == kNoNode && std::ranges::count(partition.replicas, self) > 0)
+      if (partition.leader == kNoNode && std::ranges::count(partition.replicas, self) > 0 && !partition.isAway(self))
         ids.push_back({topic->id, index});
     }
   }
@@ -22,6 +22,7 @@ std::vector<controller::ReplicaLog> describeLogs(replica::Partitions& partitions
   std::vector<controller::ReplicaLog> logs;
   for (const TopicIdPartition& id : ids) {
     const replica::Partition* partition = partitions.find(id);
+    if (partition != nullptr && partition->absence() != storage::Absence::none) continue;  // unknown, not damaged
     if (partition ? partition->offlineReason().has_value()
                   : partitions.whyMissing(id).error == Error::kafkaStorageError) {
       logs.push_back({.id = id, .leaderEpoch = image.partition(id)->leaderEpoch});

@@ -43,6 +43,14 @@ std::string whyLeaderless(const metadata::Image& image, const Partition& partiti
   const std::vector<NodeId> candidates = Elections::candidatesOf(partition);
   std::vector<NodeId> down = candidates;
   std::erase_if(down, [&](NodeId node) { return mayLead(image, node) != MayLead::no; });
+  std::vector<NodeId> away = Elections::isSoleCandidateInDoubt(partition) ? partition.replicas : candidates;
+  std::erase_if(away, [&](NodeId node) { return !partition.isAway(node); });
+  std::erase_if(down, [&](NodeId node) { return partition.isAway(node); });
+  if (!away.empty())
+    return fmt::format(
+        "its replica on broker {} is on a disk that has failed or is missing; {}repair the disk and restart "
+        "its broker, or give that copy up (mq help disk forget)",
+        fmt::join(away, " and "), down.empty() ? "" : fmt::format("start broker {}, or ", fmt::join(down, " or ")));
   if (candidates.empty() && !partition.absentDirectories.empty())
     return "the broker that held all committed records has started with another data directory; start it with the "
            "former one. Otherwise an unclean election accepts the loss (mq help leader elect)";
@@ -88,6 +96,7 @@ void Elections::trimEligible(Partition& partition, const PartitionRules& rules) 
   std::erase_if(partition.unverified, [&](NodeId node) {
     return node == partition.leader || (!has(partition.isr, node) && !has(partition.eligibleLeaders, node));
   });
+  std::erase_if(partition.away, [&](NodeId node) { return !has(partition.replicas, node); });
   if (partition.leader == kNoNode) return;
   partition.absentDirectories.clear();
   std::erase_if(partition.diverged,
@@ -123,6 +132,25 @@ void Elections::doubt(Partition& partition, NodeId broker, bool lostAll) {
   if (lostAll) std::erase(partition.lastKnownEligible, broker);
 }
 
+void Elections::markAway(Partition& partition, NodeId broker) {
+  insert(partition.away, broker);
+  leave(partition, broker);
+}
+
+void Elections::doubtSoleCandidate(Partition& partition) {
+  if (partition.replicas.size() == 1) return;
+  partition.unverified = candidatesOf(partition);
+  markDiverged(partition);
+}
+
+void Elections::keepSecondCandidate(Partition& partition, const std::vector<NodeId>& isrBefore) {
+  if (partition.leader == kNoNode || candidatesOf(partition).size() != 1) return;
+  auto left = std::ranges::find_if(isrBefore, [&](NodeId node) { return node != partition.leader; });
+  if (left == isrBefore.end()) return;
+  partition.eligibleLeaders = {*left};
+  partition.unverified = {*left};
+}
+
 void Elections::lead(Partition& partition, NodeId leader, std::vector<NodeId> isr, const PartitionRules& rules) {
   for (NodeId member : partition.isr) insert(partition.eligibleLeaders, member);
   std::erase_if(partition.unverified, [&](NodeId node) { return has(isr, node); });
@@ -143,7 +171,7 @@ bool Elections::findLeader(Partition& partition, const Judge& judge, const Parti
   auto best = [&](const std::vector<NodeId>& among) {
     NodeId atNeed = kNoNode;
     for (NodeId node : partition.replicas) {
-      if (!has(among, node)) continue;
+      if (!has(among, node) || partition.isAway(node)) continue;
       MayLead may = judge(node);
       if (may == MayLead::yes) return node;
       if (may == MayLead::atNeed && (atNeed == kNoNode || node == partition.leader)) atNeed = node;
@@ -168,7 +196,9 @@ bool Elections::findLeader(Partition& partition, const Judge& judge, const Parti
 }
 
 bool Elections::electThis(Partition& partition, NodeId leader) {
-  if (partition.leader == leader || !has(partition.isr, leader) || isUnverified(partition, leader)) return false;
+  if (partition.leader == leader || !has(partition.isr, leader) || isUnverified(partition, leader) ||
+      partition.isAway(leader))
+    return false;
   setLeader(partition, leader);
   return true;
 }
@@ -194,7 +224,9 @@ bool Elections::finishReassignment(Partition& partition, const Judge& judge, con
   std::vector<NodeId> target;
   for (NodeId node : partition.replicas)
     if (!has(partition.removing, node)) target.push_back(node);
-  auto isInSync = [&](NodeId node) { return has(partition.isr, node) && !isUnverified(partition, node); };
+  auto isInSync = [&](NodeId node) {
+    return has(partition.isr, node) && !partition.isAway(node) && !isUnverified(partition, node);
+  };
   // A replica that stays and is down does not hold up the move if each removed copy has an in-sync replacement. One of
   // those that stay must be in sync too: after an unclean election, the new ones may lack records.
   const bool isReplaced = partition.adding.size() >= partition.removing.size() &&

@@ -10,6 +10,7 @@
 //     operator accepts the loss (unclean.leader.election.enable, or an unclean ElectLeaders).
 //   - The exception to the first rule is an unverified replica (log_comparison.h). It leads only after a comparison of
 //     logs, or when it is the only in-sync or eligible replica.
+//   - A replica that is away counts as down: it never leads, its log is unknown, and it may still be a candidate.
 //   - Leaders come from the ISR, in the order of the replicas, else from the eligible ones. Among these, drained
 //     brokers come last. log_comparison.h has the unclean election.
 #pragma once
@@ -60,6 +61,13 @@ class Elections {
   // The broker may lack what it acknowledged: nobody counts on it any more, not even when it is the last; but when it
   // is the only replica, only if it has lost all.
   static void doubt(metadata::Partition& partition, NodeId broker, bool lostAll);
+  // The replica's disk has failed or is missing. Otherwise as leave().
+  static void markAway(metadata::Partition& partition, NodeId broker);
+  // The only candidate may have lost records, so any other replica may have the better log.
+  static void doubtSoleCandidate(metadata::Partition& partition);
+  // The only remaining candidate may be dead too without being fenced yet, and may return with an older copy. So one
+  // replica that has just left the ISR stays eligible for a comparison, until the leader's next heartbeat.
+  static void keepSecondCandidate(metadata::Partition& partition, const std::vector<NodeId>& isrBefore);
   // A leader, unless the present one may go on. False: there is none now.
   static bool elect(metadata::Partition& partition, const Judge& judge, const PartitionRules& rules);
   // This one, if it is a verified member of the ISR. False: it is not, or leads already.

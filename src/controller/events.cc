@@ -91,6 +91,7 @@ std::string_view whyGone(const PartitionChange& change, NodeId node) {
   if (is == nullptr || lacks(change.is.replicas, node)) return "reassigned";
   if (was != nullptr && was->incarnation != is->incarnation) return "restarted";
   if (!is->mayHold()) return eventReasonOf(outageOf(*is));
+  if (change.is.isAway(node)) return "withdrawn";
   return Elections::isUnverified(change.was, node) ? "restarted" : "";
 }
 

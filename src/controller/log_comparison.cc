@@ -14,6 +14,10 @@ struct ReportedLog {
   const ReplicaLog* log;
 };
 
+bool isLiveReplica(const metadata::Partition& partition, NodeId node, const Elections::Judge& judge) {
+  return judge(node) != MayLead::no && !partition.isAway(node);
+}
+
 // The higher log start wins, so that deleted records do not come back. In a partition that was tiered the lower one
 // wins, because a disk from before a recall lacks the recalled records.
 auto contentOf(const ReplicaLog& log, const PartitionRules& rules) {
@@ -85,7 +89,7 @@ Result<std::string> electBestLog(metadata::Partition& partition, const TopicIdPa
                                  const Elections::Judge& judge, const PartitionRules& rules) {
   std::vector<ReportedLog> live;
   for (NodeId node : partition.replicas) {
-    if (judge(node) == MayLead::no) continue;
+    if (!isLiveReplica(partition, node, judge)) continue;
     live.push_back({node, reportOf(logs, node, id, partition.leaderEpoch)});
     if (live.back().log == nullptr)
       return failure(Error::leaderNotAvailable, "Broker {} has not reported its log yet. Try again.", node);
@@ -119,7 +123,7 @@ bool electByComparison(metadata::Partition& partition, const TopicIdPartition& i
   size_t reported = 0;
   for (NodeId node : candidates) {
     const ReplicaLog* log = reportOf(logs, node, id, partition.leaderEpoch);
-    if (log == nullptr || log->isOverdue || judge(node) == MayLead::no) continue;
+    if (log == nullptr || log->isOverdue || !isLiveReplica(partition, node, judge)) continue;
     ++reported;
     if (log->end >= Offset(0)) readable.push_back({node, log});
   }
@@ -131,7 +135,7 @@ bool electByComparison(metadata::Partition& partition, const TopicIdPartition& i
   }
   if (Elections::isSoleCandidateInDoubt(partition)) {
     const auto live =
-        std::ranges::count_if(partition.replicas, [&](NodeId node) { return judge(node) != MayLead::no; });
+        std::ranges::count_if(partition.replicas, [&](NodeId node) { return isLiveReplica(partition, node, judge); });
     return live >= 2 && electBestLog(partition, id, logs, judge, rules).has_value();
   }
 

@@ -32,7 +32,8 @@ void LogReports::markOverdue(const metadata::Image& image, Instant now, Duration
       if (partition.leader != kNoNode) continue;
       const TopicIdPartition id{topic->id, index};
       for (NodeId node : partition.replicas) {
-        if (reportOf(logs_, node, id, partition.leaderEpoch) != nullptr || mayLead(image, node) == MayLead::no)
+        if (reportOf(logs_, node, id, partition.leaderEpoch) != nullptr || mayLead(image, node) == MayLead::no ||
+            partition.isAway(node))
           continue;
         const auto awaited = before.try_emplace({node, id, partition.leaderEpoch}, now).first;
         if (now - awaited->second < dueWithin) {

@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "base/wording.h"
+#include "config/text.h"
 #include "controller/elections.h"
 
 namespace mq::controller {
@@ -116,6 +117,17 @@ class TopicSpread {
   std::vector<Partner> partners_;    // by leader's place, then follower's
 };
 
+bool isCordoned(const metadata::Image& image, const metadata::Broker& broker) {
+  for (const std::string& resource : {fmt::to_string(broker.id.value()), std::string()}) {
+    const metadata::ConfigsRef configs = image.configs({metadata::ResourceType::broker, resource});
+    const auto cordoned = configs->find("cordoned.log.dirs");
+    if (cordoned == configs->end()) continue;
+    std::vector<std::string> paths;
+    return !config::splitList(cordoned->second, paths) && std::ranges::count(paths, "*") > 0;
+  }
+  return broker.isCordoned;
+}
+
 std::vector<Broker> registered(const metadata::Image& image) {
   std::vector<Broker> brokers;
   for (const auto& [id, broker] : image.brokers()) {
@@ -123,7 +135,7 @@ std::vector<Broker> registered(const metadata::Image& image) {
                        .rack = broker->rack,
                        .leads = image.preferredCount(id),
                        .holds = image.replicaCount(id),
-                       .isSpare = isDrained(image, id),
+                       .isSpare = isDrained(image, id) || isCordoned(image, *broker),
                        .isDown = !broker->mayHold()});
   }
   return brokers;

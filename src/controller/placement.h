@@ -12,7 +12,7 @@
 //             spreads over all others.
 //
 // Drained brokers get only what the others cannot take, and brokers that are down only what no live broker can take.
-// A full broker (max.partitions) gets no more.
+// A broker with cordoned.log.dirs=* counts as drained. A full broker (max.partitions) gets no more.
 #pragma once
 #include <map>
 #include <optional>

@@ -564,6 +564,7 @@ Plan<Result<void>> Planner::updateFeatures(Now now, const UpdateFeaturesRequest&
                       "cluster is healthy; see: mq help cluster health",
                       counted(now.image.unverifiedCount(), "partition has", "partitions have")),
               {}};
+    if (auto fits = checkLevelForDisks(now.image, wish.level); !fits) return {fits.failure(), {}};
     if (auto fits = checkLevelForSecurityState(now.image, wish.level); !fits) return {fits.failure(), {}};
     for (const auto& [resource, configs] : now.image.allConfigs()) {
       if (resource.type == ResourceType::topic && !checkPolicyLevel(wish.level, *configs))

@@ -119,6 +119,10 @@ Result<void> checkSecurityLevel(const metadata::Image& image);
 // Refuses a level of cluster.version that is too low for those that exist.
 Result<void> checkLevelForSecurityState(const metadata::Image& image, int16_t level);
 
+// The same two for brokers with several disks.
+Result<void> checkDisksLevel(const metadata::Image& image, NodeId broker);
+Result<void> checkLevelForDisks(const metadata::Image& image, int16_t level);
+
 // Refuses a level that is too low for the links that exist, or removes what deleted links have left.
 Result<std::vector<metadata::Record>> linkRecordsForLevel(const metadata::Image& image, int16_t level);
 

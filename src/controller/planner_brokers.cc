@@ -31,6 +31,9 @@ Result<void> check(const Image& image, const BrokerRegistration& registration) {
   if (registration.id.value() < 0 || registration.incarnation.isZero() || registration.listeners.empty())
     return failure(Error::invalidRegistration, "broker {}: a registration needs an id, an incarnation and a listener",
                    registration.id);
+  if (registration.hasSeveralDisks) {
+    if (auto ok = checkDisksLevel(image, registration.id); !ok) return ok;
+  }
   auto isTooLong = [](std::string_view text) { return text.size() > INT16_MAX; };  // for Metadata responses
   auto hasLongName = [&](const metadata::Listener& one) { return isTooLong(one.name) || isTooLong(one.host); };
   if (isTooLong(registration.rack.value_or("")) || isTooLong(registration.peer.host) ||
@@ -59,14 +62,20 @@ class Comeback {
         isOutdated_(before && !isMoved_ && !isProven_ && before->incarnation != registration.incarnation &&
                     !registration.stoppedIncarnation.isZero()),
         isUsed_(mayLack_ || !registration.stoppedIncarnation.isZero()),
-        formerDirectory_(isMoved_ ? before->directories.front() : Uuid()) {}
+        formerDirectory_(isMoved_ ? before->directories.front() : Uuid()),
+        away_(registration.away.begin(), registration.away.end()) {}
 
   bool concerns(const Partition& partition) const { return has(partition.replicas, id_); }
 
-  void operator()(Partition& partition, const PartitionRules& rules, const TopicIdPartition&) const {
+  void operator()(Partition& partition, const PartitionRules& rules, const TopicIdPartition& id) const {
+    if (away_.contains(id))
+      Elections::markAway(partition, id_);
+    else
+      std::erase(partition.away, id_);
     if (isMoved_) changeDirectory(partition, rules);
     if (!verifies_ && mayLack_ && !rules.isSynced) Elections::doubt(partition, id_, false);
-    if (verifies_ && isOutdated_ && Elections::candidatesOf(partition) == std::vector{id_}) compareAll(partition);
+    if (verifies_ && isOutdated_ && Elections::candidatesOf(partition) == std::vector{id_})
+      Elections::doubtSoleCandidate(partition);
     const std::vector<NodeId> candidates = Elections::candidatesOf(partition);
     const bool isSuspect = verifies_ && !isProven_;
     if (isSuspect && candidates.size() > 1 && has(candidates, id_) && !Elections::isUnverified(partition, id_))
@@ -103,13 +112,6 @@ class Comeback {
       partition.eligibleLeaders.push_back(id_);
   }
 
-  // The only replica that had all committed records may have lost some, so any other one may have the better log.
-  void compareAll(Partition& partition) const {
-    if (partition.replicas.size() == 1) return;
-    partition.unverified = {id_};
-    Elections::markDiverged(partition);
-  }
-
   const Image& image_;
   const Broker& broker_;
   NodeId id_;
@@ -120,17 +122,8 @@ class Comeback {
   bool isOutdated_;  // its directory is an older copy, or its files have changed since the stop
   bool isUsed_;      // its directory is not new
   Uuid formerDirectory_;
+  std::set<TopicIdPartition> away_;
 };
-
-// The only remaining candidate may be dead too without being fenced yet, and may return with an older copy. So one
-// replica that has just left the ISR stays eligible for a comparison, until the leader's next heartbeat.
-void keepSecondCandidate(Partition& partition, const std::vector<NodeId>& isrBefore) {
-  if (partition.leader == kNoNode || Elections::candidatesOf(partition).size() != 1) return;
-  auto left = std::ranges::find_if(isrBefore, [&](NodeId node) { return node != partition.leader; });
-  if (left == isrBefore.end()) return;
-  partition.eligibleLeaders = {*left};
-  partition.unverified = {*left};
-}
 
 // A heartbeat of `sender` has arrived. If it leads, it is alive, so the unverified replicas leave the ISR; it adds each
 // one again when that has caught up.
@@ -146,7 +139,9 @@ bool isAwaitedAsLeader(const Image& image, NodeId broker) {
   if (image.leaderlessCount() == 0) return false;
   for (const auto& [name, topic] : image.topics())
     for (const metadata::PartitionRef& partition : topic->partitions)
-      if (partition->leader == kNoNode && has(Elections::candidatesOf(*partition), broker)) return true;
+      if (partition->leader == kNoNode && has(Elections::candidatesOf(*partition), broker) &&
+          !partition->isAway(broker))
+        return true;
   return false;
 }
 
@@ -188,6 +183,27 @@ std::string stallOf(const Now& now, const Broker& broker, const Vitals& vitals,
 
 }  // namespace
 
+Result<void> checkDisksLevel(const Image& image, NodeId broker) {
+  const int16_t level = image.level(metadata::kClusterVersion);
+  if (level >= metadata::kClusterVersionDisksAndLinks) return {};
+  return failure(Error::invalidRegistration,
+                 "broker {0} has several disks, which need {1} {2}, and the cluster is at {3}. Start it with one "
+                 "directory, upgrade all nodes, and run: mq cluster finalize {1}={2}",
+                 broker, metadata::kClusterVersion, metadata::kClusterVersionDisksAndLinks, level);
+}
+
+Result<void> checkLevelForDisks(const Image& image, int16_t level) {
+  for (const auto& [id, broker] : image.brokers()) {
+    if (broker->hasSeveralDisks && level < metadata::kClusterVersionDisksAndLinks)
+      return failure(
+          Error::invalidUpdateVersion,
+          "{} {} does not support several disks. Move the replicas of broker {} to its data.dir, and restart "
+          "it without the other disks; see: mq help disk drain",
+          metadata::kClusterVersion, level, id);
+  }
+  return {};
+}
+
 Plan<Result<RegisteredBroker>> Planner::registerBroker(Now now, const BrokerRegistration& registration) const {
   if (auto ok = check(now.image, registration); !ok) return {ok.failure(), {}};
   const Broker* present = now.image.broker(registration.id);
@@ -199,6 +215,8 @@ Plan<Result<RegisteredBroker>> Planner::registerBroker(Now now, const BrokerRegi
   next.rack = registration.rack;
   next.directories = registration.directories;
   next.peer = registration.peer;
+  next.hasSeveralDisks = registration.hasSeveralDisks;
+  next.isCordoned = registration.isCordoned;
   next.fenced = !registration.isAlone;
   // Asked again by one that has not seen our answer.
   if (present && present->incarnation == registration.incarnation) {
@@ -249,7 +267,7 @@ Plan<std::monostate> Planner::fence(Now now, const std::map<NodeId, std::string>
                              for (NodeId node : gone) Elections::leave(partition, node);
                              Elections::elect(partition, alive, rules);
                              if (now.image.level(metadata::kClusterVersion) >= 1)
-                               keepSecondCandidate(partition, isrBefore);
+                               Elections::keepSecondCandidate(partition, isrBefore);
                            }));
   return plan;
 }
@@ -268,7 +286,7 @@ Plan<Result<BrokerState>> Planner::relieve(Now now, Broker stalled) const {
     Partition without = partition;
     Elections::leave(without, stalled.id);
     if (Elections::elect(without, others, rules)) {
-      if (now.image.level(metadata::kClusterVersion) >= 1) keepSecondCandidate(without, partition.isr);
+      if (now.image.level(metadata::kClusterVersion) >= 1) Elections::keepSecondCandidate(without, partition.isr);
       partition = std::move(without);
     }
     stillLeads |= partition.leader == stalled.id;

@@ -44,6 +44,8 @@ Result<void> checkProposal(const Image& image, NodeId leader, const Partition& n
     const Broker* broker = image.broker(member.node);
     if (!broker || !broker->mayHold() || broker->epoch != member.brokerEpoch)
       return failure(Error::ineligibleReplica, "broker {} is fenced, is stopping, or has restarted", member.node);
+    if (now.isAway(member.node))
+      return failure(Error::ineligibleReplica, "the disk of broker {} has failed", member.node);
   }
   if (!seen.contains(leader)) return failure(Error::invalidRequest, "the leader is missing in its own ISR");
   return {};
@@ -54,7 +56,7 @@ bool hasChallenger(Now now, const Partition& partition, const TopicIdPartition& 
   return std::ranges::any_of(partition.replicas, [&](NodeId node) {
     const bool hasLost = has(partition.diverged, node) && now.logs != nullptr &&
                          reportOf(*now.logs, node, id, LeaderEpoch(partition.leaderEpoch.value() - 1)) != nullptr;
-    return node != partition.leader && mayLead(now.image, node) != MayLead::no && !hasLost;
+    return node != partition.leader && mayLead(now.image, node) != MayLead::no && !hasLost && !partition.isAway(node);
   });
 }
 
@@ -117,6 +119,24 @@ static Result<Partition> withoutFullReplica(const Now& now, const Partition& pre
   return next;
 }
 
+// A forgotten last candidate stays one, with an empty log. That log leads unless another replica has a better one.
+static Partition withoutDisk(const Now& now, const Partition& present, NodeId broker, bool isForgotten,
+                             const PartitionRules& rules) {
+  Partition next = present;
+  Elections::markAway(next, broker);
+  if (isForgotten) {
+    std::erase(next.away, broker);
+    if (Elections::candidatesOf(next) == std::vector{broker})
+      Elections::doubtSoleCandidate(next);
+    else
+      Elections::doubt(next, broker, true);
+  }
+  Elections::elect(next, [&](NodeId node) { return mayLead(now.image, node); }, rules);
+  if (!isForgotten) Elections::keepSecondCandidate(next, present.isr);
+  Elections::setLeader(next, next.leader);
+  return next;
+}
+
 Plan<AlterPartitionsResponse> Planner::withdrawReplicas(Now now, const WithdrawReplicasRequest& request) const {
   Plan<AlterPartitionsResponse> plan;
   config::BrokerSettings settings = effective(now.image).settings();
@@ -131,6 +151,14 @@ Plan<AlterPartitionsResponse> Planner::withdrawReplicas(Now now, const WithdrawR
     if (now.space == Space::none) return noSpace();
     TopicRef topic = now.image.topic(asked.id.topic);
     const PartitionRules rules = elections.rulesOf(*topic, present->replicationFactor());
+    if (asked.leaderEpoch != kNoLeaderEpoch && asked.leaderEpoch != present->leaderEpoch)
+      return Error::fencedLeaderEpoch;
+    if (asked.isAway || asked.isForgotten) {
+      decided[{topic->name, asked.id.partition}] = withoutDisk(now, *present, request.broker, asked.isForgotten, rules);
+      return {};
+    }
+    if (present->isAway(request.broker) && present->leader == kNoNode)
+      return failure(Error::leaderNotAvailable, "the partition has no leader to copy from");
     if (!asked.isDamaged) {
       Result<Partition> relieved = withoutFullReplica(now, *present, request.broker, rules);
       if (!relieved) return relieved.failure();
@@ -139,6 +167,7 @@ Plan<AlterPartitionsResponse> Planner::withdrawReplicas(Now now, const WithdrawR
     }
     Partition next = *present;
     Elections::doubt(next, request.broker, true);
+    std::erase(next.away, request.broker);
     if (!Elections::elect(next, others, rules)) {
       // Without a leader the replicas report their logs, and the unclean election follows. The files stay until then.
       if (rules.unclean && present->leader == request.broker && hasChallenger(now, *present, asked.id))
@@ -244,7 +273,7 @@ Plan<AlterReassignmentsResponse> Planner::alterReassignments(Now now, const Alte
       if (!has(next.adding, node)) back.push_back(node);
     for (NodeId node : next.isr)
       if (has(back, node)) isr.push_back(node);
-    auto takesOver = [&](NodeId node) { return has(back, node) && alive(node) != MayLead::no; };
+    auto takesOver = [&](NodeId node) { return has(back, node) && alive(node) != MayLead::no && !next.isAway(node); };
     auto isVerified = [&](NodeId node) { return !Elections::isUnverified(next, node); };
     if (std::ranges::none_of(isr, isVerified) &&
         std::ranges::none_of(next.eligibleLeaders, [&](NodeId node) { return takesOver(node) && isVerified(node); }))

@@ -144,6 +144,9 @@ struct BrokerRegistration {
   // The incarnation whose clean stop left this data directory; zero: the last stop was not clean. If it is the
   // registered one, the directory is proven current.
   Uuid stoppedIncarnation = {};
+  std::vector<TopicIdPartition> away = {};  // its replicas on disks that have failed or are missing
+  bool hasSeveralDisks = false;
+  bool isCordoned = false;  // as in metadata::Broker
 };
 struct RegisteredBroker {
   int64_t epoch = -1;
@@ -248,6 +251,10 @@ struct WithdrawReplicasRequest {
   struct Partition {
     TopicIdPartition id;
     bool isDamaged = false;  // it will begin anew, empty. Else it has no space, and goes only where enough others stay
+    // These two override isDamaged, and are granted even if nobody else can lead.
+    bool isAway = false;       // its disk has failed. It keeps its records, which count again if the disk returns
+    bool isForgotten = false;  // an operator has given that disk up. It will begin anew, even as the last copy
+    LeaderEpoch leaderEpoch = kNoLeaderEpoch;  // if set: refused in any other, so that a late request does no harm
   };
   NodeId broker = kNoNode;
   int64_t brokerEpoch = -1;

@@ -53,6 +53,10 @@ struct ServerOptions {
   decltype(admin::ContextOptions::highWatermarks) highWatermarks = nullptr;
   decltype(admin::ContextOptions::checkNoGroups) checkNoGroups = nullptr;
   std::shared_ptr<PlainBatches> plainBatches = nullptr;  // null: the server makes its own
+  std::vector<link::Copier*> copiers = {};
+  link::Sync* const* linkSync = nullptr;
+  decltype(admin::ContextOptions::admitGroup) admitGroup = nullptr;
+  storage::Disks* disks = nullptr;
 };
 
 class Server : public admin::Context {

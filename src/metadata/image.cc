@@ -36,6 +36,7 @@ PartitionRef toPartition(const PartitionsRecord::Partition& from) {
   partition->unverified = toNodes(from.unverified);
   partition->diverged = toNodes(from.diverged);
   partition->absentDirectories = from.absentDirectories;
+  partition->away = toNodes(from.away);
   return partition;
 }
 
@@ -52,6 +53,8 @@ BrokerRef toBroker(const BrokerRecord& from) {
   broker->stopping = from.stopping;
   broker->whyFenced = from.whyFenced;
   broker->whyStalled = from.whyStalled;
+  broker->hasSeveralDisks = from.hasSeveralDisks;
+  broker->isCordoned = from.isCordoned;
   return broker;
 }
 
@@ -431,6 +434,7 @@ PartitionsRecord::Partition recordOf(const Partition& from) {
   record.unverified = toNumbers(from.unverified);
   record.diverged = toNumbers(from.diverged);
   record.absentDirectories = from.absentDirectories;
+  record.away = toNumbers(from.away);
   return record;
 }
 
@@ -448,6 +452,8 @@ Record recordOf(const Broker& broker) {
   record.stopping = broker.stopping;
   record.whyFenced = broker.whyFenced;
   record.whyStalled = broker.whyStalled;
+  record.hasSeveralDisks = broker.hasSeveralDisks;
+  record.isCordoned = broker.isCordoned;
   return record;
 }
 

@@ -8,6 +8,7 @@
 // something that is not there changes nothing. All lists iterate in one fixed order (names, ids, numbers ascending).
 // Images of equal content print equally (print.h), however they came about.
 #pragma once
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -45,7 +46,10 @@ struct Partition {
   // Data directories that hold all committed records, but whose brokers have registered another one. Empty while the
   // partition has a leader.
   std::vector<Uuid> absentDirectories = {};
+  // Replicas on a disk that has failed or is missing. They count as down, although their brokers run.
+  std::vector<NodeId> away = {};
 
+  bool isAway(NodeId node) const { return std::find(away.begin(), away.end(), node) != away.end(); }
   // Those that are being added do not count: a reassignment changes it only when all its replicas are in sync.
   size_t replicationFactor() const { return replicas.size() - adding.size(); }
   friend bool operator==(const Partition&, const Partition&) = default;
@@ -80,6 +84,7 @@ struct Feature {
 };
 // Level 1: unverified replicas, and the nodes' safety settings in the metadata log.
 // Level 2: users, ACLs, quotas and tiered partitions in the metadata log.
+// Level 3: brokers with several disks, and links to other clusters.
 inline constexpr char kClusterVersion[] = "cluster.version";
 inline constexpr int16_t kClusterVersionSecurityAndTiers = 2;
 inline constexpr int16_t kClusterVersionDisksAndLinks = 3;
@@ -109,6 +114,8 @@ struct Broker {
   bool stopping = false;   // is shutting down
   std::string whyFenced;   // for people; empty: it is not, or has only just registered
   std::string whyStalled;  // not empty: it has handed over all that other brokers could take
+  bool hasSeveralDisks = false;
+  bool isCordoned = false;  // it was started with cordoned.log.dirs=*; a dynamic value overrides that
 
   bool mayHold() const { return !fenced && !stopping && whyStalled.empty(); }  // new replicas, and be in sync
 

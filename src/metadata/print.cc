@@ -35,6 +35,7 @@ std::string printPartition(const Partition& p) {
   if (!p.eligibleLeaders.empty()) text += " eligible=" + numbers(p.eligibleLeaders);
   if (!p.lastKnownEligible.empty()) text += " lastKnownEligible=" + numbers(p.lastKnownEligible);
   if (!p.unverified.empty()) text += " unverified=" + numbers(p.unverified);
+  if (!p.away.empty()) text += " away=" + numbers(p.away);
   if (!p.adding.empty()) text += " adding=" + numbers(p.adding);
   if (!p.removing.empty()) text += " removing=" + numbers(p.removing);
   if (!p.directories.empty()) text += " directories=" + numbers(p.directories);

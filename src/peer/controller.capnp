@@ -241,6 +241,9 @@ struct BrokerRegistration {
   mayLack @6 :Bool;
   peer @7 :Address;
   stoppedIncarnation @8 :Data;  # optional; from cluster.version 1
+  away @9 :List(TopicIdPartition);  # from cluster.version 3
+  hasSeveralDisks @10 :Bool;  # from cluster.version 3
+  isCordoned @11 :Bool;
 }
 struct Vitals {
   pace @0 :UInt8;
@@ -313,6 +316,9 @@ struct WithdrawReplicasRequest {
   struct Partition {
     id @0 :TopicIdPartition;
     isDamaged @1 :Bool;
+    isAway @2 :Bool;  # these three from cluster.version 3
+    isForgotten @3 :Bool;
+    leaderEpoch @4 :Int32 = -1;
   }
 }
 

@@ -175,6 +175,9 @@ void members(Fields& field, BrokerRegistration& broker) {
   field("peer", broker.peer);
   if (field.isPresent("stoppedIncarnation", !broker.stoppedIncarnation.isZero()))
     field("stoppedIncarnation", broker.stoppedIncarnation);
+  field("away", broker.away);
+  field("hasSeveralDisks", broker.hasSeveralDisks);
+  field("isCordoned", broker.isCordoned);
 }
 void members(Fields& field, UnregisterBrokerRequest& request) { field("id", request.id); }
 
@@ -251,6 +254,9 @@ void members(Fields& field, AlterPartitionsResponse& response) { field("partitio
 void members(Fields& field, WithdrawReplicasRequest::Partition& partition) {
   field("id", partition.id);
   field("isDamaged", partition.isDamaged);
+  field("isAway", partition.isAway);
+  field("isForgotten", partition.isForgotten);
+  field("leaderEpoch", partition.leaderEpoch);
 }
 void members(Fields& field, WithdrawReplicasRequest& request) {
   field("broker", request.broker, {.min = 0});

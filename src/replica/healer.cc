@@ -45,6 +45,7 @@ Co<void> Healer::serve() {
     try {
       for (auto& [id, ailing] : cases_) {
         Partition& partition = *ailing.partition;
+        if (partition.absence() != storage::Absence::none) continue;  // see AwayReplicas
         if (partition.offlineReason() || partition.isUnreadable()) ailing.needsRefill = true;
         if (!ailing.needsRefill) co_await mend(ailing);
         if (ailing.needsRefill) partition.holdBack(true);
@@ -121,6 +122,7 @@ Co<void> Healer::withdraw(controller::WithdrawReplicasRequest request) {
 
 void Healer::withdrawn(Case& ailing, const Result<void>& outcome) {
   Partition& partition = *ailing.partition;
+  if (partition.absence() != storage::Absence::none) return;
   if (!ailing.needsRefill) {
     partition.withdrawalForSpaceAnswered(outcome.has_value());
     if (outcome)

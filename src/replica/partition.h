@@ -264,6 +264,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   // As those of storage::Log.
   void suspect(Offset offset);
   std::vector<OffsetRange> damage() const { return log_ ? log_->damage() : std::vector<OffsetRange>(); }
+  storage::Absence absence() const { return log_ ? log_->absence() : storage::Absence::none; }
   bool isUnreadable() const { return log_ && log_->isUnreadable(); }
   kj::Promise<storage::Mended> mend(Offset first, Buffer copy);
   kj::Promise<Result<Buffer>> copy(Offset from);  // see CopyRequest

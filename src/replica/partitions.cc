@@ -6,6 +6,7 @@
 #include "base/saturating.h"
 #include "controller/dynamic_config.h"
 #include "controller/safety_settings.h"
+#include "replica/away_replicas.h"
 #include "replica/removal.h"
 
 namespace mq::replica {
@@ -56,6 +57,7 @@ void Partitions::close() {
   subscription_ = nullptr;
   stopWaiting();
   healer_ = nullptr;
+  away_ = nullptr;
   following_ = nullptr;
   inSync_ = nullptr;
   while (!sessions_.empty()) {
@@ -99,6 +101,16 @@ void Partitions::connect(Peers peers) {
     if (partition->asLeader().isInSyncWatched()) inSync_->watch(id);
   }
   tasks_.add(endSilentSessions());
+}
+
+void Partitions::watchDisks(Withdraw withdraw, std::function<void(std::string)> endNode) {
+  away_ = std::make_unique<AwayReplicas>(shard_, self_, static_cast<Healer::Home&>(*this), logs_, config_,
+                                         std::move(withdraw), std::move(endNode));
+}
+
+void Partitions::noteOffline(Partition& partition) {
+  offline_.insert(partition.id());
+  if (away_) away_->watch(partition);
 }
 
 void Partitions::setTier(Tier* tier) {
@@ -258,9 +270,9 @@ kj::Promise<void> Partitions::open(TopicIdPartition id, TopicPartition name) {
     } else {
       auto partition =
           std::make_shared<Partition>(self.shard_, id, name, self.self_, **log, static_cast<Partition::Watcher&>(self));
-      if (const auto& reason = (*log)->offlineReason())
+      if (const auto& reason = (*log)->offlineReason(); reason && (*log)->absence() == storage::Absence::none)
         self.shard_.log().error("partition-offline", "{}: {}", name, *reason);
-      if (partition->offlineReason()) self.offline_.insert(id);
+      if (partition->offlineReason()) self.noteOffline(*partition);
       const bool isOnlyReplica = self.partitions_.emplace(id, partition).second;
       MQ_CHECK(isOnlyReplica, name);
       partition->setTier(self.tier_);
@@ -347,8 +359,14 @@ void Partitions::ails(Partition& partition) {
 void Partitions::refill(const TopicIdPartition& id) {
   if (logs_.offlineReason()) return;
   ++refills_;
-  shard_.log().warning("replica-refilled", "{} is damaged on this node and is copied again from node {}",
-                       find(id)->name(), image_->partition(id)->leader);
+  const Partition& partition = *find(id);
+  const NodeId leader = image_->partition(id)->leader;
+  if (partition.absence() == storage::Absence::forgotten && (leader == kNoNode || leader == self_))
+    shard_.log().warning("replica-refilled", "{} was on a forgotten disk and restarts empty on this node",
+                         partition.name());
+  else
+    shard_.log().warning("replica-refilled", "{} is {} on this node and is copied again from node {}", partition.name(),
+                         partition.absence() == storage::Absence::none ? "damaged" : "on a failed disk", leader);
   const bool leaderHasAll = removalFor(id) != storage::Removal::unproven;
   drop(*image_->topic(id.topic), id.partition, leaderHasAll ? storage::Removal::damaged : storage::Removal::unproven);
 }
@@ -427,7 +445,7 @@ Partitions::Troubles Partitions::troubles() const {
   }
   for (const TopicIdPartition& id : offline_) {
     auto found = partitions_.find(id);
-    if (found == partitions_.end()) continue;
+    if (found == partitions_.end() || found->second->absence() != storage::Absence::none) continue;
     troubles.offline.push_back(
         fmt::format("{}: {}", found->second->name(), found->second->offlineReason().value_or("")));
   }
@@ -561,7 +579,7 @@ void Partitions::readable(Partition& partition, uint64_t bytes) {
 
 void Partitions::changed(Partition& partition) {
   if (onNews_) onNews_(partition.id());
-  if (partition.offlineReason()) offline_.insert(partition.id());
+  if (partition.offlineReason()) noteOffline(partition);
   if (following_ && partition.offlineReason()) following_->drop(partition.id());
   Audience* audience = audienceOf(partition.id());
   if (!audience) return;

@@ -45,6 +45,8 @@ struct Peers {
   bool isMetadataContinued = false;  // it has every entry under which this node's files were written
 };
 
+class AwayReplicas;
+
 class Partitions final : private Partition::Watcher, private ServedFollower::Home, private Healer::Home {
  public:
   Partitions(Shard& shard, NodeId self, config::BrokerConfig config, storage::LogShard& logs,
@@ -55,6 +57,8 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   // Once, at any time before close(): until then nothing is followed or proposed. What `peers` points at outlives
   // close().
   void connect(Peers peers);
+  // On a node with several disks, before the first image; see AwayReplicas.
+  void watchDisks(Withdraw withdraw, std::function<void(std::string)> endNode);
   // Null detaches them. They must be detached before they are destroyed.
   void setTier(Tier* tier);
   void setRemoteReader(RemoteReader* remote);
@@ -191,6 +195,7 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   storage::Removal removalFor(const TopicIdPartition& id) const;  // of a replica that an earlier image assigned
   Co<void> reopen(TopicIdPartition id, TopicPartition name);
   Co<void> remove(TopicIdPartition id, TopicPartition name, storage::Removal how);
+  void noteOffline(Partition& partition);
   void followLinks();
   void tuneThrottles();
   void applySettings(const std::string& topic);
@@ -239,6 +244,7 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   std::unique_ptr<InSync> inSync_;
   std::unique_ptr<Following> following_;
   std::unique_ptr<Healer> healer_;
+  std::unique_ptr<AwayReplicas> away_;
   uint64_t refills_ = 0;
   Tasks tasks_;
   kj::Own<void> subscription_;  // last: follow() is not called once this is gone

@@ -1,37 +1,30 @@
-// AlterReplicaLogDirs (KIP-113). A broker has one log directory, so a replica is where it is wanted or cannot get
-// there. Kafka's reassignment tool asks whenever a plan names directories.
+// AlterReplicaLogDirs (KIP-113): moves replicas between the disks of this broker.
+#include "admin/log_dirs.h"
 #include "kafka/handlers/handlers.h"
-#include "kafka/handlers/lookup.h"
+#include "kafka/server.h"
 #include "wire/alter_replica_log_dirs_request.h"
 #include "wire/alter_replica_log_dirs_response.h"
 
 namespace mq::kafka {
-namespace {
 
-Error outcomeOf(Server& server, const std::string& directory, const std::string& name, int32_t index) {
-  if (directory != server.options().logDirectory) return Error::logDirNotFound;
-  const metadata::TopicRef topic = server.image().topic(name);
-  const metadata::Partition* partition = topic ? topic->partition(index) : nullptr;
-  if (!partition) return Error::unknownTopicOrPartition;
-  return std::ranges::count(partition->replicas, server.node()) > 0 ? Error::none : Error::replicaNotAvailable;
-}
+Co<wire::AlterReplicaLogDirsResponse> alterReplicaLogDirs(Request& request, wire::AlterReplicaLogDirsRequest asked) {
+  std::vector<admin::LogDirMove> moves;
+  for (const auto& directory : asked.dirs)
+    for (const auto& topic : directory.topics)
+      for (int32_t index : topic.partitions) moves.push_back({topic.name, index, directory.path});
+  const std::vector<Result<void>> results =
+      co_await admin::alterReplicaLogDirs(request.server, request.session.principal, moves);
 
-}  // namespace
-
-wire::AlterReplicaLogDirsResponse alterReplicaLogDirs(Request& request, wire::AlterReplicaLogDirsRequest asked) {
   wire::AlterReplicaLogDirsResponse response;
-  const Error denial = authorizeCluster(request).errorCode();
+  auto result = results.begin();
   for (const auto& directory : asked.dirs) {
     for (const auto& topic : directory.topics) {
       response.results.push_back({.topicName = topic.name});
       for (int32_t index : topic.partitions)
-        response.results.back().partitions.push_back(
-            {.partitionIndex = index,
-             .errorCode =
-                 denial != Error::none ? denial : outcomeOf(request.server, directory.path, topic.name, index)});
+        response.results.back().partitions.push_back({.partitionIndex = index, .errorCode = (result++)->errorCode()});
     }
   }
-  return response;
+  co_return response;
 }
 
 }  // namespace mq::kafka

@@ -28,7 +28,8 @@ Partition describe(const metadata::Image& image, int32_t index, const metadata::
   described.lastKnownElr = nodeNumbers(partition.lastKnownEligible);
   for (NodeId node : partition.replicas) {
     const metadata::Broker* broker = image.broker(node);
-    if (broker == nullptr || broker->fenced) described.offlineReplicas.push_back(node.value());
+    if (broker == nullptr || broker->fenced || partition.isAway(node))
+      described.offlineReplicas.push_back(node.value());
   }
   if (partition.leader == kNoNode) described.errorCode = Error::leaderNotAvailable;
   return described;

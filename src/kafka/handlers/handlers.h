@@ -146,7 +146,7 @@ Co<wire::DeleteGroupsResponse> deleteGroups(Request& request, wire::DeleteGroups
 Co<wire::DeleteRecordsResponse> deleteRecords(Request& request, wire::DeleteRecordsRequest asked);
 Co<wire::DeleteTopicsResponse> deleteTopics(Request& request, wire::DeleteTopicsRequest asked);
 Co<wire::DescribeGroupsResponse> describeGroups(Request& request, wire::DescribeGroupsRequest asked);
-wire::AlterReplicaLogDirsResponse alterReplicaLogDirs(Request& request, wire::AlterReplicaLogDirsRequest asked);
+Co<wire::AlterReplicaLogDirsResponse> alterReplicaLogDirs(Request& request, wire::AlterReplicaLogDirsRequest asked);
 Co<wire::DescribeLogDirsResponse> describeLogDirs(Request& request, wire::DescribeLogDirsRequest asked);
 Co<wire::DescribeProducersResponse> describeProducers(Request& request, wire::DescribeProducersRequest asked);
 Co<wire::DescribeQuorumResponse> describeQuorum(Request& request, wire::DescribeQuorumRequest asked);

@@ -42,7 +42,7 @@ void describe(const Request& request, const metadata::Topic& topic, bool operati
     described.replicaNodes = nodeNumbers(partition.replicas);
     described.isrNodes = nodeNumbers(reportedIsr(partition));
     for (NodeId node : partition.replicas) {
-      if (!isLive(image, node)) described.offlineReplicas.push_back(node.value());
+      if (!isLive(image, node) || partition.isAway(node)) described.offlineReplicas.push_back(node.value());
     }
     if (partition.leader == kNoNode) described.errorCode = Error::leaderNotAvailable;
   }

@@ -20,7 +20,7 @@ constexpr ReasonWords kReasonWords[] = {
     {"stopped", "broker {} was shut down"},
     {"restarted", "broker {} restarted"},
     {"lagging", "broker {} stayed behind the leader (it exceeded replica.lag.time.max.ms, or could not write)"},
-    {"withdrawn", "broker {} gave up a replica that was damaged or had no disk space"},
+    {"withdrawn", "broker {} gave up a replica that was damaged, or whose disk was full or had failed"},
     {"reassigned", "a reassignment took the replica from broker {}"},
     {"drained", "broker {} is drained"},
     {"preferred", "leadership moved from broker {} to the preferred replica"},

@@ -300,7 +300,8 @@ class Doctor {
   // Only an operator's own choice leaves the other features below their highest level.
   void features() {
     constexpr std::pair<const char*, const char*> kRaisedAfterUpgrades[] = {
-        {"cluster.version", "protection against restored disks, cluster-wide safety settings, security and tiering"},
+        {"cluster.version",
+         "protection against restored disks, cluster-wide safety settings, security, tiering, several disks and links"},
         {"share.version", "share groups and their dead letters"},
         {"streams.version", "streams groups"}};
     std::vector<std::string> items;

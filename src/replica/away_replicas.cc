@@ -1,0 +1,157 @@
+#include "replica/away_replicas.h"
+
+#include <algorithm>
+
+#include "base/saturating.h"
+
+namespace mq::replica {
+namespace {
+
+constexpr Duration kAwayBusyPause = 100ms, kAwayIdlePause = 1s;
+constexpr size_t kRefillsMax = 4;
+constexpr Duration kRefillStuckAfter = 30s;  // without progress; it then no longer holds up the others
+
+}  // namespace
+
+AwayReplicas::AwayReplicas(Shard& shard, NodeId self, Healer::Home& home, storage::LogShard& logs,
+                           const config::BrokerConfig& config, Withdraw withdraw,
+                           std::function<void(std::string)> endNode)
+    : shard_(shard),
+      self_(self),
+      home_(home),
+      logs_(logs),
+      config_(config),
+      withdraw_(std::move(withdraw)),
+      endNode_(std::move(endNode)),
+      tasks_(shard.log(), "healer-failed") {
+  tasks_.add(run());
+}
+
+void AwayReplicas::watch(Partition& partition) {
+  Watched& watched = watched_[partition.id()];
+  if (watched.partition.get() == &partition) return;
+  watched = {partition.shared_from_this()};
+  wake_->fulfill();
+}
+
+Co<void> AwayReplicas::run() {
+  for (;;) {
+    auto wake = kj::newPromiseAndFulfiller<void>();
+    wake_ = kj::mv(wake.fulfiller);
+    Items items = toWithdraw();
+    if (shard_.now() >= deadline()) {
+      co_return endNode_(fmt::format(
+          "a disk has failed, and no controller has recorded that within log.dir.failure.timeout.ms. Node {} stops, so "
+          "that other brokers can take over; check the controllers and start it again",
+          self_));
+    }
+    if (items.empty() && !watched_.empty()) items = co_await toGiveUp();
+    const Duration pause = items.empty() && refills_.empty() ? kAwayIdlePause : kAwayBusyPause;
+    if (!items.empty()) co_await send(std::move(items)).exclusiveJoin(shard_.after(deadline() - shard_.now()));
+    if (!watched_.empty()) wake.promise = wake.promise.exclusiveJoin(shard_.after(pause));
+    co_await wake.promise;
+  }
+}
+
+const metadata::Partition* AwayReplicas::stateOf(const Watched& watched) {
+  const TopicIdPartition& id = watched.partition->id();
+  return home_.partitionOf(id) == watched.partition.get() ? home_.image().partition(id) : nullptr;
+}
+
+AwayReplicas::Items AwayReplicas::toWithdraw() {
+  std::erase_if(watched_, [this](const auto& entry) { return stateOf(entry.second) == nullptr; });
+  const Instant now = shard_.now();
+  Items items;
+  for (auto& [id, watched] : watched_) {
+    const metadata::Partition& state = *stateOf(watched);
+    const bool isAway = watched.partition->absence() != storage::Absence::none;
+    watched.awaySince = isAway ? std::optional(watched.awaySince.value_or(now)) : std::nullopt;
+    if (!isAway || state.isAway(self_)) {
+      watched.withdrawBy.reset();
+      continue;
+    }
+    if (!watched.withdrawBy) watched.withdrawBy = now + durationOfMs(config_.settings().logDirFailureTimeoutMs);
+    items.push_back({.id = id, .isAway = true, .leaderEpoch = state.leaderEpoch});
+  }
+  return items;
+}
+
+Instant AwayReplicas::deadline() const {
+  Instant first = shard_.now() + durationOfMs(config_.settings().logDirFailureTimeoutMs);
+  for (const auto& [id, watched] : watched_) first = std::min(first, watched.withdrawBy.value_or(first));
+  return first;
+}
+
+uint64_t AwayReplicas::reviewRefills() {
+  uint64_t bytesLeft = 0;
+  for (auto at = refills_.begin(); at != refills_.end();) {
+    auto& [id, refill] = *at;
+    const metadata::Partition* state = home_.image().partition(id);
+    const Partition* partition = home_.partitionOf(id);
+    if (partition != nullptr && std::exchange(refill.end, partition->logEnd()) != partition->logEnd())
+      refill.progressAt = shard_.now();
+    const bool isOver = state == nullptr || state->leader == kNoNode || std::ranges::count(state->isr, self_) > 0 ||
+                        watched_.contains(id) || shard_.now() - refill.progressAt >= kRefillStuckAfter;
+    if (!isOver) bytesLeft += refill.bytes - std::min(refill.bytes, partition != nullptr ? partition->sizeBytes() : 0);
+    at = isOver ? refills_.erase(at) : std::next(at);
+  }
+  return bytesLeft;
+}
+
+Co<AwayReplicas::Items> AwayReplicas::toGiveUp() {
+  uint64_t bytesDue = reviewRefills(), tooLarge = UINT64_MAX;
+  size_t running = refills_.size();
+  const Duration delay = durationOfMs(config_.settings().logDirRefillDelayMs);
+  Items items;
+  for (const auto& entry : watched_) {
+    const Watched& watched = entry.second;
+    const metadata::Partition* state = stateOf(watched);
+    if (state == nullptr || !watched.awaySince || !state->isAway(self_)) continue;
+    const bool isForgotten = watched.partition->absence() == storage::Absence::forgotten;
+    const Items::value_type item{
+        .id = entry.first, .isDamaged = true, .isForgotten = isForgotten, .leaderEpoch = state->leaderEpoch};
+    if (state->leader == kNoNode) {
+      if (isForgotten) items.push_back(item);
+      continue;
+    }
+    const uint64_t bytes = watched.partition->sizeBytes();
+    const bool isDue = isForgotten || shard_.now() - *watched.awaySince >= delay;
+    if (!isDue || running >= kRefillsMax || bytes >= tooLarge) continue;
+    if (co_await logs_.hasRoomForRefill(bytesDue + bytes)) {
+      items.push_back(item);
+      bytesDue += bytes;
+      ++running;
+    } else {
+      tooLarge = bytes;
+    }
+  }
+  const bool lacksRoom = running == 0 && tooLarge != UINT64_MAX;
+  if (!std::exchange(lacksRoom_, lacksRoom) && lacksRoom)
+    shard_.log().warning("replica-not-healed",
+                         "no disk has room for the replicas of a failed disk; replace that disk, or reassign them");
+  co_return items;
+}
+
+Co<void> AwayReplicas::send(Items items) {
+  const metadata::Broker* self = home_.image().broker(self_);
+  if (self == nullptr) co_return;
+  std::vector<Watched> sent;
+  for (const auto& item : items) sent.push_back(watched_.at(item.id));
+  controller::WithdrawReplicasRequest request{self_, self->epoch, items};
+  Result<controller::AlterPartitionsResponse> response = Error::requestTimedOut;
+  try {
+    response = co_await withdraw_(std::move(request));
+  } catch (const kj::Exception& reason) {
+    shard_.log().warning("healing-failed", "{}", describe(reason));
+  }
+  if (!response || response->partitions.size() != items.size()) co_return;
+  for (size_t i = 0; i < items.size(); ++i) {
+    const metadata::Partition* state = stateOf(sent[i]);
+    if (items[i].isAway || !response->partitions[i].result || state == nullptr) continue;
+    if (!items[i].isForgotten && (state->leader == kNoNode || state->leader == self_)) continue;
+    refills_[items[i].id] = {.bytes = sent[i].partition->sizeBytes(), .progressAt = shard_.now()};
+    home_.refill(items[i].id);
+  }
+}
+
+}  // namespace mq::replica
