@@ -131,6 +131,10 @@ The link stops a topic if its copy can no longer be exact. *mq link status* show
 *topic-recreated*, *topic-deleted*
 	The source's topic is gone. Keep the copy with *mq link promote --force*, or delete it so that a new topic can be copied.
 
+*missing-offsets*
+	The source skips offsets of a topic without compaction. Its log is damaged, or it was compacted earlier. *mq link resume*
+	accepts all such gaps in the topic.
+
 *other-cluster*, *corrupt-batch*, *old-format*, *paused*
 	Correct the address or the source's log, and run *mq link resume*.
 

@@ -98,6 +98,7 @@ Result<void> LinkedTopicChange::follow() {
 
 Result<void> LinkedTopicChange::resume() {
   if (!next_.isCopy()) return move(LinkedState::returning, LinkedState::promoted);
+  if (next_.reason == StopReason::missingOffsets) next_.acceptsGaps = true;
   for (metadata::LinkedPartition& partition : next_.partitions)  // the operator accepts that tombstones may be missing
     if (partition.reason == StopReason::tooFarBehind) partition.completeUpTo = kNoTimestamp;
   enter(LinkedState::following);

@@ -42,6 +42,12 @@ BatchScan scanBatches(Bytes records, const ScanRules& rules) {
       scan.fault = metadata::StopReason::corruptBatch;
       return scan;
     }
+    if (batch.baseOffset() > scan.end && !rules.acceptsGaps) {
+      scan.fault = metadata::StopReason::missingOffsets;
+      scan.why = fmt::format("the offsets [{}, {}) are missing, so the log is damaged or was compacted earlier",
+                             scan.end, batch.baseOffset());
+      return scan;
+    }
     scan.isCompacted = scan.isCompacted || batch.baseOffset() > scan.end || lacksRecords(batch);
     scan.batches = records.first(scan.batches.size() + next.sizeBytes);
     scan.end = batch.nextOffset();

@@ -1,6 +1,6 @@
 // Finds the batches of a fetch response that may be appended to a copy. Pure.
 #pragma once
-#include <string_view>
+#include <string>
 
 #include "base/bytes.h"
 #include "metadata/links.h"
@@ -11,6 +11,7 @@ struct ScanRules {
   Offset logEnd;
   bool isLogEmpty = false;  // then the first batch may begin below the log end
   bool checksCrc = false;   // the log checks it too, but refuses all batches for one
+  bool acceptsGaps = false;
 };
 
 struct BatchScan {
@@ -21,7 +22,7 @@ struct BatchScan {
   bool isCompacted = false;  // offsets before or inside them have no record
   // Why the batch after them cannot be copied. A batch that the response cuts short is no fault.
   metadata::StopReason fault = metadata::StopReason::none;
-  std::string_view why = {};
+  std::string why = {};
 };
 
 BatchScan scanBatches(Bytes records, const ScanRules& rules);

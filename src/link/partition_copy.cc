@@ -179,15 +179,16 @@ Co<void> PartitionCopy::takeFetched(FetchPosition asked, const Fetched& fetched,
   sourceStart_ = Offset(fetched.logStartOffset);
   if (!isFollowing() || Offset(fetched.highWatermark) <= end) co_return succeed();
 
+  const bool acceptsGaps = topic_->acceptsGaps || replica_->settings().cleanup.compacts;
   // Compaction may have removed more offsets from the source's beginning than a segment can span.
   if (const record::NextBatch first = record::nextBatch(records);
-      end == Offset(0) && first.kind == record::NextBatch::Kind::whole) {
+      acceptsGaps && end == Offset(0) && first.kind == record::NextBatch::Kind::whole) {
     const record::BatchView batch(first.batch);
     if (batch.lastOffset() > Offset(INT32_MAX) && batch.lastOffset() < Offset(fetched.highWatermark) &&
         batch.baseOffset() > end)
       co_return startAt(batch.baseOffset());
   }
-  const BatchScan scan = scanBatches(records, {end, replica_->sizeBytes() == 0, checksCrc_});
+  const BatchScan scan = scanBatches(records, {end, replica_->sizeBytes() == 0, checksCrc_, acceptsGaps});
   if (mayAppend(scan)) co_await append(scan, frame);
 }
 

@@ -26,6 +26,7 @@ std::string_view toString(StopReason reason) {
     case StopReason::oldFormat: return "old-format";
     case StopReason::corruptBatch: return "corrupt-batch";
     case StopReason::tooFarBehind: return "too-far-behind";
+    case StopReason::missingOffsets: return "missing-offsets";
   }
   return "unknown";
 }
@@ -49,7 +50,8 @@ Record recordOf(const TopicId& id, const LinkedTopic& topic) {
                            .detail = topic.detail,
                            .wasForced = topic.wasForced,
                            .promotedAt = topic.promotedAt.value(),
-                           .fence = std::to_underlying(topic.fence)};
+                           .fence = std::to_underlying(topic.fence),
+                           .acceptsGaps = topic.acceptsGaps};
   for (const LinkedPartition& from : topic.partitions) {
     record.partitions.push_back({.reason = std::to_underlying(from.reason),
                                  .stopFirst = from.stopOffsets.first.value(),
@@ -97,7 +99,8 @@ void applyTo(LinkState& state, const LinkedTopicRecord& record) {
                     .detail = record.detail,
                     .wasForced = record.wasForced,
                     .promotedAt = WallMs(record.promotedAt),
-                    .fence = static_cast<SourceFence>(record.fence)};
+                    .fence = static_cast<SourceFence>(record.fence),
+                    .acceptsGaps = record.acceptsGaps};
   for (const auto& from : record.partitions) {
     topic.partitions.push_back({.reason = static_cast<StopReason>(from.reason),
                                 .stopOffsets = {Offset(from.stopFirst), Offset(from.stopEnd)},

@@ -46,6 +46,7 @@ enum class StopReason : int8_t {
   oldFormat,       // a batch is older than format 2
   corruptBatch,    // a batch is damaged
   tooFarBehind,    // compaction at the source may have removed tombstones that were not copied yet
+  missingOffsets,  // the source skips offsets of a topic without compaction
 };
 // The ACLs that a promotion may have created at the source.
 enum class SourceFence : int8_t { none, deny, denyAndAllow };
@@ -84,6 +85,7 @@ struct LinkedTopic {
   bool wasForced = false;   // promoted without the source
   WallMs promotedAt = kNoTimestamp;
   SourceFence fence = SourceFence::none;
+  bool acceptsGaps = false;  // it was resumed after missingOffsets
   // By index. Partitions that were added after the promotion have no entry.
   std::vector<LinkedPartition> partitions = {};
 

@@ -260,11 +260,16 @@ def test_a_recreated_topic_and_another_cluster_change_nothing():
         assert wait_equal(source, target, "remade") == (0, 30)
 
 
-def test_a_damaged_batch_and_a_deleted_topic_are_named():
+def test_a_damaged_batch_missing_offsets_and_a_deleted_topic_are_named():
     with linked_nodes() as (source, target):
         for topic in ("gone", "t"):
             create(source, topic, internal_segment_bytes=4096)
             fill(source, topic, 0, 100)
+        create(source, "holes", internal_segment_bytes=1024, cleanup_policy="compact", min_cleanable_dirty_ratio=0.01)
+        for key in (b"first", b"a", b"a", b"a", b"a"):
+            send(source, "holes", keyed([(key, b"x" * 600)], now_ms()))
+        assert eventually(lambda: len(contents(source, "holes")[2]) < 2400, WITHIN)
+        source.mq("topic", "alter", "holes", "-c", "cleanup.policy=delete")
         source.stop()
         segment = min((source.data / "t-0").glob("*.log"))
         segment.write_bytes(segment.read_bytes().replace(value(12), value(99)))
@@ -275,6 +280,9 @@ def test_a_damaged_batch_and_a_deleted_topic_are_named():
         assert "offset 10" in wait_topic(target, "t", state="stopped", reason="corrupt-batch")["problem"]
         wait_topic(target, "gone", state="stopped", reason="topic-deleted")
         assert (contents(target, "t")[:2], contents(target, "gone")[:2]) == ((0, 10), (0, 100))
+        assert "[1, 3)" in wait_topic(target, "holes", state="stopped", reason="missing-offsets")["problem"]
+        target.mq("link", "resume", "holes")
+        assert wait_equal(source, target, "holes") == (0, 5)
 
 
 def test_the_copy_starts_where_the_source_does_and_names_a_gap():
