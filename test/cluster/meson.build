@@ -30,6 +30,7 @@ foreach name, args : {
   'java reads a restored cluster': [files('run.py', 'tier_s3_test.py'), 'java_reads_a_restored_cluster'],
   'seaweedfs restores': files('run.py', 'seaweed_restore.py'),
   'export from kafka': files('run.py', 'kafka_export.py'),
+  'kafka tools on disks': files('run.py', 'kafka_log_dirs.py'),
   'apicurio': files('run.py', 'apicurio_registry.py'),
   'schemathesis': [files('run.py', 'api_schema_test.py'), 'many_generated_requests'],
   'quiet stream': [files('run.py', 'api_http_test.py'), 'a_quiet_stream_outlives_the_limit_of_a_connection'],

@@ -3,8 +3,10 @@ import subprocess
 import sys
 import unittest
 
-from node import ROOT
+from disks import Disks
+from node import MQ, ROOT, Node
 from peer_addresses_test import move_a_broker
+from quorum import Quorum
 from released_test import RELEASES
 
 
@@ -28,3 +30,39 @@ def test_a_cluster_of_each_release_upgrades():
         move_a_broker(str(old))
         for flags in [], ["--kill"]:
             subprocess.run([sys.executable, ROOT / "test/cluster/upgrade.py", old, *flags], check=True, timeout=1800)
+
+
+def go_back(old):
+    with Quorum(3) as cluster, Node() as single:
+        for target in cluster, single:
+            target.mq("topic", "create", "t")
+        for count, node in enumerate(cluster.nodes.values(), 1):
+            cluster.mq("produce", "t", input="a\n")
+            assert node.stop() == 0
+            node.binary = old
+            cluster.start().wait_in_sync("t")
+            assert cluster.mq("consume", "t", "-e").stdout == "a\n" * count
+
+        def assert_old_release_reads():
+            assert single.stop() == 0
+            single.binary = old
+            assert single.start().mq("consume", "t", "-e").stdout == "a\n"
+            assert single.stop() == 0
+            single.binary = MQ
+
+        single.mq("produce", "t", input="a\n")
+        assert_old_release_reads()
+        with Disks(single, 1, faults=False) as disks:
+            disks.configure(single.data, *disks)
+            single.start().mq("disk", "drain", "1", str(single.data), "--yes")
+            single.mq("config", "unset", "--broker", "1", "cordoned.log.dirs")
+            assert single.stop() == 0
+            refused = subprocess.run([old, "serve", "--data-dir", single.data, "--listen", single.address], capture_output=True, text=True, timeout=60)
+            assert refused.returncode != 0 and "format" in refused.stderr, refused.stderr
+            single.start().mq("disk", "drain", "1", disks[0].path, "--yes")
+            disks.configure()
+            assert_old_release_reads()
+
+
+def test_nodes_of_this_build_with_one_directory_go_back():
+    go_back(str(built("b70eb6c")))

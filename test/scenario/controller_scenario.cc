@@ -6,6 +6,7 @@
 //   broker ID [rack=R] [fenced] [may-lack] [wiped] [starting]  registers, or changes, a broker
 //   broker ID starting proven         restarts after a clean stop; without `proven` its directory may be an older copy
 //   broker ID starting [disk=N] [altered]  on that data directory; with files that changed after a clean stop
+//   broker ID [away=TOPIC-P ...] [cordoned]  with replicas on a missing disk; with cordoned.log.dirs=*
 //   version LEVEL                     sets cluster.version
 //   log ID TOPIC-P EPOCH END [HIGH-WATERMARK EPOCH-START]  a heartbeat that reports this log; END -1: unreadable
 //   overdue ID TOPIC-P                that broker has not reported its log in time
@@ -23,6 +24,7 @@
 //   elect [unclean|preview] all|TOPIC-P ...
 //   reassign [same] TOPIC-P=1,2|cancel ...  same: the replication factor may not change
 //   withdraw TOPIC-P ID damaged|full  that replica is not to be counted on
+//   withdraw TOPIC-P ID away|forgotten [late]  its disk has failed, or was given up; late: in an earlier epoch
 //   drain                             what drained brokers lead goes to others
 //   review                            leaders for partitions whose topics allow an unclean one
 //   unregister ID
@@ -173,6 +175,8 @@ class ControllerWorld {
       if (words[i] == "altered") registration.stoppedIncarnation = kAlteredDirectory;
       if (words[i].starts_with("disk="))
         registration.directories = {Uuid::fromHalves(2, static_cast<uint64_t>(numberOf(words[i].substr(5))))};
+      if (words[i].starts_with("away=")) registration.away.push_back(idOf(words[i].substr(5)));
+      if (words[i] == "cordoned") registration.isCordoned = true;
       if (words[i] == "may-lack") registration.mayLack = true;
       if (words[i] == "wiped") registration.directories = {random_.uuid()};
       if (words[i].starts_with("rack=")) registration.rack = words[i].substr(5);
@@ -407,8 +411,10 @@ class ControllerWorld {
 
   std::string withdraw(const Words& words) {
     const NodeId node(numberOf(words[1]));
-    auto plan = planner_.withdrawReplicas(
-        now(), {node, image_->broker(node)->epoch, {{idOf(words[0]), words[2] == "damaged"}}});
+    const WithdrawReplicasRequest::Partition item{idOf(words[0]), words[2] == "damaged", words[2] == "away",
+                                                  words[2] == "forgotten",
+                                                  words.back() == "late" ? LeaderEpoch(0) : kNoLeaderEpoch};
+    auto plan = planner_.withdrawReplicas(now(), {node, image_->broker(node)->epoch, {item}});
     return done({plan.response.partitions[0].result, plan.records});
   }
 
@@ -505,6 +511,7 @@ class ControllerWorld {
       if (!p.lastKnownEligible.empty()) text += " last " + list(p.lastKnownEligible);
       if (!p.unverified.empty()) text += " unverified " + list(p.unverified);
       if (!p.diverged.empty()) text += " diverged " + list(p.diverged);
+      if (!p.away.empty()) text += " away " + list(p.away);
       if (!p.adding.empty()) text += " adding " + list(p.adding);
       if (!p.removing.empty()) text += " removing " + list(p.removing);
       text += "\n";

@@ -1,0 +1,201 @@
+"""What a cluster does when one of a node's disks fails, and what Kafka's requests show of disks."""
+import shutil
+import subprocess
+
+from disks import SYNCS, disk_cluster, disk_node
+from log_dirs import alter_log_dir, describe_log_dirs, leader_and_offline
+from quorum_test import Load, check
+from records import Client, batch, produce, produced
+from tiered import STORAGE_ERROR, TIERED, WITHIN, DirectoryStore, create, fill, send, settings, wait_tiered
+from wire import eventually
+
+SMALL = settings(shards=2, offsets_topic_num_partitions=1)
+NO_DELAY = settings(log_dir_refill_delay_ms=0)
+
+
+def write(node, topic, text):
+    node.mq("produce", topic, input=text + "\n")
+
+
+def read(node, topic, *flags):
+    return node.mq("consume", topic, "-e", *flags).stdout.split()
+
+
+def fail_leader_disk(node, topic):
+    disk = node.disks.holding(f"{topic}-0")
+    disk.fail()
+    with Client(node.port, timeout=WITHIN) as client:
+        client.send(produce(topic, 0, batch([b"refused"], 1000), -1, 1))
+        assert produced(client.receive())[1] != 0
+    return disk
+
+
+def wait_state(node, topic, leader, offline):
+    assert eventually(lambda: leader_and_offline(node, topic) == (leader, offline), WITHIN), (leader_and_offline(node, topic), node.log())
+
+
+def forget(node, number, disk):
+    node.mq("disk", "forget", str(number), disk.path, "--yes")
+
+
+def test_a_failed_sync_moves_the_leaders_and_the_replicas_are_refilled():
+    with disk_cluster(3, *SMALL) as cluster:
+        cluster.create("t")
+        cluster.create("many", partitions=30)
+        for index, row in cluster.describe("many").items():
+            send(cluster[row["leader"]], "many", batch([b"%08d" % index], 1000), index)
+        load = Load(cluster, "t", 50)
+        cluster.mq("consume", "t", "-n", "1")
+        number = cluster.leader_id("t")
+        node = cluster[number]
+        disk = node.disks.holding("t-0")
+        lost = set(disk.replicas()) - {"t-0"}
+        disk.fail(SYNCS)
+
+        def out_of_sync():
+            return {f"many-{index}" for index, row in cluster.describe("many").items() if number not in row["isr"]}
+        assert lost and eventually(lambda: out_of_sync() == lost, WITHIN), cluster.logs()
+        assert eventually(lambda: leader_and_offline(node, "t")[1] == [number], WITHIN)
+        assert leader_and_offline(node, "t")[0] not in (number, -1)
+        assert [path for path, row in describe_log_dirs(node).items() if row == STORAGE_ERROR] == [disk.path]
+
+        cluster.mq("config", "set", "--broker", str(number), "cordoned.log.dirs=*", "log.dir.refill.delay.ms=0")
+        assert eventually(lambda: "no disk has room" in node.log(), WITHIN) and out_of_sync() == lost
+        cluster.create("elsewhere", partitions=3, replicas=2)
+        assert all(number not in row["replicas"] for row in cluster.describe("elsewhere").values())
+        cluster.mq("config", "unset", "--broker", str(number), "cordoned.log.dirs")
+        for topic, count in ("t", load.end()), ("many", 30):
+            cluster.wait_in_sync(topic, WITHIN)
+            cluster.wait_equal(topic)
+            check(cluster, topic, count)
+        assert leader_and_offline(node, "t")[1] == []
+
+
+def test_an_only_copy_waits_for_its_disk_until_that_is_forgotten():
+    with disk_node(2, *SMALL, *NO_DELAY, *settings(unclean_leader_election_enable="true")) as node:
+        create(node, "t")
+        write(node, "t", "kept")
+        disk = fail_leader_disk(node, "t")
+        wait_state(node, "t", -1, [1])
+        assert node.mq("leader", "elect", "t", "--unclean", "--yes", check=False).returncode != 0
+        assert "on a disk that has failed" in node.mq("cluster", "health", check=False).stdout
+        node.stop()
+        assert leader_and_offline(node.start(), "t") == (-1, [1])
+        node.stop()
+        disk.repair()
+        assert read(node.start(), "t") == ["kept"]
+
+        fail_leader_disk(node, "t")
+        wait_state(node, "t", -1, [1])
+        forget(node, 1, disk)
+        wait_state(node, "t", 1, [])
+        write(node, "t", "new")
+        assert read(node, "t") == ["new"]
+
+
+def test_a_forgotten_last_copy_gives_way_to_an_older_one():
+    with disk_cluster(2, *SMALL, *NO_DELAY) as cluster:
+        cluster.create("t", replicas=2, min_insync_replicas=1)
+        first, second = cluster.describe("t")[0]["replicas"]
+        write(cluster, "t", "both")
+        cluster[second].stop()
+        write(cluster[first], "t", "one")
+        disk = fail_leader_disk(cluster[first], "t")
+        wait_state(cluster[second].start(), "t", -1, [first])
+        forget(cluster[first], first, disk)
+        cluster.wait_in_sync("t", WITHIN, replicas=2)
+        assert read(cluster, "t") == ["both"]
+
+
+def test_groups_and_share_groups_follow_their_coordinator():
+    with disk_cluster(2, *SMALL) as cluster:
+        cluster.create("t")
+        write(cluster, "t", "a")
+        assert read(cluster, "t", "-g", "g") == read(cluster, "t", "--share", "s") == ["a"]
+        number = cluster.leader_id("__consumer_offsets")
+        cluster[number].disks.holding("__consumer_offsets-0").fail()
+        write(cluster, "t", "b")
+        assert read(cluster, "t", "-g", "g") == read(cluster, "t", "--share", "s") == ["b"]
+        assert eventually(lambda: cluster.leader_id("__consumer_offsets") not in (number, -1), WITHIN)
+
+
+def test_a_forgotten_tiered_partition_continues_from_the_store():
+    with DirectoryStore() as store, disk_node(2, *store.arguments) as node:
+        create(node, "t", **TIERED)
+        fill(node, "t", 0, 200)
+        end = wait_tiered(node, "t")[0]["tieredEnd"]
+        before = read(node, "t")
+        disk = fail_leader_disk(node, "t")
+        wait_state(node, "t", -1, [1])
+        forget(node, 1, disk)
+        write(node, "t", "new")
+        assert read(node, "t") == [*before[:end], "new"]
+
+
+def test_a_node_exits_if_no_controller_hears_of_its_failed_disk():
+    with disk_cluster(2, *SMALL, *settings(log_dir_failure_timeout_ms=5000), nodes=2) as cluster:
+        cluster.create("t", replicas=1)
+        write(cluster, "t", "a")
+        number = cluster.leader_id("t")
+        cluster[3 - number].kill()
+        fail_leader_disk(cluster[number], "t")
+        assert cluster[number].process.wait(WITHIN) == 1
+        assert "no controller has recorded that" in cluster[number].log()
+
+
+def test_an_empty_home_beside_full_disks_loses_nothing():
+    with disk_cluster(2, *SMALL) as cluster:
+        for topic, replicas in ("single", 1), ("t", 3):
+            cluster.create(topic, replicas=replicas)
+            write(cluster, topic, "kept")
+        node = cluster.leader("single")
+        node.stop()
+        shutil.rmtree(node.data)
+        node.start(WITHIN)
+        cluster.wait_in_sync("t", WITHIN)
+        assert cluster.leader_id("single") == -1
+        cluster.mq("leader", "elect", "single", "--unclean", "--yes")
+        assert read(cluster, "single") == read(cluster, "t") == ["kept"]
+
+
+def test_kafkas_requests_show_and_move_replicas():
+    rate = "replica.alter.log.dirs.io.max.bytes.per.second"
+    with disk_node(2, *SMALL, f"--set={rate}=1000") as node:
+        create(node, "t", compression_type="producer", retention_ms=-1)
+        fill(node, "t", 0, 40, size=100_000)
+        source = node.disks.holding("t-0").path
+        target = next(disk.path for disk in node.disks if disk.path != source)
+        before = describe_log_dirs(node)
+        assert before[target] == {} and before[source]["t-0"][0] > 4_000_000
+        assert (alter_log_dir(node, "/elsewhere", "t"), alter_log_dir(node, target, "t", 1)) == (57, 3)
+
+        assert alter_log_dir(node, target, "t") == 0
+        moving = describe_log_dirs(node)
+        _, lag, is_future = moving[target]["t-0"]
+        assert is_future and lag > 0 and moving[source] == before[source]
+        assert alter_log_dir(node, source, "t") == 0 and describe_log_dirs(node) == before
+
+        node.mq("config", "set", "--broker", "1", f"{rate}=1000000000", f"cordoned.log.dirs={source}")
+        assert alter_log_dir(node, target, "t") == 0
+        assert eventually(lambda: describe_log_dirs(node) == {source: {}, target: before[source]}, WITHIN), describe_log_dirs(node)
+        assert alter_log_dir(node, source, "t") == 39
+        fail_leader_disk(node, "t")
+        assert eventually(lambda: alter_log_dir(node, target, "t") == STORAGE_ERROR, WITHIN)
+
+
+def test_several_disks_need_level_3():
+    lower = ("cluster", "finalize", "cluster.version=2", "--downgrade", "--yes")
+    with disk_node(2, *SMALL) as node:
+        assert "does not support several disks" in node.mq(*lower, check=False).stderr
+        node.stop()
+        node.disks.configure()
+        node.start().mq(*lower)
+        node.stop()
+        node.disks.configure(*node.disks)
+        refused = subprocess.run(node.command(), capture_output=True, text=True, timeout=WITHIN)
+        assert refused.returncode == 1 and "mq cluster finalize cluster.version=3" in refused.stderr, refused.stderr
+        node.disks.configure()
+        node.start().mq("cluster", "finalize", "cluster.version=3")
+        node.stop()
+        node.disks.configure(*node.disks)
+        assert describe_log_dirs(node.start()) == {disk.path: {} for disk in node.disks}
