@@ -12,10 +12,24 @@
 #include "cli/output.h"
 
 namespace mq::cli {
+namespace {
+
+bool hasEntry(const std::string& directory, std::string_view name) {
+  return ::access(fmt::format("{}/{}", directory, name).c_str(), F_OK) == 0;
+}
+
+}  // namespace
 
 std::vector<config::Given> resolveLogDirectories(const config::BrokerConfig& config) {
   const config::BrokerSettings& settings = config.settings();
   std::vector<config::Given> given;
+  // A server.properties with one entry sets data.dir, also after the node's other disks were drained and removed.
+  const bool hasOneDiskLeft = settings.logDirs.items.empty() && !settings.metadataLogDir.empty() &&
+                              hasEntry(settings.metadataLogDir, "disks") &&
+                              hasEntry(settings.dataDir, "mq-directory") && !hasEntry(settings.dataDir, "metadata");
+  if (hasOneDiskLeft)
+    return {{"log.dirs", absolutePath(settings.dataDir), "log.dirs"},
+            {"data.dir", settings.metadataLogDir, "metadata.log.dir"}};
   if (settings.logDirs.items.empty()) return given;
   std::vector<std::string> paths;
   for (const std::string& entry : settings.logDirs.items) {
@@ -27,9 +41,10 @@ std::vector<config::Given> resolveLogDirectories(const config::BrokerConfig& con
   if (paths != settings.logDirs.items)
     given.push_back({"log.dirs", fmt::format("{}", fmt::join(paths, ",")), "log.dirs"});
   if (!config.isSet("data.dir")) {
-    auto hasMetadata = [](const std::string& path) { return ::access((path + "/metadata").c_str(), F_OK) == 0; };
-    const auto home = std::ranges::find_if(paths, hasMetadata);
-    given.push_back({"data.dir", home != paths.end() ? *home : paths.front(), "log.dirs"});
+    auto hasMetadata = [](const std::string& path) { return hasEntry(path, "metadata"); };
+    // Other disks are not touched without need, because they may hang.
+    const auto home = hasMetadata(settings.dataDir) ? paths.end() : std::ranges::find_if(paths, hasMetadata);
+    if (home != paths.end()) given.push_back({"data.dir", *home, "log.dirs"});
   }
   paths.push_back(absolutePath(settings.dataDir));
   for (const std::string& outer : paths) {

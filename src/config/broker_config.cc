@@ -420,7 +420,8 @@ BrokerSettings BrokerConfig::resolve() const {
       if (row != nullptr && row->change == Change::live) (void)assign(*row, value, ownerOf(*row, settings));
     }
   }
-  if (!settings.logDirs.items.empty() && !isSet("data.dir")) settings.dataDir = settings.logDirs.items.front();
+  if (!settings.logDirs.items.empty() && !isSet("data.dir"))
+    settings.dataDir = settings.metadataLogDir.empty() ? settings.logDirs.items.front() : settings.metadataLogDir;
   // This setting asks for security even if it is given with its default value.
   if (settings.security.protocols.empty() && isSet("sasl.enabled.mechanisms")) mapListenersByName(settings);
   return settings;
@@ -443,7 +444,7 @@ std::vector<Entry> BrokerConfig::describe() const {
       entry.where = first.where;
       // A list keeps the order in which it was given.
       entry.value = first.name == row.name ? first.value : row.field->print(ownerOf(row, settings));
-      if (row.name == "log.dirs" && entry.value.empty()) entry.value = settings.dataDir;
+      if (row.name == "data.dir" || (row.name == "log.dirs" && entry.value.empty())) entry.value = settings.dataDir;
       if (row.secret) entry.value.clear();
       entries.push_back(std::move(entry));
     }

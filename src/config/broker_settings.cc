@@ -46,6 +46,9 @@ constexpr Setting kNode[] = {
      .field = &kField<&B::logDirs>,
      .doc = "Directories for partition logs, one on each disk. A disk is known by its ID, so their order and their "
             "paths may change. Empty: data.dir."},
+    {.name = "metadata.log.dir",
+     .field = &kField<&B::metadataLogDir>,
+     .doc = "The default of data.dir if log.dirs is set and none of its entries has the metadata."},
     {.name = "cordoned.log.dirs",
      .field = &kField<&B::cordonedLogDirs>,
      .change = Change::live,

@@ -62,6 +62,7 @@ struct BrokerSettings {
   std::string clusterId;  // empty: the stored one, or a random one at the first start
   std::string dataDir = "./mq-data";
   Words logDirs;  // empty: dataDir alone
+  std::string metadataLogDir;
   Words cordonedLogDirs;
   int64_t logDirFailureTimeoutMs = 30000;
   int64_t logDirRefillDelayMs = 600000;

@@ -175,10 +175,7 @@ class ServerProperties {
     if (JavaProperty fallback = take("log.dir"); directories.value.empty()) directories = std::move(fallback);
     std::vector<std::string> paths = listItems(directories.value);
     if (paths.size() == 1) give("data.dir", paths.front(), directories);
-    if (paths.size() > 1) {
-      give("log.dirs", directories.value, directories);
-      if (JavaProperty home = take("metadata.log.dir"); !home.value.empty()) give("data.dir", home.value, home);
-    }
+    if (paths.size() > 1) give("log.dirs", directories.value, directories);
   }
 
   // Kafka's lists often offer old TLS versions or Kerberos beside what the clients use.

@@ -8,6 +8,7 @@ namespace mq::replica {
 namespace {
 
 constexpr uint32_t kCopyBytes = 1_MiB;
+constexpr Duration kCopyReadWithin = 30s;  // the jobs of a hung disk never end
 
 // Of the whole batches with good checksums at the beginning.
 size_t goodBytes(Bytes batches) {
@@ -75,7 +76,7 @@ kj::Promise<Result<Buffer>> Partition::copy(Offset from) {
     bytes.resize(goodBytes(bytes));
     return bytes;
   };
-  return shard_.run(Pool::read, read, slice->file->disk())
+  return shard_.within(kCopyReadWithin, shard_.run(Pool::read, read, slice->file->disk()))
       .then([self = shared_from_this(), from](Buffer&& bytes) -> Result<Buffer> {
         if (!bytes.empty()) return std::move(bytes);
         self->suspect(from);

@@ -63,6 +63,8 @@ class File {
   virtual DiskIndex disk() const { return kHomeDisk; }
   virtual WallMs created() const { return kNoTimestamp; }  // if the file system tells
   virtual int descriptor() const = 0;  // for sendfile; -1 in simulation (the fake socket then uses read())
+  // A user of descriptor() holds this during its system call, so that a hang is noticed. nullopt: the disk has failed.
+  virtual std::optional<std::shared_ptr<void>> noteCall() const { return std::shared_ptr<void>(); }
   // Where the first bytes of the range are at this moment. A user of descriptor() asks this first.
   virtual FileFront frontOf(uint64_t /*offset*/, uint64_t length) const { return {.onDisk = length}; }
 

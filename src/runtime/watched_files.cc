@@ -44,6 +44,10 @@ class WatchedFiles::WatchedFile final : public File {
 
   const std::string& path() const override { return file_->path(); }
   DiskIndex disk() const override { return files_->disk_; }
+  std::optional<std::shared_ptr<void>> noteCall() const override {
+    if (!works()) return std::nullopt;
+    return std::make_shared<Call>(*files_);
+  }
   int descriptor() const override { return file_->descriptor(); }
 
   size_t read(uint64_t offset, MutableBytes into) const override { return begin().on(*file_).read(offset, into); }

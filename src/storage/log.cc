@@ -5,6 +5,18 @@
 #include "storage/shard_logs.h"
 
 namespace mq::storage {
+namespace {
+
+// The jobs of a hung disk never end, and its node goes on.
+template <class T>
+kj::Promise<Result<T>> unlessAway(LogParts& log, kj::Promise<Result<T>> work) {
+  if (log.home->disk == kHomeDisk) return work;
+  return log.home->failureSignal.unlessRaised(kj::mv(work)).catch_([](kj::Exception&& reason) {
+    return Result<T>(Failure(Error::kafkaStorageError, describe(reason)));
+  });
+}
+
+}  // namespace
 
 Log::Log(std::unique_ptr<LogParts> parts) : parts_(std::move(parts)) {}
 Log::~Log() noexcept(false) = default;
@@ -69,31 +81,39 @@ Result<std::vector<AbortedTransaction>> Log::abortedTransactions(Offset first, O
   return parts_->reads.abortedTransactions(first, end);
 }
 kj::Promise<Result<TimestampedOffset>> Log::offsetForTime(int64_t timestamp) {
-  return parts_->reads.offsetForTime(timestamp);
+  return unlessAway(*parts_, parts_->reads.offsetForTime(timestamp));
 }
-kj::Promise<Result<Buffer>> Log::producerSnapshotAt(Offset end) { return parts_->reads.producerSnapshotAt(end); }
+kj::Promise<Result<Buffer>> Log::producerSnapshotAt(Offset end) {
+  return unlessAway(*parts_, parts_->reads.producerSnapshotAt(end));
+}
 
-kj::Promise<Result<Offset>> Log::deleteRecordsTo(Offset offset) { return parts_->start.deleteRecordsTo(offset); }
+kj::Promise<Result<Offset>> Log::deleteRecordsTo(Offset offset) {
+  return unlessAway(*parts_, parts_->start.deleteRecordsTo(offset));
+}
 void Log::limitRetention(RetentionOwner owner, RetentionLimits limits) { parts_->start.limitRetention(owner, limits); }
 void Log::enforceRetention() { parts_->start.enforceRetention(); }
 RetentionRules Log::retentionRules() const { return parts_->start.retentionRules(); }
 kj::Promise<Result<void>> Log::truncateTo(Offset offset, Removed removed) {
-  return parts_->truncation.truncateTo(offset, removed);
+  return unlessAway(*parts_, parts_->truncation.truncateTo(offset, removed));
 }
 kj::Promise<Result<void>> Log::restartAt(Offset offset, Removed removed) {
-  return parts_->truncation.restartAt(offset, {}, removed);
+  return unlessAway(*parts_, parts_->truncation.restartAt(offset, {}, removed));
 }
 kj::Promise<Result<void>> Log::restartAt(Offset offset, RestartState state, Removed removed) {
-  return parts_->truncation.restartAt(offset, std::move(state), removed);
+  return unlessAway(*parts_, parts_->truncation.restartAt(offset, std::move(state), removed));
 }
 
-kj::Promise<Result<void>> Log::prepend(OlderSegment segment) { return parts_->truncation.prepend(std::move(segment)); }
+kj::Promise<Result<void>> Log::prepend(OlderSegment segment) {
+  return unlessAway(*parts_, parts_->truncation.prepend(std::move(segment)));
+}
 const std::string& Log::directory() const { return parts_->directory; }
 
 void Log::suspect(Offset offset) { parts_->home->suspect(name(), offset); }
 std::vector<OffsetRange> Log::damage() const { return parts_->repair.damage(); }
 bool Log::isUnreadable() const { return parts_->repair.isUnreadable(); }
-kj::Promise<Mended> Log::mend(Offset first, Buffer copy) { return parts_->repair.mend(first, std::move(copy)); }
+kj::Promise<Mended> Log::mend(Offset first, Buffer copy) {
+  return parts_->home->failureSignal.unlessRaised(parts_->repair.mend(first, std::move(copy)));
+}
 
 Offset Log::lastEpochStart() const { return epochs().empty() ? start() : epochs().back().start; }
 Offset Log::compactedEnd() const { return std::max(parts_->cleaning.cleanedTo(), start()); }

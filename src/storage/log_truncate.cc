@@ -113,6 +113,7 @@ Co<void> LogTruncation::removeSegmentsFrom(Offset base, std::string aside) {
 
 Co<void> LogTruncation::truncateNow(Offset offset, Removed removed, Answer answer) {
   std::optional<Failure> failed;
+  if (log_.location.isPaused()) co_await log_.location.whenResumed();
   // The batch that holds the offset may begin below it: it goes as a whole.
   try {
     Segment& holder = *log_.segments.holding(offset)->second.segment;

@@ -256,6 +256,8 @@ int UvStream::sendRange(FileRange& range) {
   while (range.left > 0 && sent < kTurnBytesMax) {
     auto offset = static_cast<off_t>(range.offset);
     const FileFront front = range.file->frontOf(range.offset, std::min<uint64_t>(range.left, kTurnBytesMax));
+    const auto call = range.file->noteCall();
+    if (!call) return EIO;
     const int descriptor = range.file->descriptor();
     const ssize_t wrote = !front.pieces.empty() ? sendFromMemory(fd_, front.pieces)
                           : range.isCopied      ? sendByCopy(fd_, descriptor, offset, front.onDisk)

@@ -47,7 +47,7 @@ Co<void> Disks::State::adoptCopies() {
     if (std::ranges::count(found, named, &CopyOnDisk::disk) > 0) continue;
     std::erase_if(found, [&](const CopyOnDisk& copy) {
       return table.disks().at(copy.disk->id).has(DiskRecord::wasAway) ||
-             (copy.disk->id == record.spare && !named->isOnline());
+             (named != nullptr && !named->isOnline() && (copy.disk->id == record.spare || copy.disk->isStale));
     });
     if (found.empty()) continue;
     const CopyOnDisk copy = *std::ranges::max_element(found, {}, [&](const CopyOnDisk& each) {

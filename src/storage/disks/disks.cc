@@ -181,6 +181,22 @@ Co<void> Disks::State::watchHangs() {
   }
 }
 
+// Writes to open files still succeed after a lazy unmount, and new files would land on the disk below.
+Co<void> Disks::State::watchMount(DiskParts& disk) {
+  LogDirectory::State& directory = *disk.directory;
+  while (disk.isOnline()) {
+    co_await shard.after(500ms);
+    try {
+      if (co_await disk.shard->run(Pool::read, [file = directory.identity] { return file->exists(); })) continue;
+      takeOffline(
+          disk, DiskState::failed,
+          fmt::format("log directory {} is offline: its files have disappeared; is the disk mounted?", disk.path()));
+    } catch (const kj::Exception& reason) {
+      if (!isNoSpace(reason)) directory.fail("checking its files", reason);
+    }
+  }
+}
+
 // So that the disk can be unmounted. A response that is being sent keeps its file open a little longer.
 Co<void> Disks::State::closeFiles(DiskParts& disk) {
   co_await disk.shard->run(Pool::journal, [journal = disk.directory->journal] {

@@ -58,7 +58,8 @@ Co<Result<void>> Disks::State::requestMove(TopicIdPartition id, std::string path
   failedMoves.erase(id);
   record.target = wanted;
   table.setReplica(id, record);
-  startMoves();
+  if (std::ranges::none_of(runningMoves, [&](const auto& running) { return running.second.to == target.index; }))
+    startMoves();
   co_return co_await stored().then(
       [] { return Result<void>(); },
       [](kj::Exception&& reason) { return Result<void>(Failure(Error::kafkaStorageError, describe(reason))); });
@@ -71,7 +72,7 @@ void Disks::State::startMoves() {
   for (auto next = queuedMoves.begin(); next != queuedMoves.end();) {
     const auto at = next++;
     const TopicIdPartition id = at->first;
-    if (runningMoves.contains(id) || busy.contains(at->second.to)) continue;
+    if (busy.contains(at->second.to) || runningMoves.contains(id)) continue;
     MoveStatus move = std::move(queuedMoves.extract(at).mapped());
     const ReplicaRecord record = table.replica(id);
     if (record.target != disks[move.to]->id) continue;
@@ -92,10 +93,12 @@ Co<void> Disks::State::runMove(TopicIdPartition id) {
   } catch (const kj::Exception& reason) {
     result = Failure(Error::kafkaStorageError, describe(reason));
   }
-  if (!home().offline) co_await removeSpare(move);  // otherwise only the next start knows which copy is valid
+  // Otherwise the next start removes it: a stop must not wait for that, and without the home the valid copy is unknown.
+  const bool isStopping = result.errorCode() == Error::brokerNotAvailable;
+  if (!home().offline && !isStopping) co_await removeSpare(move);
   ReplicaRecord record = table.replica(id);
   // The request stays for the next start if the node stops, or for the next move if it was made again.
-  const bool isOver = result.errorCode() != Error::brokerNotAvailable && !queuedMoves.contains(id);
+  const bool isOver = !isStopping && !queuedMoves.contains(id);
   if (result) {
     shard.log().info("replica-moved", "{} has moved from {} to {}", move.name, source.path(), target.path());
   } else if (isOver && record.target == target.id) {
@@ -108,7 +111,7 @@ Co<void> Disks::State::runMove(TopicIdPartition id) {
   }
   tasks.add(stored());
   runningMoves.erase(id);
-  startMoves();
+  if (!isStopping) startMoves();
 }
 
 Co<Result<void>> Disks::State::copyAndCommit(MoveStatus move) {

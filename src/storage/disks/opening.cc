@@ -143,12 +143,14 @@ class Opening {
     }
     disk.id = identity.directoryId;
     if (isForgotten(disk.id)) return setMissing(disk, "");
-    isStale_ |= found.stamp != found_[kHomeDisk].stamp;
+    disk.isStale = found.stamp != found_[kHomeDisk].stamp;
+    isStale_ |= disk.isStale || hasFlag(disk.id, DiskRecord::wasAway);
   }
 
-  bool isForgotten(const Uuid& id) const {
+  bool isForgotten(const Uuid& id) const { return hasFlag(id, DiskRecord::forgotten); }
+  bool hasFlag(const Uuid& id, DiskRecord::Flag flag) const {
     const auto at = state_.table.disks().find(id);
-    return at != state_.table.disks().end() && at->second.has(DiskRecord::forgotten);
+    return at != state_.table.disks().end() && at->second.has(flag);
   }
 
   // The disk that should be at a path without one. If the path's own disk is elsewhere, that is the one it displaced.
@@ -218,9 +220,11 @@ class Opening {
   Co<void> write() {
     const FoundAtPath& found = found_[kHomeDisk];
     const bool hadSeveral = found.identity && found.identity->role == DiskRole::home;
-    if (text_.empty() && hadSeveral && state_.disks.size() == 1)
-      refuseDirectory("{} is one of several disks, and its file {} is missing. Name all disks in log.dirs",
-                      home_.path(), kDisksFile);
+    const bool mayLackDisk = found_.size() == 1 || std::ranges::any_of(found_, &FoundAtPath::isEmpty);
+    if (text_.empty() && hadSeveral && mayLackDisk)
+      refuseDirectory(
+          "{} is one of several disks, and its file {} is missing. Mount all its disks, and name only them in log.dirs",
+          home_.path(), kDisksFile);
     state_.home().claim(owner_);
     if (tableText() != text_) refuseDirectory("{} was in use by another process; try again", home_.path());
     home_.id = state_.home().directoryId;
@@ -237,7 +241,12 @@ class Opening {
       state_.shard.log().warning("directory-altered",
                                  "a disk has missed a run of this node, so the last stop counts as unclean");
     co_await state_.adoptCopies();
-    co_await state_.stored();
+    try {
+      co_await state_.stored();
+    } catch (const kj::Exception& reason) {  // a node with a full home must start, so that it can delete
+      if (!isNoSpace(reason) || state_.table.encode() != DiskTable::decode(text_).value_or(DiskTable()).encode()) throw;
+      home_.files->open(state_.home().path(kDisksFile), OpenMode::read)->sync();
+    }
     state_.isSeveral = state_.disks.size() > 1;
     state_.home().identity->setRole(state_.isSeveral ? DiskRole::home : DiskRole::only);
     if (state_.table.disks().size() == 1) {
@@ -295,6 +304,7 @@ Co<void> Disks::State::load(DiskParts& disk) {
       disk.isLoaded = true;
       hangs->watch(disk.index, disk.files, disk.path(), disk.id);
       directory.startTasks();
+      if (disk.index != kHomeDisk) tasks.add(watchMount(disk));
     }
   } catch (const kj::Exception& reason) {
     if (disk.isOnline()) directory.lock = nullptr;  // the job has ended
@@ -328,7 +338,7 @@ Co<void> Disks::State::stamp(DiskParts& disk) {
 // An unmounted disk leaves an empty directory too. So a mount point is replaced only by a mount point.
 Co<void> Disks::State::awaitReplacement(DiskParts& forgotten) {
   const bool needsMount = table.disks().at(forgotten.id).has(DiskRecord::mountPoint);
-  for (Duration pause = 1s; forgotten.isConfigured; pause *= 2) {
+  for (Duration pause = 1s; forgotten.isConfigured; pause = std::min<Duration>(2 * pause, 60s)) {
     DiskParts& disk = addDisk(forgotten.path());
     disk.isAttached = disk.isConfigured = false;
     for (bool isReady = false; !isReady && disk.isOnline();) {

@@ -26,6 +26,7 @@ struct DiskParts {
   bool isConfigured = true;
   bool isAttached = true;  // every shard knows it
   bool isLoaded = false;   // until then, a pool may be using `directory`
+  bool isStale = false;    // it has missed a run of the node
   Mount mount;
   std::deque<Instant> placements;  // of the last hour
 
@@ -54,6 +55,7 @@ struct Disks::State {
   void wentOffline(DiskParts& disk);
   void checkDisksLeft();
   Co<void> watchHangs();
+  Co<void> watchMount(DiskParts& disk);
   Co<void> closeFiles(DiskParts& disk);
   Co<void> tellShards(DiskIndex disk);
   Co<Result<void>> forget(std::string path);

@@ -57,6 +57,7 @@ class TailFile final : public File {
 
   const std::string& path() const override { return file_->path(); }
   DiskIndex disk() const override { return file_->disk(); }
+  std::optional<std::shared_ptr<void>> noteCall() const override { return file_->noteCall(); }
   int descriptor() const override { return file_->descriptor(); }
   void writeBack(uint64_t first, uint64_t end) override { file_->writeBack(first, end); }
   void evict(uint64_t first, uint64_t end) override { file_->evict(first, end); }

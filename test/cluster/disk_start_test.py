@@ -1,0 +1,200 @@
+"""What a start finds at the paths of log.dirs, and disks that hang."""
+import os
+import shutil
+import subprocess
+
+from disks import ALL_CALLS, SYNCS, disk_cluster, disk_node
+from node import MQ, Node
+from wire import eventually
+
+RECORDS = "".join(f"{number}\n" for number in range(50))
+
+
+def fill(node, topic="t", partitions=3):
+    node.mq("topic", "create", topic, "-p", str(partitions))
+    for partition in range(partitions):
+        node.mq("produce", topic, "-p", str(partition), input=RECORDS)
+
+
+def read(node, partition, topic="t"):
+    return node.mq("consume", topic, "-p", str(partition), "-e").stdout
+
+
+def contents(*directories):
+    return {path: path.is_file() and path.read_bytes() for directory in directories for path in directory.rglob("*")}
+
+
+def segments(node):
+    return {(disk.device, path.parent.name): path.stat().st_ino for disk in node.disks for path in disk.files.glob("t-*/*.log")}
+
+
+def assert_refused(node, words):
+    directories = [node.data, *(disk.files for disk in node.disks)]
+    before = contents(*directories)
+    result = subprocess.run(node.command(), capture_output=True, text=True, timeout=60)
+    assert result.returncode != 0 and words in result.stderr, result.stderr
+    assert contents(*directories) == before
+
+
+def test_added_reordered_and_swapped_disks_copy_nothing():
+    with disk_node(3) as node:
+        fill(node)
+        first, second, third = node.disks
+        assert [len(disk.replicas()) for disk in node.disks] == [1, 1, 1]
+        assert node.stop() == 0
+        before = segments(node)
+        devices = first.unmount(), second.unmount()
+        first.mount(devices[1])
+        second.mount(devices[0])
+        added = node.disks.add()
+        node.disks.configure(added, third, first, second)
+        node.start()
+        assert [read(node, partition) for partition in range(3)] == [RECORDS] * 3
+        assert segments(node) == before and "directory-altered" not in node.log()
+        fill(node, "u", 4)
+        assert len(added.replicas()) == 1
+
+
+def test_an_absent_mount_is_not_written_to():
+    with disk_node(2) as node:
+        fill(node, partitions=2)
+        gone, other = node.disks.holding("t-0"), node.disks.holding("t-1")
+        assert node.stop() == 0
+        device = gone.unmount()
+        for empty in gone, other:  # the second time, the other disk has taken the path of the absent one
+            if empty is other:
+                gone.mount(other.unmount())
+            node.start()
+            node.disks.wait(empty, state="missing")
+            assert node.mq("produce", "t", "-p", "0", "--timeout", "1s", input="x\n", check=False).returncode != 0
+            fill(node, f"new{empty.index}", 2)
+            assert node.stop() == 0 and not list(empty.files.iterdir())
+        other.mount(device)
+        node.start()
+        assert read(node, 0) == read(node, 1) == RECORDS
+
+
+def test_a_disk_that_is_unmounted_under_the_node_fails():
+    with disk_node(2) as node:
+        fill(node, partitions=2)
+        node.disks.run("umount", "--lazy", node.disks[0].path)
+        node.disks.wait(node.disks[0], state="failed")
+        fill(node, "u", 2)
+        assert not list(node.disks[0].files.iterdir())
+
+
+def test_wrong_disks_stop_the_start_and_nothing_changes():
+    with disk_node(2) as node, Node() as stranger:
+        fill(node, partitions=2)
+        assert node.stop() == stranger.stop() == 0
+        first, second, third = *node.disks, node.disks.add()
+        (third.files / "meta.properties").write_text("version=1\n")
+        assert_refused(node, "Apache Kafka")
+        (third.files / "meta.properties").unlink()
+        shutil.copy(stranger.data / "mq-directory", third.files)
+        assert_refused(node, "belongs to cluster")
+        shutil.copy(first.files / "mq-directory", third.files)
+        assert_refused(node, "the same disk")
+        node.disks.configure(first, second, f"{first.path}/")
+        assert_refused(node, "twice")
+        node.disks.configure(first, second, node.data / "disk-3")
+        assert_refused(node, "is inside")
+        node.disks.configure(first, second)
+        table = node.data / "disks"
+        table.write_text(table.read_text().replace("disk ", "dusk ", 1))
+        assert_refused(node, "remove only this file")
+        table.unlink()
+        node.start()
+        assert read(node, 0) == read(node, 1) == RECORDS
+
+
+def test_replicas_that_were_moved_or_copied_by_hand():
+    with disk_node(2) as node:
+        fill(node, partitions=2)
+        node.mq("topic", "trim", "t:0", "--before", "10", "--yes")
+        first, second = node.disks.holding("t-0"), node.disks.holding("t-1")
+        shutil.copytree(second.files / "t-1", node.base / "old")
+        node.mq("produce", "t", "-p", "1", input="new\n")
+        assert node.stop() == 0
+        shutil.move(first.files / "t-0", second.files / "t-0")
+        shutil.move(node.base / "old", first.files / "t-1")
+        for _ in range(2):
+            node.start()
+            assert read(node, 0).split() == RECORDS.split()[10:] and read(node, 1) == RECORDS + "new\n"
+            assert first.replicas() == [] and (first.files / "quarantine/t-1").is_dir()
+            node.kill()
+
+
+def test_a_server_properties_grows_from_one_directory_and_is_reordered():
+    with Node(start=False) as node:
+        properties = node.base / "server.properties"
+        node.command = lambda: [MQ, "serve", "--config", str(properties), "--listen", node.address]
+        for topic, names in ("a", "a"), ("b", "ab"), ("c", "cba"):
+            paths = ",".join(str(node.base / name) for name in names)
+            properties.write_text(f"log.dirs={paths}\n")
+            node.start()
+            fill(node, topic, len(names))
+            assert read(node, 0, "a") == RECORDS and node.mq("config", "get", "log.dirs").stdout.strip() == paths
+            assert node.stop() == 0
+            assert all(list((node.base / name).glob(f"{topic}-*")) for name in names)
+            assert f"\nformat={1 if names == 'a' else 3}\n" in (node.base / "a/mq-directory").read_text()
+        assert [path.parent.name for path in node.base.glob("*/metadata")] == ["a"]
+
+
+def test_a_drained_node_is_as_one_that_never_had_several_disks():
+    with disk_node(1, start=False) as node:
+        node.disks.configure(node.data, node.disks[0])
+        fill(node.start(), partitions=2)
+        for path in node.disks[0].files.glob("t-*/*.log"):
+            os.utime(path, (1_000_000, 1_000_000))
+        node.mq("disk", "drain", "1", node.disks[0].path)
+        assert 1_000_000 in [path.stat().st_mtime for path in node.data.glob("t-*/*.log")]  # retention counts from it
+        assert node.stop() == 0 and "\nformat=1\n" in (node.data / "mq-directory").read_text()
+        node.disks.configure()
+        node.start()
+        assert read(node, 0) == read(node, 1) == RECORDS and not (node.data / "disks").exists()
+
+
+def test_a_disk_from_a_snapshot_truncates_no_other_replica():
+    with disk_cluster(2) as cluster:
+        cluster.create("t")
+        cluster.mq("produce", "t", input=RECORDS)
+        node = cluster.leader("t")
+        disk = node.disks.holding("t-0")
+        assert node.stop() == 0
+        shutil.copytree(disk.files, node.base / "snapshot")
+        node.start()
+        cluster.wait_in_sync("t", 60)
+        cluster.mq("produce", "t", input=RECORDS)
+        for each in sorted(cluster.nodes.values(), key=lambda each: each is node):
+            each.stop(60)
+        disk.unmount()
+        disk.mount()
+        shutil.copytree(node.base / "snapshot", disk.files, dirs_exist_ok=True)
+        cluster.start(60)
+        cluster.wait_in_sync("t", 60)
+        cluster.wait_equal("t")
+        assert read(cluster, 0) == RECORDS * 2 and "has missed a run" in node.log_path.read_text()
+
+
+def test_the_other_disks_serve_beside_one_that_hangs():
+    for calls in SYNCS, ALL_CALLS:
+        with disk_node(2, "--set=log.dir.failure.timeout.ms=6000") as node:
+            fill(node, partitions=2)
+            disk = node.disks.holding("t-0")
+            disk.hang(calls)
+            assert node.mq("produce", "t", "-p", "0", "--timeout", "3s", input="x\n", check=False).returncode != 0
+            assert eventually(lambda: list(node.data.glob("disk-hung-*")), 60)
+            if calls == SYNCS:
+                node.disks.wait(disk, state="hung")
+                fill(node, "while", 2)
+                node.process.terminate()
+            assert node.process.wait(60) == 1
+            node.start()
+            node.disks.wait(disk, state="hung")
+            fill(node, "after", 2)
+            assert read(node, 1) == RECORDS
+            disk.repair()
+            node.mq("disk", "retry", "1", disk.path)
+            assert node.stop() == 0
+            assert read(node.start(), 0).startswith(RECORDS)
