@@ -13,6 +13,9 @@ namespace mq::admin {
 enum class ConditionId : uint8_t {
   noQuorum,
   directoryFailed,
+  diskFailed,
+  diskHung,
+  diskMissing,
   writesRefused,
   shardUnresponsive,
   nodeStalled,
@@ -38,6 +41,8 @@ enum class ConditionId : uint8_t {
   linkLagging,
   settingsDisagree,
   cleanupPaused,
+  diskForgotten,
+  diskMoveFailed,
   certificateReloadFailed,
   certificateExpiring,
   peerPortOpen,
@@ -56,6 +61,7 @@ struct ConditionRow {
   bool isClusterWide = false;  // every node reports the same items, so they do not name the reporting node
   bool isInMetadata = false;   // the rules find it there, with more detail
   bool affectsAllTopics = false;
+  bool isOfOfflineDisk = false;        // one of several; the broker goes on
   std::string_view storageFault = {};  // why the broker cannot write
   std::string_view next = {};          // the command that shows more
 };

@@ -250,12 +250,24 @@ Result<Replicas> replicasOf(const Json& row, const std::string& name) {
     if (has(replicas, *node)) return noPlan(fmt::format("{}: broker {} is listed twice", name, *node));
     replicas.push_back(*node);
   }
-  // Kafka's tool writes one directory for each replica; ours are one per broker.
-  if (auto directories = row.find("log_dirs"); directories != row.end() && !directories->is_null()) {
-    if (!directories->is_array() || !std::ranges::all_of(*directories, [](const Json& item) { return item == "any"; }))
-      return noPlan(fmt::format("{}: \"log_dirs\" can only be \"any\"", name));
-  }
   return replicas;
+}
+
+Result<void> addDirectories(const Json& row, const TopicPartition& name, const Replicas& replicas,
+                            DirectoryPlan* into) {
+  const auto paths = row.find("log_dirs");
+  if (paths == row.end() || paths->is_null()) return {};
+  const auto invalid = [&] {
+    return noPlan(fmt::format(R"({}: "log_dirs" must have "any" or an absolute path for each replica)", name));
+  };
+  if (!paths->is_array()) return invalid();
+  for (size_t i = 0; i < paths->size(); ++i) {
+    const std::string path = paths->at(i).is_string() ? paths->at(i).get<std::string>() : "";
+    if (path == "any") continue;
+    if (!path.starts_with('/') || paths->size() != replicas.size()) return invalid();
+    if (into != nullptr) (*into)[replicas[i]][path].insert(name);
+  }
+  return {};
 }
 
 }  // namespace
@@ -300,7 +312,7 @@ void appendPlan(std::string& into, const Assignment& plan) {
   into += "\n]}\n";
 }
 
-Result<Assignment> parsePlan(std::string_view text) {
+Result<Assignment> parsePlan(std::string_view text, DirectoryPlan* directories) {
   if (text.contains("Proposed partition reassignment"))
     return noPlan(
         "this is the whole output of kafka-reassign-partitions --generate, which contains the current and the proposed "
@@ -335,6 +347,7 @@ Result<Assignment> parsePlan(std::string_view text) {
       return noPlan(fmt::format("{}: topic name {} is too long", place, quoteShort(name.topic)));
     auto replicas = replicasOf(row, fmt::to_string(name));
     if (!replicas) return replicas.failure();
+    if (auto added = addDirectories(row, name, *replicas, directories); !added) return added.failure();
     if (!plan.emplace(name, std::move(*replicas)).second) return noPlan(fmt::to_string(name) + " is listed twice");
   }
   return plan;

@@ -28,6 +28,7 @@ namespace mq::admin {
 
 using Replicas = std::vector<int32_t>;  // broker ids, the preferred leader first
 using Assignment = std::map<TopicPartition, Replicas>;
+using DirectoryPlan = std::map<int32_t, std::map<std::string, std::set<TopicPartition>>>;  // by broker and path
 
 struct PlanWish {
   std::set<int32_t> away;                          // hold nothing afterwards
@@ -61,7 +62,7 @@ std::map<int32_t, PlannedLoad> loadsAfter(const Assignment& present, const Assig
 
 void appendPlan(std::string& into, const Assignment& plan);
 // What is no plan is refused with the place: another version, a partition named twice, replicas that are none, repeated
-// or no broker ids, log directories other than "any". Unknown fields are ignored.
-Result<Assignment> parsePlan(std::string_view json);
+// or no broker ids, a log directory that is neither "any" nor an absolute path. Unknown fields are ignored.
+Result<Assignment> parsePlan(std::string_view json, DirectoryPlan* directories = nullptr);
 
 }  // namespace mq::admin

@@ -1,6 +1,7 @@
 #include "api/broker_survey.h"
 
 #include "admin/metadata_version.h"
+#include "admin/plans/disk_moves.h"
 #include "admin/settings.h"
 #include "api/cluster_access.h"
 #include "api/routes/tables.h"
@@ -24,7 +25,8 @@ struct Survey {
   std::map<std::string, std::pair<int16_t, int16_t>> features;
   std::optional<std::map<std::string, std::string>> settings;
   std::optional<std::vector<Condition>> conditions;
-  std::optional<SurveyedDisk> disk;
+  std::optional<SurveyedDisk> disk;                // of several, their sum
+  std::optional<std::vector<SurveyedDisk>> disks;  // if there are several
 };
 template <>
 inline constexpr auto kMembers<Condition> =
@@ -38,9 +40,10 @@ inline constexpr auto kMembers<SurveyedDisk> = std::array{member<&SurveyedDisk::
                                                           member<&SurveyedDisk::offlineReplicas>("offline_replicas"),
                                                           member<&SurveyedDisk::logBytes>("log_bytes")};
 template <>
-inline constexpr auto kMembers<Survey> = std::array{
-    member<&Survey::version>("version"), member<&Survey::features>("features"), member<&Survey::settings>("settings"),
-    member<&Survey::conditions>("conditions"), member<&Survey::disk>("disk")};
+inline constexpr auto kMembers<Survey> =
+    std::array{member<&Survey::version>("version"),   member<&Survey::features>("features"),
+               member<&Survey::settings>("settings"), member<&Survey::conditions>("conditions"),
+               member<&Survey::disk>("disk"),         member<&Survey::disks>("disks")};
 
 namespace {
 
@@ -96,6 +99,25 @@ Co<SurveyedDisk> ownDisk(Call& call) {
                          summary->logBytes};
 }
 
+// Replaces the home's space in `sum` by that of the disks.
+std::vector<SurveyedDisk> surveySeveralDisks(const std::vector<storage::DiskStatus>& disks, SurveyedDisk& sum) {
+  DiskSpace space;
+  for (const auto& group : admin::byFileSystem(disks)) {
+    space.total += group.front().usage.totalBytes;
+    space.available += group.front().usage.availableBytes;
+  }
+  sum.total = space.total;
+  sum.free = space.available;
+  std::vector<SurveyedDisk> rows;
+  for (const storage::DiskStatus& disk : disks) {
+    rows.push_back({disk.path});
+    if (disk.state != storage::DiskState::online) continue;
+    rows.back().total = disk.usage.totalBytes;
+    rows.back().free = disk.usage.availableBytes;
+  }
+  return rows;
+}
+
 std::map<std::string, std::string> ownComparedSettings(Call& call) {
   std::map<std::string, std::string> settings;
   const metadata::ConfigResource self{metadata::ResourceType::broker, fmt::to_string(call.context.node())};
@@ -117,6 +139,8 @@ Reply answerSurvey(Call& call) {
     answer.settings = ownComparedSettings(call);
   if (call.flag("conditions")) answer.conditions = co_await ownConditions(call);
   if (call.flag("disk") && isAllowedOnCluster(call, admin::Operation::describe)) answer.disk = co_await ownDisk(call);
+  if (answer.disk && call.context.disks().isSeveral())
+    answer.disks = surveySeveralDisks(call.context.disks().status(), *answer.disk);
   co_return encoded(answer);
 }
 
@@ -124,19 +148,22 @@ constexpr Route kBrokerSurveyRoutes[] = {{.name = kSurveyRoute, .handle = answer
 
 // --- at the asking broker
 
-void takeDisk(const SurveyedDisk& disk, SurveyedBroker& broker) {
-  auto& directory = broker.facts.directories.emplace_back();
-  directory.path = disk.path;
-  if (!disk.total || !disk.free) {
-    directory.error = Error::kafkaStorageError;
-    return;
+void takeDisks(const SurveyedDisk& sum, const std::vector<SurveyedDisk>& disks, SurveyedBroker& broker) {
+  for (const SurveyedDisk& disk : disks) {
+    auto& directory = broker.facts.directories.emplace_back();
+    directory.path = disk.path;
+    if (!disk.total || !disk.free) {
+      directory.error = Error::kafkaStorageError;
+      continue;
+    }
+    directory.totalBytes = static_cast<int64_t>(*disk.total);
+    directory.usableBytes = static_cast<int64_t>(*disk.free);
   }
-  broker.disk = {{.total = *disk.total, .available = *disk.free},
-                 disk.replicas.value_or(0),
-                 disk.offlineReplicas.value_or(0),
-                 disk.logBytes.value_or(0)};
-  directory.totalBytes = static_cast<int64_t>(broker.disk->space.total);
-  directory.usableBytes = static_cast<int64_t>(broker.disk->space.available);
+  if (!sum.total || !sum.free) return;
+  broker.disk = {{.total = *sum.total, .available = *sum.free},
+                 sum.replicas.value_or(0),
+                 sum.offlineReplicas.value_or(0),
+                 sum.logBytes.value_or(0)};
 }
 
 void takeSurvey(Survey answer, SurveyedBroker& broker) {
@@ -145,7 +172,7 @@ void takeSurvey(Survey answer, SurveyedBroker& broker) {
   facts.version = answer.version;
   for (const auto& [name, range] : answer.features) facts.features[name] = {range.first, range.second};
   if (answer.settings) facts.settings = *answer.settings;
-  if (answer.disk) takeDisk(*answer.disk, broker);
+  if (answer.disk) takeDisks(*answer.disk, answer.disks.value_or(std::vector(1, *answer.disk)), broker);
   if (answer.conditions) facts.conditions = std::move(*answer.conditions);
 }
 

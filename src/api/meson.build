@@ -45,6 +45,7 @@ api_sources = files(
   'routes/brokers.cc',
   'routes/clients.cc',
   'routes/cluster.cc',
+  'routes/disks.cc',
   'routes/events.cc',
   'routes/explain.cc',
   'routes/group_changes.cc',

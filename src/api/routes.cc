@@ -15,6 +15,7 @@ std::span<const Route* const> routes() {
         clusterRoutes(),
         healthRoutes(),
         brokerRoutes(),
+        diskRoutes(),
         leaderRoutes(),
         reassignmentRoutes(),
         tierRoutes(),

@@ -1,7 +1,5 @@
 #include "broker/gauges.h"
 
-#include <algorithm>
-
 #include "storage/log_directory.h"
 
 namespace mq::broker {
@@ -10,48 +8,28 @@ ShardGauges::ShardGauges(Shard& shard, metrics::Registry& registry, const storag
                          ShardConditions& conditions, ProcessProbe process)
     : shard_(shard),
       metrics_(registry.shard),
-      directory_(directory),
+      registry_(registry),
       conditions_(conditions),
       probe_(std::move(process)) {
-  if (shard.index() == 0) {
-    conditions.add([&directory](ConditionReport& report) {
-      if (const auto& reason = directory.offlineReason())
-        report.add(ConditionId::directoryFailed, "{}: {}", directory.options().path, *reason);
-    });
-  }
-  directoryShown_ = registry.add(directoryMetrics_, {.value = directory.options().path}, [this] { refresh(); });
+  const std::string& home = directory.options().path;
+  directoriesShown_[home] = registry.add(directories_[home], {.value = home}, [this] { refresh(); });
   if (shard.index() == 0 && probe_) {
     processShown_ = registry.add(processMetrics_, {}, [this] { refreshProcess(probe_()); });
   }
 }
 
 void ShardGauges::refresh() {
-  for (const Source& source : sources_) source(metrics_, directoryMetrics_);
+  for (auto& [path, set] : directories_) set = {};
+  for (const Source& source : sources_) source(metrics_, directories_);
+  // A scrape reads the sets in the order of their registration, so this one includes the new sets.
+  for (auto& [path, set] : directories_)
+    if (!directoriesShown_.contains(path)) directoriesShown_[path] = registry_.add(set, {.value = path});
   const TurnStats& turns = shard_.turns();
   metrics_.turn = turns.lengths;
   metrics_.turnsSlow.value = turns.overOneMs;
   metrics_.mailboxTasks.value = turns.tasksReceived;
-  if (shard_.index() == 0) refreshNode();
+  if (shard_.index() == 0) metrics_.logLinesDropped.value = shard_.log().droppedLines();
   conditions_.setGauges(metrics_);
-}
-
-void ShardGauges::refreshNode() {
-  metrics_.logLinesDropped.value = shard_.log().droppedLines();
-  const storage::DirectoryUsage usage = directory_.usage();
-  directoryMetrics_.free.set(gaugeValue(usage.availableBytes));
-  directoryMetrics_.total.set(gaugeValue(usage.totalBytes));
-  directoryMetrics_.full.set(!directory_.writable());
-  directoryMetrics_.offline.set(directory_.offlineReason().has_value());
-  directoryMetrics_.lastCompaction.set(Duration(std::max<int64_t>(directory_.lastClean().value(), 0) * 1ms).count());
-  directoryMetrics_.dirtyPercent.set(directory_.dirtyPercentMax());
-  const storage::JournalFigures journal = directory_.journalFigures();
-  directoryMetrics_.journalSize.set(gaugeValue(journal.fileBytes));
-  directoryMetrics_.tailMemory.set(gaugeValue(directory_.tailBytes()));
-  directoryMetrics_.journalLive.set(gaugeValue(journal.liveBytes));
-  directoryMetrics_.journalSyncs.value = journal.frames;
-  directoryMetrics_.journalWritten.value = journal.writtenBytes;
-  directoryMetrics_.journalCheckpoints.value = journal.checkpoints;
-  directoryMetrics_.journalReplayed.value = journal.replayedBytes;
 }
 
 void ShardGauges::refreshProcess(const ProcessUsage& usage) {

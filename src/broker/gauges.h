@@ -2,6 +2,8 @@
 // Lives on its shard; shard 0's also tells of what there is once in a node.
 #pragma once
 #include <functional>
+#include <map>
+#include <string>
 #include <vector>
 
 #include "broker/conditions.h"
@@ -19,6 +21,8 @@ using ProcessProbe = std::function<ProcessUsage()>;  // null: there is no proces
 
 inline int64_t gaugeValue(uint64_t value) { return static_cast<int64_t>(value); }
 
+using MetricsByDirectory = std::map<std::string, metrics::DirectoryMetrics>;  // by path
+
 class ShardGauges {
  public:
   // All outlive it. `process` is used on shard 0 only.
@@ -26,24 +30,24 @@ class ShardGauges {
               ShardConditions& conditions, ProcessProbe process);
   KJ_DISALLOW_COPY(ShardGauges);
 
-  // Called at each scrape. What it uses must live as long as the shard's event loop runs.
-  using Source = std::function<void(metrics::ShardMetrics&, metrics::DirectoryMetrics&)>;
+  // Called at each scrape, when the directories' metrics have been set to zero. What it uses must live as long as the
+  // shard's event loop runs.
+  using Source = std::function<void(metrics::ShardMetrics&, MetricsByDirectory&)>;
   void add(Source source) { sources_.push_back(std::move(source)); }
 
  private:
   void refresh();
-  void refreshNode();
   void refreshProcess(const ProcessUsage& usage);
 
   Shard& shard_;
   metrics::ShardMetrics& metrics_;
-  const storage::LogDirectory& directory_;
+  metrics::Registry& registry_;
   const ShardConditions& conditions_;
   std::vector<Source> sources_;
   ProcessProbe probe_;
-  metrics::DirectoryMetrics directoryMetrics_;
+  MetricsByDirectory directories_;
   metrics::ProcessMetrics processMetrics_;
-  metrics::Registration directoryShown_;
+  std::map<std::string, metrics::Registration> directoriesShown_;
   metrics::Registration processShown_;
 };
 

@@ -44,6 +44,15 @@ monitor::PortUse portUseOf(kafka::Server& server) {
   return use;
 }
 
+DiskSpace leastFreeSpace(const storage::Disks& disks) {
+  std::optional<storage::DirectoryUsage> least;
+  for (const storage::DiskStatus& disk : disks.status())
+    if (disk.state == storage::DiskState::online && (!least || disk.usage.availableBytes < least->availableBytes))
+      least = disk.usage;
+  const storage::DirectoryUsage usage = least.value_or(disks.home().usage());
+  return {.total = usage.totalBytes, .available = usage.availableBytes};
+}
+
 class ApiModule final : public Module {
  public:
   using Module::Module;
@@ -82,18 +91,15 @@ class ApiModule final : public Module {
     options.clients = clients_;
     options.conditions = [this] { return node_.conditions(node_.first); };
     options.connections = [servers = node_.servers](uint32_t shard) { return connectionsOf(*servers[shard]); };
-    auto sampler = std::make_unique<monitor::Sampler>(*node_.servers[0], options.registries, [this] {
-      const storage::DirectoryUsage usage = node_.directory().usage();
-      return DiskSpace{.total = usage.totalBytes, .available = usage.availableBytes};
-    });
+    auto sampler = std::make_unique<monitor::Sampler>(*node_.servers[0], options.registries,
+                                                      [this] { return leastFreeSpace(*node_.disks); });
     options.sampler = sampler.get();
     node_.first.atEnd([sampler = std::move(sampler)] {});
     monitor::ResourceProbes probes{
         .port = [servers = node_.servers](uint32_t shard) { return portUseOf(*servers[shard]); },
         .process = node_.options.process,
-        .memoryBytesMax = node_.options.memoryBytesMax};
-    if (node_.options.inodeUse != nullptr)
-      probes.inodes = std::bind_front(node_.options.inodeUse, node_.options.dataDirectory);
+        .memoryBytesMax = node_.options.memoryBytesMax,
+        .inodes = node_.options.inodeUse};
     auto resources = std::make_unique<monitor::ResourceWatch>(*node_.servers[0], *options.sampler, std::move(probes));
     options.resources = resources_ = resources.get();
     node_.first.atEnd([resources = std::move(resources)] {});

@@ -7,9 +7,10 @@ namespace {
 
 constexpr Duration kCopyWithin = 10s;
 
-void reportReplicas(replica::Partitions& partitions, const std::string& directory, ConditionReport& report) {
+void reportReplicas(replica::Partitions& partitions, const storage::LogShard& logs, ConditionReport& report) {
   const replica::Partitions::Troubles troubles = partitions.troubles();
-  if (troubles.refusesWrites) report.add(ConditionId::writesRefused, "log directory {}", directory);
+  for (DiskIndex disk = 0; disk < logs.diskCount(); ++disk)
+    if (logs.refusesWrites(disk)) report.add(ConditionId::writesRefused, "log directory {}", logs.pathOf(disk));
   for (const std::string& line : troubles.stalled) report.add(ConditionId::stalled, admin::parseConditionItem(line));
   for (const std::string& line : troubles.setAside) report.add(ConditionId::setAside, admin::parseConditionItem(line));
   for (const std::string& line : troubles.offline)
@@ -37,8 +38,7 @@ void reportTieredTopics(const metadata::Image& image, ConditionReport& report) {
                "the deleted topic {} has objects to remove, but remote.log.storage.url is not set", purge.name);
 }
 
-void showReplicas(const replica::Partitions& partitions, metrics::ShardMetrics& shown,
-                  metrics::DirectoryMetrics& directory) {
+void showReplicas(const replica::Partitions& partitions, metrics::ShardMetrics& shown) {
   const replica::Partitions::Counts counts = partitions.counts();
   shown.partitions.set(gaugeValue(counts.held));
   shown.partitionsLed.set(gaugeValue(counts.led));
@@ -46,7 +46,6 @@ void showReplicas(const replica::Partitions& partitions, metrics::ShardMetrics& 
   shown.underMinInSync.set(gaugeValue(counts.underMinInSync));
   shown.replicasRefilled.value = counts.refills;
   shown.partitionsOffline.set(gaugeValue(counts.offline));
-  directory.used.set(gaugeValue(counts.bytes));
 }
 
 struct ShardReplication {
@@ -54,13 +53,13 @@ struct ShardReplication {
       : links(shard, {}, {}),
         partitions(shard, node.id, node.options.config, *node.logs[shard.index()], base.feed, base.metrics),
         server(shard, [this](replica::Follower who) { return partitions.serveFollower(who); }, {}) {
-    base.conditions.add([this, directory = node.options.dataDirectory](ConditionReport& report) {
-      reportReplicas(partitions, directory, report);
+    base.conditions.add([this, &logs = *node.logs[shard.index()]](ConditionReport& report) {
+      reportReplicas(partitions, logs, report);
     });
     if (shard.index() == 0 && node.settings.remoteUrl.empty())
       base.conditions.add([&base](ConditionReport& report) { reportTieredTopics(*base.feed.image(), report); });
-    base.gauges.add([this, isFirst = shard.index() == 0](metrics::ShardMetrics& shown, auto& directory) {
-      showReplicas(partitions, shown, directory);
+    base.gauges.add([this, isFirst = shard.index() == 0](metrics::ShardMetrics& shown, auto&) {
+      showReplicas(partitions, shown);
       if (!isFirst) return;  // the throttles belong to the whole node
       shown.throttledSent.value = partitions.throttles().leader.spent();
       shown.throttledFetched.value = partitions.throttles().follower.spent();

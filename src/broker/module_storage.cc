@@ -8,27 +8,41 @@
 namespace mq::broker {
 namespace {
 
-void showLogs(const storage::LogShard& logs, metrics::ShardMetrics& shown, metrics::DirectoryMetrics& directory) {
-  const storage::LogShard::Figures figures = logs.figures();
-  shown.filesOpen.set(gaugeValue(figures.openFiles));
-  shown.filesOpened.value = figures.openedFiles;
-  shown.recoveryPartitions.value = figures.recoveredLogs;
-  shown.recoveryScanned.value = figures.scannedBytes;
-  shown.recoveryCut.value = figures.cutBytes;
-  shown.scrubbed.value = figures.scrubbedBytes;
-  shown.scrubFailures.value = figures.damagedBatches;
-  shown.batchesMended.value = figures.mendedBatches;
-  shown.diskTrimmed.value = figures.trimmedBytes;
-  shown.compactions.value = figures.cleans;
-  shown.compactionRead.value = figures.cleanReadBytes;
-  shown.compactionWritten.value = figures.cleanWrittenBytes;
-  shown.compactionDropped.value = figures.cleanRecordsDropped;
-  shown.compactionKeyless.value = figures.cleanKeyless;
-  shown.uncleanable.set(gaugeValue(figures.uncleanable));
-  directory.syncRounds.value = figures.syncRounds;
-  directory.syncs.value = figures.syncedFiles;
-  directory.sync = figures.syncTime;
-  directory.journalBypassed.value = figures.bypassedBytes;
+void showLogs(storage::LogShard& logs, metrics::ShardMetrics& shown, MetricsByDirectory& directories) {
+  using Figures = storage::LogShard::Figures;
+  std::vector<Figures> disks;
+  std::vector<uint64_t> usedBytes(logs.diskCount());
+  for (const storage::Log* log : logs.logs()) usedBytes.at(log->disk()) += log->sizeBytes();
+  for (DiskIndex disk = 0; disk < logs.diskCount(); ++disk) {
+    const Figures& figures = disks.emplace_back(logs.figures(disk));
+    metrics::DirectoryMetrics own;
+    own.used.set(gaugeValue(usedBytes[disk]));
+    own.syncRounds.value = figures.syncRounds;
+    own.syncs.value = figures.syncedFiles;
+    own.sync = figures.syncTime;
+    own.journalBypassed.value = figures.bypassedBytes;
+    metrics::merge(directories[logs.pathOf(disk)], own);
+  }
+  const auto sum = [&disks](uint64_t Figures::* figure) {
+    uint64_t total = 0;
+    for (const Figures& figures : disks) total += figures.*figure;
+    return total;
+  };
+  shown.filesOpen.set(gaugeValue(sum(&Figures::openFiles)));
+  shown.filesOpened.value = sum(&Figures::openedFiles);
+  shown.recoveryPartitions.value = sum(&Figures::recoveredLogs);
+  shown.recoveryScanned.value = sum(&Figures::scannedBytes);
+  shown.recoveryCut.value = sum(&Figures::cutBytes);
+  shown.scrubbed.value = sum(&Figures::scrubbedBytes);
+  shown.scrubFailures.value = sum(&Figures::damagedBatches);
+  shown.batchesMended.value = sum(&Figures::mendedBatches);
+  shown.diskTrimmed.value = sum(&Figures::trimmedBytes);
+  shown.compactions.value = sum(&Figures::cleans);
+  shown.compactionRead.value = sum(&Figures::cleanReadBytes);
+  shown.compactionWritten.value = sum(&Figures::cleanWrittenBytes);
+  shown.compactionDropped.value = sum(&Figures::cleanRecordsDropped);
+  shown.compactionKeyless.value = sum(&Figures::cleanKeyless);
+  shown.uncleanable.set(gaugeValue(sum(&Figures::uncleanable)));
 }
 
 class StorageModule final : public Module {

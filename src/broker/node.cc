@@ -6,6 +6,7 @@
 
 #include "base/saturating.h"
 #include "base/wording.h"
+#include "broker/disk_reports.h"
 #include "broker/module.h"
 #include "broker/options.h"
 #include "broker/plugin_status.h"
@@ -66,6 +67,7 @@ class Node::Impl {
       node_.shards.push_back(built);
     }
     ShardBase& base = *node_.shards[0];
+    reportDisks(base, *node_.disks);
     shard().atEnd([status = std::make_unique<PluginStatus>(node_.options.plugins, base.metrics, base.conditions)] {});
     co_await inOrder(&Module::build);
     node_.phase = Phase::joining;

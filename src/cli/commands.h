@@ -27,6 +27,7 @@ std::vector<Command> clusterCommands();
 std::vector<Command> configCommands();
 std::vector<Command> debugCommands();
 std::vector<Command> diskCommands();
+std::vector<Command> diskAdminCommands();
 std::vector<Command> explainCommands();
 std::vector<Command> featureCommands();
 std::vector<Command> groupChangeCommands();

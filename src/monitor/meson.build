@@ -19,6 +19,7 @@ monitor_sources = files(
   'history/sampler.cc',
   'ranking.cc',
   'resources/disk_forecast.cc',
+  'resources/disk_watch.cc',
   'resources/holders.cc',
   'resources/resource_table.cc',
   'resources/resource_watch.cc',

@@ -434,7 +434,7 @@ std::vector<Partitions::Active> Partitions::takeActivity() {
 
 Partitions::Troubles Partitions::troubles() const {
   constexpr Duration kStalledAfter = 5s;
-  Troubles troubles{.stalled = {}, .setAside = logs_.setAside(), .offline = {}, .refusesWrites = logs_.refusesWrites()};
+  Troubles troubles{.stalled = {}, .setAside = logs_.setAside(), .offline = {}};
   for (const TopicIdPartition& id : active_) {
     auto found = partitions_.find(id);
     if (found == partitions_.end() || found->second->stalledFor() < kStalledAfter) continue;

@@ -133,7 +133,6 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
     std::vector<std::string> stalled;   // producers wait, and the high watermark has not moved for several seconds
     std::vector<std::string> setAside;  // committed records were truncated; shard 0 reports them for the whole node
     std::vector<std::string> offline;   // the replica cannot be served
-    bool refusesWrites = false;         // for lack of disk space
   };
   Troubles troubles() const;
   struct Counts {

@@ -195,8 +195,9 @@ class LogShard {
   // Closes such a log and keeps its files, so that open() recovers it again.
   kj::Promise<void> forget(TopicPartition name, TopicId topic);
 
-  bool writable() const;                               // false if a disk is at its free-space floor
-  bool refusesWrites() const;                          // that, or a write found no space within the last seconds
+  bool writable() const;       // false if a disk is at its free-space floor
+  bool refusesWrites() const;  // that, or a write found no space within the last seconds
+  bool refusesWrites(DiskIndex disk) const;
   kj::Promise<bool> hasRoomForRefill(uint64_t bytes);  // a disk that takes new replicas stays under 80% with them
   // One line for each partition of the node with records that were set aside (set_aside.h). Empty but on shard 0.
   std::vector<std::string> setAside() const;

@@ -24,7 +24,7 @@ Co<Result<std::string>> runAskedRoute(Service& service, const Route& route, secu
   co_return jsonText(*result);
 }
 
-Result<Json> linkRouteArguments(const wire::ExplainRequest& question) {
+Result<Json> askedRouteArguments(const wire::ExplainRequest& question) {
   constexpr size_t kBytesMax = 1_MiB;
   if (question.arguments.size() > kBytesMax)
     return failure(Error::invalidRequest, "The arguments exceed {} bytes.", kBytesMax);
@@ -37,8 +37,9 @@ Result<Json> linkRouteArguments(const wire::ExplainRequest& question) {
 
 Co<Result<std::string>> answerQuestion(Service& service, security::Principal principal, wire::ExplainRequest question) {
   if (const Route* named = findRoute(question.subject);
-      named != nullptr && !named->isInternal() && named->name.starts_with("links.")) {
-    Result<Json> arguments = linkRouteArguments(question);
+      named != nullptr && !named->isInternal() &&
+      (named->name.starts_with("links.") || named->name.starts_with("disks."))) {
+    Result<Json> arguments = askedRouteArguments(question);
     if (!arguments) co_return arguments.failure();
     co_return co_await runAskedRoute(service, *named, std::move(principal), std::move(*arguments));
   }

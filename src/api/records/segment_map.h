@@ -44,7 +44,7 @@ inline constexpr Field kSegmentFields[] = {
     field("end_offset", integer(0), "The offset after the last one."),
     field("bytes", integer(0), "The size, as stored."),
     field("place", oneOf("local|remote|both"), "On the leader's disk, in tiered storage, or in both."),
-    field("file", text().orNull(), "The local file, below the data directory."),
+    field("file", text().orNull(), "The local file, below its log directory."),
     field("active", boolean(), "Whether appends go to this segment."),
     field("compacted", boolean(), "Whether compaction has passed over it."),
     field("damaged", boolean(), "Whether the leader has found damage in it that is not repaired."),

@@ -64,7 +64,9 @@ Json listenerRows(const metadata::Broker& broker) {
 Json diskRow(const SurveyedBroker& surveyed) {
   if (!surveyed.disk) return {};
   Json row = Json::object();
-  row["directory"] = surveyed.facts.directories.at(0).path;
+  std::string paths;
+  for (const auto& directory : surveyed.facts.directories) paths += (paths.empty() ? "" : ",") + directory.path;
+  row["directory"] = paths;
   row["size"] = surveyed.disk->logBytes;
   row["free"] = surveyed.disk->space.available;
   row["total"] = surveyed.disk->space.total;
@@ -189,10 +191,10 @@ constexpr Field kListenerRow[] = {
     field("protocol", text(), "PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL."),
 };
 constexpr Field kDiskRow[] = {
-    field("directory", text(), "The log directory."),
+    field("directory", text(), "The log directories, separated by commas."),
     field("size", integer(0), "The bytes of the broker's logs."),
-    field("free", integer(0), "The usable bytes of the file system."),
-    field("total", integer(0), "The size of the file system."),
+    field("free", integer(0), "The usable bytes of the file systems that are online."),
+    field("total", integer(0), "The size of these file systems."),
     field("offline_replicas", integer(0), "The replicas that are corrupt or could not be opened."),
 };
 constexpr Field kBrokerRow[] = {

@@ -17,15 +17,17 @@ Json resourceJson(NodeId broker, const monitor::ResourceUse& use) {
   for (const monitor::Holder& holder : use.holders)
     holders.push_back({{"holder", holder.label}, {"amount", holder.amount}});
   const monitor::ResourceRow& row = monitor::rowOf(use.resource);
-  return {{"broker", broker.value()},
-          {"resource", row.name},
-          {"unit", row.isBytes ? "bytes" : "count"},
-          {"used", use.used},
-          {"limit", orNull(use.limit)},
-          {"growth_per_second", use.growth ? Json(use.growth->perSecond) : Json()},
-          {"left_ms", orNull(use.fullInMs)},
-          {"severity", monitor::kSeverityNames.at(static_cast<size_t>(monitor::severityOf(use)))},
-          {"holders", std::move(holders)}};
+  Json json = {{"broker", broker.value()},
+               {"resource", row.name},
+               {"unit", row.isBytes ? "bytes" : "count"},
+               {"used", use.used},
+               {"limit", orNull(use.limit)},
+               {"growth_per_second", use.growth ? Json(use.growth->perSecond) : Json()},
+               {"left_ms", orNull(use.fullInMs)},
+               {"severity", monitor::kSeverityNames.at(static_cast<size_t>(monitor::severityOf(use)))},
+               {"holders", std::move(holders)}};
+  if (!use.path.empty()) json["path"] = use.path;
+  return json;
 }
 
 // Leaves the access check to its caller.
@@ -54,6 +56,7 @@ constexpr Field kHolderFields[] = {
 constexpr Field kResourceFields[] = {
     field("broker", integer(), "The node id."),
     field("resource", text(), "Its name, such as disk or connections. mq-explain(7) lists all."),
+    optional("path", text(), "Of several disks, the one that runs out first. The figures are of that disk."),
     field("unit", oneOf("bytes|count"), "The unit of its figures."),
     field("used", integer(0), "How much is in use."),
     field("limit", integer(0).orNull(), "The limit that applies, if there is one."),

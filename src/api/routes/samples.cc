@@ -31,7 +31,7 @@ constexpr Field kSamplePointFields[] = {
     field("produce_p99_ms", number().orNull(), "Its 99th percentile."),
     field("fetch_p50_ms", number().orNull(), "The median time of a Fetch request, including its wait for records."),
     field("fetch_p99_ms", number().orNull(), "Its 99th percentile."),
-    field("free_bytes", integer(0), "The free disk space of the broker that has the least."),
+    field("free_bytes", integer(0), "The free space of the disk that has the least."),
 };
 constexpr Field kSamplesResult[] = {
     field("step_ms", integer(), "The time between two points."),
@@ -46,6 +46,7 @@ constexpr Field kTopicGrowthFields[] = {
 };
 constexpr Field kDiskForecastFields[] = {
     field("broker", integer(), "The node id."),
+    optional("path", text(), "Of several disks, the one that is full first. The figures are of that disk."),
     field("total_bytes", integer(0), "The size of the file system."),
     field("free_bytes", integer(0), "Its free space."),
     field("floor_bytes", integer(0), "The broker refuses writes when less is free."),
@@ -191,7 +192,7 @@ Reply ownDiskForecast(Call& call) {
   Json topics = Json::array();
   for (const monitor::TopicGrowth& growth : forecast.topics)
     topics.push_back({{"topic", growth.topic}, {"bytes_per_second", threeDecimals(growth.bytesPerSecond)}});
-  co_return Json{{"broker", call.context.node().value()},
+  Json result = {{"broker", call.context.node().value()},
                  {"total_bytes", forecast.totalBytes},
                  {"free_bytes", forecast.freeBytes},
                  {"floor_bytes", forecast.floorBytes},
@@ -199,6 +200,8 @@ Reply ownDiskForecast(Call& call) {
                  {"growth_left_bytes", std::isinf(forecast.bytesLeft) ? Json() : Json(std::round(forecast.bytesLeft))},
                  {"days_left", forecast.fullInMs ? Json(static_cast<double>(*forecast.fullInMs) / kMsPerDay) : Json()},
                  {"topics", std::move(topics)}};
+  if (!forecast.path.empty()) result["path"] = forecast.path;
+  co_return std::move(result);
 }
 
 Reply listDiskForecasts(Call& call) {

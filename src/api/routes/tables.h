@@ -10,6 +10,7 @@ namespace mq::api {
 std::span<const Route> clusterRoutes();
 std::span<const Route> healthRoutes();
 std::span<const Route> brokerRoutes();
+std::span<const Route> diskRoutes();
 std::span<const Route> leaderRoutes();
 std::span<const Route> reassignmentRoutes();
 std::span<const Route> tierRoutes();

@@ -101,7 +101,7 @@ int runProbe(const Arguments& arguments) {
 
 std::vector<Command> diskCommands() {
   return {
-      {.path = "disk", .summary = "Measure disk performance"},
+      {.path = "disk", .summary = "List, drain, replace and measure disks"},
       {.path = "disk probe",
        .summary = "Measure the latency and throughput of appends with fsync",
        .details = "The first row is the lowest latency of a durable acknowledgement. The last row is the throughput of "

@@ -74,13 +74,15 @@ using Traffic = admin::PartitionTraffic;
 
 void addTraffic(Client& client, int32_t broker, std::vector<Traffic>& all) {
   const auto directories = logDirectories(client, broker, {.topics = std::nullopt, .includeRates = true});
-  for (const auto& topic : directories.at(0).topics) {
-    for (const auto& row : topic.partitions) {
-      if (row.bytesInPerSecond < 0)
-        fail(exitFailed, "broker {} does not report traffic rates; it is not mq, or an older version", broker);
-      all.push_back({{topic.name, row.partitionIndex}, broker, row.bytesInPerSecond, row.bytesOutPerSecond});
+  for (const LogDirectory& directory : directories)
+    for (const auto& topic : directory.topics) {
+      for (const auto& row : topic.partitions) {
+        if (row.isFutureKey) continue;
+        if (row.bytesInPerSecond < 0)
+          fail(exitFailed, "broker {} does not report traffic rates; it is not mq, or an older version", broker);
+        all.push_back({{topic.name, row.partitionIndex}, broker, row.bytesInPerSecond, row.bytesOutPerSecond});
+      }
     }
-  }
 }
 
 int runHot(const Arguments& arguments) {

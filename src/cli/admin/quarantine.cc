@@ -236,7 +236,7 @@ std::vector<Command> quarantineCommands() {
                   "node. Both may be the only copy, so health reports them. KIND is other for a damaged replica that "
                   "was copied again, a damaged journal, a former metadata log, and any partition that an older release "
                   "has moved there. The last may be the only copy too.\n\n'mq log dump -r PATH' prints the records.",
-       .positionals = {{.name = "DIR", .help = "a data directory"}},
+       .positionals = {{.name = "DIR", .help = "a data directory, or one disk of log.dirs"}},
        .flags = withTableFlags({}),
        .run = onLocalFiles<listKept>},
       {.path = "quarantine restore",

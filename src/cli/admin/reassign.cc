@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <ranges>
 
+#include "cli/admin/plan_directories.h"
 #include "cli/client/admin.h"
 #include "cli/client/cluster_admin.h"
 #include "cli/client/config_admin.h"
@@ -78,10 +79,12 @@ void setThrottle(Client& client, const Arguments& arguments) {
                  arguments.has("dry-run"));
 }
 
-int apply(Client& client, const Assignment& plan, const Arguments& arguments) {
+int apply(Client& client, const Assignment& plan, const Arguments& arguments,
+          const admin::DirectoryPlan& directories = {}) {
   ClusterView view = viewCluster(client);
   const Assignment changed = planOrFail(client, admin::planMoves(view, plan), kBrokerNotOnline);
   const auto wait = secondsFlag(arguments, "wait");
+  checkDirectories(client, directories);
   setThrottle(client, arguments);
   std::set<TopicPartition> waited;
   for (const auto& [partition, replicas] : plan)
@@ -95,6 +98,7 @@ int apply(Client& client, const Assignment& plan, const Arguments& arguments) {
     return exitDone;
   }
   const auto deadline = Clock::now() + wait.value_or(std::chrono::milliseconds(0));
+  requestDirectories(client, directories);
   if (!changed.empty()) {
     printNote("{}", costText(view.assigned, changed));
     if (int code = startMoves(client, changed); code != exitDone) return code;
@@ -119,10 +123,15 @@ int apply(Client& client, const Assignment& plan, const Arguments& arguments) {
 }
 
 int runApply(const Arguments& arguments) {
-  auto plan = admin::parsePlan(readPlan(arguments.positional(0).value_or("-")));
+  admin::DirectoryPlan directories;
+  auto plan = admin::parsePlan(readPlan(arguments.positional(0).value_or("-")), &directories);
   if (!plan) fail(exitUsage, "{}", plan.failure().message);
   Client client(clientOptions(arguments));
-  return apply(client, *plan, arguments);
+  const auto began = Clock::now();
+  const int code = apply(client, *plan, arguments, directories);
+  const auto wait = secondsFlag(arguments, "wait");
+  if (code != exitDone || !wait || arguments.has("dry-run")) return code;
+  return waitForDirectories(client, directories, began + *wait);
 }
 
 int runBalance(const Arguments& arguments) {
@@ -181,7 +190,8 @@ class ReplicaSizes {
   void ask(int32_t broker) try {
     for (Client client(options_); const LogDirectory& directory : logDirectories(client, broker))
       for (const auto& topic : directory.topics)
-        for (const auto& row : topic.partitions) sizes_[broker][{topic.name, row.partitionIndex}] = row.partitionSize;
+        for (const auto& row : topic.partitions)
+          if (!row.isFutureKey) sizes_[broker][{topic.name, row.partitionIndex}] = row.partitionSize;
   } catch (const CommandError& error) {
     printNote("the progress on broker {} is unknown: {}", broker, error.message);
   }
@@ -273,7 +283,8 @@ std::vector<Command> reassignCommands() {
        .details = "The plan is JSON from 'mq reassign plan' or kafka-reassign-partitions, or written by hand. New "
                   "replicas are added first. The old ones are removed once the new ones are in sync. A reassignment "
                   "that is already in progress for a partition is replaced. Applying a plan again skips the partitions "
-                  "that are done.\n\nWith --wait, the command exits with 3 if the time runs out; the reassignment "
+                  "that are done. Paths in \"log_dirs\" choose the disks of the replicas.\n\nWith --wait, the command "
+                  "exits with 3 if the time runs out; the reassignment "
                   "continues. It exits with 6 if the reassignment was canceled or replaced meanwhile.",
        .positionals = {{.name = "FILE", .help = "the plan (default: stdin)", .required = false}},
        .flags = withBrokerFlags({kThrottle, kWait, kDryRun}),

@@ -292,7 +292,7 @@ std::vector<Command> topicCommands() {
        .details = kBytesDetails,
        .positionals = {kTopics},
        .flags = withBrokerFlags(withTableFlags({})),
-       .run = withLinkResponses<runDescribe>},
+       .run = withRouteResponses<runDescribe>},
       {.path = "topic alter",
        .summary = "Change settings or add partitions",
        .positionals = {kTopic},

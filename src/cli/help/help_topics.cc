@@ -104,7 +104,8 @@ const std::vector<Command>& helpTopics() {
                         "service to apply it. A new install copies it from /usr/share/mq/mq.toml, which lists every "
                         "setting and turns on the API and the console at 127.0.0.1:9644"},
                        {"/var/lib/mq",
-                        "the data directory, and the only writable path. For another data.dir, add ReadWritePaths= "
+                        "the data directory, and the only writable path. For another data.dir and for log.dirs, add "
+                        "ReadWritePaths= "
                         "with systemctl edit"},
                        {"journalctl -u mq",
                         "the log. Filter it with -p warning or MQ_EVENT=recovery. With logging.format = \"json\" it "

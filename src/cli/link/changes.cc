@@ -136,7 +136,7 @@ Command linkedTopicCommand(Command command) {
   command.positionals = {{.name = "TOPIC", .help = "topics of one link", .repeats = true}};
   command.flags.insert(command.flags.end(), {kDryRun, kJson});
   command.flags = withBrokerFlags(std::move(command.flags));
-  command.run = withLinkResponses<runLinkedTopicChange>;
+  command.run = withRouteResponses<runLinkedTopicChange>;
   return command;
 }
 
@@ -166,7 +166,7 @@ std::vector<Command> linkChangeCommands() {
        .examples = {{"mq link create old --topics '.*' --dry-run",
                      "show what would be copied, and which rights are missing"},
                     {"mq link create old --topics '.*' --rate 50M", "copy everything, at a limited rate"}},
-       .run = withLinkResponses<runLinkCreate>},
+       .run = withRouteResponses<runLinkCreate>},
       {.path = "link delete",
        .summary = "Delete a link, and keep its topics as ordinary ones",
        .details = "The source is not changed, so promoted topics stay fenced there. Topics that were not promoted "
@@ -176,7 +176,7 @@ std::vector<Command> linkChangeCommands() {
                                  kYes,
                                  kDryRun,
                                  kJson}),
-       .run = withLinkResponses<runLinkDelete>,
+       .run = withRouteResponses<runLinkDelete>,
        .aliases = "rm"},
       linkedTopicCommand({.path = "link pause", .summary = "Stop copying topics until they are resumed"}),
       linkedTopicCommand({.path = "link resume",
@@ -201,7 +201,7 @@ std::vector<Command> linkChangeCommands() {
        .positionals = {{.name = "GROUP", .help = "the groups", .repeats = true}},
        .flags = withBrokerFlags(
            {{.name = "link", .value = "LINK", .help = "the link, if the cluster has several"}, kDryRun, kJson}),
-       .run = withLinkResponses<runLinkRelease>},
+       .run = withRouteResponses<runLinkRelease>},
   };
 }
 

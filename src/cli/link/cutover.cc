@@ -66,7 +66,7 @@ class CutoverLoop {
     Result<OutputJson> report = tryLinkRoute(links_.client(), verb_, request);
     if (report) return std::optional<OutputJson>(std::in_place, std::move(*report));
     if (report.errorCode() != Error::requestTimedOut && report.errorCode() != Error::brokerNotAvailable)
-      failLinkRoute(report.failure());
+      failRoute(report.failure());
     waiting_ = report.failure().message;
     return std::nullopt;
   } catch (const TransientError& error) {
@@ -219,7 +219,7 @@ std::vector<Command> linkCutoverCommands() {
        .flags = withCutoverFlags({{.name = "full", .help = "also compare the records that were verified before"}}),
        .examples = {{"mq link verify", "compare what is new in all topics"},
                     {"mq link verify orders --full", "compare one topic from its start"}},
-       .run = withLinkResponses<runLinkVerify>},
+       .run = withRouteResponses<runLinkVerify>},
       {.path = "link promote",
        .summary = "Move the writing of linked topics to this cluster",
        .details = "The command verifies the copy, fences the source with an ACL, waits for open transactions and the "
@@ -238,7 +238,7 @@ std::vector<Command> linkCutoverCommands() {
                                   kDryRun}),
        .examples = {{"mq link promote --all --force --dry-run", "show what a failover would lose"},
                     {"mq link promote orders payments", "switch two topics together"}},
-       .run = withLinkResponses<runLinkPromote>},
+       .run = withRouteResponses<runLinkPromote>},
       {.path = "link return",
        .summary = "Give promoted topics back to their source",
        .details =
@@ -258,7 +258,7 @@ std::vector<Command> linkCutoverCommands() {
             {.name = "cancel",
              .help = "make returning topics writable again, and fence the source unless --force is given"},
             kDryRun}),
-       .run = withLinkResponses<runLinkReturn>},
+       .run = withRouteResponses<runLinkReturn>},
   };
 }
 

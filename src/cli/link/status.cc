@@ -117,7 +117,7 @@ std::vector<Command> linkStatusCommands() {
       {.path = "link list",
        .summary = "List the links with their total lag",
        .flags = withBrokerFlags(withTableFlags({})),
-       .run = withLinkResponses<runLinkList>,
+       .run = withRouteResponses<runLinkList>,
        .aliases = "ls"},
       {.path = "link status",
        .summary = "Show the state and lag of linked topics, partitions or groups",
@@ -132,7 +132,7 @@ std::vector<Command> linkStatusCommands() {
                            {.name = "groups", .help = "show which groups have moved"}})),
        .examples = {{"mq link status", "show all linked topics"},
                     {"mq link status old --groups", "show what a group waits for"}},
-       .run = withLinkResponses<runLinkStatus>},
+       .run = withRouteResponses<runLinkStatus>},
   };
 }
 

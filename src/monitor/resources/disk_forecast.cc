@@ -74,9 +74,12 @@ std::vector<TopicGrowth> fastestTopics(std::map<std::string, TopicGrowth> byName
   return topics;
 }
 
-Co<DiskForecast> forecastAtRates(admin::Context& context, DiskSpace space, AppendRates appendRates, double otherRate) {
+Co<DiskForecast> forecastAtRates(admin::Context& context, const DiskScope& scope, AppendRates appendRates,
+                                 double otherRate) {
+  const DiskSpace space = scope.space;
   std::multimap<uint32_t, AppendRates> turns;  // by shard
   for (const auto& row : appendRates) {
+    if (scope.replicas && !scope.replicas->contains(row.first)) continue;
     const uint32_t shard = context.shardOf(row.first);
     auto turn = turns.find(shard) == turns.end() ? turns.end() : std::prev(turns.upper_bound(shard));
     if (turn == turns.end() || turn->second.size() == kReplicasPerTurn) turn = turns.emplace(shard, AppendRates());
@@ -106,6 +109,7 @@ Co<DiskForecast> forecastAtRates(admin::Context& context, DiskSpace space, Appen
   }
   forecast.topics = fastestTopics(std::move(topics));
 
+  forecast.path = scope.path;
   forecast.totalBytes = space.total;
   forecast.freeBytes = space.available;
   forecast.floorBytes = std::min(static_cast<uint64_t>(context.settings().diskFloorBytes),
@@ -151,9 +155,9 @@ std::vector<std::string> diskEvidence(const DiskForecast& forecast) {
 }  // namespace
 
 // Growth that is steady now overrides the mean of the last hour, if it fills the disk sooner.
-Co<DiskForecast> forecastDisk(admin::Context& context, Sampler& sampler, const Trend& used, const Trend& otherFiles) {
-  const DiskSpace space = sampler.diskSpace();
-  DiskForecast best = co_await forecastAtRates(context, space, sampler.appendRates(), 0);
+Co<DiskForecast> forecastDisk(admin::Context& context, Sampler& sampler, const DiskScope& scope, const Trend& used,
+                              const Trend& otherFiles) {
+  DiskForecast best = co_await forecastAtRates(context, scope, sampler.appendRates(), 0);
   best.observed = std::min<Duration>(sampler.uptime(), 1h);
   best.isSure =
       best.fullInMs && *best.fullInMs <= kForecastPerObserved * (std::max<Duration>(best.observed, 1min) / 1ms);
@@ -168,7 +172,7 @@ Co<DiskForecast> forecastDisk(admin::Context& context, Sampler& sampler, const T
     const double otherRate =
         std::min(otherFiles.steadyGrowth(growth.window).value_or(Growth()).perSecond, growth.perSecond);
     AppendRates rates = growth.window <= kRecentWindowMax ? sampler.recentAppendRates() : sampler.appendRates();
-    DiskForecast steady = co_await forecastAtRates(context, space, std::move(rates), otherRate);
+    DiskForecast steady = co_await forecastAtRates(context, scope, std::move(rates), otherRate);
     if (!steady.fullInMs || *steady.fullInMs > horizonMs) continue;
     steady.observed = growth.observed;
     steady.growth = growth;
@@ -185,7 +189,8 @@ ResourceUse diskUse(const DiskForecast& forecast, const std::map<std::string, ui
                   .limit = forecast.totalBytes - forecast.floorBytes,
                   .notes = diskEvidence(forecast),
                   .growth = forecast.growth,
-                  .fullInMs = forecast.isSure ? forecast.fullInMs : std::nullopt};
+                  .fullInMs = forecast.isSure ? forecast.fullInMs : std::nullopt,
+                  .path = forecast.path};
   const auto holderOf = [](const std::string& topic, uint64_t bytes) {
     return Holder{fmt::format("topic '{}'", topic), bytes, Subject{Subject::Kind::topic, topic}};
   };
@@ -214,16 +219,16 @@ ResourceUse diskUse(const DiskForecast& forecast, const std::map<std::string, ui
 
 Finding diskSpaceFinding(NodeId broker, const DiskForecast& forecast) {
   const int64_t leftMs = forecast.fullInMs.value_or(kYearMs);
-  return {
-      .cause = "disk-space",
-      .severity = Severity::info,
-      .summary =
-          leftMs < kYearMs
-              ? fmt::format("The disk of broker {} is full in about {}.", broker, spanText(leftMs))
-              : fmt::format("The disk of broker {} does not fill up within a year at the present rates and retention.",
-                            broker),
-      .evidence = diskEvidence(forecast),
-      .next = fmt::format("mq broker disks {}", broker)};
+  const std::string disk = forecast.path.empty() ? "disk" : "disk " + forecast.path;
+  return {.cause = "disk-space",
+          .severity = Severity::info,
+          .summary = leftMs < kYearMs
+                         ? fmt::format("The {} of broker {} is full in about {}.", disk, broker, spanText(leftMs))
+                         : fmt::format(
+                               "The {} of broker {} does not fill up within a year at the present rates and retention.",
+                               disk, broker),
+          .evidence = diskEvidence(forecast),
+          .next = fmt::format("mq broker disks {}", broker)};
 }
 
 }  // namespace mq::monitor

@@ -3,6 +3,7 @@
 #pragma once
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,13 @@ struct TopicGrowth {
   uint64_t recordsRead = 0, recordsKept = 0;  // by the last compaction of each replica
 };
 
+// One file system of the broker.
+struct DiskScope {
+  DiskSpace space;
+  std::string path = {};  // of its log directories; empty: the broker has only one
+  std::optional<std::set<TopicIdPartition>> replicas = std::nullopt;  // nullopt: all
+};
+
 struct DiskForecast {
   uint64_t totalBytes = 0, freeBytes = 0;
   uint64_t floorBytes = 0;  // the broker refuses writes when less is free
@@ -30,10 +38,12 @@ struct DiskForecast {
   Duration observed{0};                            // the time that the rates are of
   std::optional<Growth> growth = std::nullopt;     // of the used space, if the forecast rests on it
   bool isSure = false;                             // enough was observed to look as far ahead as `fullInMs`
+  std::string path = {};                           // as in DiskScope
 };
 
-// The trends are those of the used space, and of its part that is not in logs. They outlive the promise.
-Co<DiskForecast> forecastDisk(admin::Context& context, Sampler& sampler, const Trend& used, const Trend& otherFiles);
+// The trends are those of the used space, and of its part that is not in logs. All arguments outlive the promise.
+Co<DiskForecast> forecastDisk(admin::Context& context, Sampler& sampler, const DiskScope& scope, const Trend& used,
+                              const Trend& otherFiles);
 
 ResourceUse diskUse(const DiskForecast& forecast, const std::map<std::string, uint64_t>& bytesByTopic);
 Finding diskSpaceFinding(NodeId broker, const DiskForecast& forecast);  // for a disk that is no concern

@@ -123,14 +123,18 @@ std::string useText(const ResourceUse& use) {
   return amountText(use, use.used) + (use.limit ? " of " + amountText(use, *use.limit) : "");
 }
 
+std::string placeText(const ResourceUse& use) { return use.path.empty() ? "" : " on " + use.path; }
+
 std::string headlineOf(NodeId broker, const ResourceUse& use) {
   const ResourceRow& row = rowOf(use.resource);
+  const std::string noun = std::string(row.noun) + placeText(use);
   switch (pressureOf(use)) {
-    case Pressure::reached: return fmt::format("Broker {} has run out of {}, so {}", broker, row.noun, row.atLimit);
+    case Pressure::reached:
+      return fmt::format("Broker {} has run out of {}, so {}{}", broker, noun, row.atLimit,
+                         use.path.empty() ? "" : " there");
     case Pressure::near:
-      return use.fullInMs
-                 ? fmt::format("Broker {} runs out of {} in about {}", broker, row.noun, spanText(*use.fullInMs))
-                 : fmt::format("Broker {} uses {:.0f}% of its {}", broker, 100 * use.share(), row.noun);
+      return use.fullInMs ? fmt::format("Broker {} runs out of {} in about {}", broker, noun, spanText(*use.fullInMs))
+                          : fmt::format("Broker {} uses {:.0f}% of its {}", broker, 100 * use.share(), noun);
     case Pressure::unusual: return fmt::format("Broker {} had {} {}", broker, use.used, row.noun);
     case Pressure::leaking:
     case Pressure::none: break;
@@ -172,6 +176,7 @@ Finding pressureFinding(NodeId broker, const ResourceUse& use) {
                                            amountText(use, use.holders[0].amount)));
   }
   finding.summary += '.';
+  if (!use.next.empty()) finding.next = use.next;
   for (size_t i = 1; i < use.holders.size(); ++i)
     finding.evidence.push_back(
         fmt::format("Besides, {} holds {}.", use.holders[i].label, amountText(use, use.holders[i].amount)));
@@ -227,7 +232,7 @@ std::vector<Finding> judgeResources(NodeId broker, const std::vector<ResourceUse
     if (pressureOf(use) != Pressure::none) {
       findings.push_back(pressureFinding(broker, use));
     } else if (use.used > 0) {
-      others.push_back(fmt::format("{}: {}", rowOf(use.resource).name, useText(use)));
+      others.push_back(fmt::format("{}{}: {}", rowOf(use.resource).name, placeText(use), useText(use)));
       if (!use.holders.empty())
         others.back() += fmt::format("; {} holds {}", use.holders[0].label, amountText(use, use.holders[0].amount));
     }

@@ -50,6 +50,8 @@ struct ResourceUse {
   std::optional<Growth> growth = std::nullopt;
   std::optional<int64_t> fullInMs = std::nullopt;  // only if the samples support a forecast
   bool isFirstHolderFastest = false;               // it is blamed for its growth, and not for its size
+  std::string path = {};                           // of the disk, if the broker has several
+  std::string next = {};                           // a command that relieves it, if one is known
 
   double share() const { return limit ? static_cast<double>(used) / std::max(static_cast<double>(*limit), 1.0) : 0; }
 };

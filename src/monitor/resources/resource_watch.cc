@@ -10,6 +10,7 @@
 #include "runtime/socket.h"
 #include "runtime/ticks.h"
 #include "share/service.h"
+#include "storage/disks.h"
 
 namespace mq::monitor {
 namespace {
@@ -105,7 +106,7 @@ Co<std::vector<Holder>> transactionalIdHolders(admin::Context& context) {
 
 struct ResourceWatch::Counts {
   PortUse port;
-  uint64_t replicas = 0, logBytes = 0, producerIds = 0;
+  uint64_t replicas = 0, producerIds = 0;
   uint64_t groups = 0, offsets = 0, transactionalIds = 0;
   HolderTally replicaHolders{"topic", Subject::Kind::topic};
   std::map<std::string, uint64_t> bytesByTopic;
@@ -171,7 +172,6 @@ Co<void> ResourceWatch::countReplicas(uint32_t shard, Counts& counts) {
     const std::vector<LogSample> logs = co_await context_.shard().call(shard, std::move(count));
     for (size_t i = 0; i < logs.size(); ++i) {
       const replica::Partitions::Usage& replica = replicas[first + i];
-      counts.logBytes += replica.bytes;
       counts.producerIds += logs[i].producers;
       counts.replicaHolders.add(replica.name.topic, 1);
       counts.fileHolders.add(replica.name.topic, kFilesPerSegment * logs[i].segments);
@@ -256,6 +256,28 @@ ResourceUse ResourceWatch::pauseRow() {
   return use;
 }
 
+// Of the disk that uses the largest share. It has no limit if no disk tells.
+Co<ResourceUse> ResourceWatch::inodeRow() {
+  using Inodes = std::pair<uint64_t, uint64_t>;
+  Shard& shard = context_.shard();
+  const bool isSeveral = context_.disks().isSeveral();
+  const std::vector<storage::DiskStatus> disks = context_.disks().status();
+  ResourceUse fullest{Resource::inodes};
+  for (const storage::DiskStatus& disk : disks) {
+    if (!probes_.inodes || disk.state != storage::DiskState::online) continue;
+    auto count = [probe = probes_.inodes, path = disk.path] { return probe(path); };
+    kj::Promise<Inodes> counting = shard.run(isSeveral ? Pool::read : Pool::compute, std::move(count), disk.index);
+    // A disk that hangs gets a condition, and must not hide the other rows.
+    if (isSeveral) counting = counting.exclusiveJoin(shard.after(kTableAwaitedFor).then([] { return Inodes(); }));
+    const Inodes inodes = co_await counting;
+    ResourceUse use{Resource::inodes, inodes.first, inodes.second};
+    if (isSeveral) use.path = disk.path;
+    if (inodes.second > 0 && use.share() >= fullest.share()) fullest = use;
+  }
+  if (std::exchange(inodePath_, fullest.path) != fullest.path) trends_.erase(Resource::inodes);
+  co_return std::move(fullest);
+}
+
 // What a coordinator loads after a restart or a failover is no growth. A new internal topic has only the epoch 0.
 void ResourceWatch::forgetTrendsAfterTakeover(bool isLoading) {
   int64_t epochs = 0;
@@ -295,8 +317,7 @@ Co<void> ResourceWatch::measure() {
   }
   ProcessUsage process;
   if (probes_.process) process = co_await shard.run(Pool::compute, [probe = probes_.process] { return probe(); });
-  std::pair<uint64_t, uint64_t> inodes;
-  if (probes_.inodes) inodes = co_await shard.run(Pool::compute, [probe = probes_.inodes] { return probe(); });
+  ResourceUse inodes = co_await inodeRow();
   for (uint32_t i = 0; i < shard.count(); ++i) co_await countReplicas(i, counts);
   const std::vector<ResourceUse> ofCoordinators = co_await coordinatorRows(counts);
 
@@ -312,16 +333,13 @@ Co<void> ResourceWatch::measure() {
   table.insert(table.end(), ofCoordinators.begin(), ofCoordinators.end());
   table.push_back({Resource::producerIds, counts.producerIds, std::nullopt, counts.producerHolders});
   table.push_back(pauseRow());
-  if (inodes.second > 0) table.push_back({Resource::inodes, inodes.first, inodes.second, counts.fileHolders.largest()});
+  if (inodes.path.empty()) inodes.holders = counts.fileHolders.largest();
+  if (inodes.limit) table.push_back(inodes);
   forgetTrendsAfterTakeover(counts.isLoading);
   for (ResourceUse& use : table) trends_[use.resource].apply(shard.now(), use);
 
-  const DiskSpace space = sampler_.diskSpace();
-  const uint64_t used = lessOrZero(space.total, space.available);
-  trends_[Resource::disk].total.add(shard.now(), static_cast<double>(used));
-  otherFiles_.add(shard.now(), static_cast<double>(used) - static_cast<double>(counts.logBytes));
-  disk_ = co_await forecastDisk(context_, sampler_, trends_[Resource::disk].total, otherFiles_);
-  table.insert(table.begin(), diskUse(disk_, counts.bytesByTopic));
+  disks_ = co_await diskWatch_.measure(std::move(counts.bytesByTopic));
+  table.insert(table.begin(), disks_.front().use);
   table_ = std::move(table);
   logConcerns_ = std::move(counts.logConcerns);
   measuredAt_ = shard.now();
@@ -329,7 +347,7 @@ Co<void> ResourceWatch::measure() {
 
 Co<DiskForecast> ResourceWatch::diskForecast() {
   co_await sampler_.refresh();
-  co_return co_await forecastDisk(context_, sampler_, trends_[Resource::disk].total, otherFiles_);
+  co_return co_await diskWatch_.soonestFull();
 }
 
 Co<std::vector<Finding>> ResourceWatch::findings() {
@@ -338,8 +356,11 @@ Co<std::vector<Finding>> ResourceWatch::findings() {
   const NodeId broker = context_.node();
   std::vector<Finding> findings;
   if (!table_.empty()) {
-    findings = judgeResources(broker, table_);
-    if (severityOf(table_.front()) == Severity::info) findings.push_back(diskSpaceFinding(broker, disk_));
+    std::vector<ResourceUse> rows = table_;
+    for (size_t i = 1; i < disks_.size(); ++i) rows.push_back(disks_[i].use);
+    findings = judgeResources(broker, rows);
+    if (severityOf(table_.front()) == Severity::info)
+      findings.push_back(diskSpaceFinding(broker, disks_.front().forecast));
   }
   if (isStale()) {
     findings.push_back(

@@ -6,7 +6,7 @@
 #include <map>
 
 #include "metrics/openmetrics.h"
-#include "monitor/resources/disk_forecast.h"
+#include "monitor/resources/disk_watch.h"
 #include "monitor/resources/resource_table.h"
 #include "runtime/process.h"
 
@@ -21,10 +21,10 @@ struct PortUse {
 };
 
 struct ResourceProbes {
-  std::function<PortUse(uint32_t shard)> port;                      // called on that shard
-  std::function<ProcessUsage()> process;                            // null in a simulation
-  uint64_t memoryBytesMax = 0;                                      // 0: unknown
-  std::function<std::pair<uint64_t, uint64_t>()> inodes = nullptr;  // used and all; blocks
+  std::function<PortUse(uint32_t shard)> port;                                             // called on that shard
+  std::function<ProcessUsage()> process;                                                   // null in a simulation
+  uint64_t memoryBytesMax = 0;                                                             // 0: unknown
+  std::function<std::pair<uint64_t, uint64_t>(const std::string& path)> inodes = nullptr;  // used and all; blocks
 };
 
 class ResourceWatch {
@@ -52,6 +52,7 @@ class ResourceWatch {
   Co<void> measure();
   Co<void> watchPauses();
   ResourceUse pauseRow();
+  Co<ResourceUse> inodeRow();
   void forgetTrendsAfterTakeover(bool isLoading);
   Co<void> countReplicas(uint32_t shard, Counts& counts);
   Co<std::vector<ResourceUse>> coordinatorRows(const Counts& counts);
@@ -65,9 +66,10 @@ class ResourceWatch {
   int64_t coordinatorEpochs_ = 0;
   bool wasTakingOver_ = false;
   LogConcerns logConcerns_;
-  Trend otherFiles_;  // the used disk space that is not in logs
+  DiskWatch diskWatch_{context_, sampler_};
   std::vector<ResourceUse> table_;
-  DiskForecast disk_;
+  std::vector<DiskWatch::Row> disks_;  // the table has only the first
+  std::string inodePath_;              // of the disk that the trend of inodes is of
   Instant measuredAt_;
   std::optional<Instant> pendingSince_;  // of the first measurement that has not succeeded yet
   kj::Own<kj::PromiseFulfiller<void>> wake_;

@@ -83,6 +83,7 @@ Finding conditionFinding(NodeId broker, admin::ConditionId id, const std::vector
                   .summary = fmt::format("Broker {} reports {}: {}.", broker, condition.name, condition.summary),
                   .evidence = condition.items,
                   .next = "mq doctor"};
+  if (admin::rowOf(id).isOfOfflineDisk) finding.next = fmt::format("mq disk list {}", broker);
   cutEvidence(finding.evidence, kConditionItemsShown);
   return finding;
 }

@@ -323,10 +323,15 @@ class Doctor {
                 suggest(fmt::format("cluster finalize{}", levels)));
   }
 
+  static bool explainsOfflineDisk(const metrics::Condition& condition) {
+    return admin::rowOf(conditionIdOf(condition)).isOfOfflineDisk;
+  }
+
   void directories() {
     for (const NodeFacts& node : facts_.nodes) {
       for (const NodeFacts::Directory& directory : node.directories) {
         if (directory.error != Error::none) {
+          if (std::ranges::any_of(node.conditions, explainsOfflineDisk)) continue;
           problem("directory-offline", fmt::format("broker {}: log directory {} is offline", node.id, directory.path),
                   {}, "check the broker's log and its disk, then restart it");
         } else if (directory.totalBytes > 0 && directory.usableBytes >= 0 &&
@@ -336,6 +341,8 @@ class Doctor {
                                          humanBytes(static_cast<uint64_t>(directory.usableBytes)),
                                          humanBytes(static_cast<uint64_t>(directory.totalBytes)));
           std::string todo = "add disk space, reassign partitions, or lower retention.ms; see: mq help topic alter";
+          if (node.directories.size() > 1)
+            todo = "move replicas to the broker's other disks: " + suggest(fmt::format("disk balance {}", node.id));
           add(isFull ? Severity::problem : Severity::warning, "disk-full", std::move(what), {}, std::move(todo))
               .involves = brokerSubjects({node.id});
         }

@@ -115,6 +115,7 @@ class ReplicationRules {
     for (const auto& [follower, missed] : outside) {
       const metadata::Broker* broker = image_->broker(follower);
       const Event* shrink = latestAbout(shrinks, missed.front(), follower);
+      if (hasNode(at(missed.front()).away, follower)) storageFaults[follower] = "one of its disks is offline";
       Finding finding =
           followerFinding(follower, broker != nullptr ? controller::outageOf(*broker) : Outage::none,
                           shrink != nullptr ? reasonIn(*shrink) : "", storageFaults[follower], names(missed));

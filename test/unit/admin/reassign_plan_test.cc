@@ -207,8 +207,8 @@ TEST_CASE("Reassignment plan: what is no plan is refused with its place") {
           "not a reassignment plan: t-0: \"replicas\" must be a list of broker ids");
   CHECK(row(R"({"topic":"t","partition":0,"replicas":[1,2,1]})") ==
         "not a reassignment plan: t-0: broker 1 is listed twice");
-  CHECK(row(R"({"topic":"t","partition":0,"replicas":[1],"log_dirs":["/a"]})") ==
-        "not a reassignment plan: t-0: \"log_dirs\" can only be \"any\"");
+  CHECK(row(R"({"topic":"t","partition":0,"replicas":[1],"log_dirs":["a"]})") ==
+        "not a reassignment plan: t-0: \"log_dirs\" must have \"any\" or an absolute path for each replica");
   std::string one = R"({"topic":"t","partition":0,"replicas":[1]})";
   CHECK(row(one + "," + one) == "not a reassignment plan: t-0 is listed twice");
 }

@@ -1,0 +1,69 @@
+#include "broker/disk_reports.h"
+
+#include <algorithm>
+
+namespace mq::broker {
+namespace {
+
+void addDiskConditions(const storage::Disks& disks, ConditionReport& report) {
+  if (const auto& reason = disks.offlineReason())
+    report.add(ConditionId::directoryFailed, "{}: {}", disks.home().options().path, *reason);
+  if (!disks.isSeveral()) return;
+  for (const storage::DiskStatus& disk : disks.status()) {
+    if (disk.isHome) continue;
+    switch (disk.state) {
+      case storage::DiskState::online: break;
+      case storage::DiskState::failed: report.add(ConditionId::diskFailed, "{}: {}", disk.path, disk.reason); break;
+      case storage::DiskState::hung: report.add(ConditionId::diskHung, "{}: {}", disk.path, disk.reason); break;
+      case storage::DiskState::missing: report.add(ConditionId::diskMissing, "{}: {}", disk.path, disk.reason); break;
+      case storage::DiskState::forgotten: report.add(ConditionId::diskForgotten, "{}", disk.path); break;
+    }
+  }
+  for (const storage::MoveStatus& move : disks.moves())
+    if (move.failure && !disks.directory(move.from).offlineReason())
+      report.add(ConditionId::diskMoveFailed, move.name, move.failure->message);
+}
+
+void showDirectory(const storage::LogDirectory& directory, metrics::DirectoryMetrics& shown) {
+  const storage::DirectoryUsage usage = directory.usage();
+  shown.free.set(gaugeValue(usage.availableBytes));
+  shown.total.set(gaugeValue(usage.totalBytes));
+  shown.full.set(!directory.writable());
+  shown.lastCompaction.set(Duration(std::max<int64_t>(directory.lastClean().value(), 0) * 1ms).count());
+  shown.dirtyPercent.set(directory.dirtyPercentMax());
+  const storage::JournalFigures journal = directory.journalFigures();
+  shown.journalSize.set(gaugeValue(journal.fileBytes));
+  shown.tailMemory.set(gaugeValue(directory.tailBytes()));
+  shown.journalLive.set(gaugeValue(journal.liveBytes));
+  shown.journalSyncs.value = journal.frames;
+  shown.journalWritten.value = journal.writtenBytes;
+  shown.journalCheckpoints.value = journal.checkpoints;
+  shown.journalReplayed.value = journal.replayedBytes;
+}
+
+void showDisks(const storage::Disks& disks, MetricsByDirectory& directories) {
+  metrics::DirectoryMetrics& home = directories[disks.home().options().path];
+  showDirectory(disks.home(), home);
+  home.offline.set(disks.home().offlineReason().has_value());
+  const std::vector<storage::MoveStatus> moves = disks.moves();
+  for (const storage::DiskStatus& disk : disks.status()) {
+    metrics::DirectoryMetrics& shown = directories[disk.path];
+    if (disk.state != storage::DiskState::online)
+      shown.offline.set(1);
+    else if (!disk.isHome)
+      showDirectory(disks.directory(disk.index), shown);
+    shown.cordoned.set(disk.isCordoned);
+    for (const storage::MoveStatus& move : moves)
+      if (move.from == disk.index && !move.failure)
+        shown.leaving.value += gaugeValue(move.totalBytes - std::min(move.totalBytes, move.copiedBytes));
+  }
+}
+
+}  // namespace
+
+void reportDisks(ShardBase& base, const storage::Disks& disks) {
+  base.conditions.add([&disks](ConditionReport& report) { addDiskConditions(disks, report); });
+  base.gauges.add([&disks](auto&, MetricsByDirectory& directories) { showDisks(disks, directories); });
+}
+
+}  // namespace mq::broker

@@ -1,0 +1,69 @@
+#include "cli/admin/route_client.h"
+
+#include <algorithm>
+
+#include "formats/json_tree.h"
+#include "metadata/image.h"
+#include "wire/api_versions_request.h"
+#include "wire/api_versions_response.h"
+#include "wire/explain_request.h"
+#include "wire/explain_response.h"
+
+namespace mq::cli {
+namespace {
+
+constexpr std::chrono::seconds kRouteTimeout{35};
+
+ClientOptions checkedRouteOptions(const Arguments& arguments, std::string_view ifUnsupported) {
+  ClientOptions options = clientOptions(arguments);
+  Client quick(options);  // reports an unreachable broker within the usual timeout
+  const auto versions = quick.call(wire::ApiVersionsRequest{.clientSoftwareName = "mq", .clientSoftwareVersion = "1"});
+  const bool isSupported = std::ranges::any_of(versions.supportedFeatures, [](const auto& feature) {
+    return feature.name == metadata::kClusterVersion && feature.maxVersion >= metadata::kClusterVersionDisksAndLinks;
+  });
+  if (!isSupported) fail(exitFailed, "{} {}", quick.where(), ifUnsupported);
+  if (!arguments.has("request-timeout")) options.timeout = kRouteTimeout;
+  return options;
+}
+
+}  // namespace
+
+Result<OutputJson> tryRoute(Client& client, std::string route, const OutputJson& arguments) {
+  if (client.versionOf<wire::ExplainRequest>() < 0) return Failure(Error::unsupportedVersion);
+  const std::string text = jsonLine(arguments);
+  const wire::ExplainResponse response =
+      client.call(wire::ExplainRequest{.subject = std::move(route), .arguments = asBytes(text)});
+  if (response.errorCode != Error::none) return Failure(response.errorCode, response.errorMessage.value_or(""));
+  auto result = formats::parseOrDiscard<OutputJson>(asText(response.json.view()));
+  if (!result.is_object()) return Failure(Error::unknownServerError, "the broker's response is no JSON object");
+  return Result<OutputJson>(std::in_place, std::move(result));
+}
+
+void failRoute(const Failure& failure) {
+  const bool isAbsent = failure.error == Error::resourceNotFound || failure.error == Error::logDirNotFound ||
+                        failure.error == Error::brokerIdNotRegistered;
+  throw CommandError{isAbsent ? exitNotFound : exitCodeOf(failure.error),
+                     describeError(failure.error, failure.message)};
+}
+
+RouteClient::RouteClient(const Arguments& arguments, std::string section, std::string_view ifUnsupported)
+    : section_(std::move(section)), client_(checkedRouteOptions(arguments, ifUnsupported)) {}
+
+OutputJson RouteClient::call(std::string_view verb, const OutputJson& arguments) {
+  Result<OutputJson> result = tryRoute(client_, fmt::format("{}.{}", section_, verb), arguments);
+  if (!result) failRoute(result.failure());
+  return std::move(*result);
+}
+
+std::vector<OutputJson> RouteClient::items(std::string_view verb, OutputJson arguments) {
+  std::vector<OutputJson> all;
+  arguments["limit"] = 1000;
+  do {
+    OutputJson page = call(verb, arguments);
+    for (OutputJson& item : page.at("items")) all.push_back(std::move(item));
+    arguments["after"] = page["next"];
+  } while (!arguments["after"].is_null());
+  return all;
+}
+
+}  // namespace mq::cli
