@@ -30,7 +30,7 @@ function brokerAddress() {
 }
 
 const SHELL_WORD = /(?:\$'(?:\\.|[^'\\])*'|'[^']*'|"(?:\\.|[^"\\])*"|\\.|[^\s'"\\])+/gs;
-const WITHOUT_BROKER = ["help", "log", "serve", "disk"];
+const WITHOUT_BROKER = ["help", "log", "serve", "disk probe"];
 
 /** @param {string} line Commands that the broker has suggested. Each `mq` command in it gets this broker's address. */
 export function withBroker(line) {
@@ -43,7 +43,8 @@ export function withBroker(line) {
   }
   for (const words of commands) {
     const end = [...words, "--"].indexOf("--");
-    const needsAddress = words[0] === "mq" && !WITHOUT_BROKER.includes(words[1]) && !words.slice(0, end).includes("-b");
+    const isLocal = WITHOUT_BROKER.some((name) => `${words.join(" ")} `.startsWith(`mq ${name} `));
+    const needsAddress = words[0] === "mq" && !isLocal && !words.slice(0, end).includes("-b");
     if (needsAddress) words.splice(end, 0, "-b", shellWord(address));
   }
   return commands.flat().join(" ");

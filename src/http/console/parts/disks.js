@@ -25,7 +25,7 @@ export function DiskUse({ free, total }) {
 }
 
 const COLUMNS = [
-  column("Broker", ({ broker }) => html`<${Broker} id=${broker} />`),
+  column("Broker", ({ broker, path }) => html`<${Broker} id=${broker} />${path && html` <${Muted}>${path}<//>`}`),
   column("Space", (disk) => html`<${DiskUse} free=${disk.free_bytes} total=${disk.total_bytes} />`, "wide"),
   minor(column("Grows fastest", ({ topics }) => topics[0] && html`<${Name} to=${["topics", topics[0].topic]} />`, "wide")),
   minor(figure("Growth", "growth_bytes_per_second", byteRate)),

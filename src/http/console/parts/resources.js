@@ -34,7 +34,7 @@ function trendOf(row) {
 /** @param {Fields} row */
 const nameOf = (row) =>
   html`<div class="row">
-      <span class="name">${row.resource}</span>${alarmOf(row) && html`<${Badge} tone=${alarmOf(row)}>${row.severity}<//>`}
+      <span class="name">${row.resource}${row.path && ` ${row.path}`}</span>${alarmOf(row) && html`<${Badge} tone=${alarmOf(row)}>${row.severity}<//>`}
     </div>
     <div class="instead-of-minor">${holdersOf(row)[0]}</div>`;
 

@@ -15,6 +15,7 @@ import { Findings } from "../ui/findings.js";
 import { Card, Page, Stat, Stats, Tabs } from "../ui/layout.js";
 import { Loaded } from "../ui/states.js";
 import { WindowSwitch } from "../ui/window.js";
+import { BrokerDisks } from "./broker_disks.js";
 
 /** @typedef {{broker: import("../lib/api.js").Fields}} Props */
 
@@ -36,7 +37,7 @@ const Summary = ({ broker }) => html`
     <${Stat} label="Leads" note="Preferred for ${count(broker.preferred_leads)}">${count(broker.leads)}<//>
     <${Stat} label="Replicas">${count(broker.replicas)}<//>
     <${Stat} label="Out of sync" tone=${outOfSyncOf(broker) > 0 && "bad"}>${count(outOfSyncOf(broker))}<//>
-    <${Stat} label="Logs" note=${broker.disk?.directory}>${bytes(broker.disk?.size)}<//>
+    <${Stat} label="Logs" note=${broker.disk?.directory.replaceAll(",", ", ")}>${bytes(broker.disk?.size)}<//>
     <${Stat} label="Free space" note=${broker.disk && `of ${bytes(broker.disk.total)}`}>${bytes(broker.disk?.free)}<//>
   <//>
   <${Findings} route="GET /explain/broker/{broker}" fields=${{ broker: broker.id }} command=${mq("explain broker", [broker.id])} />
@@ -57,6 +58,7 @@ const BrokerResources = ({ broker }) => html`<${ResourceTable} broker=${broker.i
 const TABS = {
   summary: { label: "Summary", view: Summary },
   traffic: { label: "Traffic", view: BrokerTraffic },
+  disks: { label: "Disks", view: BrokerDisks },
   resources: { label: "Resources", view: BrokerResources },
   settings: { label: "Settings", view: BrokerSettings },
 };
