@@ -104,6 +104,20 @@ Tools that use *helm template*, such as Argo CD, give the chart no view of the c
 
 *kubectl drain* needs no preparation: the disruption budget allows one eviction at a time.
 
+# SEVERAL VOLUMES
+
+Each entry of *storage.disks* gives every pod a volume for partitions, at _/mnt/mq/disk-N_. The volume _data_ then holds only the metadata and the cache of tiered storage.
+
+	```
+	brokers:
+	  replicas: 3
+	  storage:
+	    className: ssd
+	    disks: [{size: 4Ti}, {size: 8Ti, className: hdd}]
+	```
+
+Kubernetes cannot change the volumes of a StatefulSet. To add one, append it to the list, delete the StatefulSet with *--cascade=orphan*, and upgrade the release. To replace one, run *mq disk forget* (*mq-disks*(7)), and then delete its claim and the pod.
+
 # A LOST VOLUME
 
 Delete the claim and the pod, for one node at a time. The new pod is ready when it has copied its replicas and votes again. Partitions that had their only replica there need a backup; see *mq-recovery*(7).

@@ -11,7 +11,7 @@ enabled: true  # only for the `condition` of a parent chart
 controllers:
   replicas: 3  # 1, 3 or 5; it cannot change later
   broker: true  # false: they hold no partitions
-  storage: {size: 20Gi, className: ""}
+  storage: {size: 20Gi, className: "", disks: []}  # disks: volumes for the partitions, each {size, className}
   resources:  # a node has one shard for each requested CPU, rounded up
     requests: {cpu: 1, memory: 1Gi}
   nodeSelector: {}
@@ -22,7 +22,7 @@ brokers:
   replicas: 0
   # For clusters that do not copy the zone to pods: one set of `replicas` brokers for each zone, with ids from 100, 200, ...
   zones: []
-  storage: {size: 20Gi, className: ""}
+  storage: {size: 20Gi, className: "", disks: []}
   resources:
     requests: {cpu: 1, memory: 1Gi}
   nodeSelector: {}

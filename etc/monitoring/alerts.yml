@@ -39,7 +39,7 @@ groups:
         expr: mq_log_directory_offline > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.directory }} on {{ $labels.instance }} is offline after an I/O error."
+          summary: "{{ $labels.directory }} on {{ $labels.instance }} has failed, hangs or is missing."
           next: mq doctor
 
       - alert: MqDiskFull

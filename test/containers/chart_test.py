@@ -49,6 +49,16 @@ def test_two_renderings_are_equal():
     sh("helm lint --strict etc/helm --set image=mq")
 
 
+def test_each_disk_has_a_claim_and_a_mount():
+    objects = rendered("", example("SEVERAL VOLUMES"))
+    claims = objects["StatefulSet", "mq-broker"]["spec"]["volumeClaimTemplates"]
+    assert [(claim["metadata"]["name"], claim["spec"]["resources"]["requests"]["storage"], claim["spec"]["storageClassName"])
+            for claim in claims] == [("data", "20Gi", "ssd"), ("disk-0", "4Ti", "ssd"), ("disk-1", "8Ti", "hdd")]
+    mounts = {mount["name"]: mount["mountPath"] for mount in pod_of(objects, "mq-broker")["spec"]["containers"][0]["volumeMounts"]}
+    assert f"--set=log.dirs={mounts['disk-0']},{mounts['disk-1']}" in arguments(objects, "mq-broker")
+    assert "log.dirs" not in " ".join(arguments(objects, "mq"))
+
+
 def test_wrong_values_are_refused_by_name():
     acl = "declare.acls[0].principal=a,declare.acls[0].operations[0]=Read"
     for value, name in {"broker.replicas=1": "broker", "controllers.storage.sise=1Gi": "sise", "controllers.replicas=2": "replicas",

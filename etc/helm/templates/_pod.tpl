@@ -152,6 +152,10 @@ spec:
         - serve
         - --config=/etc/mq/mq.toml
         - --data-dir=/var/lib/mq
+        {{- with $set.storage.disks }}
+        {{- if not (contains "broker" $set.roles) }}{{ fail "controllers.storage.disks needs controllers.broker" }}{{ end }}
+        - --set=log.dirs={{ range $i, $_ := . }}{{ if $i }},{{ end }}/mnt/mq/disk-{{ $i }}{{ end }}
+        {{- end }}
         - --node-id=$(NODE_ID)
         - --roles={{ $set.roles }}
         - --set=shards=$(CPUS)
@@ -173,6 +177,9 @@ spec:
         {{- end }}
       {{- include "mq.containerBasics" . | nindent 6 }}
         - {name: data, mountPath: /var/lib/mq}
+        {{- range $i, $_ := $set.storage.disks }}
+        - {name: disk-{{ $i }}, mountPath: /mnt/mq/disk-{{ $i }}}
+        {{- end }}
         {{- if $declared }}
         - {name: declared, mountPath: /etc/mq-declared, readOnly: true}
         {{- end }}

@@ -54,7 +54,7 @@ http.api.allow.insecure: {{ .Values.console }}
   {{- $settings := dict }}
   {{- include "mq.flatten" (list $settings "" (include "mq.defaultSettings" . | fromYaml)) }}
   {{- include "mq.flatten" (list $settings "" .Values.config) }}
-  {{- range splitList " " "node.id roles data.dir broker.rack shards controllers listeners advertised.listeners peer.listen peer.advertise http.listen" }}
+  {{- range splitList " " "node.id roles data.dir log.dirs broker.rack shards controllers listeners advertised.listeners peer.listen peer.advertise http.listen" }}
     {{- if hasKey $settings . }}{{ fail (printf "config.%s: the chart sets this for each pod; remove it" .) }}{{ end }}
   {{- end }}
   {{- $voters := list }}

@@ -8,6 +8,9 @@
   {{- if ne $before $voters }}
     {{- fail (printf "controllers.replicas cannot change from %s to %s; to add or remove nodes, change brokers.replicas" $before $voters) }}
   {{- end }}
+  {{- if ne (len .spec.volumeClaimTemplates) (len ($set.storage.disks | default list) | add1 | int) }}
+    {{- fail (printf "storage.disks: Kubernetes cannot change the volumes of the StatefulSet %s; see mq-kubernetes(7)" $set.name) }}
+  {{- end }}
   {{- if ne (dig "spec" "ordinals" "start" 0 . | int) (int $set.firstId) }}
     {{- fail "the order of brokers.zones decides the node ids; add and remove zones only at its end" }}
   {{- end }}
@@ -43,6 +46,17 @@ spec:
         {{- with $set.storage.className }}
         storageClassName: {{ quote . }}
         {{- end }}
+    {{- range $i, $disk := $set.storage.disks }}
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata: {name: disk-{{ $i }}}
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: {requests: {storage: {{ quote $disk.size }}}}
+        {{- with $disk.className | default $set.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+    {{- end }}
 {{- end }}
 ---
 apiVersion: policy/v1
