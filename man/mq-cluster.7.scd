@@ -93,7 +93,7 @@ mq broker decommission 3 --yes
 
 # REPLACING A DISK
 
-Start the node with its old id and an empty data directory. It copies its replicas from their leaders. A voter that is in its own list of controllers regains its vote when it has caught up. Any other voter needs *mq cluster join* _ID_, or *mq cluster leave* _ID_ if it is not to vote again. The cluster is unhealthy until then. Partitions that had their only replica on that disk need a backup; see *mq-recovery*(7).
+For one of several disks, see *mq-disks*(7). If the disk of *data.dir* is lost, start the node with its old id and an empty data directory. It copies its replicas from their leaders. A voter that is in its own list of controllers regains its vote when it has caught up. Any other voter needs *mq cluster join* _ID_, or *mq cluster leave* _ID_ if it is not to vote again. The cluster is unhealthy until then. Partitions that had their only replica on that disk need a backup; see *mq-recovery*(7). If their only replica is on another disk of the node, *mq leader elect --unclean* brings them back with their records.
 
 # REPLACING A FROZEN MACHINE
 

@@ -171,7 +171,7 @@ The sweep and *mq doctor* have these causes.
 
 # CONDITIONS
 
-The conditions of *mq-health*(7) are causes of the sweep too: *no-quorum*, *voter-unavailable*, *node-stalled*, *shard-unresponsive*, *log-directory-failed*, *writes-refused*, *replicas-offline*, *committed-records-set-aside*, *coordinator-not-loaded*, *high-watermark-stalled*, *address-shared*, *address-closed*, *address-unconfirmed*, *certificate-expired*, *certificate-expiring*, *certificate-reload-failed*, *peer-port-open*, *security-incomplete*, *tier-unreadable*, *tier-failing*, *link-late-writes*, *link-stopped*, *link-failing*, *link-incomplete*, *link-lagging*, *plugin-hung*, *plugin-failing*, *retention-policy-failed*, *settings-disagree*, *cleanup-paused* and *conditions-denied*.
+The conditions of *mq-health*(7) are causes of the sweep too: *no-quorum*, *voter-unavailable*, *node-stalled*, *shard-unresponsive*, *log-directory-failed*, *disk-failed*, *disk-hung*, *disk-missing*, *disk-forgotten*, *disk-move-failed*, *writes-refused*, *replicas-offline*, *committed-records-set-aside*, *coordinator-not-loaded*, *high-watermark-stalled*, *address-shared*, *address-closed*, *address-unconfirmed*, *certificate-expired*, *certificate-expiring*, *certificate-reload-failed*, *peer-port-open*, *security-incomplete*, *tier-unreadable*, *tier-failing*, *link-late-writes*, *link-stopped*, *link-failing*, *link-incomplete*, *link-lagging*, *plugin-hung*, *plugin-failing*, *retention-policy-failed*, *settings-disagree*, *cleanup-paused* and *conditions-denied*.
 
 # CAUSES IN A MIGRATION
 
@@ -295,7 +295,7 @@ _disk_
 	Limited by disk.free.min.bytes and disk.free.min.percent. Only its trend warns.
 
 _inodes_
-	The files of the data directory's file system. They warn from 90 %.
+	The files of a log directory's file system. They warn from 90 %.
 
 _connections_, _connections-per-address_
 	Limited by max.connections or the file descriptors that logs and peers leave, and by max.connections.per.ip. They warn from 80 %.
@@ -321,7 +321,7 @@ _request-memory_, _fetch-sessions_, _committed-offsets_
 A row also warns earlier if it grows steadily. The forecast looks up to 30 times as far ahead as the growth has lasted, and less far while little is in use. With less than 15 minutes left, the warning is a problem.
 
 *disk-full* (problem or warning)
-	The broker refuses writes for lack of space. The sweep also warns below 10 % of free space, and calls 3 % a problem.
+	The broker refuses writes for lack of space. The sweep also warns below 10 % of free space, and calls 3 % a problem. With several disks, the finding names the disk and a move that helps.
 
 *disk-filling* (problem or warning)
 	Logs or other files fill the disk. At the rates of the last hour, and with retention, a broker looks up to 7 days ahead.

@@ -23,6 +23,9 @@ _writes-refused_
 _log-directory-failed_
 	a write or fsync failed, and the node no longer uses the directory. Check the disk, then restart the node
 
+_disk-failed_, _disk-hung_, _disk-missing_
+	one of several disks is offline, and the node goes on with the others. Repair or replace it as 'mq help disks' describes
+
 _replicas-offline_
 	replicas are corrupt or could not be opened, or their files have disappeared. Each shard looks for the files of about 200 logs a second. The broker's log has the reason
 
@@ -100,6 +103,12 @@ _plugin-failing_
 
 _settings-disagree_
 	a warning: nodes are configured with different values of min.insync.replicas, durability or unclean.leader.election.enable. The cluster enforces the safest value
+
+_disk-forgotten_
+	a warning: a disk was given up. Mount an empty one at its path, or remove the path from log.dirs
+
+_disk-move-failed_
+	a warning: a replica could not move to another disk, and stays where it was. Repeat the move, or clear it with 'mq disk cancel'
 
 _cleanup-paused_
 	a warning: log.cleanup.paused is set, as it is after the quorum was rebuilt. Retention and compaction delete nothing, so disk usage grows. Check the settings of the topics, then unset it as 'mq help recovery' describes

@@ -13,7 +13,6 @@ mq nodes and Kafka brokers cannot be in one cluster, and mq does not start on a 
 # WHAT MQ LACKS
 
 - Kerberos (GSSAPI), delegation tokens, and JKS keystores. See *mq-security*(7).
-- Several log directories on one node.
 - Kafka's Java plugins for tiered storage, and the objects that they have written. See *mq-tiering*(7).
 - JMX. Metrics are served at /metrics, including those that clients push. See *mq-telemetry*(7).
 
@@ -60,7 +59,7 @@ As in Kafka 4.4, a streams group cannot read a source pattern or change its topo
 
 # SETTINGS AND TOOLS
 
-Settings have Kafka's names. *mq serve --config* also reads a Kafka _server.properties_, and *mq config lint* checks one. mq lists the keys that have no effect. It refuses to start if the file asks for a security feature that mq lacks, or for several log directories. Keys that the file does not set get mq's defaults, not Kafka's.
+Settings have Kafka's names. *mq serve --config* also reads a Kafka _server.properties_, and *mq config lint* checks one. mq lists the keys that have no effect. It refuses to start if the file asks for a security feature that mq lacks. Keys that the file does not set get mq's defaults, not Kafka's.
 
 Kafka's scripts correspond to these commands:
 

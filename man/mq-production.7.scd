@@ -7,7 +7,7 @@ mq-production - a checklist for a cluster that holds real data
 # NODES
 
 - Run three or five controllers, on separate machines (*mq-cluster*(7)).
-- Give each node its own disk, and try your load on it (*mq-sizing*(7)).
+- Give each node its own disks (*mq-disks*(7)), and try your load on them (*mq-sizing*(7)).
 - Set *advertised.listeners*, and *broker.rack* if there are zones.
 - Synchronize the clocks. Retention deletes early if one is ahead.
 

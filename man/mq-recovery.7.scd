@@ -25,7 +25,7 @@ The examples use the Debian package, and assume at least *cluster.version* 1 (*m
 
 # BACKING UP A NODE
 
-Copy the whole data directory of a stopped node, or take an atomic snapshot of its file system while it runs. A file-by-file copy of a running node is not a backup.
+Copy the whole data directory of a stopped node, or take an atomic snapshot of its file system while it runs. A file-by-file copy of a running node is not a backup. With several disks, stop the node, and copy *data.dir* and all of *log.dirs*. Restore them together. Each has its own _journal_ and _quarantine_.
 
 ```
 systemctl stop mq

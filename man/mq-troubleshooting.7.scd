@@ -35,7 +35,7 @@ healthy: every partition has a leader and all replicas are in sync
 
 Writes resume by themselves. A trim frees only whole segments (*segment.bytes*, 1 GiB by default); *mq topic delete* frees everything. Never delete a partition's files yourself. To prevent a repeat, set the topic's *retention.bytes*, or give its producer a quota.
 
-A broker refuses producers below *disk.free.min.bytes*, and hands its partitions to in-sync replicas with more space. Groups, the ends of transactions, retention and deletions keep working, even if all disks are full.
+A broker refuses producers below *disk.free.min.bytes*, and hands its partitions to in-sync replicas with more space. Groups, the ends of transactions, retention and deletions keep working, even if all disks are full. If another disk of the broker has room, run *mq disk balance* _ID_.
 
 # A NODE IS DOWN
 
