@@ -331,7 +331,7 @@ def test_a_user_without_rights():
         eve = Api(node, *node.add_user("eve"))
         node.mq("topic", "create", "orders")
         for path in ("/cluster/quorum", "/doctor", "/reassignments", "/reassignments/plan", "/leaders/hot", "/plugins", "/tiers",
-                     "/tiers/orders/partitions/0/objects", "/tiers/orders/partitions/0/verify"):
+                     "/tiers/orders/partitions/0/objects", "/tiers/orders/partitions/0/verify", "/disks", "/brokers/1/disks/replicas"):
             assert eve.get(path, status=403)["error"] == "CLUSTER_AUTHORIZATION_FAILED"
         for dry_run in (True, False):
             for path, body in [("/cluster/quorum/voters", {"node": 1}), ("/brokers/1/drain", {}), ("/brokers/1/resume", {}),
@@ -340,6 +340,8 @@ def test_a_user_without_rights():
                                ("/leaders/transfer", {"partitions": ORDERS, "to": 1}), ("/tiers/gc", {}), ("/tiers/claim", {}),
                                ("/tiers/orders/recall", {})]:
                 eve.post(path, body, status=403, dry_run=dry_run)
+            for verb in "drain", "resume", "forget", "retry", "balance", "cancel":
+                eve.post(f"/brokers/1/disks/{verb}", {} if verb in ("balance", "cancel") else {"path": "/a"}, status=403, dry_run=dry_run)
             eve.patch("/cluster/features", {"levels": {"group.version": 1}}, status=403, dry_run=dry_run)
             eve.delete("/cluster/quorum/voters/1", status=403, dry_run=dry_run)
             eve.delete("/brokers/1", status=403, dry_run=dry_run)
