@@ -124,6 +124,7 @@ The link stops a topic if its copy can no longer be exact. *mq link status* show
 
 *diverged*
 	The source has lost records that were copied, so mq may have the only copy. *mq link rewind* sets them aside and continues.
+	First stop the groups that have read them on mq, and reset their offsets, or they may skip the records that replace them.
 
 *gap*, *too-far-behind*
 	The source has deleted records or tombstones before they were copied. *mq link copy-anew* copies what it still has.

@@ -47,7 +47,9 @@ Result<void> LinkedTopicChange::change() {
     case Kind::rewind: return rewind();
     case Kind::copyAnew: return copyAnew();
     case Kind::promote: return promote();
-    case Kind::beginReturn: return move(LinkedState::promoted, LinkedState::returning);
+    case Kind::beginReturn:
+      next_.partitions.resize(topic_->partitions.size(), {.promotedEnd = Offset(0)});
+      return move(LinkedState::promoted, LinkedState::returning);
     case Kind::finishReturn: return move(LinkedState::returning, LinkedState::returned);
     case Kind::remove:
     case Kind::detach: return detach();
@@ -111,6 +113,7 @@ Result<void> LinkedTopicChange::rewind() {
     return wrongState("stopped because it has diverged");
   for (int32_t index = 0; index < std::ssize(next_.partitions); ++index) {
     if (linked(index).reason != StopReason::diverged) continue;
+    linked(index).rewoundEnd = linked(index).stopOffsets.first;
     if (Result<void> done = truncate(index, std::max(linked(index).stopOffsets.first, Offset(0)), true); !done)
       return done;
   }
@@ -130,7 +133,8 @@ Result<void> LinkedTopicChange::copyAnew() {
   for (int32_t index = 0; index < std::ssize(next_.partitions); ++index) {
     const StopReason reason = linked(index).reason;
     if (!isAll && reason == StopReason::none) continue;
-    const bool isObsolete = reason == StopReason::gap || reason == StopReason::tooFarBehind;
+    const bool isTiered = !image_.tierHead({topic_->id, index})->isEmpty();
+    const bool isObsolete = (reason == StopReason::gap && isTiered) || reason == StopReason::tooFarBehind;
     if (Result<void> done = truncate(index, Offset(0), !isObsolete); !done) return done;
   }
   enter(LinkedState::following);
@@ -141,6 +145,8 @@ Result<void> LinkedTopicChange::promote() {
   if (next_.state == LinkedState::promoted) return {};
   const bool hasFault = next_.reason != StopReason::none && next_.reason != StopReason::paused;
   if (!next_.isCopy() || (hasFault && !request_.isForced)) return wrongState("following");
+  if (asked_.fence != next_.fence)
+    return failure(Error::leaderNotAvailable, "the fence of {} has changed; try again", asked_.name);
   if (Result<void> named = checkNamesAllPartitions(); !named) return named;
   for (const auto& asked : asked_.partitions) {
     const metadata::Partition& partition = *topic_->partition(asked.index);

@@ -403,7 +403,7 @@ struct AlterLinkRequest {
     copyAnew,       // name. Empties the partitions that have stopped the topic (all, if none has), and resumes
     setVerified,    // name, and some partitions' offset
     setFence,       // name, fence
-    promote,        // time, name, and every partition's offset. Only isForced promotes a topic that a fault has stopped
+    promote,        // time, name, the present fence, and every partition's offset. After a fault it needs isForced
     beginReturn,    // name. promoted -> returning
     finishReturn,   // name. returning -> returned
     detach,         // name. The topics leave the link

@@ -33,6 +33,7 @@ kj::Promise<Result<void>> writeMarker(Shard& shard, const CoordinatorShard& ther
   const auto& [id, marker, strict] = request;
   replica::Partition* partition = there.partitions->find(id);
   if (partition == nullptr) return Result<void>(there.partitions->whyMissing(id));
+  if (partition->asLink().skipsMarkerOf(marker.producer.id)) return Result<void>();
   storage::ProducerMarker asked{.producer = marker.producer.id,
                                 .epoch = marker.producer.epoch,
                                 .coordinatorEpoch = marker.coordinatorEpoch,

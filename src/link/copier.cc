@@ -17,6 +17,7 @@ class Copier::Impl {
     subscription_ = feed.subscribe([this](const metadata::ImageRef& image, const metadata::Delta& delta) {
       if (image->links().topics.empty()) return;
       if (delta.links) hurryUntil_ = shard_.now() + kHurryFor;
+      if (delta.links && isResting_) ticks_.cancelAll();
       if (ticks_.isEmpty()) ticks_.add(run());
     });
   }
@@ -44,10 +45,13 @@ class Copier::Impl {
  private:
   // A partition needs several ticks to begin, so they come faster after a change of a link.
   static constexpr Duration kTick = 250ms, kHurriedTick = 40ms, kHurryFor = 600ms;
+  static constexpr Duration kRestingTick = 10s;  // without a link, a new leader may still have transactions to abort
 
   Co<void> run() {
     do {
-      co_await shard_.after(shard_.now() < hurryUntil_ ? kHurriedTick : kTick);
+      const bool isHurried = shard_.now() < hurryUntil_;
+      isResting_ = !isHurried && feed_.image()->links().byName.empty();
+      co_await shard_.after(isHurried ? kHurriedTick : isResting_ ? kRestingTick : kTick);
       tick();
     } while (!feed_.image()->links().topics.empty());
   }
@@ -109,6 +113,7 @@ class Copier::Impl {
   std::map<TopicIdPartition, std::shared_ptr<PartitionCopy>> copies_;
   std::map<std::string, std::unique_ptr<LinkCopier>> links_;
   Instant hurryUntil_;
+  bool isResting_ = false;
   Tasks truncations_, ticks_;
   kj::Own<void> subscription_;
 };

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "link/returning_producer.h"
 #include "record/batch.h"
 
 namespace mq::link {
@@ -29,7 +30,7 @@ PartitionCopy::PartitionCopy(CopyContext& context, std::shared_ptr<replica::Part
       replica_(std::move(replica)),
       epoch_(replica_->leaderEpoch()),
       topic_(replica_->asLink().topic()),
-      markersEnd_(linked().promotedEnd) {
+      watchedEnd_(linked().promotedEnd) {
   if (previous == nullptr || previous->replica_ != replica_ || !previous->topic_->isCopy()) return;
   progress_ = previous->progress_;
   wasEmptyAt_ = previous->wasEmptyAt_;
@@ -48,7 +49,7 @@ const metadata::LinkedPartition& PartitionCopy::linked() const {
 // The other partitions of a topic that one has stopped compare themselves too, so that one command cures them all.
 bool PartitionCopy::fetches() const {
   if (isFollowing()) return true;
-  if (!topic_->isCopy()) return !hasLateWrite_ && progress_.sourceEnd() > markersEnd_;
+  if (!topic_->isCopy()) return !hasLateWrite_ && progress_.sourceEnd() > watchedEnd_;
   const bool mayBeAffected = topic_->reason == Reason::diverged || topic_->reason == Reason::gap;
   return mayBeAffected && linked().reason == Reason::none && overlap_ != Overlap::checked;
 }
@@ -129,7 +130,7 @@ void PartitionCopy::takeMetadata(const wire::MetadataResponse::MetadataResponseT
 
 FetchPosition PartitionCopy::nextPosition() const {
   if (afterAppend_) return *afterAppend_;
-  if (!topic_->isCopy()) return {markersEnd_, kNoLeaderEpoch, sourceEpoch_};
+  if (!topic_->isCopy()) return {watchedEnd_, kNoLeaderEpoch, sourceEpoch_};
   return {replica_->logEnd() - (overlap_ == Overlap::fetching ? 1 : 0),
           sourceLacksLastEpoch_ ? kNoLeaderEpoch : replica_->lastEpoch(), sourceEpoch_};
 }
@@ -193,13 +194,21 @@ Co<void> PartitionCopy::takeFetched(FetchPosition asked, const Fetched& fetched,
 }
 
 // A producer that the fence has refused aborts its transaction, so markers alone are no late write.
+// Nor are this cluster's own records, which a cancelled return has left there.
 void PartitionCopy::findLateWrite(Bytes records) {
+  auto isLate = [this](record::BatchView batch) {
+    const bool hasOwnEpoch = batch.leaderEpoch() >= linked().firstOwnEpoch && batch.leaderEpoch() <= epoch_;
+    return !batch.isControl() && !hasOwnEpoch && batch.producerId() != returningProducer(replica_->id().topic);
+  };
   succeed();
   for (record::NextBatch next; (next = record::nextBatch(records)).kind != record::NextBatch::Kind::end;) {
     if (next.kind == record::NextBatch::Kind::torn) return;
-    hasLateWrite_ = next.kind == record::NextBatch::Kind::bad || !record::BatchView(next.batch).isControl();
-    if (hasLateWrite_) return;
-    markersEnd_ = record::BatchView(next.batch).nextOffset();
+    hasLateWrite_ = next.kind == record::NextBatch::Kind::bad || isLate(record::BatchView(next.batch));
+    if (hasLateWrite_) {
+      return shard_.log().error("link-late-writes", "{}: the source has records from offset {} on that were not copied",
+                                name(), watchedEnd_);
+    }
+    watchedEnd_ = record::BatchView(next.batch).nextOffset();
     records = records.subspan(next.sizeBytes);
   }
 }
@@ -311,7 +320,12 @@ void PartitionCopy::takeOffset(replica::Position which, Offset offset) {
   isOutOfRange_ = false;
   const Offset end = replica_->logEnd();
   if (!topic_->isCopy()) {
-    markersEnd_ = std::max(markersEnd_, offset);
+    if (offset > watchedEnd_) {
+      shard_.log().warning("link-late-writes",
+                           "{}: the source has deleted the offsets [{}, {}), which it got after the promotion", name(),
+                           watchedEnd_, offset);
+    }
+    watchedEnd_ = std::max(watchedEnd_, offset);
   } else if (offset == end && replica_->lastEpoch() != kNoLeaderEpoch && !sourceLacksLastEpoch_) {
     sourceLacksLastEpoch_ = true;  // the source has deleted all of its records, and with them their epochs
   } else if (offset <= end) {
@@ -393,7 +407,7 @@ PartitionStatus PartitionCopy::status() {
     status.lagRecords.reset();
     status.lagTime.reset();
   }
-  if (hasLateWrite_) status.lateWrites = OffsetRange{markersEnd_, status.sourceEnd.value_or(markersEnd_)};
+  if (hasLateWrite_) status.lateWrites = OffsetRange{watchedEnd_, status.sourceEnd.value_or(watchedEnd_)};
   const auto producers = replica_->producers();
   if (!producers) status.leaderEpoch = kNoLeaderEpoch;  // it does not serve, so no cut-over may rely on this status
   for (const replica::ActiveProducer& producer : producers.value_or(std::vector<replica::ActiveProducer>())) {

@@ -106,7 +106,7 @@ class PartitionCopy {
   WallMs wasEmptyAt_ = kNoTimestamp;
 
   // After the promotion.
-  Offset markersEnd_;  // from the promoted end up to here, the source has only transaction markers
+  Offset watchedEnd_;  // from the promoted end up to here, the source has no late write
   bool hasLateWrite_ = false;
   bool hasAborted_ = false;
 

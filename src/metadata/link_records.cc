@@ -59,7 +59,8 @@ Record recordOf(const TopicId& id, const LinkedTopic& topic) {
                                  .verifiedEnd = from.verifiedEnd.value(),
                                  .promotedEnd = from.promotedEnd.value(),
                                  .firstOwnEpoch = from.firstOwnEpoch.value(),
-                                 .completeUpTo = from.completeUpTo.value()});
+                                 .completeUpTo = from.completeUpTo.value(),
+                                 .rewoundEnd = from.rewoundEnd.value()});
     for (const auto& [node, end, epoch, setsAside] : from.truncations)
       record.partitions.back().truncations.push_back({node.value(), end.value(), epoch.value(), setsAside, {}});
   }
@@ -107,7 +108,8 @@ void applyTo(LinkState& state, const LinkedTopicRecord& record) {
                                 .verifiedEnd = Offset(from.verifiedEnd),
                                 .promotedEnd = Offset(from.promotedEnd),
                                 .firstOwnEpoch = LeaderEpoch(from.firstOwnEpoch),
-                                .completeUpTo = WallMs(from.completeUpTo)});
+                                .completeUpTo = WallMs(from.completeUpTo),
+                                .rewoundEnd = Offset(from.rewoundEnd)});
     for (const auto& each : from.truncations) {
       topic.partitions.back().truncations.push_back(
           {NodeId(each.node), Offset(each.end), LeaderEpoch(each.leaderEpoch), each.setsAside});

@@ -72,6 +72,7 @@ struct LinkedPartition {
   LeaderEpoch firstOwnEpoch = kNoLeaderEpoch;  // once writable: batches of lower epochs are the source's
   WallMs completeUpTo = kNoTimestamp;          // compacted topics: no tombstone from before this time is missing
   std::vector<Truncation> truncations = {};
+  Offset rewoundEnd{-1};  // of the last rewind; the source continues there in another epoch
   friend bool operator==(const LinkedPartition&, const LinkedPartition&) = default;
 };
 

@@ -56,6 +56,21 @@ Result<void> LinkRole::admitsDeletion() const {
                  replica_.name_.topic, topic_->link, metadata::toString(topic_->state));
 }
 
+// A copy has refused the records of this cluster's transactions, so they can end without a marker. A leader that lacks
+// a follower may have missed the promotion.
+bool LinkRole::skipsMarkerOf(ProducerId producer) const {
+  if (!isCopy() || !checkLeads()) return false;
+  auto isOpen = [&](const storage::ProducerView& one) {
+    return one.id == producer && one.transactionStart >= Offset(0);
+  };
+  auto isAbsent = [](const Followers::Row& row) { return row.isInSync && !row.isConnected; };
+  return std::ranges::none_of(log().producers(), isOpen) && std::ranges::none_of(replica_.followers().rows(), isAbsent);
+}
+
+bool LinkRole::mayContinue(LeaderEpoch epoch) const {
+  return isCopy() && epoch >= log().lastEpoch() && (linked() == nullptr || linked()->rewoundEnd != log().end());
+}
+
 // --- truncations
 
 const metadata::Truncation* LinkRole::truncation() const {

@@ -18,6 +18,8 @@ class LinkRole {
   bool isCopy() const { return topic_ && topic_->isCopy(); }
   Result<void> admitsWrite(Bytes batch, storage::Origin origin) const;  // needs a topic
   Result<void> admitsDeletion() const;
+  bool skipsMarkerOf(ProducerId producer) const;
+  bool mayContinue(LeaderEpoch epoch) const;  // the source may have records of it beyond the log end
 
   // --- every replica. While it has a truncation to carry out, it neither leads nor follows.
   const metadata::Truncation* truncation() const;

@@ -83,7 +83,7 @@ Result<std::optional<Partition::EpochEnd>> Partition::tieredBoundaryOf(LeaderEpo
 kj::Promise<Result<Partition::EpochEnd>> Partition::findEpochEnd(LeaderEpoch epoch, LeaderEpoch currentLeaderEpoch) {
   if (Error error = unserved(currentLeaderEpoch); error != Error::none) return Result<EpochEnd>(error);
   // Only the source knows where these epochs end. The log end would look like a truncation to a reader ahead of it.
-  if (asLink_.isCopy() && epoch >= log_->lastEpoch()) return Result<EpochEnd>(EpochEnd{epoch, Offset(INT64_MAX)});
+  if (asLink_.mayContinue(epoch)) return Result<EpochEnd>(EpochEnd{epoch, Offset(INT64_MAX)});
   const Result<std::optional<EpochEnd>> end = tieredBoundaryOf(epoch);
   if (!end) return Result<EpochEnd>(end.failure());
   if (*end) return Result<EpochEnd>(**end);

@@ -110,6 +110,8 @@ def test_a_copy_refuses_other_writers_and_lets_a_reader_wait():
             assert produced(client.receive())[1] == NOT_ENOUGH_REPLICAS
             assert client.fetch("t", 0, 16)[0] == OFFSET_NOT_AVAILABLE
             assert client.epoch_end("t", 0)[2] > 16
+        early = Producer(target, "early").init()
+        assert early.add("t", [0]) == early.end(False) == early.add("t", [0]) == 0
         assert trim(target, "t", 5) == POLICY_VIOLATION
         assert "read-only" in target.mq("topic", "alter", "t", "--partitions", "2", check=False).stderr
         assert "Delete the link old" in target.mq("cluster", "finalize", "cluster.version=2", "--downgrade", check=False).stderr

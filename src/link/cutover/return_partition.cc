@@ -7,6 +7,7 @@
 #include "link/cutover/log_reader.h"
 #include "link/cutover/pending.h"
 #include "link/cutover/source_requests.h"
+#include "link/returning_producer.h"
 #include "record/builder.h"
 #include "wire/produce_request.h"
 #include "wire/produce_response.h"
@@ -15,12 +16,6 @@ namespace mq::link {
 namespace {
 
 constexpr CallOptions kProduceByName{.versionMax = 11, .timeout = 20s};
-
-// Above the ids that clusters issue, and exact in JSON.
-ProducerId returningProducer(const TopicId& topic) {
-  constexpr int64_t kFirst = int64_t{3} << 51, kMask = (int64_t{1} << 51) - 1;
-  return ProducerId(kFirst | (loadBigEndian<int64_t>(topic.bytes.data() + 8) & kMask));
-}
 
 std::optional<Bytes> viewOfText(const std::optional<std::string>& text) {
   return text ? std::optional(asBytes(*text)) : std::nullopt;

@@ -122,7 +122,10 @@ Fences Cutover::fences() const {
 LinkChange Cutover::change(LinkChange::Kind kind) const {
   LinkChange linkChange{.kind = kind, .link = {.name = request.link}, .time = context.shard().wallNow()};
   for (const CutoverTopic& topic : topics)
-    linkChange.topics.push_back({.name = topic.name(), .id = topic.topic->id, .sourceId = topic.linked->sourceId});
+    linkChange.topics.push_back({.name = topic.name(),
+                                 .id = topic.topic->id,
+                                 .sourceId = topic.linked->sourceId,
+                                 .fence = topic.linked->fence});
   return linkChange;
 }
 
