@@ -40,7 +40,7 @@ orders          0       600  equal
 orders          1       400  equal
 ```
 
-The link keeps copying new topics and partitions, effective topic settings, ACLs, quotas and group offsets. It never deletes a topic, and never takes over one that exists. Topics get mq's default replication factor. No request reveals SCRAM credentials, so create the users that *mq link status* lists with *mq user add*. *--rate* limits the load on the source.
+The link keeps copying new topics and partitions, effective topic settings, ACLs, quotas and group offsets. It never deletes a topic, and never takes over one that exists. Topics get mq's default replication factor. No request reveals SCRAM credentials, so create the users that *mq link status* lists with *mq user add*. An ACL that is revoked at the source stays on mq. *--rate* limits the copying, but not *mq link verify*, which reads the source once more.
 
 The console shows the lag too, as do the metrics *mq_link_lag_records* and *mq_link_lag_seconds*.
 
@@ -56,7 +56,7 @@ LINK  GROUP    STATE  AT SOURCE  WAITS FOR
 old   billing  moved  ...
 ```
 
-An application that reads and writes in transactions, such as Kafka Streams, moves with its output: stop it, promote its output and internal topics, and start it on mq.
+Consumers that assign their own partitions are not held back: stop them, and wait until *mq group lag* shows their last offsets on mq. An application that reads and writes in transactions, such as Kafka Streams, moves with its output: stop it, promote its output and internal topics, and start it on mq.
 
 # PROMOTE THE TOPICS
 
@@ -86,11 +86,11 @@ The fence does not stop super users. The link keeps watching the source, and *mq
 
 Under *allow.everyone.if.no.acl.found*, a topic's first ACL would lock out its readers, so the fence also allows everything else on such a topic. If the source hides that setting, the command asks for *--allow-everyone*.
 
-When you no longer need the way back, run *mq link delete old*. The topics stay.
+When all topics are promoted, all groups have moved and you no longer need the way back, run *mq link delete old*. The topics stay, and so does the fence at the source.
 
 # THE WAY BACK
 
-Before a promotion the source is unchanged: delete the link and the copies. Groups that have moved take their offsets along with *mq group export* and *mq group import*.
+Before a promotion the source is unchanged. Stop the clients on mq, and take the offsets of moved groups back with *mq group export* and *mq group import*. Then delete the link and the copies.
 
 After a promotion, stop the clients of the topics on both sides, and return the topics. Start the clients with the source's address when the command has ended.
 
@@ -102,12 +102,13 @@ orders          1  400         400  returned
 mq: the source has the offsets of 1 group
 ```
 
-The command makes the topics read-only, lifts the fence, produces the committed records since the promotion, and commits the groups' offsets. If it is interrupted, repeat it; no record is written twice. *--cancel* makes the topics writable on mq again.
+The command makes the topics read-only, lifts the fence, produces the committed records since the promotion, and commits the groups' offsets. If it is interrupted, repeat it; no record is written twice. *--cancel* makes the topics writable on mq again. To migrate a returned topic again, delete it on mq; the link then copies it anew.
 
 - Kafka assigns the offsets, so they shift where mq has transaction markers, aborted records or gaps. Group offsets are translated exactly. Offsets that are stored elsewhere are not: delete the local state of a Streams application.
 - A topic with LogAppendTime gets new timestamps.
 - The command refuses if Kafka has records of its own beyond the promoted end, because Kafka cannot truncate them.
 - Return a compacted topic within its *delete.retention.ms*. Later, mq may have removed tombstones that the source needs, so the command asks for *--force*.
+- Replicas compact at different times. If a new leader cannot tell which records were sent, the command stops. Move the leadership back, or send that partition again with *--force*.
 - New topics and partitions, settings, ACLs and the state of share groups do not go back.
 
 # A STANDBY CLUSTER
@@ -123,11 +124,14 @@ If the source is lost, run *mq link promote --all --force*. It aborts and lists 
 The link stops a topic if its copy can no longer be exact. *mq link status* shows the reason, and *mq explain* the offsets.
 
 *diverged*
-	The source has lost records that were copied, so mq may have the only copy. *mq link rewind* sets them aside and continues.
+	The source has lost records that were copied, so mq may have the only copy. *mq link rewind* sets them aside and continues. Reset the moved groups that had read them.
 	First stop the groups that have read them on mq, and reset their offsets, or they may skip the records that replace them.
 
-*gap*, *too-far-behind*
-	The source has deleted records or tombstones before they were copied. *mq link copy-anew* copies what it still has.
+*gap*
+	The source has deleted records before they were copied. *mq link copy-anew* copies what it still has.
+
+*too-far-behind*
+	The copy of a compacted topic took longer than its *delete.retention.ms*. Raise that at the source, and run *mq link copy-anew*.
 
 *topic-recreated*, *topic-deleted*
 	The source's topic is gone. Keep the copy with *mq link promote --force*, or delete it so that a new topic can be copied.

@@ -51,6 +51,7 @@ inline constexpr auto kMembers<JobRequest> = std::array{
     member<&JobRequest::kind>("kind"),
     member<&JobRequest::from>("from"),
     member<&JobRequest::run>("run"),
+    member<&JobRequest::mayResend>("may_resend"),
     member<&JobRequest::offsets>("offsets"),
 };
 template <>
@@ -261,7 +262,9 @@ constexpr Field kLinkReturnArguments[] = {
     kCutoverLink,
     optional("as_producer", boolean(), "Produce the records even if the source could copy them.", "false"),
     optional("force", boolean(),
-             "Accept missing tombstones, and set late writes aside. With `cancel`: do not fence the source.", "false"),
+             "Accept missing tombstones and records that are sent twice, and set late writes aside. With `cancel`: do "
+             "not fence the source.",
+             "false"),
     optional("cancel", boolean(), "End an unfinished return, and make the topics writable again.", "false"),
     kCutoverCursor,
     kDryRunArgument,

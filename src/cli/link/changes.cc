@@ -58,6 +58,16 @@ int runLinkCreate(const Arguments& arguments) {
   return plan.at("refusals").empty() ? exitDone : exitFailed;
 }
 
+std::string unfinishedMigration(LinkClient& links, const std::string& name) {
+  const auto countOthers = [&](std::string_view verb, std::string_view state) {
+    const auto isOther = [&](const OutputJson& item) { return textIn(item, "state") != state; };
+    return static_cast<uint64_t>(std::ranges::count_if(links.items(verb, {{"link", name}}), isOther));
+  };
+  const uint64_t topics = countOthers("topics", "promoted"), groups = countOthers("groups", "moved");
+  if (topics + groups == 0) return "";
+  return fmt::format(" The source still runs {} and {}.", counted(topics, "topic"), counted(groups, "group"));
+}
+
 int runLinkDelete(const Arguments& arguments) {
   LinkClient links(arguments);
   const std::string& name = arguments.positionals().front();
@@ -66,7 +76,9 @@ int runLinkDelete(const Arguments& arguments) {
   const std::string kept =
       counted(result.at("topics").size(), "topic stays and is", "topics stay and are") + " writable";
   if (!arguments.has("dry-run")) {
-    confirm(arguments, fmt::format("Delete the link {}? {}, without a way back.", name, kept));
+    if (!arguments.has("yes"))
+      confirm(arguments, fmt::format("Delete the link {}? {}, without a way back.{}", name, kept,
+                                     unfinishedMigration(links, name)));
     request["dry_run"] = false;
     result = links.call("delete", request);
   }

@@ -147,6 +147,8 @@ std::string forcedLosses(const OutputJson& report) {
     lost += partition.at("lost").get<uint64_t>();
     ageMs = std::max(ageMs, partition.at("contact_age_ms").get<uint64_t>());
   }
+  if (unknown == report.at("partitions").size() && aborted == 0)
+    return "an unknown number of records. The leaders log each aborted transaction as link-transaction-aborted";
   return fmt::format("at least {}, {}, and what the source accepted after the last contact, {}",
                      counted(lost, "record"), counted(aborted, "open transaction"),
                      unknown > 0 ? "whose time is unknown" : "up to " + humanDuration(ageMs) + " ago");
@@ -253,8 +255,8 @@ std::vector<Command> linkCutoverCommands() {
            {kAllLinkedTopics,
             {.name = "as-producer", .help = "treat the source as Kafka"},
             {.name = "force",
-             .help =
-                 "accept that tombstones may be missing, and have a source that is not Kafka set late writes aside"},
+             .help = "accept missing tombstones and records that are sent twice, and have a source that is not Kafka "
+                     "set late writes aside"},
             {.name = "cancel",
              .help = "make returning topics writable again, and fence the source unless --force is given"},
             kDryRun}),

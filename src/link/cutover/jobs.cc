@@ -13,7 +13,8 @@ constexpr Duration kJobPollWait = 2s, kJobLifetime = 30s;
 
 bool servesRequest(const CutoverJob& job, const JobRequest& request) {
   const JobRequest& own = job.request;
-  return own.leaderEpoch == request.leaderEpoch && own.kind == request.kind && own.offsets == request.offsets &&
+  return own.leaderEpoch == request.leaderEpoch && own.kind == request.kind && own.mayResend == request.mayResend &&
+         own.offsets == request.offsets &&
          (own.run == request.run || (!job.progress.isDone && own.from <= request.from));
 }
 

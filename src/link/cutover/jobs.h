@@ -29,6 +29,7 @@ struct JobRequest {
   JobKind kind = JobKind::verify;
   Offset from{0};
   int64_t run = 0;                   // a finished job is repeated for another run
+  bool mayResend = false;            // all records, if it is unknown which of them were sent
   std::vector<Offset> offsets = {};  // to translate, ascending
 };
 

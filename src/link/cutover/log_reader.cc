@@ -43,7 +43,7 @@ Result<void> decodeRecords(record::BatchView batch, record::Workspace& workspace
     if (stored.offset < into.next) continue;
     into.entries.push_back({stored.offset, stored.timestamp, ownedText(stored.key), ownedText(stored.value),
                             std::string(asText(stored.headers.encoded())), stored.headers.size(), batch.codec(),
-                            batch.isControl()});
+                            batch.isControl(), batch.producerId()});
     into.bytes += into.entries.back().sizeBytes();
   }
   return records->ok() ? Result<void>() : Result<void>(Failure(kDifferent, std::string(records->problem())));

@@ -16,6 +16,7 @@ struct LogEntry {
   int32_t headerCount = 0;
   record::Codec codec = record::Codec::none;
   bool isMarker = false;
+  ProducerId producer = kNoProducer;
 
   size_t sizeBytes() const {
     return sizeof(LogEntry) + (key ? key->size() : 0) + (value ? value->size() : 0) + headers.size();
@@ -39,6 +40,10 @@ class LogReader {
 
   // Fetches once, unless entries are left. It skips deleted records, and fails if many fetches in a row bring nothing.
   Co<Result<void>> fill();
+  void seek(Offset offset) {
+    next_ = offset;
+    entries_.clear();
+  }
   std::deque<LogEntry>& entries() { return entries_; }
   Offset next() const { return next_; }  // of the next fetch
   // What was readable at the last fetch.

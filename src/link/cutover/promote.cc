@@ -1,6 +1,7 @@
 // Makes copies writable: after a fence, a drain and a verification, or by force.
 #include "base/wording.h"
 #include "link/cutover/steps.h"
+#include "link/selection.h"
 
 namespace mq::link {
 namespace {
@@ -113,6 +114,23 @@ StepResult listPromoted(Cutover& cutover) {
   co_return Result<void>();
 }
 
+StepResult warnOfUnlinked(Cutover& cutover) {
+  const auto source = co_await cutover.source->metadata(std::nullopt);
+  const metadata::Link* link = cutover.context.image().links().byName.find(cutover.request.link);
+  if (!source || link == nullptr) {
+    cutover.report.warnings.emplace_back("It is unknown whether the source has topics that are not linked yet.");
+    co_return Result<void>();
+  }
+  const Result<Selection> selection = Selection::of(*link);
+  if (!selection) co_return selection.failure();
+  for (const auto& topic : source->topics) {
+    const std::string name = topic.name.value_or("");
+    if (!topic.isInternal && selection->hasTopic(name) && !std::ranges::binary_search(cutover.request.topics, name))
+      cutover.report.warnings.push_back(fmt::format("The topic {} is not linked, so it stays at the source.", name));
+  }
+  co_return Result<void>();
+}
+
 constexpr LinkedState kReturnStates[] = {LinkedState::returning, LinkedState::returned};
 constexpr LinkedState kPromotedState[] = {LinkedState::promoted};
 constexpr CutoverStep kRefusalSteps[] = {{"check", requireFollowing}};
@@ -137,6 +155,7 @@ Co<Result<CutoverReport>> promoteTopics(CutoverCaller caller, CutoverRequest req
   std::span<const CutoverStep> steps = kPromotionSteps;
   if (request.isDryRun) steps = steps.first(kStepsBeforeFence);
   if (request.isForced) steps = kForcedSteps;
+  const bool expectsAll = request.topics.empty() && !request.isForced;
   Cutover cutover(caller, std::move(request));
   if (auto opened = cutover.open(); !opened) co_return opened.failure();
   Result<void> outcome = co_await cutover.run(kReturnStates, kRefusalSteps);
@@ -147,6 +166,7 @@ Co<Result<CutoverReport>> promoteTopics(CutoverCaller caller, CutoverRequest req
     if (!isPending(outcome.errorCode())) outcome = failure(kRefused, "{} {}", outcome.failure().message, note);
   }
   if (outcome) outcome = co_await cutover.run(kPromotedState, kListingSteps);
+  if (outcome && expectsAll) outcome = co_await warnOfUnlinked(cutover);
   co_return cutover.finish(outcome);
 }
 

@@ -20,7 +20,7 @@ StepResult chooseMethod(Cutover& cutover) {
   co_return Result<void>();
 }
 
-StepResult readGroups(Cutover& cutover) {
+StepResult readGroups(Cutover& cutover, std::vector<std::string> topics) {
   cutover.groups.clear();
   const metadata::TopicRef offsets = cutover.context.image().topic(coordinator::kOffsetsTopic);
   if (offsets == nullptr) co_return Result<void>();
@@ -28,7 +28,7 @@ StepResult readGroups(Cutover& cutover) {
   for (const auto& partition : offsets->partitions) coordinators.insert(partition->leader);
   if (coordinators.contains(kNoNode)) co_return failure(kPending, "Some groups have no coordinator.");
   for (const NodeId broker : coordinators) {
-    auto groups = co_await cutover.peers.groups(broker, cutover.names());
+    auto groups = co_await cutover.peers.groups(broker, topics);
     if (!groups) co_return groups.failure();
     std::ranges::move(*groups, std::back_inserter(cutover.groups));
   }
@@ -39,7 +39,7 @@ StepResult readGroups(Cutover& cutover) {
 }
 
 StepResult requireEmptyGroups(Cutover& cutover) {
-  if (auto read = co_await readGroups(cutover); !read) co_return read;
+  if (auto read = co_await readGroups(cutover, cutover.names()); !read) co_return read;
   for (const GroupPositions& group : cutover.groups) {
     if (!group.hasMembers) continue;
     std::string message = fmt::format("The group {} has members in this cluster. Stop them.", quoteShort(group.group));
@@ -63,16 +63,29 @@ StepResult checkTombstones(Cutover& cutover) {
   co_return Result<void>();
 }
 
+bool maySetAside(const Cutover& cutover, const CutoverTopic& topic) {
+  return !cutover.request.asProducer && (cutover.request.isForced || topic.linked->wasForced);
+}
+
+void warnOfDeleted(Cutover& cutover, const std::vector<JobRequest>& jobs, const std::vector<JobProgress>& progress) {
+  for (size_t i = 0; i < jobs.size(); ++i)
+    if (progress[i].offsetsDeleted > 0)
+      cutover.report.warnings.push_back(
+          fmt::format("The offsets {} to {} of {}-{} were deleted here, so the source does not get them.", jobs[i].from,
+                      jobs[i].from + progress[i].offsetsDeleted - 1, jobs[i].topic, jobs[i].partition));
+}
+
 StepResult checkSourceEnds(Cutover& cutover) {
   std::vector<JobRequest> jobs = cutover.jobs(JobKind::checkReturn);
   if (!cutover.request.asProducer) {
     if (auto able = co_await askSourceToFollow(cutover, FollowStage::check); !able) co_return able;
     std::set<std::string> settingAside;
     for (const CutoverTopic& topic : cutover.topics)
-      if (cutover.request.isForced || topic.linked->wasForced) settingAside.insert(topic.name());
+      if (maySetAside(cutover, topic)) settingAside.insert(topic.name());
     std::erase_if(jobs, [&](const JobRequest& job) { return settingAside.contains(job.topic); });
   }
-  const std::vector<JobProgress> progress = co_await cutover.poll(std::move(jobs));
+  const std::vector<JobProgress> progress = co_await cutover.poll(jobs);
+  if (cutover.request.isDryRun) warnOfDeleted(cutover, jobs, progress);
   co_return cutover.outcomeOf(progress);
 }
 
@@ -89,13 +102,18 @@ StepResult settle(Cutover& cutover) {
   co_return Result<void>();
 }
 
+StepResult checkStoredFences(Cutover& cutover, bool isFenced) {
+  SourceLeaders leaders = cutover.leaders;
+  std::erase_if(leaders,
+                [fences = cutover.fences()](const auto& leader) { return !fences.contains(leader.first.topic); });
+  return checkFences(*cutover.source, std::move(leaders), isFenced);
+}
+
 StepResult liftFences(Cutover& cutover) {
   const Fences fences = cutover.fences();
   if (fences.empty()) co_return Result<void>();
   if (auto deleted = co_await deleteFences(*cutover.source, fences); !deleted) co_return deleted;
-  SourceLeaders leaders = cutover.leaders;
-  std::erase_if(leaders, [&](const auto& leader) { return !fences.contains(leader.first.topic); });
-  co_return co_await checkFences(*cutover.source, std::move(leaders), false);
+  co_return co_await checkStoredFences(cutover, false);
 }
 
 StepResult forgetFences(Cutover& cutover) {
@@ -120,11 +138,8 @@ StepResult produceToSource(Cutover& cutover) {
     size_t next = 0;
     for (auto& offset : translations[name]) offset.second = progress[i].translated.at(next++);
     cutover.rows[name].sourceEnd = progress[i].reached;
-    if (progress[i].offsetsDeleted > 0)
-      cutover.report.warnings.push_back(
-          fmt::format("The offsets {} to {} of {} were deleted here, so the source did not get them.", jobs[i].from,
-                      jobs[i].from + progress[i].offsetsDeleted - 1, name));
   }
+  warnOfDeleted(cutover, jobs, progress);
   for (GroupPositions& group : cutover.groups)
     for (GroupPosition& position : group.positions)
       position.offset = translations[{position.topic, position.partition}].at(position.offset);
@@ -136,6 +151,21 @@ StepResult sendRecords(Cutover& cutover) {
     if (auto copied = co_await askSourceToFollow(cutover, FollowStage::copy); !copied) co_return copied;
   if (auto lifted = co_await liftFences(cutover); !lifted || !cutover.request.asProducer) co_return lifted;
   co_return co_await produceToSource(cutover);
+}
+
+// Other records have taken the offsets of those that the source has set aside, so no group may stay beyond them.
+StepResult capGroups(Cutover& cutover) {
+  std::map<std::string, const CutoverTopic*> truncated;
+  for (const CutoverTopic& topic : cutover.topics)
+    if (maySetAside(cutover, topic)) truncated[topic.name()] = &topic;
+  for (GroupPositions& group : cutover.groups)
+    for (GroupPosition& position : group.positions)
+      if (truncated.contains(position.topic)) position.cap = truncated[position.topic]->promotedEnd(position.partition);
+  if (!truncated.empty())
+    cutover.report.warnings.emplace_back(
+        "Groups that the link never copied keep their offsets at the source. Reset those that had read records which "
+        "were set aside.");
+  co_return Result<void>();
 }
 
 // The offsets of a group that has not moved are a copy, which may be out of date.
@@ -157,16 +187,36 @@ StepResult sendGroups(Cutover& cutover) {
 
 StepResult finishReturn(Cutover& cutover) { return cutover.commit(cutover.change(LinkChange::Kind::finishReturn)); }
 
+// The link copies a group again once the last of its promoted topics has returned. First the source gets what the group
+// has consumed here of topics that were never promoted.
+StepResult reclaimGroups(Cutover& cutover) {
+  const metadata::ImageRef image = cutover.context.feed().image();
+  std::map<std::string, metadata::LinkedTopicRef> linked;
+  std::vector<std::string> names;
+  for (const auto& [id, topic] : image->links().topics)
+    if (topic->link == cutover.request.link) linked[names.emplace_back(image->topic(id)->name)] = topic;
+  if (auto read = co_await readGroups(cutover, std::move(names)); !read) co_return read;
+  LinkChange reclaim{.kind = LinkChange::Kind::reclaimGroups, .link = {.name = cutover.request.link}};
+  for (GroupPositions& group : cutover.groups) {
+    const auto isReturned = [&](const GroupPosition& at) {
+      return linked.at(at.topic)->state == LinkedState::returned;
+    };
+    const auto isCopy = [&](const GroupPosition& at) { return linked.at(at.topic)->isCopy(); };
+    if (group.hasMembers || !image->links().hasMoved(cutover.request.link, group.group)) continue;
+    if (std::erase_if(group.positions, isReturned) == 0 || !std::ranges::all_of(group.positions, isCopy)) continue;
+    if (!group.positions.empty())
+      if (auto sent = co_await commitAtSource(*cutover.source, group, false); !sent) co_return sent;
+    reclaim.groups.push_back(group.group);
+  }
+  co_return co_await cutover.commit(std::move(reclaim));
+}
+
 // The source becomes writable only now that no call can make it truncate again. This cluster then follows it.
 StepResult becomeStandby(Cutover& cutover) {
   if (cutover.request.asProducer) co_return Result<void>();
   if (auto writable = co_await askSourceToFollow(cutover, FollowStage::finish); !writable || cutover.topics.empty())
     co_return writable;
   if (auto located = co_await locateAtSource(cutover); !located) co_return located;
-  if (auto read = co_await readGroups(cutover); !read) co_return read;
-  LinkChange reclaim{.kind = LinkChange::Kind::reclaimGroups, .link = {.name = cutover.request.link}};
-  for (const GroupPositions& group : cutover.groups) reclaim.groups.push_back(group.group);
-  if (auto reclaimed = co_await cutover.commit(std::move(reclaim)); !reclaimed) co_return reclaimed;
   LinkChange follow = cutover.change(LinkChange::Kind::follow);
   auto topic = follow.topics.begin();
   for (const auto& [name, leader] : cutover.leaders) {
@@ -177,8 +227,11 @@ StepResult becomeStandby(Cutover& cutover) {
 }
 
 StepResult cancelReturn(Cutover& cutover) {
-  if (!cutover.request.isForced)
+  if (!cutover.request.isForced && !cutover.fences().empty()) {
+    if (auto located = co_await locateAtSource(cutover); !located) co_return located;
     if (auto fenced = co_await createFences(*cutover.source, cutover.fences()); !fenced) co_return fenced;
+    if (auto shown = co_await checkStoredFences(cutover, true); !shown) co_return shown;
+  }
   co_return co_await cutover.commit(cutover.change(LinkChange::Kind::resume), "CancelLinkReturn");
 }
 
@@ -206,11 +259,14 @@ constexpr CutoverStep kBeginSteps[] = {
     {"check", checkSourceEnds}, {"check", requireEmptyGroups}, {"check", beginReturn},
 };
 constexpr CutoverStep kSendSteps[] = {
-    {"drain", chooseMethod}, {"drain", locateAtSource}, {"drain", settle},        {"drain", requireEmptyGroups},
-    {"copy", sendRecords},   {"groups", sendGroups},    {"switch", finishReturn},
+    {"drain", chooseMethod}, {"drain", locateAtSource}, {"drain", settle},      {"drain", requireEmptyGroups},
+    {"copy", sendRecords},   {"groups", capGroups},     {"groups", sendGroups}, {"switch", finishReturn},
 };
-constexpr CutoverStep kEndSteps[] = {
-    {"switch", forgetFences}, {"switch", chooseMethod}, {"switch", locateAtSource}, {"switch", becomeStandby}};
+constexpr CutoverStep kEndSteps[] = {{"switch", forgetFences},
+                                     {"groups", reclaimGroups},
+                                     {"switch", chooseMethod},
+                                     {"switch", locateAtSource},
+                                     {"switch", becomeStandby}};
 
 StepResult runReturn(Cutover& cutover) {
   const CutoverRequest& request = cutover.request;

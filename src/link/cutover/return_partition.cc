@@ -33,7 +33,17 @@ class PartitionReturn {
       if (offset <= next_) job_.progress.translated.push_back(offset);
     if (auto read = co_await readLocal(); !read) co_return read;
     job_.progress.offsetsDeleted = std::max<int64_t>(0, local_.start() - job_.request.from);
+    const size_t untranslated = job_.progress.translated.size();
     if (auto matched = co_await matchSource(); !matched) co_return matched;
+    if (!isAligned_) {
+      if (!job_.request.mayResend)
+        co_return failure(kRefused,
+                          "{} was partly returned from a log that was compacted or trimmed differently. Make the "
+                          "earlier leader lead again, or send all records again with --force.",
+                          job_.name());
+      local_.seek(job_.request.from);
+      job_.progress.translated.resize(untranslated);
+    }
     while (job_.request.kind == JobKind::sendBack) {
       if (auto read = co_await readLocal(); !read) co_return read;
       if (local_.entries().empty()) break;
@@ -60,6 +70,10 @@ class PartitionReturn {
     while (translated.size() < asked.size() && asked[translated.size()] <= local_.entries().front().offset)
       translated.push_back(next_);
     local_.entries().pop_front();
+    countRecord();
+  }
+
+  void countRecord() {
     sequence_ = record::sequenceAfter(sequence_, 1);
     ++next_;
   }
@@ -97,8 +111,13 @@ class PartitionReturn {
       if (!isPresent) return false;
       ++next_;
     } else {
-      if (local_.entries().empty() || (isPresent && !there.hasContentOf(local_.entries().front()))) return false;
-      advance();
+      if (there.producer != returningProducer(job_.topicId)) return false;
+      isAligned_ =
+          isAligned_ && !local_.entries().empty() && (!isPresent || there.hasContentOf(local_.entries().front()));
+      if (isAligned_)
+        advance();
+      else
+        countRecord();
     }
     if (isPresent) source.pop_front();
     return true;
@@ -165,6 +184,7 @@ class PartitionReturn {
   LogReader local_;
   Offset next_;  // at the source
   int32_t sequence_ = 0;
+  bool isAligned_ = true;  // what was sent so far is the beginning of the local records
   size_t batchBytes_ = 900_KiB;
 };
 

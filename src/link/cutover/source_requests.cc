@@ -109,11 +109,12 @@ Co<Result<void>> commitAtSource(Source& source, GroupPositions group, bool mayRe
   request.groupId = group.group;
   for (const GroupPosition& position : group.positions) {
     const auto there = committed->find({position.topic, position.partition});
-    if (there != committed->end() && (mayRewind ? there->second == position.offset : there->second >= position.offset))
-      continue;
+    const Offset before = there != committed->end() ? there->second : Offset(-1);
+    const Offset after = mayRewind ? position.offset : std::max(position.offset, std::min(before, position.cap));
+    if (after == before) continue;
     lastTopicEntry(request.topics, position.topic)
         .partitions.push_back({.partitionIndex = position.partition,
-                               .committedOffset = position.offset.value(),
+                               .committedOffset = after.value(),
                                .committedMetadata = position.metadata});
   }
   if (request.topics.empty()) co_return Result<void>();

@@ -28,6 +28,7 @@ struct GroupPosition {
   int32_t partition = 0;
   Offset offset{-1};
   std::string metadata;
+  Offset cap{INT64_MAX};  // an offset above it at the source is lowered to it
 };
 struct GroupPositions {
   std::string group;

@@ -159,7 +159,7 @@ std::vector<JobRequest> Cutover::jobs(JobKind kind) const {
     for (int32_t index = 0; index < topic.topic->partitionCount(); ++index) {
       const Offset from = kind == JobKind::verify ? topic.verifiedEnd(index) : topic.promotedEnd(index);
       all.push_back({topic.name(), index, topic.topic->partition(index)->leaderEpoch, kind,
-                     request.isFull ? Offset(0) : from, report.cursor});
+                     request.isFull ? Offset(0) : from, report.cursor, request.isForced});
     }
   }
   return all;

@@ -36,6 +36,13 @@ StepResult runVerification(Cutover& cutover, std::vector<JobRequest> jobs, OnDif
 }
 
 StepResult reportDifferences(Cutover& cutover) {
+  std::erase_if(cutover.topics, [&](const CutoverTopic& topic) {
+    const metadata::StopReason reason = topic.linked->reason;
+    if (reason == metadata::StopReason::none || reason == metadata::StopReason::paused) return false;
+    for (int32_t index = 0; index < topic.topic->partitionCount(); ++index)
+      cutover.rows[{topic.name(), index}].difference = fmt::format("The topic has stopped ({}).", toString(reason));
+    return true;
+  });
   return runVerification(cutover, cutover.jobs(JobKind::verify), OnDifference::report);
 }
 
