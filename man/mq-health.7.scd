@@ -87,7 +87,7 @@ _link-failing_
 	a link cannot reach its source, log in, read or append. It retries, and continues by itself
 
 _link-incomplete_
-	a warning: a topic is paused, a promotion or return is unfinished, the link's login lacks a permission, or the source of promoted topics is gone
+	a warning: a topic is paused or left out, a promotion or return is unfinished, the link's login lacks a permission, or the source of promoted topics does not respond. Exclude a topic that you do not want. Delete the link only when its source is retired for good
 
 _link-lagging_
 	a warning: a linked partition is over 10 minutes behind and is not catching up

@@ -89,7 +89,7 @@ constexpr ConditionRow kConditionRows[] = {
     {.name = "plugin-failing", .summary = "calls into a plugin fail", .isProblem = false},
     {.name = "link-incomplete",
      .summary = "a migration waits for an operator",
-     .advice = "run the named command, or grant the named permission at the source",
+     .advice = "run mq link status for the details",
      .isProblem = false,
      .isClusterWide = true,
      .next = "mq link status"},

@@ -96,7 +96,7 @@ link::Progress LinkedTopicView::progress() const {
 }
 
 std::optional<link::Concern> LinkedTopicView::concern() const {
-  std::optional<link::Concern> worst = link::concernOf(topic->name, *linked);
+  std::optional<link::Concern> worst = ownConcern;
   for (const LinkedPartitionView& partition : partitions) {
     if (!partition.concern || (worst && worst->id <= partition.concern->id)) continue;
     worst = partition.concern;
@@ -116,6 +116,7 @@ std::vector<LinkedTopicView> topicsOfLink(const metadata::Image& image, const st
 Co<void> surveyLinkedTopics(Call& call, std::span<LinkedTopicView> topics, std::set<NodeId>& unavailable) {
   if (topics.empty()) co_return;
   for (LinkedTopicView& view : topics) {
+    view.ownConcern = link::concernOf(view.topic->name, *view.linked, call.context.image().links());
     std::optional<link::Concern> silent;
     if (view.linked->isCopy())
       silent = link::Concern{admin::ConditionId::linkFailing, "no leader in this cluster has reported", "mq doctor"};

@@ -27,7 +27,9 @@ struct LinkedPartitionView {
 struct LinkedTopicView {
   metadata::TopicRef topic;
   metadata::LinkedTopicRef linked;
-  std::vector<LinkedPartitionView> partitions = {};  // surveyLinkedTopics() fills it
+  // surveyLinkedTopics() fills these.
+  std::optional<link::Concern> ownConcern = {};
+  std::vector<LinkedPartitionView> partitions = {};
 
   link::Progress progress() const;
   std::optional<link::Concern> concern() const;  // the most serious one

@@ -11,7 +11,7 @@ namespace {
 void reportLinkedTopics(const metadata::Image& image, ConditionReport& report) {
   for (const auto& [id, linked] : image.links().topics) {
     const metadata::TopicRef topic = image.topic(id);
-    if (const auto concern = topic ? link::concernOf(topic->name, *linked) : std::nullopt)
+    if (const auto concern = topic ? link::concernOf(topic->name, *linked, image.links()) : std::nullopt)
       report.add(concern->id, ConditionItem{concern->toString(), topic->name});
   }
 }
@@ -34,12 +34,29 @@ void reportLinkedPartitions(const link::Copier& copier, const metadata::LinkStat
   }
 }
 
+// No copier reports a partition that has no leader, or whose leader has yet to truncate it.
+void addUnledCopies(const metadata::Image& image, NodeId node, std::vector<link::PartitionStatus>& into) {
+  NodeId firstLive = node;
+  for (const auto& [id, broker] : image.brokers())
+    if (!broker->fenced) firstLive = std::min(firstLive, id);
+  for (const auto& [id, linked] : image.links().topics) {
+    const metadata::TopicRef topic = image.topic(id);
+    for (int32_t index = 0; topic && index < std::ssize(linked->partitions); ++index) {
+      const NodeId leader = topic->partition(index)->leader;
+      const bool truncates =
+          std::ranges::count(linked->partition(index)->truncations, node, &metadata::Truncation::node) > 0;
+      if (leader == kNoNode ? node == firstLive : leader == node && truncates)
+        into.push_back({.id = {id, index}, .name = {topic->name, index}});
+    }
+  }
+}
+
 // Returns the number of copies whose lag is unknown.
-int64_t measureLinks(const link::Copier& copier, const metadata::LinkState& links, metrics::Detail detail,
-                     metrics::Values<metrics::LinkMetrics>& into) {
+int64_t measureLinks(const std::vector<link::PartitionStatus>& partitions, const metadata::LinkState& links,
+                     metrics::Detail detail, metrics::Values<metrics::LinkMetrics>& into) {
   std::map<metrics::Labels, link::Progress> sums;
   int64_t unknown = 0;
-  for (const link::PartitionStatus& status : copier.status()) {
+  for (const link::PartitionStatus& status : partitions) {
     if (const auto linked = links.topic(status.id.topic); !linked || !linked->isCopy()) continue;
     const int32_t partition = detail == metrics::Detail::partition ? status.name.partition : -1;
     sums[{status.name.topic, partition}].add(link::Progress::of(status));
@@ -58,13 +75,16 @@ int64_t measureLinks(const link::Copier& copier, const metadata::LinkState& link
 
 }  // namespace
 
-void showCopier(const Shard& shard, const link::Copier& copier, ShardBase& base) {
+void showCopier(const Shard& shard, NodeId node, const link::Copier& copier, ShardBase& base) {
   base.conditions.add([&shard, &copier, &base](ConditionReport& report) {
     if (shard.index() == 0) reportLinkedTopics(*base.feed.image(), report);
     reportLinkedPartitions(copier, base.feed.image()->links(), report);
   });
-  base.metrics.measureLinks = [&copier, &base](metrics::Detail detail, metrics::Values<metrics::LinkMetrics>& into) {
-    base.metrics.shard.linkUnknownLag.set(measureLinks(copier, base.feed.image()->links(), detail, into));
+  base.metrics.measureLinks = [&shard, node, &copier, &base](metrics::Detail detail,
+                                                             metrics::Values<metrics::LinkMetrics>& into) {
+    std::vector<link::PartitionStatus> partitions = copier.status();
+    if (shard.index() == 0) addUnledCopies(*base.feed.image(), node, partitions);
+    base.metrics.shard.linkUnknownLag.set(measureLinks(partitions, base.feed.image()->links(), detail, into));
     base.metrics.shard.linkCopiedBytes.value = copier.copiedBytes();
   };
 }

@@ -6,7 +6,7 @@
 
 namespace mq::broker {
 
-void showCopier(const Shard& shard, const link::Copier& copier, ShardBase& base);
+void showCopier(const Shard& shard, NodeId node, const link::Copier& copier, ShardBase& base);
 void showLinkSync(const link::Sync& sync, ShardBase& base);
 
 }  // namespace mq::broker

@@ -18,7 +18,7 @@ class LinkModule final : public Module {
       link::CopierOptions options{node_.id, node_.options.config, {shard, *node_.controller}, throttles};
       auto copier =
           std::make_unique<link::Copier>(shard, std::move(options), base.feed, *node_.partitions[shard.index()]);
-      showCopier(shard, *copier, base);
+      showCopier(shard, node_.id, *copier, base);
       return copier;
     };
     co_await node_.buildOnShards(node_.copiers, std::move(make));

@@ -17,35 +17,41 @@ std::string_view cureOfStop(metadata::StopReason reason) {
   using enum metadata::StopReason;
   switch (reason) {
     case diverged: return "link rewind";
-    case gap:
-    case tooFarBehind: return "link copy-anew";
-    case topicRecreated: return "topic delete";
+    case gap: return "link copy-anew";
+    case tooFarBehind:
+    case topicRecreated: return {};  // a command would lose records, so the operator must choose
     case topicDeleted: return "link promote --force";
     default: return "link resume";
   }
 }
 
 // After the cut-over, a source that is switched off is no fault.
-Concern sourceUnwatched(const std::string& link, const std::string& detail) {
-  return {admin::ConditionId::linkIncomplete, "the source cannot be watched after the promotion: " + detail,
-          "mq link delete " + link};
+Concern sourceUnwatched(const std::string& detail) {
+  return {admin::ConditionId::linkIncomplete, "the source cannot be watched after the promotion: " + detail};
 }
 
 }  // namespace
 
-std::optional<Concern> concernOf(const std::string& name, const metadata::LinkedTopic& topic) {
+std::optional<Concern> concernOf(const std::string& name, const metadata::LinkedTopic& topic,
+                                 const metadata::LinkState& links) {
   using enum admin::ConditionId;
   if (topic.state == metadata::LinkedState::stopped) {
-    const std::string next = commandOnTopic(cureOfStop(topic.reason), name);
+    const std::string_view cure = cureOfStop(topic.reason);
+    const std::string next = cure.empty() ? "mq help migration" : commandOnTopic(cure, name);
     if (topic.reason == metadata::StopReason::paused) return Concern{linkIncomplete, "the copy is paused", next};
     return Concern{linkStopped, fmt::format("{}: {}", metadata::toString(topic.reason), topic.detail), next};
   }
-  if (topic.state == metadata::LinkedState::returning)
+  const bool isFenced = topic.fence != metadata::SourceFence::none;
+  if (topic.state == metadata::LinkedState::returning || (topic.state == metadata::LinkedState::returned && isFenced))
     return Concern{linkIncomplete, "producers are refused until the return is finished",
                    commandOnTopic("link return", name)};
-  if (topic.isCopy() && topic.fence != metadata::SourceFence::none)
+  if (topic.isCopy() && isFenced)
     return Concern{linkIncomplete, "both clusters refuse producers until the promotion is finished",
                    commandOnTopic("link promote", name)};
+  // Only a return creates a link without patterns.
+  if (const metadata::Link* owner = links.byName.find(topic.link);
+      topic.isCopy() && owner != nullptr && owner->topics.empty())
+    return Concern{linkIncomplete, "producers are refused until mq link return has finished in the other cluster"};
   return std::nullopt;
 }
 
@@ -55,7 +61,7 @@ std::optional<Concern> concernOf(const PartitionStatus& status, const metadata::
     return Concern{linkLateWrites, fmt::format("only the source has its offsets {} to {}", status.lateWrites->first,
                                                status.lateWrites->end.value() - 1)};
   const bool isFailing = status.problem != Problem::none;
-  if (isFailing && topic.state == metadata::LinkedState::promoted) return sourceUnwatched(topic.link, status.detail);
+  if (isFailing && topic.state == metadata::LinkedState::promoted) return sourceUnwatched(status.detail);
   if (topic.state != metadata::LinkedState::following) return std::nullopt;
   if (isFailing) return Concern{linkFailing, status.detail};
   if (status.lagTime && *status.lagTime > kLagOfConcern && !Progress::of(status).timeLeftMs())
@@ -70,7 +76,7 @@ std::vector<Concern> concernsOf(const SyncStatus& status, const metadata::LinkSt
   const auto check = [&](const CopyStatus& copy, std::string_view what) {
     if (copy.problem == Problem::none) return;
     concerns.push_back(isPastCutover(links, status.link)
-                           ? sourceUnwatched(status.link, copy.detail)
+                           ? sourceUnwatched(copy.detail)
                            : Concern{linkFailing, fmt::format("{} are not copied: {}", what, copy.detail)});
   };
   check(status.offsets, "group offsets");
@@ -78,6 +84,9 @@ std::vector<Concern> concernsOf(const SyncStatus& status, const metadata::LinkSt
   check(*status.topics, "new topics and settings");
   if (const auto& rights = status.plan.missingRights; !rights.empty())
     concerns.push_back({linkIncomplete, "the login at the source lacks " + rights.front().toString()});
+  const auto& omitted = status.plan.notCopied;
+  if (const auto first = std::ranges::find(omitted, "topic", &NotCopied::kind); first != omitted.end())
+    concerns.push_back({linkIncomplete, fmt::format("the topic {} is not copied: {}", first->name, first->reason)});
   return concerns;
 }
 
