@@ -42,6 +42,10 @@ orders          1       400  equal
 
 The link keeps copying new topics and partitions, effective topic settings, ACLs, quotas and group offsets. It never deletes a topic, and never takes over one that exists. Topics get mq's default replication factor. No request reveals SCRAM credentials, so create the users that *mq link status* lists with *mq user add*. An ACL that is revoked at the source stays on mq. *--rate* limits the copying, but not *mq link verify*, which reads the source once more.
 
+- Change settings and quotas at the source, because the link overwrites them on mq. It stops copying ACLs and quotas once all topics are promoted. Remove an ACL or a quota in both clusters.
+- Throttles, tiering, *durability*, *min.insync.replicas* and share groups are not copied. Nor is an ACL that denies Write on one topic to every user, because a promotion uses that rule.
+- Create new topics at the source, and leave *auto.create.topics.enable* off on mq. A topic that is deleted only on mq is copied again, unless the link excludes it.
+
 The console shows the lag too, as do the metrics *mq_link_lag_records* and *mq_link_lag_seconds*.
 
 # MOVE THE CONSUMERS
@@ -56,7 +60,11 @@ LINK  GROUP    STATE  AT SOURCE  WAITS FOR
 old   billing  moved  ...
 ```
 
-Consumers that assign their own partitions are not held back: stop them, and wait until *mq group lag* shows their last offsets on mq. An application that reads and writes in transactions, such as Kafka Streams, moves with its output: stop it, promote its output and internal topics, and start it on mq.
+Consumers that assign their own partitions are not held back: stop them, and wait until *mq group lag* shows their last offsets on mq. A group also waits while it has an offset in a topic that mq lacks, and a new group waits while the source is unreachable. Limit *--groups* to the source's groups if mq has applications of its own.
+
+A consumer that assigns its own partitions never joins, so nothing holds it back. Stop it, and start it on mq when *mq group describe* shows its last offsets there. Its first commit on mq moves the group.
+
+An application that reads and writes in transactions, such as Kafka Streams, moves with its output: stop it, promote its output and internal topics, and start it on mq.
 
 # PROMOTE THE TOPICS
 

@@ -80,6 +80,9 @@ std::vector<Concern> concernsOf(const SyncStatus& status, const metadata::LinkSt
                            : Concern{linkFailing, fmt::format("{} are not copied: {}", what, copy.detail)});
   };
   check(status.offsets, "group offsets");
+  if (const auto& groups = status.movedButAtSource; !groups.empty())
+    concerns.push_back({linkIncomplete, fmt::format("group {} has moved here, but has members at the source; stop them",
+                                                    quoteShort(groups.front()))});
   if (!status.topics) return concerns;
   check(*status.topics, "new topics and settings");
   if (const auto& rights = status.plan.missingRights; !rights.empty())

@@ -29,6 +29,16 @@ bool capOffset(GroupOffset& committed, int64_t end) {
   return true;
 }
 
+bool isRunningState(std::string_view state) { return state != "Empty" && state != "Dead"; }
+
+// Whether the group has read records that only this cluster has. A return of its other topics links it again.
+bool isPastPromotion(const metadata::LinkedTopic& topic, int32_t index, const GroupOffset& committed) {
+  const metadata::LinkedPartition* partition = topic.partition(index);
+  if (topic.isCopy() || partition == nullptr || committed.offset <= partition->promotedEnd.value()) return false;
+  // A rewind before a forced promotion can leave a copied offset beyond the end.
+  return !topic.wasForced || committed.leaderEpoch >= partition->firstOwnEpoch.value();
+}
+
 bool hasOffset(const OffsetsByPartition& offsets, const OffsetsByPartition::value_type& entry) {
   const auto found = offsets.find(entry.first);
   return found != offsets.end() && found->second == entry.second;
@@ -60,6 +70,13 @@ std::vector<LinkedGroup> GroupSync::groups() const {
   return listed;
 }
 
+std::vector<std::string> GroupSync::movedButAtSource() const {
+  std::vector<std::string> found;
+  for (const auto& [group, state] : sourceStates_)
+    if (!holds(group) && !state.empty() && isRunningState(state)) found.push_back(group);
+  return found;
+}
+
 // --- the periodic copy
 
 Co<Result<void>> GroupSync::copyOffsets() {
@@ -88,7 +105,8 @@ Co<Result<void>> GroupSync::copyOffsets() {
 Co<Result<void>> GroupSync::copyFromBroker(int32_t broker, std::map<std::string, std::string>& states) {
   auto groups = co_await listSourceGroups(source_, broker);
   if (!groups) co_return groups.failure();
-  std::erase_if(*groups, [&](const SourceGroup& group) { return isShareGroup(group) || !holds(group.groupId); });
+  std::erase_if(*groups,
+                [&](const SourceGroup& group) { return isShareGroup(group) || !selection_.hasGroup(group.groupId); });
   if (groups->empty()) co_return Result<void>();
   const auto offsetsTopic = co_await context_.offsetsTopic();
   if (!offsetsTopic) co_return offsetsTopic.failure();
@@ -97,6 +115,7 @@ Co<Result<void>> GroupSync::copyFromBroker(int32_t broker, std::map<std::string,
   for (const SourceGroup& group : *groups) {
     if (!coordinatesGroup(context_, group.groupId)) continue;
     states[group.groupId] = group.groupState;
+    if (!holds(group.groupId)) continue;
     const Result<void> copied = co_await copyGroup(broker, group.groupId);
     if (problemOf(copied.errorCode()) == Problem::unreachable) co_return copied;
     if (outcome) outcome = copied;
@@ -116,10 +135,26 @@ Co<Result<void>> GroupSync::copyGroup(int32_t coordinator, std::string group) {
     return hasOffset(local->offsets, entry) || (topic != nullptr && topic->wasForced);
   });
   (void)co_await fitToCopy(*offsets);  // the next round copies the rest
+  std::set<std::string> stopped;       // no leader would notice that such a topic was created again
+  for (const auto& entry : *offsets) {
+    const metadata::LinkedTopicRef topic = topicOfLink(context_.image(), link_, entry.first.topic);
+    if (topic != nullptr && topic->state == metadata::LinkedState::stopped) stopped.insert(entry.first.topic);
+  }
+  if (!stopped.empty()) {
+    const Result<void> checked = co_await checkSourceTopics(stopped);
+    if (!checked) std::erase_if(*offsets, [&](const auto& entry) { return stopped.contains(entry.first.topic); });
+  }
   // A move may have written newer offsets meanwhile.
   const auto move = moves_.find(group);
   if (move != moves_.end() && move->second.lastWrite >= began) co_return Result<void>();
-  co_return co_await writeLocal(group, *offsets);
+  co_return co_await writeLocal(group, *offsets, *local);
+}
+
+// A commit does not wait for the source, but the group's other partitions should get their last offsets.
+Co<void> GroupSync::copyIfPossible(std::string group) {
+  const auto slot = co_await sourceSlots_.take();
+  const Result<int32_t> coordinator = co_await source_.coordinatorOf(group);
+  if (coordinator) (void)co_await copyGroup(*coordinator, group);
 }
 
 // --- the move
@@ -142,6 +177,7 @@ Co<void> GroupSync::attempt(std::string group, admin::GroupUse use) {
   if (done) done = co_await markMoved(group);
   move.ended = context_.shard().now();
   if (done) {
+    sourceStates_.erase(group);  // that state is from before the move
     context_.shard().log().info("link-group-moved", "link {}: group {} runs in this cluster from now on", link_,
                                 quoteShort(group));
     co_return;
@@ -155,6 +191,7 @@ Co<void> GroupSync::attempt(std::string group, admin::GroupUse use) {
 Co<Result<void>> GroupSync::prepareMove(std::string group, admin::GroupUse use) {
   const Result<LocalGroup> local = co_await readLocal(group);
   if (!local) co_return local.failure();
+  if (use == admin::GroupUse::commit) co_await copyIfPossible(group).exclusiveJoin(context_.shard().after(1s));
   if (local->hasMembers || use == admin::GroupUse::commit) co_return Result<void>();
 
   const std::vector<metadata::LinkedTopicRef> topics = topicsOf(*local);
@@ -162,15 +199,17 @@ Co<Result<void>> GroupSync::prepareMove(std::string group, admin::GroupUse use) 
   Result<OffsetsByPartition> offsets = local->offsets;
   if (!arePromoted || std::ranges::none_of(topics, &metadata::LinkedTopic::wasForced))
     offsets = co_await finalOffsets(group, *local);
-  // The source may be switched off after the last promotion. That must not keep a new group from starting.
-  if (arePromoted && local->offsets.empty() && !sourceStates_.contains(group) &&
-      problemOf(offsets.errorCode()) == Problem::unreachable)
+  // An absent source must stop neither this cluster's own groups, nor new groups after the last promotion.
+  const Problem problem = problemOf(offsets.errorCode());
+  const bool isAbsent =
+      problem == Problem::unreachable || problem == Problem::loginFailed || problem == Problem::notConfigured;
+  if (isAbsent && (arePromoted || local->readsOtherTopics) && local->offsets.empty() && !sourceStates_.contains(group))
     co_return Result<void>();
   if (!offsets) co_return offsets.failure();
   const Result<void> fitted = co_await fitToCopy(*offsets);
   if (!fitted) co_return fitted;
   moves_.at(group).lastWrite = context_.shard().now();
-  co_return co_await writeLocal(group, *offsets);
+  co_return co_await writeLocal(group, *offsets, *local);
 }
 
 // Those in which the group has offsets, or else all of the link.
@@ -192,7 +231,7 @@ Co<Result<OffsetsByPartition>> GroupSync::finalOffsets(std::string group, const 
   const auto groups = co_await listSourceGroups(source_, *coordinator);
   if (!groups) co_return groups.failure();
   const auto listed = std::ranges::find(*groups, group, &SourceGroup::groupId);
-  if (listed != groups->end() && listed->groupState != "Empty" && listed->groupState != "Dead")
+  if (listed != groups->end() && isRunningState(listed->groupState))
     co_return failure(Error::nonEmptyGroup, "it still has members at the source");
   Result<OffsetsByPartition> offsets = co_await fetchSourceOffsets(source_, *coordinator, group);
   if (!offsets) co_return offsets;
@@ -260,9 +299,9 @@ Result<void> GroupSync::dropUnusable(OffsetsByPartition& offsets) const {
     const TopicPartition& at = entry.first;
     const metadata::LinkedTopicRef topic = topicOfLink(context_.image(), link_, at.topic);
     if (topic == nullptr || topic->partition(at.partition) == nullptr) {
-      if (topic != nullptr ? topic->isCopy()
-                           : selection_.hasTopic(at.topic) && context_.image().topic(at.topic) == nullptr)
-        outcome = cannotMoveYet("{}-{} is not copied yet", escapeText(at.topic), at.partition);
+      if (topic != nullptr ? topic->isCopy() : context_.image().topic(at.topic) == nullptr)
+        outcome =
+            cannotMoveYet("it has an offset of {}-{}, which is not copied yet", escapeText(at.topic), at.partition);
     } else if (hasOtherRecords(*topic)) {
       outcome = cannotMoveYet("topic {} has stopped ({})", at.topic, toString(topic->reason));
     } else if (!entry.second.isStable) {
@@ -292,18 +331,21 @@ Co<Result<GroupSync::LocalGroup>> GroupSync::readLocal(std::string group) {
   if (!local)
     co_return failure(local.errorCode(), "this cluster cannot read group {}: {}", quoteShort(group),
                       reasonOf(local.failure()));
-  std::erase_if(local->offsets,
-                [&](const auto& entry) { return topicOfLink(context_.image(), link_, entry.first.topic) == nullptr; });
+  const auto isOfOtherTopic = [&](const auto& entry) {
+    return topicOfLink(context_.image(), link_, entry.first.topic) == nullptr;
+  };
+  local->readsOtherTopics = std::erase_if(local->offsets, isOfOtherTopic) > 0;
   co_return local;
 }
 
-Co<Result<void>> GroupSync::writeLocal(std::string group, const OffsetsByPartition& offsets) {
+Co<Result<void>> GroupSync::writeLocal(std::string group, const OffsetsByPartition& offsets, const LocalGroup& local) {
   wire::OffsetCommitRequest request{.groupId = group};
   for (const auto& [at, committed] : offsets) {
-    const metadata::TopicRef topic = context_.image().topic(at.topic);
+    const metadata::LinkedTopicRef topic = topicOfLink(context_.image(), link_, at.topic);
     if (topic == nullptr) continue;
+    if (local.offsets.contains(at) && isPastPromotion(*topic, at.partition, local.offsets.at(at))) continue;
     if (request.topics.empty() || request.topics.back().name != at.topic)
-      request.topics.push_back({at.topic, topic->id});
+      request.topics.push_back({at.topic, context_.image().topic(at.topic)->id});
     request.topics.back().partitions.push_back(
         {at.partition, committed.offset, committed.leaderEpoch, committed.metadata});
   }

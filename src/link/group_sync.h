@@ -27,6 +27,7 @@ class GroupSync {
   kj::Promise<void> tryToMove(const std::string& group, admin::GroupUse use);
   std::string waitsFor(const std::string& group) const;
   std::vector<LinkedGroup> groups() const;
+  std::vector<std::string> movedButAtSource() const;
 
  private:
   struct Move {
@@ -39,10 +40,12 @@ class GroupSync {
   struct LocalGroup {
     OffsetsByPartition offsets;  // of this link's topics
     bool hasMembers = false;
+    bool readsOtherTopics = false;
   };
 
   Co<Result<void>> copyFromBroker(int32_t broker, std::map<std::string, std::string>& states);
   Co<Result<void>> copyGroup(int32_t coordinator, std::string group);
+  Co<void> copyIfPossible(std::string group);
   Co<void> attempt(std::string group, admin::GroupUse use);
   Co<Result<void>> prepareMove(std::string group, admin::GroupUse use);
   Co<Result<OffsetsByPartition>> finalOffsets(std::string group, const LocalGroup& local);
@@ -51,7 +54,7 @@ class GroupSync {
   Co<Result<void>> fitToCopy(OffsetsByPartition& offsets);
   Result<void> dropUnusable(OffsetsByPartition& offsets) const;
   Co<Result<LocalGroup>> readLocal(std::string group);
-  Co<Result<void>> writeLocal(std::string group, const OffsetsByPartition& offsets);
+  Co<Result<void>> writeLocal(std::string group, const OffsetsByPartition& offsets, const LocalGroup& local);
   kj::Promise<Result<void>> markMoved(const std::string& group);
 
   admin::Context& context_;

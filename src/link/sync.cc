@@ -23,7 +23,10 @@ class Sync::Worker {
   GroupSync& groups() { return groups_; }
 
   SyncStatus status() const {
-    SyncStatus status{.link = link_.name, .offsets = offsets_, .groups = groups_.groups()};
+    SyncStatus status{.link = link_.name,
+                      .offsets = offsets_,
+                      .groups = groups_.groups(),
+                      .movedButAtSource = groups_.movedButAtSource()};
     if (!copiesTopics()) return status;
     status.topics = topics_;
     status.plan = plan_;

@@ -33,6 +33,7 @@ struct SyncStatus {
   Plan plan = {};                         // the last one, for its notCopied, missingRights and missingUsers
   CopyStatus offsets = {};
   std::vector<LinkedGroup> groups = {};
+  std::vector<std::string> movedButAtSource = {};  // groups that have members there, although they have moved
 };
 
 class Sync {

@@ -94,6 +94,29 @@ def test_a_group_waits_for_its_records_and_for_an_open_transaction():
         assert committed_offset(target, "g", "t") == 18
 
 
+def test_a_group_waits_for_a_topic_of_a_later_stage_and_takes_no_offset_of_a_recreated_one():
+    with clusters() as (source, target):
+        source.mq("topic", "create", "later")
+        append(source, "later", 0, 10, now_ms())
+        for group, topic in ("g", "t"), ("g", "later"), ("stays", "later"):
+            Outsider(source, group, topic).commit({0: 4})
+        create_link(target, topics=["t"])
+        wait_offset(target, "g", 4)
+        assert join_error(target, "g") == LOAD_IN_PROGRESS
+        wait_held(target, "g", "later-0")
+        create_link(target)
+        ClassicMember(target, "g", "t").join()
+        assert committed_offset(target, "g", "later") == 4
+
+        assert eventually(lambda: committed_offset(target, "stays", "later") == 4, WITHIN)
+        target.mq("link", "pause", "later")
+        source.mq("topic", "delete", "later", "--yes")
+        source.mq("topic", "create", "later")
+        Outsider(source, "stays", "later").commit({0: 0})
+        wait_for_a_whole_round(source, target)
+        assert committed_offset(target, "stays", "later") == 4
+
+
 def test_the_link_never_writes_a_group_that_has_moved_also_after_a_restart():
     with clusters() as (source, target):
         moved = "joined", "committed", "released"
@@ -108,6 +131,7 @@ def test_the_link_never_writes_a_group_that_has_moved_also_after_a_restart():
         assert join_error(target, "released") == LOAD_IN_PROGRESS
         target.mq("link", "release", "released")
         ClassicMember(target, "released", "t").join().commit({0: 9}).leave()
+        assert eventually(lambda: "'released' has moved here" in target.mq("cluster", "health", check=False).stdout, WITHIN, 0.3)
         running.leave()
         target.stop()
         target.start()
