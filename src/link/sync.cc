@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <kj/vector.h>
+
 #include "link/group_sync.h"
 
 namespace mq::link {
