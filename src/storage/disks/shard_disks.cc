@@ -252,7 +252,7 @@ std::vector<Log*> LogShard::logs() {
   std::vector<Log*> found;
   for (ShardLogs* logs : disks_->all())
     for (auto& [name, log] : logs->logs) found.push_back(log.get());
-  std::ranges::stable_sort(found, {}, &Log::name);
+  std::ranges::sort(found, {}, &Log::name);
   return found;
 }
 
