@@ -123,8 +123,7 @@ class DiskPlanner {
     std::vector<Disk*> order;
     order.reserve(disks_.size());
     for (auto& [index, disk] : disks_) order.push_back(&disk);
-    std::ranges::sort(order, {},
-                      [](const Disk* disk) { return std::pair(disk->space->shareWith(0), disk->space->path); });
+    std::ranges::sort(order, {}, [](const Disk* disk) { return std::pair(disk->space->shareWith(0), disk->index); });
     for (size_t source = order.size(); source-- > 0;)
       for (size_t target = 0; target < source; ++target)
         if (order[target]->takesReplicas && narrowGap(*order[source], *order[target])) return true;
