@@ -8,6 +8,7 @@ A slowed disk is a tmpfs that makes one sync at a time. Each sync takes a fixed 
 """
 import argparse
 import concurrent.futures
+import importlib
 import json
 import pathlib
 import struct
@@ -15,9 +16,10 @@ import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "test" / "cluster"))
-from disks import disk_node  # noqa: E402
 from node import Node  # noqa: E402
 from traffic import send  # noqa: E402
+
+disk_node = importlib.import_module("disks").disk_node  # mypy would take that name for this script
 
 MANY_DISKS = 12
 SEGMENT_BYTES = 2**30
