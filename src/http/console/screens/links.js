@@ -27,7 +27,7 @@ const PROGRESS = {
   Behind: (row) => measured(row, "lag_ms", duration),
   "Time left": (row) => measured(row, "time_left_ms", duration),
 };
-const PROGRESS_COLUMNS = Object.entries(PROGRESS).map(([title, cell]) => column(title, cell, "number"));
+const PROGRESS_COLUMNS = Object.entries(PROGRESS).map(([title, cell]) => ({ ...column(title, cell, "number"), isMinor: title !== "Lag" }));
 const STATE_COLUMN = column("State", ({ state }) => html`<${Status} tone=${TONES[state] ?? "plain"}>${state}<//>`);
 
 /** @param {Fields} link */
