@@ -9,7 +9,7 @@ from records import Client, batch, produce, produced
 from tiered import STORAGE_ERROR, TIERED, WITHIN, DirectoryStore, create, fill, send, settings, wait_tiered
 from wire import eventually
 
-SMALL = settings(shards=2, offsets_topic_num_partitions=1)
+SMALL = settings(shards=2, offsets_topic_num_partitions=1, group_initial_rebalance_delay_ms=0)
 NO_DELAY = settings(log_dir_refill_delay_ms=0)
 
 
@@ -35,7 +35,7 @@ def wait_state(node, topic, leader, offline):
 
 
 def forget(node, number, disk):
-    node.mq("disk", "forget", str(number), disk.path, "--yes")
+    node.mq("disk", "forget", str(number), disk.path, "--accept-loss", "--yes")
 
 
 def test_a_failed_sync_moves_the_leaders_and_the_replicas_are_refilled():
