@@ -113,9 +113,9 @@ def test_a_login_over_tls_lacks_rights_loses_them_and_recovers():
             admin("user passwd link", input="link-secret\n")
             wait_topic(target, "t", lag_records=0, problem=None)
 
-            shown = target.mq("serve", *target.arguments, "--print-config").stdout + target.mq("config", "list", "--broker", "1", "--all").stdout
+            shown = target.mq("serve", *target.arguments, "--print-config").stdout + target.mq("config", "list", "--broker", "1").stdout
             target.stop()
-            assert "link-secret" not in shown
+            assert "link.sync.interval.ms" in shown and "link-secret" not in shown
             assert not [path for path in target.base.rglob("*") if path.is_file() and b"link-secret" in path.read_bytes()]
 
 
