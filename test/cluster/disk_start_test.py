@@ -147,7 +147,7 @@ def test_a_drained_node_is_as_one_that_never_had_several_disks():
         fill(node.start(), partitions=2)
         for path in node.disks[0].files.glob("t-*/*.log"):
             os.utime(path, (1_000_000, 1_000_000))
-        node.mq("disk", "drain", "1", node.disks[0].path, "--wait")
+        node.mq("disk", "drain", "1", node.disks[0].path, "--wait", "50s")
         assert 1_000_000 in [path.stat().st_mtime for path in node.data.glob("t-*/*.log")]  # retention counts from it
         assert node.stop() == 0 and "\nformat=1\n" in (node.data / "mq-directory").read_text()
         node.disks.configure()
