@@ -83,6 +83,19 @@ def test_a_disk_that_is_unmounted_under_the_node_fails():
         assert not list(node.disks[0].files.iterdir())
 
 
+def test_a_node_whose_only_disk_was_replaced_starts_to_forget_it():
+    with disk_node(1) as node:
+        fill(node, partitions=1)
+        disk = node.disks[0]
+        assert node.stop() == 0
+        disk.unmount()
+        assert node.spawn().process.wait(60) == 1 and "no disk of log.dirs works" in node.log()
+        disk.mount()
+        node.start().mq("disk", "forget", "1", disk.path, "--accept-loss", "--yes")
+        node.mq("produce", "t", input="new\n")
+        assert read(node, 0) == "new\n" and disk.replicas() == ["t-0"]
+
+
 def test_wrong_disks_stop_the_start_and_nothing_changes():
     with disk_node(2) as node, Node() as stranger:
         fill(node, partitions=2)

@@ -151,7 +151,7 @@ void Disks::State::wentOffline(DiskParts& disk) {
     if (table.disks().contains(disk.id)) table.setFlag(disk.id, DiskRecord::wasAway, true);
     if (disk.isLoaded) tasks.add(closeFiles(disk));
   }
-  if (isOpen) checkDisksLeft();
+  if (isOpen && disk.isAttached) checkDisksLeft();
 }
 
 void Disks::State::checkDisksLeft() {

@@ -21,6 +21,10 @@ struct FoundAtPath {
   std::string stamp;
 
   bool isEmpty() const { return !error && !identity && !foreign; }
+  // An unmounted disk leaves an empty directory too. So a mount point is replaced only by a mount point.
+  bool canReplace(const DiskRecord& disk) const {
+    return exists && isEmpty() && (mount.isRoot || !disk.has(DiskRecord::mountPoint));
+  }
 };
 
 std::string_view placeOfHome(FileSystem& files, std::string path) {
@@ -64,6 +68,13 @@ class Opening {
       if (disk->id.isZero() && disk->index != kHomeDisk) matchByPath(*disk);
     addUnconfigured();
     co_await write();
+  }
+
+  bool hasReplacement() const {
+    return std::ranges::any_of(state_.disks, [this](const auto& disk) {
+      return disk->isConfigured && !disk->isOnline() &&
+             found_[disk->index].canReplace(state_.table.disks().at(disk->id));
+    });
   }
 
  private:
@@ -283,7 +294,7 @@ Co<void> Disks::State::open() {
   Opening opening(*this);
   co_await opening.run();
   isOpen = true;
-  checkDisksLeft();
+  if (!opening.hasReplacement()) checkDisksLeft();  // only a running node can forget the old disk
   if (offline) refuseDirectory("{}", *offline);
 }
 
@@ -335,9 +346,7 @@ Co<void> Disks::State::stamp(DiskParts& disk) {
   }
 }
 
-// An unmounted disk leaves an empty directory too. So a mount point is replaced only by a mount point.
 Co<void> Disks::State::awaitReplacement(DiskParts& forgotten) {
-  const bool needsMount = table.disks().at(forgotten.id).has(DiskRecord::mountPoint);
   for (Duration pause = 1s; forgotten.isConfigured; pause = std::min<Duration>(2 * pause, 60s)) {
     DiskParts& disk = addDisk(forgotten.path());
     disk.isAttached = disk.isConfigured = false;
@@ -345,7 +354,7 @@ Co<void> Disks::State::awaitReplacement(DiskParts& forgotten) {
       co_await shard.after(pause);
       const FoundAtPath found = co_await inspectDisk(disk);
       if (isClosing) co_return;
-      isReady = found.exists && found.isEmpty() && (found.mount.isRoot || !needsMount);
+      isReady = found.canReplace(table.disks().at(forgotten.id));
     }
     co_await load(disk);
     if (!disk.isLoaded) continue;
