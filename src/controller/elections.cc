@@ -18,6 +18,24 @@ void insert(std::vector<NodeId>& nodes, NodeId node) {
   if (!has(nodes, node)) nodes.push_back(node);
 }
 
+std::optional<std::string> whyAwaitsDisk(const metadata::Image& image, const Partition& partition) {
+  std::vector<NodeId> awaited = Elections::candidatesOf(partition), away, down;
+  if (Elections::isSoleCandidateInDoubt(partition) && !partition.isAway(awaited.front()) &&
+      mayLead(image, awaited.front()) != MayLead::no)
+    awaited = partition.replicas;
+  for (const NodeId node : awaited) {
+    if (partition.isAway(node))
+      away.push_back(node);
+    else if (mayLead(image, node) == MayLead::no)
+      down.push_back(node);
+  }
+  if (away.empty()) return std::nullopt;
+  return fmt::format(
+      "its replica on broker {} is on a disk that has failed or is missing; {}repair the disk and restart "
+      "its broker, or give that copy up (mq help disk forget)",
+      fmt::join(away, " and "), down.empty() ? "" : fmt::format("start broker {}, or ", fmt::join(down, " or ")));
+}
+
 }  // namespace
 
 bool isDrained(const metadata::Image& image, NodeId node) {
@@ -43,14 +61,7 @@ std::string whyLeaderless(const metadata::Image& image, const Partition& partiti
   const std::vector<NodeId> candidates = Elections::candidatesOf(partition);
   std::vector<NodeId> down = candidates;
   std::erase_if(down, [&](NodeId node) { return mayLead(image, node) != MayLead::no; });
-  std::vector<NodeId> away = Elections::isSoleCandidateInDoubt(partition) ? partition.replicas : candidates;
-  std::erase_if(away, [&](NodeId node) { return !partition.isAway(node); });
-  std::erase_if(down, [&](NodeId node) { return partition.isAway(node); });
-  if (!away.empty())
-    return fmt::format(
-        "its replica on broker {} is on a disk that has failed or is missing; {}repair the disk and restart "
-        "its broker, or give that copy up (mq help disk forget)",
-        fmt::join(away, " and "), down.empty() ? "" : fmt::format("start broker {}, or ", fmt::join(down, " or ")));
+  if (auto why = whyAwaitsDisk(image, partition)) return std::move(*why);
   if (candidates.empty() && !partition.absentDirectories.empty())
     return "the broker that held all committed records has started with another data directory; start it with the "
            "former one. Otherwise an unclean election accepts the loss (mq help leader elect)";

@@ -108,6 +108,8 @@ Co<AwayReplicas::Items> AwayReplicas::toGiveUp() {
     const metadata::Partition* state = stateOf(watched);
     if (state == nullptr || !watched.awaySince || !state->isAway(self_)) continue;
     const bool isForgotten = watched.partition->absence() == storage::Absence::forgotten;
+    // After an unclean election it may be the only copy of acknowledged records.
+    if (!isForgotten && std::ranges::count(state->diverged, self_) > 0) continue;
     const Items::value_type item{
         .id = entry.first, .isDamaged = true, .isForgotten = isForgotten, .leaderEpoch = state->leaderEpoch};
     if (state->leader == kNoNode) {

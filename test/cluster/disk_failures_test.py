@@ -93,18 +93,37 @@ def test_an_only_copy_waits_for_its_disk_until_that_is_forgotten():
         assert read(node, "t") == ["new"]
 
 
+def fail_last_copy(cluster):
+    """Of the new topic t, whose other replica lacks a record. Returns its broker's id and its disk."""
+    cluster.create("t", replicas=2, min_insync_replicas=1)
+    first, second = cluster.describe("t")[0]["replicas"]
+    write(cluster, "t", "both")
+    cluster[second].stop()
+    write(cluster[first], "t", "one")
+    disk = fail_leader_disk(cluster[first], "t")
+    wait_state(cluster[second].start(), "t", -1, [first])
+    return first, disk
+
+
 def test_a_forgotten_last_copy_gives_way_to_an_older_one():
     with disk_cluster(2, *SMALL, *NO_DELAY) as cluster:
-        cluster.create("t", replicas=2, min_insync_replicas=1)
-        first, second = cluster.describe("t")[0]["replicas"]
-        write(cluster, "t", "both")
-        cluster[second].stop()
-        write(cluster[first], "t", "one")
-        disk = fail_leader_disk(cluster[first], "t")
-        wait_state(cluster[second].start(), "t", -1, [first])
-        forget(cluster[first], first, disk)
+        number, disk = fail_last_copy(cluster)
+        forget(cluster[number], number, disk)
         cluster.wait_in_sync("t", WITHIN, replicas=2)
         assert read(cluster, "t") == ["both"]
+
+
+def test_a_last_copy_is_not_refilled_after_an_unclean_election():
+    with disk_cluster(2, *SMALL, *NO_DELAY) as cluster:
+        number, disk = fail_last_copy(cluster)
+        cluster.mq("leader", "elect", "t", "--unclean", "--yes")
+        write(cluster, "t", "new")
+        assert not eventually(lambda: "replica-refilled" in cluster[number].log(), 2)
+        cluster[number].stop()
+        disk.repair()
+        cluster.start().wait_in_sync("t", WITHIN, replicas=2)
+        assert read(cluster, "t") == ["both", "new"]
+        assert any(disk.files.glob("quarantine/truncated/t-0/*"))
 
 
 def test_groups_and_share_groups_follow_their_coordinator():
