@@ -195,8 +195,6 @@ class LinkPlanner {
       refuseAcls("the link's login may not read the source's ACLs; allow it Describe on the cluster");
     } else if (described->errorCode != Error::none && described->errorCode != Error::securityDisabled) {
       co_return cannotRead("ACLs", described->errorCode);
-    } else if (!described->resources.empty() && !context_.authorizer().policy().isOn) {
-      refuseAcls("the source has ACLs, but this cluster has no authorizer; set authorizer.class.name");
     }
     std::set<Acl> acls;
     for (const auto& on : described->resources) {
@@ -206,8 +204,20 @@ class LinkPlanner {
                      static_cast<AclPermission>(rule.permissionType)});
       }
     }
+    const auto isFence = [&](const Acl& acl) { return isPartOfFence(acl, acls); };
+    if (!context_.authorizer().policy().isOn && !std::ranges::all_of(acls, isFence))
+      refuseAcls("the source has ACLs, but this cluster has no authorizer; set authorizer.class.name");
     for (const Acl& acl : acls) planAcl(acl, acls);
     co_return Result<void>();
+  }
+
+  static bool isPartOfFence(const Acl& acl, const std::set<Acl>& all) {
+    const Acl fence{.name = acl.name,
+                    .principal = std::string(metadata::kEveryUser),
+                    .operation = AclOperation::write,
+                    .permission = AclPermission::deny};
+    const Acl opening{.name = acl.name, .principal = fence.principal, .operation = AclOperation::all};
+    return acl == fence || (acl == opening && all.contains(fence));
   }
 
   void refuseAcls(std::string_view why) {
@@ -220,13 +230,7 @@ class LinkPlanner {
         acl.name != metadata::kAclWildcard) {
       if (!takesAcls(*before_, acl.name) || !takesAcls(image(), acl.name)) return;
       // A rehearsal or another cluster has left it. A copy would lock the producers out here too.
-      const Acl fence{.name = acl.name,
-                      .principal = std::string(metadata::kEveryUser),
-                      .operation = AclOperation::write,
-                      .permission = AclPermission::deny};
-      const Acl opening{.name = acl.name, .principal = fence.principal, .operation = AclOperation::all};
-      if (acl == fence || (acl == opening && all.contains(fence)))
-        return skip("acl", acl.toString(), "a promotion uses this rule to fence the source");
+      if (isPartOfFence(acl, all)) return skip("acl", acl.toString(), "a promotion uses this rule to fence the source");
     }
     const Result<void> valid = security::checkAcl(acl);
     if (valid)

@@ -98,8 +98,9 @@ Co<Result<void>> SourceConnection::startTls() {
 }
 
 Co<Result<void>> SourceConnection::learnVersions() {
-  versions_[wire::ApiVersionsRequest::kApiKey] = {0, 0};  // every broker serves this one
-  const wire::ApiVersionsRequest request{};
+  versions_[wire::ApiVersionsRequest::kApiKey] = {3, 3};  // since Kafka 2.4
+  // Only a client of this name gets another mq's own requests, and its lz4 batches as they are stored.
+  const wire::ApiVersionsRequest request{.clientSoftwareName = "mq", .clientSoftwareVersion = "link"};
   wire::ApiVersionsResponse response;
   const Result<ResponseFrame> received = co_await sendSmall(request, response);
   if (!received)
