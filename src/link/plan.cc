@@ -39,6 +39,18 @@ bool isAlwaysSetOnCopy(std::string_view name) {
   return name == "cleanup.policy" || name == "retention.ms" || name == "retention.bytes";
 }
 
+// Before 3.6, Kafka has one limit for timestamps in both directions.
+void splitTimestampLimit(std::vector<wire::DescribeConfigsResponse::DescribeConfigsResourceResult>& entries) {
+  const auto find = [&](std::string_view name) {
+    return std::ranges::find_if(entries, [&](const auto& entry) { return entry.name == name; });
+  };
+  const auto limit = find("message.timestamp.difference.max.ms");
+  if (limit == entries.end() || find("message.timestamp.after.max.ms") != entries.end()) return;
+  limit->name = "message.timestamp.before.max.ms";
+  entries.push_back(*limit);
+  entries.back().name = "message.timestamp.after.max.ms";
+}
+
 bool lacksOperation(security::Operations allowed, AclOperation operation) {
   return allowed != INT32_MIN && (allowed & security::bitOf(operation)) == 0;  // INT32_MIN: not reported
 }
@@ -137,8 +149,9 @@ class LinkPlanner {
       wire::DescribeConfigsRequest request;
       for (const PlannedTopic& topic : batch)
         request.resources.push_back({static_cast<int8_t>(metadata::ResourceType::topic), topic.name, std::nullopt});
-      const auto described = co_await source_.call(std::move(request));
+      auto described = co_await source_.call(std::move(request));
       if (!described) co_return described.failure();
+      for (Described& each : described->results) splitTimestampLimit(each.configs);
       for (PlannedTopic& topic : batch) {
         const auto found = std::ranges::find(described->results, topic.name, &Described::resourceName);
         const Error error = found == described->results.end() ? Error::unknownServerError : found->errorCode;

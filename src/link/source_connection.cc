@@ -76,7 +76,8 @@ Co<Result<void>> SourceConnection::connect() {
       stream_ = co_await shard_.within(kOpeningStepTimeout, shard_.network().connect(candidate));
       co_return Result<void>();
     } catch (const kj::Exception& exception) {
-      outcome = failed(exception);
+      const bool namesAddress = candidate == address_ && isRefused(exception);
+      outcome = namesAddress ? Failure(Error::networkException, describe(exception)) : failed(exception);
     }
   }
   co_return outcome;

@@ -198,3 +198,13 @@ def test_both_clusters_have_issued_producer_id_0():
         assert before.add("t", [0]) != 0
         assert restarted.add("t", [0]) == restarted.write("t", 0, [b"transactional"]) == restarted.end(True) == 0
         assert eventually(lambda: target.mq("consume", "t", "-e").stdout.split()[10:] == ["source", "idempotent", "transactional"], WITHIN)
+
+
+def test_an_absent_source_does_not_hold_back_a_group_of_this_cluster():
+    with clusters() as (source, target):
+        target.mq("topic", "create", "own")
+        Outsider(target, "native", "own").commit({0: 0})
+        create_link(target)
+        source.kill()
+        ClassicMember(target, "native", "own").join()
+        assert join_error(target, "unknown") == LOAD_IN_PROGRESS
