@@ -13,7 +13,7 @@ Mount each disk at its own path, make the user of mq its owner, and list the pat
 	log.dirs = ["/mnt/mq/0", "/mnt/mq/1"]
 	```
 
-*data.dir* keeps the metadata, and the node ends if it fails. It takes new replicas only if *log.dirs* names it too. A cluster that began on an older release needs *cluster.version* 3 first (*mq-upgrading*(7)). For the Helm chart, see *mq-kubernetes*(7).
+*data.dir* keeps the metadata, and the node ends if it fails. It takes new replicas only if *log.dirs* names it too. Without *data.dir*, the entry of *log.dirs* that was first at the first start takes that role. A cluster that began on an older release needs *cluster.version* 3 first (*mq-upgrading*(7)). For the Helm chart, see *mq-kubernetes*(7).
 
 Under systemd, add these lines with *systemctl edit mq*. Name the parent of the mount points, so that the service starts without a broken disk and can write to a new one. Give the disks the option _nofail_ in _/etc/fstab_.
 
@@ -28,9 +28,9 @@ A replica gets its disk with its first record. The broker spreads each topic ove
 
 ```
 $ mq disk list 1
-BROKER  PATH       STATE   REPLICAS  LEAVING     SIZE     FREE   TOTAL
-     1  /mnt/mq/0  online         3        0  12.0 MB  50.9 MB   67 MB
-     1  /mnt/mq/1  online         3        0  12.0 MB  50.9 MB   67 MB
+BROKER  PATH       STATE   REPLICAS  LEAVING    SIZE   FREE  TOTAL
+     1  /mnt/mq/0  online         3        0  6.0 MB  11 MB  17 MB
+     1  /mnt/mq/1  online         3        0  6.0 MB  11 MB  17 MB
 ```
 
 # ADDING A DISK
@@ -62,14 +62,14 @@ $ mount /dev/sdd1 /mnt/mq/1
 $ chown mq: /mnt/mq/1
 ```
 
-When *mq disk list* shows it online, move replicas to it:
+When *mq disk list* shows it online, move replicas to it. If the old disk was drained, run *mq disk resume* first.
 
 ```
 mq cluster health --wait 12h
 mq disk balance 1 --wait 12h
 ```
 
-If the disk holds the last copy of a partition, that partition stays offline, and *mq disk forget* lists it and changes nothing. Repair the disk and restart the node to get the records back. With *--accept-loss*, the partition continues from the best remaining replica, or empty. A topic with *unclean.leader.election.enable* does not wait for this command if another replica runs.
+If the disk holds the last copy of a partition, that partition stays offline, and *mq disk forget* lists it and changes nothing. Repair the disk and restart the node to get the records back. With *--accept-loss*, the partition continues from the best running replica, so start all brokers first. Without other replicas, it starts empty. A topic with *unclean.leader.election.enable* does not wait for this command if another replica runs.
 
 # REMOVING A DISK
 
@@ -77,7 +77,7 @@ If the disk holds the last copy of a partition, that partition stays offline, an
 mq disk drain 1 /mnt/mq/0 --wait 12h
 ```
 
-Then remove the path from *log.dirs* and restart the node. The path stays in *cordoned.log.dirs* until *mq disk resume*; run that before you use the path again.
+Then remove the path from *log.dirs* and restart the node. The disk with the metadata must stay; the command says so. A drain does not move what *mq quarantine list* shows. The path stays in *cordoned.log.dirs* until *mq disk resume*; run that before you use the path again.
 
 # STATES
 

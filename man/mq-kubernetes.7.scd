@@ -116,11 +116,13 @@ Each entry of *storage.disks* gives every pod a volume for partitions, at _/mnt/
 	    disks: [{size: 4Ti}, {size: 8Ti, className: hdd}]
 	```
 
-Kubernetes cannot change the volumes of a StatefulSet. To add one, append it to the list, delete the StatefulSet with *--cascade=orphan*, and upgrade the release. To replace one, run *mq disk forget* (*mq-disks*(7)), and then delete its claim and the pod.
+Kubernetes cannot change the volumes of a StatefulSet. To add one, append it to the list, delete the StatefulSet with *--cascade=orphan*, and upgrade the release. If they are the first, *mq disk drain* _ID_ _/var/lib/mq_ then moves the partitions to them.
+
+To replace one volume, drain it if it still works, and delete its claim and the pod. The new pod reports the disk as missing until you run *mq disk forget* (*mq-disks*(7)).
 
 # A LOST VOLUME
 
-Delete the claim and the pod, for one node at a time. The new pod is ready when it has copied its replicas and votes again. Partitions that had their only replica there need a backup; see *mq-recovery*(7).
+Delete the claim and the pod, for one node at a time. The claims of *storage.disks* are named like _disk-0-mq-1_; for these, see above. The new pod is ready when it has copied its replicas and votes again. Partitions that had their only replica there need a backup; see *mq-recovery*(7).
 
 ```
 kubectl delete pvc data-mq-1 --wait=false

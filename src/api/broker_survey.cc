@@ -110,6 +110,7 @@ std::vector<SurveyedDisk> surveySeveralDisks(const std::vector<storage::DiskStat
   sum.free = space.available;
   std::vector<SurveyedDisk> rows;
   for (const storage::DiskStatus& disk : disks) {
+    if (disk.state == storage::DiskState::forgotten) continue;
     rows.push_back({disk.path});
     if (disk.state != storage::DiskState::online) continue;
     rows.back().total = disk.usage.totalBytes;

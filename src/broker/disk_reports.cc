@@ -5,17 +5,32 @@
 namespace mq::broker {
 namespace {
 
+// It is listed only until its replicas are copied again.
+bool isReplaced(const storage::DiskStatus& disk) {
+  return disk.state == storage::DiskState::forgotten && !disk.isConfigured;
+}
+
+std::string offlineText(const std::string& path, const std::string& reason) {
+  return reason.contains(path) ? reason : fmt::format("{}: {}", path, reason);
+}
+
 void addDiskConditions(const storage::Disks& disks, ConditionReport& report) {
   if (const auto& reason = disks.offlineReason())
     report.add(ConditionId::directoryFailed, "{}: {}", disks.home().options().path, *reason);
   if (!disks.isSeveral()) return;
   for (const storage::DiskStatus& disk : disks.status()) {
-    if (disk.isHome) continue;
+    if (disk.isHome || isReplaced(disk)) continue;
     switch (disk.state) {
       case storage::DiskState::online: break;
-      case storage::DiskState::failed: report.add(ConditionId::diskFailed, "{}: {}", disk.path, disk.reason); break;
-      case storage::DiskState::hung: report.add(ConditionId::diskHung, "{}: {}", disk.path, disk.reason); break;
-      case storage::DiskState::missing: report.add(ConditionId::diskMissing, "{}: {}", disk.path, disk.reason); break;
+      case storage::DiskState::failed:
+        report.add(ConditionId::diskFailed, "{}", offlineText(disk.path, disk.reason));
+        break;
+      case storage::DiskState::hung:
+        report.add(ConditionId::diskHung, "{}", offlineText(disk.path, disk.reason));
+        break;
+      case storage::DiskState::missing:
+        report.add(ConditionId::diskMissing, "{}", offlineText(disk.path, disk.reason));
+        break;
       case storage::DiskState::forgotten: report.add(ConditionId::diskForgotten, "{}", disk.path); break;
     }
   }
@@ -47,6 +62,7 @@ void showDisks(const storage::Disks& disks, MetricsByDirectory& directories) {
   home.offline.set(disks.home().offlineReason().has_value());
   const std::vector<storage::MoveStatus> moves = disks.moves();
   for (const storage::DiskStatus& disk : disks.status()) {
+    if (isReplaced(disk)) continue;
     metrics::DirectoryMetrics& shown = directories[disk.path];
     if (disk.state != storage::DiskState::online)
       shown.offline.set(1);

@@ -2,6 +2,7 @@
 import contextlib
 import json
 import os
+import shutil
 import tempfile
 import threading
 import urllib.request
@@ -51,7 +52,8 @@ def health(node):
 
 
 def wait_for_measured_space(node):
-    assert eventually(lambda: all(0 <= row["total"] - row["free"] - row["size"] < 900_000 for row in rows(node, "disk list")), 60, 0.3)
+    """The free space is measured once a second. A replica has 2 MB, and the other files of a disk have less."""
+    assert eventually(lambda: all(0 <= row["total"] - row["free"] - row["size"] < 1_900_000 for row in rows(node, "disk list")), 60, 0.3)
 
 
 def test_drain_resume_and_balance():
@@ -76,7 +78,7 @@ def test_drain_resume_and_balance():
         exits(node, 3, "disk cancel 1")
         assert counts(node) == [2, 2, 2]
 
-        assert "is empty" in exits(node, 0, f"disk drain 1 {path} --throttle off --wait 120")
+        assert "has no replicas" in exits(node, 0, f"disk drain 1 {path} --throttle off --wait 120")
         assert counts(node) == [0, 3, 3] and eventually(lambda: not node.disks[0].replicas(), 60)
         wait_for_measured_space(node)
         assert not rows(node, "disk balance 1")
@@ -97,6 +99,19 @@ def test_a_reassignment_plan_chooses_the_disk():
         assert counts(node) == [1, 1]
         exits(node, 0, "reassign apply --wait 120", input=plan(node.disks[1].path))
         assert counts(node) == [0, 2]
+
+
+def test_the_disk_of_the_metadata_is_named_and_watched():
+    with disk_node(2, *SMALL, size="16m", start=False) as node:
+        home, other = node.disks
+        node.data = home.path
+        fill(node.start(), 2)
+        assert "must stay" not in exits(node, 0, f"disk drain 1 {other.path} --dry-run")
+        assert "must stay" in exits(node, 0, f"disk drain 1 {home.path} --wait 120")
+        node.stop()
+        node.disks.configure(other)
+        node.start().disks.run("fallocate", "-l", str(shutil.disk_usage(home.files).free - 700_000), f"{home.path}/.ballast")
+        assert eventually(lambda: home.path in node.api.causes("broker/1").get("disk-full", {}).get("summary", ""), 60, 0.3)
 
 
 def test_a_move_frees_a_full_disk():
@@ -130,6 +145,7 @@ def test_the_last_copy_is_lost_only_on_request():
         assert "disk-failed" in health(node) and disk.path in exits(node, 10, "explain broker 1")
         assert gauges(node, "offline") == [each is disk for each in node.disks]
         assert node.api.request("GET", "/readyz").status == 200
+        assert "--unclean" not in exits(node, 10, "doctor")
         assert "not online" in exits(node, 1, f"disk drain 1 {disk.path}")
 
         assert node.mq("disk", "forget", "1", disk.path, "--dry-run").stdout == "t-0\n"
@@ -143,6 +159,20 @@ def test_the_last_copy_is_lost_only_on_request():
         assert "disk-forgotten" in health(node)
         assert eventually(lambda: send(node, "t", 0, 1, b"anew"), 60, 0.2), node.log()
         assert node.mq("consume", "t", "-p", "0", "-e").stdout == "anew\n"
+
+
+def test_a_copy_that_an_unclean_election_passed_over_is_the_last():
+    with disk_cluster(2, *SMALL) as cluster:
+        node = cluster[1]
+        place(node, "t", [1, 2], min_insync_replicas=1, unclean_leader_election_enable="true")
+        cluster[2].stop()
+        assert eventually(lambda: cluster.describe("t")[0]["isr"] == [1] and send(node, "t"), 60, 0.2)
+        disk = node.disks.holding("t-0")
+        disk.fail()
+        assert not send(node, "t")
+        cluster[2].start()
+        assert eventually(lambda: cluster.leader_id("t") == 2, 60, 0.2), cluster.logs()
+        assert "t-0" in exits(node, 6, f"disk forget 1 {disk.path} --yes")
 
 
 class Load(threading.Thread):
@@ -217,7 +247,7 @@ def test_the_console_drains_a_disk_and_names_a_last_copy():
         broken.fail()
         assert not send(node, "t", 1, 1)
         node.disks.wait(broken, state="failed")
-        console.go("brokers/1/disks")
+        console.go("brokers", "1", "disks")
         row = console.card("Disks").locator("tbody tr").filter(has_text=drained.path)
         row.get_by_role("button", name="Drain").click()
         expect(console.dialog).to_contain_text("t-0")
@@ -245,9 +275,10 @@ export MQ_CFG_DISK_RESERVE_BYTES=0 MQ_CFG_LOG_JOURNAL_BYTES=262144 DISK_PREFIX=/
 
 def test_the_guide():
     def until(condition):
-        return f"until mq disk list 1 -J | jq -es '{condition}'; do sleep 0.3; done"
+        holds = f"mq disk list 1 -J | jq -es '{condition}'"
+        return f"for _ in {{1..100}}; do {holds} >/dev/null 2>&1 && break; sleep 0.5; done; mq disk list 1; {holds}"
 
-    measured = until("all(.state == \"online\" and (.total - .free - .size | . >= 0 and . < 900000))")
+    measured = until("all(.state == \"online\" and (.total - .free - .size | . >= 0 and . < 1900000))")
     with tempfile.NamedTemporaryFile(suffix=".so") as library:
         library.write(fault_library())
         library.flush()

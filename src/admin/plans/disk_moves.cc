@@ -154,6 +154,7 @@ class DiskPlanner {
 };
 
 bool hasCopyElsewhere(const metadata::Image& image, const metadata::Partition& partition, NodeId broker) {
+  if (std::ranges::count(partition.diverged, broker) > 0) return false;  // an unclean election has passed it over
   return std::ranges::any_of(partition.replicas, [&](NodeId other) {
     const auto isIn = [other](const std::vector<NodeId>& nodes) { return std::ranges::count(nodes, other) > 0; };
     const metadata::Broker* holder = image.broker(other);
@@ -171,7 +172,9 @@ Result<storage::DiskStatus> DiskLayout::find(std::string_view path) const {
   const storage::DiskStatus* found = nullptr;
   std::vector<std::string> paths;
   for (const storage::DiskStatus& disk : disks) {
-    if (disk.path == path && (found == nullptr || disk.state == storage::DiskState::missing)) found = &disk;
+    if (disk.path == path && (found == nullptr || found->state == storage::DiskState::forgotten ||
+                              disk.state == storage::DiskState::missing))
+      found = &disk;
     paths.push_back(disk.path);
   }
   if (found != nullptr) return *found;

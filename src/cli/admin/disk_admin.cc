@@ -53,8 +53,7 @@ int runDiskList(const Arguments& arguments) {
   }
   printTable(table, arguments);
   for (const OutputJson& disk : result.at("items"))
-    if (!disk.at("reason").is_null())
-      printNote("broker {}: {}: {}", textIn(disk, "broker"), textIn(disk, "path"), textIn(disk, "reason"));
+    if (!disk.at("reason").is_null()) printNote("broker {}: {}", textIn(disk, "broker"), textIn(disk, "reason"));
   for (const OutputJson& broker : result.at("unavailable_brokers"))
     printNote("the disks of broker {} are unknown: it is down, or runs an older release", broker.get<int32_t>());
   return result.at("unavailable_brokers").empty() ? exitDone : exitFailed;
@@ -113,7 +112,7 @@ class DiskMoveWatch {
       printNote("{} is still on {}: {}", name, path, hasFailed ? textIn(move, "reason") : "its move was canceled");
       if (code != exitFailed) code = hasFailed ? exitFailed : exitConflict;
     }
-    if (code == exitDone) printNote("{}", drained ? *drained + " is empty" : "no move is left");
+    if (code == exitDone) printNote("{}", drained ? *drained + " has no replicas" : "no move is left");
     return code;
   }
 
@@ -158,6 +157,13 @@ void failOnRefusedMoves(const OutputJson& moves) {
   if (refused > 0) fail(exitFailed, "the broker refused {} of {}", refused, counted(moves.size(), "request"));
 }
 
+void warnOfMetadata(RouteClient& client, int32_t broker, const std::string& path) {
+  const OutputJson disks = client.call("list", {{"broker", broker}});
+  for (const OutputJson& disk : disks.at("items"))
+    if (disk.at("path") == path && disk.at("metadata") == true)
+      printNote("{} also holds the node's metadata, so it must stay after the drain", path);
+}
+
 // Both drain and balance.
 int runDiskMoves(const Arguments& arguments) {
   const int32_t broker = nodeIdOf(arguments);
@@ -167,6 +173,9 @@ int runDiskMoves(const Arguments& arguments) {
     request["rate"] =
         arguments.text("throttle") == "off" ? 0 : sizeFlag(arguments, "throttle", 1, INT64_MAX).value_or(0);
   RouteClient client = diskClient(arguments);
+  std::optional<std::string> drained = arguments.positional(1);
+  while (drained && drained->ends_with('/')) drained->pop_back();
+  if (drained) warnOfMetadata(client, broker, *drained);
   const OutputJson moves = client.call(arguments.command().name(), request).at("moves");
   printDiskMoves(moves, arguments);
   failOnRefusedMoves(moves);
@@ -181,7 +190,7 @@ int runDiskMoves(const Arguments& arguments) {
   }
   DiskMoveWatch watch(client, broker, moves);
   if (!watch.wait(*wait)) fail(exitNothing, "the moves continue; see: {}", status);
-  return watch.report(arguments.positional(1));
+  return watch.report(drained);
 }
 
 int runDiskCancel(const Arguments& arguments) {

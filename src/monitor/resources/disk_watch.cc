@@ -14,7 +14,9 @@ struct WatchedSpace {
 // Empty for a broker with one directory, which need not list its replicas.
 Co<admin::DiskLayout> layoutOfSeveral(admin::Context& context) {
   if (!context.disks().isSeveral()) co_return admin::DiskLayout();
-  co_return co_await admin::readDiskLayout(context);
+  admin::DiskLayout layout = co_await admin::readDiskLayout(context);
+  layout.disks = admin::disksThatCanFill(context.disks());
+  co_return std::move(layout);
 }
 
 // `whole` is the result if the layout has no disk that is online.

@@ -1,6 +1,6 @@
 #include "monitor/resources/resource_watch.h"
 
-#include "admin/context.h"
+#include "admin/disk_layout.h"
 #include "admin/group_status.h"
 #include "base/escape.h"
 #include "coordinator/group_coordinator.h"
@@ -10,7 +10,6 @@
 #include "runtime/socket.h"
 #include "runtime/ticks.h"
 #include "share/service.h"
-#include "storage/disks.h"
 
 namespace mq::monitor {
 namespace {
@@ -261,7 +260,7 @@ Co<ResourceUse> ResourceWatch::inodeRow() {
   using Inodes = std::pair<uint64_t, uint64_t>;
   Shard& shard = context_.shard();
   const bool isSeveral = context_.disks().isSeveral();
-  const std::vector<storage::DiskStatus> disks = context_.disks().status();
+  const std::vector<storage::DiskStatus> disks = admin::disksThatCanFill(context_.disks());
   ResourceUse fullest{Resource::inodes};
   for (const storage::DiskStatus& disk : disks) {
     if (!probes_.inodes || disk.state != storage::DiskState::online) continue;

@@ -327,6 +327,18 @@ class Doctor {
     return admin::rowOf(conditionIdOf(condition)).isOfOfflineDisk;
   }
 
+  std::string offlineAdvice(const std::set<int32_t>& wanted, const std::string& partition) {
+    const auto lacksDisk = [](const NodeFacts& node) {
+      return std::ranges::any_of(node.conditions, explainsOfflineDisk);
+    };
+    const std::string start = wanted.empty() ? "" : fmt::format("start broker {}; ", fmt::join(wanted, " or "));
+    if (std::ranges::any_of(facts_.nodes, lacksDisk))
+      return start + "repair or replace the disks that are offline; see: mq help disks";
+    return start + (wanted.empty() ? "" : "if it is permanently lost, ") +
+           "run an unclean election, which loses the records that the new leader lacks: " +
+           suggest(fmt::format("leader elect {} --unclean", partition));
+  }
+
   void directories() {
     for (const NodeFacts& node : facts_.nodes) {
       for (const NodeFacts::Directory& directory : node.directories) {
@@ -436,15 +448,10 @@ class Doctor {
       }
     }
     if (!offline.empty())
-      addPartitions(
-          Severity::problem, "partitions-offline",
-          fmt::format("{} no leader and cannot be read or written",
-                      counted(offline.size(), "partition has", "partitions have")),
-          offline,
-          (wanted.empty() ? ""
-                          : fmt::format("start broker {}; if it is permanently lost, ", fmt::join(wanted, " or "))) +
-              "run an unclean election, which loses the records that the new leader lacks: " +
-              suggest(fmt::format("leader elect {} --unclean", anyOffline)));
+      addPartitions(Severity::problem, "partitions-offline",
+                    fmt::format("{} no leader and cannot be read or written",
+                                counted(offline.size(), "partition has", "partitions have")),
+                    offline, offlineAdvice(wanted, anyOffline));
     const std::string repair =
         isReplicaDown ? "start the brokers that are down"
                       : "all brokers of these partitions run, so check their disks, their network and any reassignment";

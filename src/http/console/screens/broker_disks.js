@@ -96,9 +96,9 @@ const buttons = (dialogs, { broker, path }) =>
   );
 
 /** @param {Fields} disk */
-const diskState = ({ state, full, cordoned }) =>
+const diskState = ({ state, full, cordoned, metadata }) =>
   html`<${Status} tone=${state === "online" && !full ? "good" : "bad"}>${full ? "full" : state}<//>
-    ${cordoned && html`<${Badge} tone="warn">cordoned<//>`}`;
+    ${cordoned && html`<${Badge} tone="warn">cordoned<//>`}${metadata && html`<${Badge}>metadata<//>`}`;
 
 const DISK_COLUMNS = [
   column("Path", ({ path }) => html`<span class="name">${path}</span>`, "wide"),
