@@ -30,11 +30,11 @@ void LogReads::ensureIndexes(Segment& segment) {
 // and the walk over a damaged one long, that happens on a pool, and then the observer hears of it.
 bool LogReads::indexesReady(Segment& segment) {
   if (segment.indexesChecked()) return true;
-  if (log_.cleaning.isReplacing(segment.base()) || log_.location.isPaused())
+  const bool isSmall = segment.size() <= log_.home->options.inlineCheckBytesMax;
+  if (log_.cleaning.isReplacing(segment.base()) || (log_.location.isPaused() && !isSmall))
     return false;  // observer.readable() follows
   bool isActive = &segment == log_.segments.active().segment.get();
-  if (isActive || segment.tail() != nullptr || segment.size() <= log_.home->options.inlineCheckBytesMax ||
-      checkFailed_.contains(segment.base())) {
+  if (isActive || segment.tail() != nullptr || isSmall || checkFailed_.contains(segment.base())) {
     ensureIndexes(segment);
     return true;
   }

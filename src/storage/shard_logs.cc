@@ -51,9 +51,9 @@ ShardLogs::ShardLogs(Shard& s, LogDirectory::State& directory, DiskIndex index, 
 ShardLogs::~ShardLogs() { dropLogs(); }
 
 void ShardLogs::dropLogs() {
-  tasks_.cancelAll();
   scrubber_ = nullptr;
-  compactor_ = nullptr;
+  compactor_ = nullptr;  // it may be using a log that a removal among the tasks owns
+  tasks_.cancelAll();
   logs.clear();
   displaced_.clear();
 }

@@ -321,6 +321,23 @@ TEST_CASE("move: compaction runs afterwards, and a compacted log moves") {
   });
 }
 
+TEST_CASE("removal: the process ends while a removed log waits for its compaction") {
+  DiskSite site;
+  prepareLog(site);
+  site.setFault([&](sim::DiskOperation, const std::string& path) {
+    if (path.ends_with(".cleaned")) site.node.options().slowDisks[1] = {3600s, 3600s};
+    return 0;
+  });
+  site.settings.cleanup.compacts = true;
+  site.log(0).setSettings(site.settings);
+  site.waitUntil([&] { return !site.node.options().slowDisks.empty(); });
+  site.sleep(100ms);
+  site.failFrom(1, "/a");
+  REQUIRE(!site.append(0));
+  site.remove(0, Removal::replaced);
+  site.stop();
+}
+
 void takeRandomStep(DiskSite& site) {
   Prng& random = site.world.random();
   const auto partition = static_cast<int>(random.below(3));
