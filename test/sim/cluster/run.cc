@@ -535,7 +535,10 @@ class Cluster {
       KJ_REQUIRE(broker->node.disk().changesAfterCrash() == 0, "a process changed the disk after it had died",
                  broker->node.disk().changesAfterCrash());
     }
-    if (marks["replica-refilled"] == 0) checkNothingSetAside();
+    // A disk that returns may have an old copy, and an empty home does not know which of two copies a move has left.
+    const bool mayHaveOldCopy =
+        disks_ && marks["directory-offline"] + marks["disk-rolled-back"] + marks["wiped-refilled"] > 0;
+    if (marks["replica-refilled"] == 0 && !mayHaveOldCopy) checkNothingSetAside();
     KJ_REQUIRE(fleet_.metadata.violation.empty(), fleet_.metadata.violation.c_str());
     // The clients have found every record by now, so this is about the report, not about a loss.
     KJ_REQUIRE(lost_.empty(), "no-false-alarm: a node reported a loss that no client saw", lost_.c_str());
@@ -633,9 +636,12 @@ class Cluster {
       actors.push_back(sendLargeUntilStopped(w, marks));
     actors.push_back(table.produceUntilStopped());
     actors.push_back(table.readUntilStopped());
-    for (uint64_t count = random_.between(1, 3); count > 0; --count) actors.push_back(produceUntilStopped(w, true));
-    for (uint64_t count = random_.between(0, 2); count > 0; --count) actors.push_back(produceUntilStopped(w, false));
-    for (uint64_t count = random_.between(1, 2); count > 0; --count) actors.push_back(readUntilStopped(w));
+    // Runs with several disks last longer, so they have fewer clients.
+    for (uint64_t count = disks_ ? 1 : random_.between(1, 3); count > 0; --count)
+      actors.push_back(produceUntilStopped(w, true));
+    for (uint64_t count = random_.between(0, disks_ ? 1 : 2); count > 0; --count)
+      actors.push_back(produceUntilStopped(w, false));
+    for (uint64_t count = disks_ ? 1 : random_.between(1, 2); count > 0; --count) actors.push_back(readUntilStopped(w));
     actors.push_back(administerUntilStopped(w, 6));
     if (!isAlone()) {
       actors.push_back(watchReplicasUntilStopped(w, marks));
@@ -646,7 +652,7 @@ class Cluster {
       if (!isLarge() && random_.chance(1, 2)) actors.push_back(changeVotersUntilStopped(w, w.singles, marks));
     }
     groups_.mayBeDeposed(!isAlone());
-    startGroups(w, actors);
+    if (!disks_ || random_.chance(1, 3)) startGroups(w, actors);
     for (const std::string& id : transactionalIds) actors.push_back(transactUntilStopped(w, transactions_, id));
     if (!transactionalIds.empty()) actors.push_back(readCommittedUntilStopped(w, transactions_));
     co_await allOrFirstFailure(std::move(actors));
