@@ -143,20 +143,21 @@ void Fetcher::take(const Result<Fetched>& response) {
     }
     return restartSession();
   }
-  takePartitions(*response);
+  const uint64_t bytes = takePartitions(*response);
+  if (bytes > 0) limits_.throttle->spend(bytes, shard_.now());
   // Kafka leaves all partitions out of a response that exceeds a quota.
   const bool isWithheld = response->throttleTimeMs > 0 && response->responses.empty();
   pause_ = std::clamp<Duration>(response->throttleTimeMs * 1ms, 0s, kFetchWithin);
   if (!isWithheld && std::exchange(hasTicked_, false)) {
     for (auto& [name, member] : members_)
-      if (member.asked) member.copy->takeUnchanged();
+      if (member.asked) member.copy->takeContact(std::cmp_less_equal(bytes, limits_.responseBytes / 2));
   }
   sessionId_ = response->sessionId;
   sessionEpoch_ = sessionEpoch_ == INT32_MAX ? 1 : sessionEpoch_ + 1;
   if (sessionId_ == 0) restartSession();  // the source has no free session
 }
 
-void Fetcher::takePartitions(const Fetched& response) {
+uint64_t Fetcher::takePartitions(const Fetched& response) {
   ++responses_;
   uint64_t bytes = 0;
   for (const auto& topic : response.responses) {
@@ -180,7 +181,7 @@ void Fetcher::takePartitions(const Fetched& response) {
       bytes += records.size();
     }
   }
-  if (bytes > 0) limits_.throttle->spend(bytes, shard_.now());
+  return bytes;
 }
 
 Co<void> Fetcher::listOffsets() {

@@ -38,7 +38,7 @@ class Fetcher {
   void admitJoining();
   wire::FetchRequest nextRequest();
   void take(const Result<Fetched>& response);
-  void takePartitions(const Fetched& response);
+  uint64_t takePartitions(const Fetched& response);  // returns the bytes of its records
   Co<void> finishWrites();
   void restartSession();
   Co<void> listOffsets();

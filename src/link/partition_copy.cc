@@ -150,7 +150,11 @@ bool PartitionCopy::resumesSoon() const {
          progress_.uncommittedFor(shard_.now()) < kCommitsWithin;
 }
 
-void PartitionCopy::takeUnchanged() {
+void PartitionCopy::takeContact(bool hadRoom) {
+  if (!hadRoom || !isFollowing() || afterAppend_ || progress_.sourceEnd() <= replica_->logEnd())
+    starvedSince_.reset();
+  else if (!starvedSince_)
+    starvedSince_ = shard_.now();
   if (const std::optional<Offset> end = progress_.sourceEnd(); end && hasFetched_)
     progress_.heard(*end, shard_.now(), shard_.wallNow());
 }
@@ -361,6 +365,7 @@ void PartitionCopy::succeed() {
   problem_ = Problem::none;
   detail_.clear();
   failures_ = 0;
+  starvedSince_.reset();
   suspected_.reset();
 }
 
@@ -413,6 +418,12 @@ PartitionStatus PartitionCopy::status() {
   for (const replica::ActiveProducer& producer : producers.value_or(std::vector<replica::ActiveProducer>())) {
     if (producer.transactionStart >= Offset(0))
       status.openTransactions.push_back({producer.id, producer.epoch, producer.transactionStart});
+  }
+  // No stop: a source that reads from a slow store looks the same as one whose last segment is lost.
+  if (problem_ == Problem::none && starvedSince_ && shard_.now() - *starvedSince_ >= kFaultLastsAfter) {
+    status.problem = Problem::sourceError;
+    status.detail = fmt::format("the source sends no records for the offsets [{}, {})", status.logEnd,
+                                status.sourceEnd.value_or(status.logEnd));
   }
   if (const auto& offline = replica_->offlineReason();
       offline || progress_.uncommittedFor(shard_.now()) >= kCommitsWithin) {

@@ -48,7 +48,8 @@ class PartitionCopy {
   bool resumesSoon() const;                 // it has no position only because it waits for its followers
   // position() is the next one as soon as this call returns. The promise must resolve before the next call.
   Co<void> takeFetched(FetchPosition asked, const Fetched& fetched, const ResponseFrame& frame);
-  void takeUnchanged();  // an incremental response has left the partition out
+  // Its session has had a response, which leaves unchanged partitions out. `hadRoom`: it was far below its limit.
+  void takeContact(bool hadRoom);
 
   // --- ListOffsets
   std::optional<replica::Position> wantedOffset() const;
@@ -115,6 +116,7 @@ class PartitionCopy {
   int failures_ = 0;
   Instant retryAt_;
   std::optional<std::pair<Reason, Instant>> suspected_;
+  std::optional<Instant> starvedSince_;  // the source names a later end, but sends no records
   bool isRunning_ = false;
   kj::Promise<void> step_ = nullptr;
 };

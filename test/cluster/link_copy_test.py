@@ -5,7 +5,7 @@ import struct
 import subprocess
 import time
 
-from links import WITHIN, create_link, linked_topic, target_cluster, target_node, wait_topic
+from links import JAVA, WITHIN, create_link, kafka_jars, linked_topic, target_cluster, target_node, wait_topic
 from node import Node
 from quorum import Quorum
 from records import Client, batch, keyed, produce, produced
@@ -143,6 +143,19 @@ def test_deleting_a_link_aborts_the_copied_transactions():
         target.mq("cluster", "finalize", "cluster.version=2", "--downgrade")
 
 
+def test_a_partition_that_was_added_after_the_promotion_returns():
+    with linked_nodes() as (source, target):
+        create(source, "t")
+        create_link(target)
+        wait_equal(source, target, "t")
+        target.mq("link", "promote", "t", "--unfenced", "--yes")
+        for node in (source, target):
+            node.mq("topic", "alter", "t", "--partitions", "2")
+        fill(target, "t", 0, 5, partition=1)
+        target.mq("link", "return", "t", "--as-producer")
+        assert source.mq("consume", "t", "-e").stdout.encode().split() == list(expected(0, 5).values())
+
+
 def elect(client, replicas):
     """Makes the first replica the leader of t-0: AlterPartitionReassignments v0, then ElectLeaders v1."""
     client.send(frame(45, 0, struct.pack(">iBBcBiB2i3x", 60_000, 2, 2, b"t", 2, 0, 3, *replicas), flexible=True))
@@ -172,8 +185,11 @@ def two_thousand_elections_at_the_source():
         assert wait_equal(source, target, "t") == (0, 105)
         target.wait_in_sync("t", WITHIN)
         target.wait_equal("t", WITHIN)
-        group = ["kcat", "-b", target.brokers, "-G", "g", "-c", "3", "-f", "%o ", "t"]
-        assert subprocess.run(group, capture_output=True, text=True, timeout=WITHIN, check=True).stdout == "102 103 104 "
+        java = [*JAVA, "-cp", f"{kafka_jars()}/*", "org.apache.kafka.tools.consumer.ConsoleConsumer", "--bootstrap-server", target.brokers,
+                "--topic", "t", "--group", "g", "--max-messages", "1"]
+        assert value(102) in subprocess.run(java, capture_output=True, timeout=WITHIN, check=True).stdout
+        group = ["kcat", "-b", target.brokers, "-G", "g", "-c", "2", "-f", "%o ", "t"]
+        assert subprocess.run(group, capture_output=True, text=True, timeout=WITHIN, check=True).stdout == "103 104 "
 
 
 def test_a_source_that_loses_its_tail_stops_the_topic_until_a_rewind():

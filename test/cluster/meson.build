@@ -30,6 +30,7 @@ foreach name, args : {
   'java reads a restored cluster': [files('run.py', 'tier_s3_test.py'), 'java_reads_a_restored_cluster'],
   'seaweedfs restores': files('run.py', 'seaweed_restore.py'),
   'export from kafka': files('run.py', 'kafka_export.py'),
+  'link elections': [files('run.py', 'link_copy_test.py'), 'two_thousand_elections_at_the_source'],
   'kafka tools on disks': files('run.py', 'kafka_log_dirs.py'),
   'apicurio': files('run.py', 'apicurio_registry.py'),
   'schemathesis': [files('run.py', 'api_schema_test.py'), 'many_generated_requests'],

@@ -5,6 +5,7 @@
 #include "base/crc32c.h"
 #include "fleet.h"
 #include "record/builder.h"
+#include "run_to_end.h"
 #include "sim_store.h"
 #include "twin_tables.h"
 #include "wire/alter_partition_reassignments_request.h"
@@ -433,17 +434,6 @@ class LinkRun {
 
 }  // namespace
 
-RunResult runLinks(const RunOptions& options) {
-  LinkRun run(options);
-  RunResult result;
-  try {
-    run.world.run([&] { return run.run(); });
-  } catch (...) {
-    result.violation = describe(caughtException());
-  }
-  result.traceHash = run.world.traceHash();
-  result.marks = std::move(run.marks);
-  return result;
-}
+RunResult runLinks(const RunOptions& options) { return runToEnd<LinkRun>(options); }
 
 }  // namespace mq::sim

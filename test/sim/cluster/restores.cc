@@ -4,7 +4,7 @@
 #include "cluster_client.h"
 #include "fleet.h"
 #include "record/builder.h"
-#include "runtime/tasks.h"
+#include "run_to_end.h"
 #include "sim_store.h"
 #include "tier/actions.h"
 #include "tier/keys.h"
@@ -305,17 +305,6 @@ class RestoreRun {
 
 }  // namespace
 
-RunResult runRestores(const RunOptions& options) {
-  RestoreRun run(options);
-  RunResult result;
-  try {
-    run.world.run([&] { return run.run(); });
-  } catch (...) {
-    result.violation = describe(caughtException());
-  }
-  result.traceHash = run.world.traceHash();
-  result.marks = std::move(run.marks);
-  return result;
-}
+RunResult runRestores(const RunOptions& options) { return runToEnd<RestoreRun>(options); }
 
 }  // namespace mq::sim
