@@ -42,6 +42,7 @@ def test_a_failed_sync_moves_the_leaders_and_the_replicas_are_refilled():
     with disk_cluster(3, *SMALL) as cluster:
         cluster.create("t")
         cluster.create("many", partitions=30)
+        cluster.wait_in_sync("many", WITHIN)
         for index, row in cluster.describe("many").items():
             send(cluster[row["leader"]], "many", batch([b"%08d" % index], 1000), index)
         load = Load(cluster, "t", 50)
@@ -62,6 +63,7 @@ def test_a_failed_sync_moves_the_leaders_and_the_replicas_are_refilled():
         cluster.mq("config", "set", "--broker", str(number), "cordoned.log.dirs=*", "log.dir.refill.delay.ms=0")
         assert eventually(lambda: "no disk has room" in node.log(), WITHIN) and out_of_sync() == lost
         cluster.create("elsewhere", partitions=3, replicas=2)
+        cluster.wait_in_sync("elsewhere", WITHIN, replicas=2)
         assert all(number not in row["replicas"] for row in cluster.describe("elsewhere").values())
         cluster.mq("config", "unset", "--broker", str(number), "cordoned.log.dirs")
         for topic, count in ("t", load.end()), ("many", 30):
@@ -96,6 +98,7 @@ def test_an_only_copy_waits_for_its_disk_until_that_is_forgotten():
 def fail_last_copy(cluster):
     """Of the new topic t, whose other replica lacks a record. Returns its broker's id and its disk."""
     cluster.create("t", replicas=2, min_insync_replicas=1)
+    cluster.wait_in_sync("t", WITHIN, replicas=2)
     first, second = cluster.describe("t")[0]["replicas"]
     write(cluster, "t", "both")
     cluster[second].stop()

@@ -54,12 +54,12 @@ def go_back(old):
         assert_old_release_reads()
         with Disks(single, 1, faults=False) as disks:
             disks.configure(single.data, *disks)
-            single.start().mq("disk", "drain", "1", str(single.data))
+            single.start().mq("disk", "drain", "1", str(single.data), "--wait", "60")
             single.mq("config", "unset", "--broker", "1", "cordoned.log.dirs")
             assert single.stop() == 0
             refused = subprocess.run([old, "serve", "--data-dir", single.data, "--listen", single.address], capture_output=True, text=True, timeout=60)
             assert refused.returncode != 0 and "format" in refused.stderr, refused.stderr
-            single.start().mq("disk", "drain", "1", disks[0].path)
+            single.start().mq("disk", "drain", "1", disks[0].path, "--wait", "60")
             disks.configure()
             assert_old_release_reads()
 
