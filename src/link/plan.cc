@@ -65,7 +65,7 @@ class LinkPlanner {
     const Result<Selection> selection = Selection::of(link_);
     if (!selection) co_return selection.failure();
     selection_ = *selection;
-    Result<void> done = co_await planTopics();
+    Result<void> done = co_await planTopics(isPreview);
     // After the cut-over, this cluster's operators own the ACLs and quotas.
     const bool copiesAccess =
         !link_.topics.empty() && (!plan_.topics.empty() || !isPastCutover(image().links(), link_.name));
@@ -99,7 +99,7 @@ class LinkPlanner {
     return failure(error, "the source does not return its {}: {}", what, meaningOf(error));
   }
 
-  Co<Result<void>> planTopics() {
+  Co<Result<void>> planTopics(bool isPreview) {
     wire::MetadataRequest request{.topics = std::nullopt,
                                   .allowAutoTopicCreation = false,
                                   .includeClusterAuthorizedOperations = true,
@@ -113,7 +113,8 @@ class LinkPlanner {
           fmt::format("the source has this cluster's own id; check bootstrap.servers in [link.{}]", link_.name));
     if (lacksOperation(cluster->clusterAuthorizedOperations, AclOperation::describe))
       needOnCluster(AclOperation::describe, "list all ACLs, groups and users");
-    if (lacksOperation(cluster->clusterAuthorizedOperations, AclOperation::alter))
+    // A standby may have a read-only login for years, so its status does not complain.
+    if (isPreview && lacksOperation(cluster->clusterAuthorizedOperations, AclOperation::alter))
       needOnCluster(AclOperation::alter, "fence the producers in a promotion");
     for (const auto& broker : cluster->brokers) brokers_.push_back(broker.nodeId);
     for (const auto& topic : cluster->topics)
