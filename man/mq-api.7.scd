@@ -321,6 +321,103 @@ This part is generated from the table that also gives /openapi.json.
 	Result:
 	- *dry\_run* (boolean): Whether nothing was changed.
 
+## disks
+
+*GET /disks*
+	List the disks of the brokers with their state and space. Needs: Describe on the cluster.
+
+	Arguments:
+	- *broker* (integer, optional): List only this broker's disks.
+
+	Result:
+	- *items* (list of LogDirectory): By broker and path.
+	- *unavailable\_brokers* (list of integer): The brokers that did not answer. Their part is missing.
+
+*GET /brokers/{broker}/disks/replicas*
+	List the replicas of a broker with their disks and the progress of their moves. Needs: Describe on the cluster.
+
+	Arguments:
+	- *broker* (integer): The node id of the broker.
+	- *moving* (boolean, default false): List only the replicas that have a move.
+	- *limit* (1 to 1000, default 100): The most items on a page.
+	- *after* (string, optional): The value of \`next\` from the previous page.
+
+	Result:
+	- *items* (list of DiskReplica): By topic and partition.
+	- *total* (integer): The number of items on all pages.
+	- *next* (string or null): Pass it as \`after\` for the next page, if any.
+
+*POST /brokers/{broker}/disks/drain*
+	Cordon a disk, and move its replicas to the broker's other disks. Needs: Alter and AlterConfigs on the cluster.
+
+	Arguments:
+	- *broker* (integer): The node id of the broker.
+	- *path* (string): The path of the disk.
+	- *rate* (integer, optional): Limit all moves of the broker to these bytes per second, from now on. 0 ends the limit.
+	- *dry\_run* (boolean, default false): Check the request and show its effect, but change nothing.
+
+	Result:
+	- *moves* (list of DiskMove): The moves of this request. They run after the response.
+	- *dry\_run* (boolean): Whether nothing was changed.
+
+*POST /brokers/{broker}/disks/resume*
+	Let a drained disk take replicas again. Needs: AlterConfigs on the cluster.
+
+	Arguments:
+	- *broker* (integer): The node id of the broker.
+	- *path* (string): The path of the disk.
+	- *dry\_run* (boolean, default false): Check the request and show its effect, but change nothing.
+
+	Result:
+	- *dry\_run* (boolean): Whether nothing was changed.
+
+*POST /brokers/{broker}/disks/balance*
+	Move replicas until the disks of a broker are about equally full. Needs: Alter on the cluster, and AlterConfigs for a rate.
+
+	Arguments:
+	- *broker* (integer): The node id of the broker.
+	- *rate* (integer, optional): Limit all moves of the broker to these bytes per second, from now on. 0 ends the limit.
+	- *dry\_run* (boolean, default false): Check the request and show its effect, but change nothing.
+
+	Result:
+	- *moves* (list of DiskMove): The moves of this request. They run after the response.
+	- *dry\_run* (boolean): Whether nothing was changed.
+
+*POST /brokers/{broker}/disks/cancel*
+	Cancel all moves between the disks of a broker. Needs: Alter on the cluster.
+
+	Arguments:
+	- *broker* (integer): The node id of the broker.
+	- *dry\_run* (boolean, default false): Check the request and show its effect, but change nothing.
+
+	Result:
+	- *moves* (list of DiskMove): The moves of this request. They run after the response.
+	- *dry\_run* (boolean): Whether nothing was changed.
+
+*POST /brokers/{broker}/disks/forget*
+	Give up a disk that is not online, with its replicas. Needs: Alter on the cluster.
+
+	Arguments:
+	- *broker* (integer): The node id of the broker.
+	- *path* (string): The path of the disk.
+	- *lose* (list of string, default \[]): The \`last\_copies\` of a dry run. The request fails if the disk holds any other last copy.
+	- *dry\_run* (boolean, default false): Check the request and show its effect, but change nothing.
+
+	Result:
+	- *last\_copies* (list of string): The partitions, such as orders-3, of which no running broker has a complete copy.
+	- *dry\_run* (boolean): Whether nothing was changed.
+
+*POST /brokers/{broker}/disks/retry*
+	Let the broker's next start open a hung disk again. Needs: Alter on the cluster.
+
+	Arguments:
+	- *broker* (integer): The node id of the broker.
+	- *path* (string): The path of the disk.
+	- *dry\_run* (boolean, default false): Check the request and show its effect, but change nothing.
+
+	Result:
+	- *dry\_run* (boolean): Whether nothing was changed.
+
 ## leaders
 
 *POST /leaders/elect*
@@ -521,6 +618,307 @@ This part is generated from the table that also gives /openapi.json.
 	- *url* (string): The URL of the store.
 	- *notes* (list of string): What the claim overrules; empty if this cluster already owns its objects.
 	- *dry\_run* (boolean): Whether nothing was changed.
+
+## links
+
+*GET /links*
+	List the links that copy other clusters, with their lag. Needs: Describe on the cluster.
+
+	Arguments:
+	- *limit* (1 to 1000, default 100): The most items on a page.
+	- *after* (string, optional): The value of \`next\` from the previous page.
+
+	Result:
+	- *items* (list of Link): The links, by name.
+	- *configured* (list of string): The names of the tables \[link.NAME] of the answering broker.
+	- *total* (integer): The number of items on all pages.
+	- *next* (string or null): Pass it as \`after\` for the next page, if any.
+	- *unavailable\_brokers* (list of integer): The brokers that did not answer. Their part is missing.
+
+*GET /links/{link}*
+	Show a link's lag, its problems and what it does not copy. Needs: Describe on the cluster.
+
+	Arguments:
+	- *link* (string): The name of the link, as in \[link.NAME].
+
+	Result:
+	- *name* (string): The name of the link.
+	- *source\_cluster* (string): The cluster id of the source.
+	- *topics* (list of string): The patterns of the topics to copy.
+	- *excluded\_topics* (list of string): The patterns of the topics to leave out.
+	- *groups* (list of string): The patterns of the groups whose offsets are copied.
+	- *rate* (integer): The bytes that each broker may copy in a second; 0 for no limit.
+	- *acls* (boolean): Whether ACLs are copied.
+	- *states* (map of integer): The number of topics in each state.
+	- *lag\_records* (integer or null): The offsets still to copy; null if unknown, or after the promotion.
+	- *lag\_ms* (integer or null): How far the slowest partition is behind.
+	- *time\_left\_ms* (integer or null): The time to catch up; null if the lag is unknown or not shrinking.
+	- *since\_contact\_ms* (integer or null): The longest time since a leader heard from the source.
+	- *bytes\_per\_second* (integer): The recent rate of the copy.
+	- *problems* (list of string): The ten most serious problems and warnings.
+	- *not\_copied* (list of NotCopied or null): What the link leaves out; null until a broker has read the source.
+	- *missing\_rights* (list of string or null): The permissions that the link's login lacks at the source.
+	- *missing\_users* (list of string or null): The SCRAM users that only the source has. Passwords cannot be copied.
+	- *unavailable\_brokers* (list of integer): The brokers that did not answer. Their part is missing.
+
+*GET /links/{link}/topics*
+	Show the state and lag of a link's topics. Needs: Describe on the cluster and on each listed topic.
+
+	Arguments:
+	- *link* (string): The name of the link, as in \[link.NAME].
+	- *topic* (string, optional): List only this topic.
+	- *limit* (1 to 1000, default 100): The most items on a page.
+	- *after* (string, optional): The value of \`next\` from the previous page.
+
+	Result:
+	- *items* (list of LinkedTopic): The topics, by name.
+	- *total* (integer): The number of items on all pages.
+	- *next* (string or null): Pass it as \`after\` for the next page, if any.
+	- *unavailable\_brokers* (list of integer): The brokers that did not answer. Their part is missing.
+
+*GET /links/{link}/partitions*
+	Show the offsets and lag of a link's partitions. Needs: Describe on the cluster and on each listed topic.
+
+	Arguments:
+	- *link* (string): The name of the link, as in \[link.NAME].
+	- *topic* (string, optional): List only this topic.
+	- *limit* (1 to 1000, default 100): The most items on a page.
+	- *after* (string, optional): The value of \`next\` from the previous page.
+
+	Result:
+	- *items* (list of LinkedPartition): The partitions, by topic and number.
+	- *total* (integer): The number of items on all pages.
+	- *next* (string or null): Pass it as \`after\` for the next page, if any.
+	- *unavailable\_brokers* (list of integer): The brokers that did not answer. Their part is missing.
+
+*GET /links/{link}/groups*
+	Show which of the source's groups have moved to this cluster. Needs: Describe on the cluster and on each listed group.
+
+	Arguments:
+	- *link* (string): The name of the link, as in \[link.NAME].
+	- *limit* (1 to 1000, default 100): The most items on a page.
+	- *after* (string, optional): The value of \`next\` from the previous page.
+
+	Result:
+	- *items* (list of LinkedGroup): The groups, by id.
+	- *total* (integer): The number of items on all pages.
+	- *next* (string or null): Pass it as \`after\` for the next page, if any.
+	- *unavailable\_brokers* (list of integer): The brokers that did not answer. Their part is missing.
+
+*GET /topics/{topic}/link*
+	Show whether a topic belongs to a link. Needs: Describe on the topic.
+
+	Arguments:
+	- *topic* (string): The name of the topic.
+
+	Result:
+	- *link* (string or null): The name of the link; null if there is none.
+	- *state* (following|stopped|promoted|returning|returned or null): The topic's state. Only a promoted topic takes writes.
+
+*POST /links*
+	Start to copy the cluster that the brokers' table \[link.NAME] names, or replace a link's patterns and rate. Needs: Alter on the cluster.
+
+	Arguments:
+	- *link* (string): The name of the link, as in \[link.NAME].
+	- *topics* (list of string): Regular expressions that match the whole names of the topics to copy.
+	- *excluded\_topics* (list of string, default \[]): Likewise, the topics to leave out.
+	- *groups* (list of string, default \[".\*"]): Likewise, the groups whose offsets are copied.
+	- *rate* (integer, default 0): The bytes that each broker may copy in a second; 0 for no limit.
+	- *acls* (boolean, default true): Copy the ACLs.
+	- *dry\_run* (boolean, default false): Check the request and show its effect, but change nothing.
+
+	Result:
+	- *link* (string): The name of the link, as in \[link.NAME].
+	- *source\_cluster* (string): The cluster id of the source.
+	- *existed* (boolean): Whether the link existed before.
+	- *topics* (list of object): The topics that the link will create or change.
+	- *topics.topic* (string): The name of the topic.
+	- *topics.partitions* (integer): The number of partitions at the source.
+	- *topics.new* (boolean): Whether the link creates it.
+	- *topics.settings* (map of string): The settings that the link sets.
+	- *acls* (list of string): The ACLs that it will add.
+	- *quotas* (list of string): The quotas that it will set.
+	- *groups* (list of string): The groups whose offsets it will copy.
+	- *not\_copied* (list of NotCopied or null): What the link leaves out; null until a broker has read the source.
+	- *missing\_rights* (list of string or null): The permissions that the link's login lacks at the source.
+	- *missing\_users* (list of string or null): The SCRAM users that only the source has. Passwords cannot be copied.
+	- *refusals* (list of string): In a dry run: why the link would be refused.
+	- *dry\_run* (boolean): Whether nothing was changed.
+
+*DELETE /links/{link}*
+	Delete a link. Its topics keep their records and become writable. Needs: Alter on the cluster.
+
+	Arguments:
+	- *link* (string): The name of the link, as in \[link.NAME].
+	- *force* (boolean, default false): Delete it during a promotion or a return too.
+	- *dry\_run* (boolean, default false): Check the request and show its effect, but change nothing.
+
+	Result:
+	- *link* (string): The name of the link, as in \[link.NAME].
+	- *topics* (list of string): The topics that it had.
+	- *dry\_run* (boolean): Whether nothing was changed.
+
+*POST /links/{link}/pause*
+	Stop copying topics. Needs: Alter on the cluster.
+
+	Arguments:
+	- *link* (string): The name of the link, as in \[link.NAME].
+	- *topics* (list of string): The names of the topics.
+	- *dry\_run* (boolean, default false): Check the request and show its effect, but change nothing.
+
+	Result:
+	- *topics* (list of string): The names of the topics.
+	- *partitions* (list of StoppedPartition): The partitions that had stopped their topics.
+	- *dry\_run* (boolean): Whether nothing was changed.
+
+*POST /links/{link}/resume*
+	Continue to copy stopped topics. Needs: Alter on the cluster.
+
+	Arguments:
+	- *link* (string): The name of the link, as in \[link.NAME].
+	- *topics* (list of string): The names of the topics.
+	- *dry\_run* (boolean, default false): Check the request and show its effect, but change nothing.
+
+	Result:
+	- *topics* (list of string): The names of the topics.
+	- *partitions* (list of StoppedPartition): The partitions that had stopped their topics.
+	- *dry\_run* (boolean): Whether nothing was changed.
+
+*POST /links/{link}/rewind*
+	Set aside the records that the source has lost, and continue to copy. Needs: Alter on the cluster.
+
+	Arguments:
+	- *link* (string): The name of the link, as in \[link.NAME].
+	- *topics* (list of string): The names of the topics.
+	- *dry\_run* (boolean, default false): Check the request and show its effect, but change nothing.
+
+	Result:
+	- *topics* (list of string): The names of the topics.
+	- *partitions* (list of StoppedPartition): The partitions that had stopped their topics.
+	- *dry\_run* (boolean): Whether nothing was changed.
+
+*POST /links/{link}/copy-anew*
+	Empty the partitions that have stopped a topic, or all if none has, and copy them again. Needs: Alter on the cluster.
+
+	Arguments:
+	- *link* (string): The name of the link, as in \[link.NAME].
+	- *topics* (list of string): The names of the topics.
+	- *dry\_run* (boolean, default false): Check the request and show its effect, but change nothing.
+
+	Result:
+	- *topics* (list of string): The names of the topics.
+	- *partitions* (list of StoppedPartition): The partitions that had stopped their topics.
+	- *dry\_run* (boolean): Whether nothing was changed.
+
+*POST /links/{link}/release*
+	Let groups run in this cluster without waiting for the source, and stop copying their offsets. Needs: Alter on the cluster.
+
+	Arguments:
+	- *link* (string): The name of the link, as in \[link.NAME].
+	- *groups* (list of string): The ids of the groups.
+	- *dry\_run* (boolean, default false): Check the request and show its effect, but change nothing.
+
+	Result:
+	- *groups* (list of string): The ids of the groups.
+	- *dry\_run* (boolean): Whether nothing was changed.
+
+*POST /cutover/verify*
+	Compare linked topics with their source. Needs: Alter on the cluster, and Read on the topics.
+
+	Arguments:
+	- *topics* (list of string, optional): Topics of one link.
+	- *all* (boolean, default false): Take all topics of the link.
+	- *link* (string, optional): The link for \`all\`, if the cluster has several.
+	- *full* (boolean, default false): Also compare the records that were verified before.
+	- *cursor* (integer, default 0): From the previous response.
+	- *dry\_run* (boolean, default false): Check the request and show its effect, but change nothing.
+
+	Result:
+	- *link* (string or null): The name of the link.
+	- *dry\_run* (boolean): Whether nothing was changed.
+	- *done* (boolean): If false, repeat the request with \`cursor\`.
+	- *step* (string or null): The step that waits: check, verify, fence, drain, copy, groups or switch.
+	- *waiting* (string or null): What it waits for.
+	- *cursor* (integer): For the next request.
+	- *progress* (integer): A number that grows while a step reads records.
+	- *partitions* (list of CutoverPartition): The outcome, once it is done.
+	- *groups* (list of string): The groups whose offsets were returned.
+	- *warnings* (list of string): What the operator should know.
+
+*POST /cutover/promote*
+	Fence the source, and make linked topics writable once they are equal to it. Needs: Alter on the cluster, and Read on the topics.
+
+	Arguments:
+	- *topics* (list of string, optional): Topics of one link.
+	- *all* (boolean, default false): Take all topics of the link.
+	- *link* (string, optional): The link for \`all\`, if the cluster has several.
+	- *unfenced* (boolean, default false): Do not fence the source. Its producers must be stopped.
+	- *force* (boolean, default false): Do not contact the source. What was not copied is lost.
+	- *allow\_everyone* (boolean, optional): The source's allow.everyone.if.no.acl.found, if it hides that setting.
+	- *cursor* (integer, default 0): From the previous response.
+	- *dry\_run* (boolean, default false): Check the request and show its effect, but change nothing.
+
+	Result:
+	- *link* (string or null): The name of the link.
+	- *dry\_run* (boolean): Whether nothing was changed.
+	- *done* (boolean): If false, repeat the request with \`cursor\`.
+	- *step* (string or null): The step that waits: check, verify, fence, drain, copy, groups or switch.
+	- *waiting* (string or null): What it waits for.
+	- *cursor* (integer): For the next request.
+	- *progress* (integer): A number that grows while a step reads records.
+	- *partitions* (list of CutoverPartition): The outcome, once it is done.
+	- *groups* (list of string): The groups whose offsets were returned.
+	- *warnings* (list of string): What the operator should know.
+
+*POST /cutover/return*
+	Give promoted topics back to their source, with their new records and group offsets. Needs: Alter on the cluster, Read on the topics, and Describe on all groups.
+
+	Arguments:
+	- *topics* (list of string, optional): Topics of one link.
+	- *all* (boolean, default false): Take all topics of the link.
+	- *link* (string, optional): The link for \`all\`, if the cluster has several.
+	- *as\_producer* (boolean, default false): Produce the records even if the source could copy them.
+	- *force* (boolean, default false): Accept missing tombstones and records that are sent twice, and set late writes aside. With \`cancel\`: do not fence the source.
+	- *cancel* (boolean, default false): End an unfinished return, and make the topics writable again.
+	- *cursor* (integer, default 0): From the previous response.
+	- *dry\_run* (boolean, default false): Check the request and show its effect, but change nothing.
+
+	Result:
+	- *link* (string or null): The name of the link.
+	- *dry\_run* (boolean): Whether nothing was changed.
+	- *done* (boolean): If false, repeat the request with \`cursor\`.
+	- *step* (string or null): The step that waits: check, verify, fence, drain, copy, groups or switch.
+	- *waiting* (string or null): What it waits for.
+	- *cursor* (integer): For the next request.
+	- *progress* (integer): A number that grows while a step reads records.
+	- *partitions* (list of CutoverPartition): The outcome, once it is done.
+	- *groups* (list of string): The groups whose offsets were returned.
+	- *warnings* (list of string): What the operator should know.
+
+*POST /cutover/follow*
+	Copy the topics that another cluster returns; that cluster sends this request. Needs: Alter on the cluster, and Read and Delete on the topics.
+
+	Arguments:
+	- *cluster* (string): The id of the returning cluster.
+	- *topics* (list of object): The topics.
+	- *topics.topic* (string): The name of the topic.
+	- *topics.id* (string): Its id in the returning cluster.
+	- *topics.truncations* (list of integer): By partition: the offset from which records are set aside, or -1.
+	- *topics.verified\_ends* (list of integer): By partition. Earlier records are not compared.
+	- *finish* (boolean, default false): Stop copying, and make the topics writable.
+	- *dry\_run* (boolean, default false): Check the request and show its effect, but change nothing.
+
+	Result:
+	- *link* (string or null): The name of the link.
+	- *dry\_run* (boolean): Whether nothing was changed.
+	- *done* (boolean): If false, repeat the request with \`cursor\`.
+	- *step* (string or null): The step that waits: check, verify, fence, drain, copy, groups or switch.
+	- *waiting* (string or null): What it waits for.
+	- *cursor* (integer): For the next request.
+	- *progress* (integer): A number that grows while a step reads records.
+	- *partitions* (list of CutoverPartition): The outcome, once it is done.
+	- *groups* (list of string): The groups whose offsets were returned.
+	- *warnings* (list of string): What the operator should know.
 
 ## plugins
 
@@ -1810,6 +2208,19 @@ This part is generated from the table that also gives /openapi.json.
 	- *mechanism* (SCRAM-SHA-256|SCRAM-SHA-512): The SASL mechanism. PLAIN and HTTP logins work with either.
 	- *iterations* (integer): PBKDF2 iterations.
 
+*CutoverPartition*
+	- *topic* (string): The name of the topic.
+	- *partition* (integer): The number of the partition.
+	- *state* (string): The state of the topic afterwards.
+	- *end* (integer or null): The offset up to which it was verified, promoted or returned.
+	- *source\_end* (integer or null): The source's last known end offset.
+	- *difference* (string or null): The first difference that a verification found.
+	- *lost* (integer or null): With \`force\`: the offsets that the copy is known to lack.
+	- *contact\_age\_ms* (integer or null): With \`force\`: the age of \`source\_end\`. Later writes are lost too.
+	- *aborted* (list of object): With \`force\`: the open transactions, which are aborted.
+	- *aborted.producer* (integer): The producer id.
+	- *aborted.first* (integer): The first offset of the transaction.
+
 *Decision*
 	- *allowed* (boolean): The decision.
 	- *operation* (All|Read|Write|Create|Delete|Alter|Describe|ClusterAction|DescribeConfigs|AlterConfigs|IdempotentWrite|CreateTokens|DescribeTokens|TwoPhaseCommit): The operation.
@@ -1850,14 +2261,15 @@ This part is generated from the table that also gives /openapi.json.
 	- *committed\_ms* (integer or null): When it had last committed.
 
 *Disk*
-	- *directory* (string): The log directory.
+	- *directory* (string): The log directories, separated by commas.
 	- *size* (integer): The bytes of the broker's logs.
-	- *free* (integer): The usable bytes of the file system.
-	- *total* (integer): The size of the file system.
+	- *free* (integer): The usable bytes of the file systems that are online.
+	- *total* (integer): The size of these file systems.
 	- *offline\_replicas* (integer): The replicas that are corrupt or could not be opened.
 
 *DiskForecast*
 	- *broker* (integer): The node id.
+	- *path* (string, optional): Of several disks, the one that is full first. The figures are of that disk.
 	- *total\_bytes* (integer): The size of the file system.
 	- *free\_bytes* (integer): Its free space.
 	- *floor\_bytes* (integer): The broker refuses writes when less is free.
@@ -1865,6 +2277,27 @@ This part is generated from the table that also gives /openapi.json.
 	- *growth\_left\_bytes* (number or null): The growth until retention limits all. Null if it never does.
 	- *days\_left* (number or null): Until the floor is reached. Null if the growth ends before.
 	- *topics* (list of TopicGrowth): The topics that grow fastest.
+
+*DiskMove*
+	- *topic* (string): The name of the topic.
+	- *partition* (integer): The number of the partition.
+	- *path* (string): The path of the disk.
+	- *size* (integer or null): Its bytes; null unless the disk is online.
+	- *to* (string): The path of the target. If it equals \`path\`, the replica's move is canceled.
+	- *refusal* (string or null): Why the broker refused this move.
+
+*DiskMoveProgress*
+	- *to* (string): The path of the target.
+	- *state* (waiting|copying|failed): Each target receives one replica at a time.
+	- *copied* (integer): The bytes that the target has.
+	- *reason* (string or null): Why the move failed.
+
+*DiskReplica*
+	- *topic* (string): The name of the topic.
+	- *partition* (integer): The number of the partition.
+	- *path* (string): The path of the disk.
+	- *size* (integer or null): Its bytes; null unless the disk is online.
+	- *move* (DiskMoveProgress or null): Its move to another disk, if any.
 
 *DoctorFinding*
 	- *level* (problem|warning): A problem fails now or with one more failure. A warning is a risk.
@@ -1969,6 +2402,63 @@ This part is generated from the table that also gives /openapi.json.
 	- *lag* (integer or null): The records that are not committed yet, in the partitions whose lag is known.
 	- *lag\_seconds* (number or null): The age of the oldest record that is not committed yet, or 0.
 
+*Link*
+	- *name* (string): The name of the link.
+	- *source\_cluster* (string): The cluster id of the source.
+	- *topics* (list of string): The patterns of the topics to copy.
+	- *excluded\_topics* (list of string): The patterns of the topics to leave out.
+	- *groups* (list of string): The patterns of the groups whose offsets are copied.
+	- *rate* (integer): The bytes that each broker may copy in a second; 0 for no limit.
+	- *acls* (boolean): Whether ACLs are copied.
+	- *states* (map of integer): The number of topics in each state.
+	- *lag\_records* (integer or null): The offsets still to copy; null if unknown, or after the promotion.
+	- *lag\_ms* (integer or null): How far the slowest partition is behind.
+	- *time\_left\_ms* (integer or null): The time to catch up; null if the lag is unknown or not shrinking.
+	- *since\_contact\_ms* (integer or null): The longest time since a leader heard from the source.
+	- *bytes\_per\_second* (integer): The recent rate of the copy.
+	- *problems* (list of string): The ten most serious problems and warnings.
+	- *not\_copied* (list of NotCopied or null): What the link leaves out; null until a broker has read the source.
+	- *missing\_rights* (list of string or null): The permissions that the link's login lacks at the source.
+	- *missing\_users* (list of string or null): The SCRAM users that only the source has. Passwords cannot be copied.
+
+*LinkedGroup*
+	- *group* (string): The id of the group.
+	- *state* (following|waiting|moved): Its offsets are copied, its members also wait to join here, or it runs here.
+	- *source\_state* (string or null): Its state at the source, if known.
+	- *waits\_for* (string or null): Why its members cannot join here yet.
+
+*LinkedPartition*
+	- *topic* (string): The name of the topic.
+	- *partition* (integer): The number of the partition.
+	- *state* (following|stopped|promoted|returning|returned): The topic's state. Only a promoted topic takes writes.
+	- *leader* (integer or null): The broker that leads, and copies.
+	- *end* (integer or null): The high watermark in this cluster.
+	- *source\_end* (integer or null): The source's high watermark at the last contact.
+	- *verified\_end* (integer or null): The offset up to which the copy was verified.
+	- *promoted\_end* (integer or null): The end at the promotion.
+	- *lag\_records* (integer or null): The offsets still to copy; null if unknown, or after the promotion.
+	- *lag\_ms* (integer or null): How far the slowest partition is behind.
+	- *time\_left\_ms* (integer or null): The time to catch up; null if the lag is unknown or not shrinking.
+	- *since\_contact\_ms* (integer or null): The longest time since a leader heard from the source.
+	- *bytes\_per\_second* (integer): The recent rate of the copy.
+	- *problem* (string or null): What is wrong.
+
+*LinkedTopic*
+	- *topic* (string): The name of the topic.
+	- *state* (following|stopped|promoted|returning|returned): The topic's state. Only a promoted topic takes writes.
+	- *reason* (string or null): Why the topic is stopped, such as diverged or gap.
+	- *partitions* (integer): The number of partitions.
+	- *fenced* (boolean): Whether a promotion has denied writes at the source.
+	- *forced* (boolean): Whether it was promoted without the source.
+	- *promoted\_at\_ms* (integer or null): When it was promoted.
+	- *lag\_records* (integer or null): The offsets still to copy; null if unknown, or after the promotion.
+	- *lag\_ms* (integer or null): How far the slowest partition is behind.
+	- *time\_left\_ms* (integer or null): The time to catch up; null if the lag is unknown or not shrinking.
+	- *since\_contact\_ms* (integer or null): The longest time since a leader heard from the source.
+	- *bytes\_per\_second* (integer): The recent rate of the copy.
+	- *problem* (string or null): What is wrong.
+	- *next* (string or null): The command that helps.
+
 *ListedGroup*
 	- *group* (string): The id of the group.
 	- *state* (string): Empty, PreparingRebalance, CompletingRebalance, Assigning, Reconciling, NotReady or Stable.
@@ -1986,6 +2476,21 @@ This part is generated from the table that also gives /openapi.json.
 	- *host* (string or null): The advertised host; null if clients are told the address that they reached.
 	- *port* (integer): The advertised port.
 	- *protocol* (string): PLAINTEXT, SSL, SASL\_PLAINTEXT or SASL\_SSL.
+
+*LogDirectory*
+	- *broker* (integer): The node id of the broker.
+	- *path* (string): The path of the disk.
+	- *id* (string): The id of the directory. It stays the same under another path.
+	- *state* (online|failed|hung|missing|forgotten): mq-disks(7) explains the states.
+	- *reason* (string or null): Why the disk is not online.
+	- *metadata* (boolean): Whether it is the node's data.dir, which cannot be removed.
+	- *cordoned* (boolean): Whether it takes no new replicas.
+	- *full* (boolean): Whether it refuses writes for lack of space.
+	- *replicas* (integer): The replicas on it. A replica gets its disk with its first record.
+	- *leaving* (integer): Those of them that are moving to another disk.
+	- *size* (integer or null): The bytes of its logs. The sizes are null unless the disk is online.
+	- *free* (integer or null): The usable bytes of its file system.
+	- *total* (integer or null): The size of its file system.
 
 *MoveSummary*
 	- *changed* (integer): The number of partitions that change.
@@ -2005,6 +2510,11 @@ This part is generated from the table that also gives /openapi.json.
 	- *offset* (integer, optional): Ignored. A record that was read has it.
 	- *tstype* (string, optional): Ignored. A record that was read has it.
 	- *leaderEpoch* (integer, optional): Ignored. A record that was read has it.
+
+*NotCopied*
+	- *kind* (string): One of topic, setting, acl, quota, user and group.
+	- *name* (string): Its name at the source.
+	- *reason* (string): Why it is not copied.
 
 *OffsetMove*
 	- *topic* (string): The name of the topic.
@@ -2151,6 +2661,7 @@ This part is generated from the table that also gives /openapi.json.
 *Resource*
 	- *broker* (integer): The node id.
 	- *resource* (string): Its name, such as disk or connections. mq-explain(7) lists all.
+	- *path* (string, optional): Of several disks, the one that runs out first. The figures are of that disk.
 	- *unit* (bytes|count): The unit of its figures.
 	- *used* (integer): How much is in use.
 	- *limit* (integer or null): The limit that applies, if there is one.
@@ -2174,14 +2685,14 @@ This part is generated from the table that also gives /openapi.json.
 	- *produce\_p99\_ms* (number or null): Its 99th percentile.
 	- *fetch\_p50\_ms* (number or null): The median time of a Fetch request, including its wait for records.
 	- *fetch\_p99\_ms* (number or null): Its 99th percentile.
-	- *free\_bytes* (integer): The free disk space of the broker that has the least.
+	- *free\_bytes* (integer): The free space of the disk that has the least.
 
 *Segment*
 	- *start\_offset* (integer): The first offset. It may be below the log start.
 	- *end\_offset* (integer): The offset after the last one.
 	- *bytes* (integer): The size, as stored.
 	- *place* (local|remote|both): On the leader's disk, in tiered storage, or in both.
-	- *file* (string or null): The local file, below the data directory.
+	- *file* (string or null): The local file, below its log directory.
 	- *active* (boolean): Whether appends go to this segment.
 	- *compacted* (boolean): Whether compaction has passed over it.
 	- *damaged* (boolean): Whether the leader has found damage in it that is not repaired.
@@ -2230,6 +2741,12 @@ This part is generated from the table that also gives /openapi.json.
 	- *set\_ms* (integer): When the silence was set.
 	- *until\_ms* (integer): When it ends.
 	- *principal* (string): Who has set it. Empty without Describe on the cluster.
+
+*StoppedPartition*
+	- *topic* (string): The name of the topic.
+	- *partition* (integer): The number of the partition.
+	- *first* (integer or null): The first offset that the source has lost, or that the copy lacks.
+	- *end* (integer or null): The offset after the last such one.
 
 *Subject*
 	- *kind* (cluster|broker|topic|group|client): The kind of the subject.

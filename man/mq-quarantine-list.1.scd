@@ -19,7 +19,7 @@ KIND is truncated for records that a new leader lacked, and unassigned for a who
 # ARGUMENTS
 
 _DIR_
-	a data directory
+	a data directory, or one disk of log.dirs
 
 # OPTIONS
 

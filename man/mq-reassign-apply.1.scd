@@ -10,7 +10,7 @@ mq-reassign-apply - start the reassignments of a plan
 
 # DESCRIPTION
 
-The plan is JSON from 'mq reassign plan' or kafka-reassign-partitions, or written by hand. New replicas are added first. The old ones are removed once the new ones are in sync. A reassignment that is already in progress for a partition is replaced. Applying a plan again skips the partitions that are done.
+The plan is JSON from 'mq reassign plan' or kafka-reassign-partitions, or written by hand. New replicas are added first. The old ones are removed once the new ones are in sync. A reassignment that is already in progress for a partition is replaced. Applying a plan again skips the partitions that are done. Paths in "log\_dirs" choose the disks of the replicas.
 
 With --wait, the command exits with 3 if the time runs out; the reassignment continues. It exits with 6 if the reassignment was canceled or replaced meanwhile.
 

@@ -16,7 +16,7 @@ _/etc/mq/mq.toml_
 	the configuration, which upgrades keep. Validate it with 'mq config lint', and restart the service to apply it. A new install copies it from /usr/share/mq/mq.toml, which lists every setting and turns on the API and the console at 127.0.0.1:9644
 
 _/var/lib/mq_
-	the data directory, and the only writable path. For another data.dir, add ReadWritePaths= with systemctl edit
+	the data directory, and the only writable path. For another data.dir and for log.dirs, add ReadWritePaths= with systemctl edit
 
 _journalctl -u mq_
 	the log. Filter it with -p warning or MQ\_EVENT=recovery. With logging.format = "json" it consists of JSON lines. There is no log file to rotate

@@ -41,7 +41,7 @@ mq - a distributed log that speaks Kafka's protocol
 	Collect diagnostic information.
 
 *mq-disk*(1)
-	Measure disk performance.
+	List, drain, replace and measure disks.
 
 *mq-doctor*(1)
 	Diagnose a cluster and suggest fixes.
@@ -63,6 +63,9 @@ mq - a distributed log that speaks Kafka's protocol
 
 *mq-leader*(1)
 	Elect and move partition leaders.
+
+*mq-link*(1)
+	Copy another cluster with its offsets, and switch over to the copy.
 
 *mq-log*(1)
 	Inspect the log files in a data directory.
@@ -132,6 +135,9 @@ mq - a distributed log that speaks Kafka's protocol
 *mq-delivery*(7)
 	At-most-once, at-least-once and exactly-once delivery.
 
+*mq-disks*(7)
+	Use several disks in a node, and add, drain and replace them.
+
 *mq-explain*(7)
 	Find the cause of lag, denials, slow writes and full disks.
 
@@ -146,6 +152,9 @@ mq - a distributed log that speaks Kafka's protocol
 
 *mq-kubernetes*(7)
 	Run a cluster on Kubernetes or under Compose.
+
+*mq-migration*(7)
+	Move a running Kafka cluster to mq, with its offsets, and back.
 
 *mq-monitoring*(7)
 	Metrics, alerts, the Grafana dashboard, and the history that brokers keep.

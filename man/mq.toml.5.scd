@@ -24,6 +24,41 @@ may have the unit ms, s, m, h, d or w, and a size the unit B, k, M, G or T. Unit
 KiB all mean 1024 bytes. TOML needs quotes: *log.retention.ms = "7d"*. Values are stored and shown as plain numbers.
 Admin clients must send plain numbers, as they must with Kafka.
 
+# THE SOURCE OF A LINK
+
+A link copies another cluster; see *mq-migration*(7). Each broker needs a table with the source's address and login:
+
+```
+[link.old]
+bootstrap.servers = "kafka1.example.org:9093,kafka2.example.org:9093"
+security.protocol = "sasl_ssl"
+ssl.ca.location = "/etc/mq/kafka-ca.pem"
+sasl.mechanism = "SCRAM-SHA-512"
+sasl.username = "mq-link"
+sasl.password = "secret"
+```
+
+The link's name, here old, has lower-case letters, digits and hyphens. Only bootstrap.servers is required. The keys
+mean what they mean for the commands (*mq-security*(7)):
+
+- client.id, by default mq-link-NAME.
+- security.protocol: plaintext (default), ssl, sasl\_plaintext or sasl\_ssl.
+- sasl.mechanism: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512 with sasl.username and sasl.password, or OAUTHBEARER.
+- For OAUTHBEARER, after the prefix sasl.oauthbearer: token, token.file, or token.endpoint.url with client.id,
+  client.secret, scope and token.endpoint.ca.location; and extensions.
+- To trust the source: ssl.ca.location (PEM, or PKCS12 with ssl.truststore.password) or ssl.ca.pem; by default the
+  system's authorities. Also ssl.crl.location, ssl.endpoint.identification.algorithm and
+  enable.ssl.certificate.verification.
+- For a client certificate: ssl.keystore.location and ssl.keystore.password, or ssl.certificate.location and
+  ssl.key.location (or .pem for the text itself), and ssl.key.password.
+- ssl.enabled.protocols, ssl.cipher.suites, ssl.curves.list and ssl.sigalgs.list.
+
+In a server.properties, in --set and in the chart's config, a key is link.old.sasl.username. A variable such as
+MQ\_CFG\_LINK\_OLD\_SASL\_PASSWORD keeps a secret out of the file; the chart's env can take it from a Secret.
+
+A change of the table needs a restart. Each new connection reads the certificates and the token file again. No request
+shows or changes a table, and the cluster's metadata does not contain it.
+
 # KAFKA'S VARIABLES
 
 With *mq serve --kafka-env*, the variables KAFKA\_NAME and KAFKA\_CFG\_NAME of Kafka's container images are read as
@@ -44,7 +79,7 @@ name, except one that ends in .toml, is recognized by Kafka's keys. It may also 
 Settings that it does not contain get mq's defaults; for example, auto.create.topics.enable is false.
 
 - process.roles is roles, and broker.id is node.id.
-- log.dirs and log.dir are data.dir. mq uses one directory, and it does not read Kafka's data.
+- One directory in log.dirs or log.dir is data.dir. With several, metadata.log.dir is. mq does not read Kafka's data.
 - controller.quorum.voters is controllers. controller.quorum.bootstrap.servers is accepted if it lists only this node.
 - The first listener in controller.listener.names is peer.listen. A node without such a listener uses port 9093 of its
   advertised host, unless peer.listen is set. If a controller or a listener has that port, it uses its client port plus
@@ -87,9 +122,43 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 	Allowed: text, at most 255 bytes. Default: empty.
 
 *data.dir*
-	Directory for partition logs and metadata. The node locks it while it runs.
+	Directory for the metadata, and without log.dirs for the partition logs too. The node locks it while
+	it runs. If only log.dirs is set, this is its entry that has the metadata, or else its first one.
 
 	Allowed: text that is not empty. Default: ./mq-data.
+
+*log.dirs*
+	Directories for partition logs, one on each disk. A disk is known by its ID, so their order and
+	their paths may change. Empty: data.dir.
+
+	Allowed: a list. Default: empty.
+
+*metadata.log.dir*
+	The default of data.dir if log.dirs is set and none of its entries has the metadata.
+
+	Allowed: text. Default: empty.
+
+*cordoned.log.dirs*
+	Absolute paths of the log directories that take no new replicas. With \*, new partitions avoid this
+	broker.
+
+	Allowed: a list. Default: empty. Live.
+
+*log.dir.failure.timeout.ms*
+	With several disks: a disk fails if one call takes this long. The node exits if it cannot tell a
+	controller of a failed disk within this time. At least 1000 applies.
+
+	Allowed: a number of milliseconds, at least 1000. Default: 30000.
+
+*log.dir.refill.delay.ms*
+	How long after the failure of a disk its replicas are copied from their leaders to the other disks.
+
+	Allowed: a number of milliseconds, at least 0. Default: 600000. Live.
+
+*replica.alter.log.dirs.io.max.bytes.per.second*
+	Bytes per second that this broker copies between its disks. 0 counts as 1.
+
+	Allowed: a number of bytes, at least 1. Default: 9223372036854775807. Live.
 
 *shards*
 	Number of threads that serve connections and partitions. 0: one for each CPU that the affinity mask
@@ -1219,6 +1288,19 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 
 	Allowed: a number of bytes, at least 1. Default: 10485760. Live.
 
+# LINKS
+
+*link.sync.interval.ms*
+	How often a link copies new topics, partition counts, settings, ACLs and quotas. A table \[link.NAME]
+	holds the source's address and login. See mq-migration(7).
+
+	Allowed: a number of milliseconds, at least 100. Default: 30000. Live.
+
+*link.offsets.interval.ms*
+	How often a link copies the offsets of the groups that have not moved yet.
+
+	Allowed: a number of milliseconds, at least 100. Default: 5000. Live.
+
 # PLUGINS
 
 *plugin.dir*
@@ -1267,11 +1349,6 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 	No effect: the setting shards determines the number of threads.
 
 	Allowed: a whole number, at least 1. Default: 10. Live.
-
-*replica.alter.log.dirs.io.max.bytes.per.second*
-	No effect: a node has one data directory.
-
-	Allowed: a number of bytes, at least 0. Default: 9223372036854775807. Live.
 
 *sasl.kerberos.min.time.before.relogin*
 	No effect: mq has no Kerberos.

@@ -1,0 +1,54 @@
+mq-disk-forget(1)
+
+# NAME
+
+mq-disk-forget - give up a disk that has failed or is missing
+
+# SYNOPSIS
+
+*mq disk forget* \[options] _ID_ _PATH_
+
+# DESCRIPTION
+
+The command first prints the partitions of which no running broker has a complete copy. If there are any, it exits with 6 unless you pass --accept-loss. The broker copies the other replicas from their leaders, and never reads the disk again. An empty disk at the same path takes its place, without a restart.
+
+# ARGUMENTS
+
+_ID_
+	the node id of the broker
+
+_PATH_
+	the disk, as 'mq disk list' shows it
+
+# OPTIONS
+
+*--accept-loss*
+	give up the last copies of partitions too
+
+*-y*, *--yes*
+	do not ask for confirmation
+
+*--dry-run*
+	show what would happen without changing anything
+
+*-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
+
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
+
+*--profile* PROFILE
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
+
+*-X*, *--property* KEY=VALUE
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
+
+*-v*, *--verbose*
+	log each request to stderr
+
+# SEE ALSO
+
+*mq*(1), *mq-disk*(1)

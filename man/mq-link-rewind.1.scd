@@ -1,0 +1,51 @@
+mq-link-rewind(1)
+
+# NAME
+
+mq-link-rewind - set aside the records that the source has lost, and continue copying
+
+# SYNOPSIS
+
+*mq link rewind* \[options] _TOPIC_...
+
+# DESCRIPTION
+
+This cluster may have the only copy of those records. 'mq quarantine list' shows them afterwards. A compacted partition is set aside completely, and copied again.
+
+# ARGUMENTS
+
+_TOPIC_
+	topics of one link
+
+# OPTIONS
+
+*-y*, *--yes*
+	do not ask for confirmation
+
+*--dry-run*
+	show what would happen without changing anything
+
+*-J*, *--json*
+	print JSON lines
+
+*-b*, *--brokers*, *--bootstrap-server* HOST:PORT,...
+	bootstrap brokers (default: $MQ\_BROKERS, then a profile, then localhost:9092)
+
+*--request-timeout* TIME
+	how long to wait for a connection or a response (default 10s; a bare number is ms)
+
+*--profile* PROFILE
+	use the brokers and properties of this profile (mq help profiles)
+
+*--command-config* FILE
+	read client properties from this file, with Java's or librdkafka's names; flags and -X override it
+
+*-X*, *--property* KEY=VALUE
+	set a client property; -X list lists the properties, -X dump shows those that are set (may be repeated)
+
+*-v*, *--verbose*
+	log each request to stderr
+
+# SEE ALSO
+
+*mq*(1), *mq-link*(1)
