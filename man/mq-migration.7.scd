@@ -10,7 +10,7 @@ A *link* copies another cluster, its *source*, into mq. Records keep their offse
 
 A migration has four steps: create the link, move the consumers, promote the topics, and restart the producers. Run all *mq link* commands against the cluster that receives the copy. An upgraded cluster needs *cluster.version* 3; see *mq-upgrading*(7).
 
-The link is tested with Kafka 4.4.0, and with this release of mq.
+The link is tested with Kafka 2.8.2 and 4.4.0, and with this release of mq.
 
 # CREATE THE LINK
 

@@ -13,6 +13,7 @@ import signal
 import subprocess
 import sys
 
+from links import create_link, target_node, wait_copied
 from node import ROOT, Node
 from quorum import Quorum
 from shell import Shell, Terminal
@@ -75,6 +76,8 @@ def run_page(page):
             cluster.add(4)
             for each in cluster.nodes.values():
                 stack.callback(each.kill)  # sooner than handing over
+        elif name.startswith("mq-link"):
+            node, replicas = stack.enter_context(Node(*SETTINGS, *ACLS)), 1
         elif name.startswith("mq-tier"):
             store = stack.enter_context(Store())
             node, replicas = stack.enter_context(Node(*SETTINGS, *store.arguments)), 1
@@ -92,6 +95,11 @@ def run_page(page):
             upload_orders(sh, store)
         if name == "mq-tier-restore":
             node.stop()
+        if name.startswith("mq-link"):
+            target = stack.enter_context(target_node(node, *SETTINGS))
+            create_link(target)
+            wait_copied(node, target, "orders", "payments", "blobs", "orders-copy")
+            sh.environment["MQ_BROKERS"] = target.address
         if name == "mq-log-replay":
             node.kill()
         sh(BEFORE.get(name, ":"))

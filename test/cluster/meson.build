@@ -32,6 +32,7 @@ foreach name, args : {
   'export from kafka': files('run.py', 'kafka_export.py'),
   'link elections': [files('run.py', 'link_copy_test.py'), 'two_thousand_elections_at_the_source'],
   'kafka tools on disks': files('run.py', 'kafka_log_dirs.py'),
+  'migration from kafka': files('run.py', 'kafka_migration.py'),
   'apicurio': files('run.py', 'apicurio_registry.py'),
   'schemathesis': [files('run.py', 'api_schema_test.py'), 'many_generated_requests'],
   'quiet stream': [files('run.py', 'api_http_test.py'), 'a_quiet_stream_outlives_the_limit_of_a_connection'],
