@@ -37,7 +37,7 @@ def node_with_directories(count: int, *arguments: str) -> Node:
 
 
 def fill(node: Node, topic: str, partitions: int, batches: int = 1) -> None:
-    node.mq("topic", "create", topic, "-p", str(partitions))
+    node.mq("topic", "create", topic, "-p", str(partitions), "-c", "compression.type=producer")
     for partition in range(partitions):
         assert send(node, topic, partition, batches), node.log()
 
