@@ -34,7 +34,7 @@ struct DiskSummary {
   DiskSpace space;
   uint64_t replicas = 0, offlineReplicas = 0, logBytes = 0;
 };
-// The totals of describeLogDirectory(), which cost much less than its rows.
+// The totals of describeLogDirs(), which cost much less than its rows.
 Co<Result<DiskSummary>> summarizeDisk(Context& context, const Principal& principal);
 
 }  // namespace mq::admin
