@@ -10,7 +10,8 @@ namespace mq::cli {
 namespace {
 
 struct EmbeddedPage {
-  std::string_view name, source;
+  std::string_view name;
+  const char* source;  // measuring all pages would exceed the step limit of constant evaluation
 };
 #pragma GCC diagnostic ignored "-Woverlength-strings"  // mq-api(7) is longer than the standard's minimum of 64 KiB
 constexpr EmbeddedPage kEmbeddedPages[] = {
