@@ -258,7 +258,9 @@ TEST_CASE("move: a damaged batch is not copied") {
 
 TEST_CASE("move: a truncation") {
   disturbAtEachStep([](DiskSite& site) {
+    site.node.options().slowDisks[2] = {100ms, 100ms};  // so that it begins and ends within one job of the move
     site.truncate(0, 18);
+    site.node.options().slowDisks.clear();
     REQUIRE(site.append(0, 9));
     REQUIRE(requireOneCopy(site) == "/b");
   });
@@ -364,7 +366,7 @@ void takeRandomStep(DiskSite& site) {
 }
 
 TEST_CASE("move: random histories") {
-  for (uint64_t seed = 1; seed <= seedsToRun(40); ++seed) {
+  for (uint64_t seed = 1; seed <= seedsToRun(100); ++seed) {
     CAPTURE(seed);
     DiskSite site(seed);
     Prng& random = site.world.random();
