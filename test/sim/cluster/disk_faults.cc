@@ -16,16 +16,16 @@ std::vector<DirectoryEntry> entriesAt(Broker& broker, const std::string& path) {
 }
 
 std::optional<storage::DiskState> diskStateAt(const Broker& broker, const std::string& path) {
-  if (broker.disks == nullptr) return std::nullopt;
-  for (const storage::DiskStatus& disk : broker.disks->status())
+  if (broker.disks() == nullptr) return std::nullopt;
+  for (const storage::DiskStatus& disk : broker.disks()->status())
     if (disk.path == path && disk.isConfigured) return disk.state;
   return std::nullopt;
 }
 
 // Empty: none.
 std::string leftoverOn(Broker& broker) {
-  if (broker.disks == nullptr) return "it does not serve";
-  for (const storage::MoveStatus& move : broker.disks->moves())
+  if (broker.disks() == nullptr) return "it does not serve";
+  for (const storage::MoveStatus& move : broker.disks()->moves())
     if (!move.failure) return fmt::format("{} still moves", move.name);
   std::set<std::string> names;
   for (const std::string& path : broker.directories()) {
@@ -94,11 +94,11 @@ Co<void> DiskFaults::endProcess(Broker& broker) {
 
 Co<void> DiskFaults::bringOnline(Broker& broker) {
   for (int restarts = 0;; ++restarts) {
-    while (broker.disks == nullptr)
-      co_await waitUntil([&] { return broker.disks != nullptr; },
+    while (broker.disks() == nullptr)
+      co_await waitUntil([&] { return broker.disks() != nullptr; },
                          fmt::format("ready: node {} does not start", broker.id()));
     std::string offline;
-    for (const storage::DiskStatus& disk : broker.disks->status()) {
+    for (const storage::DiskStatus& disk : broker.disks()->status()) {
       if (disk.state != storage::DiskState::online && disk.state != storage::DiskState::forgotten)
         offline = fmt::format("{}: {}", disk.path, disk.reason);
     }
@@ -130,8 +130,8 @@ Co<void> DiskFaults::fail(Broker& broker) {
   const std::string path = anyMount(broker);
   fleet_.world.tell("{} of node {} fails", path, broker.id());
   SimDisk& disk = broker.node.disk().diskAt(path);
-  if (broker.disks != nullptr && random_.chance(1, 3)) {
-    for (const storage::DiskStatus& one : broker.disks->status())
+  if (broker.disks() != nullptr && random_.chance(1, 3)) {
+    for (const storage::DiskStatus& one : broker.disks()->status())
       if (one.path == path) broker.node.options().slowDisks[one.index] = {3600s, 3600s};
     co_await fleet_.sleepMs(0, 50);
   }
@@ -218,12 +218,12 @@ Co<void> DiskFaults::replace(Broker& broker) {
   disk.setFault([](DiskOperation, const std::string&) { return EIO; });
   co_await fleet_.sleepMs(0, 2000);
   if (diskStateAt(broker, path) == online || random_.chance(1, 4)) co_await endProcess(broker);
-  co_await waitUntil([&] { return broker.disks != nullptr && !disk.isBusy(); }, "disk-released: " + name);
+  co_await waitUntil([&] { return broker.disks() != nullptr && !disk.isBusy(); }, "disk-released: " + name);
   broker.node.disk().attach(path, broker.node.disk().addDisk());
   auto isReplaced = [&] {
     const auto state = diskStateAt(broker, path);
     if (state && state != online && state != forgotten)
-      broker.node.shard(0).spawn(broker.disks->forget(path).ignoreResult());
+      broker.node.shard(0).spawn(broker.disks()->forget(path).ignoreResult());
     return state == online;
   };
   if (!isReplaced() && random_.chance(1, 3)) {

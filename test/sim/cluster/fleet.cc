@@ -89,11 +89,9 @@ Co<void> Fleet::process(Broker& broker, Shard& first, kj::Promise<void> stopped,
     world.tell("the node gives up: {}", why);
     ++marks["node-gave-up"];
   });
-  {
-    broker.disks = &node.disks();
-    KJ_DEFER(broker.disks = nullptr);
-    co_await signalled.addBranch().exclusiveJoin(kj::mv(failed));
-  }
+  broker.lastDisks = &node.disks();
+  co_await signalled.addBranch().exclusiveJoin(kj::mv(failed));
+  broker.lastDisks = nullptr;
   co_await node.stop();
 }
 

@@ -26,11 +26,12 @@ struct Broker {
   bool ready = false;
   kj::Own<kj::PromiseFulfiller<void>> stop;
   std::vector<std::string> logDirs = {};  // of the next start; empty: the home alone
-  storage::Disks* disks = nullptr;        // while it serves and has not begun to stop
+  storage::Disks* lastDisks = nullptr;
 
   NodeId id() const { return NodeId(static_cast<int32_t>(node.id())); }
   bool isServing() const { return ready && node.running(); }
-  std::set<std::string> directories() const;  // the home and logDirs
+  storage::Disks* disks() const { return isServing() ? lastDisks : nullptr; }  // also null once it begins to stop
+  std::set<std::string> directories() const;                                   // the home and logDirs
 };
 
 class Fleet {
