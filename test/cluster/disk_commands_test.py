@@ -9,7 +9,7 @@ import urllib.request
 
 import openmetrics
 from browser import chromium, expect, open_console
-from disks import SYNCS, disk_cluster, disk_node, fault_library
+from disks import SYNCS, WRITES, disk_cluster, disk_node, fault_library
 from records import Client, batch, produce, produced
 from session import PACKAGED_CLUSTER, Cue, page_steps, run_session
 from traffic import place, send
@@ -86,6 +86,17 @@ def test_drain_resume_and_balance():
         exits(node, 0, "disk balance 1 --wait 120")
         assert counts(node) == [2, 2, 2]
         assert node.mq("consume", "t", "-e", text=False).stdout == (VALUE + b"\n") * 24
+
+
+def test_a_failed_move_is_reported_until_it_is_canceled():
+    with disk_node(2, *SMALL) as node:
+        fill(node, 1)
+        source = node.disks.holding("t-0")
+        node.disks[1 - source.index].fail(WRITES)
+        assert "t-0 is still on" in exits(node, 1, f"disk drain 1 {source.path} --wait 120")
+        assert "disk-move-failed" in health(node) and send(node, "t")
+        exits(node, 0, "disk cancel 1")
+        assert "disk-move-failed" not in health(node)
 
 
 def test_a_reassignment_plan_chooses_the_disk():

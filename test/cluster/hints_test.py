@@ -7,6 +7,7 @@ import re
 import shutil
 import struct
 
+from disks import disk_node
 from hints import all_hints, hints, named_commands, sources, texts
 from journal_test import crash_with_records_only_in_the_journal, need_a_disk
 from node import ROOT, Node, free_port
@@ -167,6 +168,17 @@ def test_a_disk_that_fills():
         sh.paste(advice(node, "disk-full"))
         sh(f"fallocate -l {shutil.disk_usage(disk).free - (1 << 20)} {disk}/more")
         sh.paste(advice(node, "writes-refused"))
+
+
+def test_one_of_several_disks_fills():
+    with disk_node(2, size="64m", faults=False) as node, Reader() as sh:
+        disk = node.disks[0].files
+        sh(f"fallocate -l {shutil.disk_usage(disk).free - (5 << 20)} {disk}/.filling")
+        sh.paste(advice(node, "disk-full"))
+        sh.follow(f"mq disk balance 1 -b {node.address}", 0)
+        node.mq("topic", "create", "t")
+        plan = json.dumps({"partitions": [{"topic": "t", "partition": 0, "replicas": [1], "log_dirs": ["/absent"]}]})
+        sh.follow(f"echo '{plan}' | mq reassign apply -b {node.address}", 5)
 
 
 def test_a_login_goes_along_and_its_password_does_not():
@@ -429,7 +441,7 @@ def test_pointers_to_the_help_in_messages_about_damaged_nodes():
              "diagnosis.cc", "conditions.cc", "elections.cc", "planner.cc", "controller.cc", "raft_driver.cc", "follower.cc", "rollback.cc", "log_truncate.cc",
              "settings.cc", "tier.cc", "first_admin.cc", "client_token.cc", "planner_tier.cc", "planner_link.cc", "policy_retention.cc", "loader.cc",
              "plugin_set.h", "cluster_copy.cc", "garbage.cc", "ownership.cc", "restore.cc", "tiered_partition.cc", "upload.cc",
-             "lost_commit.cc", "store_guard.cc",
+             "lost_commit.cc", "store_guard.cc", "disk_admin.cc", "disks.cc", "opening.cc",
              "group_types.cc"}
     with Reader() as sh:
         for path, source in sources().items():

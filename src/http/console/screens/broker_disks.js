@@ -81,8 +81,8 @@ const Forget = (target) =>
   <//>`;
 
 /** @param {Fields} disk Returns its dialogs by their labels. */
-function dialogsOf({ state, cordoned, replicas }) {
-  if (state === "online") return { ...((!cordoned || replicas > 0) && { Drain }), ...(cordoned && { Resume }) };
+function dialogsOf({ state, cordoned, replicas, leaving }) {
+  if (state === "online") return { ...((!cordoned || replicas > leaving) && { Drain }), ...(cordoned && { Resume }) };
   return { ...(state === "hung" && { Retry }), ...(state !== "forgotten" && { Forget }) };
 }
 
@@ -97,8 +97,8 @@ const buttons = (dialogs, { broker, path }) =>
 
 /** @param {Fields} disk */
 const diskState = ({ state, full, cordoned, metadata }) =>
-  html`<${Status} tone=${state === "online" && !full ? "good" : "bad"}>${full ? "full" : state}<//>
-    ${cordoned && html`<${Badge} tone="warn">cordoned<//>`}${metadata && html`<${Badge}>metadata<//>`}`;
+  html`<div class="row"><${Status} tone=${state === "online" && !full ? "good" : "bad"}>${full ? "full" : state}<//>
+    ${cordoned && html`<${Badge} tone="warn">cordoned<//>`}${metadata && html`<${Badge}>metadata<//>`}</div>`;
 
 const DISK_COLUMNS = [
   column("Path", ({ path }) => html`<span class="name">${path}</span>`, "wide"),
