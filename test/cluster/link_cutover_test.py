@@ -392,4 +392,5 @@ def test_the_guide():
                 Cue("mq link verify", settles=True),
                 Cue("mq link status", settles=True),
                 Cue("mq link promote", rewrite=without_progress),
-                Cue("mq link return", rewrite=lambda line: without_progress(line + " --as-producer"), after=has_records("orders", 1010, old)))
+                Cue("mq link return", rewrite=lambda line: without_progress(line + " --as-producer"),
+                    after=has_records("orders", 1010, old)))
