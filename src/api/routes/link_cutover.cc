@@ -48,6 +48,7 @@ inline constexpr auto kMembers<JobRequest> = std::array{
     member<&JobRequest::topic>("topic"),
     member<&JobRequest::partition>("partition"),
     member<&JobRequest::leaderEpoch>("leader_epoch"),
+    member<&JobRequest::sourceLeader>("source_leader"),
     member<&JobRequest::kind>("kind"),
     member<&JobRequest::from>("from"),
     member<&JobRequest::run>("run"),

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "link/cutover/pending.h"
-#include "link/cutover/source_requests.h"
+#include "link/source.h"
 
 namespace mq::link {
 namespace {
@@ -20,13 +20,6 @@ bool servesRequest(const CutoverJob& job, const JobRequest& request) {
 
 Co<Result<void>> runJob(CutoverJob& job) {
   if (job.context.shard().now() >= job.expiresAt) co_return Failure(kPending, "The job has expired.");
-  std::map<std::string, TopicId> topics;
-  topics[job.request.topic] = job.sourceTopicId;
-  const auto leaders = co_await findSourceLeaders(*job.source, std::move(topics));
-  if (!leaders) co_return leaders.failure();
-  const auto leader = leaders->find(job.name());
-  if (leader == leaders->end()) co_return failure(kRefused, "The source has no partition {}.", job.name());
-  job.sourceLeader = leader->second.broker;
   if (job.request.kind == JobKind::verify) co_return co_await verifyPartition(job);
   co_return co_await returnPartition(job);
 }
@@ -51,12 +44,13 @@ CutoverJobs::JobRef CutoverJobs::findOrQueue(JobRequest request) {
   const Instant now = context_.shard().now();
   if (job && now < job->expiresAt && servesRequest(*job, request)) {
     job->request.run = request.run;
+    job->request.sourceLeader = request.sourceLeader;
   } else {
     if (job) job->expiresAt = now;
     std::shared_ptr<Source>& source = sources_[{link->name, link->sourceCluster}];
     if (!source)
       source = std::make_shared<Source>(context_.shard(), context_.startConfig(), link->name, link->sourceCluster);
-    job = std::make_shared<CutoverJob>(CutoverJob{context_, source, std::move(request), topic->id, linked->sourceId});
+    job = std::make_shared<CutoverJob>(CutoverJob{context_, source, std::move(request), topic->id});
     queue_.push_back(job);
   }
   job->expiresAt = now + kJobLifetime;

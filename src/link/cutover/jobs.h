@@ -26,6 +26,7 @@ struct JobRequest {
   std::string topic;
   int32_t partition = 0;
   LeaderEpoch leaderEpoch = kNoLeaderEpoch;
+  int32_t sourceLeader = -1;
   JobKind kind = JobKind::verify;
   Offset from{0};
   int64_t run = 0;                   // a finished job is repeated for another run
@@ -47,9 +48,8 @@ struct CutoverJob {
   admin::Context& context;
   std::shared_ptr<Source> source;
   JobRequest request;
-  TopicId topicId, sourceTopicId;
+  TopicId topicId;
   Instant expiresAt = {};
-  int32_t sourceLeader = -1;
   JobProgress progress = {};
 
   TopicPartition name() const { return {request.topic, request.partition}; }

@@ -142,7 +142,7 @@ Co<Result<LogSlice>> LogReader::fetchSource() {
   request.topics.emplace_back().topic = job_.request.topic;
   request.topics.back().partitions.push_back(
       {.partition = job_.request.partition, .fetchOffset = next_.value(), .partitionMaxBytes = kLogSliceBytes});
-  const auto response = co_await job_.source->call(std::move(request), job_.sourceLeader, kFetchByName);
+  const auto response = co_await job_.source->call(std::move(request), job_.request.sourceLeader, kFetchByName);
   if (!response) co_return response.failure();
   if (response->throttleTimeMs > 0)
     co_await job_.context.shard().after(std::min<Duration>(response->throttleTimeMs * 1ms, 30s));
@@ -165,7 +165,7 @@ Co<Result<LogSlice>> LogReader::fetchSource() {
 
 Co<Result<LogSlice>> LogReader::findSourceStart() {
   SourceLeaders leader;
-  leader[job_.name()].broker = job_.sourceLeader;
+  leader[job_.name()].broker = job_.request.sourceLeader;
   const auto starts = co_await listSourceOffsets(*job_.source, std::move(leader), LogEdge::start);
   if (!starts) co_return starts.failure();
   LogSlice slice;

@@ -80,7 +80,7 @@ class PartitionReturn {
 
   Co<Result<void>> matchSource() {
     SourceLeaders leader;
-    leader[job_.name()].broker = job_.sourceLeader;
+    leader[job_.name()].broker = job_.request.sourceLeader;
     const auto ends = co_await listSourceOffsets(*job_.source, std::move(leader), LogEdge::end);
     if (!ends) co_return ends.failure();
     const Offset end = ends->at(job_.name());
@@ -165,7 +165,7 @@ class PartitionReturn {
     request.topicData.emplace_back().name = job_.request.topic;
     request.topicData.back().partitionData.push_back(
         {.index = job_.request.partition, .records = wire::Blob::owning(std::move(batch))});
-    const auto response = co_await job_.source->call(std::move(request), job_.sourceLeader, kProduceByName);
+    const auto response = co_await job_.source->call(std::move(request), job_.request.sourceLeader, kProduceByName);
     if (!response) co_return response.failure();
     for (const auto& topic : response->responses) {
       for (const auto& partition : topic.partitionResponses) {

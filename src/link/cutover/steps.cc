@@ -158,8 +158,9 @@ std::vector<JobRequest> Cutover::jobs(JobKind kind) const {
   for (const CutoverTopic& topic : topics) {
     for (int32_t index = 0; index < topic.topic->partitionCount(); ++index) {
       const Offset from = kind == JobKind::verify ? topic.verifiedEnd(index) : topic.promotedEnd(index);
-      all.push_back({topic.name(), index, topic.topic->partition(index)->leaderEpoch, kind,
-                     request.isFull ? Offset(0) : from, report.cursor, request.isForced});
+      all.push_back({topic.name(), index, topic.topic->partition(index)->leaderEpoch,
+                     leaders.at({topic.name(), index}).broker, kind, request.isFull ? Offset(0) : from, report.cursor,
+                     request.isForced});
     }
   }
   return all;

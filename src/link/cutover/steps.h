@@ -40,7 +40,7 @@ struct Cutover : CutoverCaller {
   LinkChange change(LinkChange::Kind kind) const;
   StepResult commit(LinkChange linkChange, std::string_view auditAction = "");  // renews `topics`
   StepResult storeFences(const Fences& changed);
-  std::vector<JobRequest> jobs(JobKind kind) const;
+  std::vector<JobRequest> jobs(JobKind kind) const;  // after locateAtSource()
   Co<std::vector<JobProgress>> poll(std::vector<JobRequest> requests);
   Result<void> outcomeOf(const std::vector<JobProgress>& progress);
 

@@ -35,7 +35,7 @@ StepResult runVerification(Cutover& cutover, std::vector<JobRequest> jobs, OnDif
   co_return cutover.outcomeOf(progress);
 }
 
-StepResult reportDifferences(Cutover& cutover) {
+StepResult reportStopped(Cutover& cutover) {
   std::erase_if(cutover.topics, [&](const CutoverTopic& topic) {
     const metadata::StopReason reason = topic.linked->reason;
     if (reason == metadata::StopReason::none || reason == metadata::StopReason::paused) return false;
@@ -43,10 +43,15 @@ StepResult reportDifferences(Cutover& cutover) {
       cutover.rows[{topic.name(), index}].difference = fmt::format("The topic has stopped ({}).", toString(reason));
     return true;
   });
+  co_return Result<void>();
+}
+
+StepResult reportDifferences(Cutover& cutover) {
   return runVerification(cutover, cutover.jobs(JobKind::verify), OnDifference::report);
 }
 
-constexpr CutoverStep kVerifySteps[] = {{"verify", reportDifferences}};
+constexpr CutoverStep kVerifySteps[] = {
+    {"check", reportStopped}, {"check", locateAtSource}, {"verify", reportDifferences}};
 
 }  // namespace
 
