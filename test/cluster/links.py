@@ -15,11 +15,12 @@ from quorum import Quorum
 from wire import eventually, read_metadata
 
 sys.path.insert(0, str(ROOT / "perf/kafka"))
-from brokers import Kafka, artifact_jars, kafka_jars  # noqa: E402
+from brokers import Kafka, artifact_jars as artifact_jars, kafka_jars  # noqa: E402
 
 LINK = "old"
 WITHIN = 90
 JAVA = ["java", "-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"]  # starts with the least CPU time
+SERVER_JAVA = ["java", *Kafka.JVM]
 
 
 def link_settings(source, link=LINK, table=None):
@@ -43,6 +44,10 @@ def any_node(cluster):
 
 def create_link(target, link=LINK, topics=(".*",), **fields):
     return any_node(target).api.post("/links", {"link": link, "topics": topics, **fields})
+
+
+def link_status(target, link=LINK):
+    return any_node(target).api.get(f"/links/{link}")
 
 
 def linked_topic(target, topic, link=LINK):
@@ -74,8 +79,8 @@ class KafkaNode(Node):
     """One node of Apache Kafka from Maven Central, with the methods of a Node. Without a version it is that of perf/kafka/pom.xml.
     Releases before 3 run with ZooKeeper. A change of `properties` applies at the next start."""
 
-    def __init__(self, properties=None, version=None, start=True, **options):
-        self.java = [*JAVA, "-Dlog4j2.level=WARN", "-cp", f"{artifact_jars('kafka_2.13', version) if version else kafka_jars()}/*"]
+    def __init__(self, properties=None, version=None, start=True, java=JAVA, **options):
+        self.java = [*java, "-Dlog4j2.level=WARN", "-cp", f"{artifact_jars('kafka_2.13', version) if version else kafka_jars()}/*"]
         super().__init__(start=False, **options)
         self.zookeeper = None
         peer = f"{self.host}:{self.peer_port}"
