@@ -173,6 +173,9 @@ Co<void> LogTruncation::truncateNow(Offset offset, Removed removed, Answer answe
                        end = log_.appender.end(), now = log_.home->wall.now(), path = last.path()] {
             for (const FileRef& file : files) file->sync();
             system.open(path, OpenMode::readWrite)->sync();  // its cut, also where nothing had been appended
+            // A clean stop does not sync an empty transaction index, and the next start would trust its old entries.
+            const std::string aborted = filePath(directory, facts.back().base, kTransactionIndexSuffix);
+            if (system.exists(aborted)) system.open(aborted, OpenMode::readWrite)->sync();
             return rebuildProducers(system, directory, facts, end, now);
           });
     } else {

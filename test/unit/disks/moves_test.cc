@@ -340,6 +340,20 @@ TEST_CASE("removal: the process ends while a removed log waits for its compactio
   site.stop();
 }
 
+TEST_CASE("truncation: a power cut after a clean stop brings no aborted transaction back") {
+  for (uint64_t seed = 1; seed <= seedsToRun(30); ++seed) {
+    CAPTURE(seed);
+    DiskSite site(seed);
+    site.start();
+    site.create(0, "/a", 4);
+    site.stop();
+    site.start();
+    site.truncate(0, 3);
+    site.stop();
+    site.start();
+  }
+}
+
 void takeRandomStep(DiskSite& site) {
   Prng& random = site.world.random();
   const auto partition = static_cast<int>(random.below(3));
