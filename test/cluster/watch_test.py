@@ -164,6 +164,7 @@ QUIET = {
     "mq_replica_refills": "several nodes: replicas_test",
     "mq_replica_throttled_fetched_bytes": "several nodes: replicas_test",
     "mq_replica_throttled_sent_bytes": "several nodes: replicas_test",
+    **dict.fromkeys(["mq_log_directory_cordoned", "mq_log_directory_leaving_bytes"], "0 unless a disk is drained"),
     "mq_compaction_uncleanable_partitions": "a damaged segment: compaction_test",
     "mq_connections_idle_closed": "minutes of silence: kafka/connection_test",
     "mq_fetch_decompressed_batches": "a client that cannot lz4: kafka/fetch_test",
