@@ -33,7 +33,9 @@ static _Atomic long unsyncedBytes[kDisksMax];
 
 __attribute__((constructor)) static void mapFaults(void) {
   prefix = getenv("DISK_PREFIX");
-  const int file = open(getenv("DISK_FAULTS"), O_RDONLY);
+  const char* const path = getenv("DISK_FAULTS");
+  if (prefix == NULL || path == NULL) abort();
+  const int file = open(path, O_RDONLY);
   faults = mmap(NULL, kDisksMax * sizeof(Fault), PROT_READ, MAP_SHARED, file, 0);
   if (faults == MAP_FAILED) abort();
   close(file);

@@ -310,6 +310,23 @@ def test_an_upgrade_that_is_not_finalized():
         sh.paste(advice(node.start(), "upgrade-not-finalized"))
 
 
+def test_several_disks_and_the_level_of_the_cluster():
+    with disk_node(2, faults=False) as node, Reader() as sh:
+        lower = f"mq cluster finalize cluster.version=2 --downgrade --yes -b {node.address}"
+        sh.paste(re.search(r".*mq help disk drain", sh.run(lower, 1)[1])[0])
+        node.stop()
+        node.disks.configure()
+        node.start()
+        sh(lower)
+        node.stop()
+        node.disks.configure(*node.disks)
+        assert node.spawn().process.wait(120) == 1
+        refusal = re.search(r"broker 1 has several disks.*?=3", node.log())[0]
+        node.disks.configure()
+        sh.environment["MQ_BROKERS"] = node.start().address  # a node that cannot start has no address to suggest
+        sh.paste(refusal)
+
+
 class WithoutExplain(Session):
     def answer(self, api, version, request):
         answer = super().answer(api, version, request)
