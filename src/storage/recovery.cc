@@ -524,7 +524,9 @@ class Recovery {
     bool written = unlessFull([&] {
       if (aborted.empty()) {
         FileRef file = files_.open(path, OpenMode::create);
-        if (file->size() > 0) file->truncate(0);
+        if (file->size() == 0) return;
+        file->truncate(0);
+        file->sync();
       } else {
         files_.replaceFile(path, asText(encodeIndex(aborted)));
       }
