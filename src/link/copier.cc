@@ -81,7 +81,14 @@ class Copier::Impl {
     std::map<std::string, PartitionCopies> led;
     const bool mayTruncate = truncations_.isEmpty();
     for (const auto& [topicId, topic] : feed_.image()->links().topics) {
+      auto next = copies_.lower_bound({topicId, 0});  // saves two searches for each partition that has not changed
       for (TopicIdPartition id{topicId, 0}; id.partition < std::ssize(topic->partitions); ++id.partition) {
+        if (next != copies_.end() && next->first == id) {
+          if (const auto& known = (next++)->second; known->isCurrent()) {
+            led[topic->link].push_back(known);
+            continue;
+          }
+        }
         if (replica::shardOf(id, shard_.count()) != shard_.index()) continue;
         replica::Partition* replica = partitions_.find(id);
         if (replica == nullptr) continue;

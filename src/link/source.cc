@@ -140,9 +140,11 @@ Co<Result<Source::Connection>> Source::connect(Address address) {
   co_return std::move(connection);
 }
 
+// The next call takes the newest connection, because mq knows a fetch session only on the shard that created it.
 void Source::keep(Connection connection) {
   const Address address = connection->address();
-  if (state_->idle.count(address) < State::kIdlePerAddressMax) state_->idle.emplace(address, std::move(connection));
+  if (state_->idle.count(address) < State::kIdlePerAddressMax)
+    state_->idle.emplace_hint(state_->idle.lower_bound(address), address, std::move(connection));
 }
 
 void Source::learnBrokers(const wire::MetadataResponse& response) {
