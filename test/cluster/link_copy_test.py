@@ -198,8 +198,8 @@ def test_a_source_that_loses_its_tail_stops_the_topic_until_a_rewind():
         for partition in (0, 1):
             fill(leader_of(source, "t", partition), "t", 0, 10, partition)
         source.wait_in_sync("t", WITHIN, replicas=2)
-        source[3].stop()
         create_link(target)
+        source[3].stop()
         for partition in (0, 1):
             assert send(source[2], "t", batch([b"only-copy-%d" % partition] * 5, now_ms()), partition) == 10
             wait_equal(source, target, "t", partition)
