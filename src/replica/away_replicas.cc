@@ -38,6 +38,7 @@ Co<void> AwayReplicas::run() {
   for (;;) {
     auto wake = kj::newPromiseAndFulfiller<void>();
     wake_ = kj::mv(wake.fulfiller);
+    if (!refills_.empty()) co_await reviewRefills();
     Items items = toWithdraw();
     if (shard_.now() >= deadline()) {
       co_return endNode_(fmt::format(
@@ -48,7 +49,7 @@ Co<void> AwayReplicas::run() {
     if (items.empty() && !watched_.empty()) items = co_await toGiveUp();
     const Duration pause = items.empty() && refills_.empty() ? kAwayIdlePause : kAwayBusyPause;
     if (!items.empty()) co_await send(std::move(items)).exclusiveJoin(shard_.after(deadline() - shard_.now()));
-    if (!watched_.empty()) wake.promise = wake.promise.exclusiveJoin(shard_.after(pause));
+    if (!watched_.empty() || !refills_.empty()) wake.promise = wake.promise.exclusiveJoin(shard_.after(pause));
     co_await wake.promise;
   }
 }
@@ -82,8 +83,7 @@ Instant AwayReplicas::deadline() const {
   return first;
 }
 
-uint64_t AwayReplicas::reviewRefills() {
-  uint64_t bytesLeft = 0;
+Co<void> AwayReplicas::reviewRefills() {
   for (auto at = refills_.begin(); at != refills_.end();) {
     auto& [id, refill] = *at;
     const metadata::Partition* state = home_.image().partition(id);
@@ -92,14 +92,15 @@ uint64_t AwayReplicas::reviewRefills() {
       refill.progressAt = shard_.now();
     const bool isOver = state == nullptr || state->leader == kNoNode || std::ranges::count(state->isr, self_) > 0 ||
                         watched_.contains(id) || shard_.now() - refill.progressAt >= kRefillStuckAfter;
-    if (!isOver) bytesLeft += refill.bytes - std::min(refill.bytes, partition != nullptr ? partition->sizeBytes() : 0);
+    const uint64_t copied = partition != nullptr ? partition->sizeBytes() : 0;
+    if (!isOver && (refill.bytes == 0 || copied < refill.bytes))
+      co_await logs_.reserveForRefill(id, refill.bytes - std::min(refill.bytes, copied));
     at = isOver ? refills_.erase(at) : std::next(at);
   }
-  return bytesLeft;
 }
 
 Co<AwayReplicas::Items> AwayReplicas::toGiveUp() {
-  uint64_t bytesDue = reviewRefills(), tooLarge = UINT64_MAX;
+  uint64_t tooLarge = UINT64_MAX;
   size_t running = refills_.size();
   const Duration delay = durationOfMs(config_.settings().logDirRefillDelayMs);
   Items items;
@@ -118,10 +119,9 @@ Co<AwayReplicas::Items> AwayReplicas::toGiveUp() {
     }
     const uint64_t bytes = watched.partition->sizeBytes();
     const bool isDue = isForgotten || shard_.now() - *watched.awaySince >= delay;
-    if (!isDue || running >= kRefillsMax || bytes >= tooLarge) continue;
-    if (co_await logs_.hasRoomForRefill(bytesDue + bytes)) {
+    if (!isDue || running >= kRefillsMax || (bytes >= tooLarge && !isForgotten)) continue;
+    if (co_await logs_.reserveForRefill(entry.first, bytes)) {
       items.push_back(item);
-      bytesDue += bytes;
       ++running;
     } else {
       tooLarge = bytes;

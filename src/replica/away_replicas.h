@@ -42,7 +42,7 @@ class AwayReplicas {
   const metadata::Partition* stateOf(const Watched& watched);  // null: the replica was removed
   Items toWithdraw();
   Instant deadline() const;
-  uint64_t reviewRefills();  // returns the bytes that they have yet to copy
+  Co<void> reviewRefills();
   Co<Items> toGiveUp();
   Co<void> send(Items items);
 

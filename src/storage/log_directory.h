@@ -198,7 +198,10 @@ class LogShard {
   bool writable() const;       // false if a disk is at its free-space floor
   bool refusesWrites() const;  // that, or a write found no space within the last seconds
   bool refusesWrites(DiskIndex disk) const;
-  kj::Promise<bool> hasRoomForRefill(uint64_t bytes);  // a disk that takes new replicas stays under 80% with them
+  // Chooses the disk for the new copy of a log that is away, and counts `bytes` (0: unknown) against it for a few
+  // seconds. Repeat the call with what is left while the copy grows. False: no disk would stay under 80% full, or, if
+  // the log's disk is forgotten, above its floor.
+  kj::Promise<bool> reserveForRefill(TopicIdPartition id, uint64_t bytes);
   // One line for each partition of the node with records that were set aside (set_aside.h). Empty but on shard 0.
   std::vector<std::string> setAside() const;
   const std::optional<std::string>& offlineReason() const;  // of the home

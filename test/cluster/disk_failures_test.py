@@ -1,4 +1,5 @@
 """What a cluster does when one of a node's disks fails, and what Kafka's requests show of disks."""
+import os
 import shutil
 import subprocess
 
@@ -71,6 +72,25 @@ def test_a_failed_sync_moves_the_leaders_and_the_replicas_are_refilled():
             cluster.wait_equal(topic)
             check(cluster, topic, count)
         assert leader_and_offline(node, "t")[1] == []
+
+
+def test_the_refills_of_all_shards_stop_at_80_percent_until_the_disk_is_forgotten():
+    with disk_cluster(2, *settings(shards=4, disk_free_min_bytes=0, disk_reserve_bytes=0), *NO_DELAY, size="9m") as cluster:
+        cluster.create("t", partitions=16)
+        for index, row in cluster.describe("t").items():
+            send(cluster[row["leader"]], "t", batch([os.urandom(510_000)], 1000), index)
+        cluster.wait_in_sync("t", WITHIN)
+        node = cluster[1]
+        failed, other = node.disks
+        assert node.stop() == 0  # the start measures the free space
+        node.start()
+        cluster.wait_in_sync("t", WITHIN)
+        failed.fail()
+        assert eventually(lambda: "no disk has room" in node.log_path.read_text() and len(other.replicas()) == 14, WITHIN), other.replicas()
+        assert not eventually(lambda: len(other.replicas()) > 14, 4)
+        forget(node, 1, failed)
+        cluster.wait_in_sync("t", WITHIN)
+        assert len(other.replicas()) == 16
 
 
 def test_an_only_copy_waits_for_its_disk_until_that_is_forgotten():

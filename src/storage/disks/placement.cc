@@ -11,11 +11,16 @@ namespace {
 constexpr Duration kReplicaYoungFor = 3600s;
 constexpr uint64_t kYoungReplicaBytes = 1_GiB;  // by which such a replica is expected to grow
 constexpr double kCrowdedShare = 0.8;
+constexpr Duration kRefillReservedFor = 3s;  // longer than the free space takes to show the copy
+
+uint64_t usedBytesOf(const DiskParts& disk) {
+  const DiskSpace& space = disk.directory->space;
+  return space.total - std::min(space.available, space.total);
+}
 
 double usedShare(const DiskParts& disk, uint64_t moreBytes) {
-  const DiskSpace& space = disk.directory->space;
-  const uint64_t used = space.total - std::min(space.available, space.total);
-  return static_cast<double>(used + moreBytes) / static_cast<double>(std::max<uint64_t>(space.total, 1));
+  return static_cast<double>(usedBytesOf(disk) + moreBytes) /
+         static_cast<double>(std::max<uint64_t>(disk.directory->space.total, 1));
 }
 
 }  // namespace
@@ -50,9 +55,39 @@ DiskParts* Disks::State::choose(const TopicIdPartition& id, const TopicPartition
   return best;
 }
 
-bool Disks::State::hasRoomForRefill(uint64_t bytes) const {
-  return std::ranges::any_of(
-      disks, [&](const auto& disk) { return takesReplicas(*disk) && usedShare(*disk, bytes) < kCrowdedShare; });
+bool Disks::State::reserveForRefill(const TopicIdPartition& id, uint64_t bytes) {
+  const Instant now = shard.now();
+  const DiskParts* present = find(table.replica(id).disk);
+  if (present == nullptr || present->isOnline()) {  // it has begun
+    if (present != nullptr || requestedDisks.contains(id))
+      refills[id] = {present != nullptr ? present->index : requestedDisks.at(id), bytes, now + kRefillReservedFor};
+    return true;
+  }
+  std::erase_if(refills, [&](const auto& entry) { return entry.first == id || entry.second.until < now; });
+  uint64_t usedBytes = 0;
+  size_t replicaCount = 0;
+  for (const auto& disk : disks) {
+    if (!disk->isOnline() || !disk->isConfigured) continue;
+    usedBytes += usedBytesOf(*disk);
+    replicaCount += table.countOn(disk->id);
+  }
+  const uint64_t meanBytes = usedBytes / std::max<size_t>(replicaCount, 1);
+  std::vector<uint64_t> due(disks.size(), bytes);
+  for (const auto& [other, refill] : refills) due[refill.disk] += refill.bytes > 0 ? refill.bytes : meanBytes;
+
+  const DiskParts* best = nullptr;
+  for (const auto& disk : disks) {
+    if (!takesReplicas(*disk)) continue;
+    const DiskSpace& space = disk->directory->space;
+    const double share = usedShare(*disk, due[disk->index]);
+    if (space.available < disk->directory->floorBytes(space) + due[disk->index]) continue;
+    if (share >= kCrowdedShare && present->state != DiskState::forgotten) continue;
+    if (best == nullptr || share < usedShare(*best, due[best->index])) best = disk.get();
+  }
+  if (best == nullptr) return false;
+  refills[id] = {best->index, bytes, now + kRefillReservedFor};
+  requestedDisks[id] = best->index;
+  return true;
 }
 
 Co<std::optional<DiskIndex>> Disks::State::locate(TopicPartition name, TopicId topic, uint32_t onShard,
@@ -110,7 +145,7 @@ Co<void> Disks::State::erase(TopicIdPartition id) {
   queuedMoves.erase(id);
   while (runningMoves.contains(id)) co_await shard.after(5ms);
   failedMoves.erase(id);
-  requestedDisks.erase(id);
+  if (!refills.contains(id)) requestedDisks.erase(id);
   table.setReplica(id, {});
   co_await stored();
 }

@@ -192,9 +192,9 @@ Co<Result<void>> ShardDisks::moveNow(TopicIdPartition id, DiskIndex to) {
   co_return result;
 }
 
-kj::Promise<bool> ShardDisks::hasRoomForRefill(uint64_t bytes) {
+kj::Promise<bool> ShardDisks::reserveForRefill(TopicIdPartition id, uint64_t bytes) {
   if (!isSeveral_) return true;
-  return shard_.call(0, [disks = disks_, bytes] { return disks->hasRoomForRefill(bytes); });
+  return shard_.call(0, [disks = disks_, id, bytes] { return disks->reserveForRefill(id, bytes); });
 }
 
 std::vector<ReplicaOnDisk> ShardDisks::replicas() const {
@@ -238,7 +238,9 @@ kj::Promise<Result<Offset>> LogShard::trimDamaged(TopicPartition name, TopicId t
   if (logs.offline) return Result<Offset>(Failure(Error::kafkaStorageError, *logs.offline));
   return logs.trimDamaged(std::move(name), topic, start);
 }
-kj::Promise<bool> LogShard::hasRoomForRefill(uint64_t bytes) { return disks_->hasRoomForRefill(bytes); }
+kj::Promise<bool> LogShard::reserveForRefill(TopicIdPartition id, uint64_t bytes) {
+  return disks_->reserveForRefill(id, bytes);
+}
 kj::Promise<void> LogShard::close() { return disks_->close(); }
 const std::optional<std::string>& LogShard::offlineReason() const { return disks_->home().offline; }
 

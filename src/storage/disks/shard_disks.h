@@ -27,7 +27,7 @@ class ShardDisks {
   void cancelOpen(TopicPartition name, TopicId topic);
   // Without `how`, the files stay.
   kj::Promise<void> remove(TopicPartition name, TopicId topic, std::optional<Removal> how);
-  kj::Promise<bool> hasRoomForRefill(uint64_t bytes);
+  kj::Promise<bool> reserveForRefill(TopicIdPartition id, uint64_t bytes);
   Co<void> close();
 
   // --- for Disks

@@ -79,7 +79,7 @@ struct Disks::State {
   bool isCordoned(const DiskParts& disk) const;
   bool takesReplicas(const DiskParts& disk) const;
   DiskParts* choose(const TopicIdPartition& id, const TopicPartition& name);
-  bool hasRoomForRefill(uint64_t bytes) const;
+  bool reserveForRefill(const TopicIdPartition& id, uint64_t bytes);
   // Where a log is to be opened. nullopt: in the home, and it must be placed before it gets files.
   Co<std::optional<DiskIndex>> locate(TopicPartition name, TopicId topic, uint32_t onShard, WasDeleted wasDeleted);
   Co<Result<DiskIndex>> place(TopicPartition name, TopicId topic);
@@ -121,6 +121,12 @@ struct Disks::State {
   std::set<TopicIdPartition> placing;                    // their entries may still be taken back
   std::set<TopicIdPartition> committing;                 // the same, at the end of a move
   std::map<TopicIdPartition, DiskIndex> requestedDisks;  // for logs that have none yet
+  struct Refill {
+    DiskIndex disk = 0;
+    uint64_t bytes = 0;  // still to come; 0: unknown
+    Instant until;
+  };
+  std::map<TopicIdPartition, Refill> refills;
   std::map<TopicIdPartition, MoveStatus> queuedMoves, runningMoves, failedMoves;
   Tasks tasks;
 };
