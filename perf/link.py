@@ -20,6 +20,7 @@ from collections.abc import Callable, Iterator
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "test/cluster"))
 import links
 from api import api_node
+from fleet import pid_of
 from links import KafkaNode, create_link
 from node import Node
 from records import Client, batch, produce, produced
@@ -64,7 +65,7 @@ def fill(source: Node, topic: str, megabytes: int) -> int:
 
 def time_copy(name: str, target: Node, records: int, *other_pids: int) -> tuple[float, float]:
     """The seconds and CPU seconds from the last poll that finds the target empty until it has all records."""
-    pids = (target.process.pid, *other_pids)
+    pids = (pid_of(target), *other_pids)
     began = (time.monotonic(), cpu_seconds(*pids))
     with Client(target.port, WITHIN) as client:
         def is_complete() -> bool:
@@ -148,9 +149,9 @@ def idle(source: Node, options: argparse.Namespace) -> None:
         create_link(target, topics=["idle-.*"], acls=False)
         wait("the idle partitions", is_following, 1)
         time.sleep(3)
-        before = cpu_seconds(target.process.pid)
+        before = cpu_seconds(pid_of(target))
         time.sleep(options.idle_seconds)
-        cores = (cpu_seconds(target.process.pid) - before) / options.idle_seconds
+        cores = (cpu_seconds(pid_of(target)) - before) / options.idle_seconds
         print(f"idle, {50 * len(topics)} partitions: {cores:.3f} cores, {target.rss_kb() * 1024 / 1e6:.0f} MB "
               f"({empty_kb * 1024 / 1e6:.0f} MB without topics)", flush=True)
 

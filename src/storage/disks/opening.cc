@@ -109,6 +109,7 @@ class Opening {
                                      record.path));
     }
     std::vector<kj::Promise<FoundAtPath>> looks;
+    looks.reserve(state_.disks.size());
     for (const auto& disk : state_.disks) looks.push_back(inspectDisk(*disk));
     for (auto& look : looks) found_.push_back(co_await look);
   }
@@ -241,6 +242,7 @@ class Opening {
     home_.id = state_.home().directoryId;
     state_.runStamp = fmt::format("{}{}", state_.shard.random().uuid(), placeOfHome(*home_.files, home_.path()));
     std::vector<kj::Promise<void>> loading;
+    loading.reserve(state_.disks.size());
     for (const auto& disk : state_.disks) loading.push_back(state_.load(*disk));
     for (auto& promise : loading) co_await promise;
     for (const auto& disk : state_.disks) {

@@ -291,7 +291,8 @@ DiskIndex LogShard::diskCount() const {
 
 // The index of a replacement that has not arrived yet has no ShardLogs.
 const std::string& LogShard::pathOf(DiskIndex disk) const {
-  return (disks_->on(disk) != nullptr ? *disks_->on(disk) : disks_->home()).options.path;
+  const ShardLogs* logs = disks_->on(disk);
+  return (logs != nullptr ? *logs : disks_->home()).options.path;
 }
 
 LogShard::Figures LogShard::figures(DiskIndex disk) const {
