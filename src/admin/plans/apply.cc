@@ -248,10 +248,6 @@ class ApplyPlanner {
 
 }  // namespace
 
-bool isTransientSetting(std::string_view name) {
-  return name.ends_with(".replication.throttled.replicas") || name == "remote.log.recall";
-}
-
 bool allowsChangingAcls(const metadata::Acl& acl) {
   return acl.resource == metadata::AclResource::cluster && acl.permission == metadata::AclPermission::allow &&
          (security::operationsGovernedBy(acl) & security::bitOf(security::Operation::alter)) != 0;

@@ -64,7 +64,9 @@ inline constexpr std::string_view kRetentionSettings[] = {
     "cleanup.policy",      "retention.ms",          "retention.bytes",       "retention.policy",
     "delete.retention.ms", "min.compaction.lag.ms", "max.compaction.lag.ms", "remote.storage.enable"};
 // Whether a reassignment or a recall sets it while it runs. Such a setting is neither pruned nor exported.
-bool isTransientSetting(std::string_view name);
+inline bool isTransientSetting(std::string_view name) {
+  return name.ends_with(".replication.throttled.replicas") || name == "remote.log.recall";
+}
 
 bool allowsChangingAcls(const metadata::Acl& acl);
 
