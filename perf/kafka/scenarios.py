@@ -164,6 +164,14 @@ def many_partitions(count: int) -> Scenario:
     return Scenario(f"life/partitions-{count}", ["all_leaders_s", "added_rss_mb", "restart_s"], measure)
 
 
+def active_partitions(run: Run) -> Figures:
+    """A first load gives every partition its files."""
+    run.cluster.start()
+    topic = topics.create(run.cluster, 10_000)
+    load.run(run.cluster, topic, f"{WIDE} --seconds 120 --max-mb 400")
+    return load.measure(run.cluster, topic, f"{WIDE} --seconds {4 * run.sizes.seconds} --max-mb {run.sizes.max_mb}")
+
+
 def kill_under_load(run: Run) -> Figures:
     """Small batches at full speed keep mq's journal full."""
     run.cluster.start()
@@ -235,5 +243,6 @@ SCENARIOS = [
     Scenario("life/kill-under-load", ["restart_s"], kill_under_load),
     many_partitions(1000),
     many_partitions(5000),
+    Scenario("life/wide-10000p", THROUGHPUT, active_partitions),
     Scenario("life/failover-rf3", ["recovery_ms", "max_gap_ms", "max_gap_other_ms", *FAILOVER_FAULTS], failover),
 ]
