@@ -94,7 +94,7 @@ _failed_
 	It had an I/O error. The next start tries it again.
 
 _hung_
-	A call took longer than *log.dir.failure.timeout.ms*. No start touches the disk until *mq disk retry*. If the call has blocked an event loop, the node exits with 1, so run it under a supervisor. A process that the kernel cannot end keeps its locks until the call returns; detach the device or reboot.
+	A call took longer than *log.dir.failure.timeout.ms*. No start touches the disk until *mq disk retry*, or until a start has failed because no other disk works. If the call has blocked an event loop, the node exits with 1, so run it under a supervisor. A process that the kernel cannot end keeps its locks until the call returns; detach the device or reboot.
 
 _missing_
 	The start found the path absent, empty or unreadable, and wrote nothing there. Mount the disk and restart the node, or replace the disk.

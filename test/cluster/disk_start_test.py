@@ -211,3 +211,13 @@ def test_the_other_disks_serve_beside_one_that_hangs():
             node.mq("disk", "retry", "1", disk.path)
             assert node.stop() == 0
             assert read(node.start(), 0).startswith(RECORDS)
+
+
+def test_a_node_whose_disks_have_all_hung_can_start_again():
+    with disk_node(1, "--set=log.dir.failure.timeout.ms=3000") as node:
+        fill(node, partitions=1)
+        node.disks[0].hang()
+        assert node.process.wait(60) == 1 and list(node.data.glob("disk-hung-*"))
+        node.disks[0].repair()
+        assert node.spawn().process.wait(60) == 1 and "tries the hung disks again" in node.log()
+        assert read(node.start(), 0) == RECORDS

@@ -297,7 +297,15 @@ Co<void> Disks::State::open() {
   co_await opening.run();
   isOpen = true;
   if (!opening.hasReplacement()) checkDisksLeft();  // only a running node can forget the old disk
-  if (offline) refuseDirectory("{}", *offline);
+  if (!offline) co_return;
+  // retry() needs a running node, and no other disk is left that the marks could protect.
+  std::string_view advice;
+  for (const auto& [id, record] : table.disks()) {
+    if (home().offline || !shard.files().exists(hangs->markPath(id))) continue;
+    shard.files().remove(hangs->markPath(id));
+    advice = ". The next start tries the hung disks again, without that command";
+  }
+  refuseDirectory("{}{}", *offline, advice);
 }
 
 // Opens a disk on its own threads, and enters it in the table. One without an id is formatted.
