@@ -87,7 +87,6 @@ class Node::Impl {
   }
 
   Co<bool> stop() {
-    const bool recovered = node_.hasServed || (node_.disks->isOpen() && node_.disks->wasClean());
     // A cancelled start may have left calls on other shards. Their results arrive before these do.
     if (!node_.hasServed) co_await node_.onShards(node_.shards, [](ShardBase&) {});
     co_await inOrder(&Module::leave);
@@ -97,6 +96,7 @@ class Node::Impl {
     co_await inReverse(&Module::drain);
     co_await inReverse(&Module::close);
     co_await node_.disks->close();
+    const bool recovered = node_.hasServed || !node_.disks->isOpen() || node_.disks->wasClean();
     co_return recovered && !node_.disks->offlineReason();
   }
 

@@ -3,7 +3,7 @@ import os
 import shutil
 import subprocess
 
-from disks import ALL_CALLS, SYNCS, disk_cluster, disk_node
+from disks import ALL_CALLS, SYNCS, WRITES, disk_cluster, disk_node
 from node import MQ, Node
 from wire import eventually
 
@@ -221,3 +221,28 @@ def test_a_node_whose_disks_have_all_hung_can_start_again():
         node.disks[0].repair()
         assert node.spawn().process.wait(60) == 1 and "tries the hung disks again" in node.log()
         assert read(node.start(), 0) == RECORDS
+
+
+def test_a_refused_or_interrupted_start_keeps_the_stop_clean():
+    def start_clean():
+        node.start()
+        assert '"clean":true' in node.log_path.read_text()[node.began:] and "directory-altered" not in node.log(), node.log()
+        assert node.stop() == 0
+
+    with disk_node(2) as node:
+        fill(node, partitions=2)
+        assert node.stop() == 0
+        _, unwritable = node.disks.add(), node.disks.add()
+        unwritable.fail(WRITES)
+        assert node.spawn().process.wait(60) == 1 and f"{unwritable.path} cannot be opened" in node.log()
+        unwritable.repair()
+        start_clean()
+
+        node.disks[0].hang(SYNCS)
+        node.spawn()
+        assert eventually(lambda: not (node.disks[0].files / "clean-shutdown").exists(), 60)
+        node.process.terminate()
+        assert not eventually(lambda: not node.running(), 0.5)
+        node.disks[0].repair()
+        assert node.process.wait(60) == 0
+        start_clean()

@@ -284,8 +284,8 @@ Co<void> Disks::State::close() {
   if (!hangs) co_return co_await home().close();
   KJ_DEFER(hangs->noteStopped());
   isClosing = true;
-  if (!isOpen) co_return;
-  while (!runningMoves.empty()) co_await shard.after(1ms);
+  // Loading takes a disk's proof of a clean stop, so a start that is refused or interrupted closes its disks too.
+  while (isOpening || !runningMoves.empty()) co_await shard.after(1ms);
   std::vector<kj::Promise<void>> closing;
   for (const auto& disk : disks) {
     if (!disk->isOnline() || !disk->isLoaded) continue;
@@ -293,9 +293,9 @@ Co<void> Disks::State::close() {
   }
   for (auto& promise : closing) co_await promise.catch_([](kj::Exception&&) {});  // the disk has failed, and said so
   try {
-    if (isSeveral) co_await stored();
+    if (isOpen && isSeveral) co_await stored();
     // Older releases may open a home that has every replica.
-    if (table.countOn(disks[kHomeDisk]->id) == table.replicas().size())
+    if (isOpen && table.countOn(disks[kHomeDisk]->id) == table.replicas().size())
       co_await home().runRetrying(Pool::sync, [file = home().identity] { file->setRole(DiskRole::only); });
   } catch (const kj::Exception& reason) {
     shard.log().warning("unclean-stop", "the list of disks is not up to date: {}", describe(reason));
@@ -309,7 +309,7 @@ Disks::Disks(Shard& shard0, DisksOptions options, DirectoryOwner owner)
     : state_(std::make_unique<State>(shard0, std::move(options), owner)) {}
 Disks::~Disks() noexcept(false) = default;
 
-kj::Promise<void> Disks::open() { return state_->open(); }
+kj::Promise<void> Disks::open() { return detached(state_->tasks, state_->open()); }
 bool Disks::isOpen() const { return state_->isOpen; }
 bool Disks::isSeveral() const { return state_->isSeveral; }
 LogDirectory& Disks::directory(DiskIndex disk) const { return *state_->disks.at(disk)->outside; }

@@ -156,7 +156,8 @@ class Opening {
     disk.id = identity.directoryId;
     if (isForgotten(disk.id)) return setMissing(disk, "");
     disk.isStale = found.stamp != found_[kHomeDisk].stamp;
-    isStale_ |= disk.isStale || hasFlag(disk.id, DiskRecord::wasAway);
+    const bool isUnused = found.stamp.empty() && state_.table.countOn(disk.id) == 0;  // its first start did not finish
+    isStale_ |= (disk.isStale && !isUnused) || hasFlag(disk.id, DiskRecord::wasAway);
   }
 
   bool isForgotten(const Uuid& id) const { return hasFlag(id, DiskRecord::forgotten); }
@@ -292,6 +293,8 @@ class Opening {
 
 Co<void> Disks::State::open() {
   if (isOpen) co_return;
+  isOpening = true;
+  KJ_DEFER(isOpening = false);
   tasks.add(watchHangs());
   Opening opening(*this);
   co_await opening.run();

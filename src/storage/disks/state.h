@@ -105,7 +105,7 @@ struct Disks::State {
   std::vector<ShardDisks*> members;               // by shard; null: none
   std::unique_ptr<HangWatch> hangs;
   std::string runStamp;  // what each disk gets in this run
-  bool isOpen = false, isAltered = false, isSettled = false, isClosing = false;
+  bool isOpening = false, isOpen = false, isAltered = false, isSettled = false, isClosing = false;
   std::optional<std::string> offline;
   kj::Own<kj::PromiseFulfiller<std::string>> offlineWaiter;
 
