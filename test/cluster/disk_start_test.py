@@ -246,3 +246,23 @@ def test_a_refused_or_interrupted_start_keeps_the_stop_clean():
         node.disks[0].repair()
         assert node.process.wait(60) == 0
         start_clean()
+
+
+def test_the_wait_for_a_new_disk_uses_up_no_threads():
+    def attempts():
+        return node.log_path.read_text().count('"directory-offline"')
+
+    with disk_node(2, "--set=log.dir.failure.timeout.ms=2000") as node:
+        disk = node.disks[0]
+        disk.fail()
+        node.disks.wait(disk, state="failed")
+        disk.unmount()
+        disk.mount()
+        disk.hang()
+        node.mq("disk", "forget", "1", disk.path, "--yes")
+        assert eventually(lambda: attempts() == 2, 60) and not eventually(lambda: attempts() > 2, 6)
+        node.disks.run("mount", "--options-mode", "ignore", "-o", "remount,bind,ro", disk.path)
+        disk.repair()
+        assert eventually(lambda: "is not used yet" in node.log(), 60) and attempts() == 2
+        node.disks.run("mount", "--options-mode", "ignore", "-o", "remount,bind,rw", disk.path)
+        node.disks.wait(disk, state="online")

@@ -54,6 +54,13 @@ kj::Promise<FoundAtPath> inspectDisk(DiskParts& disk) {
       .catch_([](kj::Exception&& reason) { return FoundAtPath{.error = describe(reason)}; });
 }
 
+// Why a file cannot be made at the disk's path; empty if it can.
+kj::Promise<std::string> whyUnwritable(DiskParts& disk) {
+  auto job = [file = disk.directory->identity] { file->lockDirectory(); };
+  return disk.directory->failureSignal.unlessRaised(disk.shard->run(Pool::background, std::move(job)))
+      .then([] { return std::string(); }, [](kj::Exception&& reason) { return describe(reason); });
+}
+
 // One start. Nothing is written before write(), so a refusal changes nothing.
 class Opening {
  public:
@@ -359,17 +366,25 @@ Co<void> Disks::State::stamp(DiskParts& disk) {
   }
 }
 
+// Each attempt keeps its threads. So a new one begins neither for a path that is not writable yet nor for a hung one.
 Co<void> Disks::State::awaitReplacement(DiskParts& forgotten) {
   for (Duration pause = 1s; forgotten.isConfigured; pause = std::min<Duration>(2 * pause, 60s)) {
     DiskParts& disk = addDisk(forgotten.path());
     disk.isAttached = disk.isConfigured = false;
+    std::string told;
     for (bool isReady = false; !isReady && disk.isOnline();) {
       co_await shard.after(pause);
       const FoundAtPath found = co_await inspectDisk(disk);
       if (isClosing) co_return;
-      isReady = found.canReplace(table.disks().at(forgotten.id));
+      if (!found.canReplace(table.disks().at(forgotten.id))) continue;
+      const std::string why = co_await whyUnwritable(disk);
+      if (isClosing) co_return;
+      isReady = why.empty();
+      if (!isReady && std::exchange(told, why) != why)
+        shard.log().warning("disk-forgotten", "the new disk at {} is not used yet: {}", disk.path(), why);
     }
     co_await load(disk);
+    while (!disk.isLoaded && disk.files->hasCalls()) co_await shard.after(1s);
     if (!disk.isLoaded) continue;
     disk.outside->tune(tuning.directory);
     co_await stamp(disk);
