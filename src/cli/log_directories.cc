@@ -25,8 +25,7 @@ std::vector<config::Given> resolveLogDirectories(const config::BrokerConfig& con
   std::vector<config::Given> given;
   // A server.properties with one entry sets data.dir, also after the node's other disks were drained and removed.
   const bool hasOneDiskLeft = settings.logDirs.items.empty() && !settings.metadataLogDir.empty() &&
-                              hasEntry(settings.metadataLogDir, "disks") &&
-                              hasEntry(settings.dataDir, "mq-directory") && !hasEntry(settings.dataDir, "metadata");
+                              hasEntry(settings.metadataLogDir, "disks") && !hasEntry(settings.dataDir, "metadata");
   if (hasOneDiskLeft)
     return {{"log.dirs", absolutePath(settings.dataDir), "log.dirs"},
             {"data.dir", settings.metadataLogDir, "metadata.log.dir"}};

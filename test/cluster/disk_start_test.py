@@ -266,3 +266,18 @@ def test_the_wait_for_a_new_disk_uses_up_no_threads():
         assert eventually(lambda: "is not used yet" in node.log(), 60) and attempts() == 2
         node.disks.run("mount", "--options-mode", "ignore", "-o", "remount,bind,rw", disk.path)
         node.disks.wait(disk, state="online")
+
+
+def test_the_last_disk_of_a_server_properties_is_not_made_anew():
+    with Node(start=False) as node:
+        properties, disk = node.base / "server.properties", node.base / "a"
+        node.command = lambda: [MQ, "serve", "--config", str(properties), "--listen", node.address]
+        properties.write_text(f"metadata.log.dir={node.data}\nlog.dirs={disk},{node.base}/b\n")
+        fill(node.start(), partitions=2)
+        node.mq("disk", "drain", "1", f"{node.base}/b", "--wait", "50s")
+        assert node.stop() == 0
+        properties.write_text(f"metadata.log.dir={node.data}\nlog.dirs={disk}\n")
+        disk.rename(node.base / "unmounted")
+        assert node.spawn().process.wait(10) == 1 and not disk.exists()
+        (node.base / "unmounted").rename(disk)
+        assert read(node.start(), 0) == read(node, 1) == RECORDS
