@@ -9,7 +9,7 @@ namespace {
 
 constexpr Duration kAwayBusyPause = 100ms, kAwayIdlePause = 1s;
 constexpr size_t kRefillsMax = 4;
-constexpr Duration kRefillStuckAfter = 30s;  // without progress; it then no longer holds up the others
+constexpr Duration kRefillStuckAfter = 30s;  // without progress; it then keeps only its space, not its turn
 
 }  // namespace
 
@@ -38,8 +38,8 @@ Co<void> AwayReplicas::run() {
   for (;;) {
     auto wake = kj::newPromiseAndFulfiller<void>();
     wake_ = kj::mv(wake.fulfiller);
+    Items items = toWithdraw();  // first: a refill that is still watched would count as failed again
     if (!refills_.empty()) co_await reviewRefills();
-    Items items = toWithdraw();
     if (shard_.now() >= deadline()) {
       co_return endNode_(fmt::format(
           "a disk has failed, and no controller has recorded that within log.dir.failure.timeout.ms. Node {} stops, so "
@@ -91,7 +91,7 @@ Co<void> AwayReplicas::reviewRefills() {
     if (partition != nullptr && std::exchange(refill.end, partition->logEnd()) != partition->logEnd())
       refill.progressAt = shard_.now();
     const bool isOver = state == nullptr || state->leader == kNoNode || std::ranges::count(state->isr, self_) > 0 ||
-                        watched_.contains(id) || shard_.now() - refill.progressAt >= kRefillStuckAfter;
+                        std::ranges::count(state->replicas, self_) == 0 || watched_.contains(id);
     const uint64_t copied = partition != nullptr ? partition->sizeBytes() : 0;
     if (!isOver && (refill.bytes == 0 || copied < refill.bytes))
       co_await logs_.reserveForRefill(id, refill.bytes - std::min(refill.bytes, copied));
@@ -101,7 +101,8 @@ Co<void> AwayReplicas::reviewRefills() {
 
 Co<AwayReplicas::Items> AwayReplicas::toGiveUp() {
   uint64_t tooLarge = UINT64_MAX;
-  size_t running = refills_.size();
+  const auto isRunning = [&](const auto& entry) { return shard_.now() - entry.second.progressAt < kRefillStuckAfter; };
+  auto running = static_cast<size_t>(std::ranges::count_if(refills_, isRunning));
   const Duration delay = durationOfMs(config_.settings().logDirRefillDelayMs);
   Items items;
   for (const auto& entry : watched_) {

@@ -93,6 +93,25 @@ def test_the_refills_of_all_shards_stop_at_80_percent_until_the_disk_is_forgotte
         assert len(other.replicas()) == 16
 
 
+def test_a_shard_refills_four_replicas_at_a_time():
+    with disk_cluster(2, *settings(shards=1), *NO_DELAY) as cluster:
+        cluster.create("t", partitions=16, follower_replication_throttled_replicas="*")
+        for index, row in cluster.describe("t").items():
+            for _ in range(6):
+                send(cluster[row["leader"]], "t", batch([os.urandom(510_000)], 1000), index)
+        cluster.wait_in_sync("t", WITHIN)
+        node = cluster[1]
+        node.mq("config", "set", "--broker", "1", "follower.replication.throttled.rate=1000")
+        node.disks[0].fail()
+
+        def waiting():
+            return node.disks.row(node.disks[0])["replicas"]
+        assert eventually(lambda: waiting() <= 4, WITHIN), node.log()
+        assert not eventually(lambda: waiting() < 4, 5), node.log()
+        node.mq("config", "unset", "--broker", "1", "follower.replication.throttled.rate")
+        cluster.wait_in_sync("t", WITHIN)
+
+
 def test_an_only_copy_waits_for_its_disk_until_that_is_forgotten():
     with disk_node(2, *SMALL, *NO_DELAY, *settings(unclean_leader_election_enable="true")) as node:
         create(node, "t")
