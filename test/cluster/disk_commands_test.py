@@ -111,6 +111,12 @@ def test_a_reassignment_plan_chooses_the_disk():
         exits(node, 0, "reassign apply --wait 120", input=plan(node.disks[1].path))
         assert counts(node) == [0, 2]
 
+        node.mq("config", "set", "--broker", "1", f"cordoned.log.dirs={node.disks[0].path}/,{node.disks[1].path}")
+        assert "is cordoned" in exits(node, 6, "reassign apply --dry-run", input=plan(node.disks[0].path))
+        exits(node, 0, "reassign apply", input=plan(node.disks[1].path))
+        exits(node, 0, f"disk resume 1 {node.disks[0].path}")
+        assert gauges(node, "cordoned") == [0, 1]
+
 
 def test_the_disk_of_the_metadata_is_named_and_watched():
     with disk_node(2, *SMALL, size="16m", start=False) as node:

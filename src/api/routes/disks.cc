@@ -197,8 +197,9 @@ Reply postDiskResume(Call& call) {
   if (!layout) co_return layout.failure();
   const auto disk = layout->find(call.text("path"));
   const std::string path = disk ? disk->path : call.text("path");  // the setting may name a disk that is gone
-  if (std::ranges::count(call.context.settings().cordonedLogDirs.items, path) > 0) {
-    const config::Alteration cordon = cordonChange(config::AlterOp::subtract, path);
+  const auto namesDisk = [&](const std::string& item) { return item == path || item == path + "/"; };
+  if (std::ranges::any_of(call.context.settings().cordonedLogDirs.items, namesDisk)) {
+    const config::Alteration cordon = cordonChange(config::AlterOp::subtract, fmt::format("{0},{0}/", path));
     if (const Result<void> set = co_await changeDiskSettings(call, cordon); !set) co_return set.failure();
   } else if (!disk) {
     co_return disk.failure();

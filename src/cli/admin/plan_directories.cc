@@ -32,6 +32,13 @@ DirectoryProgress progressOfDirectories(Client& client, const admin::DirectoryPl
   return progress;
 }
 
+bool holdsAll(const LogDirectory& directory, std::set<TopicPartition> partitions) {
+  for (const auto& topic : directory.topics)
+    for (const auto& row : topic.partitions)
+      if (!row.isFutureKey) partitions.erase({topic.name, row.partitionIndex});
+  return partitions.empty();
+}
+
 }  // namespace
 
 void checkDirectories(Client& client, const admin::DirectoryPlan& plan) {
@@ -43,6 +50,9 @@ void checkDirectories(Client& client, const admin::DirectoryPlan& plan) {
         fail(exitNotFound, "broker {} has no log directory {}; see: {}", broker, quoteShort(path, 200),
              client.suggest("broker disks"));
       failOnError(fmt::format("log directory {} of broker {}", path, broker), found->errorCode);
+      if (found->isCordoned && !holdsAll(*found, partitions))
+        fail(exitConflict, "log directory {} of broker {} is cordoned and takes no replicas; see: mq help disk resume",
+             path, broker);
     }
   }
 }
