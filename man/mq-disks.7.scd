@@ -51,25 +51,29 @@ A partition stays online while it moves, but is not compacted. *mq disk replicas
 
 After an I/O error, the node closes the disk and goes on with the others. Other brokers lead its partitions. After *log.dir.refill.delay.ms* (10 minutes), the node copies those replicas from their leaders to its other disks, as long as these stay under 80% full.
 
-The replacement needs no restart. Give the old disk up, and mount an empty one at the same path:
+The replacement needs no restart. Check that the old disk has no last copy, mount an empty one at the same path, and then give the old one up:
 
 ```
-$ mq disk forget 1 /mnt/mq/1 --yes
+$ mq disk forget 1 /mnt/mq/1 --dry-run
 mq: every partition on /mnt/mq/1 has a complete copy on another broker
-mq: forgot /mnt/mq/1; an empty disk at this path takes its place
 $ umount /mnt/mq/1
 $ mount /dev/sdd1 /mnt/mq/1
 $ chown mq: /mnt/mq/1
+$ mq disk forget 1 /mnt/mq/1 --yes
+mq: every partition on /mnt/mq/1 has a complete copy on another broker
+mq: forgot /mnt/mq/1; an empty disk at this path takes its place
 ```
 
-When *mq disk list* shows it online, move replicas to it. If the old disk was drained, run *mq disk resume* first.
+Keep this order. *mq disk forget* starts the copies at once and ends the limit of 80%, so without a new disk they can fill the others.
+
+When *mq disk list* shows the new disk online, move replicas to it. If the old disk was drained, run *mq disk resume* first.
 
 ```
 mq cluster health --wait 12h
 mq disk balance 1 --wait 12h
 ```
 
-If the disk holds the last copy of a partition, that partition stays offline, and *mq disk forget* lists it and changes nothing. Repair the disk and restart the node to get the records back. With *--accept-loss*, the partition continues from the best running replica, so start all brokers first. Without other replicas, it starts empty. A topic with *unclean.leader.election.enable* does not wait for this command if another replica runs.
+If the disk holds the last copy of a partition, that partition stays offline, and *mq disk forget* lists it and changes nothing. Repair the disk and restart the node to get the records back. With *--accept-loss*, the partition continues from the best running replica, so start all brokers first. Without other replicas, it starts empty. A topic with *unclean.leader.election.enable* does not wait for this command if another replica runs. After an unclean election, the replica on the failed disk counts as a last copy, and is not copied again until the disk returns or is forgotten.
 
 # REMOVING A DISK
 
