@@ -125,7 +125,7 @@ A link from another mq keeps a standby. Give the brokers of each cluster a table
 
 If the source is lost, run *mq link promote --all --force*. It aborts and lists the transactions that are open in the copy, and reports the last known lag as lost. Whatever the source accepted after the last contact is lost too. The source is not fenced, so keep clients away from it when it comes back.
 
-*mq link return --all* then has the source set aside the records that the standby never got (*mq quarantine list*), and copy the new ones with their offsets. The topics are read-only meanwhile. Afterwards the source is writable, and the standby follows it again.
+*mq link return --all* then has the source set aside the records that the standby never got (*mq quarantine list*), and copy the new ones with their offsets. The command names those offsets, and so does *--dry-run*. If they are in the source's tiered storage, run *mq tier recall* there first. After an ordinary promotion, the source sets late writes aside only with *--force*. The topics are read-only meanwhile. Afterwards the source is writable, and the standby follows it again.
 
 # WHEN A TOPIC STOPS
 

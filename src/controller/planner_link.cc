@@ -43,7 +43,9 @@ class LinkChange {
   Result<void> decide() {
     if (request_.kind == Kind::create) return create();
     const bool isFromReplica = request_.kind >= Kind::stop;
-    if (!isFromReplica && image_->links().byName.find(name()) == nullptr)
+    // A return asks whether its source can follow before that creates its link.
+    const bool needsLink = !isFromReplica && !(request_.kind == Kind::follow && request_.validateOnly);
+    if (needsLink && image_->links().byName.find(name()) == nullptr)
       return failure(Error::resourceNotFound, "there is no link {}", quoteShort(name()));
     if (request_.kind == Kind::remove) return remove();
     if (request_.kind == Kind::releaseGroups || request_.kind == Kind::reclaimGroups) {

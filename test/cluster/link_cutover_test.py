@@ -14,13 +14,14 @@ from node import MQ, ROOT, Node
 from proxy import Proxy, Session, patched
 from records import Client, batch, crc32c, keyed, produce, produced
 from session import Cue, has_records, page_steps, run_session
+from tiered import DirectoryStore, create, fill, wait_tiered
 from transactional import Producer, committed_offset, visible
 from wire import eventually
 
 SMALL = ("--set=offsets.topic.num.partitions=1", "--set=transaction.state.log.num.partitions=1", "--set=group.initial.rebalance.delay.ms=0")
 AUTHORIZER = "--set=authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 FENCEABLE = (*SMALL, AUTHORIZER, "--set=allow.everyone.if.no.acl.found=true")
-PRODUCE, LIST_OFFSETS, CREATE_ACLS = 0, 2, 30
+PRODUCE, LIST_OFFSETS, CREATE_ACLS, DELETE_ACLS = 0, 2, 30, 31
 NOT_ENOUGH_REPLICAS, DENIED = 19, 29
 
 
@@ -308,6 +309,63 @@ def test_a_standby_takes_over_by_force_and_returns_twice():
             rows(target, "link", "verify", "--full")
             rows(target, "link", "promote", "t")
         assert visible(target, "t", 0) == [b"a", b"b", *[b"standby", b"primary"] * 2]
+
+
+@contextlib.contextmanager
+def standby_pair(*arguments):
+    with Node(*FENCEABLE, *arguments, start=False) as source, Interceptor(source) as proxy, target_node(proxy, *SMALL) as target:
+        source.stop()
+        source.arguments += link_settings(target, "standby")
+        yield source.start(WITHIN), proxy, target
+
+
+def interrupt_return(target, proxy, api, *flags):
+    """Kills the broker when it sends that request. The source gets it all the same."""
+    hold = proxy.hold(api)
+    with running(target, "link", "return", "t", *flags):
+        assert hold["reached"].wait(WITHIN)
+        target.kill()
+    hold["released"].set()
+    assert hold["answered"].wait(WITHIN)
+    target.start(WITHIN)
+
+
+def test_a_repeated_return_sets_late_writes_aside_only_by_force_and_names_them():
+    with standby_pair() as (source, proxy, target):
+        source.mq("topic", "create", "t", "-p", "1")
+        assert write(source, b"a") == 0
+        link(source, target, "t")
+        rows(target, "link", "promote", "t")
+        interrupt_return(target, proxy, DELETE_ACLS, "--as-producer")
+        assert eventually(lambda: write(source, b"late") == 0, WITHIN)
+        refused(target, "return t", 1, "between the offsets 1 and 1. The topics stay read-only")
+        assert visible(source, "t", 0) == [b"a", b"late"]
+        refused(target, "return t --force", 0, "sets aside its offsets 1 to 1 of t-0")
+
+
+def test_a_return_to_mq_can_be_cancelled_and_begun_again():
+    with standby_pair() as (source, proxy, target):
+        source.mq("topic", "create", "t", "-p", "1")
+        link(source, target, "t")
+        rows(target, "link", "promote", "t")
+        target.mq("produce", "t", input="a\n")
+        interrupt_return(target, proxy, DELETE_ACLS)
+        assert rows(target, "link", "return", "t", "--cancel")[0]["state"] == "promoted"
+        target.mq("produce", "t", input="b\n")
+        assert rows(target, "link", "return", "t")[0]["state"] == "following"
+        assert visible(source, "t", 0) == [b"a", b"b"]
+
+
+def test_a_return_that_the_source_would_refuse_does_not_begin():
+    with DirectoryStore() as store, standby_pair(*store.arguments) as (source, _, target):
+        create(source, "t", internal_segment_bytes=4096, remote_storage_enable="true", local_retention_bytes=1, retention_ms=-1)
+        fill(source, "t", 0, 5)
+        link(source, target, "t")
+        rows(target, "link", "promote", "t", "--force", "--yes")
+        fill(source, "t", 5, 200)
+        wait_tiered(source, "t")
+        refused(target, "return t", 1, "tiered storage")
+        assert linked_topic(target, "t")["state"] == "promoted"
 
 
 def test_topics_return_one_by_one_with_new_partitions():

@@ -1,5 +1,6 @@
 // `mq link verify`, `promote` and `return`. The brokers do the work; the command repeats its request until it is done.
 #include <map>
+#include <set>
 #include <thread>
 
 #include "cli/admin/tier_client.h"
@@ -47,6 +48,7 @@ class CutoverLoop {
           printWarnings();
           return std::move(*report);
         }
+        if (verb_ == "return" && !warnings_.empty()) printWarnings();  // later reports do not repeat them
         request["cursor"] = report->at("cursor");
         waiting_ = fmt::format("{}: {}", textIn(*report, "step"), textIn(*report, "waiting"));
         if (hasAdvanced(*report)) advanced = Clock::now();
@@ -84,7 +86,8 @@ class CutoverLoop {
 
   void printWarnings() {
     line_.clear();
-    for (const std::string& warning : warnings_) complain(warning);
+    for (const std::string& warning : warnings_)
+      if (printed_.insert(warning).second) complain(warning);
   }
 
   [[noreturn]] void giveUp(int exitCode, std::string_view reason) {
@@ -98,6 +101,7 @@ class CutoverLoop {
   StepProgress line_;
   std::string waiting_;
   std::vector<std::string> warnings_;
+  std::set<std::string> printed_;
   std::map<std::string, int64_t> furthest_;  // by step
   bool hasLostBroker_ = false;
 };

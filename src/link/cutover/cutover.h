@@ -85,7 +85,7 @@ struct FollowRequest {
   std::string cluster;  // the returning one
   std::vector<Topic> topics;
   bool finishes = false;  // makes the copies writable, and reports only the topics that were copied
-  bool isDryRun = false;
+  bool isDryRun = false;  // reports only the topics that are copies already
 };
 // Makes the topics copies of the returning cluster's, and is done when they are equal. Also needs Delete on them.
 Co<Result<CutoverReport>> followReturningTopics(CutoverCaller caller, FollowRequest request);

@@ -40,10 +40,12 @@ Result<void> readFollowReport(Cutover& cutover, FollowStage stage, std::string_v
   cutover.report.progress += report->at("progress").get<int64_t>();
   if (!report->at("done").get<bool>())
     return failure(kPending, "The other cluster waits: {}", report->at("waiting").get<std::string>());
-  if (stage != FollowStage::finish) return {};
   std::set<std::string> copied;
   for (const Json& partition : report->at("partitions")) copied.insert(partition.at("topic").get<std::string>());
-  std::erase_if(cutover.topics, [&](const CutoverTopic& topic) { return !copied.contains(topic.name()); });
+  if (stage == FollowStage::check)
+    std::erase_if(cutover.uncopiedEnds, [&](const auto& end) { return copied.contains(end.first.topic); });
+  if (stage == FollowStage::finish)
+    std::erase_if(cutover.topics, [&](const CutoverTopic& topic) { return !copied.contains(topic.name()); });
   return {};
 } catch (const Json::exception& error) {
   return failure(kRefused, "The source's response is not valid: {}", quoteShort(error.what(), 200));
@@ -106,7 +108,10 @@ StepResult makeCopies(Cutover& cutover, const FollowRequest& request) {
   LinkChange follow = cutover.change(LinkChange::Kind::follow),
              verified = cutover.change(LinkChange::Kind::setVerified);
   for (const FollowRequest::Topic& topic : request.topics) {
-    if (const auto linked = copyOfReturning(cutover.context.image(), topic); linked && linked->isCopy()) continue;
+    if (const auto linked = copyOfReturning(cutover.context.image(), topic); linked && linked->isCopy()) {
+      if (request.isDryRun) cutover.rows.try_emplace({topic.name, 0});
+      continue;
+    }
     follow.topics.push_back({.name = topic.name, .sourceId = ids.at(topic.name)});
     verified.topics.push_back({.name = topic.name});
     for (int32_t index = 0; index < std::ssize(topic.truncations); ++index) {
@@ -115,6 +120,8 @@ StepResult makeCopies(Cutover& cutover, const FollowRequest& request) {
       verified.topics.back().partitions.push_back({.index = index, .offset = topic.verifiedEnds[index]});
     }
   }
+  follow.validateOnly = request.isDryRun;
+  if (request.isDryRun) co_return co_await cutover.context.controller().alterLink(std::move(follow));
   if (auto follows = co_await cutover.commit(std::move(follow), "FollowReturningTopic"); !follows) co_return follows;
   co_return co_await cutover.commit(std::move(verified));
 }
@@ -178,6 +185,7 @@ Co<Result<bool>> isSourceMq(Source& source) {
 StepResult askSourceToFollow(Cutover& cutover, FollowStage stage) {
   const auto ends = co_await listSourceOffsets(*cutover.source, cutover.leaders, LogEdge::end);
   if (!ends) co_return ends.failure();
+  if (stage == FollowStage::check) cutover.uncopiedEnds = *ends;
   if (stage == FollowStage::copy) {
     // This broker's metadata may be old, and the source must never truncate after the return has finished.
     LinkChange check = cutover.change(LinkChange::Kind::beginReturn);

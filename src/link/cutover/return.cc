@@ -75,14 +75,31 @@ void warnOfDeleted(Cutover& cutover, const std::vector<JobRequest>& jobs, const 
                       jobs[i].from + progress[i].offsetsDeleted - 1, jobs[i].topic, jobs[i].partition));
 }
 
+void warnOfSetAside(Cutover& cutover, const CutoverTopic& topic) {
+  const bool isCompacted = effectiveSettings(cutover.context, topic.name()).cleanup.compacts;
+  for (int32_t index = 0; index < topic.topic->partitionCount(); ++index) {
+    const auto end = cutover.uncopiedEnds.find({topic.name(), index});
+    if (end == cutover.uncopiedEnds.end() || end->second <= topic.promotedEnd(index)) continue;
+    cutover.report.warnings.push_back(
+        fmt::format("The source sets aside its offsets {} to {} of {}, which this cluster does not have{}.",
+                    topic.promotedEnd(index), end->second - 1, end->first,
+                    isCompacted ? ", and the rest of that compacted partition" : ""));
+  }
+}
+
 StepResult checkSourceEnds(Cutover& cutover) {
   std::vector<JobRequest> jobs = cutover.jobs(JobKind::checkReturn);
   if (!cutover.request.asProducer) {
     if (auto able = co_await askSourceToFollow(cutover, FollowStage::check); !able) co_return able;
     std::set<std::string> settingAside;
-    for (const CutoverTopic& topic : cutover.topics)
-      if (maySetAside(cutover, topic)) settingAside.insert(topic.name());
-    std::erase_if(jobs, [&](const JobRequest& job) { return settingAside.contains(job.topic); });
+    for (const CutoverTopic& topic : cutover.topics) {
+      if (!maySetAside(cutover, topic)) continue;
+      settingAside.insert(topic.name());
+      if (cutover.request.isDryRun || topic.linked->state == LinkedState::returning) warnOfSetAside(cutover, topic);
+    }
+    std::erase_if(jobs, [&](const JobRequest& job) {
+      return settingAside.contains(job.topic) || !cutover.uncopiedEnds.contains({job.topic, job.partition});
+    });
   }
   const std::vector<JobProgress> progress = co_await cutover.poll(jobs);
   if (cutover.request.isDryRun) warnOfDeleted(cutover, jobs, progress);
@@ -147,8 +164,11 @@ StepResult produceToSource(Cutover& cutover) {
 }
 
 StepResult sendRecords(Cutover& cutover) {
-  if (!cutover.request.asProducer)
+  if (!cutover.request.asProducer) {
+    // The source may have taken writes since the return began.
+    if (auto checked = co_await checkSourceEnds(cutover); !checked) co_return checked;
     if (auto copied = co_await askSourceToFollow(cutover, FollowStage::copy); !copied) co_return copied;
+  }
   if (auto lifted = co_await liftFences(cutover); !lifted || !cutover.request.asProducer) co_return lifted;
   co_return co_await produceToSource(cutover);
 }
@@ -275,7 +295,11 @@ StepResult runReturn(Cutover& cutover) {
   if (!outcome || request.isDryRun) co_return outcome;
   if (request.cancels) co_return co_await cutover.run(kOnlyReturning, kCancelSteps);
   outcome = co_await cutover.run(kCopyStates, kUnfenceSteps);
-  if (outcome) outcome = co_await cutover.run(kOnlyReturning, kSendSteps);
+  if (!outcome) co_return outcome;
+  outcome = co_await cutover.run(kOnlyReturning, kSendSteps);
+  if (!outcome && !isPending(outcome.errorCode()))
+    co_return failure(kRefused, "{} The topics stay read-only until the return finishes, or --cancel ends it.",
+                      outcome.failure().message);
   if (outcome) outcome = co_await cutover.run(kOnlyReturned, kEndSteps);
   co_return outcome;
 }

@@ -51,6 +51,7 @@ struct Cutover : CutoverCaller {
   std::vector<CutoverTopic> topics;                // of the running steps
   SourceLeaders leaders;                           // from locateAtSource()
   std::map<TopicPartition, CutoverStatus> status;  // from readStatus()
+  OffsetMap uncopiedEnds;  // from FollowStage::check: the source's ends, unless it copies the topic from here already
   std::vector<GroupPositions> groups;
 };
 
