@@ -12,6 +12,7 @@ import time
 from links import WITHIN, any_node, link_settings, linked_topic, target_cluster, target_node, wait_copied, wait_topic
 from node import MQ, ROOT, Node
 from proxy import Proxy, Session, patched
+from quorum import Quorum
 from records import Client, batch, crc32c, keyed, produce, produced
 from session import Cue, has_records, page_steps, run_session
 from tiered import DirectoryStore, create, fill, wait_tiered
@@ -174,6 +175,19 @@ def test_promote_names_an_open_transaction_and_health_names_a_late_write():
         assert eventually(lambda: re.search(r"t.0.*\b2\b", target.mq("cluster", "health", check=False).stdout), WITHIN, 0.5)
         refused(target, "return t --as-producer", 1, "did not send, between the offsets 2 and 2")
         assert write(target, b"b") == 0 and visible(target, "t", 0) == [b"a", b"b"]
+
+
+def test_a_broker_without_its_controller_lifts_no_fence():
+    with Node(*FENCEABLE) as source, Quorum(1, *SMALL, *link_settings(source), brokers=1) as target:
+        source.mq("topic", "create", "t", "-p", "1")
+        transaction(Producer(source, "hangs", 600_000).init(), [b"a"])
+        link(source, target, "t")
+        waits(target, "promote t", "open transaction")
+        target[1].kill()  # so broker 2 cannot know whether the topic was promoted
+        with running(target[2], "link", "return", "t") as command:
+            assert not eventually(lambda: not rows(source, "acl", "list"), 3)
+            target[1].start(WITHIN)
+            assert command.wait(2 * WITHIN) == 0 and not rows(source, "acl", "list")
 
 
 def test_verify_finds_a_difference_and_promote_refuses_it():

@@ -133,6 +133,14 @@ StepResult liftFences(Cutover& cutover) {
   co_return co_await checkStoredFences(cutover, false);
 }
 
+// This broker's metadata may lack a promotion, whose fence must stay. The controller pauses only a copy.
+StepResult confirmCopies(Cutover& cutover) {
+  if (cutover.fences().empty()) return Result<void>();
+  LinkChange check = cutover.change(LinkChange::Kind::pause);
+  check.validateOnly = true;
+  return cutover.commit(std::move(check));
+}
+
 StepResult forgetFences(Cutover& cutover) {
   Fences fences = cutover.fences();
   for (auto& fence : fences) fence.second = metadata::SourceFence::none;
@@ -273,7 +281,7 @@ constexpr LinkedState kOnlyReturned[] = {LinkedState::returned};
 
 constexpr CutoverStep kRowSteps[] = {{"check", listPartitions}};
 constexpr CutoverStep kCancelSteps[] = {{"fence", cancelReturn}};
-constexpr CutoverStep kUnfenceSteps[] = {{"fence", liftFences}, {"fence", forgetFences}};
+constexpr CutoverStep kUnfenceSteps[] = {{"fence", confirmCopies}, {"fence", liftFences}, {"fence", forgetFences}};
 constexpr CutoverStep kBeginSteps[] = {
     {"check", checkTombstones}, {"check", chooseMethod},       {"check", locateAtSource},
     {"check", checkSourceEnds}, {"check", requireEmptyGroups}, {"check", beginReturn},
