@@ -10,7 +10,7 @@ mq-link-resume - continue copying stopped topics
 
 # DESCRIPTION
 
-A topic stops again if the reason for its stop persists.
+A topic stops again if the reason for its stop persists. After missing-offsets or too-far-behind, the command accepts the missing records or tombstones instead.
 
 # ARGUMENTS
 

@@ -139,7 +139,7 @@ The link stops a topic if its copy can no longer be exact. *mq link status* show
 	The source has deleted records before they were copied. *mq link copy-anew* copies what it still has.
 
 *too-far-behind*
-	The copy of a compacted topic took longer than its *delete.retention.ms*. Raise that at the source, and run *mq link copy-anew*.
+	The copy of a compacted topic took longer than its *delete.retention.ms*. Raise that at the source, and run *mq link copy-anew*. *mq link resume* keeps the copy, in which deleted keys may live on.
 
 *topic-recreated*, *topic-deleted*
 	The source's topic is gone. Keep the copy with *mq link promote --force*, or delete it so that a new topic can be copied.

@@ -206,13 +206,14 @@ def test_verify_finds_a_difference_and_promote_refuses_it():
 
         for line, code, saying in [("promote", 2, "--all"), ("promote t --all", 2, "--all"), ("verify none", 5, "does not exist"),
                                    ("verify --link none", 5, "does not exist"), ("status none", 5, "none"), ("create old", 2, "--topics"),
-                                   ("copy-anew t", 2, "--yes"), ("rewind none", 5, "none")]:
+                                   ("copy-anew t", 2, "all partitions"), ("rewind none", 5, "none")]:
             refused(target, line, code, saying)
         assert eventually(lambda: target.mq("completion", "words", "--", "link", "status", "").stdout == "old\n", WITHIN)
         assert target.mq("link", "pause", "t").stdout == "paused t\n"
         refused(target, "promote t --unfenced", 1, "stopped (paused)")
         assert target.mq("link", "resume", "t").stdout == "resumed t\n"
-        assert target.mq("link", "copy-anew", "t", "--yes").stdout == "copying anew t\n"
+        assert target.mq("link", "copy-anew", "t", "--yes").stdout == "copying anew t\nt: removes all records of all partitions\n"
+        assert "The source still runs 1 topic" in target.mq("link", "delete", "old", "--dry-run").stdout
         assert target.mq("link", "release", "g").stdout == "released g\n"
         assert rows(target, "link", "promote", "t", "--unfenced")[0]["end"] == 2
         assert "1 promoted" in target.mq("link", "list").stdout
@@ -236,6 +237,20 @@ def test_verify_compares_the_last_values_of_a_compacted_topic():
         emptied = patched(emptied, 17, ">I", crc32c(emptied[21:]))
         proxy.change = lambda api, response: response and response.replace(last[16:], emptied[16:])
         assert "key at offset 4" in rows(target, "link", "verify", "--full", code=10)[0]["difference"]
+
+
+def test_a_rewind_says_beforehand_that_it_takes_a_whole_compacted_partition():
+    with Quorum(1, *SMALL, brokers=2) as source, target_node(source) as target:
+        source.create("t", replicas=2, min_insync_replicas=1, unclean_leader_election_enable="true", cleanup_policy="compact")
+        source.mq("produce", "t", "-K", "=", input="a=1\n")
+        source.wait_in_sync("t", WITHIN, replicas=2)
+        source[3].stop()
+        source.mq("produce", "t", "-K", "=", input="b=1\n")
+        link(source, target, "t")
+        source[2].kill()
+        source[3].start(WITHIN).mq("produce", "t", "-K", "=", input="c=1\n")
+        wait_topic(target, "t", reason="diverged")
+        refused(target, "rewind t", 2, "t-0: sets aside the offsets [start, 2)")
 
 
 def test_a_return_after_transactions_is_interrupted_twice():

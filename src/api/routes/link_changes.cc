@@ -4,6 +4,7 @@
 #include "api/link_survey.h"
 #include "api/metadata_change.h"
 #include "api/routes/tables.h"
+#include "link/cutover/jobs.h"
 #include "link/operations.h"
 #include "link/selection.h"
 #include "security/quota/quota_rules.h"
@@ -69,13 +70,17 @@ Reply deleteLink(Call& call) {
                           std::move(result));
 }
 
-void addStoppedLinkedPartitions(const std::string& name, const metadata::LinkedTopic& linked, Json& rows) {
+void addStoppedLinkedPartitions(Call& call, LinkChange kind, const std::string& name,
+                                const metadata::LinkedTopic& linked, Json& rows) {
+  const bool rewinds = kind == LinkChange::rewind;
+  const bool losesAll = rewinds && link::effectiveSettings(call.context, name).cleanup.compacts;
   for (size_t index = 0; index < linked.partitions.size(); ++index) {
     const metadata::LinkedPartition& partition = linked.partitions[index];
     if (partition.reason == metadata::StopReason::none) continue;
+    if (rewinds && partition.reason != metadata::StopReason::diverged) continue;
     rows.push_back({{"topic", name},
                     {"partition", index},
-                    {"first", nullIfNegative(partition.stopOffsets.first.value())},
+                    {"first", nullIfNegative(losesAll ? -1 : partition.stopOffsets.first.value())},
                     {"end", nullIfNegative(partition.stopOffsets.end.value())}});
   }
 }
@@ -94,7 +99,7 @@ Reply changeLinkedTopics(Call& call, LinkChange kind, std::string_view action) {
     if (!linked->isCopy())
       return Result<Json>(failure(Error::policyViolation, "The topic {} is {}, so it is no longer copied.",
                                   quoteShort(name), metadata::toString(linked->state)));
-    addStoppedLinkedPartitions(name, *linked, result["partitions"]);
+    addStoppedLinkedPartitions(call, kind, name, *linked, result["partitions"]);
   }
   return commitLinkChange(call, action, std::move(request), std::move(result));
 }

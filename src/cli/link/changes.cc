@@ -1,5 +1,6 @@
 // The verbs of `mq link` that take one request: create, delete, pause, resume, rewind, copy-anew and release.
 #include <cmath>
+#include <set>
 
 #include "cli/client/admin.h"
 #include "cli/flag_values.h"
@@ -82,9 +83,10 @@ int runLinkDelete(const Arguments& arguments) {
     request["dry_run"] = false;
     result = links.call("delete", request);
   }
-  return printLinkResult(
-      arguments, result,
-      {fmt::format("{} link {}; {}", arguments.has("dry-run") ? "would delete" : "deleted", name, kept)});
+  return printLinkResult(arguments, result,
+                         {arguments.has("dry-run")
+                              ? fmt::format("would delete link {}; {}.{}", name, kept, unfinishedMigration(links, name))
+                              : fmt::format("deleted link {}; {}", name, kept)});
 }
 
 struct LinkedTopicVerb {
@@ -98,6 +100,23 @@ constexpr LinkedTopicVerb kLinkedTopicVerbs[] = {
     {"copy-anew", "copying anew", "Remove the copied records, and copy again what the source has?"},
 };
 
+// What a rewind or a new copy removes from this cluster.
+std::vector<std::string> removedCopies(std::string_view verb, const OutputJson& result) {
+  std::vector<std::string> lines;
+  auto whole = result.at("topics").get<std::set<std::string>>();
+  for (const OutputJson& partition : result.at("partitions")) {
+    whole.erase(textIn(partition, "topic"));
+    const std::string name = fmt::format("{}-{}", textIn(partition, "topic"), textIn(partition, "partition"));
+    if (verb == "copy-anew") lines.push_back(name + ": removes all records");
+    if (verb == "rewind")
+      lines.push_back(fmt::format("{}: sets aside the offsets [{}, {})", name, textIn(partition, "first", "start"),
+                                  textIn(partition, "end", "end")));
+  }
+  if (verb == "copy-anew")
+    for (const std::string& topic : whole) lines.push_back(topic + ": removes all records of all partitions");
+  return lines;
+}
+
 int runLinkedTopicChange(const Arguments& arguments) {
   const LinkedTopicVerb& verb =
       *std::ranges::find(kLinkedTopicVerbs, arguments.command().name(), &LinkedTopicVerb::name);
@@ -109,6 +128,8 @@ int runLinkedTopicChange(const Arguments& arguments) {
   if (request["link"].is_null()) fail(exitNotFound, "the topic {} is not linked", quoteShort(first));
   OutputJson result = links.call(verb.name, request);
   if (!arguments.has("dry-run")) {
+    if (!verb.question.empty() && !arguments.has("yes"))
+      for (const std::string& line : removedCopies(verb.name, result)) printNote("{}", line);
     if (!verb.question.empty()) confirm(arguments, std::string(verb.question));
     request["dry_run"] = false;
     result = links.call(verb.name, request);
@@ -118,11 +139,7 @@ int runLinkedTopicChange(const Arguments& arguments) {
     lines.push_back(fmt::format("{} {}",
                                 arguments.has("dry-run") ? fmt::format("would {}", verb.name) : std::string(verb.done),
                                 topic.get<std::string>()));
-  if (verb.name == "rewind")
-    for (const OutputJson& partition : result.at("partitions"))
-      lines.push_back(fmt::format("{}-{}: sets aside the offsets [{}, {})", textIn(partition, "topic"),
-                                  textIn(partition, "partition"), textIn(partition, "first", "start"),
-                                  textIn(partition, "end", "end")));
+  std::ranges::move(removedCopies(verb.name, result), std::back_inserter(lines));
   return printLinkResult(arguments, result, lines);
 }
 
@@ -191,9 +208,11 @@ std::vector<Command> linkChangeCommands() {
        .run = withRouteResponses<runLinkDelete>,
        .aliases = "rm"},
       linkedTopicCommand({.path = "link pause", .summary = "Stop copying topics until they are resumed"}),
-      linkedTopicCommand({.path = "link resume",
-                          .summary = "Continue copying stopped topics",
-                          .details = "A topic stops again if the reason for its stop persists."}),
+      linkedTopicCommand(
+          {.path = "link resume",
+           .summary = "Continue copying stopped topics",
+           .details = "A topic stops again if the reason for its stop persists. After missing-offsets or "
+                      "too-far-behind, the command accepts the missing records or tombstones instead."}),
       linkedTopicCommand(
           {.path = "link rewind",
            .summary = "Set aside the records that the source has lost, and continue copying",

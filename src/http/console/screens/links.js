@@ -37,15 +37,16 @@ const stateBadges = ({ states }) =>
 /** @param {Fields} props */
 const Release = ({ link, group }) =>
   html`<${Action} destructive title="Release the group ${group}?" verb="Release" route="POST /links/{link}/release"
-    fields=${{ link, groups: [group] }} command=${mq("link release", [group])} done="Released the group ${group}.">
+    fields=${{ link, groups: [group] }} command=${mq("link release", [group], { "--link": link })} done="Released the group ${group}.">
     <p>Its members can join here at once, and its offsets are no longer copied. If it still runs at the source, records are read twice.</p>
   <//>`;
 
 /** @param {Fields} props */
-const DeleteLink = ({ link }) =>
+const DeleteLink = ({ link, states = {} }) =>
   html`<${Action} destructive title="Delete the link ${link}?" verb="Delete" route="DELETE /links/{link}" fields=${{ link }} retype=${link}
     command=${mq("link delete", [link])} done="Deleted the link ${link}." onDone=${() => go("#/links")}>
     <p>Its topics keep their records and become writable. Nothing more is copied, and they can no longer return to the source.</p>
+    ${Object.keys(states).some((state) => state !== "promoted") && html`<p>Some topics are not promoted, so both clusters will take writes to them.</p>`}
   <//>`;
 
 const TOPIC_COLUMNS = [
@@ -109,7 +110,8 @@ const TABS = {
 export function Link({ path: [name, given] }) {
   const query = useQuery("GET /links/{link}", { link: name });
   const tab = Object.hasOwn(TABS, given) ? given : "topics";
-  const remove = html`<${DialogButton} kind="risky" icon=${Trash2} dialog=${html`<${DeleteLink} link=${name} />`}>Delete<//>`;
+  const deletion = html`<${DeleteLink} link=${name} states=${query.data?.states} />`;
+  const remove = html`<${DialogButton} kind="risky" icon=${Trash2} dialog=${deletion}>Delete<//>`;
   /** @param {Fields} link */
   const content = (link) => html`
     ${link.problems.length > 0 && html`<${Notice}>${link.problems.map((problem) => html`<p>${problem}</p>`)}<//>`}
