@@ -40,9 +40,9 @@ orders          0       600  equal
 orders          1       400  equal
 ```
 
-The link keeps copying new topics and partitions, effective topic settings, ACLs, quotas and group offsets. It never deletes a topic, and never takes over one that exists. Topics get mq's default replication factor. No request reveals SCRAM credentials, so create the users that *mq link status* lists with *mq user add*. An ACL that is revoked at the source stays on mq. *--rate* limits the copying, but not *mq link verify*, which reads the source once more.
+The link keeps copying new topics and partitions, effective topic settings, ACLs, quotas and group offsets. It never deletes a topic, and never takes over one that exists. Topics get mq's default replication factor. No request reveals SCRAM credentials, so create the users that *mq link status* lists with *mq user add*. *--rate* limits the copying, but not *mq link verify*, which reads the source once more.
 
-- Change settings and quotas at the source, because the link overwrites them on mq. It stops copying ACLs and quotas once all topics are promoted. Remove an ACL or a quota in both clusters.
+- Change settings and quotas at the source, because the link overwrites them on mq. It stops copying ACLs and quotas once all topics are promoted. It copies no removal, so remove an ACL or a quota in both clusters.
 - Throttles, tiering, *durability*, *min.insync.replicas* and share groups are not copied. Nor is an ACL that denies Write on one topic to every user, because a promotion uses that rule.
 - Create new topics at the source, and leave *auto.create.topics.enable* off on mq. A topic that is deleted only on mq is copied again, unless the link excludes it.
 
@@ -60,9 +60,9 @@ LINK  GROUP    STATE  AT SOURCE  WAITS FOR
 old   billing  moved  ...
 ```
 
-Consumers that assign their own partitions are not held back: stop them, and wait until *mq group lag* shows their last offsets on mq. A group also waits while it has an offset in a topic that mq lacks, and a new group waits while the source is unreachable. Limit *--groups* to the source's groups if mq has applications of its own.
+A group also waits while it has an offset in a topic that mq lacks, and a new group waits while the source is unreachable. Limit *--groups* to the source's groups if mq has applications of its own.
 
-A consumer that assigns its own partitions never joins, so nothing holds it back. Stop it, and start it on mq when *mq group describe* shows its last offsets there. Its first commit on mq moves the group.
+A consumer that assigns its own partitions never joins, so nothing holds it back. Stop it, and start it on mq when *mq group lag* shows its last offsets there. Its first commit on mq moves the group.
 
 An application that reads and writes in transactions, such as Kafka Streams, moves with its output: stop it, promote its output and internal topics, and start it on mq.
 
@@ -123,7 +123,7 @@ The command makes the topics read-only, lifts the fence, produces the committed 
 
 A link from another mq keeps a standby. Give the brokers of each cluster a table for the other one, and create the link on the standby only.
 
-If the source is lost, run *mq link promote --all --force*. It aborts and lists the transactions that are open in the copy, and reports the last known lag as lost. Whatever the source accepted after the last contact is lost too. The source is not fenced, so keep clients away from it when it comes back.
+If the source is lost, run *mq link promote --all --force*. It aborts and lists the transactions that are open in the copy, and reports the last known lag as lost. Whatever the source accepted after the last contact is lost too, and groups continue at the offsets that were copied last, so they may read records again. The source is not fenced, so keep clients away from it when it comes back.
 
 *mq link return --all* then has the source set aside the records that the standby never got (*mq quarantine list*), and copy the new ones with their offsets. The command names those offsets, and so does *--dry-run*. If they are in the source's tiered storage, run *mq tier recall* there first. After an ordinary promotion, the source sets late writes aside only with *--force*. The topics are read-only meanwhile. Afterwards the source is writable, and the standby follows it again.
 
@@ -132,8 +132,7 @@ If the source is lost, run *mq link promote --all --force*. It aborts and lists 
 The link stops a topic if its copy can no longer be exact. *mq link status* shows the reason, and *mq explain* the offsets.
 
 *diverged*
-	The source has lost records that were copied, so mq may have the only copy. *mq link rewind* sets them aside and continues. Reset the moved groups that had read them.
-	First stop the groups that have read them on mq, and reset their offsets, or they may skip the records that replace them.
+	The source has lost records that were copied, so mq may have the only copy. Stop the groups that have read them on mq, and reset their offsets, or they may skip the records that replace them. *mq link rewind* then sets them aside and continues.
 
 *gap*
 	The source has deleted records before they were copied. *mq link copy-anew* copies what it still has.
@@ -145,8 +144,7 @@ The link stops a topic if its copy can no longer be exact. *mq link status* show
 	The source's topic is gone. Keep the copy with *mq link promote --force*, or delete it so that a new topic can be copied.
 
 *missing-offsets*
-	The source skips offsets of a topic without compaction. Its log is damaged, or it was compacted earlier. *mq link resume*
-	accepts all such gaps in the topic.
+	The source skips offsets of a topic without compaction. Its log is damaged, or it was compacted earlier. *mq link resume* accepts all such gaps in the topic.
 
 *other-cluster*, *corrupt-batch*, *old-format*, *paused*
 	Correct the address or the source's log, and run *mq link resume*.
