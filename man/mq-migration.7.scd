@@ -88,7 +88,7 @@ The command does this:
 
 Now restart the producers with mq's address. A producer that was already connected to mq before its first link was created must restart too.
 
-If the command is interrupted, repeat it, or lift the fence with *mq link return*. Both need mq's controller, because only it knows whether the switch has happened. If mq is lost, remove the fence with *mq acl remove* against the source. If a transaction hangs, the command names its producer; end it with *mq txn abort* against the source.
+If the command is interrupted, repeat it, or lift the fence with *mq link return*. Both need mq's controller, because only it knows whether the switch has happened. If mq is lost, or the copy was deleted, remove the fence with *mq acl remove* against the source. If a transaction hangs, the command names its producer; end it with *mq txn abort* against the source.
 
 The fence does not stop super users. The link keeps watching the source, and *mq cluster health* names the offsets of a late write. A source without an authorizer cannot be fenced: stop its producers, and pass *--unfenced*.
 
@@ -110,7 +110,7 @@ orders          1  400         400  returned
 mq: the source has the offsets of 1 group
 ```
 
-The command makes the topics read-only, lifts the fence, produces the committed records since the promotion, and commits the groups' offsets. If it is interrupted, repeat it; no record is written twice. *--cancel* makes the topics writable on mq again. To migrate a returned topic again, delete it on mq; the link then copies it anew.
+The command makes the topics read-only, lifts the fence (even if the source had that ACL before), produces the committed records since the promotion, and commits the groups' offsets. If it is interrupted, repeat it; no record is written twice. *--cancel* makes the topics writable on mq again. To migrate a returned topic again, delete it on mq; the link then copies it anew.
 
 - Kafka assigns the offsets, so they shift where mq has transaction markers, aborted records or gaps. Group offsets are translated exactly. Offsets that are stored elsewhere are not: delete the local state of a Streams application.
 - A topic with LogAppendTime gets new timestamps.
@@ -125,7 +125,7 @@ A link from another mq keeps a standby. Give the brokers of each cluster a table
 
 If the source is lost, run *mq link promote --all --force*. It aborts and lists the transactions that are open in the copy, and reports the last known lag as lost. Whatever the source accepted after the last contact is lost too, and groups continue at the offsets that were copied last, so they may read records again. The source is not fenced, so keep clients away from it when it comes back.
 
-*mq link return --all* then has the source set aside the records that the standby never got (*mq quarantine list*), and copy the new ones with their offsets. The command names those offsets, and so does *--dry-run*. If they are in the source's tiered storage, run *mq tier recall* there first. After an ordinary promotion, the source sets late writes aside only with *--force*. The topics are read-only meanwhile. Afterwards the source is writable, and the standby follows it again.
+*mq link return --all* then has the source set aside the records that the standby never got (*mq quarantine list*), and copy the new ones with their offsets. The command names those offsets, and so does *--dry-run*. If they are in the source's tiered storage, run *mq tier recall* there first, and turn tiering on again afterwards. After an ordinary promotion, the source sets late writes aside only with *--force*. The topics are read-only meanwhile. Afterwards the source is writable, and the standby follows it again.
 
 # WHEN A TOPIC STOPS
 
