@@ -88,7 +88,7 @@ The command does this:
 
 Now restart the producers with mq's address. A producer that was already connected to mq before its first link was created must restart too.
 
-If the command is interrupted, repeat it, or lift the fence with *mq link return*. Both need mq's controller, because only it knows whether the switch has happened. If mq is lost, or the copy was deleted, remove the fence with *mq acl remove* against the source. If a transaction hangs, the command names its producer; end it with *mq txn abort* against the source.
+If the command is interrupted, repeat it, or lift the fence with *mq link return*. Both need mq's controller, because only it knows whether the switch has happened. If mq is lost, remove the fence with *mq acl remove* against the source. If a transaction hangs, the command names its producer; end it with *mq txn abort* against the source.
 
 The fence does not stop super users. The link keeps watching the source, and *mq cluster health* names the offsets of a late write. A source without an authorizer cannot be fenced: stop its producers, and pass *--unfenced*.
 

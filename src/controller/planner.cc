@@ -339,6 +339,11 @@ Plan<DeleteTopicsResponse> Planner::deleteTopics(Now now, const DeleteTopicsRequ
       answer.id = topic->id;
       if (asked[topic->id] > 1) return failure(Error::invalidRequest, "The topic was given both by name and by id.");
       if (!enabled) return failure(Error::topicDeletionDisabled, "Topic deletion is disabled (delete.topic.enable).");
+      if (const metadata::LinkedTopicRef linked = now.image.links().topic(topic->id); linked && linked->isPromoting())
+        return failure(Error::policyViolation,
+                       "The promotion of {} has not finished, so its source would stay fenced. Promote or return it "
+                       "first; see: mq help migration",
+                       topic->name);
       std::vector<Record> item = tierRecordsForDeletion(now.image, *topic);
       item.emplace_back(metadata::RemoveTopicRecord{topic->id, {}});
       return records.add(std::move(item), false);

@@ -183,6 +183,8 @@ def test_a_broker_without_its_controller_lifts_no_fence():
         transaction(Producer(source, "hangs", 600_000).init(), [b"a"])
         link(source, target, "t")
         waits(target, "promote t", "open transaction")
+        deletion = target.mq("topic", "delete", "t", "--yes", check=False)
+        assert deletion.returncode != 0 and "would stay fenced" in deletion.stderr, deletion
         target[1].kill()  # so broker 2 cannot know whether the topic was promoted
         with running(target[2], "link", "return", "t") as command:
             assert not eventually(lambda: not rows(source, "acl", "list"), 3)
