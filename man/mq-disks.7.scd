@@ -64,7 +64,7 @@ mq: every partition on /mnt/mq/1 has a complete copy on another broker
 mq: forgot /mnt/mq/1; an empty disk at this path takes its place
 ```
 
-Keep this order. *mq disk forget* starts the copies at once and ends the limit of 80%, so without a new disk they can fill the others.
+*mq disk forget* starts the copies at once. The limit of 80% ends when the new disk is online, or when the path has left *log.dirs*.
 
 When *mq disk list* shows the new disk online, move replicas to it. If the old disk was drained, run *mq disk resume* first.
 

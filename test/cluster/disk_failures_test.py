@@ -74,7 +74,7 @@ def test_a_failed_sync_moves_the_leaders_and_the_replicas_are_refilled():
         assert leader_and_offline(node, "t")[1] == []
 
 
-def test_the_refills_of_all_shards_stop_at_80_percent_until_the_disk_is_forgotten():
+def test_the_refills_of_all_shards_stop_at_80_percent_until_the_disk_is_replaced():
     with disk_cluster(2, *settings(shards=4, disk_free_min_bytes=0, disk_reserve_bytes=0), *NO_DELAY, size="9m") as cluster:
         cluster.create("t", partitions=16)
         for index, row in cluster.describe("t").items():
@@ -89,8 +89,12 @@ def test_the_refills_of_all_shards_stop_at_80_percent_until_the_disk_is_forgotte
         assert eventually(lambda: "no disk has room" in node.log_path.read_text() and len(other.replicas()) == 14, WITHIN), other.replicas()
         assert not eventually(lambda: len(other.replicas()) > 14, 4)
         forget(node, 1, failed)
+        assert not eventually(lambda: len(other.replicas()) > 14, 4)
+        failed.unmount()
+        failed.repair()
+        failed.mount(size="9m")
         cluster.wait_in_sync("t", WITHIN)
-        assert len(other.replicas()) == 16
+        assert (len(other.replicas()), len(failed.replicas())) == (14, 2)
 
 
 def test_a_shard_refills_four_replicas_at_a_time():

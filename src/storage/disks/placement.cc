@@ -75,13 +75,15 @@ bool Disks::State::reserveForRefill(const TopicIdPartition& id, uint64_t bytes) 
   std::vector<uint64_t> due(disks.size(), bytes);
   for (const auto& [other, refill] : refills) due[refill.disk] += refill.bytes > 0 ? refill.bytes : meanBytes;
 
+  // Until then, a new disk is expected at its path.
+  const bool isReplaced = present->state == DiskState::forgotten && !present->isConfigured;
   const DiskParts* best = nullptr;
   for (const auto& disk : disks) {
     if (!takesReplicas(*disk)) continue;
     const DiskSpace& space = disk->directory->space;
     const double share = usedShare(*disk, due[disk->index]);
     if (space.available < disk->directory->floorBytes(space) + due[disk->index]) continue;
-    if (share >= kCrowdedShare && present->state != DiskState::forgotten) continue;
+    if (share >= kCrowdedShare && !isReplaced) continue;
     if (best == nullptr || share < usedShare(*best, due[best->index])) best = disk.get();
   }
   if (best == nullptr) return false;
