@@ -117,8 +117,12 @@ class LinkPlanner {
     if (isPreview && lacksOperation(cluster->clusterAuthorizedOperations, AclOperation::alter))
       needOnCluster(AclOperation::alter, "fence the producers in a promotion");
     for (const auto& broker : cluster->brokers) brokers_.push_back(broker.nodeId);
-    for (const auto& topic : cluster->topics)
-      if (!topic.isInternal && topic.name && selection_.hasTopic(*topic.name)) planTopic(*topic.name, topic);
+    for (const auto& topic : cluster->topics) {
+      if (topic.isInternal || !topic.name) continue;
+      // A copy goes on when the patterns no longer match it, so it still needs new partitions and settings.
+      const bool isLinked = !link_.topics.empty() && topicOfLink(image(), link_.name, *topic.name) != nullptr;
+      if (isLinked || selection_.hasTopic(*topic.name)) planTopic(*topic.name, topic);
+    }
     std::ranges::sort(plan_.topics, {}, &PlannedTopic::name);
     co_return Result<void>();
   }

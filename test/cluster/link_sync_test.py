@@ -63,6 +63,18 @@ def test_topics_settings_acls_and_quotas_are_copied_but_no_deletion():
         assert linked_topic(target, "t") and not linked_topic(target, "excluded") and "ann" in target.mq("acl", "list").stdout
 
 
+def test_a_copy_that_the_patterns_no_longer_match_still_gets_partitions_and_settings():
+    with Node() as source, target_node(source) as target:
+        source.mq("topic", "create", "first", "second")
+        for topic in "first", "second":
+            create_link(target, topics=[topic])
+            wait_topic(target, topic, state="following")
+        source.mq("config", "set", "-t", "first", "retention.ms=-1")
+        source.mq("topic", "partitions", "add", "first", "3")
+        wait_topic(target, "first", partitions=3, lag_records=0)
+        wait_output(target, "config get -t first retention.ms", "-1")
+
+
 def test_no_topic_is_copied_without_its_acls():
     with Node(*flags(AUTHORIZER)) as source, target_node(source) as target:
         create_link(target)
