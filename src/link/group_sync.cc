@@ -201,8 +201,8 @@ Co<Result<void>> GroupSync::prepareMove(std::string group, admin::GroupUse use) 
     offsets = co_await finalOffsets(group, *local);
   // An absent source must stop neither this cluster's own groups, nor new groups after the last promotion.
   const Problem problem = problemOf(offsets.errorCode());
-  const bool isAbsent =
-      problem == Problem::unreachable || problem == Problem::loginFailed || problem == Problem::notConfigured;
+  const bool isAbsent = problem == Problem::unreachable || problem == Problem::loginFailed ||
+                        problem == Problem::notConfigured || offsets.errorCode() == Error::inconsistentClusterId;
   if (isAbsent && (arePromoted || local->readsOtherTopics) && local->offsets.empty() && !sourceStates_.contains(group))
     co_return Result<void>();
   if (!offsets) co_return offsets.failure();

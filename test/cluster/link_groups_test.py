@@ -208,3 +208,14 @@ def test_an_absent_source_does_not_hold_back_a_group_of_this_cluster():
         source.kill()
         ClassicMember(target, "native", "own").join()
         assert join_error(target, "unknown") == LOAD_IN_PROGRESS
+
+
+def test_new_groups_start_after_the_promotion_when_the_address_leads_to_another_cluster():
+    with clusters() as (source, target):
+        create_link(target)
+        wait_copied(source, target, "t")
+        target.mq("link", "promote", "t", "--unfenced", "--yes")
+        source.stop()
+        source.data = source.base / "other"
+        source.start(WITHIN)
+        ClassicMember(target, "new", "t").join()
