@@ -61,6 +61,11 @@ bool PartitionCopy::isWatched() const { return topic_->isCopy() || topic_->state
 void PartitionCopy::tick() {
   progress_.committed(replica_->highWatermark());
   const config::TopicSettings& settings = replica_->settings();
+  // A first copy includes the records that came meanwhile. If those began a new one, it would never end.
+  if (const WallMs caughtUp = progress_.caughtUpAt();
+      caughtUp != kNoTimestamp &&
+      (replica_->highWatermark() >= progress_.sourceEnd() || shard_.wallNow() - caughtUp <= settings.deleteRetentionMs))
+    wasEmptyAt_ = kNoTimestamp;
   if (isFollowing() && settings.cleanup.compacts) storeCompleteness();
   if (isRunning_ || shard_.now() < retryAt_) return;
   const Offset start = std::min(sourceStart_, replica_->highWatermark());
@@ -273,7 +278,7 @@ bool PartitionCopy::mayAppend(const BatchScan& scan) {
 
 // The source has compacted records that were not copied yet. If it returns true, it has begun the cure.
 bool PartitionCopy::mayHaveMissedTombstones() {
-  const bool isFirstCopy = wasEmptyAt_ != kNoTimestamp && progress_.caughtUpAt() == kNoTimestamp;
+  const bool isFirstCopy = wasEmptyAt_ != kNoTimestamp;
   const int64_t behindMs = shard_.wallNow() - std::max({linked().completeUpTo, progress_.caughtUpAt(), wasEmptyAt_});
   if (behindMs <= std::max(replica_->settings().deleteRetentionMs, isFirstCopy ? kFirstCopyMsMin : 0)) return false;
   const std::string why = fmt::format(

@@ -104,7 +104,7 @@ class PartitionCopy {
   bool sourceLacksLastEpoch_ = false;
   bool checksCrc_ = false;
   std::optional<FetchPosition> afterAppend_;  // while an append is under way
-  WallMs wasEmptyAt_ = kNoTimestamp;
+  WallMs wasEmptyAt_ = kNoTimestamp;          // until the first copy has caught up
 
   // After the promotion.
   Offset watchedEnd_;  // from the promoted end up to here, the source has no late write

@@ -5,7 +5,7 @@ import struct
 import subprocess
 import time
 
-from links import JAVA, WITHIN, create_link, kafka_jars, linked_topic, target_cluster, target_node, wait_topic
+from links import JAVA, WITHIN, create_link, kafka_jars, linked_topic, target_cluster, target_node, wait_copied, wait_topic
 from node import Node
 from quorum import Quorum
 from records import Client, batch, keyed, produce, produced
@@ -345,6 +345,19 @@ def test_a_compacted_topic_that_may_have_missed_tombstones_is_copied_anew():
         _, end, held = contents(target, "t")
         assert end == contents(source, "t")[1] and settled(target, [("t", 0)])
         assert b"kept" in held and b"deleted" not in held and b"aborted" not in held
+
+
+def test_the_first_copy_of_a_busy_compacted_topic_outlasts_a_tiny_delete_retention():
+    with linked_nodes() as (source, target):
+        create(source, "t", internal_segment_bytes=4096, delete_retention_ms=100, min_cleanable_dirty_ratio=0.01, cleanup_policy="compact")
+        for number in range(100):
+            send(source, "t", keyed([(b"%d" % number, b"x" * 1000)], now_ms()))
+        create_link(target, rate=20_000)
+        assert eventually(lambda: linked_topic(target, "t").get("lag_records"), WITHIN, 0.1)
+        for number in range(100, 160):  # the source compacts the last ones before the copy reaches them
+            send(source, "t", keyed([(b"%d" % min(number, 130), b"x" * 1000)], now_ms()))
+        wait_copied(source, target, "t")
+        assert "link-copies-anew" not in target.log_path.read_text()
 
 
 def test_a_tiered_copy_follows_the_start_is_copied_anew_and_can_be_restored():
