@@ -159,11 +159,13 @@ kj::Promise<Result<Buffer>> LinkRole::lastBatchHeader() {
   const Result<storage::LogSlice> slice = log().read(log().end() - 1, 1, log().end(), true);
   if (!slice) return Result<Buffer>(slice.failure());
   if (!slice->file) return Result<Buffer>(Buffer());
-  return Partition::orStorageError(shard_.run(Pool::read, [slice = *slice]() -> Result<Buffer> {
+  auto read = [slice = *slice]() -> Result<Buffer> {
     Buffer header(record::Layout::kHeaderBytes);
     if (slice.file->read(slice.position, header) < header.size()) return Error::kafkaStorageError;
     return header;
-  }));
+  };
+  constexpr Duration kReadWithin = 10s;  // the jobs of a hung disk never end, and other copies wait for this one
+  return Partition::orStorageError(shard_.within(kReadWithin, shard_.run(Pool::read, read, slice->file->disk())));
 }
 
 Offset LinkRole::endOfEpoch(LeaderEpoch epoch) const {
