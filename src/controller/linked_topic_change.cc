@@ -165,9 +165,10 @@ Result<void> LinkedTopicChange::promote() {
 }
 
 Result<void> LinkedTopicChange::detach() {
-  if (!request_.isForced && (next_.isPromoting() || next_.state == LinkedState::returning)) {
+  const bool isFenced = next_.isCopy() && next_.fence != metadata::SourceFence::none;
+  if (!request_.isForced && (isFenced || next_.state == LinkedState::returning)) {
     return failure(Error::invalidRequest, "the {} of {} has not finished. Return the topic first",
-                   next_.isPromoting() ? "promotion" : "return", asked_.name);
+                   isFenced ? "promotion" : "return", asked_.name);
   }
   next_.link.clear();
   enter(LinkedState::detached);

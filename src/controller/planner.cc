@@ -339,7 +339,8 @@ Plan<DeleteTopicsResponse> Planner::deleteTopics(Now now, const DeleteTopicsRequ
       answer.id = topic->id;
       if (asked[topic->id] > 1) return failure(Error::invalidRequest, "The topic was given both by name and by id.");
       if (!enabled) return failure(Error::topicDeletionDisabled, "Topic deletion is disabled (delete.topic.enable).");
-      if (const metadata::LinkedTopicRef linked = now.image.links().topic(topic->id); linked && linked->isPromoting())
+      const metadata::LinkedTopicRef linked = now.image.links().topic(topic->id);
+      if (linked && linked->isCopy() && linked->fence != metadata::SourceFence::none)
         return failure(Error::policyViolation,
                        "The promotion of {} has not finished, so its source would stay fenced. Promote or return it "
                        "first; see: mq help migration",

@@ -91,7 +91,6 @@ struct LinkedTopic {
   std::vector<LinkedPartition> partitions = {};
 
   bool isCopy() const { return state == LinkedState::following || state == LinkedState::stopped; }
-  bool isPromoting() const { return isCopy() && fence != SourceFence::none; }
   bool isWritable() const { return state == LinkedState::promoted || state == LinkedState::detached; }
   const LinkedPartition* partition(int32_t index) const {
     return index >= 0 && index < std::ssize(partitions) ? &partitions[static_cast<size_t>(index)] : nullptr;
