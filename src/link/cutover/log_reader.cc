@@ -23,6 +23,7 @@ namespace {
 constexpr uint32_t kLogSliceBytes = 1_MiB;
 constexpr size_t kDecodedBytesMax = 8_MiB;  // the last batch may exceed it
 constexpr int kEmptyFetchesMax = 30;
+constexpr Duration kDecodeWithin = 60s;  // the jobs of a hung disk never end
 constexpr CallOptions kFetchByName{.versionMax = 12};
 
 struct DecodedSlice {
@@ -105,10 +106,12 @@ Co<Result<void>> LogReader::fill() {
   } while (next_ < start_);
   end_ = unit_ == Unit::committedRecords ? slice->fetched.lastStableOffset : slice->fetched.highWatermark;
 
+  const DiskIndex disk = slice->fetched.file ? slice->fetched.file->disk() : kHomeDisk;
   auto decode = [read = std::move(*slice), unit = unit_, from = next_]() mutable {
     return decodeSlice(std::move(read), unit, from);
   };
-  Result<DecodedSlice> decoded = co_await shard.run(Pool::read, std::move(decode));
+  auto decoding = shard.within(kDecodeWithin, shard.run(Pool::read, std::move(decode), disk));
+  Result<DecodedSlice> decoded = co_await decoding;
   if (!decoded)
     co_return failure(kDifferent, "{} cannot be read {}: {}.", job_.name(), where(), decoded.failure().message);
   emptyFetches_ = decoded->next == next_ ? emptyFetches_ + 1 : 0;
