@@ -43,6 +43,9 @@ orders          1       400  equal
 The link keeps copying new topics and partitions, effective topic settings, ACLs, quotas and group offsets. It never deletes a topic, and never takes over one that exists. Topics get mq's default replication factor. No request reveals SCRAM credentials, so create the users that *mq link status* lists with *mq user add*. *--rate* limits the copying, but not *mq link verify*, which reads the source once more.
 
 - Change settings and quotas at the source, because the link overwrites them on mq. It stops copying ACLs and quotas once all topics are promoted. It copies no removal, so remove an ACL or a quota in both clusters.
+- ACLs on wildcards, prefixes, groups and the cluster are copied whatever *--topics* and *--groups* say, and then cover mq's own topics too. Check the dry run, or pass *--no-acls*.
+- A copy deletes records when the source does. You can turn tiering on for it, with a local retention that is no longer than the source's retention.
+- To change the patterns, repeat *mq link create* with all its flags. Topics that are linked already keep following.
 - Throttles, tiering, *durability*, *min.insync.replicas* and share groups are not copied. Nor is an ACL that denies Write on one topic to every user, because a promotion uses that rule.
 - Create new topics at the source, and leave *auto.create.topics.enable* off on mq. A topic that is deleted only on mq is copied again, unless the link excludes it.
 
@@ -60,7 +63,7 @@ LINK  GROUP    STATE  AT SOURCE  WAITS FOR
 old   billing  moved  ...
 ```
 
-A group also waits while it has an offset in a topic that mq lacks, and a new group waits while the source is unreachable. Limit *--groups* to the source's groups if mq has applications of its own.
+A group also waits while it has an offset in a topic that mq lacks, and while the source is unreachable. So move all groups before you turn the source off, or release them. Limit *--groups* to the source's groups if mq has applications of its own.
 
 A consumer that assigns its own partitions never joins, so nothing holds it back. Stop it, and start it on mq when *mq group lag* shows its last offsets there. Its first commit on mq moves the group.
 
@@ -138,7 +141,7 @@ The link stops a topic if its copy can no longer be exact. *mq link status* show
 	The source has deleted records before they were copied. *mq link copy-anew* copies what it still has.
 
 *too-far-behind*
-	The copy of a compacted topic took longer than its *delete.retention.ms*. Raise that at the source, and run *mq link copy-anew*. *mq link resume* keeps the copy, in which deleted keys may live on.
+	The first copy of a compacted topic took longer than its *delete.retention.ms* and than 10 minutes. A copy that falls that far behind later starts anew by itself. Raise the setting at the source, and run *mq link copy-anew*. *mq link resume* keeps the copy, in which deleted keys may live on.
 
 *topic-recreated*, *topic-deleted*
 	The source's topic is gone. Keep the copy with *mq link promote --force*, or delete it so that a new topic can be copied.
