@@ -216,7 +216,9 @@ class Cluster {
       if (event == mark) ++marks[mark];
     if (event == "controller-leads" && ++leaderships_ > 1) ++marks["controller-change"];
     if (event == "raft-snapshot") ++marks["snapshot-installed"];
-    const bool isExplained = std::exchange(explainsNextLine_, event == "epoch-compacted");
+    // Nothing tells an empty home whether its other disks missed an unclean election.
+    const bool explains = event == "epoch-compacted" || (event == "records-not-compared" && hasWipedHomeOfDisks_);
+    const bool isExplained = std::exchange(explainsNextLine_, explains);
     if (event == "committed-records-lost" && lost_.empty() && !isExplained && !text.starts_with(kLooseTopic))
       lost_ = text;
   }
@@ -399,6 +401,7 @@ class Cluster {
     } else if (kind == 0) {
       fleet_.takeDown(broker, false);
       broker.node.disk().wipe();
+      hasWipedHomeOfDisks_ |= static_cast<bool>(disks_);
     } else if (co_await fleet_.stop(broker)) {  // else damage cannot be told from a torn write
       damageSegment(broker, kind == 1);
     }
@@ -733,6 +736,7 @@ class Cluster {
   bool isHarming_ = false;    // a disk will be wiped or damaged, and was not yet
   uint64_t leaderships_ = 0;  // of the quorum
   bool explainsNextLine_ = false;
+  bool hasWipedHomeOfDisks_ = false;
   std::string lost_;  // what a node said that it lost
   kj::Own<Workload> workload_;
 };
