@@ -8,6 +8,8 @@
 namespace mq::admin {
 namespace {
 
+constexpr std::string_view kLinkStatus = "mq link status";
+
 // In the order of ConditionId.
 constexpr ConditionRow kConditionRows[] = {
     {.name = "no-quorum",
@@ -73,31 +75,31 @@ constexpr ConditionRow kConditionRows[] = {
     {.name = "link-late-writes",
      .summary = "the source has records that promoted topics lack",
      .advice = "move the producers that still write to the source, and copy these records by hand",
-     .next = "mq link status"},
+     .next = kLinkStatus},
     {.name = "link-stopped",
      .summary = "topics are no longer copied from their source",
      .advice = "find out what happened at the source before you run the named command",
      .isClusterWide = true,
-     .next = "mq link status"},
+     .next = kLinkStatus},
     {.name = "link-failing",
      .summary = "the copy from another cluster is failing",
      .advice = "check the source, and the address and login in [link.NAME]; the link retries by itself",
-     .next = "mq link status"},
+     .next = kLinkStatus},
     {.name = "plugin-hung", .summary = "calls into a plugin do not return"},
     {.name = "retention-policy-failed",
      .summary = "retention deletes nothing from topics whose retention.policy is missing or fails"},
     {.name = "plugin-failing", .summary = "calls into a plugin fail", .isProblem = false},
     {.name = "link-incomplete",
      .summary = "a migration waits for an operator",
-     .advice = "run mq link status for the details",
+     .advice = "take the step that the link's status names",
      .isProblem = false,
      .isClusterWide = true,
-     .next = "mq link status"},
+     .next = kLinkStatus},
     {.name = "link-lagging",
      .summary = "the source is written faster than it is copied",
      .advice = "check the link's rate, the source's quotas and the network",
      .isProblem = false,
-     .next = "mq link status"},
+     .next = kLinkStatus},
     {.name = "settings-disagree",
      .summary = "nodes are configured with different safety settings",
      .advice = "set the same value in the configuration of every node and restart the changed nodes",

@@ -51,7 +51,7 @@ std::optional<Concern> concernOf(const std::string& name, const metadata::Linked
   // Only a return creates a link without patterns.
   if (const metadata::Link* owner = links.byName.find(topic.link);
       topic.isCopy() && owner != nullptr && owner->topics.empty())
-    return Concern{linkIncomplete, "producers are refused until mq link return has finished in the other cluster"};
+    return Concern{linkIncomplete, "producers are refused until the other cluster has finished its return"};
   return std::nullopt;
 }
 

@@ -10,6 +10,7 @@ import struct
 from disks import disk_node
 from hints import all_hints, hints, named_commands, sources, texts
 from journal_test import crash_with_records_only_in_the_journal, need_a_disk
+from links import create_link, target_cluster, wait_topic
 from node import ROOT, Node, free_port
 from proxy import Proxy, Session, patched, with_versions
 from quorum import Quorum
@@ -327,6 +328,31 @@ def test_several_disks_and_the_level_of_the_cluster():
         sh.paste(refusal)
 
 
+def test_a_link_that_is_paused_or_has_no_leader():
+    with Node(*QUICK) as source, target_cluster(source, *QUICK, "--set=default.replication.factor=1") as target, Reader() as sh:
+        def suggested(words, saying):
+            def line():
+                printed = sh.start(f"mq {words} -b {target.any().address} 2>&1").communicate(timeout=60)[0]
+                return next(iter(re.findall(saying, printed, re.M)), None)
+            found = eventually(line, 60, 0.3)
+            assert found, saying
+            return found
+        source.mq("topic", "create", "t", "-p", "1")
+        create_link(target)
+        wait_topic(target, "t", lag_records=0)
+        leader = target.leader_id("t")
+        target[leader].kill()
+        message = suggested("link status", r"no leader in this cluster has reported.*$")
+        target[leader].start()
+        target.mq("cluster", "health", "--wait", "60")
+        sh.paste(message)
+        target.mq("link", "pause", "t")
+        message = suggested("explain", r"next +mq link status.*$")
+        target.mq("link", "resume", "t")
+        wait_topic(target, "t", lag_records=0, problem=None)
+        sh.paste(message.replace("next", "try"))
+
+
 class WithoutExplain(Session):
     def answer(self, api, version, request):
         answer = super().answer(api, version, request)
@@ -459,7 +485,7 @@ def test_pointers_to_the_help_in_messages_about_damaged_nodes():
              "settings.cc", "tier.cc", "first_admin.cc", "client_token.cc", "planner_tier.cc", "planner_link.cc", "policy_retention.cc", "loader.cc",
              "plugin_set.h", "cluster_copy.cc", "garbage.cc", "ownership.cc", "restore.cc", "tiered_partition.cc", "upload.cc",
              "lost_commit.cc", "store_guard.cc", "disk_admin.cc", "disks.cc", "opening.cc",
-             "group_types.cc"}
+             "group_types.cc", "concerns.cc", "log_move.cc", "plan_directories.cc"}
     with Reader() as sh:
         for path, source in sources().items():
             for _, text in texts(source) if path.name in files else ():

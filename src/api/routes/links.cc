@@ -37,8 +37,8 @@ Json linkProblems(const std::vector<LinkedTopicView>& topics, const LinkSyncView
   Json lines = Json::array();
   for (const auto& [concern, names] : affected) {
     const std::string more = names.size() > 1 ? fmt::format(" and {} more", names.size() - 1) : "";
-    lines.push_back(names.empty() ? concern.toString()
-                                  : fmt::format("{}{}: {}", names.front(), more, concern.toString()));
+    const std::string topic = names.empty() ? "" : fmt::format("{}{}: ", names.front(), more);
+    lines.push_back({{"problem", topic + concern.reason}, {"next", nullIfEmpty(concern.next)}});
     if (lines.size() == kLinkProblemsMax) break;
   }
   return lines;
@@ -203,6 +203,8 @@ constexpr Field kLinkContact =
     field("since_contact_ms", integer().orNull(), "The longest time since a leader heard from the source.");
 constexpr Field kLinkRate = field("bytes_per_second", integer(), "The recent rate of the copy.");
 constexpr Field kLinkProblem = field("problem", text().orNull(), "What is wrong.");
+constexpr Field kLinkNext = field("next", text().orNull(), "The command that helps.");
+constexpr Field kLinkProblemFields[] = {kLinkProblem, kLinkNext};
 
 // An item of the list lacks the last field.
 constexpr Field kLinkResult[] = {
@@ -219,7 +221,7 @@ constexpr Field kLinkResult[] = {
     kLinkTimeLeft,
     kLinkContact,
     kLinkRate,
-    field("problems", listOf(text()), "The ten most serious problems and warnings."),
+    field("problems", listOf(object("LinkProblem", kLinkProblemFields)), "The ten most serious problems and warnings."),
     kFieldsOf<LinkOmissions>[0],
     kFieldsOf<LinkOmissions>[1],
     kFieldsOf<LinkOmissions>[2],
@@ -245,7 +247,7 @@ constexpr Field kLinkedTopicRow[] = {
     kLinkContact,
     kLinkRate,
     kLinkProblem,
-    field("next", text().orNull(), "The command that helps."),
+    kLinkNext,
 };
 constexpr Field kLinkedPartitionRow[] = {
     kTopicArgument,

@@ -1,4 +1,5 @@
 // `mq link list` and `mq link status`.
+#include "cli/admin/next_command.h"
 #include "cli/flag_values.h"
 #include "cli/link/link_client.h"
 #include "cli/link/link_commands.h"
@@ -91,7 +92,11 @@ int runLinkStatus(const Arguments& arguments) {
       table.row(linkStatusCells(arguments, view, item), jsonLine(item));
       hasRows = true;
     }
-    for (const OutputJson& problem : link.at("problems")) notes.push_back(name + ": " + problem.get<std::string>());
+    for (const OutputJson& problem : link.at("problems")) {
+      notes.push_back(name + ": " + textIn(problem, "problem"));
+      if (!problem.at("next").is_null())
+        notes.back() += "; next: " + withConnectionFlags(textIn(problem, "next"), clientOptions(arguments).flags());
+    }
     for (const OutputJson& broker : link.at("unavailable_brokers"))
       notes.push_back(fmt::format("{}: broker {} did not respond", name, broker.get<int>()));
     hasProblems = hasProblems || !link.at("problems").empty();

@@ -114,7 +114,7 @@ export function Link({ path: [name, given] }) {
   const remove = html`<${DialogButton} kind="risky" icon=${Trash2} dialog=${deletion}>Delete<//>`;
   /** @param {Fields} link */
   const content = (link) => html`
-    ${link.problems.length > 0 && html`<${Notice}>${link.problems.map((problem) => html`<p>${problem}</p>`)}<//>`}
+    ${link.problems.length > 0 && html`<${Notice}>${link.problems.map(({ problem, next }) => html`<p>${problem}${next && html`; next: <code>${next}</code>`}</p>`)}<//>`}
     <${Stats}>
       ${Object.entries(PROGRESS).map(([label, value]) => html`<${Stat} label=${label}>${value(link)}<//>`)}
       <${Stat} label="Copying" note=${link.rate > 0 && `up to ${byteRate(link.rate)} a broker`}>${byteRate(link.bytes_per_second)}<//>
