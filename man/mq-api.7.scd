@@ -655,7 +655,7 @@ This part is generated from the table that also gives /openapi.json.
 	- *time\_left\_ms* (integer or null): The time to catch up; null if the lag is unknown or not shrinking.
 	- *since\_contact\_ms* (integer or null): The longest time since a leader heard from the source.
 	- *bytes\_per\_second* (integer): The recent rate of the copy.
-	- *problems* (list of string): The ten most serious problems and warnings.
+	- *problems* (list of LinkProblem): The ten most serious problems and warnings.
 	- *not\_copied* (list of NotCopied or null): What the link leaves out; null until a broker has read the source.
 	- *missing\_rights* (list of string or null): The permissions that the link's login lacks at the source.
 	- *missing\_users* (list of string or null): The SCRAM users that only the source has. Passwords cannot be copied.
@@ -2416,10 +2416,14 @@ This part is generated from the table that also gives /openapi.json.
 	- *time\_left\_ms* (integer or null): The time to catch up; null if the lag is unknown or not shrinking.
 	- *since\_contact\_ms* (integer or null): The longest time since a leader heard from the source.
 	- *bytes\_per\_second* (integer): The recent rate of the copy.
-	- *problems* (list of string): The ten most serious problems and warnings.
+	- *problems* (list of LinkProblem): The ten most serious problems and warnings.
 	- *not\_copied* (list of NotCopied or null): What the link leaves out; null until a broker has read the source.
 	- *missing\_rights* (list of string or null): The permissions that the link's login lacks at the source.
 	- *missing\_users* (list of string or null): The SCRAM users that only the source has. Passwords cannot be copied.
+
+*LinkProblem*
+	- *problem* (string or null): What is wrong.
+	- *next* (string or null): The command that helps.
 
 *LinkedGroup*
 	- *group* (string): The id of the group.

@@ -49,7 +49,7 @@ def hints(source):
         if set(re.findall(r"(?<![\w/.-])mq ([a-z{-]+)", text)) - PROSE and not re.search(r"(help|Help) =\s*$", code) and not re.match(NO_HINT, text):
             whole = lead + "{}" + text if text.startswith("mq ") else text
             yield ".*".join(re.escape(piece.strip("\n")) for piece in re.split(r"\{[^}]*\}|%-?\d*s", whole) if piece)
-        if len(text) > 5:  # not what joins a list
+        if len(text) > 5 and not code.endswith("#include "):  # not what joins a list
             lead = text
 
 

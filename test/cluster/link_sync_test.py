@@ -71,7 +71,7 @@ def test_a_copy_that_the_patterns_no_longer_match_still_gets_partitions_and_sett
             wait_topic(target, topic, state="following")
         source.mq("config", "set", "-t", "first", "retention.ms=-1")
         source.mq("topic", "partitions", "add", "first", "3")
-        wait_topic(target, "first", partitions=3, lag_records=0)
+        wait_topic(target, "first", partitions=4, lag_records=0)
         wait_output(target, "config get -t first retention.ms", "-1")
 
 
