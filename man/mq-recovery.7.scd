@@ -49,7 +49,7 @@ If only a node's _metadata_ directory is damaged and the other voters have a quo
 
 # AFTER A CRASH
 
-Start the node. Never delete _journal_ in its data directory: the newest acknowledged records may be only there. Before you copy single partitions or read them with Kafka's tools, run *mq log replay* _DIR_.
+Start the node. Never delete _journal_ in its data directory: the newest acknowledged records may be only there. Before you copy single partitions or read them with Kafka's tools, run *mq log replay* _DIR_. With several disks, run it on each entry of *log.dirs*.
 
 If the journal is damaged or missing, the node refuses to start. Run *mq log replay --accept-loss* _DIR_; *mq-log-replay*(1) says what is lost. The node's replicas are then unverified.
 

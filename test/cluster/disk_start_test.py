@@ -281,3 +281,15 @@ def test_the_last_disk_of_a_server_properties_is_not_made_anew():
         assert node.spawn().process.wait(10) == 1 and not disk.exists()
         (node.base / "unmounted").rename(disk)
         assert read(node.start(), 0) == read(node, 1) == RECORDS
+
+
+def test_the_log_tools_name_the_disks_that_they_leave_out():
+    with Node(start=False) as node:
+        home, disk = str(node.data), str(node.base / "disk")
+        node.arguments = [*node.arguments, f"--set=log.dirs={home},{disk}"]
+        fill(node.start(), partitions=2)
+        node.kill()
+        for command in "replay", "verify":
+            assert f"on each of them: {disk}\n" in node.mq("log", command, home).stderr
+            assert "other disks" not in node.mq("log", command, disk).stderr
+        assert "other disks" not in node.mq("log", "verify", home, f"{disk}/").stderr

@@ -18,6 +18,7 @@
 #include "cli/output.h"
 #include "runtime/tasks.h"
 #include "runtime/uv/file_system.h"
+#include "storage/disks/table.h"
 #include "storage/journal/replay.h"
 
 namespace mq::cli {
@@ -118,7 +119,31 @@ void warnOfJournals(FileSystem& files, std::span<const Place> places) {
   }
 }
 
+// The other disks are only named: they may hang, and the paths of a backup's list lead to the live ones.
+void warnOfOtherDisks(FileSystem& files, std::span<const std::string> paths) {
+  std::set<Uuid> given;
+  std::map<std::string, storage::DiskTable> homes;
+  for (const std::string& path : paths) {
+    try {
+      given.insert(storage::IdentityFile(files, path).read().directoryId);
+      auto table = storage::DiskTable::decode(files.readFile(fmt::format("{}/{}", path, storage::kDisksFile), 1_GiB));
+      if (table) homes.emplace(path, std::move(*table));
+    } catch (const kj::Exception&) {
+      continue;  // not the data.dir of a node with several disks
+    }
+  }
+  for (const auto& [home, table] : homes) {
+    std::set<std::string> others;
+    for (const auto& [id, disk] : table.disks())
+      if (!given.contains(id) && table.countOn(id) > 0) others.insert(disk.path);
+    if (others.empty()) continue;
+    complain(fmt::format("warning: the node of {} has partitions on other disks; run this command on each of them: {}",
+                         home, fmt::join(others, " ")));
+  }
+}
+
 std::vector<Place> allPlaces(FileSystem& files, std::span<const std::string> paths) {
+  warnOfOtherDisks(files, paths);
   std::vector<Place> all;
   for (const std::string& path : paths) {
     std::vector<Place> places = placesOf(files, path);
@@ -327,6 +352,7 @@ int runReplay(const Arguments& arguments) {
         *replayed.damage, directory));
   }
   fmt::print(stderr, "replayed {} into {}\n", humanBytes(replayed.bytes), counted(replayed.logs, "partition"));
+  warnOfOtherDisks(*files, arguments.positionals());
   return exitDone;
 }
 
