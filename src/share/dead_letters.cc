@@ -172,8 +172,12 @@ Co<Result<Offset>> writeDeadLetters(Environment& environment, std::shared_ptr<re
 
   // The topic's codec can make a batch grow beyond the limit. Further attempts leave room for that.
   for (size_t bytesMax = target->batchBytesMax;; bytesMax /= 2) {
-    auto building = shard.run(Pool::read, [batch = LetterBatch(letters, source->name(), shard.wallNow(), bytesMax),
-                                           bareEnd, slice = *slice]() mutable { return batch.build(bareEnd, slice); });
+    auto building = shard.run(
+        Pool::read,
+        [batch = LetterBatch(letters, source->name(), shard.wallNow(), bytesMax), bareEnd, slice = *slice]() mutable {
+          return batch.build(bareEnd, slice);
+        },
+        slice->file ? slice->file->disk() : kHomeDisk);
     Result<LetterBatch::Built> built = co_await building;
     if (!built) {
       source->suspect(first);

@@ -22,7 +22,7 @@ Bytes batchesBelow(Bytes batches, Offset end) {
   return batches.first(bytes);
 }
 
-Co<Result<void>> downloadSegment(StoreClient& store, ObjectEntry object, std::string path,
+Co<Result<void>> downloadSegment(StoreClient& store, ObjectEntry object, DiskIndex disk, std::string path,
                                  storage::OlderSegment& segment) {
   const Result<ObjectMeta> meta = co_await loadMeta(store, object);
   if (!meta) co_return meta.failure();
@@ -35,7 +35,7 @@ Co<Result<void>> downloadSegment(StoreClient& store, ObjectEntry object, std::st
     if (files.exists(path)) files.remove(path);
     return files.open(path, OpenMode::createNew);
   };
-  const FileRef file = co_await store.shard().run(Pool::background, std::move(create));
+  const FileRef file = co_await store.shard().run(Pool::background, std::move(create), disk);
   for (const Chunk& chunk : meta->chunks) {
     Result<Buffer> bytes = co_await loadChunk(store, object.logKey(), chunk);
     if (!bytes) co_return bytes.failure();
@@ -44,7 +44,7 @@ Co<Result<void>> downloadSegment(StoreClient& store, ObjectEntry object, std::st
       file->write(position, wanted);
       return wanted.size();
     };
-    store.metrics().tierRecalledBytes.add(co_await store.shard().run(Pool::background, std::move(write)));
+    store.metrics().tierRecalledBytes.add(co_await store.shard().run(Pool::background, std::move(write), disk));
     if (chunk.end >= end) break;
   }
   co_return Result<void>();
@@ -68,7 +68,7 @@ Co<Result<void>> recallObject(StoreClient& store, replica::Partition& partition,
     segment.offsets.first = object->offsets.first;
     segment.lastAppend = object->ageFrom;
     const std::string path = storage::olderSegmentPath(log->directory(), segment.offsets.first);
-    const Result<void> downloaded = co_await downloadSegment(store, *object, path, segment);
+    const Result<void> downloaded = co_await downloadSegment(store, *object, log->disk(), path, segment);
     if (!downloaded) co_return downloaded;
     log = partition.tieredLog();
     if (log == nullptr) co_return cannotRecallNow(partition);

@@ -38,7 +38,7 @@ Co<Result<bool>> hasSameBatch(StoreClient& store, replica::Partition& leader, Ma
       rest = rest.subspan(next.sizeBytes);
     }
   };
-  co_return co_await store.shard().run(Pool::background, std::move(compare));
+  co_return co_await store.shard().run(Pool::background, std::move(compare), slice->file->disk());
 }
 
 Failure cannotTakeBack(std::string_view why) {
