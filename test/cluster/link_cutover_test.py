@@ -22,7 +22,7 @@ from wire import eventually
 SMALL = ("--set=offsets.topic.num.partitions=1", "--set=transaction.state.log.num.partitions=1", "--set=group.initial.rebalance.delay.ms=0")
 AUTHORIZER = "--set=authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 FENCEABLE = (*SMALL, AUTHORIZER, "--set=allow.everyone.if.no.acl.found=true")
-PRODUCE, LIST_OFFSETS, CREATE_ACLS, DELETE_ACLS = 0, 2, 30, 31
+PRODUCE, LIST_OFFSETS, CREATE_ACLS, DELETE_ACLS, EXPLAIN = 0, 2, 30, 31, 23001
 NOT_ENOUGH_REPLICAS, DENIED = 19, 29
 
 
@@ -372,6 +372,24 @@ def test_a_repeated_return_sets_late_writes_aside_only_by_force_and_names_them()
         refused(target, "return t", 1, "between the offsets 1 and 1. The topics stay read-only")
         assert visible(source, "t", 0) == [b"a", b"late"]
         refused(target, "return t --force", 0, "sets aside its offsets 1 to 1 of t-0")
+
+
+def test_a_write_just_after_the_check_of_a_return_is_not_set_aside():
+    with standby_pair() as (source, proxy, target):
+        source.mq("topic", "create", "t", "-p", "1")
+        assert write(source, b"a") == 0
+        link(source, target, "t")
+        rows(target, "link", "promote", "t", "--unfenced")
+        apis, errors = [], []
+
+        def write_after_the_second_check(api, response):
+            apis.append(api)
+            if api == LIST_OFFSETS and apis.count(EXPLAIN) >= 2 and not errors:
+                errors.append(write(source, b"late"))
+            return response
+        proxy.change = write_after_the_second_check
+        refused(target, "return t", 1, "between the offsets 1 and 1")
+        assert errors[0] == 0 and b"late" in visible(source, "t", 0)
 
 
 def test_a_return_to_mq_can_be_cancelled_and_begun_again():

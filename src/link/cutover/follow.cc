@@ -187,6 +187,15 @@ StepResult askSourceToFollow(Cutover& cutover, FollowStage stage) {
   if (!ends) co_return ends.failure();
   if (stage == FollowStage::check) cutover.uncopiedEnds = *ends;
   if (stage == FollowStage::copy) {
+    // The source must not truncate a partition in which the check saw nothing to set aside.
+    for (const CutoverTopic& topic : cutover.topics) {
+      for (int32_t index = 0; index < topic.topic->partitionCount(); ++index) {
+        const auto checked = cutover.uncopiedEnds.find({topic.name(), index});
+        if (checked != cutover.uncopiedEnds.end() && checked->second <= topic.promotedEnd(index) &&
+            ends->at(checked->first) > topic.promotedEnd(index))
+          co_return failure(kPending, "{} has grown at the source.", checked->first);
+      }
+    }
     // This broker's metadata may be old, and the source must never truncate after the return has finished.
     LinkChange check = cutover.change(LinkChange::Kind::beginReturn);
     check.validateOnly = true;

@@ -103,7 +103,14 @@ StepResult checkSourceEnds(Cutover& cutover) {
   }
   const std::vector<JobProgress> progress = co_await cutover.poll(jobs);
   if (cutover.request.isDryRun) warnOfDeleted(cutover, jobs, progress);
-  co_return cutover.outcomeOf(progress);
+  if (auto checked = cutover.outcomeOf(progress); !checked || cutover.request.asProducer) co_return checked;
+  for (size_t i = 0; i < jobs.size(); ++i) {
+    const TopicPartition name{jobs[i].topic, jobs[i].partition};
+    if (progress[i].reached >= cutover.uncopiedEnds.at(name)) continue;
+    cutover.report.cursor += kCursorRounds;  // the job is from an earlier call, so the jobs run again
+    co_return failure(kPending, "{} has grown at the source.", name);
+  }
+  co_return Result<void>();
 }
 
 StepResult beginReturn(Cutover& cutover) {
