@@ -343,7 +343,7 @@ Plan<DeleteTopicsResponse> Planner::deleteTopics(Now now, const DeleteTopicsRequ
       if (linked && linked->isCopy() && linked->fence != metadata::SourceFence::none)
         return failure(Error::policyViolation,
                        "The promotion of {} has not finished, so its source would stay fenced. Promote or return it "
-                       "first; see: mq help migration",
+                       "first. Without a source, promote it with --force; see: mq help migration",
                        topic->name);
       std::vector<Record> item = tierRecordsForDeletion(now.image, *topic);
       item.emplace_back(metadata::RemoveTopicRecord{topic->id, {}});
