@@ -126,9 +126,9 @@ The command makes the topics read-only, lifts the fence (even if the source had 
 
 A link from another mq keeps a standby. Give the brokers of each cluster a table for the other one, and create the link on the standby only.
 
-If the source is lost, run *mq link promote --all --force*. It aborts and lists the transactions that are open in the copy, and reports the last known lag as lost. Whatever the source accepted after the last contact is lost too, and groups continue at the offsets that were copied last, so they may read records again. The source is not fenced, so keep clients away from it when it comes back.
+If the source is lost, run *mq link promote --all --force*. It aborts and lists the transactions that are open in the copy, and reports the last known lag as lost. Whatever the source accepted after the last contact is lost too, and groups continue at the offsets that were copied last, so they may read records again. The source is not fenced, so keep clients away from it when it comes back. Restart its transactional producers too, or one may commit a transaction whose records were aborted here.
 
-*mq link return --all* then has the source set aside the records that the standby never got (*mq quarantine list*), and copy the new ones with their offsets. The command names those offsets, and so does *--dry-run*. If they are in the source's tiered storage, run *mq tier recall* there first, and turn tiering on again afterwards. After an ordinary promotion, the source sets late writes aside only with *--force*. The topics are read-only meanwhile. Afterwards the source is writable, and the standby follows it again.
+*mq link return --all* then has the source set aside the records that the standby never got (*mq quarantine list*), and copy the new ones with their offsets. The command names those offsets, and so does *--dry-run*. If they are in the source's tiered storage, run *mq tier recall* there first, and turn tiering on again afterwards. After an ordinary promotion, the source sets late writes aside only with *--force*. The topics are read-only meanwhile. Afterwards the source is writable, and the standby follows it again. The offsets of a group are copied again only if it has offsets on the standby; *mq link status --groups* shows the others as moved.
 
 # WHEN A TOPIC STOPS
 
