@@ -214,21 +214,28 @@ def test_checkpoints_work_where_a_sandbox_forbids_sync_file_range():
         assert node.stop() == 0, node.log()
 
 
+def defer_records(node, http_port):
+    """Creates the topic t, and produces until its last record is not in the segment yet. Returns the values."""
+    values = []
+    with Client(node.port) as client:
+        assert client.create_topic("t", 1, **{"compression.type": "producer"}) == 0
+
+        def is_deferred():
+            values.append(os.urandom(4500).hex().encode())
+            client.send(produce("t", 0, batch(values[-1:], int(time.time() * 1000)), -1, 1))
+            assert produced(client.receive())[1] == 0
+            return not (node.data / "t-0" / SEGMENT).read_bytes()[-10_000:].count(values[-1][-100:])
+
+        assert eventually(lambda: is_deferred() and metric(http_port, "mq_segment_tail_bytes") > 0, 60, 0)
+        assert [found for _, found in batches(client.fetch("t", 0, len(values) - 1)[2])] == [values[-1:]]
+    return values
+
+
 def test_records_in_the_tail_of_a_segment_are_served_and_survive_a_kill():
     need_a_disk()
-    port, values = free_port(), []
+    port = free_port()
     with Node("--http-listen", f"127.0.0.1:{port}") as node:
-        with Client(node.port) as client:
-            assert client.create_topic("t", 1, **{"compression.type": "producer"}) == 0
-
-            def is_deferred():
-                values.append(os.urandom(4500).hex().encode())
-                client.send(produce("t", 0, batch(values[-1:], int(time.time() * 1000)), -1, 1))
-                assert produced(client.receive())[1] == 0
-                return not (node.data / "t-0" / SEGMENT).read_bytes()[-10_000:].count(values[-1][-100:])
-
-            assert eventually(lambda: is_deferred() and metric(port, "mq_segment_tail_bytes") > 0, 60, 0)
-            assert [found for _, found in batches(client.fetch("t", 0, len(values) - 1)[2])] == [values[-1:]]
+        values = defer_records(node, port)
         node.kill()
         node.start()
         assert node.mq("consume", "t", "-e", text=False).stdout.split() == values

@@ -4,7 +4,9 @@ import sys
 import unittest
 
 from disks import Disks
-from node import MQ, ROOT, Node
+from journal_test import SEGMENT, defer_records, need_a_disk
+from links import JAVA, kafka_jars
+from node import MQ, ROOT, Node, free_port
 from peer_addresses_test import move_a_broker
 from quorum import Quorum
 from released_test import RELEASES
@@ -66,3 +68,16 @@ def go_back(old):
 
 def test_nodes_of_this_build_with_one_directory_go_back():
     go_back(str(built("b70eb6c")))
+
+
+def test_kafka_and_the_last_release_read_deferred_records_after_a_clean_stop():
+    need_a_disk()
+    port = free_port()
+    with Node("--http-listen", f"127.0.0.1:{port}") as node:
+        values = defer_records(node, port)
+        assert node.stop() == 0
+        command = [*JAVA, "-cp", f"{kafka_jars()}/*", "org.apache.kafka.tools.DumpLogSegments", "--files", node.data / "t-0" / SEGMENT]
+        dump = subprocess.run(command, capture_output=True, text=True, check=True, timeout=120).stdout
+        assert dump.count("isvalid: true") == len(values) and "invalid bytes" not in dump, dump[-1000:]
+        node.binary = str(built("b70eb6c"))
+        assert node.start().mq("consume", "t", "-e", text=False).stdout.split() == values

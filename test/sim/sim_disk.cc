@@ -140,6 +140,8 @@ class SimFile final : public File {
     if (ignored()) return;
     check(DiskOperation::write, "write");
     if (!writable_) throw ioError("write", path_, EBADF);
+    // A segment that was opened before setDirectIo(false) stands for a file system that refuses only the write.
+    if (isDirect_ && !disk_.hasDirectIo_ && path_.ends_with(".log")) throw ioError("write", path_, EINVAL);
     for (auto& piece : pieces) {
       if (isDirect_ && (offset | piece.size() | reinterpret_cast<uintptr_t>(piece.data())) % kDirectAlignment != 0)
         throw ioError("write", path_, EINVAL);

@@ -88,6 +88,18 @@ TEST_CASE("tail: power cuts at every step of chunks, rolls, truncations and a de
   cutAtEveryStep(nullptr, deferRecords, [](TailSite& s) { return s.remove(0); });
 }
 
+// As with durability=page-cache, or else with acks=0.
+Co<void> appendWithoutJournal(TailSite& s, bool isPageCache) {
+  ModelLog& it = s.model.at(0);
+  if (isPageCache) s.settings.durability = config::Durability::pageCache;
+  it.log->setSettings(s.settings);
+  Buffer batch = makeBatch({.timestamp = s.node.wallNow().value(), .value = 777});
+  const auto appended = co_await it.log->append(
+      {.bytes = batch, .origin = Origin::client, .leaderEpoch = s.epoch, .awaitsDurability = isPageCache});
+  REQUIRE(appended.has_value());
+  it.values.emplace_back("777");
+}
+
 TEST_CASE("tail: an append that does not wait for the journal is in the file when it is answered") {
   for (const bool isPageCache : {false, true}) {
     TailSite site;
@@ -95,19 +107,29 @@ TEST_CASE("tail: an append that does not wait for the journal is in the file whe
     // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): the lambda outlives its calls
     CHECK(site.live(Ending::kill, [&](TailSite& s) -> Co<void> {
       co_await deferRecords(s);
-      ModelLog& it = s.model.at(0);
-      if (isPageCache) s.settings.durability = config::Durability::pageCache;
-      it.log->setSettings(s.settings);
-      Buffer batch = makeBatch({.timestamp = s.node.wallNow().value(), .value = 777});
-      const auto appended = co_await it.log->append(
-          {.bytes = batch, .origin = Origin::client, .leaderEpoch = s.epoch, .awaitsDurability = isPageCache});
-      REQUIRE(appended.has_value());
-      it.values.emplace_back("777");
+      co_await appendWithoutJournal(s, isPageCache);
       CHECK(!isDeferred(s));
     }) == "");
     const size_t count = site.model.at(0).values.size();
     CHECK(site.live(Ending::stop) == "");
     CHECK(site.model.at(0).values.size() == count);
+  }
+}
+
+TEST_CASE("tail: a power cut after such an append loses no earlier record") {
+  for (uint64_t seed = 1; seed <= 20; ++seed) {
+    TailSite site(seed);
+    roomyJournal(site);
+    const bool isPageCache = seed % 2 == 0;
+    size_t acknowledged = 0;
+    // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): the lambda outlives its calls
+    CHECK(site.live(Ending::crash, [&](TailSite& s) -> Co<void> {
+      co_await deferRecords(s);
+      acknowledged = s.model.at(0).values.size();
+      co_await appendWithoutJournal(s, isPageCache);
+    }) == "");
+    CHECK(site.live(Ending::stop) == "");
+    CHECK(site.model.at(0).values.size() >= acknowledged);
   }
 }
 
@@ -200,6 +222,21 @@ TEST_CASE("tail: without direct I/O every append is written at once") {
     }
   }) == "");
   CHECK(site.lines.has("tails-off"));
+  CHECK(site.live(Ending::stop) == "");
+}
+
+TEST_CASE("tail: a chunk whose direct write is refused goes through the page cache") {
+  TailSite site;
+  roomyJournal(site);
+  CHECK(site.live(Ending::crash, [](TailSite& s) -> Co<void> {
+    co_await deferRecords(s);
+    s.disk.setDirectIo(false);
+    co_await s.appendToAll(200, kTailRecordBytes);
+    co_await s.world.sleep(3s);
+    CHECK(!s.model.at(0).log->offlineReason().has_value());
+    CHECK(!isDeferred(s));
+    checkReadable(s);
+  }) == "");
   CHECK(site.live(Ending::stop) == "");
 }
 
