@@ -153,7 +153,7 @@ The vote of a voter that has less metadata than it once acknowledged counts only
 - *A restored quorum reuses a term.* Its first election skips a random number of terms, and about once in 65,536 times it picks a term that was used after the backup. A node may then miss the rollback.
 - *An old backup can bring back records* that you deleted from a topic that was once tiered, if you restore it while all replicas are down. Delete them again.
 - *Compaction looks like a loss* if it has removed the whole leader epoch in which a returning replica ends. That replica logs *epoch-compacted* and sets records aside. Unless there was an unclean election, you can delete them.
-- *Retention looks like a loss* if a node returns with an empty *data.dir* and its other disks, and the leader has deleted all that a replica holds. That replica logs *records-not-compared* and sets its records aside. The same advice applies.
+- *An empty data.dir looks like a loss* on a node that kept its other disks. The node cannot tell whether they missed an unclean election. So its replicas set aside all that they truncate, even records that were never committed or that the leader has deleted. The same advice applies.
 
 # SEE ALSO
 

@@ -195,12 +195,6 @@ storage::Removed FollowerRole::fateOf(Offset from) {
   // The high watermark of a replica may lag. Only a leader with all committed records proves the rest uncommitted.
   const Offset committedEnd = replica_.isDiverged_ ? log().end() : replica_.highWatermark_;
   if (from >= committedEnd) return storage::Removed::discard;
-  if (committedEnd <= leaderStart_) {
-    shard_.log().info("records-not-compared",
-                      "{}: leader {} has deleted the offsets below {}, so this replica cannot check that it had the "
-                      "same records",
-                      replica_.name_, replica_.leader_, leaderStart_);
-  }
   shard_.log().error(
       "committed-records-lost",
       "{}: leader {} lacks the committed offsets [{}, {}). This replica keeps them aside and truncates its log",

@@ -85,7 +85,8 @@ class Cluster {
       fleet_.brokers.push_back(std::make_unique<Broker>(Broker{.node = world_.addNode()}));
     clients_ = &world_.addNode();
     if (options.trace) world_.trace().setSink(options.trace);
-    world_.watchLog([this](uint32_t, std::string_view event, std::string_view text) { logged(event, text); });
+    world_.watchLog(
+        [this](uint32_t node, std::string_view event, std::string_view text) { logged(node, event, text); });
     for (const FaultKindInfo& info : kFaultKinds)
       if (has(info.kind)) world_.tell("fault kind {}", info.name);
     fleet_.isSynced = has(FaultKind::crashAll) ? random_.chance(1, 3) : random_.chance(4, 5);
@@ -209,7 +210,7 @@ class Cluster {
   size_t replicas() const { return std::min<size_t>(fleet_.brokers.size(), 3); }
 
   // What only the nodes themselves can tell of.
-  void logged(std::string_view event, std::string_view text) {
+  void logged(uint32_t node, std::string_view event, std::string_view text) {
     for (const char* mark : {"truncated", "broker-fenced", "log-begins-anew", "unclean-election", "incarnation-fenced",
                              "batch-mended", "replica-refilled", "replica-withdrawn", "read-stalled",
                              "directory-offline", "compacted", "journal-replayed", "journal-suspended"})
@@ -217,8 +218,7 @@ class Cluster {
     if (event == "controller-leads" && ++leaderships_ > 1) ++marks["controller-change"];
     if (event == "raft-snapshot") ++marks["snapshot-installed"];
     // Nothing tells an empty home whether its other disks missed an unclean election.
-    const bool explains = event == "epoch-compacted" || (event == "records-not-compared" && hasWipedHomeOfDisks_);
-    const bool isExplained = std::exchange(explainsNextLine_, explains);
+    const bool isExplained = std::exchange(explainsNextLine_, event == "epoch-compacted") || wipedHomes_.contains(node);
     if (event == "committed-records-lost" && lost_.empty() && !isExplained && !text.starts_with(kLooseTopic))
       lost_ = text;
   }
@@ -401,7 +401,7 @@ class Cluster {
     } else if (kind == 0) {
       fleet_.takeDown(broker, false);
       broker.node.disk().wipe();
-      hasWipedHomeOfDisks_ |= static_cast<bool>(disks_);
+      if (disks_) wipedHomes_.insert(broker.node.id());
     } else if (co_await fleet_.stop(broker)) {  // else damage cannot be told from a torn write
       damageSegment(broker, kind == 1);
     }
@@ -736,8 +736,8 @@ class Cluster {
   bool isHarming_ = false;    // a disk will be wiped or damaged, and was not yet
   uint64_t leaderships_ = 0;  // of the quorum
   bool explainsNextLine_ = false;
-  bool hasWipedHomeOfDisks_ = false;
-  std::string lost_;  // what a node said that it lost
+  std::set<uint32_t> wipedHomes_;  // of nodes that kept other disks
+  std::string lost_;               // what a node said that it lost
   kj::Own<Workload> workload_;
 };
 
