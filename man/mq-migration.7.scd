@@ -141,7 +141,7 @@ The link stops a topic if its copy can no longer be exact. *mq link status* show
 	The source has deleted records before they were copied. *mq link copy-anew* copies what it still has.
 
 *too-far-behind*
-	The first copy of a compacted topic took longer than its *delete.retention.ms* and than 10 minutes. A copy that falls that far behind later starts anew by itself. Raise the setting at the source, and run *mq link copy-anew*. *mq link resume* keeps the copy, in which deleted keys may live on.
+	The first copy of a compacted topic took longer than its *delete.retention.ms* and than 10 minutes. A copy that falls that far behind later starts anew by itself. With a *delete.retention.ms* under 10 minutes, a first copy may keep a deleted key; *mq link verify* and the promotion find that. Raise the setting at the source, and run *mq link copy-anew*. *mq link resume* keeps the copy, in which deleted keys may live on.
 
 *topic-recreated*, *topic-deleted*
 	The source's topic is gone. Keep the copy with *mq link promote --force*, or delete it so that a new topic can be copied.

@@ -67,6 +67,7 @@ Co<void> Fetcher::run() {
     }
     const CallOptions options{hasTopicIds_ ? int16_t{INT16_MAX} : kLastFetchWithNames, kFetchWithin,
                               kFetchResponseBytesMax};
+    askedAt_ = shard_.wallNow();
     kj::Promise<Result<Fetched>> fetching = source_.call(std::move(request), broker_, options);
     co_await finishWrites();
     const Result<Fetched> response = co_await fetching;
@@ -150,7 +151,7 @@ void Fetcher::take(const Result<Fetched>& response) {
   pause_ = std::clamp<Duration>(response->throttleTimeMs * 1ms, 0s, kFetchWithin);
   if (!isWithheld && std::exchange(hasTicked_, false)) {
     for (auto& [name, member] : members_)
-      if (member.asked) member.copy->takeContact(std::cmp_less_equal(bytes, limits_.responseBytes / 2));
+      if (member.asked) member.copy->takeContact(askedAt_, std::cmp_less_equal(bytes, limits_.responseBytes / 2));
   }
   sessionId_ = response->sessionId;
   sessionEpoch_ = sessionEpoch_ == INT32_MAX ? 1 : sessionEpoch_ + 1;
@@ -176,7 +177,7 @@ uint64_t Fetcher::takePartitions(const Fetched& response) {
         member.copy->fail(Error::corruptMessage);
       else
         writes_.push_back(
-            member.copy->takeFetched(*member.asked, fetched, response).attach(std::shared_ptr(member.copy)));
+            member.copy->takeFetched(*member.asked, askedAt_, fetched, response).attach(std::shared_ptr(member.copy)));
       if (!records.empty() && !isTorn) member.servedIn = responses_;
       bytes += records.size();
     }
@@ -198,6 +199,7 @@ Co<void> Fetcher::listOffsets() {
                                                 .timestamp = std::to_underlying(*which)});
   }
   if (asked.empty()) co_return;
+  const WallMs askedAt = shard_.wallNow();
   const auto response = co_await source_.call(std::move(request), broker_);
   std::erase_if(asked, [this](const auto& entry) { return entry.second.first->sourceLeader() != broker_; });
   if (!response) {
@@ -209,7 +211,7 @@ Co<void> Fetcher::listOffsets() {
       const auto found = asked.find({topic.name, partition.partitionIndex});
       if (found == asked.end()) continue;
       const auto& [copy, which] = found->second;
-      partition.errorCode == Error::none ? copy->takeOffset(which, Offset(partition.offset))
+      partition.errorCode == Error::none ? copy->takeOffset(which, askedAt, Offset(partition.offset))
                                          : copy->fail(partition.errorCode);
     }
   }

@@ -57,7 +57,8 @@ class Fetcher {
   size_t askedCount_ = 0;
   int32_t sessionId_ = 0, sessionEpoch_ = 0;
   uint64_t responses_ = 0;
-  Duration pause_{0};  // before the next request
+  Duration pause_{0};              // before the next request
+  WallMs askedAt_ = kNoTimestamp;  // of the last Fetch
   std::vector<kj::Promise<void>> writes_;
   Tasks listing_, fetching_;
 };

@@ -21,6 +21,13 @@ std::string textOfFailure(const Failure& why) {
   return why.message.empty() ? fmt::format("{}: {}", why.error, meaningOf(why.error)) : why.message;
 }
 
+bool beginsInsideBatch(Bytes records, Offset offset) {
+  const record::NextBatch first = record::nextBatch(records);
+  if (first.kind != record::NextBatch::Kind::whole) return false;
+  const record::BatchView batch(first.batch);
+  return batch.baseOffset() < offset && offset < batch.nextOffset();
+}
+
 }  // namespace
 
 PartitionCopy::PartitionCopy(CopyContext& context, std::shared_ptr<replica::Partition> replica,
@@ -61,11 +68,7 @@ bool PartitionCopy::isWatched() const { return topic_->isCopy() || topic_->state
 void PartitionCopy::tick() {
   progress_.committed(replica_->highWatermark());
   const config::TopicSettings& settings = replica_->settings();
-  // A first copy includes the records that came meanwhile. If those began a new one, it would never end.
-  if (const WallMs caughtUp = progress_.caughtUpAt();
-      caughtUp != kNoTimestamp &&
-      (replica_->highWatermark() >= progress_.sourceEnd() || shard_.wallNow() - caughtUp <= settings.deleteRetentionMs))
-    wasEmptyAt_ = kNoTimestamp;
+  if (wasEmptyAt_ != kNoTimestamp && hasFirstCopyEnded()) wasEmptyAt_ = kNoTimestamp;
   if (isFollowing() && settings.cleanup.compacts) storeCompleteness();
   if (isRunning_ || shard_.now() < retryAt_) return;
   const Offset start = std::min(sourceStart_, replica_->highWatermark());
@@ -80,6 +83,20 @@ void PartitionCopy::tick() {
       return std::move(aborted);
     }));
   }
+}
+
+// A first copy includes the records that came meanwhile; if those began a new one, it would never end. An interruption
+// ends it too, because a second copy can then be faster.
+bool PartitionCopy::hasFirstCopyEnded() const {
+  if (topic_->reason == Reason::paused || isInterruption((shard_.now() - progress_.lastContact()) / 1ms)) return true;
+  const WallMs caughtUp = progress_.caughtUpAt();
+  return caughtUp != kNoTimestamp && (replica_->highWatermark() >= progress_.sourceEnd() ||
+                                      shard_.wallNow() - caughtUp <= replica_->settings().deleteRetentionMs);
+}
+
+// Whether the source may have removed tombstones in a wait of this length, and the wait is not the usual one.
+bool PartitionCopy::isInterruption(int64_t ms) const {
+  return ms > std::max<int64_t>(replica_->settings().deleteRetentionMs, (kListEndEvery + 1s) / 1ms);
 }
 
 void PartitionCopy::storeCompleteness() {
@@ -155,16 +172,17 @@ bool PartitionCopy::resumesSoon() const {
          progress_.uncommittedFor(shard_.now()) < kCommitsWithin;
 }
 
-void PartitionCopy::takeContact(bool hadRoom) {
+void PartitionCopy::takeContact(WallMs askedAt, bool hadRoom) {
   if (!hadRoom || !isFollowing() || afterAppend_ || progress_.sourceEnd() <= replica_->logEnd())
     starvedSince_.reset();
   else if (!starvedSince_)
     starvedSince_ = shard_.now();
   if (const std::optional<Offset> end = progress_.sourceEnd(); end && hasFetched_)
-    progress_.heard(*end, shard_.now(), shard_.wallNow());
+    progress_.heard(*end, shard_.now(), askedAt);
 }
 
-Co<void> PartitionCopy::takeFetched(FetchPosition asked, const Fetched& fetched, const ResponseFrame& frame) {
+Co<void> PartitionCopy::takeFetched(FetchPosition asked, WallMs askedAt, const Fetched& fetched,
+                                    const ResponseFrame& frame) {
   if (sourceLeader() < 0) co_return;
   if (afterAppend_ || asked != nextPosition()) co_return retryLater(problem_, detail_);
   if (fetched.errorCode == Error::offsetOutOfRange) {
@@ -177,13 +195,19 @@ Co<void> PartitionCopy::takeFetched(FetchPosition asked, const Fetched& fetched,
     co_return takeDivergence(LeaderEpoch(fetched.divergingEpoch.epoch), Offset(fetched.divergingEpoch.endOffset));
   if (fetched.highWatermark < 0) co_return fail(Error::offsetNotAvailable);
   hasFetched_ = true;
-  progress_.heard(Offset(fetched.highWatermark), shard_.now(), shard_.wallNow());
+  progress_.heard(Offset(fetched.highWatermark), shard_.now(), askedAt);
 
   const Offset end = replica_->logEnd();
   Bytes records = fetched.records ? fetched.records->view() : Bytes();
   if (!topic_->isCopy()) co_return findLateWrite(records);
-  if (overlap_ == Overlap::unchecked && std::max(Offset(fetched.logStartOffset), replica_->localStart()) >= end)
-    overlap_ = Overlap::checked;  // the logs have no batch in common
+  if (overlap_ == Overlap::unchecked && std::max(Offset(fetched.logStartOffset), replica_->localStart()) >= end) {
+    // The logs have no record in common, and the source reports no divergence below its log start.
+    if (replica_->sizeBytes() > 0 && beginsInsideBatch(records, end)) {
+      co_return stop(Reason::diverged, {Offset(-1), end},
+                     fmt::format("the source has another batch at offset {} than this cluster has copied", end - 1));
+    }
+    overlap_ = Overlap::checked;
+  }
   if (overlap_ == Overlap::unchecked && Offset(fetched.highWatermark) >= end) co_return co_await beginOverlapCheck();
   if (overlap_ == Overlap::unchecked || (overlap_ == Overlap::fetching && !checkOverlap(records))) co_return;
   sourceStart_ = Offset(fetched.logStartOffset);
@@ -199,7 +223,7 @@ Co<void> PartitionCopy::takeFetched(FetchPosition asked, const Fetched& fetched,
       co_return startAt(batch.baseOffset());
   }
   const BatchScan scan = scanBatches(records, {end, replica_->sizeBytes() == 0, checksCrc_, acceptsGaps});
-  if (mayAppend(scan)) co_await append(scan, frame);
+  if (mayAppend(scan, askedAt)) co_await append(scan, frame);
 }
 
 // A producer that the fence has refused aborts its transaction, so markers alone are no late write.
@@ -258,7 +282,7 @@ bool PartitionCopy::checkOverlap(Bytes& records) {
   return true;
 }
 
-bool PartitionCopy::mayAppend(const BatchScan& scan) {
+bool PartitionCopy::mayAppend(const BatchScan& scan, WallMs askedAt) {
   if (scan.batches.empty()) {
     if (scan.fault != Reason::none) {
       stopIfLasting(scan.fault, atEnd(),
@@ -272,7 +296,10 @@ bool PartitionCopy::mayAppend(const BatchScan& scan) {
                fmt::format("the controller has yet to raise the leader epoch above {}", scan.maxEpoch));
     return false;
   }
-  if (replica_->lastEpoch() == kNoLeaderEpoch) wasEmptyAt_ = shard_.wallNow();
+  if (replica_->lastEpoch() == kNoLeaderEpoch) {
+    if (replica_->settings().cleanup.compacts && isInterruption(shard_.wallNow() - askedAt)) return false;
+    wasEmptyAt_ = askedAt;
+  }
   return !scan.isCompacted || !replica_->settings().cleanup.compacts || !mayHaveMissedTombstones();
 }
 
@@ -318,11 +345,11 @@ std::optional<replica::Position> PartitionCopy::wantedOffset() const {
   return std::nullopt;
 }
 
-void PartitionCopy::takeOffset(replica::Position which, Offset offset) {
+void PartitionCopy::takeOffset(replica::Position which, WallMs askedAt, Offset offset) {
   if (!isCurrent() || wantedOffset() != which) return;
   if (offset < Offset(0)) return fail(Error::offsetNotAvailable);
   if (which == replica::Position::latest) {
-    progress_.heard(offset, shard_.now(), shard_.wallNow());
+    progress_.heard(offset, shard_.now(), askedAt);
     if (!fetches()) succeed();
     return;
   }

@@ -47,14 +47,15 @@ class PartitionCopy {
   std::optional<FetchPosition> position();  // nullopt: not now
   bool resumesSoon() const;                 // it has no position only because it waits for its followers
   // position() is the next one as soon as this call returns. The promise must resolve before the next call.
-  Co<void> takeFetched(FetchPosition asked, const Fetched& fetched, const ResponseFrame& frame);
+  // A response may be delayed, so it tells only what the source had at `askedAt`.
+  Co<void> takeFetched(FetchPosition asked, WallMs askedAt, const Fetched& fetched, const ResponseFrame& frame);
   // Its session has had a response, which leaves unchanged partitions out. `hadRoom`: it was far below its limit.
-  void takeContact(bool hadRoom);
+  void takeContact(WallMs askedAt, bool hadRoom);
 
   // --- ListOffsets
   std::optional<replica::Position> wantedOffset() const;
   LeaderEpoch sourceEpoch() const { return sourceEpoch_; }
-  void takeOffset(replica::Position which, Offset offset);
+  void takeOffset(replica::Position which, WallMs askedAt, Offset offset);
 
   void fail(const Failure& why);  // any of these requests
 
@@ -73,9 +74,11 @@ class PartitionCopy {
   void takeDivergence(LeaderEpoch epoch, Offset end);
   Co<void> beginOverlapCheck();
   bool checkOverlap(Bytes& records);
-  bool mayAppend(const BatchScan& scan);
+  bool mayAppend(const BatchScan& scan, WallMs askedAt);
   bool mayHaveMissedTombstones();
   Co<void> append(BatchScan scan, ResponseFrame frame);
+  bool hasFirstCopyEnded() const;
+  bool isInterruption(int64_t ms) const;
   void storeCompleteness();
   void startAt(Offset start);
   void run(kj::Promise<Result<void>> step);

@@ -14,6 +14,8 @@ mq_sim = executable('mq_sim', custom_target(kwargs: joined_many, input: mq_sim_s
 test('sim availability', mq_sim, args: ['--availability', '--runs', '84'], suite: 'sim', timeout: 900)
 test('sim cluster', mq_sim, args: ['--suite'], suite: 'sim', timeout: 1500, priority: 50)
 test('sim links', mq_sim, args: ['--links', '--runs', '15'], suite: 'sim', timeout: 900)
+test('sim interrupted first copy', mq_sim, args: ['--links', '1198824199'], suite: 'sim')  # of a compacted topic
+test('sim hidden divergence', mq_sim, args: ['--links', '1970232541'], suite: 'sim')  # below the source's log start
 test('sim queues', mq_sim, args: ['--queues', '--runs', '100'], suite: 'sim', timeout: 900)
 test('sim recovery', mq_sim, args: ['--recovery', '--runs', '30'], suite: 'sim', timeout: 900)
 test('sim full store', mq_sim, args: ['--tiers', '7330113'], suite: 'sim')  # it fills between an upload and its manifest
