@@ -17,7 +17,8 @@ class Copier::Impl {
     subscription_ = feed.subscribe([this](const metadata::ImageRef& image, const metadata::Delta& delta) {
       if (image->links().topics.empty()) return;
       if (delta.links) hurryUntil_ = shard_.now() + kHurryFor;
-      if (delta.links && isResting_) ticks_.cancelAll();
+      isQuiet_ = false;
+      if (pause_ == kQuietTick || (delta.links && pause_ == kRestingTick)) ticks_.cancelAll();
       if (ticks_.isEmpty()) ticks_.add(run());
     });
   }
@@ -45,13 +46,20 @@ class Copier::Impl {
  private:
   // A partition needs several ticks to begin, so they come faster after a change of a link.
   static constexpr Duration kTick = 250ms, kHurriedTick = 40ms, kHurryFor = 600ms;
+  static constexpr Duration kQuietTick = 1s;     // each tick visits every partition
   static constexpr Duration kRestingTick = 10s;  // without a link, a new leader may still have transactions to abort
+
+  Duration nextPause() const {
+    if (shard_.now() < hurryUntil_) return kHurriedTick;
+    if (feed_.image()->links().byName.empty()) return kRestingTick;
+    return isQuiet_ ? kQuietTick : kTick;
+  }
 
   Co<void> run() {
     do {
-      const bool isHurried = shard_.now() < hurryUntil_;
-      isResting_ = !isHurried && feed_.image()->links().byName.empty();
-      co_await shard_.after(isHurried ? kHurriedTick : isResting_ ? kRestingTick : kTick);
+      pause_ = nextPause();
+      co_await shard_.after(pause_);
+      pause_ = 0s;
       tick();
     } while (!feed_.image()->links().topics.empty());
   }
@@ -63,8 +71,12 @@ class Copier::Impl {
       const metadata::Link* link = known.find(entry.first);
       return link == nullptr || !led.contains(entry.first) || link->sourceCluster != entry.second->sourceCluster();
     });
+    isQuiet_ = std::exchange(copiedAtTick_, context_.copiedBytes) == context_.copiedBytes;
     for (auto& [name, copies] : led) {
-      for (const auto& copy : copies) copy->tick();
+      for (const auto& copy : copies) {
+        copy->tick();
+        isQuiet_ &= name.empty() || copy->sourceLeader() >= 0;
+      }
       const metadata::Link* link = known.find(name);
       if (link == nullptr) continue;
       std::shared_ptr<replica::Throttle>& throttle = options_.throttles[name];
@@ -120,7 +132,9 @@ class Copier::Impl {
   std::map<TopicIdPartition, std::shared_ptr<PartitionCopy>> copies_;
   std::map<std::string, std::unique_ptr<LinkCopier>> links_;
   Instant hurryUntil_;
-  bool isResting_ = false;
+  Duration pause_ = 0s;   // that run() waits for now
+  bool isQuiet_ = false;  // since the tick before the last, nothing was copied, changed or failed
+  uint64_t copiedAtTick_ = 0;
   Tasks truncations_, ticks_;
   kj::Own<void> subscription_;
 };
