@@ -9,6 +9,7 @@
 #include "base/text_file.h"
 #include "config/group_settings.h"
 #include "config/security_names.h"
+#include "config/text.h"
 #include "controller/planner.h"
 #include "plugin/names.h"
 #include "telemetry/subscriptions.h"
@@ -141,6 +142,23 @@ Result<void> checkDeadLetterTopic(Context& context, const Principal& principal, 
   return context.authorize(principal, security::onTopic(Operation::write, topic));
 }
 
+// A mistyped path would cordon nothing. A path that the setting has already may stay, although its disk has left.
+Result<void> checkCordonedPaths(const Context& context, const config::Alteration& change) {
+  const bool adds = change.op == config::AlterOp::set || change.op == config::AlterOp::append;
+  const config::BrokerSettings& settings = context.settings();
+  const std::vector<std::string>& disks = settings.logDirs.items;
+  if (change.name != "cordoned.log.dirs" || !adds || !change.value || disks.empty()) return {};
+  for (const std::string& path : config::listItems(*change.value)) {
+    const auto isNamed = [&](const std::string& disk) { return path == disk || path == disk + "/"; };
+    if (path == "*" || std::ranges::any_of(disks, isNamed) ||
+        std::ranges::any_of(settings.cordonedLogDirs.items, isNamed))
+      continue;
+    return failure(Error::invalidConfig, "{}: {} is not a log directory of broker {}; it has {}", change.name,
+                   quoteShort(path, 500), context.node(), fmt::join(disks, ", "));
+  }
+  return {};
+}
+
 // For the audit trail. Values are left out, because a client may send a secret under any name.
 std::string changedNames(const controller::AlterConfigsRequest::Resource& resource) {
   const char* owner = resource.resource.type == ConfigType::clientMetrics ? "subscription" : "broker";
@@ -206,6 +224,8 @@ Co<controller::AlterConfigsResponse> alterConfigs(Context& context, const Princi
       if (result && one.resource.type == ConfigType::topic && change.op == config::AlterOp::set)
         result = checkPolicyIsLoaded(context, change.name, change.value);
       if (result && one.resource.type == ConfigType::group) result = checkDeadLetterTopic(context, principal, change);
+      if (result && one.resource == ConfigResource{ConfigType::broker, std::to_string(context.node().value())})
+        result = checkCordonedPaths(context, change);
     }
     if (result) {
       details[one.resource] = changedNames(one);
