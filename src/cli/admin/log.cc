@@ -13,12 +13,12 @@
 #include <re2/re2.h>
 
 #include "cli/admin/log_print.h"
+#include "cli/admin/other_disks.h"
 #include "cli/commands.h"
 #include "cli/json_output.h"
 #include "cli/output.h"
 #include "runtime/tasks.h"
 #include "runtime/uv/file_system.h"
-#include "storage/disks/table.h"
 #include "storage/journal/replay.h"
 
 namespace mq::cli {
@@ -116,29 +116,6 @@ void warnOfJournals(FileSystem& files, std::span<const Place> places) {
         fmt::format("warning: {0} was not stopped cleanly, so acknowledged records may be only in its journal. "
                     "To copy them into the segments, start the node or run: mq log replay {0}",
                     directory));
-  }
-}
-
-// The other disks are only named: they may hang, and the paths of a backup's list lead to the live ones.
-void warnOfOtherDisks(FileSystem& files, std::span<const std::string> paths) {
-  std::set<Uuid> given;
-  std::map<std::string, storage::DiskTable> homes;
-  for (const std::string& path : paths) {
-    try {
-      given.insert(storage::IdentityFile(files, path).read().directoryId);
-      auto table = storage::DiskTable::decode(files.readFile(fmt::format("{}/{}", path, storage::kDisksFile), 1_GiB));
-      if (table) homes.emplace(path, std::move(*table));
-    } catch (const kj::Exception&) {
-      continue;  // not the data.dir of a node with several disks
-    }
-  }
-  for (const auto& [home, table] : homes) {
-    std::set<std::string> others;
-    for (const auto& [id, disk] : table.disks())
-      if (!given.contains(id) && table.countOn(id) > 0) others.insert(disk.path);
-    if (others.empty()) continue;
-    complain(fmt::format("warning: the node of {} has partitions on other disks; run this command on each of them: {}",
-                         home, fmt::join(others, " ")));
   }
 }
 
