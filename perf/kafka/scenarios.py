@@ -10,7 +10,7 @@ from collections.abc import Callable
 import java_tools
 import load
 import topics
-from brokers import BenchError, Cluster
+from brokers import BenchError, Cluster, Kafka
 from load import Figures
 
 THROUGHPUT = ["mb_s", "server_cpu_s_per_gb", "client_cpu_s_per_gb", "server_rss_peak_mb", "server_write_per_byte", "server_jit_share"]
@@ -167,7 +167,10 @@ def many_partitions(count: int) -> Scenario:
 def active_partitions(run: Run) -> Figures:
     """A first load gives every partition its files."""
     run.cluster.start()
-    topic = topics.create(run.cluster, 10_000)
+    topic = topics.create(run.cluster, 5000)  # Kafka refuses 10,000 in one request
+    topics.grow(run.cluster, topic, 10_000)
+    if isinstance(run.cluster, Kafka):
+        time.sleep(60)  # it names a leader before that has opened its logs
     load.run(run.cluster, topic, f"{WIDE} --seconds 120 --max-mb 400")
     return load.measure(run.cluster, topic, f"{WIDE} --seconds {4 * run.sizes.seconds} --max-mb {run.sizes.max_mb}")
 

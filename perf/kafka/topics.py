@@ -25,6 +25,16 @@ def create(cluster: Cluster, partitions: int = 6, settings: dict[str, str] | Non
     return name
 
 
+def grow(cluster: Cluster, name: str, partitions: int) -> None:
+    body = struct.pack(">i", 1) + string(name) + struct.pack(">iiib", partitions, -1, 120_000, 0)
+    with Client(cluster.ports[1], 130) as client:
+        error, = struct.unpack_from(">h", client.ask(37, 0, body), 10 + len(name))  # CreatePartitions
+    if error:
+        raise BenchError(f"growing a topic to {partitions} partitions failed with error code {error}")
+    cluster.wait(f"the new partitions of {name}", lambda: len(read_metadata(cluster.ports[1])[2][name]) == partitions)
+    wait_for_leaders(cluster, name)
+
+
 def wait_for_leaders(cluster: Cluster, name: str) -> None:
     def is_ready(port: int) -> bool:
         rows = read_metadata(port)[2].get(name)  # asking for all topics never creates one
