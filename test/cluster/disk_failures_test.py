@@ -240,12 +240,35 @@ def test_kafkas_requests_show_and_move_replicas():
         assert is_future and lag > 0 and moving[source] == before[source]
         assert alter_log_dir(node, source, "t") == 0 and describe_log_dirs(node) == before
 
+        mistyped = node.mq("config", "set", "--broker", "1", f"cordoned.log.dirs={source},/typo", check=False)
+        assert mistyped.returncode != 0 and "'/typo' is not a log directory" in mistyped.stderr, mistyped.stderr
         node.mq("config", "set", "--broker", "1", f"{rate}=1000000000", f"cordoned.log.dirs={source}")
         assert alter_log_dir(node, target, "t") == 0
         assert eventually(lambda: describe_log_dirs(node) == {source: {}, target: before[source]}, WITHIN), describe_log_dirs(node)
         assert alter_log_dir(node, source, "t") == 39
         fail_leader_disk(node, "t")
         assert eventually(lambda: alter_log_dir(node, target, "t") == STORAGE_ERROR, WITHIN)
+
+
+def test_a_move_goes_on_while_the_leader_changes():
+    rate = "replica.alter.log.dirs.io.max.bytes.per.second"
+    with disk_cluster(2, *SMALL, f"--set={rate}=1") as cluster:
+        cluster.create("t")
+        load = Load(cluster, "t")
+        cluster.mq("consume", "t", "-n", "100")
+        number = cluster.leader_id("t")
+        node, source = cluster[number], cluster[number].disks.holding("t-0")
+        target = node.disks[1 - source.index]
+        cluster.mq("produce", "t", input="".join(os.urandom(400_000).hex() + "\n" for _ in range(4)))
+        assert alter_log_dir(node, target.path, "t") == 0
+        cluster.mq("broker", "drain", str(number))
+        assert eventually(lambda: cluster.leader_id("t") != number, WITHIN) and describe_log_dirs(node)[target.path]["t-0"][2]
+        cluster.mq("config", "set", "--broker", str(number), f"{rate}=1000000000")
+        assert eventually(lambda: (source.replicas(), target.replicas()) == ([], ["t-0"]), WITHIN), node.log()
+        count = load.end()
+        cluster.wait_in_sync("t", WITHIN)
+        cluster.wait_equal("t")
+        assert [line for line in read(cluster, "t") if len(line) == 8] == [f"{index:08d}" for index in range(count)]
 
 
 def test_several_disks_need_level_3():

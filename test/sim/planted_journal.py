@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Plants faults in the journal, one at a time, and checks that the storage unit tests find each."""
+"""Plants faults in the journal and the tails, one at a time, and checks that the storage unit tests find each."""
 import pathlib
 import re
 import sys
@@ -8,6 +8,7 @@ import planting
 
 FILES = "src/storage/journal/files.cc"
 LOG = "src/storage/journal/log_journal.cc"
+TAIL = "src/storage/tail/tail_file.cc"
 FAULTS = {
     "a frame is not synced": (FILES, "  syncOrFail(*file_);\n", ""),
     "a failed write of a shard counts": ("src/storage/journal/journal.cc", "  if (!failure) {", "  if (true) {"),
@@ -23,12 +24,15 @@ FAULTS = {
     "recovery does not sync a truncation": ("src/storage/recovery.cc", "    if (!log_.wasClean) syncLastChanges();\n", ""),
     "a partial write is not synced": ("src/storage/log_durability.cc", "  log_.journal.bypassUntilSynced();\n", ""),
     "a missing frame is not noticed": ("src/storage/journal/scan.cc", "if (header.number > next_) noteMissing();", ""),
+    "a sync leaves the tail unwritten": (TAIL, "  writeOut(Extent::all);\n  file_->sync();", "  file_->sync();"),
+    "a tail outgrows its reserved space": (TAIL, "  if (!file_->reservePatiently(wanted)) return false;\n", ""),
+    "an append that waits for nothing is deferred": ("src/storage/log_append.cc", "  mayDefer_ &= pending->request.awaitsDurability;\n", ""),
 }
 TARGETS = ["test/unit/storage/storage_test"]
 
 
 def hunt(directory, _seeds):
-    ran = planting.run([str(pathlib.Path(directory).resolve() / TARGETS[0]), "-tc=journal*", "--abort-after=1"], timeout=600, errors="replace")
+    ran = planting.run([str(pathlib.Path(directory).resolve() / TARGETS[0]), "-tc=journal*,tail*", "--abort-after=1"], timeout=600, errors="replace")
     return re.findall(r"TEST CASE: +(.*)", ran.stdout)[:1] if ran.returncode != 0 else []
 
 

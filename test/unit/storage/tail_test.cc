@@ -50,6 +50,24 @@ TEST_CASE("tail: deferred records are readable, and survive a kill and a power c
   }
 }
 
+TEST_CASE("tail: a replay completes a torn last block") {
+  for (const bool isShort : {false, true}) {
+    TailSite site;
+    roomyJournal(site);
+    CHECK(site.live(Ending::kill, deferRecords) == "");
+    const size_t count = site.model.at(0).values.size();
+    {
+      const auto files = site.mount();
+      const FileRef segment = files->open(kFirstSegment, OpenMode::readWrite);
+      const uint64_t sector = segment->size() - 2 * sim::SimDisk::kSectorBytes;
+      isShort ? segment->truncate(sector) : segment->write(sector, Buffer(sim::SimDisk::kSectorBytes));
+      segment->sync();
+    }
+    CHECK(site.live(Ending::stop) == "");
+    CHECK(site.model.at(0).values.size() == count);
+  }
+}
+
 TEST_CASE("tail: a clean stop leaves whole segments without padding, and format 1") {
   TailSite site;
   uint64_t size = 0;
