@@ -1,4 +1,4 @@
-"""Nodes with several disks. Each disk is a tmpfs in a mount namespace that belongs to the node and outlives its restarts.
+"""Nodes with several disks. Each disk is a mount in a mount namespace that belongs to the node and outlives its restarts.
 
     with disk_node(3) as node:             # or disk_cluster(3), with three such nodes
         disk = node.disks.holding("t-0")   # or node.disks[0]
@@ -45,10 +45,11 @@ class Disk:
         os.mkdir(self.path)
 
     def mount(self, device=None, size="128m"):
-        """Mounts what unmount() has returned, or a new and empty file system."""
+        """Mounts what unmount() has returned, or a new tmpfs. Without a size it mounts a plain directory, which gets a journal."""
         if device is None:
             device = tempfile.mkdtemp(prefix="device-", dir=self.disks.node.base)
-            self.disks.run("mount", "-t", "tmpfs", "-o", f"size={size},mode=700", "none", device)
+            if size is not None:
+                self.disks.run("mount", "-t", "tmpfs", "-o", f"size={size},mode=700", "none", device)
         self.disks.run("mount", "--bind", device, self.path)
         self.device = device
 

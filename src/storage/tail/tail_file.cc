@@ -44,6 +44,14 @@ void TailFile::restartAt(uint64_t size) {
   begin_ = written_ = size_ = size;
 }
 
+// The holder may be in a call that hangs. So the wait counts as a call too, or the watchdog would miss a stuck loop.
+std::unique_lock<std::mutex> TailFile::lockWriting() {
+  if (std::unique_lock lock(writing_, std::try_to_lock); lock) return lock;
+  const auto waiting = file_->noteCall();
+  if (!waiting) throw ioError("write the tail of", path(), EIO);
+  return std::unique_lock(writing_);
+}
+
 // --- appending
 
 bool TailFile::makeRoom(uint64_t bytes) {
@@ -88,7 +96,7 @@ void TailFile::write(uint64_t offset, std::span<const Bytes> pieces) {
 
 void TailFile::truncate(uint64_t size) {
   writeOut(Extent::all);
-  const std::scoped_lock writing(writing_);
+  const std::unique_lock writing = lockWriting();
   file_->truncate(size);
   const std::scoped_lock lock(mutex_);
   if (begin_ != kEnded) restartAt(size);
@@ -133,7 +141,7 @@ uint64_t TailFile::fileBytes() const {
 }
 
 void TailFile::writeOut(Extent extent) {
-  const std::scoped_lock writing(writing_);
+  const std::unique_lock writing = lockWriting();
   std::unique_lock lock(mutex_);
   if (failure_) throw kj::Exception(*failure_);
   const uint64_t first = written_, end = extent == Extent::all ? size_ : roundedDown(size_, memory_->blockBytes());
@@ -185,7 +193,7 @@ bool TailFile::isReservationLow() const {
 
 bool TailFile::reserveAhead() {
   if (!isReservationLow()) return true;
-  const std::scoped_lock writing(writing_);
+  const std::unique_lock writing = lockWriting();
   std::unique_lock lock(mutex_);
   const uint64_t wanted = size_ + reservationAhead();
   lock.unlock();

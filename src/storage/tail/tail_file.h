@@ -67,6 +67,7 @@ class TailFile final : public File {
  private:
   using Reader = size_t (File::*)(uint64_t, MutableBytes) const;
   size_t readBy(Reader reader, uint64_t offset, MutableBytes into) const;
+  std::unique_lock<std::mutex> lockWriting();
   void writeRange(uint64_t first, uint64_t end, FileRef direct);
   uint64_t reservationAhead() const;  // with mutex_ held, as the next two
   void restartAt(uint64_t size);
