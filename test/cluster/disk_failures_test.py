@@ -240,14 +240,19 @@ def test_kafkas_requests_show_and_move_replicas():
         assert is_future and lag > 0 and moving[source] == before[source]
         assert alter_log_dir(node, source, "t") == 0 and describe_log_dirs(node) == before
 
-        mistyped = node.mq("config", "set", "--broker", "1", f"cordoned.log.dirs={source},/typo", check=False)
-        assert mistyped.returncode != 0 and "'/typo' is not a log directory" in mistyped.stderr, mistyped.stderr
         node.mq("config", "set", "--broker", "1", f"{rate}=1000000000", f"cordoned.log.dirs={source}")
         assert alter_log_dir(node, target, "t") == 0
         assert eventually(lambda: describe_log_dirs(node) == {source: {}, target: before[source]}, WITHIN), describe_log_dirs(node)
         assert alter_log_dir(node, source, "t") == 39
         fail_leader_disk(node, "t")
         assert eventually(lambda: alter_log_dir(node, target, "t") == STORAGE_ERROR, WITHIN)
+
+
+def test_a_mistyped_cordon_is_refused_through_every_broker():
+    with disk_cluster(2, *SMALL) as cluster:
+        for node in cluster.nodes.values():
+            refused = node.mq("config", "set", "--broker", "1", f"cordoned.log.dirs={cluster[1].disks[0].path},/typo", check=False)
+            assert refused.returncode != 0 and "'/typo' is not a log directory" in refused.stderr, refused.stderr
 
 
 def test_a_move_goes_on_while_the_leader_changes():

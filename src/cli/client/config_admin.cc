@@ -16,6 +16,18 @@
 #include "wire/incremental_alter_configs_response.h"
 
 namespace mq::cli {
+namespace {
+
+// Only a broker itself knows its log directories. The settings of one that is down can still be changed.
+int32_t brokerThatChecks(Client& client, const Resource& resource, const SettingChanges& changes) {
+  const auto cordons = [](const auto& change) { return change.key == "cordoned.log.dirs" && change.value; };
+  if (resource.type != kBrokerResource || std::ranges::none_of(changes, cordons)) return Client::kAnyBroker;
+  for (const auto& broker : client.brokers().brokers)
+    if (std::to_string(broker.nodeId) == resource.name) return broker.nodeId;
+  return Client::kAnyBroker;
+}
+
+}  // namespace
 
 std::string Resource::describe() const {
   if (type == kTopicResource) return fmt::format("topic {}", quoteShort(name));
@@ -108,7 +120,8 @@ void changeSettings(Client& client, const Resource& resource, const SettingChang
   request.resources.push_back({.resourceType = resource.type, .resourceName = resource.name});
   for (const auto& [key, value] : changes)
     request.resources[0].configs.push_back({.name = key, .configOperation = value ? kSet : kDelete, .value = value});
-  const auto answer = callDuringFailover(client, request).responses.at(0);
+  const auto send = [&] { return client.call(request, brokerThatChecks(client, resource, changes)); };
+  const auto answer = retryDuringFailover(client, send).responses.at(0);
   failOnError(resource.describe(), answer.errorCode, answer.errorMessage);
 }
 
