@@ -293,4 +293,5 @@ def test_the_log_tools_name_the_disks_that_they_leave_out():
             assert f"on each of them: {disk}\n" in node.mq("log", command, home).stderr
             assert "other disks" not in node.mq("log", command, disk).stderr
         assert "other disks" not in node.mq("log", "verify", home, f"{disk}/").stderr
+        node.start().mq("disk", "drain", "1", disk, "--wait", "60")
         assert f"on each of them: {disk}\n" in node.mq("quarantine", "list", home, check=False).stderr

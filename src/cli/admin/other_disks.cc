@@ -12,7 +12,7 @@
 namespace mq::cli {
 
 // The other disks are only named: they may hang, and the paths of a backup's list lead to the live ones.
-void warnOfOtherDisks(FileSystem& files, std::span<const std::string> paths) {
+void warnOfOtherDisks(FileSystem& files, std::span<const std::string> paths, bool evenWithoutReplicas) {
   std::set<Uuid> given;
   std::map<std::string, storage::DiskTable> homes;
   for (const std::string& path : paths) {
@@ -27,10 +27,10 @@ void warnOfOtherDisks(FileSystem& files, std::span<const std::string> paths) {
   for (const auto& [home, table] : homes) {
     std::set<std::string> others;
     for (const auto& [id, disk] : table.disks())
-      if (!given.contains(id) && table.countOn(id) > 0) others.insert(disk.path);
+      if (!given.contains(id) && (evenWithoutReplicas || table.countOn(id) > 0)) others.insert(disk.path);
     if (others.empty()) continue;
-    complain(fmt::format("warning: the node of {} has partitions on other disks; run this command on each of them: {}",
-                         home, fmt::join(others, " ")));
+    complain(fmt::format("warning: the node of {} has other disks; run this command on each of them: {}", home,
+                         fmt::join(others, " ")));
   }
 }
 

@@ -8,6 +8,6 @@
 namespace mq::cli {
 
 // If one of the paths is the data.dir of a node with several disks, names the disks that the paths leave out.
-void warnOfOtherDisks(FileSystem& files, std::span<const std::string> paths);
+void warnOfOtherDisks(FileSystem& files, std::span<const std::string> paths, bool evenWithoutReplicas = false);
 
 }  // namespace mq::cli

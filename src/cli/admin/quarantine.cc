@@ -128,7 +128,7 @@ int listKept(const Arguments& arguments, FileSystem& files) {
   constexpr std::string_view kKindNames[] = {"truncated", "unassigned", "other"};
   const std::string& data = arguments.positionals().front();
   if (!storage::IdentityFile(files, data).exists()) fail(exitNotFound, "{} is not a data directory of mq", data);
-  warnOfOtherDisks(files, std::span(&data, 1));
+  warnOfOtherDisks(files, std::span(&data, 1), true);
   Table table({"PATH", "KIND", "PARTITION", "RECORDS", "FIRST", "LAST", "SIZE"},
               {false, false, false, true, true, true, true});
   for (const QuarantineEntry& entry : storage::listQuarantine(files, data)) {
