@@ -51,15 +51,18 @@ def damages():
 
 
 def check_damaged(target, topic, case):
-    """The copy never has a hole. It is complete, or the topic has stopped with a reason."""
+    """The copy never has a hole. It is complete, or has stopped with a reason, or waits at a hole that ends the source's log."""
+    end = case["kafka"]["logEnd"]
+    waits = f"the source sends no records for the offsets [{case['kafka'].get('readStoppedAt')}, {end})"
+
     def outcome():
         row = linked_topic(target, topic)
-        return row if row["state"] == "stopped" or row["lag_records"] == 0 else None
+        return row if row["state"] == "stopped" or row["lag_records"] == 0 or waits in (row["problem"] or "") else None
     row = eventually(outcome, WITHIN, 0.2)
     assert row, (case, linked_topic(target, topic))
     offsets = [int(offset) for offset in target.mq("consume", topic, "-e", "-f", "%o\n").stdout.split()]
-    whole = list(range(case["kafka"]["logStart"], case["kafka"]["logEnd"]))
-    if row["state"] == "stopped":
+    whole = list(range(case["kafka"]["logStart"], end))
+    if row["state"] == "stopped" or row["lag_records"] > 0:
         is_readable = case["kafka"]["readable"] == [[whole[0], whole[-1]]] and case["case"] != "old-flip-leader-epoch"
         assert row["problem"] and offsets == whole[:len(offsets)] and not is_readable, (case, row)
     else:
