@@ -190,6 +190,8 @@ def test_a_deletion_that_a_kill_cut_short_ends_at_the_next_start():
                 assert client.create_topic(topic, 1) == 0
                 client.send(produce(topic, 0, batch([b"v"], 1), -1, 1))
                 assert produced(client.receive())[1] == 0
+        catalog = node.data / "partitions"  # the journal acknowledges a first record before its partition is listed
+        assert eventually(lambda: catalog.exists() and b"gone" in catalog.read_bytes())
         node.kill()
         # As if the process had ended between the commit of the deletion and the renaming of the directory.
         directory = node.data / "gone-0"

@@ -26,7 +26,8 @@ FAULTS = {
     "a missing frame is not noticed": ("src/storage/journal/scan.cc", "if (header.number > next_) noteMissing();", ""),
     "a sync leaves the tail unwritten": (TAIL, "  writeOut(Extent::all);\n  file_->sync();", "  file_->sync();"),
     "a tail outgrows its reserved space": (TAIL, "  if (!file_->reservePatiently(wanted)) return false;\n", ""),
-    "an append that waits for nothing is deferred": ("src/storage/log_append.cc", "  mayDefer_ &= pending->request.awaitsDurability;\n", ""),
+    "an append that waits for nothing is deferred": (
+        "src/storage/tail/log_tail.cc", "isDeferrable(bool mayDefer) {\n", "isDeferrable(bool mayDefer) {\n  mayDefer = true;\n"),
 }
 TARGETS = ["test/unit/storage/storage_test"]
 
