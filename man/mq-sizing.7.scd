@@ -6,15 +6,17 @@ mq-sizing - estimate the cores, memory, disk and network of a cluster
 
 # DESCRIPTION
 
-The costs below were measured with all nodes and clients on one virtual machine with two cores, at the default settings and without TLS. Everything that this page derives from them is extrapolated. mq has not been measured on a machine with many cores or over a real network, so try your load with your own records before you buy hardware.
+The costs below were measured with all nodes and clients on one virtual machine with two cores, at the default settings and without TLS. The speed of that machine varies by a factor of two. Everything that this page derives from them is extrapolated. mq has not been measured on a machine with many cores or over a real network, so try your load with your own records before you buy hardware.
 
 # MEASURED COSTS
 
 _perf/sizing.py_ in the source writes 200 MB of 1 KB records to three brokers with three replicas. lz4 halves these records. For each GB that the producer sends, the brokers together take:
 
-- 6.3 CPU seconds if a request carries 256 KiB, and 41 if it carries 16 KiB. Each request then causes its own syncs and replication calls. So let producers batch, with *linger.ms* and *batch.size*.
-- 1.5 GB of disk space, and 3.1 or 5.5 GB of disk writes. The journal writes the batches a second time, and it pads small ones with zeros.
-- 0.3 CPU seconds for each group that reads the records from the page cache, with a client that decodes lz4.
+- 11.3 CPU seconds if a request carries 256 KiB, and 45 if it carries 16 KiB. Each request then causes its own syncs and replication calls. So let producers batch, with *linger.ms* and *batch.size*.
+- 1.5 GB of disk space, and 3.0 or 5.6 GB of disk writes. The journal writes the batches a second time, and it pads small ones with zeros.
+- 0.6 CPU seconds for each group that reads the records from the page cache, with a client that decodes lz4.
+
+_perf/disks.py segments_ starts a node with 60,000 sparse segments of 1 GiB on 12 disks. It is ready after 5.8 s, or after 6.1 s following *kill -9*, and takes 84 MB. The files are in the page cache, so real disks need longer.
 
 *./dev bench fleet --offsets 100000000* runs 60 brokers and 3 controllers with one shard each:
 
@@ -31,13 +33,13 @@ While all brokers compact or load those offsets, a controller gets a few percent
 Let W be the GB that producers send each second, C the compressed size as a fraction of that, R the number of replicas, and G the number of reading groups.
 
 *Cores*
-	W x (2.1 x R + 0.3 x G), with large requests. Double it for peaks and for the failure of a rack.
+	W x (3.8 x R + 0.6 x G), with large requests. Double it for peaks and for the failure of a rack.
 
 *Disk space*
-	W x C x R x the retention in seconds, plus a quarter. With tiered storage, only the local retention counts. Each broker also needs *log.journal.bytes*.
+	W x C x R x the retention in seconds, plus a quarter. With tiered storage, only the local retention counts. Each disk also needs *log.journal.bytes*.
 
 *Disk writes*
-	2 x W x C x R with large requests, and up to twice that with small ones. Every acknowledgement waits for a sync, so use disks that sync in under a millisecond. A broker has one journal, which writes at most 4 MiB for each sync. Partitions with large batches bypass it.
+	2 x W x C x R with large requests, and up to twice that with small ones. Every acknowledgement waits for a sync, so use disks that sync in under a millisecond. Each disk has one journal, which writes at most 4 MiB for each sync. Partitions with large batches bypass it.
 
 *Network*
 	The brokers receive W + W x C x (R - 1), and send W x C x (R - 1 + G). A client that is not known to decode lz4 reads the uncompressed size; see *fetch.lz4.clients* in *mq.toml*(5).
@@ -51,12 +53,12 @@ A broker samples the lag of at most 500,000 offsets of groups with members, and 
 
 2 million records of 1 KB a second, three replicas and three reading groups give W = 2, R = 3 and G = 3. With C = 0.5, the cluster needs:
 
-- 15 busy cores, so 30 with the reserve. Requests of 16 KiB would need six times as many.
+- 26 busy cores, so 52 with the reserve. Requests of 16 KiB would need almost four times as many.
 - 10.8 TB for each hour of retention, and 6 GB/s of disk writes.
 - 4 GB/s of network traffic into the brokers, and 5 GB/s out of them.
 - 180 GB of page cache for a lag of one minute.
 
-The disks set the number of brokers. With 24 brokers, each writes 250 MB/s and sends 1.7 Gbit/s. Each then needs 2 cores, 16 GB of memory, a 10 Gbit/s port, and 3.4 TB for six hours of local retention. Give a cluster of this size three dedicated controllers.
+The disks set the number of brokers. With 24 brokers, each writes 250 MB/s and sends 1.7 Gbit/s. Each then needs 3 cores, 16 GB of memory, a 10 Gbit/s port, and 3.4 TB for six hours of local retention. Give a cluster of this size three dedicated controllers.
 
 # SEE ALSO
 
