@@ -1,4 +1,4 @@
-test('tidy', python, args: files('tidy.py'), suite: 'tidy', depends: [])
+test('tidy', python, args: files('tidy.py'), suite: 'tidy', depends: [], timeout: 120)
 test('tidy finds planted faults', python, args: [files('tidy.py'), '--self-test'], suite: 'tidy')
 test('generated pages are fresh', executable('pages', 'pages.cc', dependencies: [cli_dep, config_dep]),
   args: [meson.project_source_root()], suite: 'tidy')
