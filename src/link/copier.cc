@@ -132,8 +132,9 @@ class Copier::Impl {
   std::map<TopicIdPartition, std::shared_ptr<PartitionCopy>> copies_;
   std::map<std::string, std::unique_ptr<LinkCopier>> links_;
   Instant hurryUntil_;
-  Duration pause_ = 0s;   // that run() waits for now
-  bool isQuiet_ = false;  // since the tick before the last, nothing was copied, changed or failed
+  Duration pause_ = 0s;  // the wait that run() is in; 0 during a tick
+  // The last tick found no new records and knew every source leader, and the metadata has not changed since.
+  bool isQuiet_ = false;
   uint64_t copiedAtTick_ = 0;
   Tasks truncations_, ticks_;
   kj::Own<void> subscription_;
