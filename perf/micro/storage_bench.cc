@@ -15,7 +15,7 @@
 
 #include "record/builder.h"
 #include "runtime/uv/node.h"
-#include "storage/log_directory.h"
+#include "storage/disks.h"
 
 using namespace mq;
 using namespace mq::storage;
@@ -114,8 +114,8 @@ int main(int argc, char** argv) {
     Options options;
     options.path = path;
     options.tuning.scrubBytesPerSecond = 0;
-    LogDirectory directory(first, options, {.clusterId = {}, .node = NodeId(1)});
-    LogShard logs(first, directory);
+    Disks disks(first, {.home = options}, {.node = NodeId(1)});
+    LogShard logs(first, disks);
     using config::Durability;
     co_await measure(logs, "inline-16k", 1, 8, 16 << 10, 4000, Durability::pageCache);
     co_await measure(logs, "inline-256k", 1, 8, 256 << 10, 250, Durability::pageCache);
@@ -123,7 +123,7 @@ int main(int argc, char** argv) {
     co_await measure(logs, "synced-10", 10, 1, 16 << 10, 50, Durability::fsync);
     co_await measure(logs, "synced-100", 100, 1, 16 << 10, 20, Durability::fsync);
     co_await logs.close();
-    co_await directory.close();
+    co_await disks.close();
   });
   std::filesystem::remove_all(path);
 }

@@ -64,7 +64,6 @@ Co<bool> Compactor::cleanDirtiest() {
   LogParts* log = enabled() ? dirtiest() : nullptr;
   if (log == nullptr) co_return false;
   const TopicPartition name = log->name;
-  const uint64_t epoch = log->cleaning.epoch();
   if (!co_await logs_.takeClean()) {
     co_await pause(kBusyPause);
     co_return true;
@@ -72,18 +71,13 @@ Co<bool> Compactor::cleanDirtiest() {
   bool cleaned = false;
   std::optional<kj::Exception> failed;
   try {
-    cleaned = co_await clean(name, epoch);
+    if (const auto at = logs_.logs.find(name); at != logs_.logs.end()) cleaned = co_await clean(at->second->parts());
   } catch (...) {
     failed.emplace(caughtException());
   }
   logs_.giveClean(cleaned);
   if (failed) kj::throwFatalException(kj::mv(*failed));
   co_return cleaned;
-}
-
-LogParts* Compactor::find(const TopicPartition& name, uint64_t epoch) {
-  auto at = logs_.logs.find(name);
-  return at != logs_.logs.end() && at->second->parts().cleaning.epoch() == epoch ? &at->second->parts() : nullptr;
 }
 
 // Kafka's choice: among those over their min.cleanable.dirty.ratio or late by max.compaction.lag.ms.
@@ -105,24 +99,25 @@ LogParts* Compactor::dirtiest() {
   return found;
 }
 
-Co<bool> Compactor::clean(TopicPartition name, uint64_t epoch) {
-  LogParts* log = find(name, epoch);
-  auto range = log == nullptr ? std::nullopt : log->cleaning.cleanRange();
-  auto plan = range ? log->cleaning.planClean(*range) : std::nullopt;
+Co<bool> Compactor::clean(LogParts& log) {
+  const TopicPartition name = log.name;
+  auto range = log.cleaning.cleanRange();
+  auto plan = range ? log.cleaning.planClean(*range) : std::nullopt;
   if (!plan) co_return false;
+  LogLock lock = log.locks.begin(LogOp::clean);
   plan->mapBytes = logs_.tuning.cleanMapBytes;
   plan->loadFactor = std::max(logs_.tuning.cleanLoadFactor, kLoadFactorMin);
   plan->ioBytes = logs_.tuning.cleanIoBytes;
   plan->seed = logs_.shard.random().next();
   // A leader that has dropped tombstones must still know that after a crash, to tell a returning follower.
-  if (log->offsets.limitsExpiry()) co_await logs_.storeOffsets(*log);
+  if (log.offsets.limitsExpiry()) co_await logs_.storeOffsets(log);
   const std::string directory = plan->directory;
   const Offset first = plan->segments.front().base;
   auto job = std::make_shared<CleanJob>(logs_.shard.files(), std::move(*plan));
   std::optional<kj::Exception> failed;
   bool cleaned = false;
   try {
-    cleaned = co_await work(name, epoch, job, first);
+    cleaned = co_await work(log, lock, job, first);
   } catch (...) {
     failed.emplace(caughtException());
   }
@@ -131,23 +126,25 @@ Co<bool> Compactor::clean(TopicPartition name, uint64_t epoch) {
   logs_.figures.cleanWrittenBytes += figures.writtenBytes;
   logs_.figures.cleanKeyless += figures.records.keyless;
   const Offset end = job->end();
+  lock.pause();
   // Its memory goes where it was used.
   co_await logs_.shard.run(Pool::background, [job = std::move(job)]() mutable { job = nullptr; });
   if (cleaned) {
     ++logs_.figures.cleans;
-    log = find(name, epoch);
-    if (log != nullptr)
-      log->lastRuns.addCompaction(logs_.shard.wallNow(), figures.records.recordsRead, figures.records.recordsKept);
+    if (!lock.isCancelled())
+      log.lastRuns.addCompaction(logs_.shard.wallNow(), figures.records.recordsRead, figures.records.recordsKept);
     logs_.figures.cleanRecordsDropped += figures.records.recordsRead - figures.records.recordsKept;
     logs_.shard.log().info("compacted", "{}: compacted offsets [{}, {}), kept {} of {}; {} bytes read, {} written",
                            name, range->dirty, end, figures.records.recordsKept,
                            counted(figures.records.recordsRead, "record"), figures.readBytes, figures.writtenBytes);
     co_return true;
   }
-  co_await discard(name, epoch, directory);
+  if (lock.resume() && !log.unusable()) {
+    co_await logs_.shard.run(Pool::background,
+                             [&files = logs_.shard.files(), directory] { discardCleaned(files, directory); });
+  }
   if (!failed) co_return false;
-  log = find(name, epoch);
-  if (log != nullptr && !log->unusable() && !isNoSpace(*failed)) {
+  if (!lock.isCancelled() && !log.unusable() && !isNoSpace(*failed)) {
     logs_.diskFailed("compacting " + directory, *failed);
   } else {
     logs_.shard.log().warning("compaction-failed", "compaction of {} is postponed: {}", name, describe(*failed));
@@ -156,36 +153,28 @@ Co<bool> Compactor::clean(TopicPartition name, uint64_t epoch) {
 }
 
 // False: the log has moved on, cannot be cleaned, or we are stopping.
-Co<bool> Compactor::work(TopicPartition name, uint64_t epoch, std::shared_ptr<CleanJob> job, Offset first) {
+Co<bool> Compactor::work(LogParts& log, LogLock& lock, std::shared_ptr<CleanJob> job, Offset first) {
   while (true) {
-    LogParts* log = find(name, epoch);
-    if (log == nullptr || log->unusable() || !enabled()) co_return false;
+    if (!lock.resume() || log.unusable() || !enabled()) co_return false;
     const Instant began = logs_.shard.now();
     const CleanJob::Figures before = job->figures();
-    log->beginJob();  // the log, and with it the directory, stays until the step is over
-    std::optional<Result<CleanJob::State>> stepped;
-    {
-      KJ_DEFER(log->endJob());
-      stepped = co_await logs_.shard.run(Pool::background, [job] { return job->step(kPieceBytes); });
-    }
-    if (!*stepped) {
-      log = find(name, epoch);
-      if (log == nullptr || log->unusable() || log->segments.begin()->first != first)
-        co_return false;  // deleted under our hands
-      log->cleaning.setUncleanable(true);
-      log->lastRuns.compactionFailure = stepped->failure().message;
-      logs_.shard.log().error("uncleanable", "compaction of {} has stopped: {}", name, stepped->failure().message);
+    const Result<CleanJob::State> stepped =
+        co_await logs_.shard.run(Pool::background, [job] { return job->step(kPieceBytes); });
+    if (lock.isCancelled()) co_return false;
+    if (!stepped) {
+      if (log.unusable() || log.segments.begin()->first != first) co_return false;  // deleted under our hands
+      log.cleaning.setUncleanable(true);
+      log.lastRuns.compactionFailure = stepped.failure().message;
+      logs_.shard.log().error("uncleanable", "compaction of {} has stopped: {}", log.name, stepped.failure().message);
       co_return false;
     }
-    if (**stepped == CleanJob::State::group) {
-      log = find(name, epoch);
-      if (log == nullptr || !co_await log->cleaning.replaceSegments(job->group(), epoch)) co_return false;
-    } else if (**stepped == CleanJob::State::done) {
-      log = find(name, epoch);
-      if (log == nullptr) co_return false;
-      co_await log->cleaning.finishClean(job->end());
+    if (*stepped == CleanJob::State::group) {
+      if (!co_await log.cleaning.replaceSegments(job->group(), lock)) co_return false;
+    } else if (*stepped == CleanJob::State::done) {
+      co_await log.cleaning.finishClean(job->end(), lock);
       co_return true;
     }
+    lock.pause();
     const CleanJob::Figures after = job->figures();
     const auto bytes =
         static_cast<double>(after.readBytes + after.writtenBytes - before.readBytes - before.writtenBytes);
@@ -193,15 +182,6 @@ Co<bool> Compactor::work(TopicPartition name, uint64_t epoch, std::shared_ptr<Cl
     const double spent = static_cast<double>((logs_.shard.now() - began).count());
     if (due > spent) co_await pause(Duration(static_cast<int64_t>(std::min(due - spent, 60e9))));
   }
-}
-
-Co<void> Compactor::discard(TopicPartition name, uint64_t epoch, std::string directory) {
-  LogParts* log = find(name, epoch);
-  if (log == nullptr || log->unusable()) co_return;
-  log->beginJob();
-  KJ_DEFER(log->endJob());
-  co_await logs_.shard.run(Pool::background,
-                           [&files = logs_.shard.files(), directory] { discardCleaned(files, directory); });
 }
 
 }  // namespace mq::storage

@@ -14,6 +14,7 @@
 #include "runtime/coro.h"
 #include "runtime/tasks.h"
 #include "storage/clean_job.h"
+#include "storage/log_locks.h"
 
 namespace mq::storage {
 
@@ -33,10 +34,9 @@ class Compactor {
   Co<void> pause(Duration wait);
   bool enabled() const;
   LogParts* dirtiest();
-  Co<bool> clean(TopicPartition name, uint64_t epoch);
-  Co<bool> work(TopicPartition name, uint64_t epoch, std::shared_ptr<CleanJob> job, Offset first);
-  LogParts* find(const TopicPartition& name, uint64_t epoch);
-  Co<void> discard(TopicPartition name, uint64_t epoch, std::string directory);
+  Co<bool> clean(LogParts& log);
+  // The lock is paused between steps, and `log` may be used only while it is not cancelled.
+  Co<bool> work(LogParts& log, LogLock& lock, std::shared_ptr<CleanJob> job, Offset first);
 
   ShardLogs& logs_;
   bool stopping_ = false;

@@ -22,14 +22,13 @@ void DerivedFiles::noteSealed(Offset base) {
 }
 
 void DerivedFiles::startWork() {
-  if (working_ || log_.isRemoved() || log_.offline()) return;
-  working_ = true;
-  log_.tasks.add(work());
+  if (!log_.locks.admits(LogOp::derive) || log_.isRemoved() || log_.offline()) return;
+  log_.tasks.add(work(log_.locks.begin(LogOp::derive)));
 }
 
 // Writes producer snapshots and the epoch checkpoint, and syncs the indexes of sealed segments, until nothing is left.
 // They are derived, so lack of space only means that the durable mark stays behind and a later round tries again.
-Co<void> DerivedFiles::work() {
+Co<void> DerivedFiles::work(LogLock lock) {
   co_await kj::evalLater([] {});  // after the write that the work belongs to
   bool full = false;
   while (!full && !log_.offline() && !log_.isRemoved() && (epochsDirty_ || !snapshots_.empty() || !sealed_.empty())) {
@@ -84,9 +83,8 @@ Co<void> DerivedFiles::work() {
     }
   }
   diskFull_ = full;
-  working_ = false;
+  lock = {};
   log_.start.dropSegmentsBelowStart();
-  log_.checkIdle();
 }
 
 Co<void> DerivedFiles::writeFinalState() {
@@ -106,7 +104,6 @@ Co<void> DerivedFiles::writeFinalState() {
     if (!isSealed) co_await log_.home->shard.after(kShortagePause);
   }
   startWork();
-  co_await log_.whenIdle();
   changed_ = false;
 }
 

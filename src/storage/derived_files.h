@@ -7,6 +7,7 @@
 
 #include "runtime/coro.h"
 #include "storage/log.h"
+#include "storage/log_locks.h"
 #include "storage/recovery.h"
 
 namespace mq::storage {
@@ -15,7 +16,6 @@ class DerivedFiles {
  public:
   DerivedFiles(LogParts& log, const RecoveredLog& recovered);
 
-  bool isWorking() const { return working_; }
   bool isDiskFull() const { return diskFull_; }  // the last attempt found no space
   // Sealed segments whose derived files are not synced yet.
   std::optional<Offset> firstPending() const;
@@ -26,18 +26,17 @@ class DerivedFiles {
   void noteEpochsChanged() { epochsDirty_ = true; }
   void noteSealed(Offset base);  // also takes the producer snapshot at the log end
   void startWork();
-  // For a clean stop: stores the state at the log end, so that the next start reads no record.
+  // For a clean stop: begins to store the state at the log end, so that the next start reads no record.
   Co<void> writeFinalState();
 
  private:
-  Co<void> work();
+  Co<void> work(LogLock lock);
 
   LogParts& log_;
   bool changed_;      // since the last clean stop
   bool epochsDirty_;  // saved with the next work: recovery reads the epochs of the active segment from its batches
   std::vector<std::pair<Offset, Buffer>> snapshots_;  // to be written
   std::vector<Offset> sealed_;
-  bool working_ = false;
   bool diskFull_ = false;
   bool stopping_ = false;  // only the final state is left to write
 };

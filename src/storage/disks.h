@@ -68,7 +68,9 @@ struct MoveStatus {
 
 class Disks {
  public:
-  // Each of the two may refuse the start as LogDirectory does. Only isOpen() and close() may precede open()'s end.
+  // The two lock, check, claim and read the directories, replay the journals and finish half-done deletions. With one
+  // directory the constructor does all that, and blocks. Each may refuse the start: the description of its exception is
+  // one line for the person who started mq. Only isOpen() and close() may precede open()'s end.
   Disks(Shard& shard0, DisksOptions options, DirectoryOwner owner);
   kj::Promise<void> open();
   ~Disks() noexcept(false);

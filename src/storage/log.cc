@@ -25,10 +25,10 @@ const TopicPartition& Log::name() const { return parts_->name; }
 const TopicId& Log::topic() const { return parts_->topic; }
 void Log::observe(LogObserver* observer) { parts_->observer = observer; }
 const std::optional<std::string>& Log::offlineReason() const { return parts_->offline(); }
-DiskShortage Log::shortage() const { return parts_->location.isPlaced() ? parts_->home->shortage : DiskShortage::none; }
-bool Log::lacksSpace() const { return parts_->location.isPlaced() && parts_->home->refusesWrites(); }
+DiskShortage Log::shortage() const { return parts_->isPlaced ? parts_->home->shortage : DiskShortage::none; }
+bool Log::lacksSpace() const { return parts_->isPlaced && parts_->home->refusesWrites(); }
 DiskIndex Log::disk() const { return parts_->home->disk; }
-bool Log::isMoving() const { return parts_->location.isMoving(); }
+bool Log::isMoving() const { return parts_->locks.has(LogOp::move); }
 Absence Log::absence() const {
   if (!parts_->home->isAway()) return Absence::none;
   return parts_->home->isForgotten ? Absence::forgotten : Absence::away;

@@ -161,7 +161,6 @@ void LogAppender::check(Pending& pending) {
     std::optional<kj::Exception> failure;
   };
   auto job = std::make_shared<Job>(Job{pending.request, rules, log_.home->takeWorkspace(), {}, std::nullopt});
-  log_.beginJob();
   log_.home->shard.offload(
       Pool::compute,
       [job] {
@@ -171,9 +170,8 @@ void LogAppender::check(Pending& pending) {
           job->failure.emplace(caughtException());
         }
       },
-      // The log waits for its jobs before it goes away (whenIdle), and a pending append stays queued until it is
-      // checked.
-      [this, &pending, job, began] {
+      // The lock keeps the log, and a pending append stays queued until it is checked.
+      [this, &pending, job, began, lock = std::make_unique<LogLock>(log_.locks.begin(LogOp::validate))] {
         log_.home->cpu.addJob(log_.home->shard.now() - began);
         log_.home->giveBack(std::move(job->workspace));
         if (job->failure) {
@@ -186,7 +184,6 @@ void LogAppender::check(Pending& pending) {
         }
         pending.checked = true;
         pump();
-        log_.endJob();
       });
 }
 
@@ -221,9 +218,13 @@ void LogAppender::checkCopied(Pending& pending) {
 }
 
 bool LogAppender::mayQueue(const Pending& pending) {
-  if ((log_.truncation.isRunning() && !log_.offline()) || !pending.checked) return false;
+  if (!pending.checked || (!log_.offline() && log_.mustWait(LogOp::append))) return false;
   if (pending.withdrawn || pending.refused || log_.unusable()) return true;  // it is refused
-  if (!log_.location.admitsWrites()) return false;
+  if (!log_.isPlaced) {
+    log_.placeIfNeeded();
+    log_.retryLater(LogOp::append);
+    return false;
+  }
   if (log_.home->shortage > pending.request.tolerates) return true;  // refused too
   const Bytes bytes = pending.request.origin == Origin::replica ? pending.request.bytes : pending.stored;
   return log_.tail.admits(pending.request.awaitsDurability, queuedBytes_ + bytes.size());
@@ -249,8 +250,9 @@ void LogAppender::withdrawPending(const Failure& why) {
 }
 
 void LogAppender::withdrawCopies() {
+  pump();  // those that the previous truncation has held back
   flush();
-  if (log_.truncation.isRunning()) return;  // those that wait now are meant for the log after it
+  if (log_.locks.refuses(LogOp::truncate)) return;  // those that wait now are meant for the log after it
   for (auto& pending : pending_) {
     if (pending->request.origin == Origin::replica)
       pending->withdrawn = failure(Error::kafkaStorageError, "{} is being truncated", log_.name);
@@ -442,7 +444,7 @@ Result<void> LogAppender::mayEnd(const ProducerMarker& marker, bool strict) cons
 // A start takes a gap for loss unless the file `compacted` says otherwise. That is synced in the round that makes what
 // is behind the gap durable, and written over in place: half of it says that there may be gaps everywhere.
 std::optional<Failure> LogAppender::noteGaps(Offset below) {
-  if (log_.cleaning.isReplacing())
+  if (!log_.locks.admits(LogOp::markGaps))
     return Failure(Error::kafkaStorageError, "a compaction is replacing segments: try again");
   try {
     FileSystem& system = log_.home->shard.files();
@@ -543,8 +545,9 @@ Result<void> LogAppender::roll() {
   flush();
   if (auto failure = log_.unusable()) return std::move(*failure);
   if (log_.segments.empty() || log_.segments.active().segment->size() == 0) return {};
-  if (log_.location.isPaused())
-    return failure(Error::kafkaStorageError, "{} is moving to another disk: try again", log_.name);
+  if (!log_.locks.admits(LogOp::append))
+    return failure(Error::kafkaStorageError, "{} is being truncated or is moving to another disk: try again",
+                   log_.name);
   try {
     log_.reads.ensureIndexes(*log_.segments.active().segment);
     sealActive();
@@ -556,7 +559,7 @@ Result<void> LogAppender::roll() {
 }
 
 Result<void> LogAppender::rollIfOlderThan(int64_t ms) {
-  if (log_.isHeld() || log_.segments.empty()) return {};
+  if (!log_.locks.admits(LogOp::append) || log_.segments.empty()) return {};
   const HeldSegment& active = log_.segments.active();
   if (active.segment->size() == 0 || active.firstAppend == kNoTimestamp) return {};
   if (log_.home->wall.now() - active.firstAppend <= ms) return {};

@@ -28,9 +28,7 @@ bool isCleanedLocally(const config::TopicSettings& settings) {
 }  // namespace
 
 LogCleaning::LogCleaning(LogParts& log, const RecoveredLog& recovered)
-    : log_(log),
-      cleanedTo_(recovered.cleanedTo <= recovered.end ? recovered.cleanedTo : recovered.start),
-      cleanEpoch_(++log.home->cleanEpochs) {}
+    : log_(log), cleanedTo_(recovered.cleanedTo <= recovered.end ? recovered.cleanedTo : recovered.start) {}
 
 // The active segment is never cleaned, and a quiet one would never be sealed.
 void LogCleaning::rollForCompaction() {
@@ -41,9 +39,9 @@ void LogCleaning::rollForCompaction() {
 }
 
 std::optional<CleanRange> LogCleaning::cleanRange() {
-  if (!isCleanedLocally(log_.settings()) || log_.location.isMoving()) return std::nullopt;
-  if (log_.unusable() || log_.truncation.isRunning() || uncleanable_ || !log_.durability.isListed() ||
-      !log_.settings().cleanup.compacts || log_.segments.size() < 2)
+  if (!isCleanedLocally(log_.settings()) || !log_.locks.admits(LogOp::clean)) return std::nullopt;
+  if (log_.unusable() || uncleanable_ || !log_.durability.isListed() || !log_.settings().cleanup.compacts ||
+      log_.segments.size() < 2)
     return std::nullopt;
   CleanRange range{.dirty = std::max(cleanedTo_, log_.start.offset()), .uncleanable = Offset(0)};
   if (log_.settings().remoteStorage) range.dirty = std::max(range.dirty, tailCleanedTo_);
@@ -110,8 +108,8 @@ std::optional<CleanPlan> LogCleaning::planClean(CleanRange range) {
   return plan;
 }
 
-bool LogCleaning::isReplaceable(const CleanedGroup& group) const {
-  if (log_.unusable() || log_.truncation.isRunning() || replacing_) return false;
+bool LogCleaning::isReplaceable(const CleanedGroup& group, const LogLock& clean) const {
+  if (log_.unusable() || clean.isCancelled() || log_.derived.isDiskFull()) return false;
   if (!isCleanedLocally(log_.settings()) || isCleaningTail_ != log_.settings().remoteStorage) return false;
   auto at = log_.segments.find(group.replaced.front().base);
   for (const SegmentFacts& facts : group.replaced) {
@@ -122,30 +120,28 @@ bool LogCleaning::isReplaceable(const CleanedGroup& group) const {
   return true;
 }
 
-// Somebody uses the files by their names, or is about to.
-bool LogCleaning::isBusy(const CleanedGroup& group) {
-  if (log_.derived.isWorking() || log_.repair.areNamesHeld()) return true;
+// Their indexes are checked first, or a reader would find none while they are replaced. False: the clean ends.
+Co<bool> LogCleaning::finishDerivedFiles(const CleanedGroup& group, const LogLock& clean) {
   for (const SegmentFacts& facts : group.replaced) {
-    Segment& segment = *log_.segments.at(facts.base).segment;
-    if (log_.reads.isChecking(facts.base) || log_.derived.isPending(facts.base)) return true;
-    // Else a reader might have them mended while they are replaced.
-    if (!segment.indexesChecked()) {
-      if (!log_.reads.indexesReady(segment)) return true;
-      if (!segment.indexesChecked()) return true;  // no space to mend them
+    for (;;) {
+      if (!isReplaceable(group, clean)) co_return false;
+      Segment& segment = *log_.segments.at(facts.base).segment;
+      const bool isFree = log_.locks.admits(LogOp::checkIndexes, oneSegment(facts.base));
+      if (isFree && !log_.derived.isPending(facts.base) && log_.reads.indexesReady(segment)) {
+        if (!segment.indexesChecked()) co_return false;  // no space to mend them
+        break;
+      }
+      co_await log_.locks.changed();
     }
   }
-  return false;
+  co_return true;
 }
 
-Co<bool> LogCleaning::replaceSegments(const CleanedGroup& group, uint64_t epoch) {
-  log_.beginJob();  // keeps the log here
-  KJ_DEFER(log_.endJob());
-  while (true) {
-    if (cleanEpoch_ != epoch || !isReplaceable(group) || log_.derived.isDiskFull()) co_return false;
-    if (!isBusy(group)) break;
-    co_await log_.home->shard.after(5ms);
-  }
-  replacing_ = OffsetRange{group.replaced.front().base, group.replaced.back().base + 1};
+Co<bool> LogCleaning::replaceSegments(const CleanedGroup& group, const LogLock& clean) {
+  const OffsetRange bases{group.replaced.front().base, group.replaced.back().base + 1};
+  if (!co_await finishDerivedFiles(group, clean) || log_.locks.refuses(LogOp::replace, bases)) co_return false;
+  LogLock lock = log_.locks.request(LogOp::replace, bases);
+  if (!co_await lock.whenRunning() || !isReplaceable(group, clean)) co_return false;
   std::optional<kj::Exception> failed;
   bool isCommitted = false;
   try {
@@ -158,7 +154,6 @@ Co<bool> LogCleaning::replaceSegments(const CleanedGroup& group, uint64_t epoch)
   } catch (...) {
     failed.emplace(caughtException());
   }
-  replacing_.reset();
   log_.segments.setGapsEnd(std::nullopt);
   if (failed && isNoSpace(*failed) && !isCommitted) {
     log_.home->shard.log().warning(isShortage(*failed) ? "compaction-failed" : "disk-full",
@@ -167,17 +162,17 @@ Co<bool> LogCleaning::replaceSegments(const CleanedGroup& group, uint64_t epoch)
     log_.home->diskFailed("compacting " + log_.directory, *failed);
   } else if (!log_.isRemoved() && !log_.offline()) {  // else a start finishes it
     try {
-      placeSegments(group);
+      placeSegments(group, lock);
     } catch (...) {
       log_.home->diskFailed("compacting " + log_.directory, caughtException());
     }
   }
-  if (log_.observer != nullptr) log_.observer->readable();
+  lock = {};
   log_.start.dropSegmentsBelowStart();
   co_return !failed && !log_.isRemoved() && !log_.offline();
 }
 
-void LogCleaning::placeSegments(const CleanedGroup& group) {
+void LogCleaning::placeSegments(const CleanedGroup& group, const LogLock& lock) {
   std::vector<std::string> paths;
   HeldSegment joined;
   joined.firstAppend = log_.segments.at(group.replaced.front().base).firstAppend;
@@ -189,7 +184,7 @@ void LogCleaning::placeSegments(const CleanedGroup& group) {
       paths.push_back(filePath(log_.directory, facts.base, suffix) + std::string(kDeletedSuffix));
     }
     log_.reads.forget(facts.base);
-    log_.segments.erase(facts.base);
+    log_.segments.erase(facts.base, lock);
   }
   placeGroup(log_.home->shard.files(), log_.directory, group);
   const uint64_t replacement = log_.segments.nextReplacement();
@@ -207,22 +202,17 @@ void LogCleaning::placeSegments(const CleanedGroup& group) {
 }
 
 // The names are made durable first: with a replaced segment back, what is said to be clean would not be.
-Co<void> LogCleaning::finishClean(Offset end) {
-  log_.beginJob();
-  KJ_DEFER(log_.endJob());
-  const uint64_t epoch = cleanEpoch_;
+Co<void> LogCleaning::finishClean(Offset end, const LogLock& clean) {
   co_await log_.home->runRetrying(Pool::sync, [&system = log_.home->shard.files(), directory = log_.directory] {
     system.syncDirectory(directory);
   });
-  if (cleanEpoch_ != epoch || log_.unusable()) co_return;
+  if (clean.isCancelled() || log_.unusable()) co_return;
   tailCleanedTo_ = end;
   if (isCleaningTail_) co_return;
   cleanedTo_ = end;
   co_await log_.home->storeCleaned(log_.name, end);
   if (log_.observer != nullptr) log_.observer->compacted();
 }
-
-void LogCleaning::cancelCleans() { cleanEpoch_ = ++log_.home->cleanEpochs; }
 
 void LogCleaning::truncateTo(Offset end) {
   cleanedTo_ = std::min(cleanedTo_, end);

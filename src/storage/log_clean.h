@@ -28,36 +28,28 @@ class LogCleaning {
   LogCleaning(LogParts& log, const RecoveredLog& recovered);
 
   Offset cleanedTo() const { return cleanedTo_; }  // everything below has been compacted once
-  // Changes with every truncation. No other log of the shard has the same.
-  uint64_t epoch() const { return cleanEpoch_; }
-  // While segments are being replaced, nobody else may touch them.
-  bool isReplacing() const { return replacing_.has_value(); }
-  bool isReplacing(Offset base) const { return replacing_ && base >= replacing_->first && base < replacing_->end; }
   bool isUncleanable() const { return uncleanable_; }
   void setUncleanable(bool is) { uncleanable_ = is; }
 
   void rollForCompaction();
   std::optional<CleanRange> cleanRange();                // nullopt: there is nothing to clean
   std::optional<CleanPlan> planClean(CleanRange range);  // nullopt: not now
-  // Puts a group of a clean that was planned at `epoch` in place. False: the log has moved on, nothing was done.
-  Co<bool> replaceSegments(const CleanedGroup& group, uint64_t epoch);
-  Co<void> finishClean(Offset end);  // once all groups are in place
+  // Puts a group of the clean that holds this lock in place. False: the log has moved on, nothing was done.
+  Co<bool> replaceSegments(const CleanedGroup& group, const LogLock& clean);
+  Co<void> finishClean(Offset end, const LogLock& clean);  // once all groups are in place
 
-  void cancelCleans();          // before a truncation
   void truncateTo(Offset end);  // once the lower cleaner offset is stored
 
  private:
-  bool isReplaceable(const CleanedGroup& group) const;
-  bool isBusy(const CleanedGroup& group);
-  void placeSegments(const CleanedGroup& group);
+  bool isReplaceable(const CleanedGroup& group, const LogLock& clean) const;
+  Co<bool> finishDerivedFiles(const CleanedGroup& group, const LogLock& clean);
+  void placeSegments(const CleanedGroup& group, const LogLock& lock);
 
   LogParts& log_;
   Offset cleanedTo_;
   // The progress in a tiered log. It is not stored, because a recall brings back records that those cleans did not see.
   Offset tailCleanedTo_{0};
   bool isCleaningTail_ = false;  // by the latest plan
-  uint64_t cleanEpoch_;
-  std::optional<OffsetRange> replacing_;  // the bases of those segments
   bool uncleanable_ = false;
 };
 

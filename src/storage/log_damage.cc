@@ -7,17 +7,15 @@
 namespace mq::storage {
 
 std::optional<ScrubTarget> LogRepair::scrubTarget(Offset offset) {
-  if (log_.unusable() || log_.truncation.isRunning() || log_.cleaning.isReplacing() || log_.location.isMoving() ||
-      log_.segments.empty())
-    return std::nullopt;
+  if (log_.unusable() || log_.segments.empty()) return std::nullopt;
   auto at = log_.segments.holding(offset);
+  if (!log_.locks.admits(LogOp::scan, oneSegment(at->first))) return std::nullopt;
   const Segment& segment = *at->second.segment;
   return ScrubTarget{
-      .version = {log_.cleaning.epoch(), at->second.replacement},
+      .replacement = at->second.replacement,
       .path = segment.path(),
       .directory = log_.directory,
       .facts = segment.facts(),
-      .indexInterval = log_.segments.context().indexIntervalBytes,
       // Those of the active segment are being written.
       .checksIndexes = !segment.indexesChecked() && std::next(at) != log_.segments.end() && segment.tail() == nullptr,
       .tail = segment.tailFile()};
@@ -25,7 +23,7 @@ std::optional<ScrubTarget> LogRepair::scrubTarget(Offset offset) {
 
 bool LogRepair::isUnchanged(const ScrubTarget& target) {
   auto now = scrubTarget(target.facts.base);
-  return now && now->facts.base == target.facts.base && now->version == target.version;
+  return now && now->facts.base == target.facts.base && now->replacement == target.replacement;
 }
 
 void LogRepair::damageFound(const ScrubTarget& target, const Damage& damage) {
@@ -83,16 +81,16 @@ kj::Promise<Mended> LogRepair::mend(Offset first, Buffer copy) {
 // The bytes are those that were there before, so a crash half-way leaves no more damage than there was.
 Co<Mended> LogRepair::mendNow(Offset first, std::shared_ptr<const Buffer> copy) {
   const auto target = scrubTarget(first);
-  if (!target || !damaged_.contains(first)) co_return Mended::later;
+  if (!target || !damaged_.contains(first) || !log_.locks.admits(LogOp::repair, oneSegment(target->facts.base)))
+    co_return Mended::later;
   const Damage damage = damaged_.at(first);
-  log_.beginJob();
-  KJ_DEFER(log_.endJob());
+  const LogLock lock = log_.locks.begin(LogOp::repair, oneSegment(target->facts.base));
   try {
     log_.tail.writeNow();
     FileRef file = log_.home->shard.files().open(target->path, OpenMode::readWrite);
     const auto patch = co_await log_.home->shard.run(
         Pool::read, [file, facts = target->facts, damage, copy] { return fitPatch(*file, facts, damage, *copy); });
-    if (!isUnchanged(*target)) co_return Mended::later;
+    if (lock.isCancelled() || !isUnchanged(*target)) co_return Mended::later;
     if (!patch) co_return Mended::unfit;
     if (patch->end > log_.offsets.highWatermark()) co_return Mended::later;  // above it replicas may differ
     log_.tail.writeNow();  // a direct write must not meet a page that becomes dirty

@@ -13,11 +13,10 @@
 namespace mq::storage {
 
 struct ScrubTarget {
-  std::pair<uint64_t, uint64_t> version;  // another one after a cut, a compaction or a mend
+  uint64_t replacement = 0;  // as in HeldSegment
   std::string path;
   std::string directory;
   SegmentFacts facts;
-  uint32_t indexInterval = 0;
   bool checksIndexes = false;
   FileRef tail;  // if not null, it is read instead of the file at `path`
 };
@@ -34,12 +33,9 @@ class LogRepair {
   std::optional<OffsetRange> damageFrom(Offset offset) const;
 
   std::optional<ScrubTarget> scrubTarget(Offset offset);  // the segment that holds it; nullopt: not now
-  bool isUnchanged(const ScrubTarget& target);            // but for appends
+  bool isUnchanged(const ScrubTarget& target);            // but for appends and what cancels a lock
   void damageFound(const ScrubTarget& target, const Damage& damage);
   void unreadableFound(const ScrubTarget& target, const std::string& why);
-  // A job that opens segments by name holds this token, and compaction waits for it. It may outlive the log.
-  std::shared_ptr<const bool> holdNames() const { return scrubbing_; }
-  bool areNamesHeld() const { return scrubbing_.use_count() > 1; }
 
   void forgetBelow(Offset start);
   void forgetFrom(Offset end);
@@ -51,7 +47,6 @@ class LogRepair {
   LogParts& log_;
   std::map<Offset, Damage> damaged_;  // by first offset
   std::optional<Offset> unreadable_;  // base of a segment that could not be read
-  std::shared_ptr<const bool> scrubbing_ = std::make_shared<const bool>();
 };
 
 }  // namespace mq::storage

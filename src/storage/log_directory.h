@@ -93,12 +93,9 @@ using WasDeleted = std::function<bool(const TopicId&, bool isListed)>;
 class Disks;
 class ShardDisks;
 
+// Disks makes it.
 class LogDirectory {
  public:
-  // Locks, checks, claims and reads the directory; replays the journal, moves unknown partitions to quarantine,
-  // finishes half-done deletions. Blocks: before anything is served. Throws kj::Exception whose description is one line
-  // for the person who started mq.
-  LogDirectory(Shard& shard0, Options options, DirectoryOwner owner);
   ~LogDirectory();
   KJ_DISALLOW_COPY(LogDirectory);
 
@@ -133,7 +130,6 @@ class LogDirectory {
 
  private:
   friend class Disks;
-  friend class LogShard;
   explicit LogDirectory(std::unique_ptr<State> state);
   std::unique_ptr<State> state_;
 };
@@ -166,8 +162,7 @@ class LogShard {
     uint64_t openedFiles = 0;
   };
 
-  // On its own shard, which may be any; the directory has been constructed on shard 0.
-  LogShard(Shard& shard, LogDirectory& directory);
+  // On its own shard, which may be any; the disks have been opened on shard 0.
   LogShard(Shard& shard, Disks& disks);
   ~LogShard();
   KJ_DISALLOW_COPY(LogShard);

@@ -17,10 +17,14 @@
 #include "storage/recovery.h"
 #include "storage/retry.h"
 #include "storage/tail/tail_memory.h"
+#include "storage/waiters.h"
 
 namespace mq::storage {
 
 class ShardLogs;
+
+inline constexpr std::string_view kCleanFile = "clean-shutdown";
+inline constexpr std::string_view kCleanVersion = "1\n";  // older releases write only this line
 
 // What a LogShard needs to know to open a partition.
 struct OpenTicket {
@@ -49,7 +53,6 @@ struct ForeignFile {
 std::optional<ForeignFile> findForeignFile(FileSystem& files, const Options& options);  // blocks
 [[noreturn]] void refuseForeignFile(const std::string& directory, const ForeignFile& file);
 void checkOwner(const std::string& directory, const DirectoryIdentity& found, const DirectoryOwner& owner);
-std::string futureName(const TopicIdPartition& id);
 
 struct LogDirectory::State {
   State(Shard& shard0, Options options);
@@ -162,6 +165,8 @@ struct LogDirectory::State {
   WallMs lastClean = kNoTimestamp;
   std::vector<uint32_t> dirtyPercents;  // of the dirtiest log, by shard
   bool writing = false;
+  const std::shared_ptr<Waiters> changes =
+      std::make_shared<Waiters>();  // a write of the catalog or of a frame has ended
   std::vector<kj::Own<kj::PromiseFulfiller<void>>> waiting;
 
   std::vector<ShardLogs*> members;  // by shard; null: none

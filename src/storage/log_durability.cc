@@ -58,7 +58,10 @@ void LogDurability::requestSync() { log_.home->syncs.request(*this); }
 
 void LogDurability::requestSyncLater() { log_.home->syncs.requestLater(*this); }
 
-void LogDurability::stopSyncs() { log_.home->syncs.forget(*this); }
+void LogDurability::stopSyncs() {
+  log_.home->syncs.forget(*this);
+  syncing_ = {};
+}
 
 // Of the segments, and in taken_ how far.
 std::vector<FileRef> LogDurability::unsyncedFiles() {
@@ -77,7 +80,7 @@ std::vector<FileRef> LogDurability::unsyncedFiles() {
 
 Unsynced LogDurability::takeUnsynced() {
   Unsynced unsynced;
-  syncing_ = true;
+  syncing_ = log_.locks.begin(LogOp::sync);
   unsynced.files = unsyncedFiles();
   unsynced.isCold = log_.appender.isCold();
   for (FileRef& file : std::exchange(newFiles_, {})) unsynced.files.push_back(std::move(file));
@@ -99,7 +102,7 @@ void LogDurability::unpinTaken() {
 }
 
 void LogDurability::synced() {
-  syncing_ = false;
+  syncing_ = {};
   log_.home->touch(log_);
   unpinTaken();
   syncedEnd_ = std::max(syncedEnd_, std::min(takenEnd_, log_.appender.end()));  // the log may have been cut meanwhile
@@ -112,7 +115,8 @@ void LogDurability::synced() {
     if (log_.derived.firstPending()) log_.derived.startWork();
     return;
   }
-  if (std::exchange(listing_, true)) return;
+  if (listing_) return;
+  listing_ = log_.locks.begin(LogOp::list);
   // A log that began anew before it was listed has no file that begins at 0: without its start it would look damaged.
   auto started =
       !log_.start.isStored() ? log_.home->storeStart(log_.name, log_.start.offset()) : kj::Promise<void>(kj::READY_NOW);
@@ -122,14 +126,12 @@ void LogDurability::synced() {
                          [this] {
                            listed_ = true;
                            log_.home->touch(log_);
-                           listing_ = false;
+                           listing_ = {};
                            advanceDurable();
-                           log_.checkIdle();
                          },
                          [this](kj::Exception&& reason) {
-                           listing_ = false;
+                           listing_ = {};
                            dropWaiters(Offset(0), reason);
-                           log_.checkIdle();
                            listAgainLater();
                          }));
 }
@@ -144,7 +146,7 @@ void LogDurability::listAgainLater() {
 }
 
 void LogDurability::syncFailed(const kj::Exception& reason) {
-  syncing_ = false;
+  syncing_ = {};
   if (!isShortage(reason)) return log_.home->diskFailed("syncing " + log_.directory, reason);
   // The files are synced, but a directory could not be opened. No sync has failed, so this may be tried again.
   newNames_ = newDirectory_ = true;
@@ -200,18 +202,9 @@ void LogDurability::armFlushTimer() {
 }
 
 Co<void> LogDurability::syncAll() {
-  while (hasUnsynced() && !log_.offline()) {
-    if (!log_.segments.empty()) requestSync();
-    co_await (log_.appender.end() > durableEnd_ ? whenDurable(log_.appender.end()).catch_([](kj::Exception&&) {})
-                                                : kj::Promise<void>(kj::READY_NOW));
-    if (log_.segments.empty() || syncedEnd_ >= log_.appender.end()) break;
-    co_await log_.home->shard.after(1ms);  // page-cache: durable is not synced
-  }
-  // A write that was taken back needs a sync although the log has not grown.
-  while (!log_.segments.empty() && !log_.offline() && !log_.isRemoved() && (syncing_ || !newFiles_.empty())) {
-    if (!newFiles_.empty()) requestSync();
-    co_await log_.home->shard.after(1ms);
-  }
+  if (hasUnsynced() && !log_.segments.empty() && !log_.offline()) requestSync();
+  while ((hasUnsynced() || syncing_) && !log_.segments.empty() && !log_.offline() && !log_.isRemoved())
+    co_await log_.locks.changed();
 }
 
 void LogDurability::truncateTo(Offset end) {

@@ -7,6 +7,7 @@
 
 #include "storage/journal/log_journal.h"
 #include "storage/log.h"
+#include "storage/log_locks.h"
 #include "storage/recovery.h"
 #include "storage/sync_rounds.h"
 
@@ -22,8 +23,6 @@ class LogDurability final : private Syncable {
   Offset persistentEnd();
   Offset durableEnd() const { return durableEnd_; }
   bool isListed() const { return listed_; }
-  bool isListing() const { return listing_; }
-  bool isSyncing() const { return syncing_; }
   bool hasUnsynced() const;
 
   // What the append path has changed on disk.
@@ -72,7 +71,7 @@ class LogDurability final : private Syncable {
   uint64_t unsyncedBytes_ = 0;
   bool flushTimerArmed_ = false;
 
-  bool syncing_ = false;      // a round has what takeUnsynced() gave
+  LogLock syncing_;           // a round has what takeUnsynced() gave
   std::vector<Taken> taken_;  // by that round
   Offset takenEnd_{0};
   Offset takenStable_{0};
@@ -81,7 +80,7 @@ class LogDurability final : private Syncable {
   bool newDirectory_;
   bool newNames_;
   bool listed_;
-  bool listing_ = false;
+  LogLock listing_;
 };
 
 }  // namespace mq::storage

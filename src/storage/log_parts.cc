@@ -83,6 +83,8 @@ Failure LogParts::ioFailed(const std::string& what, const kj::Exception& reason)
 void LogParts::goOffline(const std::string& reason) {
   if (offline_) return;
   offline_ = reason;
+  locks.endWaits();
+  home->journal.noteLogChanged();
   appender.flush();  // refuses
   if (!appender.isIdle()) tasks.add(kj::evalLater([this] { appender.pump(); }));
   durability.dropWaiters(Offset(-1),
@@ -109,7 +111,6 @@ void LogParts::moveTo(ShardLogs& target) {
   segments.context().files = target.files;
   segments.context().directory = directory;
   journal.changeJournal();
-  cleaning.cancelCleans();
   if (segments.size() > 1) target.rolledLogs.insert(name);
   noteSettings();
   isTouched = false;
@@ -117,43 +118,53 @@ void LogParts::moveTo(ShardLogs& target) {
   if (target.offline) goOffline(*target.offline);
 }
 
-void LogParts::endJob() {
-  --jobs_;
-  checkIdle();
+bool LogParts::mustWait(LogOp op, OffsetRange range) {
+  if (locks.conflict(op, range) != Conflict::waits) return false;
+  retryLater(op);
+  return true;
 }
 
-kj::Promise<void> LogParts::whenIdle() {
-  auto paf = kj::newPromiseAndFulfiller<void>();
-  idleWaiters_.push_back(kj::mv(paf.fulfiller));
-  checkIdle();
-  return kj::mv(paf.promise);
+void LogParts::retryLater(LogOp op) {
+  if (std::exchange(retries_, retries_ | LogLocks::bitOf(op)) != 0) return;
+  tasks.add(locks.changed().then([this] {
+    const uint32_t due = std::exchange(retries_, 0);
+    if ((due & LogLocks::bitOf(LogOp::append)) != 0) appender.pump();
+    if ((due & LogLocks::bitOf(LogOp::deleteSegments)) != 0) start.dropSegmentsBelowStart();
+    if ((due & LogLocks::bitOf(LogOp::checkIndexes)) != 0 && observer != nullptr) observer->readable();
+  }));
 }
 
-void LogParts::checkIdle() {
-  if (jobs_ > 0 || derived.isWorking() || truncation.isRunning() || durability.isListing() || !appender.isIdle())
-    return;
-  for (auto& waiter : std::exchange(idleWaiters_, {})) waiter->fulfill();
+void LogParts::placeIfNeeded() {
+  if (!isPlaced && !locks.refuses(LogOp::switchDisk)) home->place(*this);
+}
+
+void LogParts::beginClosing() {
+  appender.flush();
+  if (!closeLock_) closeLock_ = locks.request(LogOp::close);
+  locks.endWaits();
+  appender.pump();  // refuses
 }
 
 Co<void> LogParts::close() {
   closing_ = true;
-  appender.flush();
+  beginClosing();
   appender.announce();
   co_await durability.syncAll();
-  co_await whenIdle();
+  co_await closeLock_.whenRunning();
   co_await tail.end();
   co_await derived.writeFinalState();
+  co_await closeLock_.whenRunning();
 }
 
 Co<void> LogParts::abandon() {
   removed_ = true;
-  appender.flush();  // refuses
+  beginClosing();
   durability.dropWaiters(Offset(-1), kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__,
                                                    kj::str("the partition is being deleted")));
   // The same topic id may come back under this name, and must not get these entries.
   co_await journal.releaseAll();
   durability.stopSyncs();
-  co_await whenIdle();
+  co_await closeLock_.whenRunning();
   for (auto& [base, held] : segments) held.segment->close();
 }
 

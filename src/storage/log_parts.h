@@ -7,7 +7,6 @@
 
 #include "runtime/tasks.h"
 #include "storage/derived_files.h"
-#include "storage/disks/log_location.h"
 #include "storage/journal/log_journal.h"
 #include "storage/last_runs.h"
 #include "storage/log.h"
@@ -15,6 +14,7 @@
 #include "storage/log_clean.h"
 #include "storage/log_damage.h"
 #include "storage/log_durability.h"
+#include "storage/log_locks.h"
 #include "storage/log_offsets.h"
 #include "storage/log_read.h"
 #include "storage/log_start.h"
@@ -38,19 +38,17 @@ class LogParts {
 
   std::optional<Failure> unusable() const;
   const std::optional<std::string>& offline() const { return offline_; }
-  bool isHeld() const { return truncation.isRunning() || location.isPaused(); }  // no segment may come or go
   bool isClosing() const { return closing_; }
   bool isRemoved() const { return removed_; }
   // For a failed file operation: takes the directory offline, unless space or descriptors ran out.
   Failure ioFailed(const std::string& what, const kj::Exception& reason);
   void goOffline(const std::string& reason);
 
-  // Around work on a pool that uses the log or its files. The log is not closed or removed in between.
-  void beginJob() { ++jobs_; }
-  void endJob();
-  bool hasJobs() const { return jobs_ > 0; }
-  kj::Promise<void> whenIdle();
-  void checkIdle();
+  // For LogOp::append, deleteSegments and checkIndexes, whose callers cannot wait. After true, the appender's pump(),
+  // dropSegmentsBelowStart() or the observer's readable() is called when it is worth asking again.
+  bool mustWait(LogOp op, OffsetRange segments = kAllSegments);
+  void retryLater(LogOp op);  // the same call, at the next change of the locks
+  void placeIfNeeded();       // begins to find a disk for a log that has none
 
   Co<void> close();    // to a clean stop
   Co<void> abandon();  // the partition is being removed: fails what waits, returns when nothing is in flight
@@ -67,7 +65,9 @@ class LogParts {
   LastRuns lastRuns;
   bool isTouched = false;  // see ShardLogs::touch()
 
-  LogLocation location{*this};
+  bool isPlaced = true;  // false: it has no files, and needs a disk before it makes one
+
+  LogLocks locks;
   SegmentList segments;
   LogAppender appender;
   LogTail tail;
@@ -84,13 +84,14 @@ class LogParts {
 
  private:
   void noteSettings();
+  void beginClosing();
 
   config::TopicSettings settings_;
   std::optional<std::string> offline_;
   bool closing_ = false;
   bool removed_ = false;
-  size_t jobs_ = 0;
-  std::vector<kj::Own<kj::PromiseFulfiller<void>>> idleWaiters_;
+  LogLock closeLock_;
+  uint32_t retries_ = 0;  // a bit for each LogOp
 };
 
 }  // namespace mq::storage

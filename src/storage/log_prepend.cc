@@ -26,7 +26,7 @@ IndexCounts placeOlderSegment(FileSystem& files, const std::string& directory, c
 Co<std::optional<Failure>> storeEpochs(LogParts& log) {
   log.derived.noteEpochsChanged();
   log.derived.startWork();
-  while (log.derived.isWorking()) co_await log.home->shard.after(1ms);
+  while (log.locks.has(LogOp::derive) && !log.unusable()) co_await log.locks.changed();
   if (auto unusable = log.unusable()) co_return unusable;
   if (log.derived.isDiskFull())
     co_return failure(Error::kafkaStorageError, "{}: the disk has no space for the leader epoch checkpoint", log.name);
@@ -46,19 +46,19 @@ Co<void> LogTruncation::prependNow(OlderSegment older, Answer answer) {
   const bool hasFile = older.offsets.first < older.offsets.end;
   const std::string directory = log_.directory;
   Result<CheckedSegment> checked = CheckedSegment();
-  if (log_.location.isMoving()) checked = failure(Error::invalidRequest, "{} is moving to another disk", log_.name);
+  if (log_.locks.has(LogOp::move)) checked = failure(Error::invalidRequest, "{} is moving to another disk", log_.name);
   if (hasFile && checked) checked = co_await checkOlder(older.offsets);
   if (!checked) co_return answer->fulfill(checked.failure());
 
   log_.appender.flush();
   if (auto failure = log_.unusable()) co_return answer->fulfill(std::move(*failure));
   const Offset first = log_.segments.empty() ? log_.start.offset() : log_.segments.begin()->first;
-  if (exclusive_ || log_.location.isMoving() || log_.directory != directory || log_.cleaning.isReplacing() ||
-      !log_.start.isStored() || !log_.durability.isListed() || older.offsets.end != first ||
-      older.start < older.offsets.first || older.start >= log_.start.offset())
+  if (!log_.locks.admits(LogOp::prepend) || log_.directory != directory || !log_.start.isStored() ||
+      !log_.durability.isListed() || older.offsets.end != first || older.start < older.offsets.first ||
+      older.start >= log_.start.offset())
     co_return answer->fulfill(failure(Error::invalidRequest, "{} has changed in the meantime", log_.name));
 
-  exclusive_ = true;
+  lock_ = log_.locks.begin(LogOp::prepend);
   const Offset startBefore = log_.start.offset();
   std::optional<Failure> failed;
   try {
@@ -93,8 +93,7 @@ Co<Result<LogTruncation::CheckedSegment>> LogTruncation::checkOlder(OffsetRange 
     return CheckedSegment{{base, scan.nextOffset, scan.validEnd, scan.maxTimestamp, scan.maxTimestampOffset},
                           covered != end - base};
   };
-  log_.beginJob();
-  KJ_DEFER(log_.endJob());
+  const LogLock lock = log_.locks.begin(LogOp::validate);
   try {
     co_return co_await log_.home->shard.run(Pool::background, std::move(check));
   } catch (...) {

@@ -9,7 +9,12 @@ namespace mq::storage {
 
 // Derived files are checked once, when they are first needed, and rebuilt if they are wrong.
 void LogReads::ensureIndexes(Segment& segment) {
-  if (segment.indexesChecked() || log_.location.isFrozen()) return;
+  if (!segment.indexesChecked() && log_.locks.admits(LogOp::checkIndexes, oneSegment(segment.base())))
+    checkIndexesNow(segment);
+}
+
+void LogReads::checkIndexesNow(Segment& segment) {
+  if (segment.indexesChecked()) return;
   IndexCounts counts;
   try {
     if (TailFile* tail = segment.tail()) tail->writeOut(TailFile::Extent::all);
@@ -20,6 +25,10 @@ void LogReads::ensureIndexes(Segment& segment) {
     if (!isNoSpace(reason)) kj::throwFatalException(kj::mv(reason));
     return;  // a full disk cannot be mended on; without indexes the segment walks
   }
+  adoptIndexes(segment, counts);
+}
+
+void LogReads::adoptIndexes(Segment& segment, const IndexCounts& counts) {
   if (!counts.mended.empty()) {
     log_.home->shard.log().warning("index-mended", "the indexes of {} were rebuilt: {}", segment.path(), counts.mended);
   }
@@ -31,21 +40,26 @@ void LogReads::ensureIndexes(Segment& segment) {
 bool LogReads::indexesReady(Segment& segment) {
   if (segment.indexesChecked()) return true;
   const bool isSmall = segment.size() <= log_.home->options.inlineCheckBytesMax;
-  if (log_.cleaning.isReplacing(segment.base()) || (log_.location.isPaused() && !isSmall))
-    return false;  // observer.readable() follows
+  if (!isSmall && log_.mustWait(LogOp::checkIndexes, oneSegment(segment.base()))) return false;
   bool isActive = &segment == log_.segments.active().segment.get();
   if (isActive || segment.tail() != nullptr || isSmall || checkFailed_.contains(segment.base())) {
     ensureIndexes(segment);
     return true;
   }
-  if (!checking_.insert(segment.base()).second) return false;
+  startIndexCheck(segment);
+  log_.retryLater(LogOp::checkIndexes);
+  return false;
+}
+
+void LogReads::startIndexCheck(Segment& segment) {
+  const OffsetRange range = oneSegment(segment.base());
+  if (segment.indexesChecked() || !log_.locks.admits(LogOp::checkIndexes, range)) return;
   struct Job {
     SegmentFacts facts;
     IndexCounts counts;
     std::optional<kj::Exception> failure;
   };
   auto job = std::make_shared<Job>(Job{segment.facts(), {}, std::nullopt});
-  log_.beginJob();
   log_.home->shard.offload(
       Pool::read,
       [job, &system = log_.home->shard.files(), directory = log_.directory,
@@ -56,29 +70,14 @@ bool LogReads::indexesReady(Segment& segment) {
           job->failure.emplace(caughtException());
         }
       },
-      // The log waits for its jobs before it goes away (whenIdle).
-      [this, job] {
-        checking_.erase(job->facts.base);
+      // The lock keeps the log and the segment.
+      [this, job, lock = std::make_unique<LogLock>(log_.locks.begin(LogOp::checkIndexes, range))] {
         if (job->failure) {
           checkFailed_.insert(job->facts.base);  // the next read meets the error itself
         } else {
-          adoptIndexes(job->facts, job->counts);
+          adoptIndexes(*log_.segments.at(job->facts.base).segment, job->counts);
         }
-        if (log_.observer != nullptr) log_.observer->readable();
-        log_.endJob();
       });
-  return false;
-}
-
-void LogReads::adoptIndexes(const SegmentFacts& facts, const IndexCounts& counts) {
-  auto at = log_.segments.find(facts.base);
-  if (at == log_.segments.end() || at->second.segment->indexesChecked() || at->second.segment->size() != facts.size)
-    return;
-  if (!counts.mended.empty()) {
-    log_.home->shard.log().warning("index-mended", "the indexes of {} were rebuilt: {}", at->second.segment->path(),
-                                   counts.mended);
-  }
-  at->second.segment->adoptIndexes(counts);
 }
 
 Result<LogSlice> LogReads::read(Offset from, uint32_t bytesMax, Offset upTo, bool atLeastOne, Disk disk) {
@@ -179,8 +178,17 @@ kj::Promise<Result<TimestampedOffset>> LogReads::offsetForTime(int64_t timestamp
   return kj::mv(paf.promise);
 }
 
-// On Pool::read, one segment at a time, in views that stay good whatever happens to the log meanwhile.
 Co<Result<TimestampedOffset>> LogReads::timeLookUp(int64_t timestamp) {
+  for (;;) {
+    if (auto failure = log_.unusable(); failure && !log_.isClosing()) co_return std::move(*failure);
+    if (auto found = co_await tryTimeLookUp(timestamp)) co_return std::move(*found);
+  }
+}
+
+// On Pool::read, one segment at a time, in views that stay good whatever happens to the log meanwhile. nullopt: the
+// segments may have changed, so the search begins again.
+Co<std::optional<Result<TimestampedOffset>>> LogReads::tryTimeLookUp(int64_t timestamp) {
+  using Answer = Result<TimestampedOffset>;
   const Offset from = log_.start.offset();
   const Offset upper = log_.appender.end();
   const bool wantMax = timestamp == kMaxTimestamp;
@@ -203,20 +211,23 @@ Co<Result<TimestampedOffset>> LogReads::timeLookUp(int64_t timestamp) {
   for (const Candidate& candidate : candidates) {
     // A segment's largest timestamp may lie below the start, so the first candidate need not have the answer.
     if (found && (!wantMax || found->timestamp >= candidate.maxTimestamp)) break;
-    if (log_.location.isFrozen()) co_await log_.location.whenResumed();  // view() writes index entries
     auto at = log_.segments.find(candidate.base);
-    if (at == log_.segments.end()) continue;  // deleted meanwhile
+    if (at == log_.segments.end()) co_return std::nullopt;
     Segment& segment = *at->second.segment;
-    ensureIndexes(segment);
+    // view() writes index entries.
+    if (!log_.locks.admits(LogOp::checkIndexes, oneSegment(candidate.base)) || !indexesReady(segment)) {
+      co_await log_.locks.changed();
+      co_return std::nullopt;
+    }
     auto answer = co_await log_.home->shard.run(
         Pool::read, [view = segment.view(), time = WallMs(timestamp), wantMax, from, upper]() mutable {
           return wantMax ? view.findMaxTimestamp(from, upper) : view.findTimestamp(time, from, upper);
         });
-    if (!answer) co_return answer.failure();
+    if (!answer) co_return Answer(answer.failure());
     if (*answer && (!found || (*answer)->timestamp > found->timestamp)) found = **answer;
   }
-  if (!found) co_return TimestampedOffset{};
-  co_return TimestampedOffset{.offset = found->offset, .timestamp = found->timestamp, .epoch = found->epoch};
+  if (!found) co_return Answer(TimestampedOffset{});
+  co_return Answer(TimestampedOffset{.offset = found->offset, .timestamp = found->timestamp, .epoch = found->epoch});
 }
 
 // The job opens files by name. Its result counts only if no truncation or deletion has changed them meanwhile.
@@ -229,7 +240,7 @@ kj::Promise<Result<Buffer>> LogReads::producerSnapshotAt(Offset end) {
                           log_.appender.end(), log_.name));
   }
   const Failure changed = failure(Error::kafkaStorageError, "the segments of {} are changing: try again", log_.name);
-  if (log_.isHeld() || log_.cleaning.isReplacing()) return Answer(changed);
+  if (!log_.locks.admits(LogOp::scan)) return Answer(changed);
   auto paf = kj::newPromiseAndFulfiller<Answer>();
   log_.tasks.add(
       log_.home->shard
@@ -240,13 +251,12 @@ kj::Promise<Result<Buffer>> LogReads::producerSnapshotAt(Offset end) {
                  return Answer(rebuildProducers(system, directory, facts, end, now).encodeSnapshot());
                })
           .catch_([](kj::Exception&& reason) { return Answer(Failure(Error::kafkaStorageError, describe(reason))); })
-          .then([this, changed, first, epoch = log_.cleaning.epoch(),
+          .then([this, changed, first, lock = log_.locks.begin(LogOp::scan),
                  answer = kj::mv(paf.fulfiller)](Answer&& snapshot) mutable {
-            const bool isSame = !log_.unusable() && epoch == log_.cleaning.epoch() &&
+            const bool isSame = !log_.unusable() && !lock.isCancelled() &&
                                 (log_.segments.empty() || log_.segments.begin()->first == first);
             answer->fulfill(isSame ? std::move(snapshot) : Answer(changed));
-          })
-          .attach(log_.repair.holdNames()));
+          }));
   return kj::mv(paf.promise);
 }
 

@@ -19,18 +19,19 @@ class LogReads {
   kj::Promise<Result<TimestampedOffset>> offsetForTime(int64_t timestamp);
   kj::Promise<Result<Buffer>> producerSnapshotAt(Offset end);
 
-  void ensureIndexes(Segment& segment);
+  void ensureIndexes(Segment& segment);    // blocks; does nothing unless the locks admit it
+  void checkIndexesNow(Segment& segment);  // the same, for the holder of a truncation's lock
+  void startIndexCheck(Segment& segment);  // the same, on a pool
   bool indexesReady(Segment& segment);
-  void adoptIndexes(const SegmentFacts& facts, const IndexCounts& counts);  // that a job on a pool has checked
-  bool isChecking(Offset base) const { return checking_.contains(base); }
   void forget(Offset base) { checkFailed_.erase(base); }
 
  private:
   Co<Result<TimestampedOffset>> timeLookUp(int64_t timestamp);
+  Co<std::optional<Result<TimestampedOffset>>> tryTimeLookUp(int64_t timestamp);
+  void adoptIndexes(Segment& segment, const IndexCounts& counts);
 
   LogParts& log_;
-  std::set<Offset> checking_;     // segments whose indexes a job looks at
-  std::set<Offset> checkFailed_;  // and those where it failed
+  std::set<Offset> checkFailed_;  // segments whose indexes a job could not check
 };
 
 }  // namespace mq::storage

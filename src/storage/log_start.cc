@@ -81,38 +81,34 @@ void LogStart::storeStart(Answer answer) {
   if (!log_.durability.isListed()) {  // the directory knows nothing of this log yet: first its files, then its start
     log_.durability.requestSync();
   }
-  log_.beginJob();
-  ++startStores_;
-  const Offset start = start_;
-  kj::Promise<void> ready =
-      log_.durability.isListed() ? kj::Promise<void>(kj::READY_NOW) : log_.durability.whenDurable(log_.appender.end());
-  if (log_.location.isFrozen()) ready = log_.location.whenResumed();
-  auto* waiting = answer.get();  // null: nobody waits
-  log_.tasks.add(ready.then([this, start] { return log_.home->storeStart(log_.name, start); })
-                     .then(
-                         [this, start, waiting] {
-                           --startStores_;
-                           storedStart_ = std::max(storedStart_, start);
-                           dropEpochsBelow(log_, std::min(start, start_));
-                           sealDeletedOnFullDisk();
-                           dropSegmentsBelowStart();
-                           trimming_ = false;
-                           if (waiting != nullptr) waiting->fulfill(Result<Offset>(start));
-                           log_.endJob();
-                         },
-                         [this, waiting](kj::Exception&& reason) {
-                           --startStores_;
-                           trimming_ = false;
-                           if (waiting != nullptr)
-                             waiting->fulfill(Result<Offset>(Failure(Error::kafkaStorageError, describe(reason))));
-                           log_.endJob();
-                         })
-                     .attach(kj::mv(answer)));
+  log_.tasks.add(storeStartNow(start_, kj::mv(answer)));
+}
+
+Co<void> LogStart::storeStartNow(Offset start, Answer answer) {
+  LogLock lock = log_.locks.request(LogOp::storeStart);
+  Result<Offset> stored = start;
+  try {
+    if (!lock.mayRun() && !co_await lock.whenRunning()) stored = *log_.unusable();
+    if (stored && !log_.durability.isListed()) co_await log_.durability.whenDurable(log_.appender.end());
+    if (stored) co_await log_.home->storeStart(log_.name, start);
+  } catch (const kj::Exception& reason) {
+    stored = Failure(Error::kafkaStorageError, describe(reason));
+  }
+  if (stored) {
+    storedStart_ = std::max(storedStart_, start);
+    dropEpochsBelow(log_, std::min(start, start_));
+    sealDeletedOnFullDisk();
+    dropSegmentsBelowStart();
+  }
+  trimming_ = false;
+  lock = {};
+  if (answer.get() != nullptr) answer->fulfill(std::move(stored));
 }
 
 // The active segment is never deleted, and no producer can fill it now.
 void LogStart::sealDeletedOnFullDisk() {
-  if (log_.home->shortage == DiskShortage::none || log_.isHeld() || start_ < log_.appender.end()) return;
+  if (log_.home->shortage == DiskShortage::none || !log_.locks.admits(LogOp::append) || start_ < log_.appender.end())
+    return;
   if (const Result<void> rolled = log_.appender.roll(); !rolled && !log_.unusable())
     log_.home->shard.log().warning("roll-failed", "{}: {}", log_.name, rolled.failure().message);
 }
@@ -127,17 +123,19 @@ void LogStart::storeInsideBatch(Offset base) {
 // earlier offset and, as leader, give offsets out twice. So it is listed even without a record, and lack of space is
 // waited out: the wait ends with the log.
 Co<std::optional<Failure>> LogStart::storeNewStart() {
-  constexpr Duration kPauseMax = 250ms;
+  constexpr Duration kPause = 250ms;
   storedStart_ = Offset(0);
-  for (Duration pause = 1ms; !log_.unusable(); pause = std::min(2 * pause, kPauseMax)) {
+  while (!log_.unusable()) {
     try {
-      if (log_.durability.isListed()) {
-        co_await log_.home->storeStart(log_.name, start_);
-        storedStart_ = start_;
-        co_return std::nullopt;
+      if (!log_.durability.isListed()) {
+        log_.appender.makeDirectory();
+        if (log_.durability.hasUnsynced()) log_.durability.requestSync();  // the first sync lists it
       }
-      log_.appender.makeDirectory();
-      if (log_.durability.hasUnsynced()) log_.durability.requestSync();  // the first sync lists it
+      while (!log_.durability.isListed() && !log_.unusable()) co_await log_.locks.changed();
+      if (log_.unusable()) break;
+      co_await log_.home->storeStart(log_.name, start_);
+      storedStart_ = start_;
+      co_return std::nullopt;
     } catch (...) {
       kj::Exception reason = caughtException();
       if (!isNoSpace(reason)) throw reason;
@@ -146,7 +144,7 @@ Co<std::optional<Failure>> LogStart::storeNewStart() {
                                        log_.name, start_);
       }
     }
-    co_await log_.home->shard.after(pause);
+    co_await log_.home->shard.after(kPause);
   }
   co_return log_.unusable();
 }
@@ -165,12 +163,14 @@ Co<std::optional<Failure>> LogStart::lowerTo(Offset start) {
 // Not before the producer snapshot behind them is safe, else what only they tell of producers would be forgotten;
 // unless there is no space for it, since deleting must work on a full disk.
 void LogStart::dropSegmentsBelowStart() {
-  if (log_.offline() || log_.isRemoved() || log_.isHeld() || log_.cleaning.isReplacing()) return;
+  if (log_.offline() || log_.isRemoved()) return;
   std::vector<std::string> paths;
   const Offset below = std::min(storedStart_, log_.journal.voidEnd());
   while (log_.segments.size() > 1 && std::next(log_.segments.begin())->first <= below) {
     Segment& segment = *log_.segments.begin()->second.segment;
     if (!log_.derived.isDiskFull() && log_.derived.isPending(segment.base())) break;
+    if (log_.mustWait(LogOp::deleteSegments)) break;
+    const LogLock lock = log_.locks.begin(LogOp::deleteSegments);
     const uint64_t bytes = segment.size();
     Offset base = segment.base();
     log_.derived.forget(base);
@@ -185,7 +185,7 @@ void LogStart::dropSegmentsBelowStart() {
       paths.push_back(filePath(log_.directory, base, suffix) + std::string(kDeletedSuffix));
     }
     if (base.value() > 0) paths.push_back(filePath(log_.directory, base, kSnapshotSuffix));
-    log_.segments.erase(base);
+    log_.segments.erase(base, lock);
     ++log_.home->figures.deletedSegments;
     log_.metrics.deletedBytes.add(bytes);
   }
@@ -209,7 +209,7 @@ void LogStart::unlinkLater(std::vector<std::string> paths) {
                              if (!log_.isRemoved())
                                log_.home->shard.log().warning("unlink-failed", "{}", describe(reason));
                            })
-                     .attach(kj::defer([&home = *log_.home, now] { home.unlinking -= now; })));
+                     .attach(kj::defer([&home = *log_.home, now] { home.endUnlinking(now); })));
 }
 
 // Neither retention nor a full disk deletes a segment that reaches above this offset.
@@ -232,7 +232,7 @@ RetentionRules LogStart::retentionRules() const {
 }
 
 void LogStart::enforceRetention() {
-  if (log_.unusable() || log_.isHeld() || log_.segments.empty()) return;
+  if (log_.unusable() || !log_.locks.admits(LogOp::append) || log_.segments.empty()) return;
   if (!log_.settings().cleanup.deletes) return;
   sealDeletedOnFullDisk();
   const std::vector<SegmentInfo> segments = agedSegments(log_);
@@ -240,7 +240,7 @@ void LogStart::enforceRetention() {
   const auto [start, rollActive] = decideRetention(segments, rules);
   if (start <= start_) {
     // What could not be stored before (the disk was full) still holds up the files below it.
-    if (storedStart_ < start_ && startStores_ == 0) storeStart({});
+    if (storedStart_ < start_ && !log_.locks.has(LogOp::storeStart)) storeStart({});
     return;
   }
   if (rollActive && !log_.appender.roll()) return;
@@ -250,7 +250,8 @@ void LogStart::enforceRetention() {
 }
 
 std::optional<LogStart::Trimmable> LogStart::trimmable() const {
-  if (log_.unusable() || log_.isHeld() || trimming_ || log_.segments.size() < 2 || !log_.settings().cleanup.deletes)
+  if (log_.unusable() || !log_.locks.admits(LogOp::append) || trimming_ || log_.segments.size() < 2 ||
+      !log_.settings().cleanup.deletes)
     return std::nullopt;
   const HeldSegment& oldest = log_.segments.begin()->second;
   Offset end = log_.segments.endOf(log_.segments.begin());

@@ -48,13 +48,13 @@ class LogStart {
  private:
   void advanceStart(Offset start, Answer answer);
   void storeStart(Answer answer);
+  Co<void> storeStartNow(Offset start, Answer answer);
   void sealDeletedOnFullDisk();
   Offset keepFrom() const;
 
   LogParts& log_;
   Offset start_;
-  Offset storedStart_;      // what a crash would find
-  size_t startStores_ = 0;  // under way
+  Offset storedStart_;  // what a crash would find
   bool trimming_ = false;
   std::array<RetentionLimits, 2> limits_;  // by RetentionOwner
 };

@@ -20,14 +20,15 @@ kj::Exception truncated(const TopicPartition& name, Offset offset) {
 kj::Promise<Result<void>> LogTruncation::truncateTo(Offset offset, Removed removed) {
   log_.appender.withdrawCopies();
   if (auto failure = log_.unusable()) return Result<void>(std::move(*failure));
-  if (offset >= log_.appender.end() && !exclusive_) return Result<void>();
+  if (offset >= log_.appender.end() && !log_.locks.refuses(LogOp::truncate)) return Result<void>();
   if (offset < log_.start.offset()) {
     return Result<void>(
         failure(Error::offsetOutOfRange, "{} starts at {}, above {}", log_.name, log_.start.offset(), offset));
   }
-  if (exclusive_) return Result<void>(failure(Error::invalidRequest, "{} is being truncated already", log_.name));
+  if (log_.locks.refuses(LogOp::truncate))
+    return Result<void>(failure(Error::invalidRequest, "{} is being truncated already", log_.name));
   auto paf = kj::newPromiseAndFulfiller<Result<void>>();
-  exclusive_ = true;
+  requestLock();
   log_.tasks.add(truncateNow(offset, removed, kj::mv(paf.fulfiller)));
   return kj::mv(paf.promise);
 }
@@ -35,11 +36,24 @@ kj::Promise<Result<void>> LogTruncation::truncateTo(Offset offset, Removed remov
 kj::Promise<Result<void>> LogTruncation::restartAt(Offset offset, RestartState state, Removed removed) {
   log_.appender.withdrawCopies();
   if (auto failure = log_.unusable()) return Result<void>(std::move(*failure));
-  if (exclusive_) return Result<void>(failure(Error::invalidRequest, "{} is being truncated already", log_.name));
+  if (log_.locks.refuses(LogOp::truncate))
+    return Result<void>(failure(Error::invalidRequest, "{} is being truncated already", log_.name));
   auto paf = kj::newPromiseAndFulfiller<Result<void>>();
-  exclusive_ = true;
+  requestLock();
   log_.tasks.add(restartNow(offset, std::move(state), removed, kj::mv(paf.fulfiller)));
   return kj::mv(paf.promise);
+}
+
+void LogTruncation::requestLock() {
+  log_.placeIfNeeded();
+  lock_ = log_.locks.request(LogOp::truncate);
+}
+
+Co<std::optional<Failure>> LogTruncation::awaitLock() {
+  co_await lock_.whenRunning();
+  if (auto failed = log_.unusable()) co_return failed;
+  if (!log_.isPlaced) co_return failure(Error::kafkaStorageError, "no disk can take {} now", log_.name);
+  co_return std::nullopt;
 }
 
 // Before a truncation of committed records: makes the directory that keeps them, and returns its path. The segment
@@ -85,7 +99,7 @@ Co<void> LogTruncation::removeSegmentsFrom(Offset base, std::string aside) {
     segment.close();
     bases.push_back(segment.base());
     log_.derived.forget(bases.back());
-    log_.segments.erase(bases.back());
+    log_.segments.erase(bases.back(), lock_);
   }
   log_.repair.forgetSegmentsFrom(base);
   co_await log_.home->runRetrying(
@@ -112,12 +126,12 @@ Co<void> LogTruncation::removeSegmentsFrom(Offset base, std::string aside) {
 }
 
 Co<void> LogTruncation::truncateNow(Offset offset, Removed removed, Answer answer) {
-  std::optional<Failure> failed;
-  if (log_.location.isPaused()) co_await log_.location.whenResumed();
+  std::optional<Failure> failed = co_await awaitLock();
+  if (failed) co_return finishCut(std::move(failed), *answer);
   // The batch that holds the offset may begin below it: it goes as a whole.
   try {
     Segment& holder = *log_.segments.holding(offset)->second.segment;
-    log_.reads.ensureIndexes(holder);
+    log_.reads.checkIndexesNow(holder);
     if (holder.end() > offset && holder.base() < offset) {
       auto batch = holder.read({.offset = offset, .upper = holder.end(), .bytesMax = 1, .atLeastOneBatch = true});
       if (!batch) {
@@ -196,13 +210,13 @@ Co<void> LogTruncation::truncateNow(Offset offset, Removed removed, Answer answe
 
 void LogTruncation::truncateLastSegment() {
   Segment& last = *log_.segments.active().segment;
-  log_.reads.ensureIndexes(last);
+  log_.reads.checkIndexesNow(last);
   if (last.end() <= log_.appender.end()) return;
   auto position = last.positionOf(log_.appender.end());
   if (!position) {
     throw kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__, kj::str(position.failure().message.c_str()));
   }
-  last.truncate(*position, log_.appender.end());
+  log_.segments.truncateActive(*position, log_.appender.end(), lock_);
 }
 
 // After a truncation and before the next append: other records will get these offsets, and a stored high watermark
@@ -223,17 +237,11 @@ Co<std::optional<Failure>> LogTruncation::storeLoweredOffsets() {
 // Before a cut: what is under way ends, and the stored durable mark goes down first, since a log shorter than its mark
 // looks like loss. A full disk may refuse that; then nothing has changed.
 Co<std::optional<Failure>> LogTruncation::lowerMark(Offset mark) {
-  if (!log_.location.isPlaced() || log_.location.isPaused()) {
-    if (auto failure = co_await log_.location.whenWritable()) co_return std::move(failure);
-  }
+  if (auto failure = co_await awaitLock()) co_return std::move(failure);
   log_.offsets.beginTruncation(mark);
   co_await log_.journal.releaseAll();
   co_await log_.tail.end();
-  while (log_.derived.isWorking() || log_.durability.isListing() || log_.durability.isSyncing() ||
-         log_.cleaning.isReplacing())
-    co_await log_.home->shard.after(1ms);
-  if (auto failure = log_.unusable()) co_return std::move(failure);
-  log_.cleaning.cancelCleans();
+  if (auto failure = co_await awaitLock()) co_return std::move(failure);  // for the jobs that those two have begun
   if (!log_.durability.isListed()) co_return std::nullopt;
   try {
     // Nor may what will be written above the cut be taken for clean.
@@ -248,14 +256,12 @@ Co<std::optional<Failure>> LogTruncation::lowerMark(Offset mark) {
 }
 
 void LogTruncation::finishCut(std::optional<Failure> failed, kj::PromiseFulfiller<Result<void>>& answer) {
-  exclusive_ = false;
+  lock_ = {};
   log_.offsets.endTruncation();
   log_.home->touch(log_);
   answer.fulfill(failed ? Result<void>(std::move(*failed)) : Result<void>());
   log_.durability.advanceDurable();
   log_.derived.startWork();
-  log_.appender.pump();
-  log_.checkIdle();
 }
 
 // Writes the producers and epochs that an emptied log begins with. A lack of space is waited out.

@@ -6,6 +6,7 @@
 
 #include "runtime/coro.h"
 #include "storage/log.h"
+#include "storage/log_locks.h"
 #include "storage/segment_scan.h"
 
 namespace mq::storage {
@@ -13,8 +14,6 @@ namespace mq::storage {
 class LogTruncation {
  public:
   explicit LogTruncation(LogParts& log) : log_(log) {}
-
-  bool isRunning() const { return exclusive_; }
 
   // As in Log.
   kj::Promise<Result<void>> truncateTo(Offset offset, Removed removed);
@@ -28,6 +27,8 @@ class LogTruncation {
     bool hasGaps = false;
   };
 
+  void requestLock();
+  Co<std::optional<Failure>> awaitLock();
   Co<void> truncateNow(Offset offset, Removed removed, Answer answer);
   Co<void> restartNow(Offset offset, RestartState state, Removed removed, Answer answer);
   Co<std::optional<Failure>> storeRestartState(Offset offset, Buffer producerSnapshot);
@@ -42,7 +43,7 @@ class LogTruncation {
   void finishCut(std::optional<Failure> failed, kj::PromiseFulfiller<Result<void>>& answer);
 
   LogParts& log_;
-  bool exclusive_ = false;
+  LogLock lock_;  // of a truncation or a prepend
 };
 
 }  // namespace mq::storage

@@ -12,7 +12,7 @@ constexpr size_t kPathsPerLook = 200;  // of all logs, and as many of the writte
 
 // A path that must exist. Empty if the log has no files yet, or may be removing them itself.
 std::string requiredPath(LogParts& log) {
-  if (log.unusable() || log.truncation.isRunning() || !log.durability.isListed()) return "";
+  if (log.unusable() || !log.locks.admits(LogOp::append) || !log.durability.isListed()) return "";
   const bool hasRecords = !log.segments.empty() && log.segments.active().segment->size() > 0;
   return hasRecords ? log.segments.active().segment->path() : log.directory;
 }
@@ -44,7 +44,7 @@ int LogWatch::check(const std::map<TopicPartition, LogParts*>& written) {
   for (const auto& [name, log] : written) {
     Wait wait{log->durability.durableEnd()};
     const bool awaitsSync = wait.durableEnd < log->appender.end() && log->durability.hasUnsynced();
-    if (log->unusable() || !(awaitsSync || log->tail.isWriting())) continue;
+    if (log->unusable() || !(awaitsSync || log->locks.has(LogOp::writeTail))) continue;
     const auto earlier = before.find(name);
     if (earlier != before.end() && earlier->second.durableEnd == wait.durableEnd)
       wait.checks = earlier->second.checks + 1;

@@ -97,22 +97,21 @@ Co<void> Scrubber::scrub(TopicPartition name, Offset offset, Pace pace) {
   Log* log = find(name);
   auto target = log ? log->parts().repair.scrubTarget(offset) : std::nullopt;
   if (!target) co_return;
-  auto isUnchanged = [&] { return (log = find(name)) != nullptr && log->parts().repair.isUnchanged(*target); };
-  for (SegmentPlace at{0, target->facts.base}; at.position < target->facts.size && isUnchanged();) {
+  if (pace == Pace::bounded && target->checksIndexes)
+    log->parts().reads.startIndexCheck(*log->parts().segments.at(target->facts.base).segment);
+  LogLock lock = log->parts().locks.begin(LogOp::scan, oneSegment(target->facts.base));
+  auto isUnchanged = [&] {
+    return !lock.isCancelled() && (log = find(name)) != nullptr && log->parts().repair.isUnchanged(*target);
+  };
+  for (SegmentPlace at{0, target->facts.base}; at.position < target->facts.size && isUnchanged() && lock.resume();) {
     const Instant began = logs_.shard.now();
-    auto busy = log->parts().repair.holdNames();
-    const bool indexes = pace == Pace::bounded && at.position == 0 && target->checksIndexes;
-    auto [counts, piece] =
-        co_await logs_.shard.run(Pool::background, [&system = logs_.shard.files(), target = *target, at, indexes] {
-          std::optional<IndexCounts> counts;
-          if (indexes) counts = checkIndexes(system, target.directory, target.facts, target.indexInterval);
-          const bool dense = target.facts.base >= gapsBelow(system, target.directory);
-          const FileRef file = target.tail ? target.tail : system.open(target.path, OpenMode::read);
-          return std::pair(counts, checkPatiently(*file, target.facts, at, dense));
-        });
-    busy = nullptr;
+    auto piece = co_await logs_.shard.run(Pool::background, [&system = logs_.shard.files(), target = *target, at] {
+      const bool dense = target.facts.base >= gapsBelow(system, target.directory);
+      const FileRef file = target.tail ? target.tail : system.open(target.path, OpenMode::read);
+      return checkPatiently(*file, target.facts, at, dense);
+    });
+    lock.pause();
     if (!isUnchanged()) co_return;
-    if (counts) log->parts().reads.adoptIndexes(target->facts, *counts);
     if (!piece) co_return log->parts().repair.unreadableFound(*target, piece.failure().message);
     for (const Damage& damage : piece->damage) log->parts().repair.damageFound(*target, damage);
     const uint64_t bytes = piece->next.position - at.position;

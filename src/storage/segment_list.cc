@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "storage/clean_job.h"
 
 namespace mq::storage {
@@ -70,7 +71,14 @@ void SegmentList::insert(HeldSegment held) {
   sealedBytes_ = total - active().segment->size();
 }
 
-void SegmentList::erase(Offset base) {
+void SegmentList::truncateActive(uint64_t position, Offset end, const LogLock& lock) {
+  Segment& segment = *active().segment;
+  MQ_CHECK(lock.mayChange(segment.base()), context_.directory, segment.base());
+  segment.truncate(position, end);
+}
+
+void SegmentList::erase(Offset base, const LogLock& lock) {
+  MQ_CHECK(lock.mayChange(base), context_.directory, base);
   const uint64_t total = bytes() - at(base).segment->size();
   withAborted_.erase(base);
   segments_.erase(base);

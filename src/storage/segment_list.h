@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "storage/log_locks.h"
 #include "storage/recovery.h"
 #include "storage/retention.h"
 #include "storage/segment.h"
@@ -55,7 +56,9 @@ class SegmentList {
 
   // Both work at any place in the list, and touch no file.
   void insert(HeldSegment held);
-  void erase(Offset base);
+  void erase(Offset base, const LogLock& lock);
+
+  void truncateActive(uint64_t position, Offset end, const LogLock& lock);  // as Segment::truncate()
 
   void noteAborted(const AbortedTransaction& aborted);  // in the active segment
   // Every aborted transaction that overlaps [first, end). Throws I/O errors.

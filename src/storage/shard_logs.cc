@@ -209,7 +209,7 @@ Co<void> ShardLogs::forgetNow(TopicPartition name, TopicId topic) {
 
 Co<void> ShardLogs::removeNow(TopicPartition name, TopicId topic, Removal how) {
   ++removals_;
-  KJ_DEFER(--removals_);
+  KJ_DEFER(--removals_; endedJobs.notify());
   co_await forgetNow(name, topic);
   co_await shard.call(
       0, [&directory = directory_, name, topic, how] { return directory.removePartition(name, topic, how); });
@@ -227,7 +227,8 @@ Co<void> ShardLogs::closeNow() {
   const bool isSynced = co_await journal.syncLogs(true);  // also the logs that are being removed
   // An unfinished removal makes the stop unclean. Without disk space it may never finish.
   const Instant deadline = shard.now() + kShortageStopLimit;
-  while (removals_ > 0 && isSynced && shard.now() < deadline) co_await shard.after(1ms);
+  while (removals_ > 0 && isSynced && shard.now() < deadline)
+    co_await endedJobs.wait().exclusiveJoin(shard.after(deadline - shard.now()));
   tasks_.cancelAll();
   for (auto& [name, log] : logs) touch(log->parts());
   auto moved = takeMovedOffsets();
@@ -388,7 +389,7 @@ Co<void> ShardLogs::expireProducersRegularly() {
     co_await shard.after(std::max(options.producerCheckInterval, kIntervalMin));
     for (auto& [name, log] : logs) {
       LogParts& parts = log->parts();
-      if (parts.unusable() || parts.truncation.isRunning()) continue;
+      if (parts.unusable() || !parts.locks.admits(LogOp::append)) continue;
       parts.appender.producers().expire(wall.now(), tuning.producerExpiration / 1ms);
     }
   }
@@ -429,7 +430,12 @@ Co<void> ShardLogs::trimNow(uint64_t wanted) {
     freed += found->bytes;
     figures.trimmedBytes += found->bytes;
   }
-  while (unlinking > 0) co_await shard.after(10ms);
+  while (unlinking > 0) co_await endedJobs.wait();
+}
+
+void ShardLogs::endUnlinking(size_t jobs) {
+  unlinking -= jobs;
+  endedJobs.notify();
 }
 
 void ShardLogs::diskFailed(const std::string& what, const kj::Exception& reason) {
@@ -445,6 +451,7 @@ void ShardLogs::goOffline(const std::string& reason) {
   offline = reason;
   for (auto& [name, log] : logs) log->parts().goOffline(reason);
   failureSignal.raise(reason);
+  journal.noteLogChanged();
   if (!isAway()) return;
   tasks_.add(kj::evalLater([this] {
     scrubber_->stop();

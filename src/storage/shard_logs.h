@@ -87,6 +87,7 @@ class ShardLogs {
 
   void touch(LogParts& log);  // its stored offsets may have moved, or it may need a sync
   void refusedForSpace(uint64_t appends);
+  void endUnlinking(size_t jobs);
 
   // Reports a shortage of descriptors and frees those that the logs can spare.
   void noteShortage(const kj::Exception& reason);
@@ -126,11 +127,11 @@ class ShardLogs {
   LogShard::Figures figures;
   DiskShortage shortage = DiskShortage::none;
   size_t unlinking = 0;  // jobs of trim()
-  uint64_t cleanEpochs = 0;
   std::optional<std::string> offline;
   FailureSignal failureSignal;
   bool isForgotten = false;
   std::function<void(LogParts&)> place;  // begins to find a disk for the log
+  Waiters endedJobs;                     // of `unlinking`, or a removal
   std::map<TopicPartition, std::unique_ptr<Log>> logs;
   // Subsets of `logs`, so that periodic work does not visit every idle log.
   std::set<TopicPartition> compactedLogs;  // with cleanup.policy=compact

@@ -10,7 +10,7 @@ import planting
 
 FAULTS = {
     "proof: a partition that the metadata does not assign is deleted": (
-        "src/storage/log_directory.cc", "if (how != Removal::topicDeleted && how != Removal::reassigned && how != Removal::moved)",
+        "src/storage/log_directory_partitions.cc", "if (how != Removal::topicDeleted && how != Removal::reassigned && how != Removal::moved)",
         "if (how == Removal::damaged)"),
     "proof: a stored high watermark shows what was not acknowledged": (
         "src/replica/partition_follower.cc", "replica_.isDiverged_ ? log().end() : ", ""),

@@ -32,7 +32,7 @@ FAULTS = {
     "a waiter that takes nothing wakes nobody": (SERVICE, "found->second.partition.wakeLongestWaiter();", "return;"),
     "records that were not sent keep their attempt": (STATES, "--run.deliveries;", ";"),
     "coordinators stop at the disk's floor": (
-        "src/storage/log_directory.cc", "now = space.available < severeBelow ? DiskShortage::severe : DiskShortage::belowFloor", "now = DiskShortage::exhausted"),
+        "src/storage/log_directory_space.cc", "now = space.available < severeBelow ? DiskShortage::severe : DiskShortage::belowFloor", "now = DiskShortage::exhausted"),
     "a transaction takes a partition that its coordinator does not know": (
         "src/coordinator/transaction_coordinator.cc", "const bool isSame = topic", "if (true) return {};\n  const bool isSame = topic"),
 }

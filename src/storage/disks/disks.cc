@@ -285,7 +285,7 @@ Co<void> Disks::State::close() {
   KJ_DEFER(hangs->noteStopped());
   isClosing = true;
   // Loading takes a disk's proof of a clean stop, so a start that is refused or interrupted closes its disks too.
-  while (isOpening || !runningMoves.empty()) co_await shard.after(1ms);
+  while (isOpening || !runningMoves.empty()) co_await changes.wait();
   std::vector<kj::Promise<void>> closing;
   for (const auto& disk : disks) {
     if (!disk->isOnline() || !disk->isLoaded) continue;

@@ -4,6 +4,7 @@
 
 #include "storage/directory_files.h"
 #include "storage/file_names.h"
+#include "storage/partition_directories.h"
 
 namespace mq::storage {
 namespace {
@@ -55,7 +56,6 @@ LogMove::LogMove(LogParts& log, ShardLogs& target, Disks::State& disks, const st
       pacedUntil_(target.shard.now()) {}
 
 Co<Result<void>> LogMove::run() {
-  log_.location.enter(LogLocation::Stage::copying);
   try {
     co_await copyAll();
     checkInterrupted();
@@ -96,17 +96,13 @@ void LogMove::checkInterrupted() const {
 }
 
 // One that is requested while appends wait has not begun.
-bool LogMove::wasTruncated() const {
-  return !log_.location.isPaused() && (log_.truncation.isRunning() || log_.cleaning.epoch() != epoch_);
-}
+bool LogMove::wasTruncated() const { return !switching_ && moving_.isCancelled(); }
 
 Co<void> LogMove::restart() {
-  while (log_.truncation.isRunning() || log_.cleaning.isReplacing() || log_.repair.areNamesHeld()) {
-    co_await pace(0);
-    co_await source_.shard.after(5ms);
-  }
-  log_.cleaning.cancelCleans();
-  epoch_ = log_.cleaning.epoch();
+  checkInterrupted();
+  moving_ = {};
+  moving_ = log_.locks.request(LogOp::move);
+  for (; !moving_.mayRun(); checkInterrupted()) co_await log_.locks.changed();
   segments_.clear();
   copied_.clear();
   copiedBytes_ = 0;
@@ -128,7 +124,7 @@ MoveProgress LogMove::progress() const {
 // Reports the progress, and waits as long as the rate demands. The rate may change meanwhile.
 Co<void> LogMove::pace(uint64_t bytes) {
   Shard& shard = source_.shard;
-  for (checkInterrupted(); !log_.location.isPaused(); checkInterrupted()) {
+  for (checkInterrupted(); !switching_; checkInterrupted()) {
     const Result<uint64_t> rate =
         co_await shard.call(0, [&disks = disks_, id = id_, now = progress()] { return disks.noteProgress(id, now); });
     if (!rate) endMove(rate.failure().message);
@@ -191,7 +187,7 @@ Co<void> LogMove::copyPiece(Offset base) {
 Co<void> LogMove::copyOtherFiles() {
   if (!log_.appender.hasDirectory()) co_return;
   // While appends go on, only the files of sealed segments are final.
-  const bool isLast = log_.location.isFrozen();
+  const bool isLast = static_cast<bool>(switching_);
   const Offset copying = segments_.empty() ? Offset(0) : segments_.rbegin()->first;
   const Offset finalBelow = std::min(copying, log_.derived.firstPending().value_or(copying));
   const std::vector<DirectoryEntry> entries =
@@ -249,7 +245,7 @@ Co<void> LogMove::write(std::string name, uint64_t position, std::shared_ptr<Buf
 Co<void> LogMove::syncOutput() {
   if (output_ == nullptr) co_return;
   unsyncedBytes_ = 0;
-  co_await onTarget([output = std::exchange(output_, nullptr), isCold = !log_.location.isPaused()](FileSystem&) {
+  co_await onTarget([output = std::exchange(output_, nullptr), isCold = !switching_](FileSystem&) {
     const FileRef file = std::move(*output);
     file->sync();
     if (isCold) file->evict(0, file->size());
@@ -269,28 +265,26 @@ Co<void> LogMove::onTarget(std::function<void(FileSystem&)> job) {
 // --- the pause
 
 // All is synced and listed, no journal entry is live, and no job uses the files.
-bool LogMove::isQuiet() const {
-  const LogDurability& durability = log_.durability;
-  return !durability.hasUnsynced() && !durability.isSyncing() &&
-         durability.isListed() == log_.appender.hasDirectory() && log_.journal.isVoid() && !log_.hasJobs() &&
-         !log_.derived.isWorking() && !log_.repair.areNamesHeld();
+bool LogMove::isQuiet() {
+  return !log_.durability.hasUnsynced() && log_.durability.isListed() == log_.appender.hasDirectory() &&
+         log_.journal.isVoid() && switching_.mayRun();
 }
 
 Co<void> LogMove::drain() {
-  log_.location.enter(LogLocation::Stage::draining);
+  checkInterrupted();
   log_.appender.flush();
+  switching_ = log_.locks.request(LogOp::switchDisk);
   co_await source_.failureSignal.unlessRaised<void>(log_.tail.end());
   for (const Instant deadline = source_.shard.now() + kMoveDrainLimit; !isQuiet();) {
     checkInterrupted();
-    if (source_.shard.now() > deadline)
+    if (source_.shard.now() >= deadline)
       endMove(fmt::format("{} has not completed its writes within {} s; try again", source_.options.path,
                           kMoveDrainLimit / 1s));
-    if ((log_.durability.hasUnsynced() || log_.journal.hasUnsynced()) && !log_.durability.isSyncing())
+    if ((log_.durability.hasUnsynced() || log_.journal.hasUnsynced()) && log_.locks.admits(LogOp::sync))
       log_.durability.requestSync();
-    co_await source_.shard.after(1ms);
+    co_await log_.locks.changed().exclusiveJoin(source_.shard.after(deadline - source_.shard.now()));
   }
   log_.durability.stopSyncs();
-  log_.location.enter(LogLocation::Stage::frozen);
 }
 
 }  // namespace mq::storage

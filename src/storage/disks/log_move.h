@@ -13,10 +13,10 @@ namespace mq::storage {
 
 class LogMove {
  public:
-  // It ends soon after `interruption` is set.
+  // It ends soon after `interruption` is set and the log's locks are notified.
   LogMove(LogParts& log, ShardLogs& target, Disks::State& disks, const std::optional<Failure>& interruption);
 
-  // The caller then calls switchToCopy() if it has succeeded, and lets the appends go on.
+  // The caller then calls switchToCopy() if it has succeeded. Appends go on when this object is destroyed.
   Co<Result<void>> run();
   void switchToCopy();
 
@@ -41,7 +41,7 @@ class LogMove {
   void checkInterrupted() const;
 
   bool wasTruncated() const;
-  bool isQuiet() const;
+  bool isQuiet();
   MoveProgress progress() const;
 
   LogParts& log_;
@@ -51,7 +51,8 @@ class LogMove {
   const TopicIdPartition id_;
   const std::string future_;  // the directory of the copy
 
-  uint64_t epoch_ = 0;                            // of the log's cleaning, when the copy began
+  LogLock moving_;                                // a truncation cancels it, and the copy begins again
+  LogLock switching_;                             // from the moment that appends wait
   std::map<Offset, SegmentPlace> segments_;       // how far each is copied
   uint64_t copiedBytes_ = 0;                      // of them all
   std::map<std::string, DirectoryEntry> copied_;  // every file of the copy, and its source as it was when last copied

@@ -3,6 +3,7 @@
 
 #include "storage/disks/shard_disks.h"
 #include "storage/disks/state.h"
+#include "storage/partition_directories.h"
 
 namespace mq::storage {
 namespace {
@@ -31,7 +32,7 @@ Co<Result<void>> Disks::State::requestMove(TopicIdPartition id, std::string path
     if (members[i] != nullptr && (!isSeveral || (openLogs.contains(id) && openLogs.at(id).shard == i)))
       size = co_await shard.call(i, [member = members[i], id] { return member->sizeOf(id); });
   }
-  while (placing.contains(id) || committing.contains(id)) co_await shard.after(1ms);
+  while (placing.contains(id) || committing.contains(id)) co_await changes.wait();
   ReplicaRecord record = table.replica(id);
   const DiskParts* source = !isSeveral && size ? &target : find(record.disk);
   if (!target.isOnline()) co_return diskOffline(target);
@@ -111,6 +112,7 @@ Co<void> Disks::State::runMove(TopicIdPartition id) {
   }
   tasks.add(stored());
   runningMoves.erase(id);
+  changes.notify();
   if (!isStopping) startMoves();
 }
 
@@ -165,7 +167,7 @@ Co<Result<void>> Disks::State::commitMove(TopicIdPartition id, std::optional<Sto
   if (table.replica(id).target != target.id) co_return Failure(Error::invalidRequest, "the move was cancelled");
   if (!source.isOnline()) co_return diskOffline(source);
   committing.insert(id);
-  KJ_DEFER(committing.erase(id));
+  KJ_DEFER(committing.erase(id); changes.notify());
   table.setReplica(id, {.disk = target.id, .spare = source.id});
   co_await storedOrFailed();
   if (target.isOnline()) co_return Result<void>();

@@ -301,7 +301,7 @@ class Opening {
 Co<void> Disks::State::open() {
   if (isOpen) co_return;
   isOpening = true;
-  KJ_DEFER(isOpening = false);
+  KJ_DEFER(isOpening = false; changes.notify());
   tasks.add(watchHangs());
   Opening opening(*this);
   co_await opening.run();

@@ -121,7 +121,7 @@ Co<Result<DiskIndex>> Disks::State::place(TopicPartition name, TopicId topic) {
   if (const DiskParts* placed = find(table.replica(id).disk))
     co_return placed->index;  // a stopping shard did not go there
   placing.insert(id);
-  KJ_DEFER(placing.erase(id));
+  KJ_DEFER(placing.erase(id); changes.notify());
   DiskParts* disk = choose(id, name);
   if (disk == nullptr) co_return failure(Error::kafkaStorageError, "no disk can take {} now", name);
   LogDirectory::State& directory = *disk->directory;
@@ -145,7 +145,7 @@ Co<Result<DiskIndex>> Disks::State::place(TopicPartition name, TopicId topic) {
 Co<void> Disks::State::erase(TopicIdPartition id) {
   openLogs.erase(id);
   queuedMoves.erase(id);
-  while (runningMoves.contains(id)) co_await shard.after(5ms);
+  while (runningMoves.contains(id)) co_await changes.wait();
   failedMoves.erase(id);
   if (!refills.contains(id)) requestedDisks.erase(id);
   table.setReplica(id, {});

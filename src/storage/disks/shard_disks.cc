@@ -6,11 +6,6 @@
 
 namespace mq::storage {
 
-ShardDisks::ShardDisks(Shard& shard, LogDirectory::State& directory)
-    : shard_(shard), tasks_(shard.log(), "log-shard-task-failed") {
-  add(shard, directory, kHomeDisk);
-}
-
 // What this reads of shard 0's state does not change while the node starts.
 ShardDisks::ShardDisks(Shard& shard, Disks::State& disks)
     : shard_(shard), disks_(&disks), isSeveral_(disks.isSeveral), tasks_(shard.log(), "log-shard-task-failed") {
@@ -89,7 +84,7 @@ Co<Result<Log*>> ShardDisks::openOnDisk(TopicPartition name, TopicId topic, conf
   held_[id].disk = disk.value_or(kHomeDisk);
   if (held_[id].interruption) co_return failure(Error::notLeaderOrFollower, "{} was removed from this node", name);
   Result<Log*> log = co_await holderOf(name, topic).open(name, topic, std::move(settings), std::move(wasDeleted));
-  if (log && !disk) (*log)->parts().location.enter(LogLocation::Stage::unplaced);
+  if (log && !disk) (*log)->parts().isPlaced = false;
   if (log && !isClosing_) held_[id].interruption.reset();  // it came too late
   co_return log;
 }
@@ -114,10 +109,11 @@ Co<void> ShardDisks::removeFromDisk(TopicPartition name, TopicId topic, std::opt
     });
     held_.try_emplace(id, Held{.name = name, .disk = disk});
   }
-  held_[id].interruption = Failure(Error::unknownTopicOrPartition, "the replica is being removed");
+  interrupt(id, Failure(Error::unknownTopicOrPartition, "the replica is being removed"));
   ++interruptedRemovals_;
-  while (held_[id].isBusy) co_await shard_.after(1ms);
+  while (held_[id].isBusy) co_await changes_.wait();
   --interruptedRemovals_;
+  changes_.notify();
   ShardLogs& logs = holderOf(name, topic);
   try {
     co_await logs.failureSignal.unlessRaised(how && !logs.isAway() ? logs.remove(name, topic, *how)
@@ -132,9 +128,9 @@ Co<void> ShardDisks::removeFromDisk(TopicPartition name, TopicId topic, std::opt
 
 Co<void> ShardDisks::close() {
   isClosing_ = true;
-  for (auto& [id, held] : held_) held.interruption = Failure(Error::brokerNotAvailable, "the node is stopping");
+  for (auto& [id, held] : held_) interrupt(id, Failure(Error::brokerNotAvailable, "the node is stopping"));
   while (interruptedRemovals_ > 0 || std::ranges::any_of(held_, [](const auto& entry) { return entry.second.isBusy; }))
-    co_await shard_.after(1ms);
+    co_await changes_.wait();
   std::vector<kj::Promise<void>> closing;
   for (ShardLogs* logs : all_) {
     if (logs->isAway()) continue;
@@ -145,30 +141,36 @@ Co<void> ShardDisks::close() {
                             }));
   }
   for (auto& promise : closing) co_await promise;
-  if (disks_ != nullptr)
-    co_await shard_.call(0, [disks = disks_, index = shard_.index()] { disks->members[index] = nullptr; });
+  co_await shard_.call(0, [disks = disks_, index = shard_.index()] { disks->members[index] = nullptr; });
 }
 
 // --- placing and moving
 
+void ShardDisks::interrupt(const TopicIdPartition& id, Failure why) {
+  held_[id].interruption = std::move(why);
+  if (LogParts* log = find(id)) log->locks.notify();
+}
+
 Co<void> ShardDisks::place(LogParts& log) {
   Held& held = held_.at({log.topic, log.name.partition});
-  log.location.enter(LogLocation::Stage::placing);
+  LogLock lock = log.locks.request(LogOp::switchDisk);
   held.isBusy = true;
   const Result<DiskIndex> disk = co_await shard_.call(
       0, [disks = disks_, name = log.name, topic = log.topic] { return disks->place(name, topic); });
+  if (!lock.mayRun()) co_await lock.whenRunning();
   held.isBusy = false;
+  changes_.notify();
   ShardLogs* target = disk && !isClosing_ ? on(*disk) : nullptr;
   if (target == nullptr) {
     log.appender.withdrawPending(disk ? Failure(Error::notLeaderOrFollower, "the broker is stopping") : disk.failure());
-    co_return log.location.enter(LogLocation::Stage::unplaced);
+    co_return;
   }
   held.disk = *disk;
   if (target != &home()) {
     home().handOver(log, *target);
     shard_.post(0, [disks = disks_, name = log.name] { disks->home().release(name); });
   }
-  log.location.enter(LogLocation::Stage::settled);
+  log.isPlaced = true;
 }
 
 kj::Promise<Result<void>> ShardDisks::move(TopicIdPartition id, DiskIndex to) {
@@ -176,19 +178,17 @@ kj::Promise<Result<void>> ShardDisks::move(TopicIdPartition id, DiskIndex to) {
 }
 
 Co<Result<void>> ShardDisks::moveNow(TopicIdPartition id, DiskIndex to) {
-  while (held_.contains(id) && held_[id].isBusy) co_await shard_.after(1ms);
+  while (held_.contains(id) && held_[id].isBusy) co_await changes_.wait();
   if (isClosing_) co_return Error::brokerNotAvailable;
   LogParts* log = find(id);
-  if (log == nullptr || !log->location.isPlaced())
-    co_return Failure(Error::replicaNotAvailable, "the replica is not open");
+  if (log == nullptr || !log->isPlaced) co_return Failure(Error::replicaNotAvailable, "the replica is not open");
   Held& held = held_.at(id);
   held.isBusy = true;
-  KJ_DEFER(held.isBusy = false);
+  KJ_DEFER(held.isBusy = false; changes_.notify());
   LogMove move(*log, *logs_.at(to), *disks_, held.interruption);
   const Result<void> result = co_await move.run();
   if (result) move.switchToCopy();
   held.disk = log->home->disk;
-  log->location.enter(LogLocation::Stage::settled);
   co_return result;
 }
 
@@ -201,8 +201,7 @@ std::vector<ReplicaOnDisk> ShardDisks::replicas() const {
   std::vector<ReplicaOnDisk> found;
   for (const ShardLogs* logs : all_) {
     for (const auto& [name, log] : logs->logs)
-      found.push_back(
-          {{log->topic(), name.partition}, name, logs->disk, log->sizeBytes(), log->parts().location.isPlaced()});
+      found.push_back({{log->topic(), name.partition}, name, logs->disk, log->sizeBytes(), log->parts().isPlaced});
   }
   return found;
 }
@@ -217,8 +216,6 @@ std::optional<MoveProgress> ShardDisks::sizeOf(const TopicIdPartition& id) const
 
 // --- LogShard
 
-LogShard::LogShard(Shard& shard, LogDirectory& directory)
-    : disks_(std::make_unique<ShardDisks>(shard, *directory.state_)) {}
 LogShard::LogShard(Shard& shard, Disks& disks) : disks_(std::make_unique<ShardDisks>(shard, *disks.state_)) {}
 LogShard::~LogShard() = default;
 

@@ -12,7 +12,6 @@ namespace mq::storage {
 
 class ShardDisks {
  public:
-  ShardDisks(Shard& shard, LogDirectory::State& directory);
   ShardDisks(Shard& shard, Disks::State& disks);
   ~ShardDisks() noexcept(false);
   KJ_DISALLOW_COPY(ShardDisks);
@@ -50,18 +49,20 @@ class ShardDisks {
   Co<Result<Log*>> openOnDisk(TopicPartition name, TopicId topic, config::TopicSettings settings,
                               WasDeleted wasDeleted);
   Co<void> removeFromDisk(TopicPartition name, TopicId topic, std::optional<Removal> how);
+  void interrupt(const TopicIdPartition& id, Failure why);
   Co<void> place(LogParts& log);
   Co<Result<void>> moveNow(TopicIdPartition id, DiskIndex to);
 
   Shard& shard_;
-  Disks::State* const disks_ = nullptr;  // on shard 0
-  const bool isSeveral_ = false;
+  Disks::State* const disks_;  // on shard 0
+  const bool isSeveral_;
   bool isClosing_ = false;
   std::vector<std::unique_ptr<DiskShard>> shards_;
   std::map<DiskIndex, std::unique_ptr<ShardLogs>> logs_;
   std::vector<ShardLogs*> all_;
   size_t interruptedRemovals_ = 0;         // they wait for the end of a placement or a move
   std::map<TopicIdPartition, Held> held_;  // only with several disks
+  Waiters changes_;                        // of Held::isBusy and interruptedRemovals_
   Tasks tasks_;
 };
 

@@ -128,6 +128,7 @@ struct Disks::State {
   };
   std::map<TopicIdPartition, Refill> refills;
   std::map<TopicIdPartition, MoveStatus> queuedMoves, runningMoves, failedMoves;
+  Waiters changes;  // the opening, a placement, a commit or a move has ended
   Tasks tasks;
 };
 

@@ -175,8 +175,9 @@ Journal::ThreadClaim Journal::claimForThread() {
   return newThreadClaim();
 }
 
-bool Journal::isShardWriting() const {
+bool Journal::awaitShardWrite(const Waiter& waiter) {
   const std::scoped_lock lock(mutex_);
+  if (shardFrame_) waiters_.push_back(waiter);
   return shardFrame_.has_value();
 }
 

@@ -60,7 +60,6 @@ class Journal : public std::enable_shared_from_this<Journal> {
   // While one exists, no shard begins a write. A job that writes frames owns one.
   using ThreadClaim = std::shared_ptr<void>;
   ThreadClaim claimForThread();
-  bool isShardWriting() const;  // a job that writes frames must not begin before this is false
 
   struct Written {};
   struct Busy {};  // another write of a shard is in flight, and the waiter is called at its end
@@ -70,6 +69,8 @@ class Journal : public std::enable_shared_from_this<Journal> {
     Bytes bytes;
   };
   using Waiter = std::function<void(Shard& here)>;
+  // A job that writes frames must not begin while a shard writes one. After true, the waiter is called at its end.
+  bool awaitShardWrite(const Waiter& waiter);
   // Decides how the frames up to `last` get written. After a ShardWrite, the caller must call finishShardWrite().
   std::variant<Written, Busy, ShardWrite, ThreadClaim> claim(uint64_t last, bool hasSyncedWriter, const Waiter& waiter);
   // A frame that failed goes back to the queue, and the journal's thread deals with its failure.

@@ -11,7 +11,6 @@ namespace mq::storage {
 namespace {
 
 constexpr Duration kJournalTick = 1s;
-constexpr Duration kShardWritePoll = 1ms;
 constexpr uint64_t kJournalDiskShare = 20;  // the journal takes at most this fraction of the file system
 
 }  // namespace
@@ -98,7 +97,12 @@ Co<bool> LogDirectory::State::checkpoint(Journal::Status status) {
   if (status.isSuspended) co_await shard.after(kJournalTick);  // before the journal tries the full disk again
   if (!isSynced || keepsJournal || offline) co_return false;
   Journal::ThreadClaim claim = journal->claimForThread();
-  while (journal->isShardWriting()) co_await shard.after(kShardWritePoll);
+  const Journal::Waiter wake = [weak = std::weak_ptr(changes)](Shard& here) {
+    here.post(0, [weak] {
+      if (const auto alive = weak.lock()) alive->notify();
+    });
+  };
+  while (journal->awaitShardWrite(wake)) co_await changes->wait();
   co_await shard.run(Pool::journal,
                      [finishing = journal, first, held = std::move(claim)] { finishing->finishCheckpoint(first); });
   for (ShardLogs* member : members) {

@@ -11,7 +11,6 @@ namespace {
 constexpr uint64_t kBypassFromBytes = 256_KiB;
 constexpr uint64_t kBypassUntilBytes = 64_KiB;
 constexpr uint64_t kCommitsAveraged = 8;
-constexpr Duration kReleasePoll = 1ms;
 
 }  // namespace
 
@@ -87,6 +86,7 @@ void LogJournal::endSync(Offset syncedEnd) {
   awaitsSync_ = false;
   if (std::exchange(syncedEntries_, syncingEntries_) == syncingEntries_) return;
   ShardJournal& journal = log_.home->journal;
+  journal.noteLogChanged();
   if (!hasUnsynced()) {
     journal.noteSynced(*this);
     journaledEnd_ = Offset(0);  // the synced end has caught up, and a truncation may lower it
@@ -109,6 +109,7 @@ void LogJournal::advance() {
   releases_.erase(releases_.begin(), release);
   if (releases_.empty() && !hasUnsynced()) liveFrom_.reset();
   if (liveFrom_ != before) log_.start.dropSegmentsBelowStart();
+  log_.locks.notify();
 }
 
 bool LogJournal::isWaiting() const { return !releases_.empty() || last_.frame > log_.home->journal.progress().written; }
@@ -120,7 +121,8 @@ void LogJournal::requestSync() { log_.durability.requestSyncLater(); }
 
 Co<void> LogJournal::releaseAll() {
   if (hasUnsynced()) log_.durability.requestSync();
-  while (liveFrom_ && !hasFailed() && !log_.isClosing()) co_await log_.home->shard.after(kReleasePoll);
+  while (liveFrom_ && !hasFailed() && !log_.isClosing())
+    co_await log_.home->failureSignal.unlessRaised(log_.locks.changed()).catch_([](kj::Exception&&) {});
 }
 
 }  // namespace mq::storage

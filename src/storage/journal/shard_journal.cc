@@ -11,7 +11,6 @@ namespace {
 
 constexpr Duration kCheckpointSpread = 5s;
 constexpr Duration kCheckpointPauseMax = 20ms;  // between two logs
-constexpr Duration kCheckpointPoll = 2ms;
 
 }  // namespace
 
@@ -114,7 +113,7 @@ Co<bool> ShardJournal::syncLogs(bool isUrgent) {
   for (const auto& debt : owed) {
     while (const LogJournal* log = owing(debt)) {
       if (log->hasFailed()) co_return false;
-      co_await logs_.shard.after(kCheckpointPoll);
+      co_await logChanges_.wait();
     }
   }
   co_return !hasLostLog_ && !logs_.offline;
@@ -125,6 +124,7 @@ void ShardJournal::noteSynced(const LogJournal& log) { unsynced_.erase(log.key()
 void ShardJournal::forget(const LogJournal& log) {
   waiting_.erase(log.key());
   hasLostLog_ |= unsynced_.erase(log.key()) > 0;
+  noteLogChanged();
 }
 
 }  // namespace mq::storage

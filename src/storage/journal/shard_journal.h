@@ -9,6 +9,7 @@
 #include "runtime/coro.h"
 #include "runtime/tasks.h"
 #include "storage/journal/journal.h"
+#include "storage/waiters.h"
 
 namespace mq::storage {
 
@@ -35,6 +36,7 @@ class ShardJournal {
   uint64_t newKey() { return ++keys_; }
   void noteSynced(const LogJournal& log);  // all of its entries are in synced segments
   void forget(const LogJournal& log);
+  void noteLogChanged() { logChanges_.notify(); }  // one has been synced, or has gone offline
 
  private:
   void writeSoon();
@@ -50,9 +52,10 @@ class ShardJournal {
   bool writesSoon_ = false;
   bool isHeldBack_ = false;  // a shard's write is in flight, and resume() is called at its end
   uint64_t keys_ = 0;
-  std::map<uint64_t, LogJournal*> waiting_;    // for a frame, by key
-  std::map<uint64_t, LogJournal*> unsynced_;   // with entries that are not in synced segments
-  bool hasLostLog_ = false;                    // such a log was destroyed
+  std::map<uint64_t, LogJournal*> waiting_;   // for a frame, by key
+  std::map<uint64_t, LogJournal*> unsynced_;  // with entries that are not in synced segments
+  bool hasLostLog_ = false;                   // such a log was destroyed
+  Waiters logChanges_;
   const std::shared_ptr<ShardJournal*> self_;  // tells posted tasks whether this object still exists
   const Journal::Waiter resumeLater_;
   Tasks tasks_;

@@ -25,7 +25,6 @@ struct LogTail::Tails {
   };
   std::vector<Held> held;  // the oldest first
   std::optional<Extent> wanted;
-  bool isWriting = false;
   bool hasWrittenChunk = false;  // since the last tick
   bool wasUnwritten = false;     // at the last tick
   Instant readUntil, readBehindUntil;
@@ -50,7 +49,7 @@ bool LogTail::hasUnwritten() const {
   return tails_ && std::ranges::any_of(tails_->held, [](const auto& held) { return held.file->unwrittenBytes() > 0; });
 }
 
-bool LogTail::isWriting() const { return tails_ && tails_->isWriting; }
+bool LogTail::isWriting() const { return log_.locks.has(LogOp::writeTail); }
 
 // --- appending
 
@@ -80,7 +79,7 @@ bool LogTail::admits(bool mayDefer, uint64_t bytes) {
   TailFile* active = log_.segments.active().segment->tail();
   if (defers && (active == nullptr || active->makeRoom(bytes))) return true;
   // A write on the loop would wait for the file's lock, which a reservation in the pool may hold.
-  if (defers ? active->unwrittenBytes() == 0 : !hasUnwritten()) return !tails_->isWriting;
+  if (defers ? active->unwrittenBytes() == 0 : !hasUnwritten()) return !isWriting();
   writeSoon(Extent::all);
   return false;
 }
@@ -137,12 +136,10 @@ void LogTail::noteRead(const Segment& segment, uint64_t position) {
 
 void LogTail::writeSoon(Extent extent) {
   tails_->wanted = std::max(tails_->wanted.value_or(extent), extent);
-  if (std::exchange(tails_->isWriting, true)) return;
-  log_.beginJob();
-  log_.tasks.add(runWrites());
+  if (log_.locks.admits(LogOp::writeTail)) log_.tasks.add(runWrites(log_.locks.begin(LogOp::writeTail)));
 }
 
-Co<void> LogTail::runWrites() {
+Co<void> LogTail::runWrites(LogLock lock) {
   while (const std::optional<Extent> extent = std::exchange(tails_->wanted, std::nullopt)) {
     if (log_.home->offline || log_.isRemoved()) break;
     const bool isActive = !log_.segments.empty() && log_.segments.active().segment->tail() != nullptr;
@@ -167,10 +164,9 @@ Co<void> LogTail::runWrites() {
       tails_->wanted.reset();
     log_.appender.pump();
   }
-  tails_->isWriting = false;
+  lock = {};
   tails_->wanted.reset();
   log_.appender.pump();
-  log_.endJob();
 }
 
 void LogTail::writeNow() {
@@ -178,7 +174,7 @@ void LogTail::writeNow() {
 }
 
 Co<void> LogTail::watch() {
-  while (!tails_->held.empty() || tails_->isWriting) {
+  while (!tails_->held.empty() || isWriting()) {
     co_await log_.home->shard.after(kTailTick);
     const Instant now = log_.home->shard.now();
     const bool isOver = !isBusy(0) || !isDeferrable(true) || log_.unusable();
@@ -188,7 +184,7 @@ Co<void> LogTail::watch() {
     }
     const bool isStale = std::exchange(tails_->wasUnwritten, hasUnwritten()) && !tails_->hasWrittenChunk;
     tails_->hasWrittenChunk = false;
-    if (!tails_->isWriting) endWritten(isOver);
+    if (!isWriting()) endWritten(isOver);
     if (hasUnwritten() && (isStale || isOver)) {
       writeSoon(Extent::all);
       tails_->wasUnwritten = tails_->hasWrittenChunk = false;
@@ -216,9 +212,9 @@ void LogTail::endWritten(bool evenActive) {
 }
 
 Co<void> LogTail::end() {
-  while (tails_ && (tails_->isWriting || (hasUnwritten() && !log_.home->offline && !log_.isRemoved()))) {
+  while (tails_ && (isWriting() || (hasUnwritten() && !log_.home->offline && !log_.isRemoved()))) {
     if (hasUnwritten()) writeSoon(Extent::all);
-    co_await log_.home->shard.after(1ms);
+    co_await log_.locks.changed();
   }
   if (tails_) endWritten(true);
 }

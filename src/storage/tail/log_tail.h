@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "runtime/coro.h"
+#include "storage/log_locks.h"
 #include "storage/segment.h"
 
 namespace mq::storage {
@@ -29,7 +30,6 @@ class LogTail {
   void noteRead(const Segment& segment, uint64_t position);
 
   bool hasUnwritten() const;
-  bool isWriting() const;
   // For those who open a segment by its path. They call writeOut() on each file first.
   std::vector<std::shared_ptr<TailFile>> files() const;
   void writeNow();  // blocks, for rare work that blocks anyway
@@ -43,7 +43,8 @@ class LogTail {
   bool isDeferrable(bool mayDefer);
   void begin(Segment& active);
   void writeSoon(TailFile::Extent extent);
-  Co<void> runWrites();
+  bool isWriting() const;
+  Co<void> runWrites(LogLock lock);
   Co<void> watch();
   void endWritten(bool evenActive);
 

@@ -17,7 +17,7 @@
 #include "record/builder.h"
 #include "replica/partitions.h"
 #include "sim_world.h"
-#include "storage/log_directory.h"
+#include "storage/disks.h"
 
 namespace mq::coordinator::test {
 
@@ -65,8 +65,8 @@ class Site {
  public:
   explicit Site(Shard& first)
       : shard(first),
-        directory(shard, options(), {.clusterId = {}, .node = kSelf}),
-        logs(shard, directory),
+        disks(shard, {.home = options()}, {.clusterId = {}, .node = kSelf}),
+        logs(shard, disks),
         partitions(shard, kSelf, {}, logs, feed, metrics),
         groups(shard, partitions, feed, {.node = kSelf, .settings = {}}),
         transactions(shard, partitions, feed, {.node = kSelf, .settings = {}}),
@@ -113,13 +113,13 @@ class Site {
     groups.stop();
     partitions.close();
     co_await logs.close();
-    co_await directory.close();
+    co_await disks.close();
   }
 
   Shard& shard;
   controller::MetadataFeed feed;
   metrics::Registry metrics;
-  storage::LogDirectory directory;
+  storage::Disks disks;
   storage::LogShard logs;
   replica::Partitions partitions;
   Others others;

@@ -125,7 +125,7 @@ void DiskSite::start() {
   disks->tune(tuning_);
   for (auto& [partition, promised] : model) {
     open(partition);
-    if (promised.log->absence() == Absence::none) verify(partition);
+    if (verifiesAtStart && promised.log->absence() == Absence::none) verify(partition);
   }
   wait(disks->settleUnknown([](const TopicIdPartition&, bool) { return Removal::topicDeleted; }));
 }

@@ -57,6 +57,7 @@ class DiskSite {
   size_t quarantined();
   DiskState stateOf(const std::string& path) const;
   Log& log(int partition) { return *model.at(partition).log; }
+  LogShard& shardOf(int partition) { return *shards_.at(static_cast<size_t>(partition + 1) % 2); }
   sim::SimDisk& disk(const std::string& path) { return node.disk().diskAt(path); }
   FileSystem& files() { return node.shard(0).files(); }
   void setFault(const sim::SimDisk::Fault& fault);  // of all disks
@@ -70,12 +71,12 @@ class DiskSite {
   std::map<int, Promised> model;
   size_t recordBytes = 150;
   bool hasFailed = false;
+  bool verifiesAtStart = true;
   std::unique_ptr<Disks> disks;  // while the node runs
 
  private:
   Co<bool> appendOne(int partition);
   Co<void> appendSlowly(int partition, int records);
-  LogShard& shardOf(int partition) { return *shards_.at(static_cast<size_t>(partition + 1) % 2); }
 
   DisksTuning tuning_;
   std::vector<std::unique_ptr<LogShard>> shards_;

@@ -23,7 +23,8 @@ void prepareLog(DiskSite& site) {
   REQUIRE(site.append(0, 2));
 }
 
-// The log works, has one copy, and keeps it through a power cut. Returns its disk.
+// The log works, has one copy, and keeps it through a power cut. Returns its disk. A disk that was away during
+// the move may return with a second copy that nothing proves to be spare, so that one copy goes to its quarantine.
 std::string requireOneCopy(DiskSite& site, bool wasDiskAway = false) {
   site.finishMoves();
   site.verify(0);

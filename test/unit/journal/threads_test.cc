@@ -25,31 +25,31 @@ Co<void> writeLog(Life life, int32_t partition) {
   CHECK(readAll(*log, Offset(0)).offsets == range(0, kRecords));
 }
 
-Co<void> writeOnShard(Shard& shard, LogDirectory& directory, std::optional<LogShard>& logs) {
-  logs.emplace(shard, directory);
+Co<void> writeOnShard(Shard& shard, Disks& disks, std::optional<LogShard>& logs) {
+  logs.emplace(shard, disks);
   shard.atEnd([&logs] { logs.reset(); });
   auto writers = kj::heapArrayBuilder<kj::Promise<void>>(kLogsPerShard);
   for (int log = 0; log < kLogsPerShard; ++log)
-    writers.add(writeLog({shard, directory, *logs}, static_cast<int32_t>(shard.index()) * kLogsPerShard + log));
+    writers.add(writeLog({shard, disks.home(), *logs}, static_cast<int32_t>(shard.index()) * kLogsPerShard + log));
   co_await kj::joinPromises(writers.finish());
 }
 
 struct Parts {
-  std::optional<LogDirectory> directory;
+  std::optional<Disks> disks;
   std::array<std::optional<LogShard>, kShards> logs;
 };
 
 Co<void> writeOnAllShards(Shard& first, Options options, Parts& parts) {
-  LogDirectory& directory = parts.directory.emplace(first, options, DirectoryOwner{.node = NodeId(1)});
-  first.atEnd([&parts] { parts.directory.reset(); });
+  Disks& disks = parts.disks.emplace(first, DisksOptions{.home = options}, DirectoryOwner{.node = NodeId(1)});
+  first.atEnd([&parts] { parts.disks.reset(); });
   auto shards = kj::heapArrayBuilder<kj::Promise<void>>(kShards);
   for (uint32_t index = 0; index < kShards; ++index)
-    shards.add(first.call(index, [&](Shard& own) { return writeOnShard(own, directory, parts.logs[own.index()]); }));
+    shards.add(first.call(index, [&](Shard& own) { return writeOnShard(own, disks, parts.logs[own.index()]); }));
   co_await kj::joinPromises(shards.finish());
-  CHECK(directory.journalFigures().checkpoints > 0);
+  CHECK(disks.home().journalFigures().checkpoints > 0);
   for (uint32_t index = 0; index < kShards; ++index)
     co_await first.call(index, [&parts, index] { return parts.logs[index]->close(); });
-  co_await directory.close();
+  co_await disks.close();
 }
 
 TEST_CASE("journal: several threads append, roll, truncate and checkpoint at once") {

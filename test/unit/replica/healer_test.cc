@@ -44,7 +44,7 @@ TEST_CASE("Healer: a flipped bit in any field is mended in place, at leader and 
     co_await fill(w);
     REQUIRE(w.log(1).roll());
     REQUIRE(w.log(2).roll());
-    for (int node : {1, 2}) w.node(node).directory->tune({.freeBytesMin = 0});
+    for (int node : {1, 2}) w.node(node).disks->home().tune({.freeBytesMin = 0});
     const std::string good = bytesOf(w, 3);
     for (size_t byte = 0; byte < 70; ++byte) {
       if (byte >= 12 && byte < 16) continue;  // the leader epoch, of which only another replica knows better
@@ -290,7 +290,7 @@ TEST_CASE("Healer: the last replica that was in sync gives up nothing") {
 TEST_CASE("Healer: a leader without space hands over, holds nobody up, and comes back with its log") {
   withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
     co_await fill(w);
-    w.node(1).directory->tune({.freeBytesMin = UINT64_MAX, .freePercentMin = 100});
+    w.node(1).disks->home().tune({.freeBytesMin = UINT64_MAX, .freePercentMin = 100});
     co_await w.sleep(2s);
     auto refused = w.produce(1, 5);
     co_await w.sleep(100ms);
@@ -299,7 +299,7 @@ TEST_CASE("Healer: a leader without space hands over, holds nobody up, and comes
     auto sent = w.produce(2, 5);
     co_await w.sleep(1500ms);
     CHECK(sent.error() == Error::none);
-    w.node(1).directory->tune({.freeBytesMin = 0});
+    w.node(1).disks->home().tune({.freeBytesMin = 0});
     CHECK(co_await w.within(5s, [&] { return w.isr() == "2 3 1"; }));
     CHECK(!isInQuarantine(w, 1));
   });

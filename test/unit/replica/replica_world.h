@@ -17,6 +17,7 @@
 #include "metadata/record.h"
 #include "replica/partitions.h"
 #include "sim_world.h"
+#include "storage/disks.h"
 
 namespace mq::replica {
 
@@ -52,7 +53,7 @@ class ReplicaWorld {
     Uuid incarnation;
     int64_t epoch = 0;
     bool hearsImages = true;
-    std::unique_ptr<storage::LogDirectory> directory;
+    std::unique_ptr<storage::Disks> disks;
     std::unique_ptr<storage::LogShard> logs;
     std::unique_ptr<controller::MetadataFeed> feed;
     std::unique_ptr<metrics::Registry> metrics;
@@ -109,9 +110,10 @@ class ReplicaWorld {
     options.tuning.freeBytesMin = 0;
     options.reserveBytes = 0;
     options.tuning.scrubBytesPerSecond = 0;
-    it.directory = std::make_unique<storage::LogDirectory>(
-        shard, options, storage::DirectoryOwner{.clusterId = Uuid::fromHalves(3, 3), .node = NodeId(id)});
-    it.logs = std::make_unique<storage::LogShard>(shard, *it.directory);
+    it.disks = std::make_unique<storage::Disks>(
+        shard, storage::DisksOptions{.home = options},
+        storage::DirectoryOwner{.clusterId = Uuid::fromHalves(3, 3), .node = NodeId(id)});
+    it.logs = std::make_unique<storage::LogShard>(shard, *it.disks);
     it.feed = std::make_unique<controller::MetadataFeed>();
     it.metrics = std::make_unique<metrics::Registry>();
     config::StartInput input;
@@ -139,10 +141,10 @@ class ReplicaWorld {
     Node& it = node(id);
     it.partitions->close();
     co_await it.logs->close();
-    co_await it.directory->close();
+    co_await it.disks->close();
     it.partitions = nullptr;
     it.logs = nullptr;
-    it.directory = nullptr;
+    it.disks = nullptr;
     it.feed = nullptr;
   }
 
@@ -151,7 +153,7 @@ class ReplicaWorld {
     Node& it = node(id);
     it.partitions = nullptr;
     it.logs = nullptr;
-    it.directory = nullptr;
+    it.disks = nullptr;
     it.feed = nullptr;
   }
 

@@ -181,19 +181,19 @@ class Driver {
     options.tuning.cleanBackoff = Duration(static_cast<int64_t>(random_.between(1, 20)) * 1'000'000);
     options.tuning.cleanMapBytes = KeyMap::kPlaceBytes * random_.between(2, 40);
     options.inlineCheckBytesMax = random_.chance(1, 2) ? 64_MiB : 100;
-    std::optional<LogDirectory> directory;
+    std::optional<Disks> disks;
     try {
       if (first.files().exists("/data/t-0")) {
         for (const DirectoryEntry& entry : first.files().list("/data/t-0")) {
           unfinished += entry.name.ends_with(kSwapSuffix);
         }
       }
-      directory.emplace(first, options, DirectoryOwner{.clusterId = {}, .node = NodeId(1)});
+      disks.emplace(first, DisksOptions{.home = options}, DirectoryOwner{.clusterId = {}, .node = NodeId(1)});
     } catch (const kj::Exception&) {
       REQUIRE(diskStopped_);
     }
-    if (!directory) co_await kj::Promise<void>(kj::NEVER_DONE);
-    LogShard logs(node_.shard(1), *directory);
+    if (!disks) co_await kj::Promise<void>(kj::NEVER_DONE);
+    LogShard logs(node_.shard(1), *disks);
     auto opened = co_await logs.open({"t", 0}, Life::idOf("t"), settings_);
     if (!opened || (*opened)->offlineReason()) {
       const std::string reason = opened ? *(*opened)->offlineReason() : opened.failure().message;
@@ -221,7 +221,7 @@ class Driver {
     REQUIRE(logs.figures().uncleanable == 0);
     co_await check(log);
     co_await logs.close();
-    co_await directory->close();
+    co_await disks->close();
   }
 
   // After a start: the model takes over what it could not know.

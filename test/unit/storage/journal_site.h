@@ -168,10 +168,10 @@ class JournalSite {
   }
 
   Co<void> serve(Shard& first, Then then, const Body& body, std::string& error) {
-    std::optional<LogDirectory> opened;
+    std::optional<Disks> opened;
     std::optional<LogShard> even, odd;
     try {
-      directory = &opened.emplace(first, options, DirectoryOwner{.clusterId = {}, .node = NodeId(1)});
+      directory = &opened.emplace(first, DisksOptions{.home = options}, DirectoryOwner{.node = NodeId(1)}).home();
       shards_ = {&even.emplace(first, *opened), &odd.emplace(node.shard(1), *opened)};
       for (auto& [partition, it] : model) {
         co_await open(partition, it.topic);

@@ -1,5 +1,5 @@
 // LogDirectory and LogShard: whose directory it is, which partitions are in it, and what failing disks do.
-#include "storage/log_directory.h"
+#include "storage/disks.h"
 
 #include <doctest/doctest.h>
 
@@ -41,7 +41,7 @@ std::string refusal(const std::string& path, DirectoryOwner owner = {.clusterId 
     try {
       Options options;
       options.path = path;
-      LogDirectory directory(first, options, owner);
+      Disks disks(first, {.home = options}, owner);
     } catch (const kj::Exception& exception) {
       reason = exception.getDescription().cStr();
     }
@@ -101,7 +101,7 @@ TEST_CASE("LogDirectory: one process at a time, and the second is told who holds
          Options options = life.directory.options();
          std::string reason;
          try {
-           LogDirectory second(life.shard, options, {.clusterId = {}, .node = NodeId(1)});
+           Disks second(life.shard, {.home = options}, {.clusterId = {}, .node = NodeId(1)});
          } catch (const kj::Exception& exception) {
            reason = exception.getDescription().cStr();
          }
@@ -248,8 +248,9 @@ TEST_CASE("LogShard: a sync that fails takes the directory offline once, for goo
     options.path = "/data";
     options.tuning.freeBytesMin = 0;
     options.reserveBytes = 0;
-    LogDirectory directory(first, options, {.clusterId = {}, .node = NodeId(1)});
-    LogShard logs(first, directory);
+    Disks disks(first, {.home = options}, {.node = NodeId(1)});
+    LogDirectory& directory = disks.home();
+    LogShard logs(first, disks);
     Life life{first, directory, logs};
     Log* log = co_await life.open("t", plainSettings());
     co_await put(*log, makeBatch({.records = 2}));
@@ -292,7 +293,7 @@ TEST_CASE("LogShard: a sync that fails takes the directory offline once, for goo
     CHECK((co_await log->append({.bytes = after})).errorCode() == Error::kafkaStorageError);
     CHECK((co_await logs.open({"u", 0}, Life::idOf("u"), plainSettings())).errorCode() == Error::kafkaStorageError);
     co_await logs.close();
-    co_await directory.close();
+    co_await disks.close();
     CHECK_FALSE(first.files().exists("/data/clean-shutdown"));
   };
   runOn(world, node, body);
@@ -306,8 +307,9 @@ TEST_CASE("LogShard: what the start after a failed sync calls durable survives a
     int starts = 0;
     Offset promised(0);
     auto body = [&](Shard& first) -> Co<void> {
-      LogDirectory directory(first, withoutFloors(), {.clusterId = {}, .node = NodeId(1)});
-      LogShard logs(first, directory);
+      Disks disks(first, {.home = withoutFloors()}, {.node = NodeId(1)});
+      LogDirectory& directory = disks.home();
+      LogShard logs(first, disks);
       Life life{first, directory, logs};
       auto settings = plainSettings();
       if (seed % 2 == 1) settings.segmentBytes = 30'000;  // the failure lies in a sealed segment
@@ -351,8 +353,9 @@ TEST_CASE(
     sim::SimNode& node = world.addNode();
     Offset promised(0), next(0);
     auto body = [&](Shard& first) -> Co<void> {
-      LogDirectory directory(first, withoutFloors(), {.clusterId = {}, .node = NodeId(1)});
-      LogShard logs(first, directory);
+      Disks disks(first, {.home = withoutFloors()}, {.node = NodeId(1)});
+      LogDirectory& directory = disks.home();
+      LogShard logs(first, disks);
       auto settings = plainSettings();
       settings.durability = isSynced ? config::Durability::fsync : config::Durability::pageCache;
       Life life{first, directory, logs};
@@ -372,7 +375,7 @@ TEST_CASE(
       node.disk().setFault(nullptr);
       if (ending == 0) {
         co_await logs.close();
-        co_await directory.close();
+        co_await disks.close();
       }
       promised = next;
       co_await first.after(1h);
@@ -430,8 +433,9 @@ TEST_CASE("Log: a start that could not be stored for lack of space is not acknow
     options.path = "/data";
     options.tuning.freeBytesMin = 0;
     options.reserveBytes = 0;
-    LogDirectory directory(first, options, {.clusterId = {}, .node = NodeId(1)});
-    LogShard logs(first, directory);
+    Disks disks(first, {.home = options}, {.node = NodeId(1)});
+    LogDirectory& directory = disks.home();
+    LogShard logs(first, disks);
     Life life{first, directory, logs};
     Log* log = co_await life.open("t", plainSettings());
     co_await put(*log, makeBatch({.records = 9}));
@@ -461,7 +465,7 @@ TEST_CASE("Log: a start that could not be stored for lack of space is not acknow
     CHECK(first.files().readFile("/data/log-start-offset-checkpoint", 10'000).find("t 0 7") != std::string::npos);
     CHECK((co_await kj::mv(slow)).has_value());
     co_await logs.close();
-    co_await directory.close();
+    co_await disks.close();
   };
   runOn(world, node, body);
 }
@@ -475,8 +479,9 @@ TEST_CASE(
     options.path = "/data";
     options.tuning.freeBytesMin = 0;
     options.reserveBytes = 0;
-    LogDirectory directory(first, options, {.clusterId = {}, .node = NodeId(1)});
-    LogShard logs(first, directory);
+    Disks disks(first, {.home = options}, {.node = NodeId(1)});
+    LogDirectory& directory = disks.home();
+    LogShard logs(first, disks);
     Life life{first, directory, logs};
     Log* log = co_await life.open("t", plainSettings());
     int refused = 0;
@@ -498,7 +503,7 @@ TEST_CASE(
     co_await world.sleep(3s);
     CHECK(log->durableEnd() == Offset(2));
     co_await logs.close();
-    co_await directory.close();
+    co_await disks.close();
   };
   runOn(world, node, body);
 }
@@ -514,8 +519,9 @@ TEST_CASE("LogDirectory: below the free-disk floor appends are refused and reads
     options.tuning.freePercentMin = 100;
     options.reserveBytes = 100'000;
     options.spaceCheckInterval = 10ms;
-    LogDirectory directory(first, options, {.clusterId = {}, .node = NodeId(1)});
-    LogShard logs(first, directory);
+    Disks disks(first, {.home = options}, {.node = NodeId(1)});
+    LogDirectory& directory = disks.home();
+    LogShard logs(first, disks);
     Life life{first, directory, logs};
     Log* log = co_await life.open("t", plainSettings());
     co_await put(*log, makeBatch({.records = 4}));
@@ -533,7 +539,7 @@ TEST_CASE("LogDirectory: below the free-disk floor appends are refused and reads
     CHECK(logs.writable());
     co_await put(*log, makeBatch({.records = 1}));
     co_await logs.close();
-    co_await directory.close();
+    co_await disks.close();
   };
   runOn(world, node, body);
   // On a disk that is wholly full the reserve lets the next start write its small files.
@@ -544,15 +550,16 @@ TEST_CASE("LogDirectory: below the free-disk floor appends are refused and reads
     options.tuning.freeBytesMin = 1'000'000;
     options.tuning.freePercentMin = 100;
     options.reserveBytes = 100'000;
-    LogDirectory directory(first, options, {.clusterId = {}, .node = NodeId(1)});
-    LogShard logs(first, directory);
+    Disks disks(first, {.home = options}, {.node = NodeId(1)});
+    LogDirectory& directory = disks.home();
+    LogShard logs(first, disks);
     Life life{first, directory, logs};
     Log* log = co_await life.open("t", plainSettings());
     CHECK(log->start() == Offset(2));
     CHECK(readAll(*log, Offset(2)).offsets == range(2, 5));
     CHECK((co_await log->deleteRecordsTo(Offset(3))).has_value());
     co_await logs.close();
-    co_await directory.close();
+    co_await disks.close();
   };
   world.run([&]() -> Co<void> {
     node.start(1, [&](Shard& first) { return again(first); });
@@ -569,8 +576,9 @@ TEST_CASE("Log: a clock that steps a month ahead deletes nothing early, and reco
     options.tuning.freeBytesMin = 0;
     options.reserveBytes = 0;
     options.tuning.scrubBytesPerSecond = 0;
-    LogDirectory directory(first, options, {.clusterId = {}, .node = NodeId(1)});
-    LogShard logs(first, directory);
+    Disks disks(first, {.home = options}, {.node = NodeId(1)});
+    LogDirectory& directory = disks.home();
+    LogShard logs(first, disks);
     Life life{first, directory, logs};
     auto settings = plainSettings();
     settings.segmentBytes = 1000;
@@ -597,7 +605,7 @@ TEST_CASE("Log: a clock that steps a month ahead deletes nothing early, and reco
     co_await world.sleep(600s);
     CHECK(log->start() == Offset(10));
     co_await logs.close();
-    co_await directory.close();
+    co_await disks.close();
   };
   runOn(world, node, body);
 }
@@ -646,8 +654,9 @@ TEST_CASE(
     options.tuning = {.freeBytesMin = 1'000'000, .freePercentMin = 100, .trim = false, .scrubBytesPerSecond = 0};
     options.reserveBytes = 0;
     options.spaceCheckInterval = 10ms;
-    LogDirectory directory(first, options, {.clusterId = {}, .node = NodeId(1)});
-    LogShard logs(first, directory);
+    Disks disks(first, {.home = options}, {.node = NodeId(1)});
+    LogDirectory& directory = disks.home();
+    LogShard logs(first, disks);
     Life life{first, directory, logs};
     auto settings = plainSettings();
     settings.segmentBytes = 100'000;
@@ -684,7 +693,7 @@ TEST_CASE(
     CHECK(readAll(*old, old->start()).offsets == range(old->start().value(), 20));
     co_await put(*young, makeBatch({.records = 1}));
     co_await logs.close();
-    co_await directory.close();
+    co_await disks.close();
   };
   runOn(world, node, body);
 }
@@ -699,8 +708,9 @@ TEST_CASE("LogDirectory: floors and the rate of scrubbing change while logs are 
     options.tuning = {.freeBytesMin = 0, .scrubBytesPerSecond = 0};
     options.reserveBytes = 0;
     options.spaceCheckInterval = 10ms;
-    LogDirectory directory(first, options, {.clusterId = {}, .node = NodeId(1)});
-    LogShard logs(first, directory);
+    Disks disks(first, {.home = options}, {.node = NodeId(1)});
+    LogDirectory& directory = disks.home();
+    LogShard logs(first, disks);
     Life life{first, directory, logs};
     auto settings = plainSettings();
     settings.segmentBytes = 10'000;
@@ -726,7 +736,7 @@ TEST_CASE("LogDirectory: floors and the rate of scrubbing change while logs are 
     co_await world.sleep(1s);
     CHECK(logs.writable());
     co_await logs.close();
-    co_await directory.close();
+    co_await disks.close();
   };
   runOn(world, node, body);
 }

@@ -10,7 +10,7 @@
 #include "record/builder.h"
 #include "record/records.h"
 #include "runtime/uv/node.h"
-#include "storage/log_directory.h"
+#include "storage/disks.h"
 
 namespace mq::storage {
 
@@ -157,13 +157,14 @@ inline void live(const std::string& path, End end, std::function<kj::Promise<voi
     options.reserveBytes = 0;
     options.tuning.scrubBytesPerSecond = 0;
     if (change) change(options);
-    LogDirectory directory(first, options, {.clusterId = {}, .node = NodeId(1)});
-    LogShard logs(first, directory);
+    Disks disks(first, {.home = options}, {.node = NodeId(1)});
+    LogDirectory& directory = disks.home();
+    LogShard logs(first, disks);
     Life life{first, directory, logs};
     co_await body(life);
     if (end == End::close) {
       co_await logs.close();
-      co_await directory.close();
+      co_await disks.close();
     }
   });
 }

@@ -183,8 +183,8 @@ class Driver {
     options.tuning.scrubBytesPerSecond = random_.chance(1, 2) ? 1_MiB : 0;
     options.scrubPassMin = 50ms;
     options.openFilesMax = static_cast<uint32_t>(random_.between(2, 40));
-    LogDirectory directory(first, options, {.clusterId = {}, .node = NodeId(1)});
-    LogShard logs(node_.shard(1), directory);
+    Disks disks(first, {.home = options}, {.node = NodeId(1)});
+    LogShard logs(node_.shard(1), disks);
     auto opened = co_await logs.open({"t", 0}, Life::idOf("t"), settings_);
     REQUIRE_MESSAGE(opened.has_value(), (opened ? "" : opened.failure().message));
     Log& log = **opened;
@@ -195,7 +195,7 @@ class Driver {
     // Everything answered, then a clean stop.
     co_await world_.sleep(50ms);
     co_await logs.close();
-    co_await directory.close();
+    co_await disks.close();
   }
 
   void cutOff(bool power) {
@@ -532,8 +532,8 @@ TEST_CASE("Log: what a start after kill -9 has counted survives a power cut righ
         options.reserveBytes = 0;
         options.markInterval = 1ms;
         options.tuning.scrubBytesPerSecond = 0;
-        LogDirectory directory(first, options, {.clusterId = {}, .node = NodeId(1)});
-        LogShard logs(node.shard(1), directory);
+        Disks disks(first, {.home = options}, {.node = NodeId(1)});
+        LogShard logs(node.shard(1), disks);
         auto opened = co_await logs.open({"t", 0}, Life::idOf("t"), settings);
         REQUIRE_MESSAGE(opened.has_value(), (opened ? "" : opened.failure().message));
         Log& log = **opened;

@@ -90,7 +90,7 @@ TEST_CASE("tail: a log that becomes idle writes its tail, and returns its memory
     CHECK(!isDeferred(s));
     co_await s.world.sleep(3s);
     CHECK(s.directory->tailBytes() == 0);
-    CHECK(s.disk.used() < used);
+    CHECK(s.disk.used() + s.model.at(0).log->sizeBytes() / 10 < used);  // an eighth to a fourth was reserved
     checkReadable(s);
   }) == "");
 }

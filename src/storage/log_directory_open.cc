@@ -1,0 +1,171 @@
+// LogDirectory: the start. It claims the directory, reads its lists and looks at its entries.
+#include <algorithm>
+
+#include "storage/directory_files.h"
+#include "storage/log_directory_state.h"
+#include "storage/partition_directories.h"
+#include "storage/set_aside.h"
+#include "storage/text_lines.h"
+
+namespace mq::storage {
+namespace {
+
+constexpr std::string_view kKafkaFiles[] = {"meta.properties", ".kafka_cleanshutdown", "cleaner-offset-checkpoint"};
+
+// False for a reserve file of zeros, which takes no space on a file system that compresses.
+bool isIncompressible(FileSystem& files, const std::string& path) {
+  uint8_t start[16] = {};
+  files.open(path, OpenMode::read)->read(0, start);
+  return std::ranges::any_of(start, [](uint8_t byte) { return byte != 0; });
+}
+
+}  // namespace
+
+std::optional<ForeignFile> findForeignFile(FileSystem& files, const Options& options) {
+  for (std::string_view name : kKafkaFiles)
+    if (files.exists(fmt::format("{}/{}", options.path, name))) return ForeignFile{std::string(name), true};
+  for (const DirectoryEntry& entry : files.list(options.path)) {
+    bool known = entry.name.starts_with('.') || entry.name == "lost+found" ||
+                 entry.name == std::string(kIdentityFile) + ".tmp" ||
+                 std::ranges::find(options.otherNames, entry.name) != options.otherNames.end();
+    if (!known) return ForeignFile{entry.name};
+  }
+  return std::nullopt;
+}
+
+void refuseForeignFile(const std::string& directory, const ForeignFile& file) {
+  if (file.isKafkas) {
+    refuseDirectory(
+        "{} is a data directory of Apache Kafka ({} is there); mq does not touch it. Choose another directory",
+        directory, file.name);
+  }
+  refuseDirectory("{} is not empty ({} is there) and not a data directory of mq. Choose another directory", directory,
+                  file.name);
+}
+
+void checkOwner(const std::string& directory, const DirectoryIdentity& found, const DirectoryOwner& owner) {
+  if (found.node != owner.node.value())
+    refuseDirectory("{} belongs to node {}, not to node {}", directory, found.node, owner.node);
+  if (owner.clusterId && !found.clusterId.isZero() && found.clusterId != *owner.clusterId)
+    refuseDirectory("{} belongs to cluster {}, not to cluster {}", directory, found.clusterId, *owner.clusterId);
+}
+
+void LogDirectory::State::load() {
+  readLists();
+  openJournal();
+  survey();
+}
+
+void LogDirectory::State::claim(const DirectoryOwner& owner, DiskRole roleIfNew) {
+  FileSystem& files = shard.files();
+  // Looks only: what is refused stays as it is.
+  auto read = [&]() -> std::optional<DirectoryIdentity> {
+    if (!files.exists(options.path)) return std::nullopt;
+    if (!identity->exists()) {
+      if (const auto foreign = findForeignFile(files, options)) refuseForeignFile(options.path, *foreign);
+      return std::nullopt;
+    }
+    const DirectoryIdentity found = identity->read();
+    checkOwner(options.path, found, owner);
+    return found;
+  };
+  read();
+  makeDurably(files, options.path);
+  lock = identity->lockDirectory();
+  std::optional<DirectoryIdentity> found = read();  // whoever held the lock before us may have been the first
+  if (!found) {
+    isNew = true;
+    found = DirectoryIdentity{.clusterId = owner.clusterId ? *owner.clusterId
+                                           : owner.joins   ? Uuid()
+                                                           : shard.random().uuid(),
+                              .node = owner.node.value(),
+                              .directoryId = shard.random().uuid(),
+                              .role = roleIfNew};
+    identity->create(*found);
+  }
+  clusterId = found->clusterId;
+  directoryId = found->directoryId;
+}
+
+void LogDirectory::State::adopt(const Uuid& cluster) {
+  if (clusterId == cluster) return;
+  if (!clusterId.isZero())
+    refuseDirectory("{} belongs to cluster {}, not to cluster {}", options.path, clusterId, cluster);
+  identity->setCluster(cluster);
+  clusterId = cluster;
+}
+
+void LogDirectory::State::readLists() {
+  FileSystem& files = shard.files();
+  space = files.space(options.path);
+  reserved = files.exists(path(kReserveFile));
+  if (reserved && !isIncompressible(files, path(kReserveFile))) {  // watchSpace() writes a new one
+    files.remove(path(kReserveFile));
+    reserved = false;
+    space = files.space(options.path);
+  }
+  if (reserved && space.available < reserveBytes(space)) {
+    shard.log().warning("disk-full", "{} has only {} bytes free: deleting the reserve file so that mq can start",
+                        options.path, space.available);
+    files.remove(path(kReserveFile));
+    reserved = false;
+  }
+  catalog.load(files, shard.log(), identity->read().mayHaveJournals());
+  wasStopped = files.exists(path(kCleanFile));
+  altered = catalog.lostList();
+  if (wasStopped) {
+    const std::string stop = files.readFile(path(kCleanFile), 64_KiB);
+    altered |= stop != kCleanVersion && stop != std::string(kCleanVersion) + catalog.fingerprint();
+  }
+  if (altered)
+    shard.log().warning("directory-altered",
+                        "the list of partitions in {} or their offsets have changed since the node stopped",
+                        options.path);
+  clean = wasStopped && !altered && !catalog.lostRecoveryPoints();  // otherwise every log is scanned
+  setAside = describeSetAside(files, options.path);
+  for (const std::string& line : setAside) shard.log().error("records-set-aside", "{}", line);
+  if (files.exists(path(kCleanFile))) {
+    files.remove(path(kCleanFile));
+    files.syncDirectory(options.path);
+  }
+}
+
+void LogDirectory::State::survey() {
+  FileSystem& files = shard.files();
+  std::map<std::string, bool> directories;
+  for (const DirectoryEntry& entry : files.list(options.path)) {
+    if (entry.isDirectory) directories[entry.name] = true;
+  }
+  for (const auto& [name, topic] : Catalog::List(catalog.listed())) {
+    const bool isThere = directories.erase(directoryName(name)) > 0;
+    if (!isThere && directories.contains(deletedName(topic, std::to_string(name.partition)))) {
+      catalog.remove(name, topic);
+    } else if (!isThere) {
+      absent.insert(name);
+    }
+  }
+  for (const auto& [name, there] : directories) {
+    if (std::ranges::find(options.otherNames, name) != options.otherNames.end()) continue;
+    if (isFutureName(name)) {
+      unlinkPartition(files, shard.log(), options.path, name);  // before its move starts again
+    } else if (isDeletedName(name)) {
+      deleted.push_back(name);
+    } else if (looksLikePartition(name)) {
+      unlisted[name] = true;
+    }
+  }
+}
+
+void LogDirectory::State::startTasks() {
+  // A directory that is being deleted is the only evidence for the missing one in the list, so the list goes first.
+  kj::Promise<void> ready = catalog.hasChanges() ? stored() : kj::Promise<void>(kj::READY_NOW);
+  tasks.add(ready.then([this] {
+    for (const std::string& name : std::exchange(deleted, {})) tasks.add(unlinkDirectory(name));
+  }));
+  if (options.spaceCheckInterval > Duration(0)) {
+    tasks.add(watchSpace());
+    tasks.add(watchSetAside());
+  }
+}
+
+}  // namespace mq::storage

@@ -1,0 +1,291 @@
+// LogDirectory: whose files a partition directory holds, and how it is removed or set aside.
+#include <algorithm>
+
+#include "storage/directory_files.h"
+#include "storage/file_names.h"
+#include "storage/log_directory_state.h"
+#include "storage/partition_directories.h"
+#include "storage/partition_metadata.h"
+#include "storage/set_aside.h"
+
+namespace mq::storage {
+
+Co<OpenTicket> LogDirectory::State::prepareOpen(TopicPartition name, TopicId topic, WasDeleted wasDeleted) {
+  // Another topic holds the name. Either that one is being deleted, or this one is and cancelOpen() follows.
+  const std::pair<TopicPartition, TopicId> request(name, topic);
+  for (auto at = open.find(name); at != open.end() && at->second.topic != topic && !offline; at = open.find(name)) {
+    auto paf = kj::newPromiseAndFulfiller<void>();
+    at->second.waiting.push_back(kj::mv(paf.fulfiller));
+    queuedOpens.insert(request);
+    co_await paf.promise;
+    if (queuedOpens.erase(request) == 0) co_return OpenTicket{.cancelled = true};
+  }
+  if (offline) co_return OpenTicket{};
+  open[name].topic = topic;
+  const auto tail = replayedTails.extract(name);
+  // Only a listed log has these offsets, so the list has lost it. Its recovery point still tells damage from a torn
+  // tail.
+  if (!catalog.listed().contains(name) && catalog.get(Catalog::recoveryPoint, name, topic) > Offset(0) &&
+      catalog.get(Catalog::highWatermark, name, topic) > Offset(0)) {
+    catalog.list(name, topic);
+    unlisted.erase(directoryName(name));
+  }
+  if (catalog.isListed(name, topic)) {
+    co_return OpenTicket{
+        .files = true,
+        .listed = true,
+        .clean = clean,
+        .offsets = {catalog.get(Catalog::recoveryPoint, name, topic), catalog.get(Catalog::highWatermark, name, topic),
+                    catalog.get(Catalog::compactedEverywhere, name, topic)},
+        .start = catalog.get(Catalog::logStart, name, topic),
+        .cleanedTo = catalog.get(Catalog::cleaned, name, topic),
+        .replayed = tail ? tail.mapped() : ReplayedTail()};
+  }
+  auto removalOf = [&](const std::optional<TopicId>& owner, bool isListed) {
+    return owner && wasDeleted && wasDeleted(*owner, isListed) ? Removal::topicDeleted : Removal::unproven;
+  };
+  if (auto at = catalog.listed().find(name); at != catalog.listed().end()) {
+    // The list may be older than the directory, so partition.metadata decides whose files these are.
+    const TopicId other = at->second;
+    const std::optional<TopicId> owner = co_await topicOf(directoryName(name));
+    if (owner == topic) {
+      catalog.remove(name, other);
+      co_return OpenTicket{.files = true};
+    }
+    co_await clearAway(name, other, owner == other ? removalOf(owner, true) : Removal::unproven);
+  } else if (unlisted.contains(directoryName(name))) {
+    // It was written but not yet listed when the process ended. Under page-cache it may hold acknowledged records.
+    const std::optional<TopicId> owner = co_await topicOf(directoryName(name));
+    if (owner != topic) co_await clearAway(name, owner, removalOf(owner, false));
+    unlisted.erase(directoryName(name));  // only now: after a failure above, the next open must find the files again
+    if (owner == topic) co_return OpenTicket{.files = true, .start = catalog.get(Catalog::logStart, name, topic)};
+  }
+  // After a crash, a log start that outlived its log would delete records of this one. So its removal is stored first.
+  catalog.remove(name, topic);
+  if (catalog.mayHaveStart(name)) co_await stored();
+  co_return OpenTicket{.isNew = true};
+}
+
+void LogDirectory::State::cancelOpen(const TopicPartition& name, const TopicId& topic) {
+  auto at = open.find(name);
+  if (queuedOpens.erase({name, topic}) == 0 || at == open.end()) return;
+  for (auto& waiter : std::exchange(at->second.waiting, {})) waiter->fulfill();
+}
+
+void LogDirectory::State::release(const TopicPartition& name) {
+  auto at = open.find(name);
+  if (at == open.end()) return;
+  auto waiters = std::move(at->second.waiting);
+  open.erase(at);
+  for (auto& waiter : waiters) waiter->fulfill();
+}
+
+// What partition.metadata in it says; nullopt: nothing that can be read.
+kj::Promise<std::optional<TopicId>> LogDirectory::State::topicOf(const std::string& directory) {
+  const std::string metadata = path(directory) + "/" + std::string(kPartitionMetadataFile);
+  return runRetrying(Pool::read, [&files = shard.files(), metadata]() -> std::optional<TopicId> {
+    if (!files.exists(metadata)) return std::nullopt;
+    auto id = decodePartitionMetadata(files.readFile(metadata, 64_KiB));
+    return id ? std::optional(*id) : std::nullopt;
+  });
+}
+
+bool LogDirectory::State::knows(const TopicPartition& name) const {
+  return open.contains(name) || catalog.listed().contains(name) ||
+         (!unlisted.empty() && unlisted.contains(directoryName(name)));
+}
+
+Co<std::vector<ListedPartition>> LogDirectory::State::foundAtStart() {
+  std::vector<ListedPartition> found;
+  for (const auto& [name, topic] : catalog.listed())
+    if (!absent.contains(name)) found.push_back({name, topic});
+  for (const auto& entry : unlisted) {
+    const std::optional<TopicId> topic = co_await topicOf(entry.first);
+    if (topic && directoryName(partitionNamed(entry.first)) == entry.first)
+      found.push_back({partitionNamed(entry.first), *topic});
+  }
+  co_return found;
+}
+
+Co<void> LogDirectory::State::listCopy(MovedOffsets log, const Catalog& source) {
+  co_await runRetrying(Pool::sync, [&files = shard.files(), from = path(futureName({log.topic, log.name.partition})),
+                                    to = path(directoryName(log.name))] { files.rename(from, to); });
+  co_await runRetrying(Pool::sync, [&files = shard.files(), root = options.path] { files.syncDirectory(root); });
+  catalog.copyFrom(source, log.name, log.topic);
+  const std::vector<MovedOffsets> latest(1, log);
+  co_await storeOffsets(latest);
+}
+
+// Each name is held meanwhile: should the node get a partition of that name, its open() waits.
+Co<void> LogDirectory::State::settleUnknown(RemovalOf removalOf) {
+  surveyed = true;
+  const std::map<std::string, bool> found = unlisted;
+  for (const auto& entry : found) {
+    const std::string directory = entry.first;
+    if (!unlisted.contains(directory)) continue;  // an open() has dealt with it meanwhile
+    const TopicPartition name = partitionNamed(directory);
+    if (directoryName(name) != directory) {  // "t-01": no log has this name
+      co_await quarantine(directory, Removal::unproven);
+      continue;
+    }
+    co_await settle(name, removalOf);
+  }
+  const Catalog::List listed = catalog.listed();
+  for (const auto& entry : listed)
+    if (!open.contains(entry.first)) co_await settle(entry.first, removalOf);
+}
+
+Co<void> LogDirectory::State::settle(TopicPartition name, RemovalOf removalOf) {
+  if (!knows(name) || !open.try_emplace(name).second) co_return;
+  KJ_DEFER(release(name));
+  const std::string directory = directoryName(name);
+  const std::optional<TopicId> owner = co_await topicOf(directory);
+  const std::optional<TopicId> listed =
+      catalog.listed().contains(name) ? std::optional(catalog.listed().at(name)) : std::nullopt;
+  Removal how = owner ? removalOf({*owner, name.partition}, owner == listed) : Removal::unproven;
+  // A clean stop lists every log. A directory that was put here by hand is not mq's to delete.
+  const bool isPutHere =
+      !listed && (wasStopped || shard.files().exists(fmt::format("{}/{}", path(directory), kSetAsideFile)));
+  if (isPutHere && holdsRecords(shard.files(), path(directory))) how = Removal::unproven;
+  co_await clearAway(name, listed ? listed : owner, how);
+  unlisted.erase(directory);
+}
+
+// Every partition directory leaves through this function. Returns the name under which it may be unlinked, or an empty
+// string if it went to quarantine/.
+Co<std::string> LogDirectory::State::retire(std::string directory, TopicIdPartition id, Removal how) {
+  if (how != Removal::topicDeleted && how != Removal::reassigned && how != Removal::moved) {
+    co_await quarantine(directory, how);
+    co_return std::string();
+  }
+  std::string doomed = deletedName(id.topic, std::to_string(id.partition));
+  co_await renameDurably(directory, doomed);
+  co_return doomed;
+}
+
+// Removes a directory that no open log owns. The caller holds its name in `open`.
+Co<void> LogDirectory::State::clearAway(TopicPartition name, std::optional<TopicId> topic, Removal how) {
+  const std::string doomed = co_await retire(directoryName(name), {topic.value_or(TopicId()), name.partition}, how);
+  if (how == Removal::moved) {
+    shard.log().info("deleted", "deleting {}: a move between disks has left this copy", path(directoryName(name)));
+  } else if (!doomed.empty()) {
+    shard.log().info("deleted", "deleting {}: {} while this node was down", path(directoryName(name)),
+                     how == Removal::topicDeleted ? "its topic was deleted" : "it was reassigned");
+  }
+  const bool wasListed = catalog.listed().contains(name);
+  catalog.remove(name, topic.value_or(TopicId()));
+  // Without space the change stays pending, and is stored before the next log of this name is listed.
+  bool isStored = true;
+  if (wasListed) isStored = co_await stored().then([] { return true; }, [](kj::Exception&&) { return false; });
+  if (!isStored || doomed.empty()) co_return;
+  if (how == Removal::moved) co_return co_await unlinkDirectory(doomed);
+  tasks.add(unlinkDirectory(doomed));
+}
+
+Co<void> LogDirectory::State::removePartition(TopicPartition name, TopicId topic, Removal how) {
+  const bool isListed = catalog.isListed(name, topic);
+  const bool isOpen = open.contains(name) && open.at(name).topic == topic;
+  // If another topic holds the name, its open() clears these files away.
+  if (!isOpen && (!isListed || !open.try_emplace(name, Open{topic, {}}).second)) co_return;
+  if (!isListed && (unlisted.contains(directoryName(name)) || catalog.listed().contains(name))) {
+    release(name);  // its open() failed before it had cleared away the files of another topic
+    co_return;
+  }
+  std::string doomed;
+  try {
+    doomed = co_await retire(directoryName(name), {topic, name.partition}, how);
+  } catch (...) {
+    kj::Exception reason = caughtException();
+    if (!isNoSpace(reason)) fail("deleting " + path(directoryName(name)), reason);
+    throw reason;
+  }
+  catalog.remove(name, topic);
+  // An earlier attempt that found no space has left the list entry's removal pending.
+  if ((isListed || catalog.hasChanges()) && !offline) co_await stored();
+  if (how == Removal::moved) {
+    co_await unlinkDirectory(doomed);  // the next move may need its name or its space
+  } else if (!doomed.empty()) {
+    tasks.add(unlinkDirectory(doomed));
+  }
+  release(name);
+}
+
+Co<Result<Offset>> LogDirectory::State::trimDamaged(TopicPartition name, TopicId topic, Offset start) {
+  const Offset lowest = catalog.get(Catalog::logStart, name, topic);
+  const Offset highest = std::max(lowest, catalog.get(Catalog::recoveryPoint, name, topic));
+  if (start == Offset(-1)) start = highest;
+  if (start < Offset(0) || start > highest)
+    co_return failure(Error::offsetOutOfRange, "{}: {} is not between 0 and the recovery point {}", name, start,
+                      highest);
+  start = std::max(start, lowest);
+  try {
+    co_await storeStart(name, start);
+    co_await runRetrying(Pool::sync, [&files = shard.files(), root = options.path, name, lowest, start, highest] {
+      if (start == highest) makeDurably(files, root + "/" + directoryName(name));
+      moveSegmentsAside(files, root, name, {lowest, start}, start == highest);
+    });
+  } catch (const kj::Exception& reason) {
+    co_return Failure(Error::kafkaStorageError, describe(reason));
+  }
+  co_return start;
+}
+
+// Does nothing if `from` is not there.
+Co<void> LogDirectory::State::renameDurably(std::string from, std::string to) {
+  const bool renamed = co_await runRetrying(
+      Pool::sync, [&files = shard.files(), &log = shard.log(), root = options.path, from = path(from), to] {
+        if (!files.exists(from)) return false;
+        unlinkPartition(files, log, root, to);
+        files.rename(from, root + "/" + to);
+        return true;
+      });
+  if (!renamed) co_return;
+  co_await runRetrying(Pool::sync, [&files = shard.files(), root = options.path] { files.syncDirectory(root); });
+}
+
+Co<void> LogDirectory::State::unlinkDirectory(std::string name) {
+  co_await runRetrying(Pool::background, [&files = shard.files(), &log = shard.log(), root = options.path, name] {
+    unlinkPartition(files, log, root, name);
+  });
+}
+
+Co<void> LogDirectory::State::quarantine(std::string name, Removal why) {
+  if (why == Removal::unproven)
+    co_await runRetrying(Pool::sync, [&files = shard.files(), directory = path(name),
+                                      start = catalog.get(Catalog::logStart, partitionNamed(name), {})] {
+      markSetAside(files, directory, start);
+    });
+  const std::string aside = path(kQuarantineDirectory);
+  const std::string to = co_await shard.run(
+      Pool::sync, [&files = shard.files(), root = options.path, name] { return moveToQuarantine(files, root, name); });
+  if (to.empty()) co_return;
+  co_await runRetrying(Pool::sync, [&files = shard.files(), root = options.path, aside] {
+    files.syncDirectory(aside);
+    files.syncDirectory(root);
+  });
+  shard.log().warning("quarantine", "{} {}: moved to {}", path(name),
+                      why == Removal::damaged ? "is damaged"
+                      : why == Removal::replaced
+                          ? "was copied again while this disk was away"
+                          : "is no longer served here, and may hold the only copy of its records",
+                      to);
+  if (setAside.empty()) co_await refreshSetAside();  // health must not be green in between
+}
+
+Co<void> LogDirectory::State::watchSetAside() {
+  while (!offline) {
+    co_await shard.after(options.spaceCheckInterval + 5ms * static_cast<int64_t>(setAside.size()));
+    co_await refreshSetAside();
+  }
+}
+
+Co<void> LogDirectory::State::refreshSetAside() {
+  try {
+    setAside = co_await shard.run(
+        Pool::read, [&files = shard.files(), path = options.path] { return describeSetAside(files, path); });
+  } catch (...) {  // the operator may be removing the files; the last answer stays
+    shard.log().debug("records-set-aside", "{}", describe(caughtException()));
+  }
+}
+
+}  // namespace mq::storage
