@@ -39,6 +39,24 @@ void addDiskConditions(const storage::Disks& disks, ConditionReport& report) {
       report.add(ConditionId::diskMoveFailed, move.name, move.failure->message);
 }
 
+void showDiskUse(const DiskFigures& disk, metrics::DirectoryMetrics& shown) {
+  auto bytesOf = [&](DiskWork work) { return disk.uses[static_cast<size_t>(work)].bytes; };
+  shown.limitedByBytes.set(disk.limit == DiskLimit::bytes);
+  shown.limitedByOperations.set(disk.limit == DiskLimit::operations);
+  shown.throughputMax.set(gaugeValue(disk.bytesPerSecondMax));
+  shown.backlog.set(gaugeValue(disk.backlogBytes));
+  shown.busy.value = static_cast<uint64_t>(disk.busy.count());
+  shown.operations.value = 0;
+  for (const DiskFigures::Use& use : disk.uses) shown.operations.value += use.operations;
+  shown.syncBytes.value = bytesOf(DiskWork::sync);
+  shown.writeBackBytes.value = bytesOf(DiskWork::writeBack);
+  shown.coldReadBytes.value = bytesOf(DiskWork::coldRead);
+  shown.copyBytes.value = bytesOf(DiskWork::copy);
+  shown.compactionBytes.value = bytesOf(DiskWork::compaction);
+  shown.uploadBytes.value = bytesOf(DiskWork::upload);
+  shown.scrubBytes.value = bytesOf(DiskWork::scrub);
+}
+
 void showDirectory(const storage::LogDirectory& directory, metrics::DirectoryMetrics& shown) {
   const storage::DirectoryUsage usage = directory.usage();
   shown.free.set(gaugeValue(usage.availableBytes));
@@ -54,6 +72,7 @@ void showDirectory(const storage::LogDirectory& directory, metrics::DirectoryMet
   shown.journalWritten.value = journal.writtenBytes;
   shown.journalCheckpoints.value = journal.checkpoints;
   shown.journalReplayed.value = journal.replayedBytes;
+  showDiskUse(directory.diskFigures(), shown);
 }
 
 void showDisks(const storage::Disks& disks, MetricsByDirectory& directories) {

@@ -89,7 +89,7 @@ class Controller::Impl final : public StateMachine {
     co_await active_.whenAnswered().exclusiveJoin(shard_.after(kAnswerWithin));
     co_await local_.driver()->stop();
     local_.wake();
-    if (!local_.hasFailed()) co_await shard_.run(Pool::sync, [log = log_] { log->close(); });
+    if (!local_.hasFailed()) co_await shard_.run(Pool::metadata, [log = log_] { log->close(); });
   }
 
   Co<void> whenLeadersAreCurrent() {

@@ -286,7 +286,7 @@ class RaftDriver::Impl {
     co_await before;
     runningJob_ = ++jobsBegun_;
     KJ_DEFER(runningJob_.reset());
-    co_return co_await shard_.run(Pool::sync, [log = log_, job = std::move(job)]() mutable { return job(*log); });
+    co_return co_await shard_.run(Pool::metadata, [log = log_, job = std::move(job)]() mutable { return job(*log); });
   }
 
   static LogFacts factsOf(const RaftLog& log, Space space) { return {space, log.bytesSinceSnapshot(), startOf(log)}; }

@@ -1,7 +1,7 @@
 // RaftDriver: raft::Core in the world. Gives it time and messages, does its writes and reads on the RaftLog, applies
 // what is committed to a state machine, and answers who waits for it.
 //
-//   propose ---> Core ---> Write ---> RaftLog (Pool::sync) ---> persisted --+
+//   propose ---> Core ---> Write ---> RaftLog (on a pool)  ---> persisted --+
 //   receive --->      ---> messages ---> send                               |
 //                     <-----------------------------------------------------+
 //                     ---> apply ---> StateMachine ---> answers

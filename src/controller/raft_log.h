@@ -18,7 +18,7 @@
 // What was scanned may be only in the page cache, so load() writes the last frame again and syncs before it counts.
 //
 // The last two snapshots and the log behind the older one are kept. Blocking, one call at a time, any thread: its owner
-// runs it in Pool::sync. Never destroyed with a call under way; the destructor writes nothing.
+// runs it in Pool::metadata. Never destroyed with a call under way; the destructor writes nothing.
 #pragma once
 #include <deque>
 #include <functional>

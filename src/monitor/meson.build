@@ -28,6 +28,7 @@ monitor_sources = files(
   'rules/clients.cc',
   'rules/cluster.cc',
   'rules/diagnosis.cc',
+  'rules/disk_limit.cc',
   'rules/group_evidence.cc',
   'rules/group_lag.cc',
   'rules/group_rebalances.cc',

@@ -1,5 +1,5 @@
-// DiskShard: a shard as the code of one disk sees it, with that disk's files and pools. It has no SyncedWriter, because
-// a slow disk would keep the shard's only one busy.
+// DiskShard: a shard as the code of one disk sees it, with that disk's files, pools and scheduler. It has no
+// SyncedWriter, because a slow disk would keep the shard's only one busy.
 #pragma once
 #include "runtime/shard.h"
 
@@ -11,6 +11,7 @@ class DiskShard final : public Shard {
       : shard_(shard), disk_(disk), files_(files), random_(shard.random().next()) {}
 
   FileSystem& files() override { return files_; }
+  DiskScheduler& scheduler(DiskIndex) override { return shard_.scheduler(disk_); }
   Prng& random() override { return random_; }  // its own, so that a pool may open the disk
   void offload(Pool pool, Task job, Task done) override {
     shard_.offloadTo(disk_, pool, std::move(job), std::move(done));

@@ -94,9 +94,10 @@ struct DirectoryEntry {
 };
 
 struct DiskSpace {
-  uint64_t total = 0;       // bytes
-  uint64_t available = 0;   // bytes that an unprivileged process may still write
-  bool isInMemory = false;  // tmpfs: a sync costs nothing and protects nothing
+  uint64_t total = 0;             // bytes
+  uint64_t available = 0;         // bytes that an unprivileged process may still write
+  bool isInMemory = false;        // tmpfs: a sync costs nothing and protects nothing
+  bool keepsReservations = true;  // a write into space that File::reserve() has set aside cannot lack space
 };
 
 struct Mount {

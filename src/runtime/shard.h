@@ -34,6 +34,8 @@ using Task = std::move_only_function<void()>;  // must not throw
 // queue is bounded by what the senders allow themselves.
 enum class Pool {
   sync,        // fsync and its kin
+  writeBack,   // writes and syncs that no acknowledgement waits for
+  metadata,    // the metadata log, which must not wait behind the syncs of partitions
   read,        // cold reads, time look-ups
   compute,     // compression and checks of more than 64 KiB
   background,  // recovery, scrubbing, compaction, deletion; at a low priority
@@ -56,6 +58,7 @@ struct TurnStats {
   uint64_t tasksReceived = 0;  // from other shards
 };
 
+class DiskScheduler;
 class Shard;
 class SyncedWriter;
 
@@ -84,6 +87,7 @@ class Shard {
   virtual Prng& random() = 0;
   virtual Logger& log() = 0;
   virtual FileSystem& files() = 0;
+  virtual DiskScheduler& scheduler(DiskIndex disk = kHomeDisk) = 0;  // the same one on all shards
   virtual Network& network() = 0;
   virtual SyncedWriter* syncedWriter() { return nullptr; }  // null: io_uring is off or not available
 
@@ -91,7 +95,8 @@ class Shard {
   // Runs the job on a pool thread, then `done` in a turn of this shard. Jobs of one pool may run at the same time and
   // in any order. A job must not touch the shard; it owns, or shares by FileRef, whatever it uses.
   virtual void offload(Pool pool, Task job, Task done) = 0;
-  // The same for a job that uses a disk. Each disk has its own sync, read, background and journal threads.
+  // The same for a job that uses a disk. Each disk has its own sync, write-back, read, background and journal
+  // threads.
   virtual void offloadTo(DiskIndex /*disk*/, Pool pool, Task job, Task done) {
     offload(pool, std::move(job), std::move(done));
   }
@@ -123,6 +128,7 @@ class Shard {
   kj::Promise<T> within(Duration limit, kj::Promise<T> promise);
 
  protected:
+  friend class DiskScheduler;
   friend class DiskShard;
   virtual Shard& at(uint32_t shard) = 0;  // another shard of this node: for tasks that run there
 };

@@ -158,6 +158,7 @@ class CleanJob::Writer {
   void flush() {
     if (pending_.empty()) return;
     log_->write(facts_.size - pending_.size(), Bytes(pending_));
+    log_->writeBack(facts_.size - pending_.size(), facts_.size);  // within this step, and not all at the sync
     pending_.clear();
   }
   void write(std::string_view suffix, const Buffer& bytes) {

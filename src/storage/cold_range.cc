@@ -1,34 +1,55 @@
 #include "storage/cold_range.h"
 
 #include <algorithm>
+#include <deque>
 #include <map>
 
-#include "runtime/shard.h"
+#include "runtime/disk_scheduler.h"
 
 namespace mq::storage {
 namespace {
 constexpr uint64_t kPieceBytes = 256_KiB;
 constexpr uint64_t kProbeBytes = 120_KiB;    // the smallest write that bypasses the page cache
-constexpr uint64_t kReadAheadBytes = 4_MiB;  // for a reader of large ranges, which is likely to go on
+constexpr uint64_t kReadAheadBytes = 4_MiB;  // on a fast disk, for a reader of large ranges
 constexpr Duration kLoadWaitMax = 10s;       // the jobs of a hung disk never end, but the next read finds it offline
+
+Co<void> loadFromDisk(Shard& shard, DiskIndex disk, std::deque<ColdRange> ranges) {
+  DiskScheduler& scheduler = shard.scheduler(disk);
+  uint64_t left = 0;
+  for (const ColdRange& range : ranges) left += range.length;
+  while (left > 0) {
+    DiskTurnRef turn = co_await scheduler.turn(shard, DiskWork::coldRead, left);
+    left -= turn->bytes();
+    std::vector<ColdRange> parts;
+    for (uint64_t room = turn->bytes(); room > 0; room -= parts.back().length) {
+      ColdRange& range = ranges.front();
+      const uint64_t length = std::min(room, range.length);
+      parts.push_back({range.file, std::exchange(range.position, range.position + length), length});
+      if ((range.length -= length) == 0) ranges.pop_front();
+    }
+    auto read = [parts = std::move(parts), readsAhead = scheduler.isFast()] {
+      Buffer piece;
+      for (const ColdRange& part : parts) {
+        for (uint64_t done = 0; done < part.length; done += kPieceBytes) {
+          piece.resize(std::min(kPieceBytes, part.length - done));
+          part.file->read(part.position + done, piece);
+        }
+        if (readsAhead && part.length >= kPieceBytes)
+          part.file->readAhead(part.position + part.length, kReadAheadBytes);
+      }
+    };
+    co_await runStep(shard, Pool::read, std::move(turn), std::move(read), disk);
+  }
+}
+
 }  // namespace
 
 kj::Promise<bool> load(Shard& shard, std::vector<ColdRange> ranges) {
-  std::map<DiskIndex, std::vector<ColdRange>> byDisk;
+  std::map<DiskIndex, std::deque<ColdRange>> byDisk;
   for (ColdRange& range : ranges) byDisk[range.file->disk()].push_back(std::move(range));
   auto loads = kj::heapArrayBuilder<kj::Promise<void>>(byDisk.size());
   for (auto& [disk, ofDisk] : byDisk) {
-    auto read = [ranges = std::move(ofDisk)] {
-      Buffer piece;
-      for (const ColdRange& range : ranges) {
-        for (uint64_t done = 0; done < range.length; done += kPieceBytes) {
-          piece.resize(std::min(kPieceBytes, range.length - done));
-          range.file->read(range.position + done, piece);
-        }
-        if (range.length >= kPieceBytes) range.file->readAhead(range.position + range.length, kReadAheadBytes);
-      }
-    };
-    kj::Promise<void> reading = shard.run(Pool::read, std::move(read), disk);
+    kj::Promise<void> reading = loadFromDisk(shard, disk, std::move(ofDisk));
     loads.add(disk == kHomeDisk ? kj::mv(reading) : reading.exclusiveJoin(shard.after(kLoadWaitMax)));
   }
   return kj::joinPromises(loads.finish()).then([] { return true; }, [](kj::Exception&&) { return false; });

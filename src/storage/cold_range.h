@@ -27,7 +27,8 @@ struct ColdRange {  // may cross shards
   uint64_t length = 0;
 };
 
-// Into the page cache, on Pool::read. False: that failed; a read with Disk::await meets the error and tells it.
+// Into the page cache, in the steps of each disk's scheduler. False: that failed; a read with Disk::await meets the
+// error and tells it.
 kj::Promise<bool> load(Shard& shard, std::vector<ColdRange> ranges);
 
 // The first `size` bytes of a file, to be read only. Where read() would wait it throws a ColdRange: the bytes asked

@@ -155,11 +155,14 @@ Co<bool> Compactor::clean(LogParts& log) {
 // False: the log has moved on, cannot be cleaned, or we are stopping.
 Co<bool> Compactor::work(LogParts& log, LogLock& lock, std::shared_ptr<CleanJob> job, Offset first) {
   while (true) {
-    if (!lock.resume() || log.unusable() || !enabled()) co_return false;
+    lock.pause();
     const Instant began = logs_.shard.now();
+    DiskTurnRef turn = co_await logs_.scheduler.turn(logs_.shard, DiskWork::compaction, kPieceBytes);
+    if (!lock.resume() || log.unusable() || !enabled()) co_return false;
     const CleanJob::Figures before = job->figures();
+    auto step = [job, bytes = turn->bytes()] { return job->step(bytes); };
     const Result<CleanJob::State> stepped =
-        co_await logs_.shard.run(Pool::background, [job] { return job->step(kPieceBytes); });
+        co_await runStep(logs_.shard, Pool::background, std::move(turn), std::move(step));
     if (lock.isCancelled()) co_return false;
     if (!stepped) {
       if (log.unusable() || log.segments.begin()->first != first) co_return false;  // deleted under our hands

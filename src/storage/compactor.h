@@ -1,7 +1,7 @@
 // Compactor: cleans the compacted logs of one shard, the dirtiest first, one at a time, under an I/O budget
-// (log.cleaner.*). Works on Pool::background in pieces of about 1 MiB, so that it stops soon and shares the pool; only
-// the renames of finished segments happen on the loop. How many cleans run in a node at a time the directory on shard 0
-// says.
+// (log.cleaner.*). Works on Pool::background in the steps of the disk's scheduler, so that it stops soon and shares the
+// pool; only the renames of finished segments happen on the loop. How many cleans run in a node at a time the directory
+// on shard 0 says.
 //
 // A log that cannot be cleaned (a damaged batch, an unreadable file) is left alone with a reason until it is cut or the
 // process starts anew; the others go on. Lack of space puts a clean off. Failed writes take the directory offline.

@@ -226,6 +226,10 @@ bool LogAppender::mayQueue(const Pending& pending) {
     return false;
   }
   if (log_.home->shortage > pending.request.tolerates) return true;  // refused too
+  if (!log_.durability.admitsAppends()) {
+    log_.retryLater(LogOp::append);
+    return false;
+  }
   const Bytes bytes = pending.request.origin == Origin::replica ? pending.request.bytes : pending.stored;
   return log_.tail.admits(pending.request.awaitsDurability, queuedBytes_ + bytes.size());
 }

@@ -37,7 +37,7 @@ class LogAppender {
   Result<void> roll();
   Result<void> rollIfOlderThan(int64_t ms);
 
-  void pump();      // queues the checked appends, as far as the locks and the tail admit them
+  void pump();      // queues the checked appends, as far as the locks, the disk and the tail admit them
   void flush();     // writes what is queued
   bool announce();  // tells the observer of a new log end; false: there is none
   void endTurn();

@@ -224,6 +224,8 @@ DirectoryUsage LogDirectory::usage() const {
   return {.totalBytes = state_->space.total, .availableBytes = state_->space.available};
 }
 
+DiskFigures LogDirectory::diskFigures() const { return state_->shard.scheduler().figures(); }
+
 DiskShortage LogDirectory::shortage() const { return state_->shortage; }
 
 void LogDirectory::tune(const Tuning& tuning) {

@@ -44,6 +44,7 @@
 #include "base/types.h"
 #include "config/topic_settings.h"
 #include "metrics/histogram.h"
+#include "runtime/disk_work.h"
 #include "runtime/shard.h"
 #include "storage/log.h"
 #include "storage/options.h"
@@ -114,6 +115,7 @@ class LogDirectory {
   uint64_t tailBytes() const;  // of memory in use
   DirectoryUsage usage() const;
   JournalFigures journalFigures() const;
+  DiskFigures diskFigures() const;
   WallMs lastClean() const;          // when compaction last finished a log; kNoTimestamp: not since the start
   uint32_t dirtyPercentMax() const;  // of the compacted log of which most is not compacted
 

@@ -8,7 +8,10 @@
 namespace mq::storage {
 namespace {
 constexpr Duration kListAgainAfter = 1s;
-}
+// A slow disk needs little dirty data. A fast one takes a burst well, and larger steps cost less CPU time.
+constexpr uint64_t kSlowWriteBackFrom = 128_KiB, kFastWriteBackFrom = 2_MiB;
+constexpr uint64_t kColdStepsAhead = 8;
+}  // namespace
 
 LogDurability::LogDurability(LogParts& log, const RecoveredLog& recovered)
     : log_(log),
@@ -33,11 +36,13 @@ void LogDurability::noteTakenBack(const FileRef& segment) {
 void LogDurability::wrote(const SegmentWrite& write) {
   const bool mustSync = log_.settings().durability == config::Durability::fsync;
   const bool isUnknown = !(listed_ || listing_ || syncing_);
-  unsyncedBytes_ += write.bytes;
+  dirty_.add(write.segment, write.position, write.bytes);
+  KJ_DEFER(updateBacklog());
   if (mustSync && log_.journal.add(write)) {
     if (isUnknown) requestSyncLater();
     return;
   }
+  if (mustSync && isCold()) return requestSyncLater();  // the high watermark has passed these records
   unsyncedRecords_ += write.records;
   // One sync gets a log listed; more of them would keep the disk from the list.
   bool sync = mustSync || isUnknown;
@@ -47,6 +52,47 @@ void LogDurability::wrote(const SegmentWrite& write) {
   }
   sync ? requestSync() : armFlushTimer();
 }
+
+void LogDurability::wroteDirectly(Offset segment, uint64_t end) {
+  dirty_.dropBelow(segment, end);
+  updateBacklog();
+}
+
+void LogDurability::updateBacklog() {
+  const uint64_t from = log_.home->scheduler.isFast() ? kFastWriteBackFrom : kSlowWriteBackFrom;
+  const bool isDue = dirty_.bytes() >= from && !log_.tail.isDirect() && !log_.unusable();
+  setBacklog(isDue ? dirty_.bytes() : 0);
+  if (isDue) log_.home->syncs.requestWriteBack(*this);
+}
+
+void LogDurability::setBacklog(uint64_t bytes) {
+  if (bytes != backlog_) log_.home->scheduler.addBacklog(static_cast<int64_t>(bytes - std::exchange(backlog_, bytes)));
+}
+
+// Under page-cache the kernel does this, as it does for Kafka.
+bool LogDurability::admitsAppends() {
+  if (backlog_ == 0 || log_.settings().durability != config::Durability::fsync || isInternal()) return true;
+  updateBacklog();
+  if (isCold() &&
+      backlog_ >= kColdStepsAhead * (log_.home->scheduler.isFast() ? kFastWriteBackFrom : kSlowWriteBackFrom))
+    return false;
+  return backlog_ == 0 || !log_.home->scheduler.isBacklogFull();
+}
+
+std::optional<DirtyRange> LogDurability::takeDirty(uint64_t bytesMax) {
+  if (log_.offline() || !log_.locks.admits(LogOp::append)) return std::nullopt;  // whoever holds it back syncs
+  std::optional<DirtyRange> range = dirty_.take(log_.segments, bytesMax);
+  if (range) syncing_ = log_.locks.begin(LogOp::sync);
+  updateBacklog();
+  log_.locks.notify();
+  return range;
+}
+
+void LogDurability::wroteBack() { syncing_ = {}; }
+
+bool LogDurability::isCold() const { return log_.appender.isCold(); }
+
+bool LogDurability::isInternal() const { return log_.name.topic.starts_with("__"); }
 
 void LogDurability::holdUntilSynced() {
   if (syncedEnd_ >= log_.appender.end()) return;
@@ -60,6 +106,7 @@ void LogDurability::requestSyncLater() { log_.home->syncs.requestLater(*this); }
 
 void LogDurability::stopSyncs() {
   log_.home->syncs.forget(*this);
+  setBacklog(0);
   syncing_ = {};
 }
 
@@ -82,14 +129,14 @@ Unsynced LogDurability::takeUnsynced() {
   Unsynced unsynced;
   syncing_ = log_.locks.begin(LogOp::sync);
   unsynced.files = unsyncedFiles();
-  unsynced.isCold = log_.appender.isCold();
+  unsynced.dirty = dirty_.takeAll(log_.segments);
+  setBacklog(0);
   for (FileRef& file : std::exchange(newFiles_, {})) unsynced.files.push_back(std::move(file));
   if (std::exchange(newNames_, false)) unsynced.directories.push_back(log_.directory);
   if (std::exchange(newDirectory_, false)) unsynced.directories.push_back(log_.home->options.path);
   takenEnd_ = log_.appender.end();
   takenStable_ = log_.offsets.lastStable(log_.offsets.highWatermark());
   unsyncedRecords_ = 0;
-  unsynced.bytes = std::exchange(unsyncedBytes_, 0);
   log_.journal.beginSync();
   return unsynced;
 }
@@ -208,6 +255,8 @@ Co<void> LogDurability::syncAll() {
 }
 
 void LogDurability::truncateTo(Offset end) {
+  dirty_.clear();
+  setBacklog(0);
   takenEnd_ = std::min(takenEnd_, end);  // a sync under way does not cover the records that get these offsets next
   syncedEnd_ = std::min(syncedEnd_, end);
   durableEnd_ = std::min(durableEnd_, end);
@@ -215,6 +264,8 @@ void LogDurability::truncateTo(Offset end) {
 }
 
 void LogDurability::restartAt(Offset offset) {
+  dirty_.clear();
+  setBacklog(0);
   takenEnd_ = std::min(takenEnd_, offset);
   syncedEnd_ = durableEnd_ = offset;
   held_.reset();

@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "storage/dirty_ranges.h"
 #include "storage/journal/log_journal.h"
 #include "storage/log.h"
 #include "storage/log_locks.h"
@@ -24,6 +25,7 @@ class LogDurability final : private Syncable {
   Offset durableEnd() const { return durableEnd_; }
   bool isListed() const { return listed_; }
   bool hasUnsynced() const;
+  bool isInternal() const override;
 
   // What the append path has changed on disk.
   void noteDirectory();  // the partition's directory is new
@@ -31,8 +33,11 @@ class LogDurability final : private Syncable {
   void noteFile(FileRef file) { newFiles_.push_back(std::move(file)); }
   void dropFiles() { newFiles_.clear(); }
   void wrote(const SegmentWrite& write);
-  void noteTakenBack(const FileRef& segment);  // a write to it has failed and was truncated
+  void wroteDirectly(Offset segment, uint64_t end);  // its bytes below that position need no write-back
+  void noteTakenBack(const FileRef& segment);        // a write to it has failed and was truncated
 
+  // False: the disk is behind, and the log has its part in that. Its next write-back or sync changes the locks.
+  bool admitsAppends();
   void holdUntilSynced();  // under page-cache too, what is written so far is not durable before its sync
   void requestSync();
   void requestSyncLater();  // no acknowledgement waits for it
@@ -57,6 +62,12 @@ class LogDurability final : private Syncable {
   Unsynced takeUnsynced() override;
   void synced() override;
   void syncFailed(const kj::Exception& reason) override;
+  uint64_t dirtyBytes() const override { return dirty_.bytes(); }
+  std::optional<DirtyRange> takeDirty(uint64_t bytesMax) override;
+  void wroteBack() override;
+  bool isCold() const override;
+  void updateBacklog();
+  void setBacklog(uint64_t bytes);
   void unpinTaken();
   void listAgainLater();
   void armFlushTimer();
@@ -68,7 +79,8 @@ class LogDurability final : private Syncable {
   std::multimap<Offset, kj::Own<kj::PromiseFulfiller<void>>> waiters_;
   std::optional<OffsetRange> held_;  // page-cache: not durable before its sync, by flush.messages
   int64_t unsyncedRecords_ = 0;
-  uint64_t unsyncedBytes_ = 0;
+  DirtyRanges dirty_;
+  uint64_t backlog_ = 0;  // those bytes, as far as the disk's scheduler counts them
   bool flushTimerArmed_ = false;
 
   LogLock syncing_;           // a round has what takeUnsynced() gave

@@ -110,7 +110,7 @@ Result<LogSlice> LogReads::read(Offset from, uint32_t bytesMax, Offset upTo, boo
         return found.failure();
       }
       Slice& slice = *found;
-      log_.tail.noteRead(segment, slice.cold.file ? 0 : slice.position);
+      log_.tail.noteRead(segment, slice.cold.file ? slice.cold.position : slice.position);
       if (slice.cold.file) return LogSlice{.base = from, .end = from, .cold = std::move(slice.cold)};
       // Nobody would see the checksum of a header that makes its reader skip it, or wait for it without end.
       const bool skips =

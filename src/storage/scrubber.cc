@@ -16,10 +16,11 @@ constexpr size_t kSegmentsUnpaced = 200;   // of each pass
 constexpr int kReadAttempts = 3;
 
 // An error: the disk has refused it several times.
-Result<CheckedPiece> checkPatiently(const File& log, const SegmentFacts& facts, SegmentPlace at, bool dense) {
+Result<CheckedPiece> checkPatiently(const File& log, const SegmentFacts& facts, SegmentPlace at, uint64_t bytes,
+                                    bool dense) {
   for (int attempt = 1;; ++attempt) {
     try {
-      return checkPiece(log, facts, at, kPieceBytes, dense);
+      return checkPiece(log, facts, at, bytes, dense);
     } catch (const kj::Exception& reason) {
       if (attempt == kReadAttempts) return Failure(Error::kafkaStorageError, describe(reason));
     }
@@ -103,13 +104,18 @@ Co<void> Scrubber::scrub(TopicPartition name, Offset offset, Pace pace) {
   auto isUnchanged = [&] {
     return !lock.isCancelled() && (log = find(name)) != nullptr && log->parts().repair.isUnchanged(*target);
   };
-  for (SegmentPlace at{0, target->facts.base}; at.position < target->facts.size && isUnchanged() && lock.resume();) {
+  lock.pause();
+  for (SegmentPlace at{0, target->facts.base}; at.position < target->facts.size;) {
     const Instant began = logs_.shard.now();
-    auto piece = co_await logs_.shard.run(Pool::background, [&system = logs_.shard.files(), target = *target, at] {
+    const uint64_t wanted = std::min<uint64_t>(kPieceBytes, target->facts.size - at.position);
+    DiskTurnRef turn = co_await logs_.scheduler.turn(logs_.shard, DiskWork::scrub, wanted);
+    if (!isUnchanged() || !lock.resume()) co_return;
+    auto check = [&system = logs_.shard.files(), target = *target, at, bytes = turn->bytes()] {
       const bool dense = target.facts.base >= gapsBelow(system, target.directory);
       const FileRef file = target.tail ? target.tail : system.open(target.path, OpenMode::read);
-      return checkPatiently(*file, target.facts, at, dense);
-    });
+      return checkPatiently(*file, target.facts, at, bytes, dense);
+    };
+    auto piece = co_await runStep(logs_.shard, Pool::background, std::move(turn), std::move(check));
     lock.pause();
     if (!isUnchanged()) co_return;
     if (!piece) co_return log->parts().repair.unreadableFound(*target, piece.failure().message);

@@ -20,6 +20,7 @@ constexpr Duration kShortageWarningEvery = 10s;
 
 ShardLogs::ShardLogs(Shard& s, LogDirectory::State& directory, DiskIndex index, AgeClock clock)
     : shard(s),
+      scheduler(s.scheduler()),
       disk(index),
       options(directory.options),
       tuning(directory.options.tuning),
@@ -298,10 +299,11 @@ std::vector<MovedOffsets> ShardLogs::takeMovedOffsets() {
   return moved;
 }
 
-void ShardLogs::syncTouched(bool evenJournaled) {
+void ShardLogs::syncTouched(bool isUrgent) {
   for (auto& [name, log] : touched_) {
-    if (log->journal.hasUnsynced() && !evenJournaled) continue;  // the next checkpoint syncs it
-    if (log->durability.hasUnsynced() && !log->unusable()) log->durability.requestSync();
+    if (log->journal.hasUnsynced() && !isUrgent) continue;  // the next checkpoint syncs it
+    if (!log->durability.hasUnsynced() || log->unusable()) continue;
+    isUrgent ? log->durability.requestSync() : log->durability.requestSyncLater();
   }
 }
 

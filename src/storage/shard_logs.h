@@ -114,6 +114,7 @@ class ShardLogs {
   void giveBack(std::unique_ptr<record::Workspace> workspace);
 
   Shard& shard;
+  DiskScheduler& scheduler;
   const DiskIndex disk;
   const Options options;
   Tuning tuning;
@@ -152,7 +153,7 @@ class ShardLogs {
   Co<void> expireProducersRegularly();
   Co<void> trimNow(uint64_t wanted);
   std::vector<MovedOffsets> takeMovedOffsets();
-  void syncTouched(bool evenJournaled);
+  void syncTouched(bool isUrgent);
   void endTurn();
 
   LogDirectory::State& directory_;

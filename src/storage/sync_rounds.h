@@ -1,4 +1,4 @@
-// SyncRounds: group commit of one shard's logs in one log directory.
+// SyncRounds: group commit and write-back of one shard's logs in one log directory.
 //
 // A log that wrote says so (request). A round is one job: it takes what some of the waiting logs have unsynced at that
 // moment, and syncs each one's files and then its directories. Up to `parallel` rounds run beside each other, and none
@@ -6,31 +6,37 @@
 // it writes meanwhile goes into its next one. Its `synced` is called only when all that it handed over is safe, so its
 // durable end cannot skip a file, and a new segment's name is as safe as what is in it.
 //
-// Syncs that no acknowledgement waits for have a queue of their own (requestLater). One such round runs at a time, and
-// it is small, so that it takes little of the disk from the others. It writes a large log back in steps, because a
-// sync puts all dirty pages into the disk's queue at once, and the journal's next frame would wait behind them.
+// What no acknowledgement waits for goes in the steps that the disk's scheduler allows: the write-back of a log's dirty
+// bytes, and syncs (requestLater) once few of those are left. A step is a round too, because a write-back consumes the
+// error that a sync beside it would have to report.
 //
 // An error goes to the log concerned (it decides whether it matters: a partition that is being deleted does not care)
 // and nothing is retried. Belongs to its shard.
 #pragma once
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include <kj/async.h>
 
 #include "metrics/histogram.h"
+#include "runtime/disk_scheduler.h"
 #include "runtime/file.h"
 #include "runtime/shard.h"
 
 namespace mq::storage {
 
+struct DirtyRange {
+  FileRef file;
+  uint64_t first = 0, end = 0;
+};
+
 struct Unsynced {
   std::vector<FileRef> files;
   std::vector<std::string> directories;  // in which names appeared or vanished
-  bool isCold = false;                   // the files leave the page cache afterwards, but for their ends
-  uint64_t bytes = 0;                    // written since the last round
+  std::vector<DirtyRange> dirty;         // of those files
 };
 
 class Syncable {
@@ -41,10 +47,21 @@ class Syncable {
   virtual void synced() = 0;  // what the last takeUnsynced() gave is safe
   virtual void syncFailed(const kj::Exception& reason) = 0;
 
+  virtual uint64_t dirtyBytes() const = 0;
+  // The oldest dirty bytes. Unless there are none now, wroteBack() or syncFailed() follows.
+  virtual std::optional<DirtyRange> takeDirty(uint64_t bytesMax) = 0;
+  virtual void wroteBack() = 0;
+
+  virtual bool isCold() const = 0;  // it catches up: its files leave the page cache after a sync, but for their ends
+  virtual bool isInternal() const = 0;  // its syncs go first
+
  private:
   friend class SyncRounds;
   bool waiting_ = false;
   bool waitingLater_ = false;
+  bool wantsStep_ = false;
+  bool isQueuedForStep_ = false;
+  uint64_t bytesBeforeSync_ = 0;      // of those that were dirty at requestLater()
   std::shared_ptr<Syncable*> round_;  // its place in the round that runs; null: in none
 };
 
@@ -62,17 +79,22 @@ class SyncRounds {
 
   void request(Syncable& who);  // more than once does no harm
   void requestLater(Syncable& who);
-  void hurry();                // the running round of requestLater() takes no more steps, but syncs at once
-  void forget(Syncable& who);  // it is going away: none of its methods is called any more
-  bool busy() const;
+  void requestWriteBack(Syncable& who);  // one step
+  void forget(Syncable& who);            // it is going away: none of its methods is called any more
   const Figures& figures() const;
 
  private:
   struct State;
   struct Round;
+  struct StepQueue;
   void startSoon();
   void start();
-  void run(size_t logs, bool isLater);
+  void queueUrgent(Syncable& who);
+  void queueForStep(Syncable& who);
+  Co<void> runSteps(StepQueue& queue);
+  void fillStep(const std::shared_ptr<Round>& round, StepQueue& queue);
+  void addSync(const std::shared_ptr<Round>& round, Syncable& who);
+  void run(std::shared_ptr<Round> round);
   void finish(Round& round);
   std::shared_ptr<State> state_;
 };

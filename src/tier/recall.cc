@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "record/batch.h"
+#include "runtime/disk_scheduler.h"
 
 namespace mq::tier {
 namespace {
@@ -44,7 +45,9 @@ Co<Result<void>> downloadSegment(StoreClient& store, ObjectEntry object, DiskInd
       file->write(position, wanted);
       return wanted.size();
     };
-    store.metrics().tierRecalledBytes.add(co_await store.shard().run(Pool::background, std::move(write), disk));
+    const size_t written = co_await store.shard().run(Pool::background, std::move(write), disk);
+    co_await writeBackInSteps(store.shard(), DiskWork::copy, file, chunk.position, chunk.position + written);
+    store.metrics().tierRecalledBytes.add(written);
     if (chunk.end >= end) break;
   }
   co_return Result<void>();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "runtime/disk_scheduler.h"
 #include "runtime/slots.h"
 #include "storage/segment_scan.h"
 
@@ -21,14 +22,13 @@ struct CutSegment {
   std::vector<Object> objects;
   std::string problem;  // empty: all batches are valid
   Offset validEnd;
+  uint64_t position = 0;  // of the batch that begins there
 };
 
-// Reads the whole slice, so it runs on a pool.
-CutSegment cutIntoObjects(const PinnedSegments::Segment& segment, ObjectSizes sizes) {
+// Reads about so many more bytes of the slice, on a pool. False: there are no more.
+bool cutNextPiece(CutSegment& cut, const PinnedSegments::Segment& segment, ObjectSizes sizes, uint64_t bytes) {
   const storage::LogSlice& slice = segment.slice;
-  CutSegment cut;
-  cut.objects.push_back({{.offsets = segment.offsets, .chunks = {}, .aborted = {}}, slice.position});
-  if (!slice.file) return cut;
+  const uint64_t end = slice.position + slice.length, until = std::min(cut.position + bytes, end);
   auto add = [&](const record::BatchView& batch, uint64_t position) {
     ObjectMeta& last = cut.objects.back().meta;
     if (last.bytes() > 0 && last.bytes() + batch.sizeBytes() > sizes.object) {
@@ -39,11 +39,26 @@ CutSegment cutIntoObjects(const PinnedSegments::Segment& segment, ObjectSizes si
     cut.objects.back().meta.addBatch(batch.whole(), sizes.chunk);
   };
   const storage::ScanResult scan = storage::scanSegment(
-      *slice.file, slice.base,
-      {.from = slice.position, .nextOffset = slice.base, .sizeMax = slice.position + slice.length}, add);
+      *slice.file, slice.base, {.from = cut.position, .nextOffset = cut.validEnd, .sizeMax = end, .until = until}, add);
   cut.validEnd = scan.nextOffset;
   cut.problem = scan.nextOffset > segment.offsets.end ? "a batch reaches beyond its segment" : scan.problem;
-  return cut;
+  cut.position = scan.validEnd;
+  return cut.problem.empty() && cut.position >= until && cut.position < end;
+}
+
+// This also brings the segment into the page cache, from where the store reads it.
+Co<CutSegment> cutIntoObjects(Shard& shard, PinnedSegments::Segment segment, ObjectSizes sizes) {
+  const storage::LogSlice& slice = segment.slice;
+  const auto cut = std::make_shared<CutSegment>(CutSegment{.validEnd = slice.base, .position = slice.position});
+  cut->objects.push_back({{.offsets = segment.offsets, .chunks = {}, .aborted = {}}, slice.position});
+  for (bool hasMore = slice.file != nullptr; hasMore;) {
+    const DiskIndex disk = slice.file->disk();
+    DiskTurnRef turn =
+        co_await shard.scheduler(disk).turn(shard, DiskWork::upload, slice.position + slice.length - cut->position);
+    auto read = [cut, segment, sizes, bytes = turn->bytes()] { return cutNextPiece(*cut, segment, sizes, bytes); };
+    hasMore = co_await runStep(shard, Pool::background, std::move(turn), std::move(read), disk);
+  }
+  co_return std::move(*cut);
 }
 
 // All batches of the segment from `from` on. nullopt: the segment cannot be read yet.
@@ -121,8 +136,7 @@ Co<Result<Manifest>> uploadSegments(StoreClient& store, replica::Partition& part
   Slots turns(kPutsAtOnce);
   std::vector<kj::Promise<Result<void>>> puts;
   for (const PinnedSegments::Segment& segment : pinned.segments) {
-    auto validate = [segment, sizes] { return cutIntoObjects(segment, sizes); };
-    CutSegment cut = co_await store.shard().run(Pool::upload, std::move(validate));
+    CutSegment cut = co_await cutIntoObjects(store.shard(), segment, sizes);
     if (!cut.problem.empty()) {
       partition.suspect(cut.validEnd);
       co_return failure(Error::corruptMessage,

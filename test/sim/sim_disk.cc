@@ -25,6 +25,8 @@ struct SimDisk::Inode {
   WallMs modified = kNoTimestamp;  // survives any crash
   uint64_t reserved = 0;           // likewise
   uint64_t durableSize = 0;
+  uint64_t unsubmitted = 0;  // bytes that a disk with caps has not been given yet
+  Instant submittedUntil;
   std::map<uint64_t, std::vector<uint8_t>> dirty;    // page number to what the platter has; cut at the durable size
   std::map<uint64_t, std::vector<uint8_t>> inDoubt;  // the same, after a sync that failed
   std::set<uint64_t> cold;                           // pages that have left the cache
@@ -125,8 +127,10 @@ class SimFile final : public File {
     if (offset >= content.size()) return 0;
     size_t count = std::min<size_t>(into.size(), content.size() - offset);
     std::copy_n(content.begin() + static_cast<ptrdiff_t>(offset), count, into.begin());
+    const uint64_t before = disk_.pagesRead_;
     for (uint64_t page = offset / SimDisk::kPageBytes; count > 0 && page * SimDisk::kPageBytes < offset + count; ++page)
       disk_.pagesRead_ += inode_->cold.erase(page);
+    disk_.await(disk_.submit((disk_.pagesRead_ - before) * SimDisk::kPageBytes));
     return count;
   }
 
@@ -142,6 +146,7 @@ class SimFile final : public File {
     if (!writable_) throw ioError("write", path_, EBADF);
     // A segment that was opened before setDirectIo(false) stands for a file system that refuses only the write.
     if (isDirect_ && !disk_.hasDirectIo_ && path_.ends_with(".log")) throw ioError("write", path_, EINVAL);
+    const uint64_t first = offset;
     for (auto& piece : pieces) {
       if (isDirect_ && (offset | piece.size() | reinterpret_cast<uintptr_t>(piece.data())) % kDirectAlignment != 0)
         throw ioError("write", path_, EINVAL);
@@ -154,10 +159,20 @@ class SimFile final : public File {
       if (count < piece.size()) throw ioError("write", path_, ENOSPC);
       offset = end;
     }
+    if (!isDirect_) {
+      inode_->unsubmitted += offset - first;
+      return;
+    }
+    disk_.await(disk_.submit(offset - first));
+    if (path_.ends_with(".log")) disk_.directSegmentBytes_ += offset - first;
   }
 
-  void writeBack(uint64_t, uint64_t) override {
+  void startSync() override { submit(UINT64_MAX); }
+
+  void writeBack(uint64_t first, uint64_t end) override {
     if (ignored()) return;
+    submit(end - first);
+    disk_.await(inode_->submittedUntil);
     if (int error = disk_.fault(DiskOperation::sync, path_)) {
       inode_->inDoubt.merge(inode_->dirty);
       inode_->dirty.clear();
@@ -168,6 +183,8 @@ class SimFile final : public File {
   void sync() override {
     if (ignored()) return;
     writeBack(0, inode_->content.size());
+    if (!isDirect_ && !std::exchange(disk_.jobClock_->hasCommitted, true))
+      disk_.await(disk_.submit(SimDisk::kPageBytes));
     inode_->dirty.clear();
     inode_->durableSize = inode_->content.size();
   }
@@ -208,6 +225,12 @@ class SimFile final : public File {
   void check(DiskOperation operation, const char* name) const {
     if (*frozen_) throw ioError(name, path_, EIO);
     if (int error = disk_.fault(operation, path_)) throw ioError(name, path_, error);
+  }
+  void submit(uint64_t bytesMax) {
+    const uint64_t bytes = std::min(inode_->unsubmitted, bytesMax);
+    inode_->unsubmitted -= bytes;
+    if (bytes > 0)
+      inode_->submittedUntil = disk_.submit(bytes + SimDisk::kPageBytes);  // and the page that it begins in
   }
   void put(uint64_t offset, Bytes bytes) {
     if (bytes.empty()) return;
@@ -436,9 +459,30 @@ uint64_t SimDisk::changesAfterCrash() const {
   return changes;
 }
 
+void SimDisk::setCaps(std::optional<DiskCaps> caps) {
+  caps_ = caps;
+  for (const auto& other : others_) other->setCaps(caps);
+}
+
+Instant SimDisk::submit(uint64_t bytes) {
+  if (!caps_ || !jobClock_->now || bytes == 0) return Instant();
+  const Instant now = *jobClock_->now;
+  auto pay = [now](Instant& paid, uint64_t amount, uint64_t perSecond) {
+    return paid = std::max<Instant>(paid, now - 20ms) + Duration(amount * 1'000'000'000 / perSecond);
+  };
+  return std::max({now, pay(bytesPaid_, bytes, caps_->bytesPerSecond),
+                   pay(operationsPaid_, (bytes + 256_KiB - 1) / 256_KiB, caps_->operationsPerSecond)}) +
+         caps_->latency;
+}
+
+void SimDisk::await(Instant end) {
+  if (jobClock_->now) jobClock_->now = std::max(*jobClock_->now, end);
+}
+
 SimDisk& SimDisk::addDisk() {
   SimDisk& disk = *others_.emplace_back(std::make_unique<SimDisk>(random_.fork()));
   disk.clock_ = clock_;
+  disk.jobClock_ = jobClock_;
   disk.device_ = device_ + others_.size();
   return disk;
 }

@@ -20,6 +20,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -42,6 +43,19 @@ enum class DiskOperation {
   lock
 };
 
+// As of a cloud volume: one queue for reads and writes. An idle disk lets 20 ms of its allowance through at once.
+struct DiskCaps {
+  uint64_t bytesPerSecond;
+  uint64_t operationsPerSecond;
+  Duration latency;
+};
+
+// The time inside a pool's job. The job runs at one instant, and its calls to a disk with caps move this clock on.
+struct JobClock {
+  std::optional<Instant> now;  // nullopt: no job runs, and calls take no time
+  bool hasCommitted = false;   // the file system's metadata
+};
+
 class SimDisk {
  public:
   static constexpr size_t kPageBytes = 4096;
@@ -54,6 +68,9 @@ class SimDisk {
   // --- for the test
   void setFault(Fault fault) { fault_ = std::move(fault); }  // nullptr: none
   void setCapacity(uint64_t bytes) { capacity_ = bytes; }
+  void setCaps(std::optional<DiskCaps> caps);  // also for each attached disk
+  JobClock& jobClock() { return *jobClock_; }
+  uint64_t directSegmentBytes() const { return directSegmentBytes_; }
   void setDirectIo(bool isSupported) { hasDirectIo_ = isSupported; }
   void setClock(std::function<WallMs()> clock) { clock_ = std::move(clock); }  // for DirectoryEntry::modified
   uint64_t used() const { return used_; }
@@ -88,6 +105,8 @@ class SimDisk {
   using InodeRef = std::shared_ptr<Inode>;
 
   int fault(DiskOperation operation, const std::string& path) const { return fault_ ? fault_(operation, path) : 0; }
+  Instant submit(uint64_t bytes);  // returns when the transfer ends
+  void await(Instant end);
   InodeRef newInode(bool directory);
   InodeRef copyOf(const Inode& original);
   void makeMountPoint(const std::string& point);
@@ -106,6 +125,10 @@ class SimDisk {
   Prng random_;
   Fault fault_;
   std::function<WallMs()> clock_ = [] { return WallMs(0); };
+  std::optional<DiskCaps> caps_;
+  std::shared_ptr<JobClock> jobClock_ = std::make_shared<JobClock>();
+  Instant bytesPaid_, operationsPaid_;
+  uint64_t directSegmentBytes_ = 0;
   uint64_t capacity_ = UINT64_MAX;
   bool hasDirectIo_ = true;
   uint64_t used_ = 0;  // by files with a name or a handle, as processes see them

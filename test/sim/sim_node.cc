@@ -3,6 +3,7 @@
 #include <kj/debug.h>
 
 #include "base/check.h"
+#include "runtime/disk_scheduler.h"
 #include "runtime/synced_writer.h"
 
 namespace mq::sim {
@@ -41,6 +42,7 @@ class SimShard final : public Shard, private SyncedWriter {
   Prng& random() override { return random_; }
   Logger& log() override;
   FileSystem& files() override;
+  DiskScheduler& scheduler(DiskIndex disk) override;
   Network& network() override { return *network_; }
   SyncedWriter* syncedWriter() override { return node_.options_.hasSyncedWriter ? this : nullptr; }
   void post(uint32_t shard, Task task) override;
@@ -59,6 +61,7 @@ class SimShard final : public Shard, private SyncedWriter {
  private:
   void write(FileRef file, uint64_t offset, Bytes bytes, Done done) override;
   const Latency& latency(Pool pool) const;
+  void runJob(Pool pool, Duration rest, Task job, Task done);
   // At `when` or after what this shard sent there before.
   void deliver(uint32_t to, Instant when, Task task);
   Task unlessHung(uint32_t shard, Task task);
@@ -79,6 +82,8 @@ struct SimNode::Process {
   std::shared_ptr<bool> frozen = std::make_shared<bool>(false);
   std::unique_ptr<SimLog> log;
   std::unique_ptr<FileSystem> files;
+  std::map<DiskIndex, DiskScheduler> schedulers;
+  Instant journalBusyUntil;  // it has one thread
   std::vector<std::unique_ptr<SimShard>> shards;
   Body body;  // before the promise, whose frames may use its captures
   kj::Promise<void> main = nullptr;
@@ -101,9 +106,16 @@ uint32_t SimShard::count() const { return static_cast<uint32_t>(node_.process_->
 Logger& SimShard::log() { return *node_.process_->log; }
 FileSystem& SimShard::files() { return *node_.process_->files; }
 
+DiskScheduler& SimShard::scheduler(DiskIndex disk) {
+  auto clock = [&node = node_] { return node.disk_.jobClock().now.value_or(node.loop_.now()); };
+  return node_.process_->schedulers.try_emplace(disk, clock, node_.options_.diskSizes).first->second;
+}
+
 const Latency& SimShard::latency(Pool pool) const {
   switch (pool) {
     case Pool::journal:
+    case Pool::writeBack:
+    case Pool::metadata:
     case Pool::sync: return node_.options_.sync;
     case Pool::read: return node_.options_.read;
     case Pool::login:
@@ -155,7 +167,7 @@ void SimShard::write(FileRef file, uint64_t offset, Bytes bytes, Done done) {
 
 void SimShard::offload(Pool pool, Task job, Task done) {
   if (ended_ || *node_.process_->frozen) return;
-  if (node_.isDiskHung_ && (pool == Pool::sync || pool == Pool::journal)) {
+  if (node_.isDiskHung_ && &latency(pool) == &node_.options_.sync) {
     node_.process_->heldForDisk.emplace_back([this, pool, job = std::move(job), done = std::move(done)]() mutable {
       offload(pool, std::move(job), std::move(done));
     });
@@ -164,11 +176,25 @@ void SimShard::offload(Pool pool, Task job, Task done) {
   Duration whole = latency(pool).draw(fate_);
   Duration until = Duration(static_cast<int64_t>(fate_.between(0, static_cast<uint64_t>(whole.count()))));
   node_.loop_.after(until, &node_,
-                    [this, rest = whole - until, job = std::move(job), done = std::move(done)]() mutable {
-                      job();
-                      job = nullptr;
-                      node_.loop_.after(rest, &node_, unlessHung(index_, std::move(done)));
+                    [this, pool, rest = whole - until, job = std::move(job), done = std::move(done)]() mutable {
+                      runJob(pool, rest, std::move(job), std::move(done));
                     });
+}
+
+void SimShard::runJob(Pool pool, Duration rest, Task job, Task done) {
+  Instant& busyUntil = node_.process_->journalBusyUntil;
+  if (pool == Pool::journal && busyUntil > now()) {
+    return node_.loop_.at(busyUntil, &node_, [this, rest, job = std::move(job), done = std::move(done)]() mutable {
+      runJob(Pool::journal, rest, std::move(job), std::move(done));
+    });
+  }
+  JobClock& clock = node_.disk_.jobClock();
+  clock = {.now = now()};
+  job();
+  job = nullptr;
+  const Instant end = *std::exchange(clock.now, std::nullopt);
+  if (pool == Pool::journal) busyUntil = end;
+  node_.loop_.after(std::max<Duration>(rest, end - now()), &node_, unlessHung(index_, std::move(done)));
 }
 
 void SimShard::offloadTo(DiskIndex disk, Pool pool, Task job, Task done) {

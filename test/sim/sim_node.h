@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "base/random.h"
+#include "runtime/disk_work.h"
 #include "runtime/shard.h"
 #include "runtime/tasks.h"
 #include "sim_disk.h"
@@ -44,8 +45,9 @@ struct NodeOptions {
   Latency read{20us, 2ms};
   Latency compute{10us, 1ms};
   Latency background{50us, 10ms};
-  Latency store{500us, 30ms};                   // a call to the segment store
-  bool hasSyncedWriter = false;                 // as with io_uring
+  Latency store{500us, 30ms};    // a call to the segment store
+  bool hasSyncedWriter = false;  // as with io_uring
+  DiskSizes diskSizes = {};
   std::map<DiskIndex, Latency> slowDisks = {};  // each job of such a disk waits this long before it begins
 };
 

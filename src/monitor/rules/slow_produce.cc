@@ -5,6 +5,8 @@
 #include "admin/context.h"
 #include "base/wording.h"
 #include "monitor/history/sampler.h"
+#include "monitor/rules/disk_limit.h"
+#include "storage/disks.h"
 
 namespace mq::monitor {
 namespace {
@@ -15,6 +17,7 @@ using replica::StageTime;
 constexpr uint64_t kSlowBatchesMin = 5;  // fewer may have met one hiccup
 constexpr uint64_t kMemoryPausesMin = 5;
 constexpr size_t kSlowPartitionsNamed = 4;
+constexpr Duration kLimitedWaitMin = 10ms;  // for a sync; a disk at its limit may still serve producers well
 
 using ActivityByPartition = std::map<TopicIdPartition, Activity>;
 
@@ -95,16 +98,47 @@ void addSlowFollowers(admin::Context& context, const SlowPartitions& slow, std::
   }
 }
 
+// Of the busiest disk that is at its limit. Who asks about one topic may not be allowed to know the others.
+std::optional<DiskLimitText> diskLimitOf(admin::Context& context, const Sampler& sampler, bool namesTopics) {
+  const storage::Disks& disks = context.disks();
+  std::optional<std::pair<DiskFigures, std::string>> worst;
+  for (const storage::DiskStatus& disk : disks.status()) {
+    if (disk.state != storage::DiskState::online) continue;
+    const DiskFigures figures = disks.directory(disk.index).diskFigures();
+    if (figures.limit != DiskLimit::none && (!worst || figures.roundTrip > worst->first.roundTrip))
+      worst = {figures, disks.isSeveral() ? disk.path : ""};
+  }
+  if (!worst) return std::nullopt;
+  HolderTally writers("topic", Subject::Kind::topic);
+  for (const auto& [id, rate] : sampler.recentAppendRates())
+    if (const metadata::TopicRef topic = context.image().topic(id.topic); topic && namesTopics && rate >= 1)
+      writers.add(topic->name, static_cast<uint64_t>(rate));
+  return describeDiskLimit(context.node(), worst->second, worst->first, writers.largest());
+}
+
+void addSlowDisk(admin::Context& context, const ActivityByPartition& recent, const Activity& all,
+                 const std::optional<DiskLimitText>& limit, std::vector<Finding>& findings) {
+  const SlowPartitions slow = slowIn(recent, all, &Activity::sync);
+  const Duration waited = all.queue.total + all.sync.total;  // appends are held back in the queue
+  const bool isLimited =
+      limit && all.sync.batches > 0 && waited >= kLimitedWaitMin * static_cast<int64_t>(all.sync.batches);
+  if (slow.ids.empty() && !isLimited) return;
+  Finding finding{
+      .cause = "produce-slow-disk",
+      .severity = Severity::warning,
+      .summary = fmt::format("Produce is slow because the disk of broker {} syncs slowly.", context.node()),
+      .evidence = slow.ids.empty() ? std::vector{stagesOf(all)} : slowEvidence(context.image(), slow, slow.sum.sync),
+      .next = fmt::format("mq broker drain {} --dry-run", context.node())};
+  if (limit) {
+    finding.summary = fmt::format("Produce is slow because {}.", limit->headline);
+    finding.evidence.insert(finding.evidence.begin(), limit->evidence.begin(), limit->evidence.end());
+    finding.next = "mq leader hot";  // a drain would only move the load to the other disks
+  }
+  findings.push_back(std::move(finding));
+}
+
 void addSlowStages(admin::Context& context, const ActivityByPartition& recent, const Activity& all,
                    std::vector<Finding>& findings) {
-  if (const SlowPartitions slow = slowIn(recent, all, &Activity::sync); !slow.ids.empty()) {
-    findings.push_back(
-        {.cause = "produce-slow-disk",
-         .severity = Severity::warning,
-         .summary = fmt::format("Produce is slow because the disk of broker {} syncs slowly.", context.node()),
-         .evidence = slowEvidence(context.image(), slow, slow.sum.sync),
-         .next = fmt::format("mq broker drain {} --dry-run", context.node())});
-  }
   addSlowFollowers(context, slowIn(recent, all, &Activity::replication), findings);
   if (const SlowPartitions slow = slowIn(recent, all, &Activity::queue); !slow.ids.empty()) {
     findings.push_back(
@@ -147,6 +181,8 @@ Co<std::vector<Finding>> explainOwnProduce(admin::Context& context, Sampler& sam
 
   Activity all;
   for (const auto& row : recent) all += row.second;
+  std::optional<DiskLimitText> limit = diskLimitOf(context, sampler, !scope);
+  addSlowDisk(context, recent, all, limit, findings);
   addSlowStages(context, recent, all, findings);
   addMemoryPauses(context, sampler, findings);
   if (findings.empty() && all.queue.batches > 0) {
@@ -160,6 +196,11 @@ Co<std::vector<Finding>> explainOwnProduce(admin::Context& context, Sampler& sam
          .evidence = {stagesOf(all),
                       fmt::format("The figures are of the last {}.", counted(all.queue.batches, "batch", "batches"))},
          .next = "mq leader hot"});
+    if (limit) {
+      std::vector<std::string>& evidence = findings.back().evidence;
+      evidence.push_back(fmt::format("However, {}.", limit->headline));
+      evidence.insert(evidence.end(), limit->evidence.begin(), limit->evidence.end());
+    }
   }
   co_return findings;
 }

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <linux/magic.h>
 #include <sys/file.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
 #include <sys/statvfs.h>
@@ -86,7 +87,8 @@ class RealFile final : public File {
       } else if (count == 0 || errno == EAGAIN) {
         break;
       } else if (errno != EINTR) {
-        return read(offset, into);  // a file system that cannot say, or an error to be told
+        // Overlayfs and tmpfs refuse the flag. Any other error is told by read().
+        return read(offset, errno == EOPNOTSUPP ? into.first(residentBytes(offset, into.size())) : into);
       }
     }
     return done;
@@ -194,6 +196,21 @@ class RealFile final : public File {
   }
 
  private:
+  // How many of these bytes, from the first on, are in the page cache. All of them if the system does not tell.
+  size_t residentBytes(uint64_t offset, size_t length) const {
+    const auto page = static_cast<size_t>(::getpagesize());
+    const size_t before = offset % page, span = before + length;
+    void* mapping =
+        ::mmap(nullptr, span, PROT_READ, MAP_SHARED, descriptor_.get(), static_cast<off_t>(offset - before));
+    if (mapping == MAP_FAILED) return length;
+    std::vector<unsigned char> pages((span + page - 1) / page);
+    const bool isTold = ::mincore(mapping, span, pages.data()) == 0;
+    ::munmap(mapping, span);
+    if (!isTold) return length;
+    const auto missing = std::ranges::find_if(pages, [](unsigned char state) { return (state & 1) == 0; });
+    return std::clamp(static_cast<size_t>(missing - pages.begin()) * page, before, span) - before;
+  }
+
   const std::string path_;
   const Descriptor descriptor_;
   const bool isDirect_;
@@ -310,9 +327,12 @@ class RealFileSystem final : public FileSystem {
       if (errno != EINTR) throw ioError("read the free space of", path, errno);
     }
     struct statfs kind;
+    if (::statfs(path.c_str(), &kind) != 0) kind.f_type = 0;
     return {.total = static_cast<uint64_t>(status.f_blocks) * status.f_frsize,
             .available = static_cast<uint64_t>(status.f_bavail) * status.f_frsize,
-            .isInMemory = ::statfs(path.c_str(), &kind) == 0 && kind.f_type == TMPFS_MAGIC};
+            .isInMemory = kind.f_type == TMPFS_MAGIC,
+            // btrfs and ZFS copy on write, and overlayfs or a network file system may lie on either.
+            .keepsReservations = kind.f_type == EXT4_SUPER_MAGIC || kind.f_type == XFS_SUPER_MAGIC};
   }
 
   Mount mountOf(const std::string& path) override {

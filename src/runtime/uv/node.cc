@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "base/check.h"
+#include "runtime/disk_scheduler.h"
 #include "runtime/process.h"
 #include "runtime/uv/file_system.h"
 #include "runtime/uv/limits.h"
@@ -23,8 +24,9 @@ namespace {
 // An event takes about 0.1 us and a look 1 us.
 constexpr kj::uint kEventsBetweenPolls = 256;
 
-constexpr uint32_t kResolverThreads = 16;  // names are looked up side by side; a thread starts when it is needed
-constexpr uint64_t kHttpDescriptors = 8;   // so that probes are answered while Kafka clients are refused
+constexpr uint32_t kWriteBackThreads = 12;  // for all steps that the scheduler allows at a time
+constexpr uint32_t kResolverThreads = 16;   // names are looked up side by side; a thread starts when it is needed
+constexpr uint64_t kHttpDescriptors = 8;    // so that probes are answered while Kafka clients are refused
 
 uint64_t entropy() {
   uint64_t seed = 0;
@@ -65,7 +67,11 @@ class SignalWaiter {
 
 }  // namespace
 
-UvNode::UvNode(UvNodeOptions options, Logger& log) : options_(options), log_(log), files_(realFileSystem()) {
+UvNode::UvNode(UvNodeOptions options, Logger& log)
+    : options_(options),
+      log_(log),
+      files_(realFileSystem()),
+      homeScheduler_(std::make_unique<DiskScheduler>(&EventPort::now)) {
   // sendfile has no flag to leave this signal out; every write checks for EPIPE anyway.
   std::signal(SIGPIPE, SIG_IGN);
   std::signal(SIGXFSZ, SIG_IGN);  // the call fails with EFBIG instead
@@ -73,6 +79,8 @@ UvNode::UvNode(UvNodeOptions options, Logger& log) : options_(options), log_(log
     pools_[static_cast<size_t>(which)] = std::make_unique<WorkerPool>(name, threads, niceness);
   };
   pool(Pool::sync, "mq-sync", options.syncThreads);
+  pool(Pool::writeBack, "mq-write-back", kWriteBackThreads);
+  pool(Pool::metadata, "mq-metadata", 1);
   pool(Pool::read, "mq-read", options.readThreads);
   pool(Pool::compute, "mq-compute", options.computeThreads == 0 ? usableProcessors() : options.computeThreads);
   pool(Pool::background, "mq-background", options.backgroundThreads, 5);
@@ -105,12 +113,21 @@ bool UvNode::isReserved(int descriptor, Port port) const {
 
 WorkerPool& UvNode::poolOf(DiskIndex disk, Pool pool) {
   WorkerPool& shared = *pools_[static_cast<size_t>(pool)];
-  const bool usesDisk = pool == Pool::sync || pool == Pool::read || pool == Pool::background || pool == Pool::journal;
+  const bool usesDisk = pool == Pool::sync || pool == Pool::writeBack || pool == Pool::read ||
+                        pool == Pool::background || pool == Pool::journal;
   if (disk == kHomeDisk || !usesDisk) return shared;
   const std::scoped_lock lock(diskPoolsMutex_);
   if (areDiskPoolsStopped_) return shared;
   std::unique_ptr<WorkerPool>& own = diskPools_[{disk, pool}];
   if (own == nullptr) own = shared.another();
+  return *own;
+}
+
+DiskScheduler& UvNode::schedulerOf(DiskIndex disk) {
+  if (disk == kHomeDisk) return *homeScheduler_;
+  const std::scoped_lock lock(diskPoolsMutex_);
+  std::unique_ptr<DiskScheduler>& own = schedulers_[disk];
+  if (own == nullptr) own = std::make_unique<DiskScheduler>(&EventPort::now);
   return *own;
 }
 

@@ -63,6 +63,7 @@ class UvNode {
   friend class UvNetwork;
   bool isReserved(int descriptor, Port port) const;
   WorkerPool& poolOf(DiskIndex disk, Pool pool);
+  DiskScheduler& schedulerOf(DiskIndex disk);
   void serve(uint32_t index);
   void arrive(uint32_t index);  // this shard has stopped; returns when it is its turn to be destroyed
   void leave(uint32_t index);
@@ -71,8 +72,10 @@ class UvNode {
   uint64_t descriptorsAtStart_ = 0;
   Logger& log_;
   std::unique_ptr<FileSystem> files_;
-  std::unique_ptr<WorkerPool> pools_[kPoolCount];  // by Pool
-  std::unique_ptr<WorkerPool> resolver_;           // getaddrinfo may take many seconds: not with the others
+  const std::unique_ptr<DiskScheduler> homeScheduler_;
+  std::map<DiskIndex, std::unique_ptr<DiskScheduler>> schedulers_;  // of the other disks, under diskPoolsMutex_
+  std::unique_ptr<WorkerPool> pools_[kPoolCount];                   // by Pool
+  std::unique_ptr<WorkerPool> resolver_;  // getaddrinfo may take many seconds: not with the others
   std::mutex diskPoolsMutex_;
   bool areDiskPoolsStopped_ = false;
   std::map<std::pair<DiskIndex, Pool>, std::unique_ptr<WorkerPool>> diskPools_;  // of the disks besides the home

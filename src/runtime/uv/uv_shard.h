@@ -31,6 +31,7 @@ class UvShard final : public Shard, private WorkerPool::Home, private EventPort:
   Prng& random() override { return random_; }
   Logger& log() override { return node_.log_; }
   FileSystem& files() override { return *node_.files_; }
+  DiskScheduler& scheduler(DiskIndex disk) override { return node_.schedulerOf(disk); }
   Network& network() override { return network_; }
   SyncedWriter* syncedWriter() override;
   void post(uint32_t shard, Task task) override;

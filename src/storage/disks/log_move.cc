@@ -10,7 +10,7 @@ namespace mq::storage {
 namespace {
 
 constexpr uint64_t kMovePieceBytes = 1_MiB;  // also what may be left to copy while appends wait
-constexpr uint64_t kMoveSyncBytes = 8_MiB;   // a larger sync would delay the target's journal
+constexpr uint64_t kMoveSyncBytes = 8_MiB;   // synced bytes can leave the page cache
 constexpr size_t kMovePausedSegments = 2;    // that may be left; each has several files to sync
 constexpr Duration kMovePoll = 100ms;
 constexpr Duration kMoveDrainLimit = 10s;
@@ -38,9 +38,15 @@ std::shared_ptr<Buffer> readUpTo(const File& file, uint64_t position, uint64_t l
   return bytes;
 }
 
+// A job that is repeated keeps its turn.
 template <class Job>
-auto readOn(ShardLogs& disk, Job job) {
-  return disk.failureSignal.unlessRaised(disk.runRetrying(Pool::background, std::move(job)));
+auto readOn(ShardLogs& disk, Job job, DiskTurnRef turn = nullptr) {
+  auto timed = [turn = std::move(turn), job = std::move(job)] {
+    if (turn == nullptr) return job();
+    const DiskTimer timer = turn->time();
+    return job();
+  };
+  return disk.failureSignal.unlessRaised(disk.runRetrying(Pool::background, std::move(timed)));
 }
 
 }  // namespace
@@ -156,19 +162,28 @@ Co<void> LogMove::copySegments(uint64_t bytesLeftMax) {
   }
 }
 
+// Null while appends wait.
+Co<DiskTurnRef> LogMove::turnToRead(uint64_t bytes) {
+  if (switching_) co_return nullptr;
+  co_return co_await source_.failureSignal.unlessRaised<DiskTurnRef>(
+      source_.scheduler.turn(source_.shard, DiskWork::copy, std::min(bytes, kMovePieceBytes)));
+}
+
 Co<void> LogMove::copyPiece(Offset base) {
+  DiskTurnRef turn = co_await turnToRead(log_.segments.at(base).segment->size());
+  if (wasTruncated() || !log_.segments.contains(base)) co_return;
   const Segment& segment = *log_.segments.at(base).segment;
   const std::string path = segment.path();
   const SegmentPlace from = segments_.contains(base) ? segments_.at(base) : SegmentPlace{0, base};
   auto read = [&files = source_.shard.files(), path, tail = segment.tailFile(), facts = segment.facts(), from,
-               isDense = base >= log_.segments.gapsEnd()] {
+               isDense = base >= log_.segments.gapsEnd(), bytes = turn ? turn->bytes() : kMovePieceBytes] {
     const FileRef file = tail ? tail : openIfPresent(files, path);
     if (file == nullptr) return Piece();
-    CheckedPiece checked = checkPiece(*file, facts, from, kMovePieceBytes, isDense);
+    CheckedPiece checked = checkPiece(*file, facts, from, bytes, isDense);
     const uint64_t length = checked.damage.empty() ? checked.next.position - from.position : 0;
     return Piece{readUpTo(*file, from.position, length), std::move(checked)};
   };
-  const Piece piece = co_await readOn(source_, std::move(read));
+  const Piece piece = co_await readOn(source_, std::move(read), std::move(turn));
   if (wasTruncated() || !log_.segments.contains(base)) co_return;
   if (!piece.checked.damage.empty()) {
     const Damage& damage = piece.checked.damage.front();
@@ -240,6 +255,8 @@ Co<void> LogMove::write(std::string name, uint64_t position, std::shared_ptr<Buf
     if ((*output)->size() > position) (*output)->truncate(position);
     if (!bytes->empty()) (*output)->write(position, Bytes(*bytes));
   });
+  if (!switching_)
+    co_await watchTarget(writeBackInSteps(target_.shard, DiskWork::copy, *output_, position, position + bytes->size()));
 }
 
 Co<void> LogMove::syncOutput() {
@@ -253,9 +270,13 @@ Co<void> LogMove::syncOutput() {
 }
 
 Co<void> LogMove::onTarget(std::function<void(FileSystem&)> job) {
+  return watchTarget(target_.runRetrying(switching_ ? Pool::sync : Pool::writeBack,
+                                         [&files = target_.shard.files(), job = std::move(job)] { job(files); }));
+}
+
+Co<void> LogMove::watchTarget(kj::Promise<void> work) {
   try {
-    co_await target_.failureSignal.unlessRaised(
-        target_.runRetrying(Pool::sync, [&files = target_.shard.files(), job = std::move(job)] { job(files); }));
+    co_await target_.failureSignal.unlessRaised(kj::mv(work));
   } catch (const kj::Exception& reason) {
     if (!isNoSpace(reason)) target_.diskFailed("writing " + future_, reason);
     throw;

@@ -36,6 +36,8 @@ class LogMove {
   Co<void> write(std::string name, uint64_t position, std::shared_ptr<Buffer> bytes);
   Co<void> syncOutput();
   Co<void> onTarget(std::function<void(FileSystem&)> job);
+  Co<void> watchTarget(kj::Promise<void> work);
+  Co<DiskTurnRef> turnToRead(uint64_t bytes);
   Co<void> drain();
   Co<void> pace(uint64_t bytes);
   void checkInterrupted() const;

@@ -17,7 +17,7 @@ static_assert(kFrameAlignment % kDirectAlignment == 0);
 // So such a frame is followed by zeros, up to as many as the file already holds. Under load, frames are large, and the
 // zeros would take more time than the commits.
 constexpr uint64_t kZerosAheadMin = 64_KiB;
-constexpr uint64_t kZerosAheadMax = 1_MiB;
+constexpr uint64_t kZerosAheadMax = 1_MiB, kSlowZerosAheadMax = 128_KiB;
 constexpr uint64_t kLargeFrameBytes = 32_KiB;
 constexpr uint64_t kFramesAveraged = 32;
 
@@ -39,9 +39,11 @@ bool refusesDirectIo(const kj::Exception& reason, Logger& log) {
 
 }  // namespace
 
-JournalFiles::JournalFiles(FileSystem& system, Logger& log, std::shared_ptr<IdentityFile> identity,
-                           std::string directory, const Uuid& id, uint64_t fileBytes)
+JournalFiles::JournalFiles(FileSystem& system, DiskScheduler& scheduler, Logger& log,
+                           std::shared_ptr<IdentityFile> identity, std::string directory, const Uuid& id,
+                           uint64_t fileBytes)
     : system_(system),
+      scheduler_(scheduler),
       log_(log),
       identity_(std::move(identity)),
       directory_(std::move(directory)),
@@ -56,11 +58,13 @@ void JournalFiles::write(uint64_t number, size_t file, uint64_t position, Bytes 
   std::vector<Bytes> pieces{frame};
   uint64_t end = position + frame.size();
   averageFrameBytes_ = (averageFrameBytes_ * (kFramesAveraged - 1) + frame.size()) / kFramesAveraged;
-  if (end > allocated_[file] && end < head_.fileBytes && !hasLargeFrames()) {
+  if (end > allocated_[file] && end < head_.fileBytes && !hasLargeFrames() && !scheduler_.isScarce()) {
     if (zeros_ == nullptr) zeros_ = allocateFrameMemory(kZerosAheadMax, Pages::huge);
-    const uint64_t ahead = std::clamp(file * head_.fileBytes + end, kZerosAheadMin, kZerosAheadMax);
+    const uint64_t ahead = std::clamp(file * head_.fileBytes + end, kZerosAheadMin,
+                                      scheduler_.isFast() ? kZerosAheadMax : kSlowZerosAheadMax);
     end += pieces.emplace_back(zeros_.get(), std::min(ahead, head_.fileBytes - end)).size();
   }
+  const DiskTimer timer(scheduler_, DiskWork::journal, {.bytes = end - position});
   try {
     file_->write(position, pieces);
   } catch (const kj::Exception& reason) {

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "runtime/disk_scheduler.h"
 #include "runtime/file.h"
 #include "runtime/logger.h"
 #include "storage/identity_file.h"
@@ -17,8 +18,8 @@ namespace mq::storage {
 
 class JournalFiles {
  public:
-  JournalFiles(FileSystem& system, Logger& log, std::shared_ptr<IdentityFile> identity, std::string directory,
-               const Uuid& id, uint64_t fileBytes);
+  JournalFiles(FileSystem& system, DiskScheduler& scheduler, Logger& log, std::shared_ptr<IdentityFile> identity,
+               std::string directory, const Uuid& id, uint64_t fileBytes);
 
   // Writes and syncs a padded frame. Files are first used in the order of their numbers, each from its beginning.
   void write(uint64_t number, size_t file, uint64_t position, Bytes frame);
@@ -42,6 +43,7 @@ class JournalFiles {
   void storeHead(JournalHead head);
 
   FileSystem& system_;
+  DiskScheduler& scheduler_;
   Logger& log_;
   const std::shared_ptr<IdentityFile> identity_;
   const std::string directory_;

@@ -24,15 +24,16 @@ uint64_t journalFileBytes(uint64_t bytesMax) {
 
 }  // namespace
 
-Journal::Journal(FileSystem& system, Logger& log, std::shared_ptr<IdentityFile> identity,
+Journal::Journal(FileSystem& system, DiskScheduler& scheduler, Logger& log, std::shared_ptr<IdentityFile> identity,
                  const std::string& dataDirectory, const Uuid& id, uint64_t bytesMax)
-    : log_(log),
+    : scheduler_(scheduler),
+      log_(log),
       id_(id),
       fileBytes_(journalFileBytes(bytesMax)),
       filesMax_(std::max(bytesMax, kJournalBytesLeast) / fileBytes_),
       frameBytesMax_(std::min<uint64_t>(kFrameBytesMax, fileBytes_)),
-      files_(std::in_place, system, log, std::move(identity), fmt::format("{}/{}", dataDirectory, kJournalDirectory),
-             id, fileBytes_),
+      files_(std::in_place, system, scheduler, log, std::move(identity),
+             fmt::format("{}/{}", dataDirectory, kJournalDirectory), id, fileBytes_),
       position_(fileBytes_) {}
 
 // --- adding
@@ -102,12 +103,15 @@ bool Journal::isUrgent() const {
   return next_ > progress_.first && (wasRefused_ || isSuspended_ || liveBytes_ >= capacity() / 2);
 }
 
+// It grows from half full to seven eighths.
+void Journal::tellPressure() const {
+  const double used = static_cast<double>(liveBytes_) / static_cast<double>(std::max<uint64_t>(capacity(), 1));
+  scheduler_.setJournalPressure(isSuspended_ ? 1 : std::clamp((used - 0.5) / 0.375, 0.0, 1.0));
+}
+
 Journal::Status Journal::status() const {
   const std::scoped_lock lock(mutex_);
-  return {.progress = progress_,
-          .isUrgent = isUrgent(),
-          .isNearlyFull = liveBytes_ >= capacity() / 8 * 7,
-          .isSuspended = isSuspended_};
+  return {.progress = progress_, .isUrgent = isUrgent(), .isSuspended = isSuspended_};
 }
 
 JournalFigures Journal::figures() const {
@@ -156,6 +160,7 @@ MutableBytes Journal::seal(Frame& frame) const {
 void Journal::noteWritten(Frame frame) {
   MQ_CHECK(frame.number == progress_.written + 1, frame.number, progress_.written);  // a replay takes a gap for damage
   progress_.written = frame.number;
+  tellPressure();
   ++figures_.frames;
   figures_.writtenBytes += paddedFrameBytes(frame.bytes);
   if (spare_.size() < kSpareFramesMax && frame.memory.get_deleter().pages == pages_)
@@ -282,6 +287,7 @@ void Journal::suspend(const kj::Exception& reason) {
   frames_.clear();
   position_ = fileBytes_;
   isSuspended_ = true;
+  tellPressure();
 }
 
 void Journal::finishCheckpoint(uint64_t first) {
@@ -294,6 +300,7 @@ void Journal::finishCheckpoint(uint64_t first) {
     progress_ = {.written = std::max(progress_.written, first - 1), .first = first};
     liveBytes_ -= checkpointBytes_;
     if (first == next_) isSuspended_ = false;
+    tellPressure();
     ++figures_.checkpoints;
   });
 }

@@ -31,14 +31,13 @@ class Journal : public std::enable_shared_from_this<Journal> {
   };
   struct Status {
     Progress progress;
-    bool isUrgent = false;  // a checkpoint is needed now
-    bool isNearlyFull = false;
+    bool isUrgent = false;     // a checkpoint is needed now
     bool isSuspended = false;  // a write found no space, and nothing is added before the next checkpoint
   };
 
   // Touches no file yet.
-  Journal(FileSystem& system, Logger& log, std::shared_ptr<IdentityFile> identity, const std::string& dataDirectory,
-          const Uuid& id, uint64_t bytesMax);
+  Journal(FileSystem& system, DiskScheduler& scheduler, Logger& log, std::shared_ptr<IdentityFile> identity,
+          const std::string& dataDirectory, const Uuid& id, uint64_t bytesMax);
 
   // Copies the entry and returns the number of its frame. nullopt: it is too large, or there is no room.
   std::optional<uint64_t> add(const JournalEntry& entry);
@@ -99,6 +98,7 @@ class Journal : public std::enable_shared_from_this<Journal> {
   bool nextFile();
   uint64_t capacity() const;
   bool isUrgent() const;
+  void tellPressure() const;
   bool suitsShard() const;
   ThreadClaim newThreadClaim();
   void noteWritten(Frame frame);
@@ -109,6 +109,7 @@ class Journal : public std::enable_shared_from_this<Journal> {
   template <class Work>
   void useFiles(Work work);
 
+  DiskScheduler& scheduler_;
   Logger& log_;
   const Uuid id_;
   const uint64_t fileBytes_;

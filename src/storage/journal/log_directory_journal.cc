@@ -11,6 +11,10 @@ namespace mq::storage {
 namespace {
 
 constexpr Duration kJournalTick = 1s;
+// On a slow disk, a short journal is replayed soon, and reuses blocks that the file system has allocated already. Such
+// checkpoints take at most this fraction of the time.
+constexpr uint64_t kSlowJournalBytes = 48_MiB;
+constexpr int kSlowCheckpointShare = 10;
 constexpr uint64_t kJournalDiskShare = 20;  // the journal takes at most this fraction of the file system
 
 }  // namespace
@@ -28,11 +32,12 @@ void LogDirectory::State::openJournal() {
   space = files.space(options.path);
   judgeSpace();
   if (options.journalBytes == 0 || space.isInMemory) return;
-  journal = std::make_shared<Journal>(files, shard.log(), identity, options.path, shard.random().uuid(),
-                                      std::min(options.journalBytes, space.total / kJournalDiskShare));
+  journal =
+      std::make_shared<Journal>(files, shard.scheduler(), shard.log(), identity, options.path, shard.random().uuid(),
+                                std::min(options.journalBytes, space.total / kJournalDiskShare));
   tellJournalSpace();
-  // Each tail keeps two descriptors.
-  if (options.tailBytes > 0)
+  // A deferred append is acknowledged, so its write must not lack space. Each tail keeps two descriptors.
+  if (options.tailBytes > 0 && space.keepsReservations)
     tails = std::make_shared<TailMemory>(options.tailBytes, size_t{options.openFilesMax} * shard.count() / 4);
 }
 
@@ -48,6 +53,7 @@ void LogDirectory::State::wakeJournal() {
 // Runs only while the journal has live frames, so an idle node has no timer for it.
 Co<void> LogDirectory::State::watchJournal() {
   Instant due = shard.now() + options.checkpointAge;
+  Instant mayBeEarly;
   uint64_t writtenBefore = 0;
   while (!offline && !journal->goIdle()) {
     if (!journal->status().isUrgent) {
@@ -58,9 +64,12 @@ Co<void> LogDirectory::State::watchJournal() {
     const Journal::Status status = journal->status();
     bool isDone = false;
     try {
-      if (status.isUrgent || shard.now() >= due) {
-        due = shard.now() + options.checkpointAge;
+      const Instant began = shard.now();
+      const bool isLong = !shard.scheduler().isFast() && journal->figures().liveBytes >= kSlowJournalBytes;
+      if (status.isUrgent || began >= due || (isLong && began >= mayBeEarly)) {
+        due = began + options.checkpointAge;
         isDone = co_await checkpoint(status);
+        mayBeEarly = began + kSlowCheckpointShare * (shard.now() - began);
       } else {
         if (std::exchange(writtenBefore, status.progress.written) == status.progress.written) {
           co_await shard.run(Pool::journal, [resting = journal] { resting->rest(); });
@@ -89,8 +98,7 @@ Co<bool> LogDirectory::State::checkpoint(Journal::Status status) {
   std::vector<kj::Promise<bool>> syncs;
   for (ShardLogs* member : members) {
     if (member == nullptr) continue;
-    syncs.push_back(
-        shard.call(member->shard.index(), [member, status] { return member->journal.syncLogs(status.isUrgent); }));
+    syncs.push_back(shard.call(member->shard.index(), [member] { return member->journal.syncLogs(false); }));
   }
   bool isSynced = true;
   for (auto& sync : syncs) isSynced &= co_await sync;

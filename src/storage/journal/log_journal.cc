@@ -26,7 +26,7 @@ void LogJournal::changeJournal() {
 
 bool LogJournal::mayAdd(const SegmentWrite& write) const {
   if (isStopped_) return false;
-  if (hasLargeCommits_ || needsSync_ || awaitsSync_ || log_.appender.isCold()) return false;
+  if (hasLargeCommits_ || hasLeftForRoom_ || needsSync_ || awaitsSync_ || log_.appender.isCold()) return false;
   return log_.durability.isListed() || coversCreation_ || (isNew_ && write.offsets.first == Offset(0));
 }
 
@@ -71,8 +71,11 @@ Offset LogJournal::extend(Offset syncedEnd) {
 void LogJournal::noteCommit() {
   if (commitBytes_ == 0) return;
   const uint64_t bytes = std::exchange(commitBytes_, 0);
+  if (averageCommitBytes_ == 0) averageCommitBytes_ = std::min(bytes, kBypassUntilBytes);
   averageCommitBytes_ = (averageCommitBytes_ * (kCommitsAveraged - 1) + bytes) / kCommitsAveraged;
   hasLargeCommits_ = averageCommitBytes_ >= (hasLargeCommits_ ? kBypassUntilBytes : kBypassFromBytes);
+  hasLeftForRoom_ = !hasLargeCommits_ && !log_.durability.isInternal() &&
+                    log_.home->scheduler.leavesJournal(averageCommitBytes_, key_);
 }
 
 void LogJournal::beginSync() {
@@ -117,7 +120,9 @@ bool LogJournal::isWaiting() const { return !releases_.empty() || last_.frame > 
 // A log that is being removed is not told when its directory goes offline.
 bool LogJournal::hasFailed() const { return log_.offline() || log_.home->offline; }
 
-void LogJournal::requestSync() { log_.durability.requestSyncLater(); }
+void LogJournal::requestSync(bool isUrgent) {
+  isUrgent ? log_.durability.requestSync() : log_.durability.requestSyncLater();
+}
 
 Co<void> LogJournal::releaseAll() {
   if (hasUnsynced()) log_.durability.requestSync();

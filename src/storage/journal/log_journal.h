@@ -54,7 +54,7 @@ class LogJournal {
   uint64_t entries() const { return entries_; }  // counted from the opening of the log
   uint64_t syncedEntries() const { return syncedEntries_; }
   bool hasFailed() const;
-  void requestSync();
+  void requestSync(bool isUrgent);
   void advance();
   bool isWaiting() const;
 
@@ -91,6 +91,7 @@ class LogJournal {
   uint64_t commitBytes_ = 0;
   uint64_t averageCommitBytes_ = 0;
   bool hasLargeCommits_ = false;
+  bool hasLeftForRoom_ = false;  // the disk has no room to write its bytes twice
 };
 
 }  // namespace mq::storage

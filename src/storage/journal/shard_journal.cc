@@ -7,12 +7,6 @@
 #include "storage/shard_logs.h"
 
 namespace mq::storage {
-namespace {
-
-constexpr Duration kCheckpointSpread = 5s;
-constexpr Duration kCheckpointPauseMax = 20ms;  // between two logs
-
-}  // namespace
 
 ShardJournal::ShardJournal(ShardLogs& logs, std::shared_ptr<Journal> journal, std::function<void()> alarm)
     : logs_(logs),
@@ -64,9 +58,12 @@ void ShardJournal::write() {
   }
   isHeldBack_ = true;
   if (auto* frame = std::get_if<Journal::ShardWrite>(&claim)) {
+    auto timer = std::make_unique<DiskTimer>(logs_.scheduler, DiskWork::journal, DiskCost{frame->bytes.size()});
     // NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): only a shard with a writer gets a ShardWrite
     writer->write(std::move(frame->file), frame->position, frame->bytes,
-                  [journal = journal_, &shard, resumeLater = resumeLater_](std::optional<kj::Exception> failure) {
+                  [journal = journal_, &shard, resumeLater = resumeLater_,
+                   timer = std::move(timer)](std::optional<kj::Exception> failure) mutable {
+                    timer = nullptr;
                     journal->finishShardWrite(shard, std::move(failure));
                     resumeLater(shard);
                   });
@@ -82,9 +79,7 @@ void ShardJournal::resume() {
 
 void ShardJournal::advance() {
   if (logs_.offline) return;
-  const Journal::Status status = journal_->status();
-  progress_ = status.progress;
-  if (status.isNearlyFull) logs_.syncs.hurry();
+  progress_ = journal_->status().progress;
   if (journal_->takeAlarm()) alarm_();
   // Observers of a log may add entries of any log. That leaves the iterator valid.
   for (auto at = waiting_.begin(); at != waiting_.end();) {
@@ -101,15 +96,7 @@ Co<bool> ShardJournal::syncLogs(bool isUrgent) {
     const auto at = unsynced_.find(debt.first);
     return at != unsynced_.end() && at->second->syncedEntries() < debt.second ? at->second : nullptr;
   };
-  const Duration spread = std::min(kCheckpointSpread, logs_.options.checkpointAge / 4);
-  const Duration pause = std::min(spread / static_cast<int64_t>(owed.size() + 1), kCheckpointPauseMax);
-  const Instant began = logs_.shard.now();
-  for (size_t i = 0; i < owed.size(); ++i) {
-    if (LogJournal* log = owing(owed[i])) log->requestSync();
-    isUrgent = isUrgent || journal_->status().isUrgent;
-    const Duration ahead = began + pause * static_cast<int64_t>(i) - logs_.shard.now();
-    if (!isUrgent && ahead > Duration(0)) co_await logs_.shard.after(ahead);
-  }
+  for (const auto& [key, log] : unsynced_) log->requestSync(isUrgent);
   for (const auto& debt : owed) {
     while (const LogJournal* log = owing(debt)) {
       if (log->hasFailed()) co_return false;

@@ -28,8 +28,8 @@ class ShardJournal {
   std::optional<uint64_t> add(LogJournal& log, const JournalEntry& entry);
   void advance();  // looks at the journal's progress
 
-  // Syncs every log that has entries. Unless it is urgent, the syncs are spread over a few seconds, so that they delay
-  // few frames. False: a log cannot be synced, and its entries must stay.
+  // Syncs every log that has entries. Unless it is urgent, that goes in the steps of the disk's scheduler.
+  // False: a log cannot be synced, and its entries must stay.
   Co<bool> syncLogs(bool isUrgent);
 
   // For LogJournal.

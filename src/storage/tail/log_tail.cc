@@ -12,7 +12,9 @@ using Extent = TailFile::Extent;
 constexpr Duration kBusyWindow = 1s;
 constexpr Duration kTailTick = 400ms;  // a deferred byte is written within two of these
 constexpr Duration kTailPause = 10s;
-constexpr Duration kReaderRemembered = 2s;
+// A reader that is behind the tail is expected back for some times the age of what it has read.
+constexpr Duration kReaderRememberedMin = 2s, kReaderRememberedMax = 900s;
+constexpr int kReaderAgesRemembered = 4;
 // In blocks per second. A write also weighs as much as the bytes whose copying its system call could pay for.
 constexpr uint64_t kBusyFrom = 1, kFastFrom = 16, kWritesPerBlock = 16;
 
@@ -27,7 +29,6 @@ struct LogTail::Tails {
   std::optional<Extent> wanted;
   bool hasWrittenChunk = false;  // since the last tick
   bool wasUnwritten = false;     // at the last tick
-  Instant readUntil, readBehindUntil;
 };
 
 LogTail::LogTail(LogParts& log) : log_(log) {}
@@ -48,6 +49,8 @@ std::vector<std::shared_ptr<TailFile>> LogTail::files() const {
 bool LogTail::hasUnwritten() const {
   return tails_ && std::ranges::any_of(tails_->held, [](const auto& held) { return held.file->unwrittenBytes() > 0; });
 }
+
+bool LogTail::isDirect() const { return tails_ && !tails_->held.empty() && tails_->held.back().file->isDirect(); }
 
 bool LogTail::isWriting() const { return log_.locks.has(LogOp::writeTail); }
 
@@ -115,21 +118,35 @@ void LogTail::begin(Segment& active) {
   }
   const bool isFirst = !tails_;
   if (isFirst) tails_ = std::make_unique<Tails>();
-  const Instant now = log_.home->shard.now();
-  file->setReaders(now < tails_->readUntil, now < tails_->readBehindUntil);
+  tellUse(*file);
   tails_->held.push_back({active.base(), std::move(file)});
   if (isFirst) log_.tasks.add(watch());
 }
 
 void LogTail::noteRead(const Segment& segment, uint64_t position) {
-  if (!tails_ || tails_->held.empty()) return;
+  if (!log_.home->tails) return;
   const Instant now = log_.home->shard.now();
+  bool isNews = !lastRead_ || now - *lastRead_ >= kReaderRememberedMin;
+  lastRead_ = now;
   const uint64_t inMemoryFrom = segment.tail() != nullptr ? segment.tail()->memoryBegin() : segment.size();
-  const bool isBehind = position + log_.home->tails->chunkBytes() < inMemoryFrom;
-  const bool isNews = now >= tails_->readUntil || (isBehind && now >= tails_->readBehindUntil);
-  tails_->readUntil = now + kReaderRemembered;
-  if (isBehind) tails_->readBehindUntil = tails_->readUntil;
-  if (isNews) tails_->held.back().file->setReaders(true, now < tails_->readBehindUntil);
+  if (position + log_.home->tails->chunkBytes() < inMemoryFrom) {
+    const int64_t ageMs = (log_.home->wall.now() - log_.segments.at(segment.base()).lastAppend) +
+                          static_cast<int64_t>(rate_ > 0 ? (segment.size() - position) * 1000 / rate_ : 0);
+    const Duration age = std::clamp<int64_t>(ageMs, 0, kReaderRememberedMax / 1ms) * 1ms;
+    isNews |= now >= readBehindUntil_;
+    readBehindUntil_ = std::max(
+        readBehindUntil_, now + std::clamp(kReaderAgesRemembered * age, kReaderRememberedMin, kReaderRememberedMax));
+  }
+  if (isNews && tails_ && !tails_->held.empty()) tellUse(*tails_->held.back().file);
+}
+
+// A direct write saves CPU time, but its first reader waits for the disk. A reader that has stayed away is behind too.
+void LogTail::tellUse(TailFile& file) const {
+  const Instant now = log_.home->shard.now();
+  const Duration sinceRead = lastRead_ ? now - *lastRead_ : kReaderRememberedMax;
+  const bool isAtEnd = sinceRead < kReaderRememberedMin;
+  const bool isBehind = now < readBehindUntil_ || (!isAtEnd && sinceRead < kReaderRememberedMax);
+  file.setUse(isAtEnd, isBehind || !log_.home->scheduler.isFast());
 }
 
 // --- writing
@@ -140,16 +157,27 @@ void LogTail::writeSoon(Extent extent) {
 }
 
 Co<void> LogTail::runWrites(LogLock lock) {
-  while (const std::optional<Extent> extent = std::exchange(tails_->wanted, std::nullopt)) {
-    if (log_.home->offline || log_.isRemoved()) break;
+  while (tails_->wanted && !log_.home->offline && !log_.isRemoved()) {
+    // A write into the page cache does not use the disk yet.
+    DiskTurnRef turn;
+    if (isDirect() && hasUnwritten()) {
+      turn = co_await log_.home->scheduler.turn(log_.home->shard, DiskWork::writeBack,
+                                                tails_->held.back().file->unwrittenBytes());
+      if (log_.home->offline || log_.isRemoved() || tails_->held.empty()) break;
+    }
+    const bool goesToDisk = turn != nullptr && isDirect();
+    const Extent extent = *std::exchange(tails_->wanted, std::nullopt);
     const bool isActive = !log_.segments.empty() && log_.segments.active().segment->tail() != nullptr;
     const bool reserves = isActive && !log_.unusable() && isDeferrable(true) && isBusy(0);
     tails_->hasWrittenChunk |= hasUnwritten();
     try {
-      const bool isReserved = co_await log_.home->shard.run(Pool::sync, [all = files(), extent = *extent, reserves] {
-        for (const auto& file : all) file->writeOut(file == all.back() ? extent : Extent::all);
-        return !reserves || all.back()->reserveAhead();
-      });
+      const bool isReserved =
+          co_await runStep(log_.home->shard, Pool::writeBack, std::move(turn), [all = files(), extent, reserves] {
+            for (const auto& file : all) file->writeOut(file == all.back() ? extent : Extent::all);
+            return !reserves || all.back()->reserveAhead();
+          });
+      if (goesToDisk && !tails_->held.empty())
+        log_.durability.wroteDirectly(tails_->held.back().segment, tails_->held.back().file->fileBytes());
       if (!isReserved) pausedUntil_ = log_.home->shard.now() + kTailPause;
     } catch (const kj::Exception& reason) {
       if (!log_.isRemoved()) log_.home->diskFailed("writing a segment of " + log_.directory, reason);
@@ -176,10 +204,9 @@ void LogTail::writeNow() {
 Co<void> LogTail::watch() {
   while (!tails_->held.empty() || isWriting()) {
     co_await log_.home->shard.after(kTailTick);
-    const Instant now = log_.home->shard.now();
     const bool isOver = !isBusy(0) || !isDeferrable(true) || log_.unusable();
     for (const auto& held : tails_->held) {
-      held.file->setReaders(now < tails_->readUntil, now < tails_->readBehindUntil);
+      tellUse(*held.file);
       held.file->freeWritten();
     }
     const bool isStale = std::exchange(tails_->wasUnwritten, hasUnwritten()) && !tails_->hasWrittenChunk;

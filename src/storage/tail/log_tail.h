@@ -30,6 +30,7 @@ class LogTail {
   void noteRead(const Segment& segment, uint64_t position);
 
   bool hasUnwritten() const;
+  bool isDirect() const;  // its chunks bypass the page cache, so they need no write-back
   // For those who open a segment by its path. They call writeOut() on each file first.
   std::vector<std::shared_ptr<TailFile>> files() const;
   void writeNow();  // blocks, for rare work that blocks anyway
@@ -42,6 +43,7 @@ class LogTail {
   bool isBusy(uint64_t bytes);
   bool isDeferrable(bool mayDefer);
   void begin(Segment& active);
+  void tellUse(TailFile& file) const;
   void writeSoon(TailFile::Extent extent);
   bool isWriting() const;
   Co<void> runWrites(LogLock lock);
@@ -53,6 +55,8 @@ class LogTail {
   uint64_t windowWeight_ = 0;
   uint64_t rate_ = 0;  // the weight of the last window, per second
   Instant pausedUntil_;
+  std::optional<Instant> lastRead_;
+  Instant readBehindUntil_;
   std::unique_ptr<Tails> tails_;  // null: the log has none
 };
 

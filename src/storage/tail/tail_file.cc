@@ -103,10 +103,15 @@ void TailFile::truncate(uint64_t size) {
   reserved_ = size;
 }
 
-void TailFile::setReaders(bool areAtEnd, bool areBehind) {
+void TailFile::setUse(bool hasReadersAtEnd, bool fillsPageCache) {
   const std::scoped_lock lock(mutex_);
-  hasReadersAtEnd_ = areAtEnd;
-  hasReadersBehind_ = areBehind;
+  hasReadersAtEnd_ = hasReadersAtEnd;
+  fillsPageCache_ = fillsPageCache;
+}
+
+bool TailFile::isDirect() const {
+  const std::scoped_lock lock(mutex_);
+  return direct_ != nullptr && !fillsPageCache_;
 }
 
 void TailFile::freeWritten() {
@@ -147,7 +152,7 @@ void TailFile::writeOut(Extent extent) {
   const uint64_t first = written_, end = extent == Extent::all ? size_ : roundedDown(size_, memory_->blockBytes());
   if (first >= end) return;
   const bool isLarge = end - first >= kDirectBlocksMin * memory_->blockBytes();
-  const FileRef direct = isLarge && !hasReadersBehind_ ? direct_ : nullptr;
+  const FileRef direct = isLarge && !fillsPageCache_ ? direct_ : nullptr;
   lock.unlock();
   try {
     const uint64_t pagesFirst = direct ? roundedDown(first + kDirectAlignment - 1, kDirectAlignment) : end;
@@ -206,6 +211,11 @@ bool TailFile::reserveAhead() {
 void TailFile::sync() {
   writeOut(Extent::all);
   file_->sync();
+}
+
+void TailFile::writeBack(uint64_t first, uint64_t end) {
+  if (fileBytes() < end) writeOut(Extent::all);
+  file_->writeBack(first, end);
 }
 
 void TailFile::startSync() {

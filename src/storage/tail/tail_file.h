@@ -31,8 +31,8 @@ class TailFile final : public File {
   void defer(std::span<const Bytes> pieces);
   void write(uint64_t offset, std::span<const Bytes> pieces) override;  // at once; only while nothing is unwritten
   void truncate(uint64_t size) override;                                // blocks
-  void setReaders(bool areAtEnd, bool areBehind);  // those behind get the page cache filled for them
-  void freeWritten();                              // the blocks that no reader is likely to want
+  void setUse(bool hasReadersAtEnd, bool fillsPageCache);
+  void freeWritten();  // the blocks that no reader is likely to want
   // Frees all memory. From now on this is the plain file, or a failed one if bytes were unwritten.
   void end();
 
@@ -41,6 +41,7 @@ class TailFile final : public File {
   uint64_t unwrittenBytes() const;
   uint64_t fileBytes() const;
   uint64_t memoryBegin() const;
+  bool isDirect() const;  // a large write bypasses the page cache
   bool isReservationLow() const;
   enum class Extent : uint8_t { wholeBlocks, all };
   void writeOut(Extent extent);  // blocks; throws disk failures, also earlier ones
@@ -54,12 +55,12 @@ class TailFile final : public File {
   uint64_t size() const override;
   void sync() override;
   void startSync() override;
+  void writeBack(uint64_t first, uint64_t end) override;
 
   const std::string& path() const override { return file_->path(); }
   DiskIndex disk() const override { return file_->disk(); }
   std::optional<std::shared_ptr<void>> noteCall() const override { return file_->noteCall(); }
   int descriptor() const override { return file_->descriptor(); }
-  void writeBack(uint64_t first, uint64_t end) override { file_->writeBack(first, end); }
   void evict(uint64_t first, uint64_t end) override { file_->evict(first, end); }
   void readAhead(uint64_t offset, uint64_t length) const override { file_->readAhead(offset, length); }
   bool reserve(uint64_t) override { return false; }
@@ -82,7 +83,7 @@ class TailFile final : public File {
   TailMemory::Seat seat_;
   std::deque<TailMemory::Block> blocks_;  // the first one holds begin_, and the last ones may be empty
   uint64_t begin_, written_, size_, reserved_;
-  bool hasReadersAtEnd_ = false, hasReadersBehind_ = false;
+  bool hasReadersAtEnd_ = false, fillsPageCache_ = false;
   std::optional<kj::Exception> failure_;
 };
 

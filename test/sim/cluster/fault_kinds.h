@@ -24,7 +24,8 @@ enum class FaultKind : uint8_t {
   share,
   tiered,
   tls,
-  disks
+  disks,
+  caps
 };
 using FaultKinds = std::set<FaultKind>;
 
@@ -66,6 +67,7 @@ inline constexpr FaultKindInfo kFaultKinds[] = {
      5,
      {"move-accepted", "fault-near-commit", "disk-failed", "disk-filled", "disk-slowed", "disk-missing",
       "disks-swapped", "disk-drained", "disk-replaced", "disk-rolled-back"}},
+    {FaultKind::caps, "caps", 1, 4, {"journal-left", "journal-rejoined"}},
 };
 
 // Coverage counters by name: how often a run went through something.

@@ -1,7 +1,7 @@
 mq_sim_sources = files(
   'queue_stories.cc', 'share_clients.cc', 'work_queue.cc',
   'availability.cc', 'monitor.cc',
-  'disk_faults.cc', 'disk_operator.cc',
+  'disk_caps.cc', 'disk_faults.cc', 'disk_operator.cc',
   'answers.cc', 'cluster_client.cc', 'fleet.cc', 'group_history.cc', 'group_members.cc', 'history.cc', 'kafka_client.cc',
   'last_epoch.cc', 'main.cc', 'operator.cc', 'outages.cc', 'peer_tls.cc', 'replicas.cc', 'reused_name.cc', 'rollback.cc', 'run.cc',
   'safety_settings.cc', 'scarcity.cc', 'sim_store.cc', 'table.cc', 'tier_episodes.cc', 'tiering.cc', 'transactions.cc',

@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "answers.h"
+#include "disk_caps.h"
 #include "disk_faults.h"
 #include "disk_operator.h"
 #include "fleet.h"
@@ -83,6 +84,8 @@ class Cluster {
     kinds_ = kindsOf(options, count);
     for (uint32_t i = 0; i < count; ++i)
       fleet_.brokers.push_back(std::make_unique<Broker>(Broker{.node = world_.addNode()}));
+    for (auto& broker : fleet_.brokers)
+      if (has(FaultKind::caps)) broker->node.options().diskSizes = {.ownSyncBytesMin = 1, .largeOperationBytes = 1};
     clients_ = &world_.addNode();
     if (options.trace) world_.trace().setSink(options.trace);
     world_.watchLog(
@@ -518,7 +521,9 @@ class Cluster {
     co_await ready.addBranch().exclusiveJoin(clientsEnded.addBranch());
 
     // A violation that a client meets ends the run at once.
-    co_await faults().exclusiveJoin(clientsEnded.addBranch());
+    kj::Promise<void> troubles = faults();
+    if (has(FaultKind::caps)) troubles = troubles.exclusiveJoin(changeDiskCaps(fleet_));
+    co_await troubles.exclusiveJoin(clientsEnded.addBranch());
 
     world_.tell("all is healed");
     world_.network().heal();

@@ -1,77 +1,182 @@
-// A sync that no acknowledgement waits for writes a large log back in steps.
+// The disk's scheduler, on a simulated disk with caps: write-back, checkpoints, and which logs use the journal.
 #include <doctest/doctest.h>
 
-#include <atomic>
-#include <semaphore>
+#include "../seeds.h"
+#include "journal_site.h"
+#include "runtime/disk_scheduler.h"
 
-#include "log_fixture.h"
-#include "storage/sync_rounds.h"
-
-namespace mq::storage {
+namespace mq::storage::test {
 namespace {
 
-// Holds its first step until the test lets it go on.
-struct SteppedFile final : File {
-  const std::string& path() const override { return name; }
-  size_t read(uint64_t, MutableBytes) const override { return 0; }
-  void write(uint64_t, std::span<const Bytes>) override {}
-  void truncate(uint64_t) override {}
-  bool reserve(uint64_t) override { return false; }
-  uint64_t size() const override { return 100_MiB; }
-  int descriptor() const override { return -1; }
-  void sync() override { ++syncs; }
-  void writeBack(uint64_t first, uint64_t) override {
-    CHECK(first >= 96_MiB);
-    if (steps++ == 0) gate.acquire();
-    if (fails) throw ioError("sync", name, EIO);
+constexpr sim::DiskCaps kShortOfBytes{4'000'000, 3000, 1ms}, kShortOfOperations{8'000'000, 100, 1ms};
+constexpr int32_t kCappedLogs = 16;
+constexpr size_t kCappedRecordBytes = 16'000;
+
+struct CappedSite : JournalSite {
+  explicit CappedSite(std::optional<sim::DiskCaps> caps, uint64_t seed = 1) : JournalSite(seed) {
+    options.journalBytes = 64_MiB;
+    options.tailBytes = 4_MiB;
+    options.markInterval = 3s;
+    disk.setCaps(caps);
   }
-
-  std::string name = "stepped";
-  std::binary_semaphore gate{0};
-  std::atomic<int> steps = 0;
-  int syncs = 0;
-  bool fails = false;
 };
 
-struct SteppedLog final : Syncable {
-  Unsynced takeUnsynced() override { return {.files = {file}, .bytes = 4_MiB}; }
-  void synced() override { outcomes += "synced "; }
-  void syncFailed(const kj::Exception&) override { outcomes += "failed "; }
+DiskFigures figuresOf(JournalSite& site) { return site.directory->diskFigures(); }
 
-  std::shared_ptr<SteppedFile> file = std::make_shared<SteppedFile>();
-  std::string outcomes;
-};
-
-using InFirstStep = std::function<void(SyncRounds&, SteppedLog&)>;
-
-Co<void> runLaterRound(Shard& shard, SteppedLog& log, InFirstStep inFirstStep) {
-  SyncRounds rounds(shard, 2);
-  rounds.requestLater(log);
-  while (log.file->steps == 0 && log.outcomes.empty()) co_await shard.after(1ms);
-  inFirstStep(rounds, log);
-  log.file->gate.release();
-  while (rounds.busy()) co_await shard.after(1ms);
+Co<void> keepAppending(JournalSite& site, int32_t partition, Instant until, Duration pause) {
+  while (site.world.now() < until) {
+    co_await site.append(partition, kCappedRecordBytes);
+    co_await site.world.sleep(pause);
+  }
 }
 
-std::string syncLater(const InFirstStep& inFirstStep) {
-  const TestDirectory temp;
-  SteppedLog log;
-  live(temp / "data", End::close, keep([&](Life& life) { return runLaterRound(life.shard, log, inFirstStep); }));
-  return fmt::format("{}steps={} syncs={}", log.outcomes, log.file->steps.load(), log.file->syncs);
+// Each log gets one record after the other. Returns the share of the bytes that bypassed the journal.
+Co<double> loadAll(JournalSite& site, Duration time, Duration pause = 0ms) {
+  auto appended = [&] { return site.logs(0).figures().appendedBytes + site.logs(1).figures().appendedBytes; };
+  const uint64_t bytes = appended(), bypassed = site.bypassedBytes();
+  auto loads = kj::heapArrayBuilder<kj::Promise<void>>(site.model.size());
+  for (const auto& [partition, log] : site.model)
+    loads.add(keepAppending(site, partition, site.world.now() + time, pause));
+  co_await kj::joinPromises(loads.finish());
+  co_return static_cast<double>(site.bypassedBytes() - bypassed) / static_cast<double>(appended() - bytes);
 }
 
-TEST_CASE("write-back: the steps cover the unsynced bytes, and a sync follows") {
-  CHECK(syncLater([](SyncRounds&, SteppedLog&) {}) == "synced steps=15 syncs=1");
+TEST_CASE("scheduler: logs leave the journal while the disk is short of throughput, and return when it has room") {
+  CappedSite site(kShortOfBytes);
+  CHECK(site.live(JournalSite::Then::crash, [](JournalSite& s) -> Co<void> {
+    co_await s.begin(kCappedLogs);
+    const double withRoom = co_await loadAll(s, 2s, 400ms);
+    CHECK(withRoom == 0);
+    co_await loadAll(s, 4s);
+    const double atLimit = co_await loadAll(s, 5s);
+    CHECK(atLimit > 0.8);
+    CHECK(figuresOf(s).limit == DiskLimit::bytes);
+    CHECK(static_cast<double>(figuresOf(s).bytesPerSecondMax) == doctest::Approx(4e6).epsilon(0.2));
+    co_await loadAll(s, 30s, 400ms);
+    const double afterwards = co_await loadAll(s, 2s, 400ms);
+    CHECK(afterwards == 0);
+    CHECK(figuresOf(s).limit == DiskLimit::none);
+  }) == "");
+  CHECK(site.live(JournalSite::Then::stop) == "");
 }
 
-TEST_CASE("write-back: the steps end when an acknowledgement or the journal needs the sync") {
-  CHECK(syncLater([](SyncRounds& rounds, SteppedLog& log) { rounds.request(log); }) == "synced synced steps=1 syncs=2");
-  CHECK(syncLater([](SyncRounds& rounds, SteppedLog&) { rounds.hurry(); }) == "synced steps=1 syncs=1");
+TEST_CASE("scheduler: logs return to the journal when the disk's cap of operations drops") {
+  CappedSite site(kShortOfBytes);
+  CHECK(site.live(JournalSite::Then::crash, [](JournalSite& s) -> Co<void> {
+    co_await s.begin(kCappedLogs);
+    co_await loadAll(s, 4s);
+    s.disk.setCaps(sim::DiskCaps{4'000'000, 60, 1ms});
+    co_await loadAll(s, 8s);
+    const double bypassing = co_await loadAll(s, 6s);
+    CHECK(bypassing < 0.4);
+  }) == "");
 }
 
-TEST_CASE("write-back: a failed step is a failed sync, and no sync follows that could hide it") {
-  CHECK(syncLater([](SyncRounds&, SteppedLog& log) { log.file->fails = true; }) == "failed steps=1 syncs=0");
+TEST_CASE("scheduler: power cuts while logs enter and leave the journal") {
+  for (uint64_t seed = 1; seed <= (kRunsAllSeeds ? 12 : 2); ++seed) {
+    CappedSite site(seed % 3 == 0 ? sim::DiskCaps{1'000'000, 40, 1ms} : sim::DiskCaps{1'000'000, 3000, 1ms}, seed);
+    site.settings.segmentBytes = 200'000;
+    site.live(JournalSite::Then::crash, [](JournalSite& s) -> Co<void> {
+      co_await s.begin(kCappedLogs / 2);
+      co_await loadAll(s, 1500ms);
+      s.cutPowerAt(1 + static_cast<int>(s.world.random().below(400)));
+      co_await loadAll(s, 20s);
+    });
+    CHECK(site.takeCut());
+    CHECK(site.live(JournalSite::Then::stop) == "");
+  }
+}
+
+TEST_CASE("scheduler: checkpoints end under a load that does not, so a replay stays within the journal") {
+  CappedSite site(kShortOfOperations);
+  site.options.journalBytes = 4_MiB;
+  CHECK(site.live(JournalSite::Then::crash, [](JournalSite& s) -> Co<void> {
+    co_await s.begin(4);
+    for (int round = 0; round < 3; ++round) {
+      const uint64_t checkpoints = s.directory->journalFigures().checkpoints;
+      co_await loadAll(s, 4s);
+      CHECK(s.directory->journalFigures().checkpoints > checkpoints);
+      CHECK(s.directory->journalFigures().fileBytes <= s.options.journalBytes);
+    }
+  }) == "");
+  CHECK(site.live(JournalSite::Then::stop, [](JournalSite& s) -> Co<void> {
+    CHECK(s.directory->journalFigures().replayedBytes <= s.options.journalBytes);
+    co_return;
+  }) == "");
+}
+
+TEST_CASE("scheduler: segments are written back without a checkpoint, and a failed step is a failed sync") {
+  CappedSite site(kShortOfBytes);
+  site.live(JournalSite::Then::stop, [](JournalSite& s) -> Co<void> {
+    co_await s.begin(1);
+    const uint64_t files = s.syncedFiles();
+    co_await loadAll(s, 3s, 20ms);
+    CHECK(s.syncedFiles() == files);
+    CHECK(figuresOf(s).uses[static_cast<size_t>(DiskWork::writeBack)].bytes + 512_KiB > s.model[0].log->sizeBytes());
+    s.disk.setFault([isFirst = true](sim::DiskOperation operation, const std::string& path) mutable {
+      return operation == sim::DiskOperation::sync && path.ends_with(".log") && std::exchange(isFirst, false) ? EIO : 0;
+    });
+    co_await loadAll(s, 3s, 20ms);
+  });
+  CHECK(site.lines.has("directory-offline"));
+  CHECK(site.live(JournalSite::Then::stop) == "");
+  CHECK(site.lines.has("journal-replayed"));
+}
+
+TEST_CASE("scheduler: producers that wait for no sync are slowed to the disk's pace") {
+  CappedSite site(sim::DiskCaps{10'000'000, 3000, 1ms});
+  site.settings.segmentBytes = 4_MiB;
+  site.live(JournalSite::Then::kill, [](JournalSite& s) -> Co<void> {
+    co_await s.begin(1);
+    Log& log = *s.model[0].log;
+    const Buffer batch = makeBatch({.valueBytes = 100'000});
+    const Instant began = s.world.now();
+    while (s.world.now() < began + 5s) {
+      co_await put(log, batch);
+      co_await s.world.sleep(s.world.now() < began + 2s ? 5ms : 1ms);
+    }
+    CHECK(log.sizeBytes() < 50'000'000 + 2 * 32_MiB + 4_MiB);  // one backlog waits, and one is in a sync
+  });
+}
+
+TEST_CASE("scheduler: a step that hangs holds up no other kind of work, and its own kind for a second") {
+  CappedSite site(kShortOfBytes);
+  CHECK(site.live(JournalSite::Then::crash, [](JournalSite& s) -> Co<void> {
+    Shard& shard = s.node.shard(0);
+    const Instant began = shard.now();
+    const DiskTurnRef hung = co_await shard.scheduler().turn(shard, DiskWork::coldRead, 1_MiB);
+    CHECK(hung->bytes() < 1_MiB);
+    co_await shard.scheduler().turn(shard, DiskWork::scrub, 1_MiB);
+    CHECK(shard.now() == began);
+    co_await shard.scheduler().turn(s.node.shard(1), DiskWork::coldRead, 1_MiB);
+    CHECK(shard.now() - began >= 1s);
+    CHECK(shard.now() - began < 3s);
+  }) == "");
+}
+
+TEST_CASE("scheduler: chunks bypass the page cache only on a fast disk, and not for minutes after a late reader") {
+  CappedSite slow(sim::DiskCaps{100'000'000, 3000, 1ms}), fast(std::nullopt);
+  CHECK(slow.live(JournalSite::Then::crash, [](JournalSite& s) -> Co<void> {
+    co_await s.begin(1);
+    co_await loadAll(s, 3s, 20ms);
+    CHECK(s.directory->tailBytes() > 0);
+  }) == "");
+  CHECK(slow.disk.directSegmentBytes() == 0);
+  fast.node.options().hasSyncedWriter = false;
+  CHECK(fast.live(JournalSite::Then::crash, [](JournalSite& s) -> Co<void> {
+    co_await s.begin(1);
+    co_await loadAll(s, 30s, 100ms);
+    Log& log = *s.model[0].log;
+    REQUIRE(log.read(Offset(0), 1, log.end(), true).has_value());
+    const uint64_t direct = s.disk.directSegmentBytes();
+    CHECK(direct > 0);
+    for (int second = 0; second < 60; ++second) {
+      co_await loadAll(s, 1s, 100ms);
+      REQUIRE(log.read(log.end() - 1, 1, log.end(), true).has_value());  // as a follower does
+    }
+    CHECK(s.disk.directSegmentBytes() == direct);
+  }) == "");
 }
 
 }  // namespace
-}  // namespace mq::storage
+}  // namespace mq::storage::test

@@ -1,0 +1,147 @@
+#include "runtime/disk_scheduler.h"
+
+#include <deque>
+#include <mutex>
+
+#include "runtime/disk_pace.h"
+
+namespace mq {
+namespace {
+constexpr Duration kAskAgainAfter = 1s;  // the steps ahead may be stuck
+}
+
+// What a waiter has on its own shard.
+struct DiskScheduler::Slot {
+  DiskTurnRef turn;
+  kj::Own<kj::PromiseFulfiller<void>> wake;
+};
+
+struct DiskScheduler::State {
+  struct Waiter {
+    uint32_t shard;
+    uint64_t wantedBytes;
+    std::weak_ptr<Slot> slot;
+  };
+
+  std::mutex mutex;
+  DiskPace pace;
+  std::array<std::deque<Waiter>, kDiskWorkCount> waiting;
+};
+
+DiskScheduler::DiskScheduler(std::function<Instant()> clock, DiskSizes sizes)
+    : clock_(std::move(clock)), ownSyncBytesMin_(sizes.ownSyncBytesMin), state_(new State{.pace = DiskPace(sizes)}) {
+  exchangeNews();
+}
+
+DiskScheduler::~DiskScheduler() = default;
+
+void DiskScheduler::exchangeNews() {
+  constexpr auto kRelaxed = std::memory_order_relaxed;
+  DiskPace& pace = state_->pace;
+  pace.setJournalPressure(journalPressure_.load(kRelaxed));
+  pace.setBacklog(static_cast<uint64_t>(std::max<int64_t>(backlog_.load(kRelaxed), 0)));
+  pace.noteCommits(largestInJournal_.exchange(0, kRelaxed), hasAnyLeft_.exchange(false, kRelaxed));
+  isFast_.store(pace.isFast(), kRelaxed);
+  isScarce_.store(pace.isScarce(), kRelaxed);
+  burstBytes_.store(pace.burstBytes(), kRelaxed);
+  bypassFrom_.store(pace.bypassFrom(), kRelaxed);
+  backlogMax_.store(static_cast<int64_t>(pace.backlogBytesMax()), kRelaxed);
+}
+
+DiskFigures DiskScheduler::figures() {
+  const std::scoped_lock lock(state_->mutex);
+  state_->pace.advance(clock_());
+  exchangeNews();
+  return state_->pace.figures();
+}
+
+// Equal logs would all leave at once, and all return. So each one counts its commits up to twice.
+bool DiskScheduler::leavesJournal(uint64_t commitBytes, uint64_t key) {
+  if (commitBytes < ownSyncBytesMin_ || !isScarce()) return false;
+  const uint64_t weighted = commitBytes + commitBytes * (key * 157 % 256) / 256;
+  const bool leaves = weighted >= bypassFrom_.load(std::memory_order_relaxed);
+  if (leaves) {
+    hasAnyLeft_.store(true, std::memory_order_relaxed);
+  } else if (weighted > largestInJournal_.load(std::memory_order_relaxed)) {
+    largestInJournal_.store(weighted, std::memory_order_relaxed);  // a lost update only slows the threshold down
+  }
+  return leaves;
+}
+
+// --- turns
+
+std::shared_ptr<DiskScheduler::Slot> DiskScheduler::enqueue(Shard& here, DiskWork work, uint64_t wantedBytes) {
+  auto slot = std::make_shared<Slot>();
+  const std::scoped_lock lock(state_->mutex);
+  auto& waiting = state_->waiting[static_cast<size_t>(work)];
+  while (!waiting.empty() && waiting.front().slot.expired()) waiting.pop_front();
+  const auto step = waiting.empty() ? state_->pace.admit(work, wantedBytes, clock_()) : std::nullopt;
+  if (step) {
+    slot->turn = std::make_shared<DiskTurn>(*this, here, work, step->id, step->bytes);
+  } else {
+    waiting.push_back({here.index(), wantedBytes, slot});
+  }
+  return slot;
+}
+
+Co<DiskTurnRef> DiskScheduler::turn(Shard& shard, DiskWork work, uint64_t wantedBytes) {
+  Shard& here = shard.at(shard.index());  // a DiskShard may end before the turn does
+  const std::shared_ptr<Slot> slot = enqueue(here, work, wantedBytes);
+  while (slot->turn == nullptr) {
+    auto wake = kj::newPromiseAndFulfiller<void>();
+    slot->wake = kj::mv(wake.fulfiller);
+    co_await wake.promise.exclusiveJoin(here.after(kAskAgainAfter));
+    if (slot->turn == nullptr) dispatch(here, work);
+  }
+  co_return std::move(slot->turn);
+}
+
+void DiskScheduler::dispatch(Shard& here, DiskWork work) {
+  const std::scoped_lock lock(state_->mutex);
+  for (auto& waiting = state_->waiting[static_cast<size_t>(work)]; !waiting.empty(); waiting.pop_front()) {
+    State::Waiter& waiter = waiting.front();
+    if (waiter.slot.expired()) continue;
+    const auto step = state_->pace.admit(work, waiter.wantedBytes, clock_());
+    if (!step) return;
+    // A task that is never run must not reach the other shard, which may have ended.
+    here.post(waiter.shard, [this, &there = here.at(waiter.shard), work, step = *step, weak = std::move(waiter.slot)] {
+      auto granted = std::make_shared<DiskTurn>(*this, there, work, step.id, step.bytes);
+      if (const std::shared_ptr<Slot> slot = weak.lock()) {
+        slot->turn = std::move(granted);
+        slot->wake->fulfill();
+      }
+    });
+  }
+}
+
+DiskTurn::~DiskTurn() {
+  {
+    const std::scoped_lock lock(scheduler_.state_->mutex);
+    scheduler_.state_->pace.release(id_);
+  }
+  scheduler_.dispatch(shard_, work_);
+}
+
+DiskTimer::DiskTimer(DiskScheduler& scheduler, DiskWork work, DiskCost cost)
+    : scheduler_(scheduler), work_(work), cost_(cost), began_(scheduler.clock_()) {
+  const std::scoped_lock lock(scheduler_.state_->mutex);
+  scheduler_.state_->pace.begin(began_);
+}
+
+DiskTimer::~DiskTimer() {
+  const Instant now = scheduler_.clock_();
+  const std::scoped_lock lock(scheduler_.state_->mutex);
+  scheduler_.state_->pace.end(work_, cost_, began_, now);
+  scheduler_.exchangeNews();
+}
+
+Co<void> writeBackInSteps(Shard& shard, DiskWork work, FileRef file, uint64_t first, uint64_t end) {
+  while (first < end) {
+    DiskTurnRef turn = co_await shard.scheduler(file->disk()).turn(shard, work, end - first);
+    const uint64_t from = std::exchange(first, first + turn->bytes());
+    co_await runStep(
+        shard, Pool::writeBack, std::move(turn), [file, from, first] { file->writeBack(from, first); }, file->disk());
+  }
+}
+
+}  // namespace mq

@@ -1,0 +1,106 @@
+// DiskScheduler: shares one disk among the shards of a node. Work that an acknowledgement waits for goes at once, and
+// is only measured. All other work waits for a turn, which says how many bytes its next step may move.
+//
+//   DiskTurnRef turn = co_await shard.scheduler(disk).turn(shard, DiskWork::scrub, bytesLeft);
+//   const uint64_t bytes = turn->bytes();
+//   co_await runStep(shard, Pool::background, std::move(turn), [bytes] { ... }, disk);
+//
+// Any thread may call it, but a turn belongs to its shard. DiskPace makes the decisions.
+#pragma once
+#include <atomic>
+#include <functional>
+#include <memory>
+
+#include "runtime/disk_work.h"
+#include "runtime/shard.h"
+
+namespace mq {
+
+// Measures one use of the disk, from its construction to its destruction.
+class DiskTimer {
+ public:
+  DiskTimer(DiskScheduler& scheduler, DiskWork work, DiskCost cost);
+  ~DiskTimer();
+  KJ_DISALLOW_COPY(DiskTimer);
+
+ private:
+  DiskScheduler& scheduler_;
+  const DiskWork work_;
+  const DiskCost cost_;
+  Instant began_;
+};
+
+// The right to one step. The next waiter gets its turn when this one is destroyed.
+class DiskTurn {
+ public:
+  DiskTurn(DiskScheduler& scheduler, Shard& shard, DiskWork work, uint64_t id, uint64_t bytes)
+      : scheduler_(scheduler), shard_(shard), work_(work), id_(id), bytes_(bytes) {}
+  ~DiskTurn();
+  KJ_DISALLOW_COPY(DiskTurn);
+
+  uint64_t bytes() const { return bytes_; }
+  DiskTimer time() const { return DiskTimer(scheduler_, work_, {.bytes = bytes_}); }  // on any thread
+
+ private:
+  DiskScheduler& scheduler_;
+  Shard& shard_;
+  const DiskWork work_;
+  const uint64_t id_, bytes_;
+};
+using DiskTurnRef = std::shared_ptr<DiskTurn>;
+
+class DiskScheduler {
+ public:
+  explicit DiskScheduler(std::function<Instant()> clock, DiskSizes sizes = {});
+  ~DiskScheduler();
+  KJ_DISALLOW_COPY(DiskScheduler);
+
+  Co<DiskTurnRef> turn(Shard& shard, DiskWork work, uint64_t wantedBytes);
+
+  // --- These take no lock.
+  bool isFast() const { return isFast_.load(std::memory_order_relaxed); }
+  bool isScarce() const { return isScarce_.load(std::memory_order_relaxed); }  // at its limit, or near it
+  uint64_t burstBytes() const { return burstBytes_.load(std::memory_order_relaxed); }
+  // Whether a log with commits of this size should sync its own segment. `key` tells logs with equal commits apart.
+  bool leavesJournal(uint64_t commitBytes, uint64_t key);
+  void setJournalPressure(double pressure) { journalPressure_.store(pressure, std::memory_order_relaxed); }
+  void addBacklog(int64_t bytes) { backlog_.fetch_add(bytes, std::memory_order_relaxed); }
+  bool isBacklogFull() const { return backlog_.load(std::memory_order_relaxed) >= backlogMax_; }
+
+  DiskFigures figures();
+
+ private:
+  friend class DiskTimer;
+  friend class DiskTurn;
+  struct State;
+  struct Slot;
+
+  std::shared_ptr<Slot> enqueue(Shard& here, DiskWork work, uint64_t wantedBytes);
+  void dispatch(Shard& here, DiskWork work);
+  void exchangeNews();  // with the lock held
+
+  const std::function<Instant()> clock_;
+  const uint64_t ownSyncBytesMin_;
+  const std::unique_ptr<State> state_;
+  // From DiskPace, and for it.
+  std::atomic<bool> isFast_ = false, isScarce_ = false, hasAnyLeft_ = false;
+  std::atomic<uint64_t> burstBytes_ = 0, bypassFrom_ = 0, largestInJournal_ = 0;
+  std::atomic<int64_t> backlog_ = 0, backlogMax_ = 0;
+  std::atomic<double> journalPressure_ = 0;
+};
+
+// Shard::run for one step. Without a turn, the job only runs.
+template <class Job>
+auto runStep(Shard& shard, Pool pool, DiskTurnRef turn, Job job, DiskIndex disk = kHomeDisk) {
+  auto timed = [turn = std::move(turn), job = std::move(job)]() mutable {
+    if (turn == nullptr) return job();
+    const DiskTimer timer = turn->time();
+    return job();
+  };
+  return shard.run(pool, std::move(timed), disk);
+}
+
+// File::writeBack() in steps, so that a later sync has little to write.
+Co<void> writeBackInSteps(Shard& shard, DiskWork work, FileRef file, uint64_t first, uint64_t end);
+
+}  // namespace mq
