@@ -170,7 +170,7 @@ std::optional<Instant> Neighbours::lostAt(NodeId node) const {
 
 bool Neighbours::hasReplacedUs(NodeId node) const {
   const peer::Link* link = links_.control(node);
-  return link != nullptr && link->reached() && link->problem().contains(peer::idInUse(self_.node));
+  return link != nullptr && link->reached() && link->isIdInUse();
 }
 
 // Between two brokers without an open link, replication is the first to notice a death. The link then checks it.

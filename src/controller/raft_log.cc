@@ -7,6 +7,7 @@
 #include <kj/debug.h>
 
 #include "base/check.h"
+#include "runtime/cause.h"
 #include "runtime/shortage.h"
 
 namespace mq::controller {
@@ -414,7 +415,9 @@ RaftLog::Segment RaftLog::createSegment(int64_t number) {
       })) {
     segment.file = nullptr;
     files_.remove(path);
-    throw kj::Exception(kj::Exception::Type::OVERLOADED, __FILE__, __LINE__, kj::str("no space for ", path.c_str()));
+    throw withCause(
+        kj::Exception(kj::Exception::Type::OVERLOADED, __FILE__, __LINE__, kj::str("no space for ", path.c_str())),
+        Cause::noSpace);
   }
   return segment;
 }

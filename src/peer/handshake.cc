@@ -83,6 +83,14 @@ kj::Promise<kj::Own<capnp::MessageReader>> receive(kj::AsyncInputStream& stream)
   return capnp::readMessage(stream, {.traversalLimitInWords = kWordsMax, .nestingLimit = 8});
 }
 
+Cause causeOfRefusal(schema::Welcome::Reader welcome, NodeId caller) {
+  using Refusal = schema::Welcome::Refusal;
+  const bool isIdInUse = welcome.getRefusal() == Refusal::UNTOLD
+                             ? textOf(welcome.getRefused()).starts_with(idInUse(caller))
+                             : welcome.getRefusal() == Refusal::ID_IN_USE;
+  return isIdInUse ? Cause::nodeIdInUse : Cause::other;
+}
+
 }  // namespace
 
 Co<Greeting> greet(kj::AsyncIoStream& stream, Greeting greeting) {
@@ -94,8 +102,9 @@ Co<Greeting> greet(kj::AsyncIoStream& stream, Greeting greeting) {
   switch (welcome.which()) {
     case schema::Welcome::ACCEPTED: co_return read(welcome.getAccepted());
     case schema::Welcome::REFUSED:
-      throw kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__,
-                          kj::str("refused: ", textOf(welcome.getRefused()).c_str()));
+      throw withCause(kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__,
+                                    kj::str("refused: ", textOf(welcome.getRefused()).c_str())),
+                      causeOfRefusal(welcome, greeting.identity.node));
   }
   KJ_FAIL_REQUIRE("the response to the handshake is of an unknown type");
 }
@@ -111,9 +120,12 @@ Co<void> accept(kj::AsyncIoStream& stream, Identity self, uint32_t shards) {
   co_await capnp::writeMessage(stream, message);
 }
 
-Co<void> refuse(kj::AsyncIoStream& stream, std::string reason) {
+Co<void> refuse(kj::AsyncIoStream& stream, std::string reason, Cause cause) {
   capnp::MallocMessageBuilder message;
-  message.initRoot<schema::Welcome>().setRefused(reason);
+  auto welcome = message.initRoot<schema::Welcome>();
+  welcome.setRefused(reason);
+  welcome.setRefusal(cause == Cause::nodeIdInUse ? schema::Welcome::Refusal::ID_IN_USE
+                                                 : schema::Welcome::Refusal::OTHER);
   co_await capnp::writeMessage(stream, message);
 }
 

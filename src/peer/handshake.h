@@ -4,6 +4,7 @@
 #include <kj/async-io.h>
 
 #include "peer/identity.h"
+#include "runtime/cause.h"
 #include "runtime/coro.h"
 
 namespace mq::peer {
@@ -13,6 +14,6 @@ Co<Greeting> greet(kj::AsyncIoStream& stream, Greeting greeting);
 // Answers a call: what the caller said. Nothing is sent yet.
 Co<Greeting> hear(kj::AsyncInputStream& stream);
 Co<void> accept(kj::AsyncIoStream& stream, Identity self, uint32_t shards);
-Co<void> refuse(kj::AsyncIoStream& stream, std::string reason);
+Co<void> refuse(kj::AsyncIoStream& stream, std::string reason, Cause cause = Cause::other);
 
 }  // namespace mq::peer

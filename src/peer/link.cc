@@ -10,6 +10,7 @@
 #include "peer/dial.h"
 #include "peer/peer.capnp.h"
 #include "peer/raft_messages.h"
+#include "runtime/cause.h"
 #include "runtime/tasks.h"
 #include "runtime/ticks.h"
 
@@ -37,6 +38,7 @@ class Link::Impl {
   const std::string& problem() const { return problem_; }
   const Figures& figures() const { return figures_; }
   bool wasRefused() const { return isRefused_; }
+  bool isIdInUse() const { return isIdInUse_; }
   void onChange(std::function<void()> call) { onChange_ = std::move(call); }
 
   bool isDormant() const { return wanted_.get() != nullptr; }
@@ -210,7 +212,7 @@ class Link::Impl {
   kj::Promise<void> lieDormant() {
     up_ = nullptr;
     problem_.clear();
-    isRefused_ = false;
+    isRefused_ = isIdInUse_ = false;
     auto wanted = kj::newPromiseAndFulfiller<void>();
     wanted_ = kj::mv(wanted.fulfiller);
     return kj::mv(wanted.promise);
@@ -262,6 +264,7 @@ class Link::Impl {
     kj::Promise<Dialed> dialing = dial(shard_, self_, std::move(request));
     Dialed dialed = co_await dialing.catch_([this](kj::Exception&& reason) -> Dialed {
       isTurnedAway_ = mq::isRefused(reason);
+      isIdInUse_ = causeOf(reason) == Cause::nodeIdInUse;
       kj::throwFatalException(kj::mv(reason));
     });
     reachedAt_ = std::move(dialed.address);
@@ -270,7 +273,7 @@ class Link::Impl {
     problem_.clear();
     reached_ = std::move(dialed.welcome.identity);
     wasReached_ = true;
-    isRefused_ = false;
+    isRefused_ = isIdInUse_ = false;
     if (isTold() && options_.upkeep != Upkeep::onDemand)
       shard_.log().info("peer-connected", "{}, mq {}", name(), reached_->version);
     if (onChange_) onChange_();
@@ -334,6 +337,7 @@ class Link::Impl {
   bool wasReached_ = false;    // was up at least once
   bool isTurnedAway_ = false;  // the last attempt: nobody listens there
   bool isRefused_ = false;
+  bool isIdInUse_ = false;
   std::function<void()> onChange_;
   std::shared_ptr<Traffic> traffic_ = std::make_shared<Traffic>();
   Instant wantedUntil_ = Instant::min();
@@ -357,6 +361,7 @@ const std::string& Link::problem() const { return impl_->problem(); }
 const Link::Figures& Link::figures() const { return impl_->figures(); }
 void Link::post(const raft::Message& message) { impl_->post(message); }
 bool Link::wasRefused() const { return impl_->wasRefused(); }
+bool Link::isIdInUse() const { return impl_->isIdInUse(); }
 void Link::onChange(std::function<void()> call) { impl_->onChange(std::move(call)); }
 kj::Promise<Duration> Link::ping(Duration limit) { return impl_->ping(limit); }
 kj::Promise<controller::NodeStatus> Link::status(Duration limit) { return impl_->status(limit); }

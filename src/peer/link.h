@@ -74,6 +74,7 @@ class Link {
   // It was up, the connection ended, and now the host refuses another one: that process is dead. A machine or a network
   // that is gone refuses nothing, so a process may be dead without this.
   bool wasRefused() const;
+  bool isIdInUse() const;  // the last attempt failed because another process is connected there under this node's id
   // Called when it comes up, goes away, or becomes refused. Must not destroy the link.
   void onChange(std::function<void()> call);
 

@@ -31,6 +31,13 @@ struct Welcome {
     accepted @0 :Hello;
     refused @1 :Text;  # why, in a sentence for the caller's log
   }
+  refusal @2 :Refusal;
+
+  enum Refusal {
+    untold @0;  # releases up to c04f7c3 send only the sentence
+    other @1;
+    idInUse @2;
+  }
 }
 
 interface Services {

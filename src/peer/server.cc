@@ -243,14 +243,18 @@ class Server::Impl {
     }
     stream = kj::mv(call.stream);
     auto refusal = call.refusal ? call.refusal : refusalOf(self_, *heard);
-    if (!refusal) refusal = collision(heard->identity, stream->peer().host);
+    Cause cause = Cause::other;
+    if (!refusal) {
+      refusal = collision(heard->identity, stream->peer().host);
+      if (refusal) cause = Cause::nodeIdInUse;
+    }
     bool isReplication = heard->channel == Channel::replication;
     if (!refusal && isReplication && heard->shard != kNoShard && handlers_.replication.empty())
       refusal = fmt::format("node {} is not a broker and does not serve replication", self_.node);
     if (refusal) {
       ++figures_.refused;
       tell(address, *refusal);
-      co_return co_await shard_.within(options_.greetingTimeout, refuse(*stream, std::move(*refusal)));
+      co_return co_await shard_.within(options_.greetingTimeout, refuse(*stream, std::move(*refusal), cause));
     }
     if (isReplication && heard->shard != kNoShard) co_return handOver(*stream, std::move(*heard));
     co_await shard_.within(options_.greetingTimeout, peer::accept(*stream, self_, shard_.count()));

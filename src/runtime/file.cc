@@ -6,31 +6,25 @@
 #include <cstring>
 #include <string_view>
 
+#include "runtime/cause.h"
 #include "runtime/shortage.h"
 
 namespace mq {
-namespace {
-// A kj::Exception carries only a type and a text, so the text marks a shortage.
-constexpr char kShortageNote[] = " (a shortage of resources, not a disk failure)";
-}  // namespace
 
 kj::Exception ioError(const char* operation, const std::string& path, int errorNumber) {
-  bool noSpace = errorNumber == ENOSPC || errorNumber == EDQUOT;
-  const bool opens = std::string_view(operation) == "open" || std::string_view(operation) == "list";
-  const bool shortage = errorNumber == EMFILE || errorNumber == ENFILE || (opens && errorNumber == ENOMEM);
-  auto type = noSpace || shortage ? kj::Exception::Type::OVERLOADED : kj::Exception::Type::FAILED;
-  return kj::Exception(
-      type, __FILE__, __LINE__,
-      kj::str("cannot ", operation, " ", path.c_str(), ": ", strerror(errorNumber), shortage ? kShortageNote : ""));
+  const Cause cause = causeOf(operation, errorNumber);
+  const bool isPassing = cause == Cause::noSpace || cause == Cause::shortage;
+  const auto type = isPassing ? kj::Exception::Type::OVERLOADED : kj::Exception::Type::FAILED;
+  const char* note = cause == Cause::shortage ? " (a shortage of resources, not a disk failure)" : "";
+  kj::String text = kj::str("cannot ", operation, " ", path.c_str(), ": ", strerror(errorNumber), note);
+  return withCause(kj::Exception(type, __FILE__, __LINE__, kj::mv(text)), cause);
 }
 
-bool isShortage(const kj::Exception& exception) {
-  return isNoSpace(exception) && exception.getDescription().endsWith(kShortageNote);
-}
+bool isShortage(const kj::Exception& exception) { return causeOf(exception) == Cause::shortage; }
 
-bool isNoSpace(const kj::Exception& exception) { return exception.getType() == kj::Exception::Type::OVERLOADED; }
+bool isNoSpace(const kj::Exception& exception) { return causeOf(exception) == Cause::noSpace || isShortage(exception); }
 
-bool isDirectIoRefused(const kj::Exception& exception) { return exception.getDescription().endsWith(strerror(EINVAL)); }
+bool isDirectIoRefused(const kj::Exception& exception) { return causeOf(exception) == Cause::invalidArgument; }
 
 std::string FileSystem::readFile(const std::string& path, size_t sizeMax) {
   FileRef file = open(path, OpenMode::read);

@@ -1,8 +1,6 @@
 #include "runtime/socket.h"
 
-#include <cerrno>
-#include <cstring>
-#include <string_view>
+#include "runtime/cause.h"
 
 namespace mq {
 
@@ -12,10 +10,6 @@ kj::Promise<std::vector<Address>> Network::lookUp(const Address& address) { retu
 
 bool Network::isReserved(int, Port) const { return false; }
 
-bool isRefused(const kj::Exception& failedConnect) {
-  std::string_view text(failedConnect.getDescription().cStr());
-  return failedConnect.getType() == kj::Exception::Type::DISCONNECTED && text.starts_with("cannot connect to ") &&
-         text.ends_with(strerror(ECONNREFUSED));
-}
+bool isRefused(const kj::Exception& failedConnect) { return causeOf(failedConnect) == Cause::connectionRefused; }
 
 }  // namespace mq

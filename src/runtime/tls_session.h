@@ -63,6 +63,7 @@ class TlsSession {
 
   bool isClosed() const { return isClosed_; }  // by the other side
   const TlsPeer* peer() const { return peer_.chain.empty() ? nullptr : &peer_; }
+  bool hasSeenCertificate() const { return peer() != nullptr || !refusal_.empty(); }  // valid or not
   std::string whyFailed() const { return failure_ ? failure_->message : ""; }
 
  private:

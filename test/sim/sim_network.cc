@@ -7,6 +7,7 @@
 #include <cstring>
 
 #include "base/check.h"
+#include "runtime/cause.h"
 #include "runtime/coro.h"
 
 namespace mq::sim {
@@ -17,8 +18,8 @@ constexpr Duration kRetry = 200ms;  // of a segment that found the way cut or th
 
 kj::Exception socketError(const char* operation, const std::string& address, int errorNumber) {
   bool ours = errorNumber == ENODATA || errorNumber == EADDRINUSE || errorNumber == EADDRNOTAVAIL;
-  return kj::Exception(ours ? kj::Exception::Type::FAILED : kj::Exception::Type::DISCONNECTED, __FILE__, __LINE__,
-                       kj::str("cannot ", operation, " ", address.c_str(), ": ", strerror(errorNumber)));
+  return systemError(ours ? kj::Exception::Type::FAILED : kj::Exception::Type::DISCONNECTED, operation, address,
+                     errorNumber);
 }
 
 }  // namespace

@@ -46,6 +46,10 @@ Buffer bodyOf(const Request& request, int16_t version) {
   if (auto encoded = wire::encode(request, version, body); !encoded) fail(exitFailed, "{}", encoded.failure().message);
   return body;
 }
+struct TlsRefusal : CommandError {
+  bool hasSeenCertificate = false;
+};
+
 }  // namespace
 
 Connection::Connection(std::string address, const ClientOptions& options)
@@ -183,7 +187,8 @@ size_t Connection::receiveRaw(MutableBytes into, Clock::time_point deadline) {
 }
 
 void Connection::refusedByTls(std::string_view reason) const {
-  failSecurity(exitDenied, "{}: the TLS handshake failed: {}", address_, reason);
+  throw TlsRefusal{securityError(exitDenied, fmt::format("{}: the TLS handshake failed: {}", address_, reason)),
+                   tls_->hasSeenCertificate()};
 }
 
 void Connection::shakeHands() {
@@ -352,8 +357,10 @@ void Connection::failIfTlsIsWanted() const {
   probe.security.take(kVerifyProperty, "false");  // it sends no secret
   try {
     const Connection accepted(address_, probe);
-  } catch (const CommandError& error) {
-    if (error.exitCode != exitDenied || !error.message.contains("certificate")) return;
+  } catch (const TlsRefusal& refusal) {
+    if (!refusal.hasSeenCertificate) return;
+  } catch (const CommandError&) {
+    return;
   }
   failSecurity(exitDenied, "{} requires TLS; set security.protocol to ssl or sasl_ssl", address_);
 }

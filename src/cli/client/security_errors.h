@@ -4,9 +4,13 @@
 
 namespace mq::cli {
 
+inline CommandError securityError(int exitCode, std::string_view message) {
+  return {exitCode, fmt::format("{}; see: mq help security", message)};
+}
+
 template <class... Args>
 [[noreturn]] void failSecurity(int exitCode, fmt::format_string<Args...> format, Args&&... args) {
-  fail(exitCode, "{}; see: mq help security", fmt::format(format, std::forward<Args>(args)...));
+  throw securityError(exitCode, fmt::format(format, std::forward<Args>(args)...));
 }
 
 // For a property that the command cannot honor.

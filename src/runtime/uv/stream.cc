@@ -16,6 +16,7 @@
 #include <kj/debug.h>
 
 #include "base/check.h"
+#include "runtime/cause.h"
 
 namespace mq {
 
@@ -69,8 +70,7 @@ kj::Exception socketError(const char* operation, const std::string& address, int
     case ENOMEM: type = kj::Exception::Type::OVERLOADED; break;
     default: break;
   }
-  return kj::Exception(type, __FILE__, __LINE__,
-                       kj::str("cannot ", operation, " ", address.c_str(), ": ", strerror(errorNumber)));
+  return systemError(type, operation, address, errorNumber);
 }
 
 Address numericAddress(const sockaddr* address) {

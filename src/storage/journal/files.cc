@@ -1,10 +1,9 @@
 #include "storage/journal/files.h"
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
 
 #include "base/check.h"
+#include "runtime/cause.h"
 #include "runtime/tasks.h"
 #include "storage/text_lines.h"
 
@@ -64,7 +63,9 @@ void JournalFiles::write(uint64_t number, size_t file, uint64_t position, Bytes 
                                       scheduler_.isFast() ? kZerosAheadMax : kSlowZerosAheadMax);
     end += pieces.emplace_back(zeros_.get(), std::min(ahead, head_.fileBytes - end)).size();
   }
-  const DiskTimer timer(scheduler_, DiskWork::journal, {.bytes = end - position});
+  const uint32_t trips = end > allocated_[file] ? 2 : 1;
+  const DiskTimer timer(scheduler_, DiskWork::journal,
+                        {.bytes = end - position, .operations = trips, .roundTrips = trips, .syncs = true});
   try {
     file_->write(position, pieces);
   } catch (const kj::Exception& reason) {
@@ -95,8 +96,8 @@ void JournalFiles::create(size_t file) {
     made->truncate(head_.fileBytes);
   } catch (const kj::Exception& reason) {
     // A limit on the size of files says nothing about the disk. As without space, the logs sync their own segments.
-    if (!describe(reason).ends_with(std::strerror(EFBIG))) throw;
-    throw kj::Exception(kj::Exception::Type::OVERLOADED, __FILE__, __LINE__, kj::heapString(reason.getDescription()));
+    if (causeOf(reason) != Cause::fileTooLarge) throw;
+    throw withCause(kj::cp(reason), Cause::noSpace);
   }
   syncOrFail(*made);
   if (headFile_ == nullptr)

@@ -706,6 +706,8 @@ TEST_CASE("Server: two nodes with one id are told apart; a node that comes again
     co_await site.until([&] { return other.figures().failed >= 2; });
     CHECK_MESSAGE(other.problem().find("node id 2 is in use by the node at 10.0.0.2") != std::string::npos,
                   other.problem());
+    CHECK(other.isIdInUse());
+    CHECK_FALSE(link.isIdInUse());
     CHECK(link.isUp());
     // The same data, started again: the connection of its former life goes.
     Identity again = identityOf(2, 2);
