@@ -50,7 +50,10 @@ def damage(node, edit):
 
 
 def test_a_torn_tail_is_cut_and_the_rest_kept():
-    for cut in (1, 7, 60, 61):
+    # The start of a batch: part of its offset, most of its header, and its whole header. Then bytes that are no batch.
+    torn = batch([b"never acknowledged"], 1000)
+    torn = (10).to_bytes(8) + torn[8:]
+    for tail in (*(torn[:length] for length in (1, 7, 60, 61)), os.urandom(200), bytes(4096)):
         with Node() as node:
             node.mq("topic", "create", "t")
             for i in range(10):
@@ -59,7 +62,7 @@ def test_a_torn_tail_is_cut_and_the_rest_kept():
             # What was synced counts as damaged when it is missing; an unsynced tail is simply not there. Both start.
             path = sorted((node.data / "t-0").glob("*.log"))[-1]
             with open(path, "ab") as log:
-                log.write(os.urandom(200) if cut % 2 else b"\0" * 4096)
+                log.write(tail)
             node.start()
             assert [r["value"] for r in read(node)] == [str(i) for i in range(10)]
             node.mq("produce", "t", input="next\n")
