@@ -47,7 +47,7 @@ Watch *mq_tier_upload_lag_bytes*, which grows when uploads do not keep up, and *
 
 *remote.log.manager.copy.max.bytes.per.second* and *remote.log.manager.fetch.max.bytes.per.second* limit each broker's uploads and downloads. Downloads go to _tier-cache_ in the data directory, which takes at most *remote.log.cache.bytes* and a tenth of the disk. With more consumers than room, they take turns. All three settings can change while the brokers run.
 
-A fetch that waits for a download does not delay its other partitions.
+A fetch that waits for a download does not delay its other partitions. If they have no records either, it waits for 5 seconds, or for the consumer's own limit if that is longer. Then the partition gets NOT_LEADER_OR_FOLLOWER, which clients retry, and the download goes on.
 
 # TURNING IT OFF
 

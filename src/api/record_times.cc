@@ -28,7 +28,7 @@ Result<storage::LogSlice> firstBatchAt(replica::Partition& partition, Offset fro
   replica::Fetched fetched =
       partition.fetch({.from = from, .bytesMax = 1, .firstBatchWhole = true, .disk = storage::Disk::avoid});
   if (fetched.error != Error::none) return fetched.error;
-  return storage::LogSlice{.file = std::move(fetched.file), .position = fetched.position, .cold = fetched.cold};
+  return storage::LogSlice{.file = std::move(fetched.file), .position = fetched.position};
 }
 
 // Never waits for the disk. What the page cache lacks is added to `cold`.

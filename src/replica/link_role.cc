@@ -158,6 +158,8 @@ kj::Promise<Result<Buffer>> LinkRole::lastBatchHeader() {
   if (log().start() == log().end()) return Result<Buffer>(Buffer());
   const Result<storage::LogSlice> slice = log().read(log().end() - 1, 1, log().end(), true);
   if (!slice) return Result<Buffer>(slice.failure());
+  if (slice->isPending)
+    return Result<Buffer>(Failure(Error::offsetNotAvailable, "the last batch of the copy cannot be read yet"));
   if (!slice->file) return Result<Buffer>(Buffer());
   auto read = [slice = *slice]() -> Result<Buffer> {
     Buffer header(record::Layout::kHeaderBytes);

@@ -352,7 +352,7 @@ Fetched Partition::fetch(const Fetch& request) {
   MQ_CHECK(fetched.lastStableOffset <= highWatermark_, name_, fetched.lastStableOffset, highWatermark_);
   fetched.logStart = logStart();
   fetched.compression = settings_.compression;
-  fetched.downloads = downloads_;
+  fetched.readyCount = readyCount_;
   if (asLink_.isCopy() && request.from > log_->end()) {  // the source may have it
     fetched.error = Error::offsetNotAvailable;
     return fetched;
@@ -363,6 +363,7 @@ Fetched Partition::fetch(const Fetch& request) {
     const Result<std::optional<EpochEnd>> boundary =
         isTiered ? tieredBoundaryOf(request.lastFetchedEpoch) : boundaryOf(request.lastFetchedEpoch);
     fetched.error = boundary.errorCode();
+    if (boundary && !*boundary) fetched.pending = Pending::download;
     if (!boundary || !*boundary) return fetched;
     const EpochEnd end = **boundary;
     if (end.end.value() < 0) {
@@ -397,16 +398,15 @@ Fetched Partition::fetch(const Fetch& request) {
     return fetched;
   }
   if (isTiered && fetchRemote(request, upTo, fetched)) return fetched;
-  Result<storage::LogSlice> slice =
-      log_->read(std::max(request.from, localStart()), request.bytesMax, upTo, request.firstBatchWhole, request.disk);
+  Result<storage::LogSlice> slice = log_->read(std::max(request.from, localStart()), request.bytesMax, upTo,
+                                               request.firstBatchWhole, coldReads_.diskFor(request.from, request.disk));
   if (!slice) {
     const bool isBeingMended =
         slice.errorCode() == Error::corruptMessage && replicas_.size() > 1 && !repair_.isBeyondRepair();
     fetched.error = isBeingMended ? Error::kafkaStorageError : slice.errorCode();
     return fetched;
   }
-  fetched.cold = std::move(slice->cold);
-  if (fetched.cold.file) return fetched;
+  if (takePending(request.from, *slice, fetched)) return fetched;
   if (repair_.isRepeatedRead(request.from)) suspect(request.from);
   if (request.isolation == Isolation::readCommitted && slice->file) {
     auto aborted = abortedIn(*slice, upTo);
@@ -418,8 +418,46 @@ Fetched Partition::fetch(const Fetch& request) {
   fetched.file = std::move(slice->file);
   fetched.position = slice->position;
   fetched.length = slice->length;
-  fetched.hasMore = slice->end < upTo;
+  fetched.hasMore = slice->end < upTo && (slice->length > 0 || !request.firstBatchWhole);
   return fetched;
+}
+
+// Whether the slice stands for records that are not ready.
+bool Partition::takePending(Offset from, storage::LogSlice& slice, Fetched& fetched) {
+  if (slice.isPending || slice.cold.file) fetched.pending = Pending::disk;
+  if (!slice.cold.file)
+    coldReads_.finish(from);
+  else if (const uint64_t bytes = slice.cold.length; coldReads_.start(from, std::move(slice.cold)))
+    fetched.loadedBytes = bytes;
+  return fetched.isPending();
+}
+
+Co<Fetched> Partition::fetchWhenReady(Fetch request, Instant deadline) {
+  constexpr Duration kStopNoticedWithin = 200ms;
+  const auto self = shared_from_this();
+  for (;;) {
+    Fetched fetched = fetch(request);
+    if (!fetched.isPending() || shard_.now() >= deadline) co_return std::move(fetched);
+    std::erase_if(readyWaits_, [](auto& wait) { return !wait->isWaiting(); });
+    auto ready = kj::newPromiseAndFulfiller<void>();
+    readyWaits_.push_back(kj::mv(ready.fulfiller));
+    co_await ready.promise.exclusiveJoin(shard_.after(std::min<Duration>(deadline - shard_.now(), kStopNoticedWithin)));
+  }
+}
+
+void Partition::noteReady() {
+  ++readyCount_;
+  for (auto& wait : std::exchange(readyWaits_, {})) wait->fulfill();
+}
+
+void Partition::noteLoaded() {
+  noteReady();
+  if (!stopped_) watcher_.loaded(*this);
+}
+
+void Partition::readable() {
+  noteReady();
+  watcher_.changed(*this);
 }
 
 void Partition::countBytesOut(uint64_t bytes) {

@@ -28,6 +28,7 @@
 #include "metadata/image.h"
 #include "metrics/registry.h"
 #include "record/validate.h"
+#include "replica/cold_reads.h"
 #include "replica/commit_waits.h"
 #include "replica/link_role.h"
 #include "replica/repair_state.h"
@@ -35,6 +36,7 @@
 #include "replica/tier.h"
 #include "replica/tiered_range.h"
 #include "replica/traffic_meter.h"
+#include "runtime/coro.h"
 #include "runtime/file.h"
 #include "runtime/shard.h"
 #include "storage/log.h"
@@ -79,7 +81,7 @@ struct Fetch {
   LeaderEpoch lastFetchedEpoch = kNoLeaderEpoch;    // for divergence checks; -1: none
   std::string rack;                                 // the consumer's; empty: not told
   bool followerMayServe = false;                    // a consumer that may read from a replica near it (KIP-392)
-  storage::Disk disk = storage::Disk::await;
+  storage::Disk disk = storage::Disk::await;  // avoid: what the page cache lacks is loaded, and is pending meanwhile
   bool isCounted = true;  // false: the caller sends only a part of the bytes, and calls countBytesOut()
 };
 
@@ -87,6 +89,17 @@ struct AbortedTransaction {
   ProducerId producer;
   Offset first;
 };
+
+// Why records that exist cannot be read yet. The partition is getting them ready, and tells its Watcher when to ask
+// again.
+enum class Pending : uint8_t {
+  no,
+  disk,      // a load, an index check, a compaction's swap of segments, or a move to another disk
+  download,  // from tiered storage
+};
+
+// A reader that has nothing else to return waits at least so long for pending records, and then reports an error.
+inline constexpr Duration kReadyWithin = 5s;  // well below what clients wait for a response
 
 // What a fetch of one partition found. The slice pins its file; it may cross shards. Offsets are -1 when not known.
 struct Fetched {
@@ -105,12 +118,14 @@ struct Fetched {
   } diverging;                               // set: the reader must truncate
   LeaderEpoch leaderEpoch = kNoLeaderEpoch;  // ours; sent with NOT_LEADER_OR_FOLLOWER and FENCED_LEADER_EPOCH
   NodeId leader = kNoNode;
-  NodeId readFrom = kNoNode;  // instead of bytes: a replica in the consumer's rack
-  storage::ColdRange cold;    // instead of bytes, with Disk::avoid: to be loaded before it is asked again
-  bool hasMore = false;       // readable records follow that a size limit or the end of the segment left out
-  uint32_t downloads = 0;     // Partition::downloads() at the time of the fetch
+  NodeId readFrom = kNoNode;      // instead of bytes: a replica in the consumer's rack
+  Pending pending = Pending::no;  // instead of bytes
+  uint64_t loadedBytes = 0;       // that this fetch has begun to load
+  bool hasMore = false;           // readable records follow that a size limit or the end of the segment left out
+  uint32_t readyCount = 0;        // Partition::readyCount() at the time of the fetch
 
-  uint64_t cost() const { return length + cold.length; }  // against a request's limit
+  uint64_t cost() const { return length + loadedBytes; }  // against a request's limit
+  bool isPending() const { return pending != Pending::no; }
 
   // The consumer has to act: it hears of this at once, and each time.
   bool isUrgent() const { return error != Error::none || diverging.end.value() >= 0 || readFrom != kNoNode; }
@@ -153,6 +168,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
     virtual ~Watcher() = default;
     virtual void readable(Partition& partition, uint64_t bytes) = 0;  // about so many more
     virtual void changed(Partition& partition) = 0;                   // deleted, offline, another leader or epoch
+    virtual void loaded(Partition& partition) = 0;                    // only for consumers whose records are pending
     virtual void startMoved(Partition& partition) = 0;                // followers are to follow
     virtual void ails(Partition& partition) = 0;                      // see ails()
     virtual void active(Partition& partition) = 0;                    // see isStillActive()
@@ -222,7 +238,11 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   // Resolves once the high watermark has reached `end`.
   kj::Promise<Result<void>> whenCommitted(Offset end);
 
+  // Never waits. Below the readable end, a result without bytes is urgent, is pending, has more, or is in a gap that
+  // reaches that end.
   Fetched fetch(const Fetch& request);
+  Co<Fetched> fetchWhenReady(Fetch request, Instant deadline);  // still pending only at the deadline
+  uint32_t readyCount() const { return readyCount_; }           // grows whenever pending records may have become ready
   void countBytesOut(uint64_t bytes);
 
   kj::Promise<Result<FoundOffset>> findOffset(int64_t timestamp, Isolation isolation, LeaderEpoch currentLeaderEpoch);
@@ -302,10 +322,9 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   bool isRecalled() const;       // remote.log.recall is set, and the local log holds all tiered records
   void localStartLowered();      // by a recall
   void downloaded() {
-    ++downloads_;
+    noteReady();
     if (!stopped_) watcher_.changed(*this);
   }
-  uint32_t downloads() const { return downloads_; }
   kj::Promise<Result<EpochEnd>> findEpochEnd(LeaderEpoch epoch, LeaderEpoch currentLeaderEpoch);
 
   // --- the owner's side (Partitions)
@@ -325,13 +344,16 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   friend class LinkRole;
 
   void written(Offset end) override { asLeader_.written(end); }
-  void readable() override { watcher_.changed(*this); }
+  void readable() override;
   void durable(Offset end) override;
   void startMoved(Offset) override { watcher_.startMoved(*this); }
   void wentOffline(const std::string& reason) override;
   void foundDamage(OffsetRange) override { callHealer(); }
   void compacted() override;
   void noteActive();
+  void noteReady();
+  void noteLoaded();
+  bool takePending(Offset from, storage::LogSlice& slice, Fetched& fetched);
   void countWait(const AppendTiming& timing, Acks acks);
 
   // none, or why a client cannot be served with its idea of the leader epoch (-1: it has none).
@@ -393,7 +415,6 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   RemoteReader* remote_ = nullptr;
   TieredRange tiered_{settings_};
   bool needsTierSeed_ = false;
-  uint32_t downloads_ = 0;
 
   LeaderRole asLeader_{*this, shard_, self_};
   FollowerRole asFollower_{*this, shard_};
@@ -407,6 +428,9 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   Offset highWatermark_{0};
   uint64_t readableBytes_ = 0;  // of the log when the high watermark last moved
   CommitWaits waits_;
+  uint32_t readyCount_ = 0;
+  std::vector<kj::Own<kj::PromiseFulfiller<void>>> readyWaits_;
+  ColdReads coldReads_{shard_, [this] { noteLoaded(); }};
   RepairState repair_;
   TrafficMeter traffic_;
   bool isActive_ = false;

@@ -35,14 +35,15 @@ Co<LeaderEpoch> tieredEpochAt(RemoteReader& remote, std::shared_ptr<Partition> p
 
 // False: compaction has left no record between the fetch offset and the local start.
 bool Partition::fetchRemote(const Fetch& request, Offset upTo, Fetched& fetched) {
-  const RemoteRead read{{request.from, upTo}, request.bytesMax, request.firstBatchWhole, request.disk};
+  const RemoteRead read{
+      {request.from, upTo}, request.bytesMax, request.firstBatchWhole, coldReads_.diskFor(request.from, request.disk)};
   Result<std::optional<RemoteSlice>> found = remote_ ? remote_->read(*this, read) : noSegmentStore(*this);
   fetched.error = found.errorCode();
+  if (found && !*found) fetched.pending = Pending::download;
   if (!found || !*found) return true;
   RemoteSlice& remote = **found;
   storage::LogSlice& slice = remote.slice;
-  fetched.cold = std::move(slice.cold);
-  if (fetched.cold.file) return true;
+  if (takePending(request.from, slice, fetched)) return true;
   if (slice.length == 0 && slice.end >= localStart()) return false;
   if (request.isolation == Isolation::readCommitted) {
     for (const storage::AbortedTransaction& each : remote.aborted)

@@ -481,7 +481,8 @@ kj::Promise<void> Partitions::waitForData(uint64_t token, std::vector<WaitOn> on
     if (!partition) return kj::READY_NOW;
     Offset end =
         item.isolation == Isolation::readCommitted ? partition->lastStableOffset() : partition->highWatermark();
-    if (end != item.end || partition->offlineReason() || partition->downloads() != item.downloads) return kj::READY_NOW;
+    if (end != item.end || partition->offlineReason()) return kj::READY_NOW;
+    if (item.readyCount && *item.readyCount != partition->readyCount()) return kj::READY_NOW;
   }
   auto promise = kj::newPromiseAndFulfiller<void>();
   Wait& wait = waits_[token];
@@ -490,6 +491,7 @@ kj::Promise<void> Partitions::waitForData(uint64_t token, std::vector<WaitOn> on
   wait.partitions.reserve(on.size());
   for (const WaitOn& item : on) {
     wait.partitions.push_back(item.partition);
+    wait.hasPending |= item.readyCount.has_value();
     audiences_[item.partition].waits.insert(token);
   }
   // Ended by data, by time, or by being dropped: the entry goes in each case.
@@ -529,8 +531,7 @@ void Partitions::leave(const TopicIdPartition& id, std::set<uint64_t> Audience::
   if (left.waits.empty() && left.readers.empty() && left.followers.empty()) audiences_.erase(found);
 }
 
-std::vector<Reader::Found> Partitions::look(uint64_t token, const ReaderChanges& changes, uint64_t bytesMax,
-                                            storage::Disk disk) {
+std::vector<Reader::Found> Partitions::look(uint64_t token, const ReaderChanges& changes, uint64_t bytesMax) {
   Reader& reader = readers_[token];
   for (const TopicIdPartition& id : changes.served) reader.serveLast(id);
   for (const TopicIdPartition& id : changes.dropped) {
@@ -541,8 +542,7 @@ std::vector<Reader::Found> Partitions::look(uint64_t token, const ReaderChanges&
     reader.name(place);
     audiences_[place.id].readers.insert(token);
   }
-  return reader.look(bytesMax, [&](const TopicIdPartition& id, Fetch& request) {
-    request.disk = disk;
+  return reader.look(bytesMax, [&](const TopicIdPartition& id, const Fetch& request) {
     Partition* partition = find(id);
     return partition ? partition->fetch(request) : Fetched{.error = whyMissing(id).error};
   });
@@ -586,6 +586,17 @@ void Partitions::changed(Partition& partition) {
   tellFollowers(partition.id(), true);
   for (uint64_t token : audience->readers) readers_.at(token).changed(partition.id(), true);
   std::vector<uint64_t> due(audience->waits.begin(), audience->waits.end());
+  for (uint64_t token : due) wake(token);
+}
+
+void Partitions::loaded(Partition& partition) {
+  if (onNews_) onNews_(partition.id());
+  Audience* audience = audienceOf(partition.id());
+  if (!audience) return;
+  for (uint64_t token : audience->readers) readers_.at(token).loaded(partition.id());
+  std::vector<uint64_t> due;
+  for (uint64_t token : audience->waits)
+    if (waits_.at(token).hasPending) due.push_back(token);
   for (uint64_t token : due) wake(token);
 }
 

@@ -32,7 +32,7 @@ struct WaitOn {
   // stable offset. If they end elsewhere by now the wait is over at once.
   Offset end;
   Isolation isolation = Isolation::readUncommitted;
-  uint32_t downloads = 0;  // Fetched::downloads
+  std::optional<uint32_t> readyCount = std::nullopt;  // Fetched::readyCount, if the records were pending
 };
 
 // How a node of a cluster reaches the others; each shard has its own.
@@ -91,8 +91,7 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
     std::vector<TopicIdPartition> served;  // their bytes were sent, so they come last now
   };
   // What the reader should hear of since its last look. `bytesMax`: of all of them, as for Partition::fetch.
-  std::vector<Reader::Found> look(uint64_t token, const ReaderChanges& changes, uint64_t bytesMax,
-                                  storage::Disk disk = storage::Disk::await);
+  std::vector<Reader::Found> look(uint64_t token, const ReaderChanges& changes, uint64_t bytesMax);
   // Until bytesWanted more than the last look saw are readable, or as waitForData(). cancelWait() ends it too.
   kj::Promise<void> waitForNews(uint64_t token, uint64_t bytesWanted, Duration atMost);
   void endReader(uint64_t token);
@@ -161,10 +160,12 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
     uint64_t bytesWanted;
     std::vector<TopicIdPartition> partitions;
     kj::Own<kj::PromiseFulfiller<void>> done;
+    bool hasPending = false;
   };
 
   void readable(Partition& partition, uint64_t bytes) override;
   void changed(Partition& partition) override;
+  void loaded(Partition& partition) override;
   void startMoved(Partition& partition) override;
   void ails(Partition& partition) override;
   void active(Partition& partition) override { active_.insert(partition.id()); }

@@ -46,6 +46,10 @@ void Reader::changed(const TopicIdPartition& id, bool isUrgent) {
   if (waiting_ && isOver()) endWait();
 }
 
+void Reader::loaded(const TopicIdPartition& id) {
+  if (auto found = places_.find(id); found != places_.end() && found->second.isPending) changed(id, true);
+}
+
 kj::Promise<void> Reader::wait(uint64_t bytesWanted) {
   endWait();
   wanted_ = std::max<uint64_t>(bytesWanted, 1);

@@ -46,6 +46,7 @@ class Reader {
 
   void readable(const TopicIdPartition& id, uint64_t bytes);
   void changed(const TopicIdPartition& id, bool isUrgent);
+  void loaded(const TopicIdPartition& id);  // ends a wait if the last look found its records pending
 
   // Resolves when so many bytes have become readable since the last look, when something urgent has changed since, or
   // by endWait(). One wait at a time: a second one ends the first.
@@ -58,6 +59,7 @@ class Reader {
     uint64_t tag;
     Fetch fetch;
     bool isDue = false;
+    bool isPending = false;
     Due::iterator due;  // if it is
   };
   void makeDue(const TopicIdPartition& id, Kept& kept);
@@ -88,7 +90,8 @@ std::vector<Reader::Found> Reader::look(uint64_t bytesMax, Fn fetch) {
     if (fetched.cost() > 0) first = false;
     bytesMax -= std::min<uint64_t>(bytesMax, fetched.cost());
     Offset end = request.isolation == Isolation::readCommitted ? fetched.lastStableOffset : fetched.highWatermark;
-    bool hasAll = !fetched.isUrgent() && fetched.length == 0 && request.from >= end;
+    kept.isPending = fetched.isPending();
+    bool hasAll = !fetched.isUrgent() && !kept.isPending && fetched.length == 0 && request.from >= end;
     if (hasAll) {
       kept.isDue = false;
       due_.erase(at);

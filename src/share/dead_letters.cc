@@ -129,21 +129,15 @@ Co<Result<Target>> findTarget(Environment& environment, std::string name, int32_
 }
 
 Co<Result<replica::Fetched>> readOriginals(Shard& shard, replica::Partition& source, Offset from) {
-  for (int loads = 0;; ++loads) {
-    replica::Fetched slice =
-        source.fetch({.from = from,
-                      .bytesMax = kLetterBatchBytes,
-                      .firstBatchWhole = true,
-                      .disk = loads < storage::kLoadsMax ? storage::Disk::avoid : storage::Disk::await,
-                      .isCounted = false});
-    if (slice.length > 0) co_return slice;
-    if (!slice.cold.file) {
-      const Error error = slice.error == Error::none ? Error::offsetNotAvailable : slice.error;
-      co_return failure(error, "offset {} of {} cannot be read for the copy ({})", from, source.name(), error);
-    }
-    std::vector<storage::ColdRange> cold(1, slice.cold);
-    co_await storage::load(shard, std::move(cold));
-  }
+  const replica::Fetch request{.from = from,
+                               .bytesMax = kLetterBatchBytes,
+                               .firstBatchWhole = true,
+                               .disk = storage::Disk::avoid,
+                               .isCounted = false};
+  replica::Fetched slice = co_await source.fetchWhenReady(request, shard.now() + replica::kReadyWithin);
+  if (slice.length > 0) co_return slice;
+  const Error error = slice.error == Error::none ? Error::offsetNotAvailable : slice.error;
+  co_return failure(error, "offset {} of {} cannot be read for the copy ({})", from, source.name(), error);
 }
 
 Co<Result<void>> appendOnShard(replica::Partitions& partitions, TopicIdPartition id, Buffer batch) {

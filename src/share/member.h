@@ -25,7 +25,7 @@ struct Subscription {
   Member& member;
   SharePartition& partition;
   bool isFetched = false;  // false: the session has forgotten the partition, but may hold records
-  bool isPending = false;  // the last look found a load or a disk read under way
+  bool isPending = false;  // the last look found the share state still being loaded
   News news = News::none;
   Error refusal = Error::none;  // by the coordinator; the next look reports it
   uint64_t neededCall = 0;      // it is served once this call, or a later one, has confirmed the generation

@@ -64,9 +64,10 @@ struct Delivery {
 struct Looked {
   Look rest;  // what the other shards may still add
   std::vector<Delivery> deliveries = {};
-  std::vector<Delivery> measured = {};  // with Look::onlyMeasures: the bytes behind availableBytes
+  std::vector<Delivery> measured = {};          // with Look::onlyMeasures: the bytes behind availableBytes
+  std::vector<TopicIdPartition> notReady = {};  // their records are pending
   uint64_t availableBytes = 0, scannedBytes = 0;
-  bool isPending = false;        // a load or a disk read is under way, or the turn ended before the log did
+  bool isPending = false;        // the share state or records are not ready, or the turn ended before the log did
   bool isEnded = false;          // the session has ended, or has a later fetch
   bool hasLeftSuspects = false;  // because of Suspects::none
 

@@ -185,7 +185,7 @@ void SharePartition::look(Subscription& subscription, Looked& looked) {
   subscription.news = News::none;
   Error error = replica ? std::exchange(subscription.refusal, Error::none) : replica.errorCode();
   if (error == Error::none) {
-    if (confirmedCall_ < subscription.neededCall || isReadingDisk_) {
+    if (confirmedCall_ < subscription.neededCall) {
       requestCall(subscription.neededCall);
       subscription.isPending = true;
       looked.isPending |= stateProblem_.empty();
@@ -212,20 +212,17 @@ uint32_t SharePartition::readSize(const Look& look) const {
 
 Error SharePartition::acquire(replica::Partition& replica, Offset from, Subscription& subscription, Looked& looked) {
   Look& rest = looked.rest;
-  replica::Fetched slice =
-      replica.fetch({.from = from,
-                     .bytesMax = readSize(rest),
-                     .firstBatchWhole = true,
-                     .isolation = isolation(),
-                     .disk = diskReads_ < storage::kLoadsMax ? storage::Disk::avoid : storage::Disk::await,
-                     .isCounted = false});
-  if (slice.cold.file) {
-    looked.isPending = subscription.isPending = true;
-    commons_.tasks.add(readFromDisk(std::move(slice.cold)));
-    return Error::none;
+  replica::Fetched slice = replica.fetch({.from = from,
+                                          .bytesMax = readSize(rest),
+                                          .firstBatchWhole = true,
+                                          .isolation = isolation(),
+                                          .disk = storage::Disk::avoid,
+                                          .isCounted = false});
+  if (slice.isPending()) {
+    looked.isPending = true;
+    looked.notReady.push_back(id_);
   }
-  diskReads_ = 0;
-  if (slice.length == 0) return slice.error;  // without an error, a download is under way
+  if (slice.length == 0) return slice.error;
   looked.availableBytes += slice.hasMore ? rest.bytesMax : slice.length;
   if (rest.onlyMeasures) {
     looked.measured.push_back({.id = replica.id(),
@@ -286,16 +283,6 @@ Error SharePartition::acquire(replica::Partition& replica, Offset from, Subscrip
                                .omitsCachedBatch = omitsCachedBatch,
                                .hasSuspects = acquisition.hasSuspects()});
   return Error::none;
-}
-
-Co<void> SharePartition::readFromDisk(storage::ColdRange cold) {
-  const auto self = shared_from_this();
-  isReadingDisk_ = true;
-  std::vector<storage::ColdRange> ranges(1, cold);
-  const bool isLoaded = co_await storage::load(environment_.shard, std::move(ranges));
-  diskReads_ += isLoaded ? 1 : storage::kLoadsMax;
-  isReadingDisk_ = false;
-  tellPending();
 }
 
 Co<Result<void>> SharePartition::acknowledge(SessionId holder, std::vector<Acknowledgement> list) {

@@ -63,7 +63,6 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
   std::optional<Offset> offer(const replica::Partition& replica, Suspects suspects = Suspects::inHalves) const;
   Error acquire(replica::Partition& replica, Offset from, Subscription& subscription, Looked& looked);
   uint32_t readSize(const Look& look) const;
-  Co<void> readFromDisk(storage::ColdRange cold);
   Co<Result<void>> applyAndStore(SessionId holder, std::vector<Acknowledgement> list);
 
   // share_partition_store.cc: loads, stores and dead letters.
@@ -108,9 +107,8 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
 
   BatchId verified_;
   uint64_t bytesPerRecord_ = 0;  // in the last fetch; 0: unknown
-  int diskReads_ = 0;            // since the last read that found its bytes
   int acknowledging_ = 0;
-  bool isCalling_ = false, isAdopting_ = false, isArchiving_ = false, isReadingDisk_ = false, isReviewDue_ = false;
+  bool isCalling_ = false, isAdopting_ = false, isArchiving_ = false, isReviewDue_ = false;
   bool isRemoved_ = false;
   std::optional<Instant> timerAt_;
   kj::Promise<void> timer_ = nullptr;

@@ -80,9 +80,10 @@ struct LogSlice {
   FileRef file;  // null: no bytes
   uint64_t position = 0;
   uint32_t length = 0;
-  Offset base;     // of the first batch: may be below the offset asked for
-  Offset end;      // behind the last record of the slice
-  ColdRange cold;  // with Disk::avoid, instead of bytes
+  Offset base;             // of the first batch: may be below the offset asked for
+  Offset end;              // behind the last record of the slice
+  ColdRange cold;          // with Disk::avoid, instead of bytes
+  bool isPending = false;  // instead of bytes: the segment is not ready, and LogObserver::readable() follows
 };
 
 struct TimestampedOffset {

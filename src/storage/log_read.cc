@@ -99,7 +99,7 @@ Result<LogSlice> LogReads::read(Offset from, uint32_t bytesMax, Offset upTo, boo
       Segment& segment = *at->second.segment;
       if (segment.base() >= upper) break;
       if (segment.size() == 0) continue;
-      if (!indexesReady(segment)) break;
+      if (!indexesReady(segment)) return LogSlice{.base = from, .end = from, .isPending = true};
       auto found = segment.read({.offset = from,
                                  .upper = std::min(upper, segment.end()),
                                  .bytesMax = bytesMax,

@@ -5,12 +5,13 @@ import struct
 
 import openmetrics
 from acl_test import AUTHORIZER
+from held_store import node_with_held_store
 from transactional import Producer
 from watch_test import Watched, catalog, produce
 from wire import Raw, eventually, frame
 
 GAP, ACCEPT, RELEASE, REJECT, RENEW = range(5)
-TOPIC_DENIED, GROUP_DENIED = 29, 30
+TOPIC_DENIED, GROUP_DENIED, STORAGE_ERROR = 29, 30, 56
 SMALL = ("--set", "offsets.topic.num.partitions=1", "--set", "transaction.state.log.num.partitions=1",
          "--set", "offsets.commit.timeout.ms=50000", "--set", "shards=1")
 
@@ -181,3 +182,10 @@ def test_ten_thousand_idle_share_partitions_take_little_memory():
         for worker in workers:
             worker.close()
         assert eventually(lambda: node.total("mq_share_partitions") == 0, within=60)
+
+
+def test_a_fetch_of_records_in_a_slow_store_waits_and_then_gets_an_error():
+    with node_with_held_store("jobs", *SMALL) as node, Worker(node) as worker:
+        assert worker.records() == [STORAGE_ERROR]
+        node.store_answers.set()
+        assert worker.fetch(records=5) == [(0, 4, 1)]

@@ -6,8 +6,8 @@ import shutil
 
 from node import Node, free_port
 from records import batch
-from tiered import (LOCAL, OUT_OF_RANGE, STORAGE_ERROR, TIERED, TIMED_OUT, WITHIN, DirectoryStore, Reader, create, expected, fill,
-                    metric, rows, send, settings, wait_tiered)
+from tiered import (LOCAL, NOT_LEADER, OUT_OF_RANGE, STORAGE_ERROR, TIERED, TIMED_OUT, WITHIN, DirectoryStore, Reader, create, expected,
+                    fill, metric, rows, send, settings, wait_tiered)
 from transactional import Producer
 from wire import eventually
 
@@ -209,7 +209,7 @@ def test_the_download_rate_is_limited_and_a_search_by_time_heeds_its_timeout():
         node.mq("config", "set", "--broker", "1", "remote.log.manager.fetch.max.bytes.per.second=1")
         assert reader.position("t", 1100)[::2] == (0, 100)  # the first chunk is paid for afterwards
         assert reader.position("t", 1000, timeout_ms=200)[0] == TIMED_OUT
-        assert reader.wait_fetch("t", 0, wait_ms=100)[::5] == (0, b"")
+        assert reader.wait_fetch("t", 0, wait_ms=100)[::5] == (NOT_LEADER, b"")
         node.mq("config", "set", "--broker", "1", "remote.log.manager.fetch.max.bytes.per.second=1000000000")
         assert reader.position("t", 1000)[::2] == (0, 0)
 

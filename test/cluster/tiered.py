@@ -10,7 +10,7 @@ from records import Client, batch, keyed_records, produce, produced, string
 from wire import eventually, frame
 
 WITHIN = 60
-OUT_OF_RANGE, TIMED_OUT, STORAGE_ERROR = 1, 7, 56
+OUT_OF_RANGE, NOT_LEADER, TIMED_OUT, STORAGE_ERROR = 1, 6, 7, 56
 LOCAL = dict(internal_segment_bytes=8192, compression_type="producer", retention_ms=-1)
 TIERED = dict(LOCAL, remote_storage_enable="true", local_retention_bytes=1, file_delete_delay_ms=0)
 

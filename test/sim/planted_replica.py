@@ -64,6 +64,7 @@ FAULTS = {
     "healing: damage is not mended": (HEALER, "        if (!ailing.needsRefill) co_await mend(ailing);\n", ""),
     "reads: an unreadable list of aborted transactions is empty": (PARTITION, "if (!found) return found.failure();\n  if (found->empty())", "if (!found || found->empty())"),
     "reads: a header that overhangs is waited for": ("src/storage/log_read.cc", "skips || overhangs", "skips || (overhangs && false)"),
+    "reads: records that are not ready count as none": (PARTITION, "if (slice.isPending || slice.cold.file) fetched", "if (false) fetched"),
     "reads: any gap is believed": ("src/storage/log_read.cc", " && from >= log_.segments.gapsEnd()", " && false"),
     "reads: a gap behind a damaged batch is believed": ("src/storage/segment.cc", "passedBytes > 0 &&", "false &&"),
     "reads: an unreadable replica stays": (HEALER, " || partition.isUnreadable()", ""),

@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <deque>
 
+#include "api/records/partition_reader.h"
 #include "base/saturating.h"
 
 namespace mq::api {
 namespace {
 
 constexpr Duration kPageTimeMax = 8s;
+constexpr Duration kHeldForOrderMax = 2s;  // how long records that are ready wait for a lane that may have earlier ones
 constexpr uint64_t kPageScanBytesMax = 1_GiB;
 constexpr size_t kMergeBytesMax = 32_MiB;                 // of the records that wait for their turn
 constexpr size_t kPageReservedBytes = 2 * kPageBytesMax;  // until the size of the page is known
@@ -24,6 +26,7 @@ struct LaneBuffer {
   int64_t from = 0, to = 0;  // what is left to read: of the lane, or of the window
   int64_t floor = 0;         // backward: where the next window ends
   int64_t step = 0;          // the records of the next scan, or the offsets of the next window
+  std::optional<Instant> pendingSince = std::nullopt;  // its scans have not advanced, because records are not ready
 };
 
 class PageMerge {
@@ -36,6 +39,7 @@ class PageMerge {
   std::optional<size_t> nextLane() const;
   std::vector<ScanRange> missingRanges();
   void add(size_t lane, Scanned scanned);
+  void failStalledLanes(Instant now);
   FoundRecord remove(LaneBuffer& buffer, bool isNewest);
   void take(size_t lane);
   void skipGap(size_t lane);
@@ -78,6 +82,7 @@ Co<std::vector<FoundRecord>> PageMerge::run() {
     if (isCrowded) ranges.resize(1);
     std::vector<Scanned> scanned = co_await reader_.scan(ranges);
     for (size_t i = 0; i < ranges.size(); ++i) add(ranges[i].lane, std::move(scanned[i]));
+    failStalledLanes(shard.now());
     reader_.call().memory.resize(std::max(kPageReservedBytes, bufferedBytes_ + pageBytes_));
   }
   if (isBackward_) std::ranges::reverse(page_);
@@ -121,6 +126,8 @@ std::vector<ScanRange> PageMerge::missingRanges() {
 
 void PageMerge::add(size_t lane, Scanned scanned) {
   LaneBuffer& buffer = buffers_[lane];
+  if (!scanned.isPending || scanned.next != buffer.from) buffer.pendingSince.reset();
+  if (scanned.isPending && !buffer.pendingSince) buffer.pendingSince = reader_.call().context.shard().now();
   buffer.from = scanned.next;
   if (!isBackward_ && !scanned.records.empty()) buffer.step = saturatingMul(buffer.step, 4);
   for (FoundRecord& record : scanned.records) {
@@ -135,7 +142,18 @@ void PageMerge::add(size_t lane, Scanned scanned) {
   skipGap(lane);
 }
 
+void PageMerge::failStalledLanes(Instant now) {
+  const Duration limit = nextLane() || !page_.empty() ? kHeldForOrderMax : replica::kReadyWithin;
+  for (size_t index = 0; index < buffers_.size(); ++index) {
+    Lane& lane = reader_.lanes()[index];
+    const LaneBuffer& buffer = buffers_[index];
+    if (!lane.failure && !isReady(buffer) && buffer.pendingSince && now - *buffer.pendingSince >= limit)
+      lane.failure = notReadyFailure(reader_.topic()->name, lane.partition);
+  }
+}
+
 FoundRecord PageMerge::remove(LaneBuffer& buffer, bool isNewest) {
+  buffer.pendingSince.reset();  // the lane was not scanned while it had records
   FoundRecord record = std::move(isNewest ? buffer.records.back() : buffer.records.front());
   isNewest ? buffer.records.pop_back() : buffer.records.pop_front();
   buffer.bytes -= record.bytes;

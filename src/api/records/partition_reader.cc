@@ -39,6 +39,12 @@ Failure unreadableAt(std::string_view topic, int32_t partition, Offset offset, E
 
 }  // namespace
 
+Failure notReadyFailure(std::string_view topic, int32_t partition) {
+  return failure(Error::requestTimedOut,
+                 "The records of {}:{} are still being loaded from disk or tiered storage. Try again.", topic,
+                 partition);
+}
+
 ReadProgress SliceDecoder::decode(replica::Fetched slice, OffsetRange range, RecordVisitor& visitor) {
   ReadProgress progress{.next = range.first};
   Buffer bytes(slice.length);
@@ -158,6 +164,11 @@ Co<ReadProgress> PartitionReader::read(int32_t partition, OffsetRange range, std
     }
     if (slice.error != Error::none)
       progress.failure = unreadableAt(topic_->name, partition, progress.next, slice.error, meaningOf(slice.error));
+    progress.isPending = slice.isPending();
+    if (slice.length == 0 && !progress.failure && !progress.isPending) {  // a gap, up to the readable end
+      const Offset end = options_.isCommittedOnly ? slice.lastStableOffset : slice.highWatermark;
+      progress.next = std::clamp(end, progress.next, range.end);
+    }
     if (slice.length == 0) break;
 
     auto job = [decoder = decoder_, slice = std::move(slice), rest = OffsetRange{progress.next, range.end},
@@ -189,7 +200,9 @@ kj::Promise<replica::Fetched> PartitionReader::fetch(int32_t partition, Offset f
       .bytesMax = bytesMax,
       .firstBatchWhole = true,
       .isolation = options_.isCommittedOnly ? replica::Isolation::readCommitted : replica::Isolation::readUncommitted};
-  return admin::fetchSlice(call_.context, {topic_->id, partition}, request, deadline_);
+  // A slow partition leaves time for those that are read after it.
+  const Instant now = call_.context.shard().now();
+  return admin::fetchSlice(call_.context, {topic_->id, partition}, request, now + (deadline_ - now) / 2);
 }
 
 void PartitionReader::charge(int32_t partition, uint64_t bytes) {

@@ -38,7 +38,10 @@ struct ReadProgress {
   std::optional<Failure> failure = std::nullopt;  // why nothing can be read from `next` on
   uint64_t undecoded = 0;                         // the records that a decoder has failed on
   int64_t deleted = 0;                            // the offsets that were deleted before they could be read
+  bool isPending = false;                         // the records from `next` on were not ready in time
 };
+
+Failure notReadyFailure(std::string_view topic, int32_t partition);
 
 struct SliceDecoder;
 

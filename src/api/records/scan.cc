@@ -37,7 +37,7 @@ Result<PartitionBounds> boundsOnShard(replica::Partitions& partitions, const Top
   const Result<replica::ReadableOffsets> offsets = partition->readableOffsets();
   if (!offsets) return offsets.failure();
   const Offset end = isolation == replica::Isolation::readCommitted ? offsets->lastStable : offsets->highWatermark;
-  return PartitionBounds{offsets->start, {id, end, isolation, partition->downloads()}};
+  return PartitionBounds{offsets->start, {id, end, isolation}};
 }
 
 Co<BoundsList> readBounds(Call& call, TopicId topic) {
@@ -198,6 +198,7 @@ class RecordCollector final : public RecordVisitor {
     Json item = {{"next", progress.next.value()},       {"scanned_bytes", progress.bytes},
                  {"scanned_records", progress.records}, {"undecoded_records", progress.undecoded},
                  {"deleted_offsets", progress.deleted}, {"throttle_ms", throttle / 1ms}};
+    if (progress.isPending) item["pending"] = true;
     item["records"] = std::move(records_);
     item["sizes"] = std::move(sizes_);
     return item;

@@ -132,6 +132,7 @@ Scanned TopicReader::takeScanned(const ScanRange& range, Result<Json>& answer) {
     return {.next = range.from};
   }
   Scanned scanned{.next = answer->at("next").get<int64_t>()};
+  scanned.isPending = answer->value("pending", false);
   scannedBytes_ += answer->at("scanned_bytes").get<uint64_t>();
   scannedRecords_ += answer->at("scanned_records").get<uint64_t>();
   deletedOffsets_ += answer->value("deleted_offsets", int64_t{0});

@@ -44,6 +44,7 @@ size_t bytesOf(const std::vector<FoundRecord>& records);
 struct Scanned {
   int64_t next = 0;  // where the rest of the range begins
   std::vector<FoundRecord> records = {};
+  bool isPending = false;  // the records from `next` on were not ready in time
 };
 
 class TopicReader {

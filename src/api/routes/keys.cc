@@ -80,7 +80,8 @@ Reply sampleKeys(Call& call) {
     const auto partition = item.at("partition").get<int32_t>();
     const OffsetRange range{Offset(item.at("from").get<int64_t>()), Offset(item.at("to").get<int64_t>())};
     auto counter = std::make_shared<KeyCounter>(item.at("bytes_max").get<uint64_t>());
-    const ReadProgress progress = co_await reader.read(partition, range, counter);
+    ReadProgress progress = co_await reader.read(partition, range, counter);
+    if (progress.isPending && progress.records == 0) progress.failure = notReadyFailure((*topic)->name, partition);
     auto finish = [counter, partition, limit = call.integer("limit")] { return counter->finish(partition, limit); };
     Json counted = co_await call.context.shard().run(Pool::search, std::move(finish));
     result["partitions"].push_back(progress.failure ? failureJson(*progress.failure) : std::move(counted));

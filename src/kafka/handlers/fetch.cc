@@ -1,5 +1,5 @@
 // Fetch: one look at every partition asked for, at its owner, each shard once; if that is less than min_bytes, a wait
-// until the owners say that more can be read, and another look, until it is enough or max_wait has passed. In a session
+// until the owners say that more can be read, and another look, for as long as FetchWait says. In a session
 // the owners look only at what may have news (replica::Reader).
 //
 // Bytes are never read here: the answer is a head with file slices (connection.h sends them). The exceptions are
@@ -10,6 +10,7 @@
 #include <tuple>
 
 #include "base/check.h"
+#include "kafka/fetch_wait.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/lookup.h"
 #include "kafka/plain_batches.h"
@@ -31,8 +32,6 @@ constexpr size_t kDecompressHereMax = 64 << 10;  // more goes off the loop
 constexpr size_t kHeaderReadsHereMax = 64;
 constexpr size_t kRackBytesMax = 255;  // it is kept with each partition of a session
 constexpr uint64_t kLz4RatioMax = 255;
-
-constexpr Duration kLoadWithin = 5s;  // well below what clients wait for an answer
 
 // One partition of the request, in the order of service.
 struct Item {
@@ -95,10 +94,8 @@ struct Plan {
   std::map<uint64_t, size_t> placeOf;  // of a session's entry, by number, in items
   bool fullAnswer = true;              // lists every partition, changed or not
   bool isDenied = false;               // the client claims to be a follower, and lacks ClusterAction
-  int loads = 0;                       // of what was not in memory
 
   Decompress decompressionOf(const Item& item) const { return whatToDecompress(lz4, item.found.compression); }
-  storage::Disk disk() const { return loads < storage::kLoadsMax ? storage::Disk::avoid : storage::Disk::await; }
 };
 
 // What one shard is asked about: its items, by place.
@@ -125,7 +122,7 @@ replica::Fetch fetchOf(const FetchWish& asked, const Plan& plan) {
           .lastFetchedEpoch = asked.lastFetchedEpoch,
           .rack = plan.rack,
           .followerMayServe = plan.version >= kFollowersFrom,
-          .disk = plan.disk()};
+          .disk = storage::Disk::avoid};
 }
 
 // Runs on the owner of the partitions.
@@ -260,8 +257,9 @@ Co<void> lookForNews(const Request& request, Plan& plan) {
   std::vector<std::pair<uint32_t, kj::Promise<Found>>> asked;
   for (uint32_t shard : session.owners) {
     replica::Partitions& partitions = server.partitionsOf(shard);
-    auto look = [&partitions, token = session.token, changes = std::move(changes[shard]), bytesMax = plan.bytesMax,
-                 disk = plan.disk()] { return partitions.look(token, changes, bytesMax, disk); };
+    auto look = [&partitions, token = session.token, changes = std::move(changes[shard]), bytesMax = plan.bytesMax] {
+      return partitions.look(token, changes, bytesMax);
+    };
     asked.emplace_back(shard, shard == here ? kj::Promise<Found>(look()) : server.shard().call(shard, std::move(look)));
   }
   // Another owner goes first each time, as what it found is kept when there is more than fits.
@@ -334,11 +332,8 @@ uint64_t storedBytesToAwait(const Plan& plan, uint64_t missing) {
   return mayGrow ? missing / kLz4RatioMax + 1 : missing;
 }
 
-std::vector<storage::ColdRange> takeCold(Plan& plan) {
-  std::vector<storage::ColdRange> ranges;
-  for (Item& item : plan.items)
-    if (item.found.cold.file) ranges.push_back(std::exchange(item.found.cold, {}));
-  return ranges;
+bool isPending(const Plan& plan) {
+  return std::ranges::any_of(plan.items, [](const Item& item) { return item.found.isPending(); });
 }
 
 // Something that the client should hear of without waiting.
@@ -401,11 +396,11 @@ Co<void> waitForMore(Request& request, const Plan& plan, uint64_t bytesMissing, 
   Server& server = request.server;
   std::vector<std::vector<replica::WaitOn>> lists(server.shard().count());
   for (const Item& item : plan.items) {
-    if (item.id.topic.isZero()) continue;
+    if (item.id.topic.isZero() || item.found.isUrgent()) continue;
     Offset end =
         plan.isolation == replica::Isolation::readCommitted ? item.found.lastStableOffset : item.found.highWatermark;
-    lists[item.shard].push_back(
-        {.partition = item.id, .end = end, .isolation = plan.isolation, .downloads = item.found.downloads});
+    const auto readyCount = item.found.isPending() ? std::optional(item.found.readyCount) : std::nullopt;
+    lists[item.shard].push_back({item.id, end, plan.isolation, readyCount});
   }
   size_t involved = static_cast<size_t>(std::ranges::count_if(lists, [](const auto& list) { return !list.empty(); }));
   if (involved == 0) {
@@ -669,9 +664,24 @@ Response throttleFetch(Request& request, const wire::FetchRequest& asked, Plan& 
   return respond(request, response);
 }
 
-Co<Response> serveFetch(Request& request, Plan plan, Duration wait) {
+// In a response without records, each partition that has some gets an error.
+void refuseNotReady(Server& server, Plan& plan, bool isStalled) {
+  if (std::ranges::any_of(plan.items, &Item::bytes)) return;
+  for (Item& item : plan.items) {
+    if (item.found.isUrgent() || !(item.found.isPending() || item.found.hasMore)) continue;
+    if (item.found.pending == replica::Pending::disk && std::exchange(isStalled, false)) {
+      server.metrics().fetchStalled.add();
+      server.shard().log().warning("read-stalled",
+                                   "a disk read has taken more than {} s; the consumer is told to fetch again",
+                                   replica::kReadyWithin / 1s);
+    }
+    item.found = {.error = kNotReadyError};
+  }
+}
+
+Co<Response> serveFetch(Request& request, Plan plan, Duration maxWait) {
   Server& server = request.server;
-  Instant deadline = server.shard().now() + wait;
+  FetchWait wait(plan.bytesMin, server.shard().now() + maxWait);
   for (;;) {
     if (plan.session) {
       co_await lookForNews(request, plan);
@@ -684,34 +694,21 @@ Co<Response> serveFetch(Request& request, Plan plan, Duration wait) {
       co_await measureGrowth(server, plan);
       bytes = bytesAvailable(plan);
     }
-    // Whatever max_wait says: it is about records that do not exist yet. Where there is enough without them, the next
-    // request finds them.
-    if (auto cold = takeCold(plan); !cold.empty()) {
-      bool isLate = false;
-      const bool isLoaded = co_await storage::load(server.shard(), std::move(cold))
-                                .exclusiveJoin(server.shard().after(kLoadWithin).then([&] { return isLate = true; }));
-      if (isLate) {
-        server.metrics().fetchStalled.add();
-        server.shard().log().warning(
-            "read-stalled", "a disk read has taken more than {} s; the fetch is answered without those records",
-            kLoadWithin / 1s);
-        break;
-      }
-      plan.loads += isLoaded ? 1 : storage::kLoadsMax;
-      if (!isLoaded || bytes == 0 || bytes < plan.bytesMin) continue;
-    }
-    bool isEmpty = plan.session ? plan.session->size() == 0 : plan.items.empty();
-    if (bytes >= plan.bytesMin || isEmpty || isUrgent(plan) || request.session.isLeaving) break;
-    Duration left = deadline - server.shard().now();
+    const bool isEmpty = plan.session ? plan.session->size() == 0 : plan.items.empty();
+    const FetchWait::Found found{bytes, isPending(plan), isEmpty || isUrgent(plan) || request.session.isLeaving};
+    const Duration left = wait.after(found, server.shard().now());
     if (left <= 0ns) break;
-    const uint64_t missing = storedBytesToAwait(plan, plan.bytesMin - bytes);
-    if (plan.session) {
+    const uint64_t missing = storedBytesToAwait(plan, wait.bytesMissing(found));
+    if (request.session.isLeaving) {  // the other waits would end at once
+      co_await server.shard().after(left);
+    } else if (plan.session) {
       co_await waitForNews(request, plan, missing, left);
     } else {
       co_await waitForMore(request, plan, missing, left);
     }
   }
   co_await adapt(request, plan);
+  refuseNotReady(server, plan, wait.isStalled(server.shard().now()));
   co_return answer(request, plan);
 }
 

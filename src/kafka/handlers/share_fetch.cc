@@ -18,8 +18,6 @@ namespace {
 
 constexpr size_t kMemberIdBytesMax = 36;
 constexpr size_t kAcknowledgedRangesMax = 1 << 20;  // in a request; a byte on the wire can begin a new range
-// How long a fetch waits for a state or for the disk. Its own wait is about records that do not exist yet.
-constexpr Duration kPendingWaitMax = 5s;
 constexpr size_t kPlainOnLoopBytesMax = 64_KiB;
 
 struct SharedPartition {
@@ -147,7 +145,8 @@ class Acquirer {
   KJ_DISALLOW_COPY(Acquirer);
 
   Co<void> run(uint64_t bytesMin, Instant deadline) {
-    const Instant pendingDeadline = std::max(deadline, server_.shard().now() + kPendingWaitMax);
+    // The request's own wait is about records that do not exist yet.
+    const Instant pendingDeadline = std::max(deadline, server_.shard().now() + replica::kReadyWithin);
     isAnswerable_ = !client_.refused().empty() || client_.shards().empty();
     while (!request_.session.isLeaving) {
       bool isEnough = bytesMin <= 1 || server_.shard().now() >= deadline;
@@ -162,6 +161,9 @@ class Acquirer {
       if (isAnswerable_ || (isEnough && left <= 0s)) break;
       co_await waitForNews(left);
     }
+    // A response that has waited in vain says which partitions have records.
+    if (!isAnswerable_ && !request_.session.isLeaving)
+      for (const TopicIdPartition& id : notReady_) partitions_[id].delivery = {id, Error::kafkaStorageError};
     if (lz4_ != Lz4Support::yes) co_await decompress();
   }
 
@@ -173,6 +175,7 @@ class Acquirer {
     const std::vector<uint32_t>& shards = client_.shards();
     uint64_t available = 0;
     isPending_ = false;
+    notReady_.clear();
     for (size_t i = 0; i < shards.size(); ++i) {
       const uint32_t shard = shards[(look.fetch.number + i) % shards.size()];
       share::Looked looked =
@@ -185,6 +188,7 @@ class Acquirer {
           available += co_await server_.shard().run(Pool::compute, [stored] { return growthOf(stored); });
       }
       isPending_ |= looked.isPending;
+      notReady_.insert(notReady_.end(), looked.notReady.begin(), looked.notReady.end());
       hasLeftSuspects_ |= looked.hasLeftSuspects;
       isAnswerable_ |= looked.isEnded || !looked.deliveries.empty();
       for (share::Delivery& delivery : looked.deliveries) {
@@ -278,6 +282,7 @@ class Acquirer {
   SharedPartitions& partitions_;
   const Lz4Support lz4_ = request_.session.lz4Support(server_.settings());
   std::set<uint32_t> waitedAt_;
+  std::vector<TopicIdPartition> notReady_;  // in the last look
   bool isAnswerable_ = false, isPending_ = false, hasLeftSuspects_ = false;
 };
 

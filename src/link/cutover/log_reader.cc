@@ -129,7 +129,7 @@ Co<Result<LogSlice>> LogReader::fetchLocal() {
                                                                             : replica::Isolation::readUncommitted,
                                .currentLeaderEpoch = job_.request.leaderEpoch};
   const TopicIdPartition id{job_.topicId, job_.request.partition};
-  const Instant deadline = job_.context.shard().now() + (next_ < end_ ? 10s : 0s);  // for a download
+  const Instant deadline = job_.context.shard().now() + 10s;  // for a download
   replica::Fetched fetched = co_await admin::fetchSlice(job_.context, id, request, deadline);
   if (fetched.error == Error::none || (fetched.error == Error::offsetOutOfRange && fetched.logStart > next_))
     co_return LogSlice{std::move(fetched)};

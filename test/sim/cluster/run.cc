@@ -649,7 +649,8 @@ class Cluster {
       actors.push_back(produceUntilStopped(w, true));
     for (uint64_t count = random_.between(0, disks_ ? 1 : 2); count > 0; --count)
       actors.push_back(produceUntilStopped(w, false));
-    for (uint64_t count = disks_ ? 1 : random_.between(1, 2); count > 0; --count) actors.push_back(readUntilStopped(w));
+    for (uint64_t count = disks_ ? 1 : random_.between(1, 2); count > 0; --count)
+      actors.push_back(readUntilStopped(w, count == 1));
     actors.push_back(administerUntilStopped(w, 6));
     if (!isAlone()) {
       actors.push_back(watchReplicasUntilStopped(w, marks));

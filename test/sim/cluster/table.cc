@@ -117,11 +117,16 @@ void Table::checkLeftOut(int64_t first, int64_t end) const {
 
 Co<int64_t> Table::read(KafkaClient& broker, int64_t from, std::set<std::string>& present) {
   const auto bytesMax = static_cast<int32_t>(random_.between(1, 20'000));
-  wire::FetchRequest request{.maxWaitMs = w_.isTiered ? 200 : 0, .minBytes = w_.isTiered, .maxBytes = bytesMax};
+  wire::FetchRequest request{.maxWaitMs = 0, .minBytes = 0, .maxBytes = bytesMax};
   request.topics = {{.topic = kTopic, .partitions = {{.fetchOffset = from, .partitionMaxBytes = bytesMax}}}};
   auto answer = co_await broker.call(std::move(request), 12, kPatience);
   if (errorOf(answer.message) != Error::none) co_return from;
-  const auto& bytes = answer.message.responses.at(0).partitions.at(0).records;
+  const auto& part = answer.message.responses.at(0).partitions.at(0);
+  const auto& bytes = part.records;
+  if ((!bytes || bytes->size() == 0) && from < part.highWatermark) {  // a gap, as brod sees it
+    checkLeftOut(from, from + 1);
+    co_return from + 1;
+  }
   record::Workspace workspace;
   for (Bytes left = bytes ? bytes->view() : Bytes();;) {
     const record::NextBatch batch = record::nextBatch(left);

@@ -265,13 +265,14 @@ struct Fetched {
   Error error = Error::none;
   int64_t logStart = 0, highWatermark = 0, next = 0;
   int32_t readFrom = -1;
+  bool isEmpty = false;  // no error, no other replica to read from, and no bytes
   std::vector<StoredRecord> records;
 };
 
 template <class Client>
 Co<Fetched> fetch(const Workload& w, Client& client, TopicPartition partition, int64_t from, int32_t waitMs,
-                  int32_t bytesMax, std::string rack = "") {
-  wire::FetchRequest request{.maxWaitMs = waitMs, .minBytes = 1, .maxBytes = bytesMax, .rackId = rack};
+                  int32_t bytesMax, std::string rack = "", int32_t bytesMin = 1) {
+  wire::FetchRequest request{.maxWaitMs = waitMs, .minBytes = bytesMin, .maxBytes = bytesMax, .rackId = rack};
   request.topics = {
       {.topic = partition.topic,
        .partitions = {{.partition = partition.partition, .fetchOffset = from, .partitionMaxBytes = bytesMax}}}};
@@ -283,6 +284,8 @@ Co<Fetched> fetch(const Workload& w, Client& client, TopicPartition partition, i
                   .highWatermark = part.highWatermark,
                   .next = from,
                   .readFrom = part.preferredReadReplica};
+  fetched.isEmpty =
+      part.errorCode == Error::none && fetched.readFrom < 0 && (!part.records || part.records->size() == 0);
   if (part.errorCode == Error::none && part.records) {
     fetched.next = takeRecords(w, part.records->view(), partition, from, fetched.records);
     // A new leader may not know yet how far the one before was; but then it says nothing.
@@ -301,7 +304,7 @@ Co<void> produceUntilStopped(Workload& workload, bool idempotent) {
   co_await producer.run();
 }
 
-Co<void> readUntilStopped(Workload& w) {
+Co<void> readUntilStopped(Workload& w, bool skipsAfterEmpty) {
   Prng random = w.random.fork();
   ClusterClient client(w.shard, w.brokers);
   std::map<TopicPartition, int64_t> next;
@@ -315,15 +318,18 @@ Co<void> readUntilStopped(Workload& w) {
     Fetched fetched;
     auto bytesMax = static_cast<int32_t>(random.between(1, 40'000));
     auto waitMs = static_cast<int32_t>(random.between(0, 300));
-    bool answered = co_await attempted(
-        fetch(w, client, partition, next[partition], waitMs, bytesMax).then([&fetched](Fetched&& got) {
-          fetched = std::move(got);
-        }));
+    bool answered =
+        co_await attempted(fetch(w, client, partition, next[partition], waitMs, bytesMax, "", skipsAfterEmpty ? 0 : 1)
+                               .then([&fetched](Fetched&& got) { fetched = std::move(got); }));
     if (!answered) {
       co_await w.shard.after(100ms);
     } else if (fetched.error == Error::none) {
       for (const StoredRecord& record : fetched.records) w.history.seen(partition, record);
       next[partition] = fetched.next;
+      if (skipsAfterEmpty && fetched.isEmpty && fetched.next < fetched.highWatermark) {  // these topics have no gaps
+        kj::throwFatalException(KJ_EXCEPTION(FAILED, "none-skipped: an empty response makes the reader skip a record",
+                                             partition.topic.c_str(), partition.partition, fetched.next));
+      }
     } else if (fetched.error == Error::offsetOutOfRange) {
       std::optional<int64_t> start;
       co_await attempted(offsetAt(client, partition, kEarliest).then([&start](auto&& found) { start = found; }));
@@ -505,8 +511,7 @@ Co<std::map<TopicPartition, FinalPartition>> readAll(Workload& w) {
       const int64_t end = co_await latestOffset(w, client, name);
       for (int64_t next = start;;) {
         Fetched fetched = co_await patiently<Fetched>(w.shard, "Fetch", [&]() -> Co<std::optional<Fetched>> {
-          const int32_t waitMs = w.isTiered && next < end ? 5000 : 0;  // for a download
-          Fetched got = co_await fetch(w, client, name, next, waitMs, 1 << 20);
+          Fetched got = co_await fetch(w, client, name, next, 0, 1 << 20);
           if (isPassing(got.error) || (w.isDamaged && got.next < got.highWatermark && got.records.empty()))
             co_return std::nullopt;
           co_return got;

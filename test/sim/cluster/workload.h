@@ -42,8 +42,9 @@ struct Workload {
 
 // Sends rounds of batches, several under way at a time, and goes on with the next round when all are acknowledged.
 Co<void> produceUntilStopped(Workload& workload, bool idempotent);
-// Reads all partitions of all topics from the beginning, again and again.
-Co<void> readUntilStopped(Workload& workload);
+// Reads all partitions of all topics from the beginning, again and again. With `skipsAfterEmpty` it reads as brod does:
+// with min_bytes 0, and an empty response below the high watermark makes it skip an offset (check: none-skipped).
+Co<void> readUntilStopped(Workload& workload, bool skipsAfterEmpty = false);
 // The same from any broker, as a consumer of some rack.
 Co<void> readNearbyUntilStopped(Workload& workload);
 // Makes topics, deletes some, trims, changes settings.

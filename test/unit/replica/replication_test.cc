@@ -911,7 +911,7 @@ TEST_CASE("Cold records: a read never waits for the disk, and after a few loads 
           Buffer bytes(fetched.length);
           if (fetched.file) fetched.file->read(fetched.position, bytes);
           CHECK(disk.pagesRead() == before);
-          if (fetched.cold.file) CHECK(co_await storage::load(w.shard, {fetched.cold}));
+          if (fetched.isPending()) co_await w.sleep(1s);  // the partition loads it
         }
         fetch.disk = storage::Disk::await;
         const Fetched usual = w.partition(1).fetch(fetch);

@@ -1,0 +1,48 @@
+// FetchWait: when a fetch is answered. Pure.
+//
+// min_bytes and max_wait_ms are about records that do not exist yet. Some clients take a response without records below
+// the high watermark for a gap, and skip an offset. So a response that would have no records waits for those that are
+// not ready, and then gives their partitions kNotReadyError. Records that are ready never wait for others.
+#pragma once
+#include <algorithm>
+#include <optional>
+
+#include "replica/partition.h"
+
+namespace mq::kafka {
+
+// The one error that every client retries in every version of Fetch, without telling its application (README.md).
+inline constexpr Error kNotReadyError = Error::notLeaderOrFollower;
+
+class FetchWait {
+ public:
+  // Records that are being loaded use up the byte limit of one look. The next look finds the records behind them.
+  static constexpr Duration kLookAgainAfter = 200ms;
+
+  struct Found {
+    uint64_t bytes = 0;      // that count against min_bytes
+    bool isPending = false;  // a partition has records that are not ready
+    bool isUrgent = false;   // the client has to act, or is leaving
+  };
+
+  FetchWait(uint64_t bytesMin, Instant deadline) : bytesMin_(bytesMin), deadline_(deadline) {}
+
+  // How long to wait for news before the next look. Zero or less: answer now.
+  Duration after(const Found& found, Instant now) {
+    if (found.bytes > 0 || !found.isPending) return found.isUrgent || found.bytes >= bytesMin_ ? 0s : deadline_ - now;
+    const Instant since = pendingSince_.emplace(pendingSince_.value_or(now));
+    const Instant end = found.isUrgent ? since + kLookAgainAfter : std::max(deadline_, since + replica::kReadyWithin);
+    return std::min(end - now, kLookAgainAfter);
+  }
+  uint64_t bytesMissing(const Found& found) const {
+    return found.bytes == 0 && found.isPending ? 1 : bytesMin_ - found.bytes;
+  }
+  bool isStalled(Instant now) const { return pendingSince_ && now - *pendingSince_ >= replica::kReadyWithin; }
+
+ private:
+  uint64_t bytesMin_;
+  Instant deadline_;
+  std::optional<Instant> pendingSince_;
+};
+
+}  // namespace mq::kafka

@@ -1,0 +1,60 @@
+"""Records that are not ready are never answered as no records. The simulation has slow disks and compaction."""
+import concurrent.futures
+import os
+import struct
+
+import tiered
+from held_store import node_with_held_store
+from node import Node
+from records import Client, batch, string
+from tiered import NOT_LEADER
+from wire import eventually
+
+NO_SESSION, NEW_SESSION = -1, 0
+
+
+def fetch(node, offsets, epoch=NO_SESSION, bytes_max=1 << 20):
+    """Fetch v7 of topic t without a wait, as {partition: (error, whether it has records)}."""
+    body = struct.pack(">iiiibiii", -1, 0, 0, bytes_max, 0, 0, epoch, 1) + string("t") + struct.pack(">i", len(offsets))
+    body += b"".join(struct.pack(">iqqi", partition, offset, -1, bytes_max) for partition, offset in offsets.items())
+    with Client(node.port, timeout=60) as client:
+        answer = client.ask(1, 7, body + struct.pack(">i", 0))
+    found, at = {}, 4 + 2 + 4 + 4 + 3 + 4
+    for _ in offsets:
+        partition, error, *_, length = struct.unpack_from(">ihqqqii", answer, at)
+        found[partition] = error, length > 0
+        at += 38 + max(length, 0)
+    return found
+
+
+def test_the_first_fetch_after_a_restart_waits_for_the_check_of_a_large_segment():
+    with Node() as node:
+        tiered.create(node, "t", segment_bytes=66 << 20, compression_type="producer", retention_ms=-1)
+        large = batch([os.urandom(900_000)], 1000)
+        for _ in range(80):
+            tiered.send(node, "t", large)
+        for epoch in NO_SESSION, NEW_SESSION:
+            assert node.stop() == 0
+            node.start()
+            with tiered.Reader(node) as reader:
+                assert eventually(lambda: reader.position("t", -1)[2] == 80, 60)
+            assert fetch(node, {0: 0}, epoch) == {0: (0, True)}
+
+
+def test_readers_of_a_slow_store_get_an_error_or_the_records_of_other_partitions():
+    with node_with_held_store("t") as node, concurrent.futures.ThreadPoolExecutor(8) as pool:
+        tiered.fill(node, "t", 0, 5, partition=1)
+        alone = [pool.submit(fetch, node, {0: 0, 1: 5}, epoch) for epoch in (NO_SESSION, NEW_SESSION)]
+        page = pool.submit(node.api.request, "GET", "/topics/t/records", partition=0)
+        for epoch in NO_SESSION, NEW_SESSION:
+            assert fetch(node, {0: 0, 1: 0}, epoch, bytes_max=1) == {0: (0, False), 1: (0, True)}
+            assert fetch(node, {0: 0, 9: 0}, epoch) == {0: (NOT_LEADER, False), 9: (3, False)}
+        mixed = node.api.get("/topics/t/records")
+        assert [record["partition"] for record in mixed["records"]] == [1] * 5, mixed
+        assert [error["partition"] for error in mixed["errors"]] == [0], mixed
+        assert [each.result() for each in alone] == [{0: (NOT_LEADER, False), 1: (0, False)}] * 2
+        assert page.result().status >= 500 and b"still being loaded" in page.result().body, page.result()
+
+        node.store_answers.set()
+        assert fetch(node, {0: 0}) == {0: (0, True)}
+        assert node.api.get("/topics/t/records", partition=0)["records"][0]["offset"] == 0
