@@ -247,7 +247,7 @@ Topics, partitions and brokers have these causes. A stage is slow if at least fi
 	Producers wait, and the high watermark has not moved for 3 seconds.
 
 *produce-slow-disk* (warning)
-	The leader's disk syncs slowly.
+	The leader's disk syncs slowly, or it has been at its limit of throughput or of operations for several seconds and batches wait 10 ms for it. In that case the finding names the limit, the disk's users and what would help; see *mq-sizing*(7).
 
 *produce-slow-follower* (warning)
 	Writes with acks=all wait for the named follower.

@@ -34,7 +34,7 @@ class Server;
 
 class Connection {
  public:
-  static constexpr size_t kInFlightMax = 256;
+  static constexpr size_t kInFlightMax = 1024;  // a slow disk needs several batches of each partition for a sync
 
   Connection(Server& server, kj::Own<Stream> stream, const ListenerOptions& listener);
   ~Connection() noexcept(false) {}

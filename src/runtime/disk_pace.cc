@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <numeric>
+#include <utility>
 
 namespace mq {
 namespace {
@@ -12,7 +13,7 @@ constexpr Duration kPaceAveragedOver = 5s;
 constexpr uint64_t kOperationBytesMax = 256_KiB;  // cloud volumes count a larger transfer as several
 
 constexpr Duration kQueueGoal = 3ms;  // of a step, besides the disk's own latency
-constexpr Duration kQuickWithin = 1ms;
+constexpr Duration kQuickWithin = 1500us;
 constexpr uint64_t kWindowMin = 128_KiB, kFastWindowMin = 4_MiB, kWindowMax = 32_MiB, kStepBytesMax = 2_MiB;
 constexpr Duration kStuckAfter = 1s;  // such a step no longer holds up the others
 constexpr size_t kStuckStepsMax = 8;
@@ -20,11 +21,12 @@ constexpr size_t kStuckStepsMax = 8;
 constexpr Duration kFastLatency = 500us;  // a volume on the network takes longer
 constexpr double kFastBytesPerSecond = 400e6;
 constexpr Duration kSlowRemembered = 600s;
-constexpr uint32_t kSlowAfterPeriods = 4;
 
-constexpr double kBusyFrom = 0.85, kQuickShareMax = 0.2;
-constexpr double kAtLimit = 0.9, kHasRoom = 0.75;              // of the highest rate
+constexpr uint32_t kLastingPeriods = 3;  // a checkpoint or a burst keeps a disk at its limit for less
+constexpr double kBusyFrom = 0.85, kQuickShareMax = 0.3;
+constexpr double kLeaveFrom = 0.97, kAtLimit = 0.93, kHasRoom = 0.75;  // of the highest rate
 constexpr double kCapOperationsMin = 100, kCapBytesMin = 2e6;  // per second; a disk below both is slow, not capped
+constexpr uint64_t kBypassFromMax = 128_KiB;                   // the journal saves such commits no operations
 
 constexpr double kBurstSeconds = 0.015, kBacklogSeconds = 2;
 constexpr uint64_t kBurstBytesMin = 256_KiB, kBacklogBytesMin = 32_MiB, kBacklogBytesMax = 512_MiB;
@@ -55,23 +57,25 @@ void DiskPace::end(DiskWork work, DiskCost cost, Instant began, Instant now) {
   const Duration took = now - began, roundTrip = took / cost.roundTrips;
   const Duration latency = latency_.value_or(Duration(0));
   Period& period = *period_;
-  // The other kinds also compute, and may find their bytes in the page cache.
-  const bool onlyWaits = work <= DiskWork::coldRead;
-  if (onlyWaits || took >= latency) {
+  const bool isFromMemory = work >= DiskWork::writeBack && took < latency / 2;
+  if (!isFromMemory) {
     period.bytes[indexOf(work)] += cost.bytes;
     period.operations[indexOf(work)] += cost.operations + cost.bytes / (kOperationBytesMax + 1);
+    if (work >= DiskWork::writeBack) adjustWindow(cost, roundTrip, now);
   }
-  if (onlyWaits) {
+  if (!isFromMemory && work <= DiskWork::coldRead) {  // the other kinds also compute
     ++period.samples;
-    period.quickSamples += roundTrip <= latency + std::max(kQuickWithin, latency / 4);
+    period.quickSamples += roundTrip <= latency + std::max(kQuickWithin, latency / 2);
     period.roundTrips += roundTrip;
   }
-  if (work <= DiskWork::sync) {
-    period.awaitedByteSeconds += static_cast<double>(cost.bytes) * secondsOf(took);
-    period.shortestSync = std::min(period.shortestSync.value_or(took), took);
+  if (work <= DiskWork::sync) period.awaitedByteSeconds += static_cast<double>(cost.bytes) * secondsOf(took);
+  if (work == DiskWork::journal) {
+    period.shortestFrame = std::min(period.shortestFrame.value_or(took), took);
     latency_ = std::min(latency_.value_or(took), took);
-  } else {
-    adjustWindow(cost, roundTrip, now);
+    hasFrames_ = true;
+  } else if (cost.syncs) {
+    ++period.syncs;
+    period.syncTrips += roundTrip;
   }
   --inFlight_;
   lastEnd_ = std::max(lastEnd_, now);
@@ -98,16 +102,19 @@ void DiskPace::endPeriod(Instant now) {
   const uint64_t operations = std::reduce(period.operations.begin(), period.operations.end());
   const double rate = static_cast<double>(bytes) / seconds;
 
-  // A disk at its limit has a standing queue. A lack of CPU time delays many completions too, but not nearly all.
-  const bool isLimited = secondsOf(span - period.idle) >= kBusyFrom * seconds && period.samples > 0 &&
-                         period.quickSamples <= scaled(period.samples, kQuickShareMax);
+  const bool isLimited = secondsOf(span - period.idle) >= kBusyFrom * seconds && hasStandingQueue();
   limitedPeriods_ = isLimited ? limitedPeriods_ + 1 : 0;
+  const uint64_t framed = period.bytes[indexOf(DiskWork::journal)];
+  const uint64_t owed = framed - std::min(framed, period.bytes[indexOf(DiskWork::writeBack)]);
+  auto perSecond = [seconds](uint64_t count) { return static_cast<double>(count) / seconds; };
+  const Load load{rate, perSecond(operations), perSecond(bytes + owed),
+                  perSecond(2 * framed + period.bytes[indexOf(DiskWork::sync)])};
   const DiskLimit limit =
-      isLimited ? judgeLimit(rate, bytes >= operations * sizes_.largeOperationBytes) : DiskLimit::none;
-  if (limitedPeriods_ >= kSlowAfterPeriods && limitedRate_ < kFastBytesPerSecond) lastSlow_ = now;
+      isLimited ? judgeLimit(load, bytes >= operations * sizes_.largeOperationBytes) : DiskLimit::none;
+  if (limitedPeriods_ >= kLastingPeriods && limitedLoad_.bytes < kFastBytesPerSecond) lastSlow_ = now;
   if (lastSlow_ && (now - *lastSlow_ > kSlowRemembered || rate >= kFastBytesPerSecond)) lastSlow_.reset();
-  if (!isLimited && period.shortestSync) latency_ = std::min(*period.shortestSync, *latency_ * 17 / 16 + 1us);
-  moveThreshold(limit, rate, seconds / secondsOf(kPacePeriod));
+  learnLatency(isLimited);
+  moveThreshold(limit, load.logBytes, seconds / secondsOf(kPacePeriod));
   awaitedBytes_ = period.awaitedByteSeconds / seconds;
 
   for (size_t work = 0; work < kDiskWorkCount; ++work) {
@@ -117,8 +124,7 @@ void DiskPace::endPeriod(Instant now) {
     average(use.bytesPerSecond, static_cast<double>(period.bytes[work]) / seconds);
     average(use.operationsPerSecond, static_cast<double>(period.operations[work]) / seconds);
   }
-  const bool isCapped =
-      isLimited && (static_cast<double>(operations) >= kCapOperationsMin * seconds || rate >= kCapBytesMin);
+  const bool isCapped = isLimited && (load.operations >= kCapOperationsMin || rate >= kCapBytesMin);
   average(limitedShare_, isCapped);
   average(operationsShare_, isCapped && limit == DiskLimit::operations);
   figures_.bypassFromBytes = bypassFrom_ == UINT64_MAX ? 0 : bypassFrom_;
@@ -133,30 +139,59 @@ void DiskPace::endPeriod(Instant now) {
   period_ = Period{.start = now};
 }
 
-// The operations are short if the disk is busy below the rate that it is known to reach. That rate is measured again
-// whenever all logs use the journal, so a cap that drops is found after the logs have returned to it.
-DiskLimit DiskPace::judgeLimit(double bytesPerSecond, bool areOperationsLarge) {
-  limitedRate_ = limitedPeriods_ <= 2 ? bytesPerSecond : 0.6 * limitedRate_ + 0.4 * bytesPerSecond;
-  uint64_t& highest = figures_.bytesPerSecondMax;
-  if (limitedPeriods_ == 1) return DiskLimit::none;  // it may have spent an allowance for bursts
-  const auto rate = static_cast<uint64_t>(limitedRate_);
-  if (areOperationsLarge && !period_->hasAnyLeft) highest = rate;
-  if (highest > 0) highest = std::max(highest, rate);
-  return highest > 0 && rate >= scaled(highest, kAtLimit) ? DiskLimit::bytes : DiskLimit::operations;
+// A lack of CPU time delays many completions too, but not nearly all. Once logs have left the journal the cause is
+// known, and their short rounds may find the queue empty.
+bool DiskPace::hasStandingQueue() const {
+  const Period& period = *period_;
+  if (period.samples == 0) return false;
+  const Duration mean = period.roundTrips / static_cast<int64_t>(period.samples);
+  return period.quickSamples <= scaled(period.samples, kQuickShareMax) ||
+         (period.hasAnyLeft && !isFast() && mean > latency_.value_or(mean) + kQuickWithin);
 }
 
-void DiskPace::moveThreshold(DiskLimit limit, double bytesPerSecond, double periods) {
+// Each frame reaches the disk. A sync of a segment may find nothing to do, so only the mean of those counts, and only
+// without a journal.
+void DiskPace::learnLatency(bool isLimited) {
   const Period& period = *period_;
-  if (limit == DiskLimit::bytes) {
-    if (period.largestInJournal >= sizes_.ownSyncBytesMin)
-      bypassFrom_ = std::max(scaled(std::min(bypassFrom_, period.largestInJournal), 0.85), sizes_.ownSyncBytesMin);
+  std::optional<Duration> seen = period.shortestFrame;
+  if (!hasFrames_ && period.syncs > 0) seen = period.syncTrips / static_cast<int64_t>(period.syncs);
+  if (seen) latency_ = std::min(*seen, !latency_ ? *seen : isLimited ? *latency_ : *latency_ * 17 / 16 + 1us);
+}
+
+// The operations are short if the disk is busy below the rate that it is known to reach. That rate is measured again
+// whenever all logs use the journal, so a cap that drops is found after the logs have returned to it.
+DiskLimit DiskPace::judgeLimit(Load load, bool areOperationsLarge) {
+  const double weight = limitedPeriods_ <= 2 ? 1 : std::max(1.0 / (limitedPeriods_ - 1), 0.3);
+  for (double Load::* part : {&Load::bytes, &Load::operations, &Load::neededBytes, &Load::logBytes})
+    limitedLoad_.*part += weight * (load.*part - limitedLoad_.*part);
+  if (limitedPeriods_ < kLastingPeriods) return DiskLimit::none;
+  auto highest = static_cast<double>(figures_.bytesPerSecondMax);
+  if (!period_->hasAnyLeft && (areOperationsLarge || period_->largestInJournal > 0)) highest = limitedLoad_.bytes;
+  if (highest > 0) highest += (limitedLoad_.bytes - highest) * (limitedLoad_.bytes > highest ? 0.1 : 0.005);
+  figures_.bytesPerSecondMax = static_cast<uint64_t>(highest);
+  return highest > 0 && limitedLoad_.neededBytes >= kAtLimit * highest ? DiskLimit::bytes : DiskLimit::operations;
+}
+
+// Near both limits it moves in small steps, to stay there. Only the logs' own bytes count: a backfill or a
+// checkpoint takes whatever they leave, so it fills every disk.
+void DiskPace::moveThreshold(DiskLimit limit, double logBytesPerSecond, double periods) {
+  const Period& period = *period_;
+  const auto highest = static_cast<double>(figures_.bytesPerSecondMax);
+  if (limit == DiskLimit::bytes && limitedLoad_.logBytes >= kHasRoom * highest) {
+    if (period.largestInJournal == 0 || limitedLoad_.logBytes < kLeaveFrom * highest) return;
+    const double spare = operationsMax_ > 0 ? 1 - limitedLoad_.operations / operationsMax_ : 1;
+    const uint64_t lower =
+        scaled(std::min(bypassFrom_, period.largestInJournal), 1 - std::clamp(spare / 4, 0.015, 0.25));
+    bypassFrom_ = std::clamp(lower, sizes_.ownSyncBytesMin, kBypassFromMax);
     return;
   }
-  const bool hasRoom =
-      limitedPeriods_ == 0 && bytesPerSecond < kHasRoom * static_cast<double>(figures_.bytesPerSecondMax);
+  const bool hasRoom = limit == DiskLimit::bytes || (limitedPeriods_ == 0 && logBytesPerSecond < kHasRoom * highest);
+  if (hasRoom) operationsMax_ = 0;
   if (bypassFrom_ == UINT64_MAX || (limit == DiskLimit::none && !hasRoom)) return;
-  const double factor = std::pow(hasRoom ? 1.04 : 1.12, std::min(periods, 100.0));
-  bypassFrom_ = period.hasAnyLeft ? scaled(bypassFrom_, factor) + 1 : UINT64_MAX;
+  if (!hasRoom) operationsMax_ = std::max(limitedLoad_.operations, 0.98 * operationsMax_);
+  const double step = hasRoom ? 0.04 : std::min((1 - limitedLoad_.neededBytes / highest) / 4, 0.12);
+  const uint64_t higher = scaled(bypassFrom_, std::pow(1 + step, std::min(periods, 100.0))) + 1;
+  bypassFrom_ = !period.hasAnyLeft ? UINT64_MAX : hasRoom ? higher : std::min(higher, kBypassFromMax);
 }
 
 // --- steps
@@ -178,6 +213,11 @@ void DiskPace::adjustWindow(DiskCost cost, Duration took, Instant now) {
 double DiskPace::pressure() const {
   const double backlog = static_cast<double>(figures_.backlogBytes) / static_cast<double>(backlogBytesMax());
   return std::clamp(std::max(journalPressure_, 2 * backlog - 1), 0.0, 1.0);
+}
+
+// Where operations may be short, write-back takes fewer.
+uint64_t DiskPace::leastStepOf(DiskWork work) const {
+  return kStepRules[indexOf(work)].bytesMin * (work == DiskWork::writeBack && bypassFrom_ != UINT64_MAX ? 2 : 1);
 }
 
 double DiskPace::weightOf(DiskWork work) const {
@@ -206,7 +246,7 @@ std::optional<DiskPace::Step> DiskPace::admit(DiskWork work, uint64_t wanted, In
   window_ = std::max(window_, isFast() ? kFastWindowMin : kWindowMin);
   // A disk serves its queue in order, so a share of its time is a share of the bytes in flight.
   const auto leastShare = static_cast<uint64_t>(awaitedBytes_ * weightOf(work) / 32);
-  const uint64_t allowed = std::max({scaled(window_, weightOf(work) / weights), leastShare, rule.bytesMin});
+  const uint64_t allowed = std::max({scaled(window_, weightOf(work) / weights), leastShare, leastStepOf(work)});
   wanted = std::clamp<uint64_t>(wanted, 1, kStepBytesMax);
   const uint64_t bytes = std::min(wanted, allowed - std::min(allowed, runningBytes));
   isWindowFull_ |= bytes < wanted;
@@ -222,6 +262,12 @@ void DiskPace::release(uint64_t id) {
 // --- conclusions
 
 bool DiskPace::isFast() const { return latency_ && *latency_ < kFastLatency && !lastSlow_; }
+
+// It does not follow the window of a slow disk, or all logs would become due whenever that shrinks.
+uint64_t DiskPace::stepBytes() const {
+  if (!latency_) return std::clamp(window_, kWindowMin, kStepBytesMax);
+  return isFast() ? kStepBytesMax : leastStepOf(DiskWork::writeBack);
+}
 
 uint64_t DiskPace::burstBytes() const {
   if (isFast()) return UINT64_MAX;

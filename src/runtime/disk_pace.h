@@ -31,8 +31,9 @@ class DiskPace {
 
   // --- conclusions
   bool isFast() const;
-  bool isScarce() const { return limitedPeriods_ > 0 || bypassFrom_ != UINT64_MAX; }
+  bool isScarce() const { return limitedPeriods_ > 1 || bypassFrom_ != UINT64_MAX; }
   uint64_t bypassFrom() const { return bypassFrom_; }  // logs with commits of this size leave the journal
+  uint64_t stepBytes() const;                          // that a step of write-back is worth waiting for
   uint64_t burstBytes() const;                         // that one sync may put into the disk's queue at a time
   uint64_t backlogBytesMax() const;
   const DiskFigures& figures() const { return figures_; }
@@ -44,10 +45,17 @@ class DiskPace {
     std::array<uint64_t, kDiskWorkCount> bytes{}, operations{};
     uint64_t samples = 0, quickSamples = 0;  // of work that does nothing but wait for the disk
     Duration roundTrips{0};                  // their sum
-    std::optional<Duration> shortestSync;
+    std::optional<Duration> shortestFrame;
+    uint64_t syncs = 0;
+    Duration syncTrips{0};  // their sum
     double awaitedByteSeconds = 0;
     uint64_t largestInJournal = 0;
     bool hasAnyLeft = false;
+  };
+  struct Load {  // per second
+    double bytes = 0, operations = 0;
+    double neededBytes = 0;  // with the write-back that the journal's bytes will need
+    double logBytes = 0;     // that appends need: syncs, frames, and as much write-back
   };
   struct Running {
     uint64_t id;
@@ -58,17 +66,21 @@ class DiskPace {
 
   Duration latencyGoal() const;
   double pressure() const;
+  uint64_t leastStepOf(DiskWork work) const;
   double weightOf(DiskWork work) const;
   void adjustWindow(DiskCost cost, Duration took, Instant now);
   void endPeriod(Instant now);
-  DiskLimit judgeLimit(double bytesPerSecond, bool areOperationsLarge);
-  void moveThreshold(DiskLimit limit, double bytesPerSecond, double periods);
+  bool hasStandingQueue() const;
+  void learnLatency(bool isLimited);
+  DiskLimit judgeLimit(Load load, bool areOperationsLarge);
+  void moveThreshold(DiskLimit limit, double logBytesPerSecond, double periods);
 
   const DiskSizes sizes_;
   std::optional<Period> period_;
   uint32_t inFlight_ = 0;
   Instant lastEnd_;
   std::optional<Duration> latency_;  // of a small synced write to the idle disk
+  bool hasFrames_ = false;
 
   std::vector<Running> steps_;
   uint64_t nextStep_ = 0;
@@ -79,10 +91,11 @@ class DiskPace {
   double journalPressure_ = 0;
 
   uint32_t limitedPeriods_ = 0;  // in a row
-  double limitedRate_ = 0;       // bytes per second in them
+  Load limitedLoad_;             // on average in them
   double limitedShare_ = 0, operationsShare_ = 0;
   std::optional<Instant> lastSlow_;
   uint64_t bypassFrom_ = UINT64_MAX;
+  double operationsMax_ = 0;  // per second; 0: they were not short since the disk last had room
   DiskFigures figures_;
 };
 

@@ -43,6 +43,7 @@ void DiskScheduler::exchangeNews() {
   pace.noteCommits(largestInJournal_.exchange(0, kRelaxed), hasAnyLeft_.exchange(false, kRelaxed));
   isFast_.store(pace.isFast(), kRelaxed);
   isScarce_.store(pace.isScarce(), kRelaxed);
+  stepBytes_.store(pace.stepBytes(), kRelaxed);
   burstBytes_.store(pace.burstBytes(), kRelaxed);
   bypassFrom_.store(pace.bypassFrom(), kRelaxed);
   backlogMax_.store(static_cast<int64_t>(pace.backlogBytesMax()), kRelaxed);
@@ -57,7 +58,7 @@ DiskFigures DiskScheduler::figures() {
 
 // Equal logs would all leave at once, and all return. So each one counts its commits up to twice.
 bool DiskScheduler::leavesJournal(uint64_t commitBytes, uint64_t key) {
-  if (commitBytes < ownSyncBytesMin_ || !isScarce()) return false;
+  if (commitBytes < ownSyncBytesMin_) return false;
   const uint64_t weighted = commitBytes + commitBytes * (key * 157 % 256) / 256;
   const bool leaves = weighted >= bypassFrom_.load(std::memory_order_relaxed);
   if (leaves) {

@@ -60,6 +60,7 @@ class DiskScheduler {
   // --- These take no lock.
   bool isFast() const { return isFast_.load(std::memory_order_relaxed); }
   bool isScarce() const { return isScarce_.load(std::memory_order_relaxed); }  // at its limit, or near it
+  uint64_t stepBytes() const { return stepBytes_.load(std::memory_order_relaxed); }
   uint64_t burstBytes() const { return burstBytes_.load(std::memory_order_relaxed); }
   // Whether a log with commits of this size should sync its own segment. `key` tells logs with equal commits apart.
   bool leavesJournal(uint64_t commitBytes, uint64_t key);
@@ -84,7 +85,7 @@ class DiskScheduler {
   const std::unique_ptr<State> state_;
   // From DiskPace, and for it.
   std::atomic<bool> isFast_ = false, isScarce_ = false, hasAnyLeft_ = false;
-  std::atomic<uint64_t> burstBytes_ = 0, bypassFrom_ = 0, largestInJournal_ = 0;
+  std::atomic<uint64_t> stepBytes_ = 0, burstBytes_ = 0, bypassFrom_ = 0, largestInJournal_ = 0;
   std::atomic<int64_t> backlog_ = 0, backlogMax_ = 0;
   std::atomic<double> journalPressure_ = 0;
 };

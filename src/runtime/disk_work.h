@@ -25,14 +25,15 @@ struct DiskCost {
   uint64_t bytes = 0;
   uint32_t operations = 1;  // at least; a large one counts as several
   uint32_t roundTrips = 1;  // to the disk, one after the other
+  bool syncs = false;       // so it cannot have been served from memory
 };
 
 // A sync writes the segment's last page again, and some of the file system's metadata.
-inline constexpr uint64_t kSyncOverheadBytes = 5_KiB;
+inline constexpr uint64_t kSyncOverheadBytes = 4500;
 
 // The simulation scales these down to its small records.
 struct DiskSizes {
-  uint64_t ownSyncBytesMin = kSyncOverheadBytes + 1_KiB;  // a log with smaller commits saves nothing by its own syncs
+  uint64_t ownSyncBytesMin = 6_KiB;       // a log with smaller commits saves nothing by its own syncs
   uint64_t largeOperationBytes = 32_KiB;  // such operations meet a usual volume's cap of throughput first
 };
 

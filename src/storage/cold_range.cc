@@ -27,7 +27,8 @@ Co<void> loadFromDisk(Shard& shard, DiskIndex disk, std::deque<ColdRange> ranges
       parts.push_back({range.file, std::exchange(range.position, range.position + length), length});
       if ((range.length -= length) == 0) ranges.pop_front();
     }
-    auto read = [parts = std::move(parts), readsAhead = scheduler.isFast()] {
+    auto read = [parts = std::move(parts), readsAhead = scheduler.stepBytes() >= kReadAheadBytes / 2] {
+      for (const ColdRange& part : parts) part.file->readAhead(part.position, part.length);
       Buffer piece;
       for (const ColdRange& part : parts) {
         for (uint64_t done = 0; done < part.length; done += kPieceBytes) {

@@ -538,7 +538,7 @@ void LogAppender::sealActive() {
   Segment& active = *log_.segments.active().segment;
   active.seal();
   log_.derived.noteSealed(active.base());
-  log_.durability.requestSync();
+  log_.durability.requestSyncLater();
   log_.derived.startWork();
   log_.tasks.add(kj::evalLater([this, end = end_] {
     if (log_.observer != nullptr) log_.observer->sealed(end);

@@ -8,8 +8,6 @@
 namespace mq::storage {
 namespace {
 constexpr Duration kListAgainAfter = 1s;
-// A slow disk needs little dirty data. A fast one takes a burst well, and larger steps cost less CPU time.
-constexpr uint64_t kSlowWriteBackFrom = 128_KiB, kFastWriteBackFrom = 2_MiB;
 constexpr uint64_t kColdStepsAhead = 8;
 }  // namespace
 
@@ -42,7 +40,10 @@ void LogDurability::wrote(const SegmentWrite& write) {
     if (isUnknown) requestSyncLater();
     return;
   }
-  if (mustSync && isCold()) return requestSyncLater();  // the high watermark has passed these records
+  if (mustSync && isCold()) {  // the high watermark has passed these records, but not those of the next warm append
+    log_.journal.bypassUntilSynced();
+    return requestSyncLater();
+  }
   unsyncedRecords_ += write.records;
   // One sync gets a log listed; more of them would keep the disk from the list.
   bool sync = mustSync || isUnknown;
@@ -58,10 +59,12 @@ void LogDurability::wroteDirectly(Offset segment, uint64_t end) {
   updateBacklog();
 }
 
+// Under page-cache the kernel slows the writer, as it does for Kafka. So such a log has no part in the backlog.
 void LogDurability::updateBacklog() {
-  const uint64_t from = log_.home->scheduler.isFast() ? kFastWriteBackFrom : kSlowWriteBackFrom;
+  // Logs that grow alike must not all be due at once.
+  const uint64_t from = log_.home->scheduler.stepBytes() * (160 + log_.journal.key() * 157 % 192) / 256;
   const bool isDue = dirty_.bytes() >= from && !log_.tail.isDirect() && !log_.unusable();
-  setBacklog(isDue ? dirty_.bytes() : 0);
+  setBacklog(isDue && log_.settings().durability == config::Durability::fsync ? dirty_.bytes() : 0);
   if (isDue) log_.home->syncs.requestWriteBack(*this);
 }
 
@@ -69,13 +72,10 @@ void LogDurability::setBacklog(uint64_t bytes) {
   if (bytes != backlog_) log_.home->scheduler.addBacklog(static_cast<int64_t>(bytes - std::exchange(backlog_, bytes)));
 }
 
-// Under page-cache the kernel does this, as it does for Kafka.
 bool LogDurability::admitsAppends() {
-  if (backlog_ == 0 || log_.settings().durability != config::Durability::fsync || isInternal()) return true;
+  if (backlog_ == 0 || isInternal()) return true;
   updateBacklog();
-  if (isCold() &&
-      backlog_ >= kColdStepsAhead * (log_.home->scheduler.isFast() ? kFastWriteBackFrom : kSlowWriteBackFrom))
-    return false;
+  if (isCold() && backlog_ >= kColdStepsAhead * log_.home->scheduler.stepBytes()) return false;
   return backlog_ == 0 || !log_.home->scheduler.isBacklogFull();
 }
 

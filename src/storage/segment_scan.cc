@@ -208,7 +208,7 @@ ScanResult scanSegment(const File& log, Offset base, const ScanOptions& options,
   result.nextOffset = options.nextOffset;
   uint64_t end = std::min(result.fileSize, options.sizeMax);
   FileWindow window(log, kScanPiece);
-  const size_t ahead = std::clamp<uint64_t>(options.checkCrc ? options.until - options.from : 0, 16 << 10, kScanPiece);
+  size_t ahead = std::clamp<uint64_t>(options.checkCrc ? options.until - options.from : 0, 16 << 10, kScanPiece);
   Buffer large;
 
   while (result.validEnd < std::min(end, options.until)) {

@@ -44,7 +44,7 @@ struct SyncRounds::State {
   // A disk that is short of time does better with fewer and larger rounds, because each one commits the file system's
   // metadata.
   uint32_t roundsMax() const {
-    return scheduler.isScarce() ? std::min(parallel, shard.count() > 1 ? 1U : 2U) : parallel;
+    return scheduler.isScarce() ? std::min(parallel, runningLong + (shard.count() > 1 ? 1U : 2U)) : parallel;
   }
 
   Shard& shard;
@@ -52,6 +52,7 @@ struct SyncRounds::State {
   const uint32_t parallel;
   std::deque<Syncable*> waiting;  // and in no round; the earliest first
   size_t running = 0;             // rounds without a turn
+  uint32_t runningLong = 0;       // those of them that write many bursts; others may pass them
   StepQueue ofWarmLogs{DiskWork::writeBack}, ofColdLogs{DiskWork::copy};
   bool startPending = false;
   Figures figures;
@@ -74,6 +75,8 @@ struct SyncRounds::Round {
         began(state.shard.now()) {
     members.reserve(kRoundLogsMax);  // the logs point into it
   }
+
+  bool isLong() const { return work == DiskWork::sync && dirtyBytes / 4 > burstBytes; }
 
   // On the pool.
   void writeBack(DirtyRange& range, uint64_t bytes);
@@ -110,7 +113,7 @@ void SyncRounds::Round::writeBack(DirtyRange& range, uint64_t bytes) {
 
 void SyncRounds::Round::sync(FileSystem& files) {
   // A sync puts all dirty pages into the disk's queue at once, and the journal's next frame would wait behind them.
-  DiskCost cost{.roundTrips = 2};
+  DiskCost cost{.roundTrips = 2, .syncs = true};
   size_t fileCount = 0, directoryCount = 0;
   forEachMember([&](Member& member) {
     for (DirtyRange& range : member.what.dirty) {
@@ -121,7 +124,7 @@ void SyncRounds::Round::sync(FileSystem& files) {
     directoryCount += member.what.directories.size();
   });
   cost.bytes += fileCount * kSyncOverheadBytes;
-  cost.operations = fileCount + directoryCount + 1;
+  cost.operations = 2 * fileCount + directoryCount + 1;  // XFS writes the last page by itself
   cost.roundTrips += directoryCount > 0;
   std::optional<DiskTimer> timer;
   if (fileCount > 0) timer.emplace(scheduler, work, cost);
@@ -185,12 +188,13 @@ void SyncRounds::start() {
   State& state = *state_;
   const size_t parallel = state.roundsMax();
   const size_t share = std::min((state.waiting.size() + parallel - 1) / parallel, kRoundLogsMax);
-  while (state.running < parallel && !state.waiting.empty()) {
+  while (state.running < state.roundsMax() && !state.waiting.empty()) {
     auto round = std::make_shared<Round>(state, DiskWork::sync, nullptr);
     for (; !state.waiting.empty() && round->members.size() < share && round->dirtyBytes < round->burstBytes;
          state.waiting.pop_front())
       addSync(round, *state.waiting.front());
     ++state.running;
+    state.runningLong += round->isLong();
     run(std::move(round));
   }
 }
@@ -219,8 +223,9 @@ Co<void> SyncRounds::runSteps(StepQueue& queue) {
   State& state = *state_;
   while (!queue.logs.empty()) {
     const Syncable& first = *queue.logs.front();
-    DiskTurnRef turn =
-        co_await state.scheduler.turn(state.shard, queue.work, first.waitingLater_ ? UINT64_MAX : first.dirtyBytes());
+    DiskTurnRef turn = co_await state.scheduler.turn(
+        state.shard, queue.work,
+        first.waitingLater_ ? UINT64_MAX : std::max(first.dirtyBytes(), state.scheduler.stepBytes()));
     auto round = std::make_shared<Round>(state, queue.work, std::move(turn));
     fillStep(round, queue);
     if (!round->members.empty()) run(std::move(round));
@@ -308,6 +313,7 @@ void SyncRounds::finish(Round& round) {
   }
   if (round.syncs) state.figures.time.observe(state.shard.now() - round.began);
   state.running -= round.work == DiskWork::sync;
+  state.runningLong -= round.isLong();
   start();
 }
 

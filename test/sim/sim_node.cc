@@ -200,7 +200,8 @@ void SimShard::runJob(Pool pool, Duration rest, Task job, Task done) {
 void SimShard::offloadTo(DiskIndex disk, Pool pool, Task job, Task done) {
   if (ended_ || *node_.process_->frozen) return;
   const auto slow = node_.options_.slowDisks.find(disk);
-  if (slow == node_.options_.slowDisks.end()) return offload(pool, std::move(job), std::move(done));
+  if (slow == node_.options_.slowDisks.end() || pool == Pool::compute)
+    return offload(pool, std::move(job), std::move(done));
   node_.loop_.after(slow->second.draw(fate_), &node_,
                     [this, pool, job = std::move(job), done = std::move(done)]() mutable {
                       offload(pool, std::move(job), std::move(done));

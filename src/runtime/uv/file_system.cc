@@ -33,6 +33,10 @@ constexpr Duration kSlowReserve = 20ms;
 constexpr Duration kReservePauseMax = 60s;
 std::atomic<std::chrono::steady_clock::time_point> reserveFrom;
 
+// A read with RWF_NOWAIT that misses still starts to load its pages, so a caller that samples a range would soon find
+// each sample cached and nothing between them. After a miss, or where the flag is refused, so many reads ask mincore().
+constexpr int kCarefulReads = 64;
+
 class Descriptor {
  public:
   explicit Descriptor(int fd = -1) : fd_(fd) {}
@@ -78,17 +82,27 @@ class RealFile final : public File {
   }
 
   size_t readCached(uint64_t offset, MutableBytes into) const override {
+    constexpr auto kRelaxed = std::memory_order_relaxed;
+    // The kernel's read-ahead would pass the disk's scheduler.
+    if (!isReadAheadOff_.exchange(true, kRelaxed)) ::posix_fadvise(descriptor_.get(), 0, 0, POSIX_FADV_RANDOM);
+    if (const int left = carefulReads_.load(kRelaxed); left > 0) {
+      const size_t resident = residentBytes(offset, into.size());
+      carefulReads_.store(resident < into.size() ? kCarefulReads : left - 1, kRelaxed);
+      return read(offset, into.first(resident));
+    }
     size_t done = 0;
     while (done < into.size()) {
       iovec rest{into.data() + done, into.size() - done};
       ssize_t count = ::preadv2(descriptor_.get(), &rest, 1, static_cast<off_t>(offset + done), RWF_NOWAIT);
       if (count > 0) {
         done += static_cast<size_t>(count);
-      } else if (count == 0 || errno == EAGAIN) {
+      } else if (count == 0) {
         break;
+      } else if (errno == EAGAIN || errno == EOPNOTSUPP) {
+        carefulReads_.store(kCarefulReads, kRelaxed);
+        return errno == EAGAIN ? done : readCached(offset, into);
       } else if (errno != EINTR) {
-        // Overlayfs and tmpfs refuse the flag. Any other error is told by read().
-        return read(offset, errno == EOPNOTSUPP ? into.first(residentBytes(offset, into.size())) : into);
+        return read(offset, into);  // tells the error
       }
     }
     return done;
@@ -214,6 +228,8 @@ class RealFile final : public File {
   const std::string path_;
   const Descriptor descriptor_;
   const bool isDirect_;
+  mutable std::atomic<bool> isReadAheadOff_ = false;
+  mutable std::atomic<int> carefulReads_ = 0;
 };
 
 class RealLock final : public FileLock {

@@ -1,6 +1,7 @@
 #include "storage/journal/log_journal.h"
 
 #include <algorithm>
+#include <cmath>
 
 #include "storage/shard_logs.h"
 
@@ -11,6 +12,7 @@ namespace {
 constexpr uint64_t kBypassFromBytes = 256_KiB;
 constexpr uint64_t kBypassUntilBytes = 64_KiB;
 constexpr uint64_t kCommitsAveraged = 8;
+constexpr double kRoundSeconds = 0.02;
 
 }  // namespace
 
@@ -24,9 +26,19 @@ void LogJournal::changeJournal() {
   last_ = {};
 }
 
-bool LogJournal::mayAdd(const SegmentWrite& write) const {
+// A log's real commits grow as soon as it has left the journal, which would make every choice confirm itself. So it is
+// judged by what it appends in the time of a usual round.
+bool LogJournal::leavesForRoom(uint64_t bytes) {
+  const Instant now = log_.home->shard.now();
+  const std::chrono::duration<double> elapsed = now - std::exchange(lastWrite_, now);
+  recentBytes_ = recentBytes_ * std::exp(-elapsed.count()) + static_cast<double>(bytes);
+  return log_.home->scheduler.leavesJournal(std::max(bytes, static_cast<uint64_t>(recentBytes_ * kRoundSeconds)), key_);
+}
+
+bool LogJournal::mayAdd(const SegmentWrite& write) {
   if (isStopped_) return false;
-  if (hasLargeCommits_ || hasLeftForRoom_ || needsSync_ || awaitsSync_ || log_.appender.isCold()) return false;
+  if (hasLargeCommits_ || needsSync_ || awaitsSync_ || log_.appender.isCold()) return false;
+  if (log_.home->scheduler.isScarce() && !log_.durability.isInternal() && leavesForRoom(write.bytes)) return false;
   return log_.durability.isListed() || coversCreation_ || (isNew_ && write.offsets.first == Offset(0));
 }
 
@@ -71,11 +83,8 @@ Offset LogJournal::extend(Offset syncedEnd) {
 void LogJournal::noteCommit() {
   if (commitBytes_ == 0) return;
   const uint64_t bytes = std::exchange(commitBytes_, 0);
-  if (averageCommitBytes_ == 0) averageCommitBytes_ = std::min(bytes, kBypassUntilBytes);
   averageCommitBytes_ = (averageCommitBytes_ * (kCommitsAveraged - 1) + bytes) / kCommitsAveraged;
   hasLargeCommits_ = averageCommitBytes_ >= (hasLargeCommits_ ? kBypassUntilBytes : kBypassFromBytes);
-  hasLeftForRoom_ = !hasLargeCommits_ && !log_.durability.isInternal() &&
-                    log_.home->scheduler.leavesJournal(averageCommitBytes_, key_);
 }
 
 void LogJournal::beginSync() {

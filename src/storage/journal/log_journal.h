@@ -71,7 +71,8 @@ class LogJournal {
     uint64_t entriesFrame;          // the last frame with an entry that it covers
   };
 
-  bool mayAdd(const SegmentWrite& write) const;
+  bool mayAdd(const SegmentWrite& write);
+  bool leavesForRoom(uint64_t bytes);
 
   LogParts& log_;
   uint64_t key_;
@@ -91,7 +92,8 @@ class LogJournal {
   uint64_t commitBytes_ = 0;
   uint64_t averageCommitBytes_ = 0;
   bool hasLargeCommits_ = false;
-  bool hasLeftForRoom_ = false;  // the disk has no room to write its bytes twice
+  double recentBytes_ = 0;  // counted while the disk is scarce; older ones count less
+  Instant lastWrite_;
 };
 
 }  // namespace mq::storage

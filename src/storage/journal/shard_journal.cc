@@ -58,7 +58,8 @@ void ShardJournal::write() {
   }
   isHeldBack_ = true;
   if (auto* frame = std::get_if<Journal::ShardWrite>(&claim)) {
-    auto timer = std::make_unique<DiskTimer>(logs_.scheduler, DiskWork::journal, DiskCost{frame->bytes.size()});
+    auto timer = std::make_unique<DiskTimer>(logs_.scheduler, DiskWork::journal,
+                                             DiskCost{.bytes = frame->bytes.size(), .syncs = true});
     // NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): only a shard with a writer gets a ShardWrite
     writer->write(std::move(frame->file), frame->position, frame->bytes,
                   [journal = journal_, &shard, resumeLater = resumeLater_,

@@ -27,6 +27,7 @@ struct LogTail::Tails {
   };
   std::vector<Held> held;  // the oldest first
   std::optional<Extent> wanted;
+  Waiters allWanted;
   bool hasWrittenChunk = false;  // since the last tick
   bool wasUnwritten = false;     // at the last tick
 };
@@ -153,19 +154,21 @@ void LogTail::tellUse(TailFile& file) const {
 
 void LogTail::writeSoon(Extent extent) {
   tails_->wanted = std::max(tails_->wanted.value_or(extent), extent);
+  if (extent == Extent::all) tails_->allWanted.notify();
   if (log_.locks.admits(LogOp::writeTail)) log_.tasks.add(runWrites(log_.locks.begin(LogOp::writeTail)));
 }
 
 Co<void> LogTail::runWrites(LogLock lock) {
   while (tails_->wanted && !log_.home->offline && !log_.isRemoved()) {
-    // A write into the page cache does not use the disk yet.
+    // A write into the page cache does not use the disk yet, and an append may be waiting for Extent::all.
     DiskTurnRef turn;
-    if (isDirect() && hasUnwritten()) {
-      turn = co_await log_.home->scheduler.turn(log_.home->shard, DiskWork::writeBack,
-                                                tails_->held.back().file->unwrittenBytes());
+    if (tails_->wanted == Extent::wholeBlocks && isDirect() && hasUnwritten()) {
+      const uint64_t bytes = tails_->held.back().file->unwrittenBytes();
+      turn = co_await log_.home->scheduler.turn(log_.home->shard, DiskWork::writeBack, bytes)
+                 .exclusiveJoin(tails_->allWanted.wait().then([] { return DiskTurnRef(); }));
       if (log_.home->offline || log_.isRemoved() || tails_->held.empty()) break;
     }
-    const bool goesToDisk = turn != nullptr && isDirect();
+    const bool goesToDisk = isDirect();
     const Extent extent = *std::exchange(tails_->wanted, std::nullopt);
     const bool isActive = !log_.segments.empty() && log_.segments.active().segment->tail() != nullptr;
     const bool reserves = isActive && !log_.unusable() && isDeferrable(true) && isBusy(0);

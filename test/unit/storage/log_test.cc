@@ -598,6 +598,11 @@ TEST_CASE("SyncRounds: a slow log holds up no other, and is in one round at a ti
     }
     void synced() override { ++done; }
     void syncFailed(const kj::Exception&) override { CHECK(false); }
+    uint64_t dirtyBytes() const override { return 0; }
+    std::optional<DirtyRange> takeDirty(uint64_t) override { return std::nullopt; }
+    void wroteBack() override {}
+    bool isCold() const override { return false; }
+    bool isInternal() const override { return false; }
     std::vector<FileRef> files;
     int taken = 0, done = 0;
   };
@@ -617,7 +622,7 @@ TEST_CASE("SyncRounds: a slow log holds up no other, and is in one round at a ti
          CHECK(quick.done >= 5);
          CHECK(slow.done == 0);
          gate.release();
-         while (rounds.busy()) co_await life.shard.after(1ms);
+         for (int i = 0; i < 5000 && slow.done < 2; ++i) co_await life.shard.after(1ms);
          CHECK(slow.done == 2);
        }));
 }

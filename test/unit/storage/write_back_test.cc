@@ -154,14 +154,18 @@ TEST_CASE("scheduler: a step that hangs holds up no other kind of work, and its 
   }) == "");
 }
 
-TEST_CASE("scheduler: chunks bypass the page cache only on a fast disk, and not for minutes after a late reader") {
-  CappedSite slow(sim::DiskCaps{100'000'000, 3000, 1ms}), fast(std::nullopt);
+TEST_CASE("scheduler: chunks bypass the page cache only on a fast disk") {
+  CappedSite slow(sim::DiskCaps{100'000'000, 3000, 1ms});
   CHECK(slow.live(JournalSite::Then::crash, [](JournalSite& s) -> Co<void> {
     co_await s.begin(1);
     co_await loadAll(s, 3s, 20ms);
     CHECK(s.directory->tailBytes() > 0);
   }) == "");
   CHECK(slow.disk.directSegmentBytes() == 0);
+}
+
+TEST_CASE("scheduler: chunks go through the page cache for minutes after a late reader") {
+  CappedSite fast(std::nullopt);
   fast.node.options().hasSyncedWriter = false;
   CHECK(fast.live(JournalSite::Then::crash, [](JournalSite& s) -> Co<void> {
     co_await s.begin(1);
