@@ -136,7 +136,8 @@ def mypy(paths, root, state):
     for folder in sorted({path.parent for path in paths}):
         problems += run(["mypy", "--strict", "--allow-untyped-calls", "--no-warn-return-any", "--follow-imports=silent",
                          "--scripts-are-modules", "--no-error-summary", "--cache-dir", state / "mypy-cache" / folder.relative_to(root),
-                         *(path for path in paths if path.parent == folder)], root, MYPYPATH=str(root / "test/cluster"))
+                         *(path for path in paths if path.parent == folder)], root,
+                        MYPYPATH=f"{root}/test/cluster:{root}/perf/kafka")
     return problems
 
 
