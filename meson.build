@@ -123,4 +123,5 @@ if get_option('tests')
   subdir('test')
   subdir('perf/micro')
   subdir('perf/kafka/loadgen')
+  subdir('perf/capped_disk')
 endif

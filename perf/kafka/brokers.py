@@ -48,6 +48,7 @@ class Cluster(abc.ABC):
         self.brokers = ",".join(f"127.0.0.1:{port}" for port in self.ports.values())
         self.controllers = ",".join(f"{node}@127.0.0.1:{port}" for node, port in self.peer_ports.items())
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="mq-bench-", dir=parent))
+        self.data = {node: self.directory / f"data{node}" for node in self.ports}
         self.processes: list[subprocess.Popen[bytes]] = []
         self.tls_ports = {node: free_port() for node in self.ports} if self.settings.pop("tls", "") == "true" else {}
         self.load_flags = ["--brokers", self.brokers]
@@ -115,7 +116,7 @@ class Mq(Cluster):
         if self.tls_ports:
             settings += ["--listen", f"SSL=127.0.0.1:{self.tls_ports[node]}", "--set=peer.tls=require",
                          f"--set=ssl.keystore.location={self.keystore}", f"--set=peer.ssl.truststore.location={self.truststore}"]
-        return [self.settings.get("binary", MQ), "serve", "--node-id", str(node), "--data-dir", str(self.directory / f"data{node}"),
+        return [self.settings.get("binary", MQ), "serve", "--node-id", str(node), "--data-dir", str(self.data[node]),
                 "--listen", f"127.0.0.1:{self.ports[node]}", "--peer-listen", f"127.0.0.1:{self.peer_ports[node]}",
                 "--controllers", self.controllers, *settings]
 
@@ -154,7 +155,7 @@ class Kafka(Cluster):
     CLUSTER_ID = "bXEtYmVuY2gtY2x1c3Rlcg"
 
     def prepare(self, node: int) -> list[str]:
-        data, file = self.directory / f"data{node}", self.directory / f"{node}.properties"
+        data, file = self.data[node], self.directory / f"{node}.properties"
         replicas = min(3, len(self.ports))
         properties: dict[str, object] = {
             "process.roles": "broker,controller", "node.id": node, "controller.quorum.voters": self.controllers, "log.dirs": data,

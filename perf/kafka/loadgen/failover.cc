@@ -55,7 +55,7 @@ std::vector<int> countCopies(const Options& options, size_t total) {
 }  // namespace
 
 Figures failover(const Options& options) {
-  Payload payload(options.recordBytes);
+  Payload payload(options);
   const auto total = static_cast<size_t>(options.rate * options.seconds);
   std::vector<bool> isAcknowledged(total);
   std::map<int, PartitionAcks> acks;

@@ -15,7 +15,7 @@ namespace mq::loadgen {
 
 Figures latency(const Options& options) {
   prctl(PR_SET_TIMERSLACK, 1000);
-  Payload payload(options.recordBytes);
+  Payload payload(options);
   const auto total = static_cast<int64_t>((options.warmupSeconds + options.seconds) * options.rate);
   std::vector<Clock::duration> ack;
   std::vector<Clock::duration> endToEnd;

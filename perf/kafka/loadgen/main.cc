@@ -21,6 +21,7 @@ int main(int argc, char** argv) {
   app.add_option("--seconds", options.seconds, "the longest duration of the load")->check(CLI::PositiveNumber);
   app.add_option("--max-mb", options.megabytesMax, "stop producing after this much")->check(CLI::Range(0, 1 << 30));
   app.add_option("--size", options.recordBytes, "bytes per record")->check(CLI::Range(16, 900'000));
+  app.add_flag("--random", options.isRandom, "records that do not compress");
   app.add_option("--batch-size", options.batchBytes, "rawproduce: bytes per batch")->check(CLI::Range(1, 1'000'000));
   app.add_option("--acks", options.acks)->check(CLI::IsMember({"all", "1"}));
   app.add_option("--compression", options.compression)->check(CLI::IsMember({"none", "gzip", "snappy", "lz4", "zstd"}));

@@ -26,10 +26,11 @@ void inParallel(size_t count, const std::function<void(size_t)>& work) {
   for (size_t index = 0; index < count; index++) threads.emplace_back(work, index);
 }
 
-Payload::Payload(size_t recordBytes) : pool_(size_t{16} << 20), recordBytes_(recordBytes) {
+Payload::Payload(const Options& options) : pool_(size_t{16} << 20), recordBytes_(options.recordBytes) {
   constexpr std::string_view kText = R"({"user":"someone","event":"page-)";
   std::mt19937_64 random(1);
   for (size_t at = 0; at < pool_.size(); at += 8) storeBigEndian(&pool_[at], random());
+  if (options.isRandom) return;
   for (size_t at = 0; at < pool_.size(); at += 2 * kText.size()) std::ranges::copy(asBytes(kText), &pool_[at]);
 }
 

@@ -25,10 +25,10 @@ inline double secondsOf(Clock::duration duration) { return std::chrono::duration
 // Calls work(0) to work(count - 1), each on its own thread, and waits for all.
 void inParallel(size_t count, const std::function<void(size_t)>& work);
 
-// Record values. Half of every 64 bytes is constant text and half is random, so lz4 shrinks them to about 0.58.
+// Record values. Unless they are all random, half of every 64 bytes is constant text, so lz4 shrinks them to 0.58.
 class Payload {
  public:
-  explicit Payload(size_t recordBytes);
+  explicit Payload(const Options& options);
   MutableBytes next();  // valid as long as the Payload
 
  private:

@@ -15,6 +15,7 @@ struct Options {
   double seconds = 5;
   int64_t megabytesMax = 0;  // a produce run ends here at the latest; 0: no limit
   size_t recordBytes = 1024;
+  bool isRandom = false;       // records do not compress
   size_t batchBytes = 262144;  // raw modes
   std::string acks = "all";
   std::string compression = "none";

@@ -115,7 +115,7 @@ std::vector<Leader> leadersOf(const TopicLayout& layout) {
 std::vector<Buffer> prepareBatches(const Options& options, int64_t recordsEach) {
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   const WallMs timestamp(std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
-  Payload payload(options.recordBytes);
+  Payload payload(options);
   record::Workspace workspace;
   std::vector<Buffer> batches(4);
   for (Buffer& batch : batches) {

@@ -11,7 +11,7 @@
 namespace mq::loadgen {
 
 Figures produce(const Options& options) {
-  Payload payload(options.recordBytes);
+  Payload payload(options);
   int64_t failed = 0;
   const Client producer(RD_KAFKA_PRODUCER, options,
                         {{"acks", options.acks},
