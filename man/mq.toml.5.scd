@@ -64,13 +64,13 @@ shows or changes a table, and the cluster's metadata does not contain it.
 With *mq serve --kafka-env*, the variables KAFKA\_NAME and KAFKA\_CFG\_NAME of Kafka's container images are read as
 lines of a server.properties. In NAME, one underscore stands for a dot, two for an underscore and three for a hyphen.
 They override the file, and MQ\_CFG\_NAME overrides them. Those without effect are listed at the start. Without the
-flag, all are ignored, and a warning lists those that name a setting.
+flag, all are ignored, and a warning lists those that name a setting. One that would secure a broker stops the start.
 
 If nothing sets listeners, the node listens on each port of KAFKA\_ADVERTISED\_LISTENERS: on all interfaces in the image,
 and on 127.0.0.1 elsewhere. CLUSTER\_ID is cluster.id; a value that is no UUID is ignored with a warning.
 
-KAFKA\_SSL\_KEYSTORE\_FILENAME and KAFKA\_SSL\_TRUSTSTORE\_FILENAME name files in /etc/kafka/secrets, and
-KAFKA\_TLS\_CLIENT\_AUTH is ssl.client.auth. An empty variable for a number or a switch counts as unset.
+The KAFKA\_SSL variables that end with FILENAME or CREDENTIALS name files in /etc/kafka/secrets, and
+KAFKA\_TLS\_CLIENT\_AUTH is ssl.client.auth. An empty variable for a number, a switch or security counts as unset.
 
 # SERVER.PROPERTIES
 
@@ -81,9 +81,12 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 - process.roles is roles, and broker.id is node.id.
 - One directory in log.dirs or log.dir is data.dir. With several, metadata.log.dir is. mq does not read Kafka's data.
 - controller.quorum.voters is controllers. controller.quorum.bootstrap.servers is accepted if it lists only this node.
-- The first listener in controller.listener.names is peer.listen. A node without such a listener uses port 9093 of its
-  advertised host, unless peer.listen is set. If a controller or a listener has that port, it uses its client port plus
-  1000. The other listeners are for clients.
+- The first listener in controller.listener.names is peer.listen. A node without such a listener uses port 9093 of the host
+  that its inter-broker listener advertises, unless peer.listen is set. If a controller or a listener has that port, it
+  uses its client port plus 1000. The other listeners are for clients.
+- With voters, a listener without an advertised host advertises that of the node's voter, or else the machine's name.
+- The only voter opens no peer port if it has a secure listener and no certificates for peers.
+- The PLAIN users of a sasl.jaas.config are created at the start; see *mq-testing*(7).
 - Keys that have no meaning in mq are ignored and listed once at the start.
 - A controller listener with SSL means peer.tls=require, and its TLS settings apply to peer.listen.
 - A key that configures security or an access policy that mq does not have stops the start. Keys and certificates must

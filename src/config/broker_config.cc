@@ -8,6 +8,7 @@
 #include "base/url_secrets.h"
 #include "config/broker_settings.h"
 #include "config/http_api.h"
+#include "config/kafka_security.h"
 #include "config/names.h"
 #include "config/security_names.h"
 
@@ -160,15 +161,16 @@ Result<std::string> converted(const Meaning& meaning, const Given& given) {
 
 // A file that is valid as mq.toml is read as TOML, whatever its name. A server.properties takes the variables in,
 // because its keys refer to each other.
-FileSettings readConfigFile(const std::string& path, std::string_view bytes, std::vector<KafkaVariable>& variables) {
+FileSettings readConfigFile(const StartInput& input, std::vector<KafkaVariable>& variables) {
+  const std::string& path = input.tomlPath;
   FileSettings file;
-  if (Result<std::string> text = decodeTextFile(bytes)) {
+  if (Result<std::string> text = decodeTextFile(input.toml)) {
     file.given = readToml(path, *text, file.problems);
   } else {
     file.problems.push_back({path, "the file " + text.failure().message});
   }
   if (file.problems.empty()) return file;
-  std::optional<FileSettings> properties = readServerProperties(path, bytes, variables);
+  std::optional<FileSettings> properties = readServerProperties(input, variables);
   if (properties) variables.clear();
   return properties ? std::move(*properties) : std::move(file);
 }
@@ -179,6 +181,10 @@ std::vector<Given> addRemarks(FileSettings from, FileSettings& to) {
   std::ranges::move(from.ignored, std::back_inserter(to.ignored));
   std::ranges::move(from.notices, std::back_inserter(to.notices));
   std::ranges::move(from.advertisedByVariable, std::back_inserter(to.advertisedByVariable));
+  std::ranges::move(from.defaults, std::back_inserter(to.defaults));
+  std::ranges::move(from.demands, std::back_inserter(to.demands));
+  std::ranges::move(from.protocolsByName, std::back_inserter(to.protocolsByName));
+  to.isSoleVoter |= from.isSoleVoter;
   return std::move(from.given);
 }
 
@@ -225,6 +231,26 @@ void mapListenersByName(BrokerSettings& settings) {
   if (asksForLogin) settings.security.protocols = std::move(protocols);
 }
 
+bool isNamedAfterSecureProtocol(const Endpoint& listener) {
+  return protocolNamed(listener.name).value_or(SecurityProtocol::plaintext) != SecurityProtocol::plaintext;
+}
+
+// Judges the security settings of every source, read or not, against the final listeners.
+void addSecurityRemarks(const StartInput& input, std::span<const KafkaVariable> unread, const BrokerSettings& settings,
+                        FileSettings& file) {
+  for (const Problem& problem : unmetDemands(file.demands, settings))
+    file.problems.push_back({problem.where, withVariableNames(problem.text, input), problem.line});
+  const SecurityReview review = reviewSecurity(settings);
+  for (const std::string& text : review.problems) file.problems.push_back({"", withVariableNames(text, input)});
+  for (const std::string& text : review.notices) file.notices.push_back(withVariableNames(text, input));
+  for (std::string& name : unenforcedSecurity(unread, settings)) {
+    file.problems.push_back(
+        {std::move(name),
+         "this asks for security, but the node does not read Kafka's variables; pass --kafka-env (in "
+         "the image, use the command /etc/kafka/docker/run), or remove the variable"});
+  }
+}
+
 // A long list takes several notices, because a long message is cut.
 void addListNotices(std::string_view lead, std::vector<std::string> keys, std::vector<std::string>& notices) {
   constexpr size_t kKeysPerNotice = 64;
@@ -253,11 +279,12 @@ std::string Problem::toString() const { return where.empty() ? text : fmt::forma
 
 std::expected<BrokerConfig, std::vector<Problem>> BrokerConfig::load(const StartInput& input) {
   std::vector<KafkaVariable> variables = kafkaVariables(input);
-  std::vector<std::string> unused;
-  if (!input.usesKafkaEnvironment) unused = variablesOfSettings(std::exchange(variables, {}));
-  FileSettings file = readConfigFile(input.tomlPath, input.toml, variables);
-  addListNotices("these variables name settings, but are ignored without --kafka-env", std::move(unused), file.notices);
-  const std::vector<Given> ofVariables = addRemarks(readKafkaVariables(variables), file);
+  std::vector<KafkaVariable> unread;
+  if (!input.usesKafkaEnvironment) unread = std::exchange(variables, {});
+  FileSettings file = readConfigFile(input, variables);
+  addListNotices("these variables name settings, but are ignored without --kafka-env", variablesOfSettings(unread),
+                 file.notices);
+  const std::vector<Given> ofVariables = addRemarks(readKafkaVariables(input, variables), file);
   std::vector<Problem>& problems = file.problems;
   BrokerConfig config;
   auto take = [&](Layer layer, const std::vector<Given>& values) {
@@ -301,6 +328,7 @@ std::expected<BrokerConfig, std::vector<Problem>> BrokerConfig::load(const Start
   };
   take(Layer::defaults, input.defaults);
   take(Layer::defaults, imageDefaults(input, file.given, ofVariables));
+  take(Layer::defaults, file.defaults);
   take(Layer::file, file.given);
   // Tables come in order of their keys.
   std::sort(problems.begin(), problems.end(),
@@ -318,6 +346,19 @@ std::expected<BrokerConfig, std::vector<Problem>> BrokerConfig::load(const Start
     noteMovedListener(defaults, file);
     take(Layer::defaults, derivedListeners(file.advertisedByVariable, defaults));
   }
+  if (problems.empty() && std::ranges::any_of(config.resolve().listeners, isNamedAfterSecureProtocol))
+    take(Layer::defaults, file.protocolsByName);
+  const bool isSoleVoter = file.isSoleVoter && std::ranges::none_of(config.fixed_, [](const Fixed& fixed) {
+                             return fixed.given.name == "controllers" && fixed.layer > Layer::kafkaEnvironment;
+                           });
+  if (problems.empty() && isSoleVoter && lacksPeerCertificates(config.resolve())) {
+    take(Layer::flags, {{"controllers", "", "the only voter"}, {"peer.tls", "off", "the only voter"}});
+    file.notices.push_back(withVariableNames(
+        fmt::format("this node is the only voter and has no certificates for peers, so it opens no port for other "
+                    "nodes; to let brokers join, {}",
+                    kPeerTlsAdvice),
+        input));
+  }
   if (problems.empty()) {
     config.settings_ = config.resolve();
     for (std::string& text : contradictions(config.settings_)) problems.push_back({"", std::move(text)});
@@ -325,9 +366,7 @@ std::expected<BrokerConfig, std::vector<Problem>> BrokerConfig::load(const Start
       problems.push_back(
           {"", fmt::format("without KAFKA_LISTENERS, the listeners have the ports of {}", kAdvertisedVariable)});
     noteLoopbackListeners(config.settings_.listeners, file);
-    SecurityReview review = reviewSecurity(config.settings_);
-    for (std::string& text : review.problems) problems.push_back({"", std::move(text)});
-    file.notices.insert(file.notices.end(), review.notices.begin(), review.notices.end());
+    addSecurityRemarks(input, unread, config.settings_, file);
     if (config.settings_.drained)  // the controller reads what was set for the broker, and nothing of its start
       problems.push_back({"", "broker.drained can only be set while the cluster runs; see: mq help broker drain"});
   }

@@ -1,7 +1,9 @@
 // Kafka's other names for broker settings: the variables of its container images, and the names in DescribeConfigs.
 #include <algorithm>
+#include <ranges>
 
 #include "base/text_file.h"
+#include "config/kafka_settings.h"
 #include "config/names.h"
 #include "config/security_names.h"
 
@@ -36,6 +38,19 @@ void translateImageVariable(KafkaVariable& variable) {
     key = fmt::format("{}{}ssl.client.auth", listener.empty() ? "" : kListenerPrefix, listener);
     key = prefixedNameOfVariable(key).value_or(key);
   }
+}
+
+// The variable that gives the setting, or else one in the style of the others.
+std::string variableOfSetting(std::string_view name, const StartInput& input,
+                              std::span<const KafkaVariable> variables) {
+  std::string words(name);
+  for (char& c : words) c = static_cast<char>(c == '.' ? '_' : c >= 'a' && c <= 'z' ? c - 'a' + 'A' : c);
+  for (const auto& [variable, value] : input.environment)
+    if (variable == "MQ_CFG_" + words) return variable;
+  for (const KafkaVariable& variable : std::views::reverse(variables))
+    if (variable.key == name) return quoted(variable.name);
+  const bool isBitnami = variables.back().name.starts_with(kBitnamiVariablePrefix);
+  return std::string(isBitnami ? kBitnamiVariablePrefix : kKafkaVariablePrefix) + words;
 }
 
 // The value that was given under the alias, or else the default if that is in force and the alias can express it.
@@ -85,6 +100,20 @@ std::vector<std::string> variablesOfSettings(std::span<const KafkaVariable> vari
     if (variable.name.starts_with(kBitnamiVariablePrefix) || isKnownKafkaKey(variable.key))
       names.push_back(quoted(variable.name));
   return names;
+}
+
+std::string withVariableNames(std::string_view message, const StartInput& input) {
+  const std::vector<KafkaVariable> variables = kafkaVariables(input);
+  if (!input.usesKafkaEnvironment || !input.toml.empty() || variables.empty()) return std::string(message);
+  std::string text;
+  while (!message.empty()) {
+    std::string_view word = message.substr(0, std::max<size_t>(message.find_first_of(" ,;:="), 1));
+    if (word.size() > 1 && word.ends_with('.')) word.remove_suffix(1);
+    const bool isSetting = word.contains('.') && meaningOf(word).row != nullptr;
+    text += isSetting ? variableOfSetting(word, input, variables) : std::string(word);
+    message.remove_prefix(word.size());
+  }
+  return text;
 }
 
 std::vector<Entry> BrokerConfig::describeKafkaNames() const {

@@ -72,29 +72,6 @@ bool isInLinkTable(std::string_view name);  // link.NAME.KEY, as opposed to a se
 // The settings of a TOML text. Values are text again, but of the type that their row wants.
 std::vector<Given> readToml(const std::string& path, const std::string& text, std::vector<Problem>& problems);
 
-// What a configuration file contains.
-struct FileSettings {
-  std::vector<Given> given;
-  std::vector<Problem> problems;
-  std::vector<std::string> ignored;  // keys without meaning in mq, ready to print
-  std::vector<std::string> notices;
-  std::vector<Endpoint> advertisedByVariable;  // the client listeners in KAFKA_ADVERTISED_LISTENERS
-};
-// A KAFKA_* or KAFKA_CFG_* variable, as the line of server.properties that Kafka's container images make of it.
-struct KafkaVariable {
-  std::string name, key, value;
-};
-std::vector<KafkaVariable> kafkaVariables(const StartInput& input);  // the later one of two for a key wins
-// The names of those that name a setting, ready to print.
-std::vector<std::string> variablesOfSettings(std::span<const KafkaVariable> variables);
-
-// Kafka's server.properties, translated into mq's settings. Nullopt if the file is not meant to be one. The variables
-// replace its lines.
-std::optional<FileSettings> readServerProperties(const std::string& path, std::string_view bytes,
-                                                 std::span<const KafkaVariable> variables);
-FileSettings readKafkaVariables(std::span<const KafkaVariable> variables);  // without such a file
-bool isKnownKafkaKey(std::string_view key);                                 // mq applies, translates or refuses it
-
 // Kafka's name, then mq's.
 inline constexpr std::pair<std::string_view, std::string_view> kKafkaEquivalents[] = {
     {"process.roles", "roles"},

@@ -4,6 +4,7 @@
 
 #include "base/escape.h"
 #include "config/http_api.h"
+#include "config/kafka_security.h"
 #include "config/names.h"
 #include "config/security_names.h"
 
@@ -114,9 +115,11 @@ class SecurityChecks {
     if (security_.peerTls != PeerTls::off) {
       checkTls(fmt::format("peer.tls is {}", nameOf(security_.peerTls)), kPeerPrefix, security_.peer());
     } else if (hasPeerPort() && (hasSecureListener() || hasPrefix(kPeerPrefix))) {
+      const bool isAlone = settings_.controllers.size() == 1 && settings_.roles.controller && settings_.roles.broker;
       refuse(
           "security is configured, but peer.tls is off, so anyone who reaches peer.listen could read and change "
-          "all data; set peer.tls=require, or peer.tls=accept as the first step of a rolling migration");
+          "all data; {}{}. A running cluster begins with peer.tls=accept",
+          isAlone ? "remove the setting controllers if this node stays alone, or " : "", kPeerTlsAdvice);
     }
   }
 
@@ -207,8 +210,10 @@ class SecurityChecks {
         const bool isNumber = row.field->type == Type::int32 || row.field->type == Type::int64;
         if (!isNumber && !row.name.ends_with(".type") && !row.name.contains(".allow.") &&
             row.field->print(&settings_) != row.field->print(&defaults))
-          reportUnused(fmt::format("{} is set, but no listener uses {}; see listener.security.protocol.map", row.name,
-                                   protocols));
+          reportUnused(
+              fmt::format("{} is set, but no listener uses {}; remove it, or secure a listener in "
+                          "listener.security.protocol.map",
+                          row.name, protocols));
       }
     };
     if (!usesTls && !isOtherPortTls) reportGiven(tlsRows(), "SSL or SASL_SSL");
@@ -221,6 +226,11 @@ class SecurityChecks {
       reportUnused("super.users is set, but ACLs are off; set authorizer.class.name=StandardAuthorizer");
     if (!security_.httpTls && hasPrefix(kHttpPrefix) && !settings_.httpListen.empty())
       refuse("http.ssl settings are given, but http.tls is false; set http.tls=true");
+    for (const auto& [name, protocol] : security_.protocols) {
+      if (!hasSecureListener() && securesAnotherName(name, nameOf(protocol)))
+        review_.notices.push_back(
+            fmt::format("listener.security.protocol.map secures {}, but no listener has that name", name));
+    }
     for (const auto& [name, value] : security_.prefixed) {
       const PrefixedName split = *splitPrefix(name);
       if (split.listener.empty() || value == split.row->field->print(&defaults)) continue;
@@ -228,10 +238,11 @@ class SecurityChecks {
         return isSameListener(each.name, split.listener) || split.mechanismOn(each.name);
       });
       if (listener == listeners_.end()) {
-        refuse("{} is set, but there is no listener with the name {}", quoted(name), quoted(split.listener));
+        refuse("{} is set, but there is no listener with the name {}; correct or remove it", quoted(name),
+               quoted(split.listener));
       } else if (split.row->name.starts_with("ssl.") ? !listener->usesTls() : !listener->usesSasl()) {
-        refuse("{} is set, but listener {} uses {}; see listener.security.protocol.map", quoted(name), listener->name,
-               nameOf(listener->protocol));
+        refuse("{} is set, but listener {} uses {}; remove it, or change listener.security.protocol.map", quoted(name),
+               listener->name, nameOf(listener->protocol));
       }
     }
   }

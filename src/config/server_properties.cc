@@ -5,7 +5,9 @@
 
 #include "base/java_properties.h"
 #include "base/text_file.h"
+#include "config/http_api.h"
 #include "config/java_security_keys.h"
+#include "config/kafka_security.h"
 #include "config/names.h"
 #include "config/security_names.h"
 
@@ -17,63 +19,6 @@ constexpr std::string_view kTranslatedKeys[] = {"controller.listener.names", "co
                                                 "inter.broker.listener.name", "zookeeper.connect"};
 // Variables count as lines from here on, which no file reaches.
 constexpr size_t kFirstVariableLine = size_t{1} << 40;
-
-// Keys that configure encryption, authentication, authorization or an access policy. One that mq does not have stops
-// the start.
-constexpr std::string_view kSecurityPrefixes[] = {"ssl.",
-                                                  "sasl.",
-                                                  "security.",
-                                                  "authorizer.",
-                                                  "super.users",
-                                                  "allow.everyone.if.no.acl.found",
-                                                  "principal.builder.",
-                                                  "delegation.token.",
-                                                  "create.topic.policy.",
-                                                  "alter.config.policy.",
-                                                  "connections.max.reauth.ms",
-                                                  "max.connections.per.ip.overrides",
-                                                  "config.providers"};
-// Values of such keys, in lower case, that ask for nothing.
-constexpr std::pair<std::string_view, std::string_view> kSecurityOff[] = {
-    {"security.inter.broker.protocol", "plaintext"},
-    {"security.protocol", "plaintext"},
-    {"ssl.client.auth", "none"},
-    {"connections.max.reauth.ms", "0"},
-    {"ssl.endpoint.identification.algorithm", "https"},
-};
-
-// Keys for Kerberos, which no listener can enable, and for the logins of Kafka's brokers to each other.
-constexpr std::string_view kBrokerLoginPrefixes[] = {"sasl.client.",
-                                                     "sasl.kerberos.",
-                                                     "sasl.login.",
-                                                     "sasl.mechanism.",
-                                                     "sasl.oauthbearer.assertion.",
-                                                     "sasl.oauthbearer.client.",
-                                                     "sasl.oauthbearer.jwt.retriever.",
-                                                     "sasl.oauthbearer.scope",
-                                                     "sasl.oauthbearer.token."};
-
-// Whether a key only selects a Java class for something that mq has built in, or says how brokers log in to each other.
-bool isJavaLoginDetail(std::string_view key, std::string_view value) {
-  if (key.ends_with("sasl.jaas.config")) {
-    return value.contains(".ScramLoginModule") ||
-           (value.contains(".OAuthBearerLoginModule") && !value.contains("unsecured"));
-  }
-  return isJavaSecurityDetail(key, value) ||
-         std::ranges::any_of(kBrokerLoginPrefixes, [&](std::string_view prefix) { return key.starts_with(prefix); });
-}
-
-bool asksForSecurity(std::string_view key, std::string_view value) {
-  if (key.starts_with(kListenerPrefix)) {  // listener.name.NAME.KEY, or listener.name.NAME.MECHANISM.sasl.KEY
-    const size_t nameEnd = key.find('.', kListenerPrefix.size()), sasl = key.find(".sasl.", nameEnd);
-    key.remove_prefix((sasl != key.npos ? sasl : nameEnd) + 1);
-  }
-  if (value.empty() || isJavaLoginDetail(key, value)) return false;
-  for (auto [name, off] : kSecurityOff) {
-    if (key == name && lowerCase(value) == off) return false;
-  }
-  return std::ranges::any_of(kSecurityPrefixes, [&](std::string_view prefix) { return key.starts_with(prefix); });
-}
 
 // An ignored key as the operator sees it. Kafka ignores misspelt keys too, but they deserve a hint.
 std::string ignoredKeyText(const std::string& key) {
@@ -91,6 +36,7 @@ struct KafkaListener {
   std::string host() const { return address.substr(0, address.rfind(':')); }
   std::string port() const { return address.substr(address.rfind(':') + 1); }
   bool isWildcardHost() const { return host().empty() || host() == "[::]" || isWildcard(host()); }
+  bool isLocalHost() const { return isWildcardHost() || host() == "[::1]" || isLoopback(lowerCase(host())); }
   std::string bindAddress() const { return address.starts_with(':') ? "0.0.0.0" + address : address; }
   std::string endpoint() const {
     return name.empty() || name == kDefaultListenerName ? bindAddress() : name + "=" + bindAddress();
@@ -113,12 +59,18 @@ std::string withoutSpareBits(std::string id) {
 
 class ServerProperties {
  public:
-  ServerProperties(std::string path, const std::vector<JavaProperty>& properties,
+  ServerProperties(std::string path, const std::vector<JavaProperty>& properties, const StartInput& input,
                    std::span<const KafkaVariable> variables)
       : path_(std::move(path)), variables_(variables) {
+    for (const auto& [name, value] : input.environment)
+      if (name == kHostNameVariable) hostName_ = value;
     for (const JavaProperty& property : properties) left_.insert_or_assign(property.key, property);
-    for (size_t line = kFirstVariableLine; const KafkaVariable& variable : variables)
-      left_.insert_or_assign(variable.key, JavaProperty{variable.key, variable.value, line++});
+    for (size_t line = kFirstVariableLine; const KafkaVariable& variable : variables) {
+      JavaProperty property{variable.key, variable.value, line++};
+      // Compose passes a variable that is not defined as an empty one, which must not turn security off.
+      if (!variable.value.empty() || !asksForSecurity(variable.key, valueOf(variable.key)))
+        left_.insert_or_assign(variable.key, std::move(property));
+    }
   }
 
   FileSettings translate() && {
@@ -150,6 +102,10 @@ class ServerProperties {
   }
   void refuse(const JavaProperty& from, std::string text) {
     file_.problems.push_back({where(from), std::move(text), from.line});
+  }
+
+  void demand(SecurityDemand::Needs needs, const JavaProperty& from, std::string text) {
+    file_.demands.push_back({needs, from.key, {where(from), std::move(text), from.line}});
   }
 
   void readNode() {
@@ -204,19 +160,55 @@ class ServerProperties {
     return listeners;
   }
 
+  using Protocols = std::map<std::string, std::string>;  // by listener name, both in upper case
+
+  Protocols protocolsOf(const JavaProperty& mapKey) {
+    Protocols protocols;
+    for (const std::string& item : listItems(mapKey.value)) {
+      const size_t colon = item.rfind(':');
+      const std::string protocol = upperListenerName(item.substr(colon + 1));
+      const auto entry = protocols.emplace(upperListenerName(item.substr(0, colon)), protocol).first;
+      if (entry->second != protocol)
+        refuse(mapKey, fmt::format("listener {} has two protocols; remove one of them", quoted(entry->first)));
+    }
+    return protocols;
+  }
+
+  // The listeners may come from another source or be the default, so entries without a listener here are passed on too.
+  void giveProtocols(const JavaProperty& mapKey, const Protocols& written, Protocols used) {
+    const auto isSecure = [](const auto& entry) {
+      return entry.second != "PLAINTEXT" || entry.first.contains("SSL") || entry.first.contains("SASL");
+    };
+    const bool isUsedSecure = std::ranges::any_of(used, isSecure);
+    bool isDeliberate = false;
+    for (const auto& [name, protocol] : written) {
+      isDeliberate |= securesAnotherName(name, protocol);
+      if (protocolNamed(protocol) || securesAnotherName(name, protocol)) used.emplace(name, protocol);
+    }
+    if (isDeliberate && !written.contains("PLAINTEXT")) used.erase("PLAINTEXT");  // the map may have misspelt it
+    std::vector<std::string> items;
+    for (const auto& [name, protocol] : used) items.push_back(fmt::format("{}:{}", name, protocol));
+    const JavaProperty& from = mapKey.line != 0 ? mapKey : listenersKey_.line != 0 ? listenersKey_ : advertisedKey_;
+    Given map{mapKey.key, joinList(items), where(from), from.line};
+    if (isDeliberate || (isUsedSecure && !mapKey.value.empty())) {
+      file_.given.push_back(std::move(map));
+    } else if (isUsedSecure) {
+      file_.defaults.push_back(std::move(map));
+    } else if (std::ranges::any_of(used, isSecure)) {
+      file_.protocolsByName.push_back(std::move(map));
+    }
+  }
+
   void readListeners() {
-    std::map<std::string, std::string> protocols;
-    for (const char* name : {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}) protocols[name] = name;
+    const JavaProperty mapKey = take("listener.security.protocol.map");
+    const Protocols written = protocolsOf(mapKey);
+    Protocols protocols = written;
+    for (const char* name : {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}) protocols.emplace(name, name);
     std::vector<std::string> controllerNames;
     JavaProperty controllerNamesKey = take("controller.listener.names");
     for (const std::string& name : listItems(controllerNamesKey.value)) {
       controllerNames.push_back(upperListenerName(name));
       protocols.emplace(controllerNames.back(), "PLAINTEXT");
-    }
-    const JavaProperty mapKey = take("listener.security.protocol.map");
-    for (const std::string& item : listItems(mapKey.value)) {
-      size_t colon = item.rfind(':');
-      protocols[upperListenerName(item.substr(0, colon))] = upperListenerName(item.substr(colon + 1));
     }
     std::map<std::string, const JavaProperty*> used;  // listener names, with a key that uses each
     for (const std::string& name : controllerNames) used[name] = &controllerNamesKey;
@@ -236,7 +228,6 @@ class ServerProperties {
         const Result<Address> address = Address::parse(listener.bindAddress());
         if (isAdvertised && isForClients && address && !listener.name.empty() && key->line >= kFirstVariableLine)
           file_.advertisedByVariable.push_back({listener.name, *address});
-        if (isAdvertised && listener.host().empty()) continue;  // Kafka's way to say "this host"
         if (isForClients) {
           (isAdvertised ? advertised_ : listeners_).push_back(std::move(listener));
         } else if (listener.name == controllerNames.front()) {
@@ -244,8 +235,7 @@ class ServerProperties {
         }
       }
     }
-    std::vector<std::string> clientProtocols;
-    bool isSecured = false;
+    Protocols clientProtocols, ofClients = written;
     for (const auto& [name, key] : used) {
       auto protocol = protocols.find(name);
       if (protocol == protocols.end()) {
@@ -254,9 +244,9 @@ class ServerProperties {
                                  quoted(name), quoted(name)));
       } else if (std::ranges::find(controllerNames, name) != controllerNames.end()) {
         readControllerProtocol(name, protocol->second, *key);
+        ofClients.erase(name);
       } else {
-        clientProtocols.push_back(name + ":" + protocol->second);
-        isSecured |= protocol->second != "PLAINTEXT" || name.contains("SSL") || name.contains("SASL");
+        clientProtocols.insert(*protocol);
       }
     }
     // Kafka's default, which counts only on a SASL listener without a list of its own.
@@ -266,22 +256,30 @@ class ServerProperties {
     });
     if (valueOf("sasl.enabled.mechanisms") == "GSSAPI" && !usesGeneralList)
       file_.ignored.push_back(take("sasl.enabled.mechanisms").key);
-    if (isSecured) give(mapKey.key, joinList(clientProtocols), mapKey.line != 0 ? mapKey : listenersKey_);
+    // Bitnami's image offers PLAIN to its users by default.
+    if (const auto users = left_.find("client.users"); users != left_.end() && usesGeneralList)
+      file_.defaults.push_back({"sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512", where(users->second)});
+    giveProtocols(mapKey, ofClients, std::move(clientProtocols));
   }
 
   // The controller listener becomes the peer port, and its TLS settings get that port's prefix.
   void readControllerProtocol(const std::string& name, const std::string& protocol, const JavaProperty& from) {
-    if (protocol == "PLAINTEXT") return;
-    if (protocol != "SSL") {
-      refuse(from, fmt::format("listener {} uses {}, but mq nodes authenticate each other with certificates; use SSL",
-                               quoted(name), quoted(protocol)));
-      return;
+    using enum SecurityDemand::Needs;
+    if (protocol == "SSL") {
+      give("peer.tls", "require", from);
+    } else if (protocol != "PLAINTEXT") {
+      demand(securePeers, from, fmt::format("listener {} uses {}", quoted(name), quoted(protocol)));
     }
-    give("peer.tls", "require", from);
     std::erase_if(left_, [&](const auto& entry) {
-      std::optional<PrefixedName> split = splitPrefix(entry.first);
-      if (!split || !isSameListener(split->listener, name) || !split->row->name.starts_with("ssl.")) return false;
-      give(fmt::format("{}{}", kPeerPrefix, split->row->name), entry.second.value, entry.second);
+      const auto& [key, property] = entry;
+      std::optional<PrefixedName> split = splitPrefix(key);
+      if (!split || !isSameListener(split->listener, name)) return false;
+      if (protocol == "SSL" && split->row->name.starts_with("ssl.")) {
+        give(fmt::format("{}{}", kPeerPrefix, split->row->name), property.value, property);
+        return true;
+      }
+      if (asksForSecurity(key, property.value)) demand(securePeers, property, "this secures the controller listener");
+      file_.ignored.push_back(property.line >= kFirstVariableLine ? where(property) : quoted(key));
       return true;
     });
   }
@@ -315,9 +313,11 @@ class ServerProperties {
       voters_.push_back({"", voter.substr(voter.find('@') + 1)});
       if (voter.starts_with(nodeId_ + "@")) voter_ = KafkaListener{"", voter.substr(nodeId_.size() + 1)};
     }
+    file_.isSoleVoter = !hasOwnKey && voter_ && voters_.size() == 1;
     if (!isClustered_ && !valueOf("zookeeper.connect").empty()) {
       file_.notices.emplace_back(
-          "mq does not use ZooKeeper; to form a cluster, set controller.quorum.voters on every node");
+          "mq does not use ZooKeeper, so this node runs alone and shares no topics with other brokers; to form a "
+          "cluster, set controller.quorum.voters (KAFKA_CONTROLLER_QUORUM_VOTERS) on every node");
     }
   }
 
@@ -341,15 +341,54 @@ class ServerProperties {
     return KafkaListener{"", listener.host() + ":" + port}.bindAddress();
   }
 
-  void giveAddresses() {
-    // Kafka advertises the machine's host name for a wildcard listener. The voter's host is the name that this file
-    // has.
+  // The name under which other machines find this one. Empty: unknown.
+  std::string ownHost() const {
+    return voter_ && (!voter_->isLocalHost() || hostName_.empty()) ? voter_->host() : hostName_;
+  }
+
+  // Kafka advertises the machine's name for a listener without a host. A node without a cluster needs none, because it
+  // advertises the address that the client has connected to.
+  void completeAdvertised() {
     for (const KafkaListener& listener : listeners_) {
-      bool isAdvertised = std::ranges::find(advertised_, listener.name, &KafkaListener::name) != advertised_.end();
-      if (isAdvertised || listener.name.empty() || !voter_ || !listener.isWildcardHost()) continue;
-      advertised_.push_back({listener.name, voter_->host() + ":" + listener.port()});
-      if (advertisedKey_.line == 0) advertisedKey_ = listenersKey_;
+      const bool isAdvertised = std::ranges::count(advertised_, listener.name, &KafkaListener::name) > 0;
+      if (!isAdvertised && !listener.name.empty()) advertised_.push_back({listener.name, ":" + listener.port()});
     }
+    std::erase_if(advertised_, [&](const KafkaListener& advertised) {
+      const auto bound = std::ranges::find(listeners_, advertised.name, &KafkaListener::name);
+      const bool isOnAllHosts = bound != listeners_.end() ? bound->isWildcardHost() : listenersKey_.line == 0;
+      return advertised.host().empty() && !(isOnAllHosts && isClustered_ && !ownHost().empty());
+    });
+    for (KafkaListener& advertised : advertised_) {
+      if (!advertised.host().empty()) continue;
+      advertised.address.insert(0, ownHost());
+      if (advertisedKey_.line == 0) advertisedKey_ = listenersKey_;
+      if (voter_ && voter_->host() == ownHost()) continue;
+      file_.notices.push_back(fmt::format(
+          "listener {} has no advertised host, so clients are sent to {}; if they cannot resolve that name, set "
+          "advertised.listeners (KAFKA_ADVERTISED_LISTENERS)",
+          quoted(advertised.name), quoted(advertised.address)));
+    }
+  }
+
+  // The listener through which Kafka's brokers would reach this one. There must be one listener.
+  KafkaListener interBrokerListener() const {
+    std::vector<KafkaListener> known = advertised_;
+    known.insert(known.end(), listeners_.begin(), listeners_.end());
+    std::string name = valueOf("inter.broker.listener.name");
+    if (name.empty()) name = valueOf("security.inter.broker.protocol");
+    auto found = std::ranges::find(known, name.empty() ? "PLAINTEXT" : upperListenerName(name), &KafkaListener::name);
+    if (found == known.end()) found = std::ranges::find(known, false, &KafkaListener::isLocalHost);
+    KafkaListener listener = found == known.end() ? known.front() : *found;
+    // A controller on another machine cannot connect to a loopback address.
+    const auto bound = std::ranges::find(listeners_, listener.name, &KafkaListener::name);
+    if (listener.isLocalHost() && (bound == listeners_.end() || bound->isWildcardHost()) && !hostName_.empty() &&
+        !std::ranges::any_of(voters_, &KafkaListener::isLocalHost))
+      listener.address = hostName_ + ":" + listener.port();
+    return listener;
+  }
+
+  void giveAddresses() {
+    completeAdvertised();
     auto endpoints = [](const std::vector<KafkaListener>& listeners) {
       std::vector<std::string> texts(listeners.size());
       std::ranges::transform(listeners, texts.begin(), &KafkaListener::endpoint);
@@ -362,10 +401,7 @@ class ServerProperties {
       give("peer.listen", controller_->bindAddress(), listenersKey_);
     } else if (isClustered_ && !left_.contains("peer.listen") && !(advertised_.empty() && listeners_.empty())) {
       // Kafka's brokers replicate through a client listener, but every mq node has a port for its peers.
-      std::string interBroker = upperListenerName(valueOf("inter.broker.listener.name"));
-      const std::vector<KafkaListener>& known = advertised_.empty() ? listeners_ : advertised_;
-      auto found = std::ranges::find(known, interBroker, &KafkaListener::name);
-      const KafkaListener& listener = found == known.end() ? known.front() : *found;
+      const KafkaListener listener = interBrokerListener();
       if (listener.name.empty() && !voter_) return;
       std::string address = voter_ ? voter_->address : freePeerAddress(listener);
       give("peer.listen", address, advertised_.empty() ? listenersKey_ : advertisedKey_);
@@ -376,13 +412,10 @@ class ServerProperties {
 
   // These come last, so a setting under mq's own name overrides its translated equivalent.
   void readOtherKeys() {
-    const bool hasPeerTls =
-        left_.contains("peer.tls") || std::ranges::find(file_.given, "peer.tls", &Given::name) != file_.given.end();
     for (const auto& [key, property] : left_) {
       bool isUnlimitedQueue = key == "queued.max.request.bytes" && (property.value == "-1" || property.value == "0");
-      // Kafka's files leave a security key empty to turn it off, and mq's peers do not use a client listener.
+      // Kafka's files leave a security key empty to turn it off.
       bool isOff = property.value.empty() && asksForSecurity(key, "any");
-      isOff |= key == "security.inter.broker.protocol" && hasPeerTls;
       isOff |= key.starts_with("delegation.token.") && key.ends_with(".ms");  // only the secret key turns them on
       if (!property.hasSeparator || key.empty()) {
         refuse(property, "the line is not KEY=VALUE");  // not quoted: it may be the rest of a password
@@ -390,19 +423,19 @@ class ServerProperties {
         file_.ignored.push_back(quoted(key));
       } else if ((meaningOf(key).row != nullptr && !isUnlimitedQueue) || isInLinkTable(key)) {
         give(key, property.value, property);
-      } else if (key.ends_with("sasl.jaas.config") && property.value.contains(".PlainLoginModule")) {
-        refuse(property, fmt::format("{}: mq does not read passwords from its configuration; remove the key, and "
-                                     "create the users in the running cluster",
-                                     quoted(key)));
+      } else if (const auto needs = needsOfKey(key, property.value)) {
+        demand(*needs, property, "this asks for security");
+        if (*needs != SecurityDemand::Needs::login)  // the caller creates the users of a login key
+          file_.ignored.push_back(property.line >= kFirstVariableLine ? where(property) : quoted(key));
       } else if (key.starts_with("ssl.") && key.ends_with(".credentials")) {
         refuse(property,
-               "mq does not read a password from this file; replace _CREDENTIALS with _PASSWORD in the name, and give "
-               "the password itself");
+               "the file is not readable in /etc/kafka/secrets; mount it there, or replace _CREDENTIALS with _PASSWORD "
+               "in the name and give the password itself");
       } else if (asksForSecurity(key, property.value)) {
-        refuse(property, fmt::format("{} is a security setting that mq cannot enforce; remove it to run without that "
-                                     "protection",
-                                     quoted(key)));
-      } else {
+        refuse(property, fmt::format("{} is a security setting that mq does not have; correct its name, or remove it "
+                                     "to run without that protection",
+                                     ignoredKeyText(key)));
+      } else if (key != "client.passwords" || !left_.contains("client.users")) {
         file_.ignored.push_back(property.line >= kFirstVariableLine ? where(property)
                                 : isUnlimitedQueue                  ? key
                                                                     : ignoredKeyText(key));
@@ -412,6 +445,7 @@ class ServerProperties {
 
   std::string path_;
   std::span<const KafkaVariable> variables_;
+  std::string hostName_;
   std::map<std::string, JavaProperty> left_;  // not translated yet; of a repeated key the last
   FileSettings file_;
   std::string nodeId_;
@@ -433,6 +467,11 @@ bool isKafkaOnly(const JavaProperty& property) {
          (property.key == "listeners" && property.value.contains("://"));
 }
 
+Result<std::vector<JavaProperty>> propertiesOfFile(std::string_view bytes) {
+  const Result<std::string> text = decodeTextFile(bytes, InvalidUtf8::latin1);
+  return text ? parseJavaProperties(*text) : text.failure();
+}
+
 }  // namespace
 
 std::string_view equivalentOfKafkaKey(std::string_view key) {
@@ -442,20 +481,28 @@ std::string_view equivalentOfKafkaKey(std::string_view key) {
   return {};
 }
 
-std::optional<FileSettings> readServerProperties(const std::string& path, std::string_view bytes,
-                                                 std::span<const KafkaVariable> variables) {
+std::optional<FileSettings> readServerProperties(const StartInput& input, std::span<const KafkaVariable> variables) {
+  const std::string& path = input.tomlPath;
   std::string name = lowerCase(path);
   if (name.ends_with(".toml")) return std::nullopt;
   bool isNamedSo = name.ends_with(".properties");
-  Result<std::string> text = decodeTextFile(bytes, InvalidUtf8::latin1);
-  Result<std::vector<JavaProperty>> properties = text ? parseJavaProperties(*text) : text.failure();
+  const Result<std::vector<JavaProperty>> properties = propertiesOfFile(input.toml);
   if (!isNamedSo && !(properties && std::ranges::any_of(*properties, isKafkaOnly))) return std::nullopt;
   if (!properties) return FileSettings{.problems = {Problem{path, "the file " + properties.failure().message}}};
-  return ServerProperties(path, *properties, variables).translate();
+  return ServerProperties(path, *properties, input, variables).translate();
 }
 
-FileSettings readKafkaVariables(std::span<const KafkaVariable> variables) {
-  return ServerProperties("the environment", {}, variables).translate();
+FileSettings readKafkaVariables(const StartInput& input, std::span<const KafkaVariable> variables) {
+  return ServerProperties("the environment", {}, input, variables).translate();
+}
+
+Result<std::vector<KafkaVariable>> linesOfProperties(const std::string& path, std::string_view bytes) {
+  const Result<std::vector<JavaProperty>> properties = propertiesOfFile(bytes);
+  if (!properties) return properties.failure();
+  std::vector<KafkaVariable> lines;
+  for (const JavaProperty& property : *properties)
+    lines.push_back({fmt::format("{}:{}", path, property.line), property.key, property.value});
+  return lines;
 }
 
 bool isKnownKafkaKey(std::string_view key) {

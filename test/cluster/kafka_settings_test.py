@@ -1,5 +1,6 @@
 """Kafka's broker settings: in a file, as the variables of its container images, and under their names in DescribeConfigs."""
 import re
+import socket
 from pathlib import Path
 
 from node import Node
@@ -64,6 +65,18 @@ def test_a_broker_leaves_the_controllers_port_alone():
         for host, peer in ("127.0.0.1", "localhost:10092"), ("controller.example", "localhost:9093"):
             variables = f"KAFKA_PROCESS_ROLES=broker KAFKA_NODE_ID=2 KAFKA_CONTROLLER_QUORUM_VOTERS=1@{host}:9093 KAFKA_LISTENERS=PLAINTEXT://localhost:9092"
             assert configuration(sh, "--kafka-env", variables)[0]["peer.listen"][0] == peer
+
+
+def test_addresses_follow_kafkas_defaults():
+    broker = ("KAFKA_PROCESS_ROLES=broker KAFKA_NODE_ID=2 KAFKA_CONTROLLER_QUORUM_VOTERS=1@controller.example:9093 KAFKA_LISTENERS=A://:9092,PLAINTEXT://:9094 "
+              "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=A:PLAINTEXT,PLAINTEXT:PLAINTEXT KAFKA_ADVERTISED_LISTENERS=A://localhost:9092,PLAINTEXT://")
+    host = socket.gethostname()
+    with Shell() as sh:
+        for advertised in ":9094", "localhost:9094", "203.0.113.77:9094":  # the last is no address of this machine
+            settings, _ = configuration(sh, "--kafka-env", broker + advertised)
+            assert f"{host}:9093" in (settings["peer.listen"][0], settings["peer.advertise"][0]), advertised
+        sole = "KAFKA_CONTROLLER_QUORUM_VOTERS=1@localhost:9093 KAFKA_LISTENERS=PLAINTEXT://:9092 KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://:19092"
+        assert configuration(sh, "--kafka-env", sole)[0]["advertised.listeners"][0] == f"{host}:19092"
 
 
 def test_tools_find_settings_under_kafkas_names():
