@@ -10,14 +10,14 @@ mq-apply - bring topics, users, ACLs and quotas to what files declare
 
 # DESCRIPTION
 
-Reads TOML, Strimzi's KafkaTopic and KafkaUser, and topicctl's topics; 'mq help declarations' describes them. The command checks all changes before it makes the first one, and prints a line for each. It leaves alone what the files do not mention, unless --prune covers it. It asks before a deletion, and before a change that can delete records.
+Reads TOML, Strimzi's KafkaTopic and KafkaUser, and topicctl's topics; 'mq help declarations' describes them. The command checks all changes before it makes the first one, and prints a line for each. It leaves alone what the files do not mention, unless --prune covers it. What a Strimzi object no longer declares is shown as drift. It asks before a deletion, and before a change that can delete records.
 
 With --dry-run it exits with 6 if the cluster differs, and with 0 if not. An invalid file gives 2, and a change that cannot be made gives 1.
 
 # ARGUMENTS
 
 _FILE_
-	one or more files; - is stdin
+	one or more files or directories; - is stdin
 
 # OPTIONS
 
@@ -26,6 +26,9 @@ _FILE_
 
 *--prune* KIND=PATTERN
 	delete undeclared topics, settings, users, acls or quotas that match a name, PREFIX\* or \* (may be repeated)
+
+*--max-replicas* N
+	lower the declared replicas to N, as for a test cluster
 
 *--set-passwords*
 	set the declared passwords without comparing them

@@ -19,7 +19,7 @@ Declare what an application needs, for example in _shop.toml_:
 	consumer_byte_rate = "10M"
 	```
 
-*mq apply* compares the files with the cluster and makes the changes. With *--dry-run* it only prints them, and exits with 6 if there are any.
+*mq apply* compares the files with the cluster and makes the changes. A directory stands for the .toml, .yaml, .yml and .json files in and below it, except hidden ones. With *--dry-run* it only prints them, and exits with 6 if there are any.
 
 ```
 $ mq apply shop.toml
@@ -36,7 +36,7 @@ changed topic shop.orders (retention.ms: 2592000000 -> 604800000)
 
 The command asks before a change that can delete records: a lower retention limit, an added cleanup policy, a lower compaction lag, another retention policy, the end of tiering, or a reset of one of these settings. In a script, pass *--yes*.
 
-Before the first change, the brokers validate the topics and quotas, and the command checks your rights. It refuses fewer partitions and another number of replicas; *mq-reassign-plan*(1) changes the replicas. The changes are not one transaction. If a run fails midway, as when new and grown topics together exceed *max.partitions* or a quota, the next one makes the rest.
+Before the first change, the brokers validate the topics and quotas, and the command checks your rights. It refuses fewer partitions and another number of replicas; *mq-reassign-plan*(1) changes the replicas. For a small test cluster, *--max-replicas 1* lowers the declared number. The changes are not one transaction. If a run fails midway, as when new and grown topics together exceed *max.partitions* or a quota, the next one makes the rest.
 
 To start from an existing cluster, run *mq export > cluster.toml*. The last lines of that file name what it lacks. Both commands also work against Apache Kafka.
 
@@ -99,7 +99,7 @@ The other fields are the limits of *mq-quota-set*(1), such as *producer_byte_rat
 
 # DELETING
 
-Removing a line from a file changes nothing by itself. *--prune KIND=PATTERN* deletes what matches and is not declared, so pass all files of that scope in one run. The pattern is a name, a prefix with \* after it, or \* alone. The flag can be repeated. It refuses a file that declares nothing, and asks before it deletes.
+Removing a line from a file changes nothing by itself. *--prune KIND=PATTERN* deletes what matches and is not declared, so pass all files of that scope in one run. The pattern is a name, a prefix with \* after it, or \* alone. The flag can be repeated. It refuses a file that declares nothing, and the pattern \* if nothing of its kind is declared. It asks before it deletes.
 
 ```
 $ mq topic create shop.old
@@ -118,7 +118,7 @@ deleted topic shop.old
 	Deletes users, and the mechanisms that a declared list leaves out. It refuses to delete your own login.
 
 *acls*
-	Deletes the ACLs of the users that match. It refuses to delete the Alter on the cluster of your SASL user.
+	Deletes the ACLs of the users that match; User:\* is that principal alone. It refuses to take your own Alter on the cluster, or anyone's if it cannot tell who you are, as with a token. It warns if a resource loses its last ACL under *allow.everyone.if.no.acl.found*.
 
 *quotas*
 	Deletes limits by their user, or else by their client id or address. Only \* matches a default.
@@ -142,11 +142,13 @@ An invalid file ends the start; *mq serve --check-config* finds that earlier. If
 
 A file whose name ends with .yaml, .yml or .json may hold any number of these documents, or the list that *kubectl get* prints. For stdin, the content decides. mq names each field and kind that has no effect, such as labels and placement. It applies every document, whichever cluster its labels name.
 
+A Strimzi object is the whole state of its topic or user. A setting, ACL, quota or password that it does not declare is drift: the command names it with the *--prune* that deletes it, and *--dry-run* exits with 6. With *-J*, its action is keep.
+
 *KafkaTopic*
 	metadata.name or topicName, partitions, replicas and config. A topic that is annotated as unmanaged or paused is left alone.
 
 *KafkaUser*
-	authentication, authorization and quotas. For the types tls and tls-external, the principal is User:CN=NAME, and mq issues no certificate. For scram-sha-512, mq generates no password. It reads a secretKeyRef from the file SECRET/KEY beside the YAML file.
+	authentication, authorization and quotas. For the types tls and tls-external, the principal is User:CN=NAME, and mq issues no certificate. For scram-sha-512, mq generates no password. It reads a secretKeyRef from a Secret in the same files, or else from the file SECRET/KEY beside the YAML file. Without a secretKeyRef, it takes the key password of a Secret that has the user's name.
 
 *topicctl*
 	meta.name, partitions, replicationFactor, retentionMinutes and settings.

@@ -294,6 +294,9 @@ _MQ\_DEFAULT\_LISTENERS, MQ\_DEFAULT\_ADVERTISED\_LISTENERS_
 _MQ\_DEFAULT\_AUTO\_CREATE\_TOPICS\_ENABLE_
 	the default of that setting
 
+_MQ\_KAFKA\_FILES_
+	set by the image: Kafka's properties files that 'mq serve' reads or names
+
 _MQ\_HEALTH\_FILE_
 	a file that 'mq serve' touches every second while it serves; keep it on a tmpfs
 

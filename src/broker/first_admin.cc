@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "admin/plans/apply.h"
 #include "base/escape.h"
 #include "base/text_file.h"
 #include "security/login/user_directory.h"
@@ -37,6 +38,8 @@ FirstAdmin::FirstAdmin(NodeParts& node)
                          return mechanism != config::SaslMechanism::oauthBearer;
                        });
   }
+  // The users of a JAAS setting are the first ones.
+  if (node.options.declared && node.options.declared->setsPasswordsAtStart()) wantsPasswords_ = false;
 }
 
 bool FirstAdmin::isPermitted() const {

@@ -1,5 +1,6 @@
-// The module "apply": creates what apply.files and apply.topics declare, before the node is ready. Every broker does
-// that by itself. If two create the same topic, the controller refuses the second, which then finds it in its metadata.
+// The module "apply": creates what apply.files, apply.topics and JAAS settings declare, before the node is ready. Every
+// broker does that by itself. If two create the same topic, the controller refuses the second, which then finds it in
+// its metadata.
 #include <algorithm>
 
 #include "admin/plans/apply.h"
@@ -55,12 +56,39 @@ class ApplyModule final : public Module {
 
   admin::ApplyPlan currentPlan() const {
     const admin::Declarations& declared = *node_.options.declared;
-    return admin::planApply(declared, declaredContents(*node_.controller->image(), declared), {.onlyCreates = true});
+    admin::ClusterContents contents = declaredContents(*node_.controller->image(), declared);
+    for (auto& [name, user] : contents.users) user.needsPassword = outdatedUsers_.contains(name);
+    return admin::planApply(declared, contents, {.onlyCreates = true});
+  }
+
+  // Kafka takes the users of its JAAS settings anew at each start, so an old password must stop working. A user that
+  // they lack may have been added by a command, and is only named.
+  Co<void> compareGivenUsers() {
+    const std::map<std::string, admin::DeclaredUser>& declared = node_.options.declared->users;
+    if (!node_.options.declared->setsPasswordsAtStart()) co_return;
+    const metadata::SecurityState stored = node_.controller->image()->security();
+    std::vector<std::string> others;
+    for (const auto& [name, credentials] : *stored.users) {
+      const auto wanted = declared.find(name);
+      if (wanted == declared.end() && name != stored.firstAdmin) others.push_back(quoteShort(name));
+      if (wanted == declared.end() || !wanted->second.setsPasswordAtStart) continue;
+      auto isCurrent = [all = credentials, password = wanted->second.password] {
+        return std::ranges::all_of(all, [&](const auto& entry) {
+          return security::matchesPassword(security::findScramMechanism(entry.first)->digest, entry.second, password);
+        });
+      };
+      if (!co_await node_.first.run(Pool::login, std::move(isCurrent))) outdatedUsers_.insert(name);
+    }
+    if (others.empty()) co_return;
+    node_.first.log().warning(
+        "apply-differs", "the settings do not list these users, who can log in until mq user delete removes them: {}",
+        fmt::join(others, ", "));
   }
 
   Co<void> createMissing() {
     const Instant deadline = node_.first.now() + (hadPartitions_ ? kGoesOnAfter : kGivesUpAfter);
     node_.applying = "creating what is declared";
+    co_await compareGivenUsers();
     admin::ApplyPlan plan = currentPlan();
     for (Duration pause = kPause; !plan.differences().empty(); pause = std::min<Duration>(pause * 2, 2s)) {
       Result<void> done = co_await createAccess(plan);
@@ -81,9 +109,10 @@ class ApplyModule final : public Module {
     for (const std::string& warning : plan.warnings) node_.first.log().warning("apply-differs", "{}", warning);
   }
 
-  // A declaration must not take records offline, and the cure may need a running broker.
+  // A declaration must not take records offline, and the cure may need a running broker. But a password that
+  // was replaced must not go on working.
   void giveUp(const std::string& reason) {
-    if (!hadPartitions_)
+    if (!hadPartitions_ || !outdatedUsers_.empty())
       throw kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__, kj::heapString(reason.c_str()));
     node_.first.log().error("apply-failed", "{}; the broker serves without it", reason);
   }
@@ -115,6 +144,7 @@ class ApplyModule final : public Module {
     controller::ControllerClient controller(node_.first, *node_.controller);
     const auto stored = co_await controller.alterSecurity(std::move(request));
     if (!stored) co_return cannotCreate(*changes.front(), stored.failure());
+    outdatedUsers_.clear();
     for (const admin::Difference* change : changes) logCreated(*change);
     co_return Result<void>();
   }
@@ -167,6 +197,7 @@ class ApplyModule final : public Module {
   }
 
   security::AuditTrail audit_{node_.first};
+  std::set<std::string> outdatedUsers_;
   bool hadPartitions_ = false;
   bool hasAwaitedBrokers_ = false;
 };

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "admin/plans/apply.h"
 #include "base/saturating.h"
 #include "base/wording.h"
 #include "broker/disk_reports.h"
@@ -33,7 +34,8 @@ Co<std::vector<metrics::Condition>> NodeParts::conditionTexts(Shard& from) {
 class Node::Impl {
  public:
   Impl(Shard& first, NodeOptions options) : node_(first, std::move(options)) {
-    for (const ModuleRow& row : modulesFor(node_.settings)) {
+    const bool declaresUsers = node_.options.declared && !node_.options.declared->users.empty();
+    for (const ModuleRow& row : modulesFor(node_.settings, declaresUsers)) {
       names_.emplace_back(row.name);
       modules_.all.push_back(row.make(node_));
     }

@@ -13,6 +13,7 @@
 #include "base/escape.h"
 #include "cli/command.h"
 #include "cli/output.h"
+#include "cli/process_tree.h"
 
 namespace mq::cli {
 namespace {
@@ -39,28 +40,48 @@ void forwardToDevCommand(int number, siginfo_t* info, void*) {
   ::_exit(error == ENOENT ? kNoSuchCommand : kNotExecutable);
 }
 
+[[noreturn]] void superviseCommand(kj::AutoCloseFd addressPipe, std::vector<std::string>& words, pid_t node,
+                                   const sigset_t& mask) {
+  ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+  const pid_t command = ::fork();
+  if (command < 0) {
+    complain(fmt::format("cannot start {}: {}", quoteShort(words[0]), strerror(errno)));
+    ::_exit(exitFailed);
+  }
+  if (command == 0) {
+    ::sigprocmask(SIG_SETMASK, &mask, nullptr);
+    execWithAddress(addressPipe.get(), words);
+  }
+  addressPipe = nullptr;
+  ::prctl(PR_SET_NAME, "mq-supervisor");
+  ::_exit(superviseTree(command, node));
+}
+
 }  // namespace
 
 DevCommand::DevCommand(std::vector<std::string> words) {
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) fail(exitFailed, "cannot create a pipe: {}", strerror(errno));
-  const kj::AutoCloseFd reading(ends[0]);
+  kj::AutoCloseFd reading(ends[0]);
   addressPipe_ = kj::AutoCloseFd(ends[1]);
   std::signal(SIGCHLD, SIG_DFL);  // while it is ignored, Linux discards exit codes
+  const pid_t node = ::getpid();
+  const sigset_t blocked = supervisorSignals();
+  sigset_t mask;
+  ::sigprocmask(SIG_BLOCK, &blocked, &mask);
   pid_ = ::fork();
+  if (pid_ == 0) {
+    addressPipe_ = nullptr;
+    superviseCommand(kj::mv(reading), words, node, mask);
+  }
+  ::sigprocmask(SIG_SETMASK, &mask, nullptr);
   if (pid_ < 0) fail(exitFailed, "cannot start {}: {}", quoteShort(words[0]), strerror(errno));
-  if (pid_ > 0) return;
-  addressPipe_ = nullptr;
-  execWithAddress(reading.get(), words);
 }
 
 DevCommand::~DevCommand() {
   addressPipe_ = nullptr;
-  for (const int number : {SIGTERM, SIGKILL}) {
-    if (exitCode()) return;
-    ::kill(pid_, number);
-    for (int waitedMs = 0; waitedMs < 5000 && !exitCode(); waitedMs += 10) ::usleep(10'000);
-  }
+  if (!exitCode()) ::kill(pid_, kEndTreeSignal);
+  for (int waitedMs = 0; waitedMs < kTreeEndsWithinMs && !exitCode(); waitedMs += 10) ::usleep(10'000);
 }
 
 void DevCommand::start(const std::string& address) {

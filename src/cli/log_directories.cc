@@ -8,8 +8,10 @@
 #include <fmt/ranges.h>
 
 #include "base/escape.h"
+#include "base/text_file.h"
 #include "cli/commands.h"
 #include "cli/output.h"
+#include "config/text.h"
 
 namespace mq::cli {
 namespace {
@@ -55,6 +57,22 @@ std::vector<config::Given> resolveLogDirectories(const config::BrokerConfig& con
          quoteShort(outer, 500));
   }
   return given;
+}
+
+void addDevDirectories(std::vector<config::Given>& flags, const std::string& temporary) {
+  const auto itemsOf = [&](std::string_view name) {
+    std::vector<std::string> items;
+    for (const config::Given& flag : flags)
+      if (trimBlanks(flag.name) == name) items = config::listItems(flag.value);
+    return items;
+  };
+  std::vector<std::string> homes = itemsOf("metadata.log.dir");
+  std::ranges::move(itemsOf("log.dirs"), std::back_inserter(homes));
+  if (homes.empty()) homes.push_back(temporary);
+  const auto used = std::ranges::find_if(homes, [](const std::string& path) { return hasEntry(path, "metadata"); });
+  flags.insert(flags.begin(), {{"data.dir", used != homes.end() ? *used : homes.front(), "--dev"},
+                               {"log.dirs", "", "--dev"},
+                               {"metadata.log.dir", "", "--dev"}});
 }
 
 }  // namespace mq::cli

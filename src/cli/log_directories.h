@@ -10,4 +10,8 @@ namespace mq::cli {
 // CommandError for a list that cannot work.
 std::vector<config::Given> resolveLogDirectories(const config::BrokerConfig& config);
 
+// For --dev: a file or a variable may name the data of a real node, so only `flags` choose directories. If they name
+// any, all of the node's directories are kept; otherwise all are in `temporary`.
+void addDevDirectories(std::vector<config::Given>& flags, const std::string& temporary);
+
 }  // namespace mq::cli

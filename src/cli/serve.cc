@@ -22,6 +22,8 @@
 #include "cli/dev_directory.h"
 #include "cli/health_file.h"
 #include "cli/json_output.h"
+#include "cli/kafka_image.h"
+#include "cli/kafka_users.h"
 #include "cli/log_directories.h"
 #include "cli/output.h"
 #include "cli/small_files.h"
@@ -148,6 +150,8 @@ std::vector<config::Given> devDefaults(const config::BrokerConfig& given, bool h
     defaults.push_back({std::move(name), std::move(value), "--dev"});
   };
   add("auto.create.topics.enable", "true");
+  add("log.retention.ms", "-1");  // tests write records with old timestamps
+  add("disk.free.min.bytes", "0");
   add("offsets.topic.num.partitions", "1");
   add("transaction.state.log.num.partitions", "1");
   add("group.initial.rebalance.delay.ms", "0");
@@ -168,6 +172,8 @@ struct ServeConfig {
   config::BrokerConfig config;
   std::vector<config::Given> lowered;
   std::optional<config::BrokerConfig> ifPortTaken;  // --dev: the same with any free port for HTTP
+  std::vector<std::string> notices;
+  std::vector<GivenUser> users;
 };
 
 std::optional<std::string> configPath(const Arguments& arguments) {
@@ -192,8 +198,7 @@ ServeConfig loadConfig(const Arguments& arguments, const std::string& temporary)
     if (equals != std::string_view::npos)
       input.environment.emplace_back(entry.substr(0, equals), entry.substr(equals + 1));
   }
-  // A file or a variable may name the data of a real node, so only another flag overrides this.
-  if (arguments.has("dev")) input.flags = {{"data.dir", temporary, "--dev"}, {"log.dirs", "", "--dev"}};
+  const std::string jaasFile = completeKafkaInput(input);
   for (const FlagSetting& row : kFlagSettings) {
     const auto& given = arguments.all(row.flag);
     if (given.empty()) continue;
@@ -210,6 +215,7 @@ ServeConfig loadConfig(const Arguments& arguments, const std::string& temporary)
     input.flags.push_back({set.substr(0, equals), set.substr(equals + 1), "--set"});
   }
   if (arguments.has("dev")) {
+    addDevDirectories(input.flags, temporary);
     // Settings that are invalid alone may be valid with the defaults.
     input.defaults = devDefaults(config::BrokerConfig::load(input).value_or(config::BrokerConfig()),
                                  !arguments.positionals().empty());
@@ -219,7 +225,12 @@ ServeConfig loadConfig(const Arguments& arguments, const std::string& temporary)
   input.flags.insert(input.flags.end(), loaded.lowered.begin(), loaded.lowered.end());
   const std::vector<config::Given> paths = resolveLogDirectories(loaded.config);
   input.flags.insert(input.flags.end(), paths.begin(), paths.end());
-  if (!loaded.lowered.empty() || !paths.empty()) loaded.config = loadOrComplain(input);
+  const std::vector<config::Given> peer = ownPeerAddress(loaded.config, loaded.notices);
+  input.flags.insert(input.flags.end(), peer.begin(), peer.end());
+  if (!loaded.lowered.empty() || !paths.empty() || !peer.empty()) loaded.config = loadOrComplain(input);
+  loaded.notices.insert(loaded.notices.begin(), loaded.config.notices().begin(), loaded.config.notices().end());
+  nameUnusedKafkaPaths(loaded.config, input.tomlPath, jaasFile, loaded.notices);
+  loaded.users = usersOfKafkaSettings(input, jaasFile, loaded.config.settings(), loaded.notices);
   if (arguments.has("dev")) {
     loaded.ifPortTaken = withDevApi(input, loaded.config, "127.0.0.1:0");
     loaded.config =
@@ -425,7 +436,7 @@ int runServe(const Arguments& arguments) {
   const ServeConfig start = loadConfig(arguments, temporary ? temporary->path() : ".");
   const config::BrokerConfig& loaded = start.config;
   if (arguments.has("print-config") || arguments.has("check-config")) {
-    for (const std::string& notice : loaded.notices()) complain(notice);
+    for (const std::string& notice : start.notices) complain(notice);
   }
   const config::BrokerSettings& settings = loaded.settings();
   if (arguments.has("print-config")) {
@@ -441,7 +452,8 @@ int runServe(const Arguments& arguments) {
     fail(exitUsage, "{}", ports.failure().message);
   if (const auto links = link::checkLinkTables(loaded, *realFileSystem()); !links)
     fail(exitUsage, "{}", links.failure().message);
-  const LoadedDeclarations declarations = loadStartDeclarations(settings);
+  const LoadedDeclarations declarations = loadStartDeclarations(
+      settings, start.users, arguments.has("dev") && settings.controllers.empty() ? 1 : INT32_MAX);
   if (arguments.has("check-config")) {
     std::ranges::for_each(declarations.notices, complain);
     fmt::print("the configuration is good\n");
@@ -450,7 +462,7 @@ int runServe(const Arguments& arguments) {
   std::string directory = absolutePath(settings.dataDir);
   bool isThrownAway = temporary && settings.dataDir == temporary->path();  // --dev keeps a --data-dir
   auto log = stderrLogger(levelOf(settings.logDetail), styleOf(settings.logFormat));
-  for (const std::string& notice : loaded.notices()) log->warning("config-notice", "{}", notice);
+  for (const std::string& notice : start.notices) log->warning("config-notice", "{}", notice);
   for (const std::string& notice : declarations.notices) log->warning("config-notice", "{}", notice);
   for (const config::Given& given : start.lowered)
     log->info("budget-lowered", "{} is lowered to {} because of {}", given.name, given.value, given.where);

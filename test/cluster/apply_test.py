@@ -1,12 +1,15 @@
 """mq apply and mq export."""
+import base64
 import json
 import re
 import subprocess
 import textwrap
 
 from acl_test import PASSWORD, Guarded
-from node import MQ, ROOT, Node
+from certificates import Authority
+from node import MQ, ROOT, Node, free_port
 from session import Cue, Step, page_steps, run_session
+from shell import Shell
 
 SAMPLES = ROOT / "test/cluster/declarations"
 SHOP = (SAMPLES / "shop.toml").read_text()
@@ -168,6 +171,73 @@ def test_strimzi_and_topicctl():
         assert listed.stdout == "created topic listed\n" and "the kind 'Secret' has no effect" in listed.stderr
         item["metadata"]["annotations"] = {"strimzi.io/managed": "false"}
         apply(node, json.dumps(item | {"spec": {"partitions": 9}}), "--dry-run --prune topics=listed")
+
+
+def strimzi_object(kind, name, **spec):
+    return json.dumps({"apiVersion": "kafka.strimzi.io/v1", "kind": kind, "metadata": {"name": name}, "spec": spec}) + "\n---\n"
+
+
+def test_what_a_strimzi_object_no_longer_declares_is_drift():
+    def rights(name, operation):
+        return {"acls": [{"resource": {"type": "topic", "name": name}, "operation": operation}]}
+
+    secret = {"kind": "Secret", "metadata": {"name": "shop"}, "data": {"password": base64.b64encode(PASSWORD.encode()).decode()}}
+    with Guarded() as node:
+        files = node.base / "files"
+        (files / "users/..data").mkdir(parents=True)
+        (files / "users/..data/shop.yaml").write_text("not read")
+        (files / "secret.json").write_text(json.dumps(secret))
+        (files / "users/shop.yaml").write_text(
+            strimzi_object("KafkaUser", "shop", authentication={"type": "scram-sha-512"}, authorization=rights("*", "Write"), quotas={"producerByteRate": 9})
+            + strimzi_object("KafkaTopic", "t", replicas=3, config={"segment.ms": 9000}))
+        assert "--max-replicas 1" in node.run(f"apply {files}", check=False).stderr
+        assert "created user shop" in node.run(f"apply {files} --max-replicas 1").stdout
+        node.mq("topic", "list", "-b", f"127.0.0.1:{node.sasl_port}", "-X", "security.protocol=sasl_plaintext", "-X", "sasl.mechanism=SCRAM-SHA-512",
+                "-X", "sasl.username=shop")
+
+        narrowed = strimzi_object("KafkaUser", "shop", authentication={"type": "tls-external"}, authorization=rights("t", "Read")) + strimzi_object("KafkaTopic", "t")
+        assert apply(node, narrowed).stderr.count("to delete it, add --prune") == 4 and "Write" in node.run("acl list").stdout
+        drift = [json.loads(line) for line in apply(node, narrowed, "--dry-run -J", DRIFT).stdout.splitlines()]
+        assert sorted(line["prune"] for line in drift) == ["acls=shop", "quotas=shop", "settings=t", "users=shop"], drift
+        apply(node, narrowed, "--yes " + " ".join(f"--prune {line['prune']}" for line in drift))
+        apply(node, narrowed, "--dry-run")
+        assert "mq user add --generate --mechanism SCRAM-SHA-512 web" in apply(node, strimzi_object("KafkaUser", "web", authentication={"type": "scram-sha-512"})).stderr
+
+        node.add_users("ci")
+        node.run("acl add --allow-principal ci --operation Describe --topic t")
+        assert "may not read them" in apply(node, strimzi_object("KafkaTopic", "t"), "--dry-run", user="ci").stderr
+
+
+def acl_table(principal, resource="topic = 't'", operation="Read", more=""):
+    return f"[[acl]]\nprincipal = '{principal}'\n{resource}\noperations = '{operation}'\n{more}\n"
+
+
+def test_pruning_guards_access():
+    with Guarded("--set", "allow.everyone.if.no.acl.found=true") as node:
+        apply(node, SHOP + acl_table("a") + acl_table("*", "topic = 'news'") + acl_table("*", "cluster = true", "All"))
+        before = node.run("export").stdout
+        for scope in "acls=*", "quotas=*", "users=User:*":
+            apply(node, topic("t"), f"--yes --prune {scope}", 2)
+        for principal in "Group:x", "temp-*":
+            apply(node, acl_table(principal, more="permission = 'deny'"), code=1)
+        assert "your own right" in apply(node, acl_table("a"), "--yes --prune acls=User:*", 1, user="billing").stderr
+        assert "your own right" in node.mq("apply", "-", "--yes", "--prune", "acls=*", input=acl_table("a"), check=False).stderr  # ANONYMOUS
+        assert "your own right" in apply(node, acl_table("billing", "cluster = true", "Alter", "permission = 'deny'"), code=1, user="billing").stderr
+        assert node.run("export").stdout == before
+        pruned = apply(node, acl_table("b"), "--yes --prune acls=User:*")
+        assert "Topic:news loses its last ACL" in pruned.stderr and all("User:* " in line for line in pruned.stdout.splitlines()[1:]), pruned
+
+
+def test_a_certificate_cannot_prune_its_own_right():
+    with Shell() as sh:
+        authority, port = Authority(sh.home), free_port()
+        with Guarded("--listen", f"SSL=127.0.0.1:{port}", "--set", f"ssl.keystore.location={authority.issue()}", "--set", "ssl.client.auth=required",
+                     "--set", f"ssl.truststore.location={authority.path}", "--set", "ssl.principal.mapping.rules=RULE:CN=(.*)/$1/") as node:
+            apply(node, acl_table("ops", "cluster = true", "All") + acl_table("gone", "cluster = true", "All"))
+            pair = authority.issue("/CN=ops")
+            prune = (f'echo "{acl_table("a")}" | mq apply - --yes -b 127.0.0.1:{port} -X security.protocol=ssl -X ssl.ca.location={authority.path} '
+                     f"-X ssl.certificate.location={pair} -X ssl.key.location={pair} --prune acls=")
+            assert "is your own right" in sh.run(prune + "ops", 1)[1] and "deleted acl" in sh(prune + "gone")
 
 
 def test_bad_files_are_refused_in_bounded_memory():

@@ -39,6 +39,7 @@ void fuzzOne(Bytes input) {
     reader.readTopicList("list", text);
   else
     reader.readFile("stdin", text);
+  reader.readSecrets();
   if (!reader.problems().empty()) return;
   for (auto& [name, user] : reader.declared().users) user.password = "secret";
   const admin::ClusterContents cluster = contentsAfter(admin::planApply(reader.declared(), {}, {}));
@@ -59,6 +60,8 @@ std::vector<Buffer> fuzzSeeds() {
         "[[user]]\nname='u'\npassword_env='P'\nmechanisms=['scram-sha-512']\n",
         "[[acl]]\nprincipal='CN=\"é\\'\ngroup=\"g\\u0001\\n\\U0001F600\"\npermission='deny'\noperations=['read']\n",
         "[[quota]]\ndefault_user=true\nclient_id='c'\nproducer_byte_rate='1M'\nrequest_percentage=0.5\n",
+        ("items:\n- {kind: Secret, metadata: {name: u}, data: {password: cHc=}}\n- {apiVersion: kafka.strimzi.io/v1, "
+         "kind: KafkaUser, metadata: {name: u}, spec: {authentication: {type: scram-sha-512}}}"),
         "meta: &m {name: t}\nspec:\n  <<: [*m]\n  partitions: 1\n  retentionMinutes: 5\n---\n",
         "items:\n- {apiVersion: kafka.strimzi.io/v1, kind: KafkaTopic, metadata: {name: t}, spec: {config: {a: 1e3}}}",
         ("apiVersion: kafka.strimzi.io/v1\nkind: KafkaUser\nmetadata: {name: u}\nspec:\n authentication: {type: tls}\n"

@@ -26,7 +26,8 @@ class Fields {
   std::vector<std::string> texts(std::string_view key);  // a list, or one value
   std::optional<int32_t> positiveNumber(std::string_view key, int32_t most);
   bool isTrue(std::string_view key);
-  Fields table(std::string_view key);  // empty if it is absent
+  Fields table(std::string_view key);                                                 // empty if it is absent
+  Tree unread(std::string_view key) const { return has(key) ? *find(key) : Tree(); }  // as it is, without a check
   void forEachTable(std::string_view key, const std::function<void(Fields)>& read);
   void readSettings(std::string_view key, DeclaredTopic& topic);
   // Adds the ACL for each of the "operations", with the "host".

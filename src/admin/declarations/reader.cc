@@ -11,6 +11,7 @@
 #include "base/wording.h"
 #include "config/topic_settings.h"
 #include "controller/planner.h"
+#include "formats/base64.h"
 #include "security/acl/acl_checks.h"
 #include "security/login/user_directory.h"
 #include "security/principal.h"
@@ -52,6 +53,18 @@ std::string withoutExponent(const std::string& text) {
   return number && std::trunc(*number) == *number && std::abs(*number) < 0x1p53
              ? std::to_string(static_cast<int64_t>(*number))
              : text;
+}
+
+// None: the key is missing, or its data is not base64.
+std::optional<std::string> valueOfSecret(const Reader::Secret& secret, const std::string& key) {
+  for (const Tree& field : secret.stringData.children())
+    if (field.key == key) return field.text;
+  for (const Tree& field : secret.data.children()) {
+    std::string text = field.text;
+    std::erase(text, '\n');
+    if (field.key == key) return fromBase64(text);
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -119,10 +132,44 @@ void Reader::addSetting(DeclaredTopic& topic, const std::string& name, Declared<
 void Reader::addUser(const std::string& name, DeclaredUser user) {
   const std::string origin = user.origin;
   if (!accepts(origin, security::checkUserName(name))) return;
-  if ((name == "*" || name == security::Principal().user()) && !(user.passwordFile + user.passwordVariable).empty())
+  if ((name == "*" || name == security::Principal().user()) &&
+      !(user.passwordFile + user.passwordVariable + user.password).empty())
     return refuse(origin, quoteShort(name) + " stands for other clients in ACLs, and cannot have a password");
   if (const auto [first, isNew] = declared_.users.emplace(name, std::move(user)); !isNew)
     refuse(origin, fmt::format("user {} is already declared at {}", quoteShort(name), first->second.origin));
+}
+
+void Reader::addSecretReference(const std::string& user, std::string secret, std::string key) {
+  if (user != "*" && user != security::Principal().user()) secretsOfUsers_[user] = {std::move(secret), std::move(key)};
+}
+
+void Reader::skipObject(const std::string& origin, const std::string& kind) {
+  ++skippedObjects_;
+  notice(origin, fmt::format("the kind {} has no effect", quoteShort(kind)));
+}
+
+void Reader::readSecrets() {
+  std::set<std::string> used;
+  for (auto& [name, user] : declared_.users) {
+    if (!secretsOfUsers_.contains(name)) continue;
+    const auto& [secret, key] = secretsOfUsers_.at(name);
+    for (auto [found, end] = secrets_.equal_range(secret); found != end; ++found) {
+      const std::string password = valueOfSecret(found->second, key).value_or("");
+      if (password.empty() && user.passwordFile.empty()) continue;  // only its name is that of the user
+      if (password.empty()) {
+        refuse(found->second.origin, fmt::format("the Secret {} needs the key {}, in stringData or as base64 in data",
+                                                 quoteShort(secret), quoteShort(key)));
+      } else if (!user.password.empty() && user.password != password) {
+        refuse(found->second.origin,
+               fmt::format("the Secret {} is given twice, with different values", quoteShort(secret)));
+      }
+      user.password = password;
+      used.insert(secret);
+    }
+  }
+  for (const auto& [name, secret] : secrets_)
+    if (!used.contains(name))
+      notice(secret.origin, "the kind 'Secret' has no effect unless a KafkaUser takes its password");
 }
 
 void Reader::addAcl(const std::string& origin, const metadata::Acl& acl) {

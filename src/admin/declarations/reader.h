@@ -1,5 +1,6 @@
 // Reader: collects the declarations of several files, and what is wrong with them.
 #pragma once
+#include "admin/declarations/tree.h"
 #include "admin/plans/apply.h"
 
 namespace mq::admin::declarations {
@@ -12,7 +13,11 @@ class Reader {
   void readFile(const std::string& path, std::string_view text);
   // NAME:PARTITIONS:REPLICAS[:CLEANUP.POLICY],...
   void readTopicList(const std::string& origin, std::string_view text);
+  // After the last file: gives each KafkaUser the password of its Secret, if one of the files has that.
+  void readSecrets();
 
+  size_t items() const { return declared_.size() + declared_.wholeUsers.size() + secrets_.size(); }
+  size_t skippedObjects() const { return skippedObjects_; }               // of other kinds of Kubernetes
   Declarations& declared() { return declared_; }                          // valid only if there are no problems
   const std::vector<std::string>& problems() const { return problems_; }  // the first ones
   std::vector<std::string> notices() const;                               // what has no effect
@@ -21,6 +26,13 @@ class Reader {
   void addTopic(const std::string& name, DeclaredTopic topic);
   void addSetting(DeclaredTopic& topic, const std::string& name, Declared<std::string> setting);
   void addUser(const std::string& name, DeclaredUser user);
+  struct Secret {
+    std::string origin;
+    Tree data, stringData;
+  };
+  void addSecret(const std::string& name, Secret secret) { secrets_.emplace(name, std::move(secret)); }
+  void addSecretReference(const std::string& user, std::string secret, std::string key);
+  void skipObject(const std::string& origin, const std::string& kind);
   void addAcl(const std::string& origin, const metadata::Acl& acl);
   void addQuota(const metadata::QuotaEntity& entity, const Declared<std::map<std::string, std::string>>& quota);
   std::optional<int32_t> positiveNumber(std::string_view field, const Declared<std::string>& given, int32_t most);
@@ -31,6 +43,9 @@ class Reader {
   bool accepts(const std::string& origin, const Result<void>& checked);
 
   Declarations declared_;
+  std::multimap<std::string, Secret> secrets_;                                 // by name
+  std::map<std::string, std::pair<std::string, std::string>> secretsOfUsers_;  // by user: the Secret and its key
+  size_t skippedObjects_ = 0;
   std::vector<std::string> problems_;
   std::map<std::string, Declared<size_t>> notices_;  // by text: the first origin, and the number of places
 };

@@ -13,6 +13,7 @@ namespace {
 void readStrimziTopic(const std::string& name, const std::string& origin, Fields annotations, Fields& spec) {
   DeclaredTopic topic{origin, spec.positiveNumber("partitions", INT32_MAX), spec.positiveNumber("replicas", INT16_MAX)};
   spec.readSettings("config", topic);
+  topic.isWhole = true;
   topic.isManaged = annotations.text("strimzi.io/managed") != "false" &&
                     annotations.text("strimzi.io/pause-reconciliation") != "true";
   if (!topic.isManaged) spec.reader().notice(origin, "the topic is left alone, because it is unmanaged or paused");
@@ -30,22 +31,25 @@ std::optional<std::string> kubernetesName(Fields& fields, std::string_view key) 
   return std::nullopt;
 }
 
-// The file SECRET/KEY, as a mounted Secret has it.
-std::string strimziPasswordFile(Fields password) {
+// Returns the file SECRET/KEY, as a mounted Secret has it. A Secret in the declarations takes its place.
+std::string readStrimziPassword(const std::string& user, Fields password) {
   Fields source = password.table("valueFrom");
   Fields secret = source.table("secretKeyRef");
   const auto name = kubernetesName(secret, "name"), key = kubernetesName(secret, "key");
   for (Fields* fields : {&password, &source, &secret}) fields->noticeOthers();
-  return name && key ? password.besideFile(*name + "/" + *key) : "";
+  if (!name || !key) return "";
+  password.reader().addSecretReference(user, *name, *key);
+  return password.besideFile(*name + "/" + *key);
 }
 
 // Returns the user's name in ACLs and quotas.
 std::string readStrimziLogin(const std::string& name, Fields login) {
   const auto type = login.requiredText("type");
   if (type == "scram-sha-512") {
+    login.reader().addSecretReference(name, name, "password");  // the Secret that Strimzi generates
     login.reader().addUser(name, {login.origin(),
                                   {security::kScramSha512.id},
-                                  login.has("password") ? strimziPasswordFile(login.table("password")) : ""});
+                                  login.has("password") ? readStrimziPassword(name, login.table("password")) : ""});
   } else if (type == "tls") {
     login.reader().notice(login.origin("type"), "the type tls issues no certificate; see: mq help security add-client");
   } else if (type && type != "tls-external") {
@@ -90,7 +94,9 @@ void readStrimziQuotas(const std::string& user, Fields quotas) {
   if (!values.empty()) quotas.reader().addQuota({{security::kUserEntity, user}}, {quotas.origin(), values});
 }
 
-void readStrimziUser(const std::string& name, Fields& spec) {
+void readStrimziUser(const std::string& name, const std::string& origin, Fields& spec) {
+  // Both, because a user that changes its type of login leaves its former principal behind.
+  for (const std::string& user : {name, "CN=" + name}) spec.reader().declared().wholeUsers.emplace(user, origin);
   const std::string user = spec.has("authentication") ? readStrimziLogin(name, spec.table("authentication")) : name;
   Fields authorization = spec.table("authorization");
   if (authorization.text("type").value_or("simple") != "simple") authorization.refuse("type", "must be simple");
@@ -106,8 +112,11 @@ void readKubernetesObject(Fields object) {
   for (const std::string known : {"KafkaTopic", "KafkaUser"})
     if (kind != known && config::editDistance(config::lowerCase(*kind), config::lowerCase(known)) <= 2)
       return object.refuse("kind", fmt::format("is unknown; did you mean {}?", known));
-  if (kind != "KafkaTopic" && kind != "KafkaUser")
-    return object.reader().notice(object.origin("kind"), fmt::format("the kind {} has no effect", quoteShort(*kind)));
+  if (kind == "Secret") {
+    return object.reader().addSecret(object.table("metadata").text("name").value_or(""),
+                                     {object.origin("kind"), object.unread("data"), object.unread("stringData")});
+  }
+  if (kind != "KafkaTopic" && kind != "KafkaUser") return object.reader().skipObject(object.origin("kind"), *kind);
   // Other operators use the same kinds with other fields.
   if (const auto version = object.requiredText("apiVersion"); version && !version->starts_with("kafka.strimzi.io/"))
     return object.refuse("apiVersion", "must begin with kafka.strimzi.io/");
@@ -117,7 +126,7 @@ void readKubernetesObject(Fields object) {
   if (kind == "KafkaTopic")
     readStrimziTopic(*name, object.origin(), meta.table("annotations"), spec);
   else
-    readStrimziUser(*name, spec);
+    readStrimziUser(*name, object.origin(), spec);
   for (Fields* fields : {&object, &meta, &spec}) fields->noticeOthers();
 }
 

@@ -70,7 +70,6 @@ class ApplyPlanner {
     for (const auto& [entity, quota] : declared_.quotas) planQuota(entity, quota);
     planAcls();
     prune();
-    refuseLockOut();
     return std::move(plan_);
   }
 
@@ -124,13 +123,19 @@ class ApplyPlanner {
   }
 
   TopicDifference compareSettings(const std::string& name, const DeclaredTopic& wanted,
-                                  const ClusterContents::Topic& topic) const {
+                                  const ClusterContents::Topic& topic) {
     TopicDifference change{{Action::change, "topic", name, wanted.origin}};
     for (const auto& [key, setting] : wanted.settings)
       if (!hasSetting(topic, key, setting.value)) change.settings[key] = canonicalSetting(key, setting.value);
-    for (const auto& [key, value] : topic.settings)
-      if (!wanted.settings.contains(key) && !isTransientSetting(key) && matchesAny(options_.prune.settings, name))
+    Drift drift{{Action::keep, "topic", name, wanted.origin}, "settings=" + name};
+    for (const auto& [key, value] : topic.settings) {
+      if (wanted.settings.contains(key) || isTransientSetting(key)) continue;
+      if (matchesAny(options_.prune.settings, name))
         change.settings[key] = std::nullopt;
+      else if (wanted.isWhole)
+        drift.details.push_back(fmt::format("{}={}", key, value));
+    }
+    if (!drift.details.empty()) plan_.drift.push_back(std::move(drift));
     for (const auto& [key, value] : change.settings)
       change.details.push_back(fmt::format("{}: {} -> {}", key, shownSetting(topic, key), value.value_or("default")));
     return change;
@@ -138,20 +143,32 @@ class ApplyPlanner {
 
   void planUser(const std::string& name, const DeclaredUser& wanted) {
     const bool isNew = !cluster_.users.contains(name);
-    if (!isNew && options_.onlyCreates) return;
     ClusterContents::User user = isNew ? ClusterContents::User() : cluster_.users.at(name);
+    if (!isNew && options_.onlyCreates && !user.needsPassword) return;
     UserDifference change{{isNew ? Action::create : Action::change, "user", name, wanted.origin}};
     const bool lacksCredential =
         isNew || std::ranges::any_of(wanted.mechanisms, [&](int8_t id) { return !user.iterations.contains(id); });
     if (lacksCredential && wanted.password.empty()) {
-      plan_.warnings.push_back(fmt::format("{}: user {} is not {}, because no password is declared", wanted.origin,
-                                           quoteShort(name), isNew ? "created" : "changed"));
+      const std::string mechanism =
+          wanted.mechanisms.size() == 1
+              ? fmt::format(" --mechanism {}", security::findScramMechanism(*wanted.mechanisms.begin())->name)
+              : "";
+      plan_.warnings.push_back(
+          fmt::format("{}: user {} is not {}, because no password is declared; declare one (mq help declarations), or "
+                      "run: mq user {} --generate{} {}",
+                      wanted.origin, quoteShort(name), isNew ? "created" : "changed", isNew ? "add" : "passwd",
+                      mechanism, shellWord(name)));
       return;
     }
-    const bool prunesMechanisms = !wanted.mechanisms.empty() && matchesAny(options_.prune.users, name);
     for (const security::ScramMechanism& mechanism : security::kScramMechanisms) {
-      if (!prunesMechanisms || wanted.mechanisms.contains(mechanism.id) || user.iterations.erase(mechanism.id) == 0)
+      if (wanted.mechanisms.empty() || wanted.mechanisms.contains(mechanism.id) ||
+          !user.iterations.contains(mechanism.id))
         continue;
+      if (!matchesAny(options_.prune.users, name)) {
+        addUserDrift(name, "user", name, {std::string(mechanism.name)});
+        continue;
+      }
+      user.iterations.erase(mechanism.id);
       change.deleted.insert(mechanism.id);
       change.deletesPart = true;
       change.details.push_back(fmt::format("without {}", mechanism.name));
@@ -180,8 +197,16 @@ class ApplyPlanner {
       if (!stored.contains(key) || (stored.at(key) != value && !options_.onlyCreates)) change.values[key] = value;
     // "user" sorts after "client-id".
     const bool prunes = !entity.empty() && matchesAny(options_.prune.quotas, entity.rbegin()->second.value_or(""));
-    for (const auto& [key, value] : stored)
-      if (prunes && !wanted.value.contains(key)) change.values[key] = std::nullopt;
+    std::vector<std::string> kept;
+    for (const auto& [key, value] : stored) {
+      if (wanted.value.contains(key)) continue;
+      if (prunes)
+        change.values[key] = std::nullopt;
+      else
+        kept.push_back(fmt::format("{}={}", key, value));
+    }
+    if (!kept.empty() && entity.size() == 1 && entity.contains(security::kUserEntity))
+      addUserDrift(entity.begin()->second.value_or(""), "quota", change.name, std::move(kept));
     for (const auto& [key, value] : change.values) {
       change.deletesPart |= !value;
       const std::string after = value ? fmt::to_string(*value) : "none";
@@ -204,7 +229,7 @@ class ApplyPlanner {
       if (const auto valid = security::checkAclHasEffect(acl); !valid)
         remarks.push_back(origin + ": " + valid.failure().message);
       for (const std::string& warning : security::aclWarnings({&acl, 1}))
-        plan_.warnings.push_back(fmt::format("{}: {}", origin, warning));
+        remarks.push_back(fmt::format("{}: {}", origin, warning));
       plan_.newAcls.push_back({{Action::create, "acl", acl.toString(), origin}, acl});
     }
   }
@@ -218,26 +243,38 @@ class ApplyPlanner {
         plan_.prunedTopics.push_back(
             {{.action = Action::remove, .kind = "topic", .name = name, .deletesRecords = true}});
     for (const auto& [name, user] : cluster_.users) {
-      if (!matchesAny(scope.users, name) || declared_.users.contains(name)) continue;
+      if (declared_.users.contains(name)) continue;
+      if (!matchesAny(scope.users, name)) {
+        addUserDrift(name, "user", name);
+        continue;
+      }
       UserDifference change{{Action::remove, "user", name}};
       for (const auto& [mechanism, iterations] : user.iterations) change.deleted.insert(mechanism);
       addUserChange(std::move(change));
     }
     for (const auto& [entity, values] : cluster_.quotas)
       if (!declared_.quotas.contains(entity)) planQuota(entity, {});
-    for (const metadata::Acl& acl : cluster_.acls)
-      if (matchesAny(scope.acls, security::withoutUserPrefix(acl.principal)) && !declared_.acls.contains(acl))
+    for (const metadata::Acl& acl : cluster_.acls) {
+      if (declared_.acls.contains(acl)) continue;
+      if (isAclInScope(acl))
         plan_.prunedAcls.push_back({{Action::remove, "acl", acl.toString()}, acl});
+      else
+        addUserDrift(std::string(security::withoutUserPrefix(acl.principal)), "acl", acl.toString());
+    }
   }
 
-  void refuseLockOut() {
-    const auto letsCallerAlter = [&](const metadata::Acl& acl) {
-      return allowsChangingAcls(acl) && security::withoutUserPrefix(acl.principal) == options_.ownUser;
-    };
-    if (std::ranges::any_of(declared_.acls, [&](const auto& entry) { return letsCallerAlter(entry.first); })) return;
-    for (const AclDifference& pruned : plan_.prunedAcls)
-      if (letsCallerAlter(pruned.acl))
-        plan_.refusals.push_back(pruned.toString() + " is your own right to change ACLs, and cannot be pruned");
+  bool isAclInScope(const metadata::Acl& acl) const {
+    const NamePatterns& scope = options_.prune.acls;
+    return matchesAny(scope, security::withoutUserPrefix(acl.principal)) ||
+           (acl.principal == metadata::kEveryUser && std::ranges::count(scope, acl.principal) > 0);
+  }
+
+  void addUserDrift(const std::string& user, std::string_view kind, std::string name,
+                    std::vector<std::string> details = {}) {
+    const auto whole = declared_.wholeUsers.find(user);
+    if (whole == declared_.wholeUsers.end() || options_.onlyCreates) return;
+    plan_.drift.push_back(
+        {{Action::keep, kind, std::move(name), whole->second, std::move(details)}, fmt::format("{}s={}", kind, user)});
   }
 
   const Declarations& declared_;
@@ -247,6 +284,10 @@ class ApplyPlanner {
 };
 
 }  // namespace
+
+bool Declarations::setsPasswordsAtStart() const {
+  return std::ranges::any_of(users, [](const auto& entry) { return entry.second.setsPasswordAtStart; });
+}
 
 bool allowsChangingAcls(const metadata::Acl& acl) {
   return acl.resource == metadata::AclResource::cluster && acl.permission == metadata::AclPermission::allow &&

@@ -23,13 +23,15 @@ struct DeclaredTopic {
   std::optional<int32_t> partitions = {}, replicas = {};  // none: the default for a new topic, and any number later
   std::map<std::string, Declared<std::string>> settings = {};
   bool isManaged = true;  // false: it is neither created, changed nor pruned
+  bool isWhole = false;   // a setting that is not declared is drift
 };
 
 struct DeclaredUser {
   std::string origin;
   std::set<int8_t> mechanisms = {};  // empty: both for a new user, and any later
   std::string passwordFile = {}, passwordVariable = {};
-  std::string password = {};  // the caller reads it from one of those; empty: there is none
+  std::string password = {};         // the caller reads it from one of those; empty: there is none
+  bool setsPasswordAtStart = false;  // as Kafka does with the users of a JAAS setting
 };
 
 struct Declarations {
@@ -37,8 +39,11 @@ struct Declarations {
   std::map<std::string, DeclaredUser> users;
   std::map<metadata::Acl, std::string> acls;  // with their origins
   std::map<metadata::QuotaEntity, Declared<metadata::QuotaValues>> quotas;
+  // With their origins. A credential, an ACL or a quota of such a user that is not declared is drift.
+  std::map<std::string, std::string> wholeUsers;
 
   size_t size() const { return topics.size() + users.size() + acls.size() + quotas.size(); }
+  bool setsPasswordsAtStart() const;  // of any user
 };
 
 // It must have what exists of the declared items, and of those that may be pruned. It has no internal topics.
@@ -79,18 +84,18 @@ struct PruneScope {
   NamePatterns topics;    // "*" spares names that begin with _, where tools keep their state
   NamePatterns settings;  // by the name of their declared topic
   NamePatterns users;
-  NamePatterns acls;    // by their user
+  NamePatterns acls;    // by their user; "User:*" is that principal alone
   NamePatterns quotas;  // by their user, or else their client id or address; only "*" matches a default
 };
 
 struct ApplyOptions {
   PruneScope prune = {};
   bool onlyCreates = false;  // what exists stays as it is
-  std::string ownUser = {};  // the caller's login, which must not be pruned
+  std::string ownUser = {};  // the caller's login, whose credentials must not be pruned
 };
 
 struct Difference {
-  enum class Action : uint8_t { create, change, remove };
+  enum class Action : uint8_t { create, change, remove, keep };
   Action action = Action::create;
   std::string_view kind;  // "topic", "user", "acl", "quota"
   std::string name;
@@ -119,6 +124,11 @@ struct QuotaDifference : Difference {
   std::map<std::string, std::optional<double>> values = {};  // no value: deletes the quota
 };
 
+// What the subject of a whole declaration has beyond it, and no scope prunes.
+struct Drift : Difference {
+  std::string scope;  // the value of --prune that deletes it
+};
+
 // The lists are in the order in which to apply them: a new user meets its limits, and deletions come last.
 struct ApplyPlan {
   std::vector<TopicDifference> newTopics, grownTopics, alteredTopics;
@@ -128,6 +138,7 @@ struct ApplyPlan {
   std::vector<TopicDifference> prunedTopics;
   std::vector<AclDifference> prunedAcls;
 
+  std::vector<Drift> drift;           // not among the differences
   std::vector<std::string> refusals;  // if there is one, nothing may be applied
   std::vector<std::string> warnings;
 

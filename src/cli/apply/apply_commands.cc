@@ -3,11 +3,11 @@
 #include <algorithm>
 
 #include "admin/declarations/export.h"
+#include "cli/apply/access_guards.h"
 #include "cli/apply/cluster_contents.h"
 #include "cli/apply/declaration_files.h"
 #include "cli/apply/plan_runner.h"
 #include "cli/client/admin.h"
-#include "cli/client/config_admin.h"
 #include "cli/client/failover.h"
 #include "cli/json_output.h"
 #include "cli/output.h"
@@ -38,8 +38,13 @@ admin::PruneScope pruneScopeOf(const Arguments& arguments) {
            "--prune takes a scope such as 'topics=shop.*', not {}; the kinds are topics, settings, users, acls and "
            "quotas",
            quoteShort(word));
-    const std::string pattern(security::withoutUserPrefix(std::string_view(word).substr(equals + 1)));
-    kind->second->push_back(checkedPattern(pattern));
+    const std::string pattern = word.substr(equals + 1);
+    if (pattern != metadata::kEveryUser)
+      kind->second->push_back(checkedPattern(std::string(security::withoutUserPrefix(pattern))));
+    else if (kind->second == &scope.acls)
+      scope.acls.push_back(pattern);
+    else
+      fail(exitUsage, "User:* is a principal of ACLs; to prune all {0}, write '{0}=*'", kind->first);
   }
   return scope;
 }
@@ -78,7 +83,7 @@ void comparePasswords(const ClientOptions& options, bool setsAll, const admin::D
 }
 
 std::string_view verbOf(const admin::Difference& change) {
-  constexpr std::string_view kVerbs[] = {"create", "change", "delete"};
+  constexpr std::string_view kVerbs[] = {"create", "change", "delete", "keep"};
   return kVerbs[static_cast<size_t>(change.action)];
 }
 
@@ -87,15 +92,34 @@ std::string plannedText(const admin::Difference& change) {
                      change.deletesRecords ? ", which can delete records" : "");
 }
 
+OutputJson jsonOfDifference(const admin::Difference& change) {
+  return {{"action", verbOf(change)},
+          {"kind", change.kind},
+          {"name", change.name},
+          {"details", change.details},
+          {"deletesRecords", change.deletesRecords},
+          {"origin", nullIfEmpty(change.origin)}};
+}
+
+// A dry run prints it as a difference, and another run as a warning.
+void printDrift(const Arguments& arguments, const admin::Drift& drift) {
+  const std::string text = fmt::format("{}, which {} does not declare; to delete it, add --prune {}", drift.toString(),
+                                       drift.origin, shellWord(drift.scope));
+  if (!arguments.has("dry-run")) return printNote("warning: kept {}", text);
+  OutputJson line = jsonOfDifference(drift);
+  line["prune"] = drift.scope;
+  Output out;
+  if (arguments.has("json"))
+    out.write(jsonLine(line));
+  else
+    out.line("would keep {}", text);
+  out.flush();
+}
+
 void printDifference(const Arguments& arguments, const admin::Difference& change) {
   Output out;
   if (arguments.has("json"))
-    out.write(jsonLine({{"action", verbOf(change)},
-                        {"kind", change.kind},
-                        {"name", change.name},
-                        {"details", change.details},
-                        {"deletesRecords", change.deletesRecords},
-                        {"origin", nullIfEmpty(change.origin)}}));
+    out.write(jsonLine(jsonOfDifference(change)));
   else if (arguments.has("dry-run"))
     out.line("{}", plannedText(change));
   else
@@ -113,24 +137,22 @@ void confirmDeletions(const Arguments& arguments, const admin::ApplyPlan& plan) 
   confirm(arguments, fmt::format("make {}?", counted(changes.size(), "change that deletes", "changes that delete")));
 }
 
-// Under allow.everyone.if.no.acl.found, the first ACL on the cluster closes it to all others.
-void refuseClosingTheCluster(Client& client, const admin::ClusterContents& cluster, const std::string& ownUser,
-                             admin::ApplyPlan& plan) {
-  const auto isOnCluster = [](const metadata::Acl& acl) { return acl.resource == metadata::AclResource::cluster; };
-  const auto keepsCallerIn = [&](const metadata::Acl& acl) {
-    const std::string_view user = security::withoutUserPrefix(acl.principal);
-    return admin::allowsChangingAcls(acl) && (ownUser.empty() || user == ownUser || user == "*");
+// Without a declaration of its kind, the scope * probably means that a file was forgotten.
+void refusePruningAll(const admin::Declarations& declared, const admin::PruneScope& scope,
+                      const admin::ApplyPlan& plan) {
+  const std::vector<const admin::Difference*> changes = plan.differences();
+  const auto check = [&](std::string_view kind, const admin::NamePatterns& patterns, bool isDeclared) {
+    if (isDeclared || std::ranges::count(patterns, "*") == 0 ||
+        std::ranges::count(changes, kind, &admin::Difference::kind) == 0)
+      return;
+    fail(exitUsage,
+         "no {0} is declared, so --prune '{0}s=*' would delete every one; add the missing file, or name whose {0}s to "
+         "delete",
+         kind);
   };
-  const auto first = std::ranges::find_if(plan.newAcls, isOnCluster, &admin::AclDifference::acl);
-  if (first == plan.newAcls.end() || std::ranges::any_of(cluster.acls, isOnCluster) ||
-      std::ranges::any_of(plan.newAcls, keepsCallerIn, &admin::AclDifference::acl))
-    return;
-  const auto brokers = client.brokers().brokers;
-  if (!brokers.empty() && brokerSetting(client, brokers.front().nodeId, "allow.everyone.if.no.acl.found") != "true")
-    return;
-  plan.refusals.push_back(first->origin +
-                          ": the first ACL on the cluster locks out all other users; also declare an ACL that allows "
-                          "you Alter on the cluster");
+  check("user", scope.users, !declared.users.empty());
+  check("acl", scope.acls, !declared.acls.empty());
+  check("quota", scope.quotas, !declared.quotas.empty());
 }
 
 // A broker learns of a change after the controller, and a second run must find nothing to do.
@@ -154,7 +176,9 @@ void awaitNoDifference(Client& client, const admin::Declarations& declared, cons
 int runApplyFiles(const Arguments& arguments) {
   const ClientOptions login = clientOptions(arguments);
   const admin::ApplyOptions options{.prune = pruneScopeOf(arguments), .ownUser = login.security.user};
-  const auto [declared, notices, emptyFile] = loadDeclarations(arguments.positionals());
+  const auto [declared, notices, emptyFile] =
+      loadDeclarations(arguments.positionals(),
+                       static_cast<int32_t>(arguments.number("max-replicas", 1, INT16_MAX).value_or(INT32_MAX)));
   std::ranges::for_each(notices, complain);
   if (!emptyFile.empty() && arguments.has("prune"))
     fail(exitUsage, "{} declares nothing, so --prune could delete too much; nothing was changed",
@@ -168,13 +192,17 @@ int runApplyFiles(const Arguments& arguments) {
   ContentsRead read = readContents(client, *declared, options.prune);
   comparePasswords(login, arguments.has("set-passwords"), *declared, read.contents);
   admin::ApplyPlan plan = admin::planApply(*declared, read.contents, options);
-  refuseClosingTheCluster(client, read.contents, options.ownUser, plan);
+  guardAccess(client, login.security, read.contents, plan);
+  for (const std::string_view kind : read.denied)
+    printNote("warning: undeclared {} were not looked for, because you may not read them", kind);
   for (const std::string& warning : plan.warnings) printNote("warning: {}", warning);
   std::ranges::for_each(plan.refusals, complain);
   if (!plan.refusals.empty()) fail(exitFailed, "nothing was changed");
+  refusePruningAll(*declared, options.prune, plan);
+  for (const admin::Drift& drift : plan.drift) printDrift(arguments, drift);
   if (plan.differences().empty()) {
-    printNote("nothing to change");
-    return exitDone;
+    if (plan.drift.empty()) printNote("nothing to change");
+    return !plan.drift.empty() && arguments.has("dry-run") ? exitConflict : exitDone;
   }
 
   checkPlan(client, *declared, plan, arguments.has("dry-run"));
@@ -217,33 +245,36 @@ int runExportCluster(const Arguments& arguments) {
 }  // namespace
 
 Command applyCommand() {
-  return {.path = "apply",
-          .summary = "Bring topics, users, ACLs and quotas to what files declare",
-          .details =
-              "Reads TOML, Strimzi's KafkaTopic and KafkaUser, and topicctl's topics; 'mq help declarations' describes "
-              "them. "
-              "The command checks all changes before it makes the first one, and prints a line for each. It leaves "
-              "alone what the files "
-              "do not mention, unless --prune covers it. It asks before a deletion, and before a change that can "
-              "delete records.\n\n"
-              "With --dry-run it exits with 6 if the cluster differs, and with 0 if not. An invalid file gives 2, and "
-              "a change that "
-              "cannot be made gives 1.",
-          .positionals = {{.name = "FILE", .help = "one or more files; - is stdin", .repeats = true}},
-          .flags = withBrokerFlags(
-              {kDryRun,
-               {.name = "prune",
-                .value = "KIND=PATTERN",
-                .help = "delete undeclared topics, settings, users, acls or quotas that match a name, PREFIX* or *",
-                .repeats = true},
-               {.name = "set-passwords", .help = "set the declared passwords without comparing them"},
-               kYes,
-               kJson}),
-          .examples = {{"mq apply cluster.toml", "create and change what the file declares"},
-                       {"mq apply cluster.toml --dry-run", "check that the cluster has not drifted"},
-                       {"mq apply cluster.toml --prune 'topics=shop.*'",
-                        "also delete the other topics that begin with shop."}},
-          .run = runApplyFiles};
+  return {
+      .path = "apply",
+      .summary = "Bring topics, users, ACLs and quotas to what files declare",
+      .details =
+          "Reads TOML, Strimzi's KafkaTopic and KafkaUser, and topicctl's topics; 'mq help declarations' describes "
+          "them. "
+          "The command checks all changes before it makes the first one, and prints a line for each. It leaves "
+          "alone what the files "
+          "do not mention, unless --prune covers it. What a Strimzi object no longer declares is shown as drift. It "
+          "asks before a deletion, and before a change that can "
+          "delete records.\n\n"
+          "With --dry-run it exits with 6 if the cluster differs, and with 0 if not. An invalid file gives 2, and "
+          "a change that "
+          "cannot be made gives 1.",
+      .positionals = {{.name = "FILE", .help = "one or more files or directories; - is stdin", .repeats = true}},
+      .flags = withBrokerFlags(
+          {kDryRun,
+           {.name = "prune",
+            .value = "KIND=PATTERN",
+            .help = "delete undeclared topics, settings, users, acls or quotas that match a name, PREFIX* or *",
+            .repeats = true},
+           {.name = "max-replicas", .value = "N", .help = "lower the declared replicas to N, as for a test cluster"},
+           {.name = "set-passwords", .help = "set the declared passwords without comparing them"},
+           kYes,
+           kJson}),
+      .examples = {{"mq apply cluster.toml", "create and change what the file declares"},
+                   {"mq apply cluster.toml --dry-run", "check that the cluster has not drifted"},
+                   {"mq apply cluster.toml --prune 'topics=shop.*'",
+                    "also delete the other topics that begin with shop."}},
+      .run = runApplyFiles};
 }
 
 Command exportCommand() {

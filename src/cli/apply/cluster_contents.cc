@@ -1,6 +1,7 @@
 #include "cli/apply/cluster_contents.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "cli/apply/batches.h"
 #include "cli/client/acl_admin.h"
@@ -88,9 +89,20 @@ void takeTopicSettings(const wire::DescribeConfigsResponse::DescribeConfigsResul
   }
 }
 
+using TopicResources = std::vector<wire::DescribeConfigsRequest::DescribeConfigsResource>;
+
+void describeTopicSettings(Client& client, const TopicResources& resources, ContentsRead& read) {
+  for (const auto batch : batchesOf(resources)) {
+    const auto response = client.call(wire::DescribeConfigsRequest{.resources = {batch.begin(), batch.end()}});
+    if (response.results.size() != batch.size())
+      fail(exitFailed, "{} left out the settings of a topic", client.where());
+    for (const auto& result : response.results) takeTopicSettings(result, read);
+  }
+}
+
 void readTopicSettings(Client& client, const admin::Declarations& declared, const admin::NamePatterns& scope,
                        ContentsRead& read) {
-  std::vector<wire::DescribeConfigsRequest::DescribeConfigsResource> resources;
+  TopicResources resources;
   for (const auto& [name, topic] : read.contents.topics) {
     std::optional<std::vector<std::string>> keys;
     if (!admin::matchesAny(scope, name)) {
@@ -100,12 +112,38 @@ void readTopicSettings(Client& client, const admin::Declarations& declared, cons
     }
     resources.push_back({.resourceType = kTopicResource, .resourceName = name, .configurationKeys = std::move(keys)});
   }
-  for (const auto batch : batchesOf(resources)) {
-    const auto response = client.call(wire::DescribeConfigsRequest{.resources = {batch.begin(), batch.end()}});
-    if (response.results.size() != batch.size())
-      fail(exitFailed, "{} left out the settings of a topic", client.where());
-    for (const auto& result : response.results) takeTopicSettings(result, read);
-  }
+  describeTopicSettings(client, resources, read);
+}
+
+void readUsers(Client& client, admin::ClusterContents& contents) {
+  for (const auto& [name, iterations] : findUsers(client, {})) contents.users[name] = {iterations};
+}
+
+void readQuotas(Client& client, admin::ClusterContents& contents) {
+  for (const auto& [entity, values] : storedQuotas(client, {})) contents.quotas[entity] = values;
+}
+
+void readAcls(Client& client, admin::ClusterContents& contents) {
+  const Result<AclList> acls = describeAcls(client, {metadata::AclFilter()});
+  contents.hasAuthorizer = acls.has_value();
+  if (acls) contents.acls.insert(acls->begin(), acls->end());
+}
+
+void readWholeTopics(Client& client, const admin::Declarations& declared, ContentsRead& read) {
+  TopicResources resources;
+  for (const auto& [name, topic] : declared.topics)
+    if (topic.isWhole && topic.isManaged && read.contents.topics.contains(name))
+      resources.push_back({.resourceType = kTopicResource, .resourceName = name, .configurationKeys = std::nullopt});
+  describeTopicSettings(client, resources, read);
+}
+
+// What only the search for drift needs must not cost the user a further right.
+void readPart(std::string_view what, bool isNeeded, bool mayDrift, ContentsRead& read,
+              const std::function<void()>& run) try {
+  if (isNeeded || mayDrift) run();
+} catch (const CommandError& error) {
+  if (isNeeded || error.exitCode != exitDenied) throw;
+  read.denied.push_back(what);
 }
 
 }  // namespace
@@ -113,17 +151,16 @@ void readTopicSettings(Client& client, const admin::Declarations& declared, cons
 ContentsRead readContents(Client& client, const admin::Declarations& declared, const admin::PruneScope& scope) {
   return retryDuringFailover(client, [&] {
     ContentsRead read;
+    const bool hasWholeUsers = !declared.wholeUsers.empty();
     readTopics(client, declared, scope.topics, read);
     readTopicSettings(client, declared, scope.settings, read);
-    if (!declared.users.empty() || !scope.users.empty())
-      for (const auto& [name, iterations] : findUsers(client, {})) read.contents.users[name] = {iterations};
-    if (!declared.quotas.empty() || !scope.quotas.empty())
-      for (const auto& [entity, values] : storedQuotas(client, {})) read.contents.quotas[entity] = values;
-    if (!declared.acls.empty() || !scope.acls.empty()) {
-      const Result<AclList> acls = describeAcls(client, {metadata::AclFilter()});
-      read.contents.hasAuthorizer = acls.has_value();
-      if (acls) read.contents.acls.insert(acls->begin(), acls->end());
-    }
+    readPart("topic settings", false, true, read, [&] { readWholeTopics(client, declared, read); });
+    readPart("users", !declared.users.empty() || !scope.users.empty(), hasWholeUsers, read,
+             [&] { readUsers(client, read.contents); });
+    readPart("quotas", !declared.quotas.empty() || !scope.quotas.empty(), hasWholeUsers, read,
+             [&] { readQuotas(client, read.contents); });
+    readPart("ACLs", !declared.acls.empty() || !scope.acls.empty(), hasWholeUsers, read,
+             [&] { readAcls(client, read.contents); });
     return read;
   });
 }

@@ -9,7 +9,8 @@ namespace mq::cli {
 struct ContentsRead {
   admin::ClusterContents contents;
   std::map<std::string, TopicId> topicIds;
-  config::Overrides brokerDefaults;  // what topics inherit from settings that the brokers were given
+  config::Overrides brokerDefaults;      // what topics inherit from settings that the brokers were given
+  std::vector<std::string_view> denied;  // the kinds that could not be read, although they may have drifted
 };
 
 // Reads only what is declared or in the scope, so that a user needs no rights on the rest.

@@ -2,17 +2,20 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <filesystem>
 
 #include "admin/declarations/reader.h"
 #include "cli/client/security_admin.h"
 #include "cli/output.h"
 #include "cli/small_files.h"
 #include "config/broker_settings.h"
+#include "config/text.h"
 
 namespace mq::cli {
 namespace {
 
 std::string declaredPassword(const admin::DeclaredUser& user) {
+  if (!user.password.empty()) return checkedPassword(user.password, "correct it");
   if (!user.passwordFile.empty())
     return checkedPassword(readTextFile(user.passwordFile, kPasswordBytesMax), "write it to " + user.passwordFile);
   const char* value = std::getenv(user.passwordVariable.c_str());
@@ -25,19 +28,81 @@ void failOnProblems(const std::vector<std::string>& problems) {
   if (!problems.empty()) fail(exitUsage, "nothing was changed; see: mq help declarations");
 }
 
+// Subdirectories count too, because --prune would delete what they declare. Hidden entries do not: a mounted ConfigMap
+// has each file in a hidden directory as well.
+std::vector<std::string> declarationFilesIn(const std::string& directory, admin::declarations::Reader& reader) try {
+  constexpr int kDepthMax = 16;
+  using Walk = std::filesystem::recursive_directory_iterator;
+  std::vector<std::string> files;
+  for (Walk at(directory, std::filesystem::directory_options::follow_directory_symlink); at != Walk(); ++at) {
+    const std::string extension = config::lowerCase(at->path().extension().string());
+    if (at.depth() > kDepthMax)
+      fail(exitUsage, "{} has more than {} levels, or a link to itself", quoteShort(directory), kDepthMax);
+    if (at->path().filename().string().starts_with('.')) {
+      at.disable_recursion_pending();
+    } else if (at->is_directory()) {
+      continue;
+    } else if (extension == ".toml" || extension == ".yaml" || extension == ".yml" || extension == ".json") {
+      files.push_back(at->path());
+    } else {
+      reader.notice(at->path(), "only files that end with .toml, .yaml, .yml or .json are read as declarations");
+    }
+  }
+  if (files.empty())
+    fail(exitUsage, "{} has no file that ends with .toml, .yaml, .yml or .json", quoteShort(directory));
+  std::ranges::sort(files);
+  return files;
+} catch (const std::filesystem::filesystem_error& error) {
+  fail(exitUsage, "cannot read all of {}: {}", quoteShort(directory), error.code().message());
+}
+
+// Returns a file that adds nothing, if there is one. A directory may also hold other objects of Kubernetes.
+std::string readDeclarationFiles(const std::vector<std::string>& paths, admin::declarations::Reader& reader) {
+  std::string emptyFile;
+  for (const std::string& given : paths) {
+    std::error_code unreadable;
+    const bool isDirectory = given != "-" && std::filesystem::is_directory(given, unreadable);
+    const auto count = [&] { return reader.items() + (isDirectory ? reader.skippedObjects() : 0); };
+    for (const std::string& path : isDirectory ? declarationFilesIn(given, reader) : std::vector{given}) {
+      const size_t before = count();
+      reader.readFile(path == "-" ? "stdin" : path, readTextFile(path, admin::declarations::kFileBytesMax));
+      if (count() == before) emptyFile = path;
+    }
+  }
+  reader.readSecrets();
+  return emptyFile;
+}
+
+// Each listener has a JAAS setting of its own, and they often repeat a user.
+void addGivenUsers(const std::vector<GivenUser>& users, admin::declarations::Reader& reader) {
+  for (const auto& [origin, name, password] : users) {
+    const auto earlier = reader.declared().users.find(name);
+    if (password.empty()) {
+      reader.refuse(origin, fmt::format("user {} has an empty password", quoteShort(name)));
+    } else if (earlier == reader.declared().users.end() || !earlier->second.setsPasswordAtStart) {
+      reader.addUser(name, {.origin = origin, .password = password, .setsPasswordAtStart = true});
+    } else if (earlier->second.password != password) {
+      reader.refuse(origin, fmt::format("user {} has another password in {}; give it the same one in both",
+                                        quoteShort(name), earlier->second.origin));
+    }
+  }
+}
+
 }  // namespace
 
-LoadedDeclarations loadDeclarations(const std::vector<std::string>& paths, const std::string& topicList) {
+LoadedDeclarations loadDeclarations(const std::vector<std::string>& paths, int32_t replicasMax,
+                                    const std::string& topicList, const std::vector<GivenUser>& users) {
   admin::declarations::Reader reader;
-  std::string emptyFile;
-  for (const std::string& path : paths) {
-    const size_t before = reader.declared().size();
-    reader.readFile(path == "-" ? "stdin" : path, readTextFile(path, admin::declarations::kFileBytesMax));
-    if (reader.declared().size() == before) emptyFile = path;
-  }
+  const std::string emptyFile = readDeclarationFiles(paths, reader);
   reader.readTopicList("apply.topics", topicList);
+  addGivenUsers(users, reader);
+  for (auto& [name, topic] : reader.declared().topics) {
+    if (topic.replicas.value_or(1) <= replicasMax) continue;
+    topic.replicas = replicasMax;
+    reader.notice(topic.origin, fmt::format("the number of replicas is lowered to {}", replicasMax));
+  }
   for (auto& [name, user] : reader.declared().users) {
-    if (user.passwordFile.empty() && user.passwordVariable.empty()) continue;
+    if (user.password.empty() && user.passwordFile.empty() && user.passwordVariable.empty()) continue;
     try {
       user.password = declaredPassword(user);
       if (const std::string edge = invisibleEdge(user.password); !edge.empty())
@@ -50,9 +115,10 @@ LoadedDeclarations loadDeclarations(const std::vector<std::string>& paths, const
   return {std::make_shared<const admin::Declarations>(std::move(reader.declared())), reader.notices(), emptyFile};
 }
 
-LoadedDeclarations loadStartDeclarations(const config::BrokerSettings& settings) {
+LoadedDeclarations loadStartDeclarations(const config::BrokerSettings& settings, const std::vector<GivenUser>& users,
+                                         int32_t replicasMax) {
   if (!settings.roles.broker) return {};
-  LoadedDeclarations loaded = loadDeclarations(settings.applyFiles.items, settings.createTopics);
+  LoadedDeclarations loaded = loadDeclarations(settings.applyFiles.items, replicasMax, settings.createTopics, users);
   std::vector<std::string> problems =
       admin::planApply(*loaded.declared, {.hasAuthorizer = settings.security.hasAuthorizer()}, {}).refusals;
   for (const auto& [name, topic] : loaded.declared->topics)

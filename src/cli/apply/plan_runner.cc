@@ -53,7 +53,8 @@ class PlanRunner {
     if (unchecked_ > 0)
       printNote("{} not checked, because you lack the right to make such a change",
                 counted(unchecked_, "difference was", "differences were"));
-    if (exitCode_ != exitDone) fail(exitCode_, "nothing was changed");
+    if (exitCode_ != exitDone)
+      fail(exitCode_, "nothing was changed{}", hasTooFewBrokers_ ? "; for a test cluster, add --max-replicas 1" : "");
   }
 
   void apply(const std::map<std::string, TopicId>& topicIds) {
@@ -214,6 +215,7 @@ class PlanRunner {
     } else {
       printNote("{}: {} {}: {}", originOf(change, reply.error), change.kind, change.name,
                 describeError(reply.error, reply.message));
+      hasTooFewBrokers_ |= reply.error == Error::invalidReplicationFactor;
       exitCode_ = isDenied ? exitDenied : exitFailed;
     }
   }
@@ -232,6 +234,7 @@ class PlanRunner {
   const OnApplied onApplied_;
   int exitCode_ = exitDone;
   size_t unchecked_ = 0;
+  bool hasTooFewBrokers_ = false;
 };
 
 }  // namespace

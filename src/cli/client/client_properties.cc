@@ -10,6 +10,7 @@
 #include "cli/client/kafka_client.h"
 #include "cli/client/tls_properties.h"
 #include "cli/flag_values.h"
+#include "cli/jaas.h"
 #include "cli/output.h"
 #include "cli/small_files.h"
 #include "config/java_security_keys.h"
@@ -187,13 +188,12 @@ class JavaTranslation {
 
   // org.apache.kafka.common.security.plain.PlainLoginModule required username="anna" password="secret";
   void addLogin(const std::string& jaas) {
-    static const RE2 head(R"(\s*([\w.$]+)\s+\w+)", RE2::Latin1);
-    static const RE2 option(R"re(\s*([\w.]+)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([^\s;"']+)))re",
-                            RE2::Latin1);
-    static const RE2 escape(R"(\\(.))", RE2::Latin1);
-    re2::StringPiece left(jaas);
-    std::string module, name, doubleQuoted, singleQuoted, bare;
-    if (!RE2::Consume(&left, head, &module) || !RE2::PartialMatch(module, "(Plain|Scram|OAuthBearer)LoginModule$"))
+    constexpr const char* kExpected =
+        R"(expected MODULE required username="NAME" password="SECRET"; end continued lines with a backslash)";
+    const std::optional<JaasLogin> login = parseJaasSetting(jaas);
+    if (!login) refuse(kExpected);
+    const std::string& module = login->module;
+    if (!RE2::PartialMatch(module, "(Plain|Scram|OAuthBearer)LoginModule$"))
       refuse("only PlainLoginModule, ScramLoginModule and OAuthBearerLoginModule are supported");
     using Names = std::map<std::string, std::string>;
     const bool isBearer = module.ends_with("OAuthBearerLoginModule");
@@ -203,11 +203,8 @@ class JavaTranslation {
                                       : Names{{"username", "sasl.username"}, {"password", "sasl.password"}};
     bool hasUser = isBearer;
     std::vector<std::string> extensions;
-    while (RE2::Consume(&left, option, &name, &doubleQuoted, &singleQuoted, &bare)) {
+    for (const auto& [name, value] : login->options) {
       if (name == "serviceName") continue;  // Kerberos alone reads it
-      std::string value = doubleQuoted + singleQuoted;
-      RE2::GlobalReplace(&value, escape, R"(\1)");
-      value += bare;
       if (constexpr std::string_view kExtension = "extension_"; isBearer && name.starts_with(kExtension)) {
         extensions.push_back(fmt::format("{}={}", name.substr(kExtension.size()), value));
       } else if (properties.contains(name)) {
@@ -219,8 +216,7 @@ class JavaTranslation {
       hasUser |= name == "username";
     }
     if (!extensions.empty()) add("sasl.oauthbearer.extensions", fmt::format("{}", fmt::join(extensions, ",")));
-    if (!hasUser || !RE2::FullMatch(left, R"(\s*;?\s*)"))
-      refuse(R"(expected MODULE required username="NAME" password="SECRET"; end continued lines with a backslash)");
+    if (!hasUser) refuse(kExpected);
   }
 
   const std::string& path_;

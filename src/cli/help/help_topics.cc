@@ -136,6 +136,7 @@ const std::vector<Command>& helpTopics() {
                        {"MQ_DEFAULT_LISTENERS, MQ_DEFAULT_ADVERTISED_LISTENERS",
                         "the defaults of those two settings, unless the file or --kafka-env sets listeners"},
                        {"MQ_DEFAULT_AUTO_CREATE_TOPICS_ENABLE", "the default of that setting"},
+                       {"MQ_KAFKA_FILES", "set by the image: Kafka's properties files that 'mq serve' reads or names"},
                        {"MQ_HEALTH_FILE",
                         "a file that 'mq serve' touches every second while it serves; keep it on a tmpfs"},
                        {"MQ_CFG_NAME", "a setting for 'mq serve', such as MQ_CFG_NUM_PARTITIONS=3"}}},

@@ -1,0 +1,141 @@
+#include "cli/kafka_image.h"
+
+#include <mntent.h>
+#include <netdb.h>
+#include <re2/re2.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <climits>
+#include <filesystem>
+#include <set>
+
+#include <kj/io.h>
+
+#include "base/escape.h"
+#include "cli/command.h"
+#include "cli/small_files.h"
+#include "config/kafka_security.h"
+#include "config/text.h"
+
+namespace mq::cli {
+namespace {
+
+constexpr const char* kKafkaConfigMount = "/mnt/shared/config";
+
+std::string nameOfThisHost() {
+  char name[HOST_NAME_MAX + 1] = {};
+  return ::gethostname(name, HOST_NAME_MAX) == 0 ? name : "";
+}
+
+// config/ refuses a variable whose file is not there.
+void replaceCredentialsVariable(std::string& name, std::string& value) {
+  constexpr std::string_view kSuffix = "_CREDENTIALS";
+  const std::string path = "/etc/kafka/secrets/" + value;
+  if (!name.starts_with("KAFKA_SSL_") || !name.ends_with(kSuffix) || value.empty() || ::access(path.c_str(), R_OK) != 0)
+    return;
+  name.replace(name.size() - kSuffix.size(), kSuffix.size(), "_PASSWORD");
+  value = readTextFile(path);
+}
+
+bool isAddressOfThisHost(const std::string& host) {
+  const addrinfo hints{.ai_socktype = SOCK_STREAM};
+  addrinfo* found = nullptr;
+  if (::getaddrinfo(host.c_str(), nullptr, &hints, &found) != 0) return false;
+  KJ_DEFER(::freeaddrinfo(found));
+  for (const addrinfo* at = found; at != nullptr; at = at->ai_next) {
+    const kj::AutoCloseFd probe(::socket(at->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    if (probe.get() >= 0 && ::bind(probe.get(), at->ai_addr, at->ai_addrlen) == 0) return true;
+  }
+  return false;
+}
+
+bool isAtOrBelow(const std::string& path, const std::string& directory) {
+  return !directory.empty() && (path + "/").starts_with(directory + "/");
+}
+
+// The mounts whose paths are typical of Kafka's images, and the files in the directory of their settings.
+std::set<std::string> pathsMeantForKafka() {
+  std::set<std::string> paths;
+  if (FILE* table = ::setmntent("/proc/self/mounts", "re")) {
+    while (const mntent* mount = ::getmntent(table))
+      if (RE2::PartialMatch(mount->mnt_dir, "(?i)kafka|kraft|bitnami|confluent|^/mnt/shared"))
+        paths.insert(mount->mnt_dir);
+    ::endmntent(table);
+  }
+  std::error_code absent;
+  for (const auto& entry : std::filesystem::directory_iterator(kKafkaConfigMount, absent))
+    if (!entry.path().filename().string().starts_with('.')) paths.insert(entry.path());
+  return paths;
+}
+
+void nameUnreadProperties(const std::string& path, const std::string& configFile,
+                          const config::BrokerSettings& settings, std::vector<std::string>& notices) {
+  const std::string remedy = configFile.empty()
+                                 ? "give the container the command /etc/kafka/docker/run --config " + path
+                                 : "move its settings to " + escapeText(configFile);
+  const auto lines = config::linesOfProperties(path, readSmallFile(path));
+  if (!lines) fail(exitUsage, "{}: the file {}", path, lines.failure().message);
+  if (const std::vector<std::string> open = config::unenforcedSecurity(*lines, settings); !open.empty())
+    fail(exitUsage, "{}: this asks for security, but the node does not read the file; remove it, or {}", open.front(),
+         remedy);
+  notices.push_back(fmt::format("{} is not read; to use it, {}", path, remedy));
+}
+
+}  // namespace
+
+std::string completeKafkaInput(config::StartInput& input) {
+  static const RE2 jaasOption(R"re(["']?-Djava\.security\.auth\.login\.config=+["']?(?:file:)?([^\s"']+)["']?)re",
+                              RE2::Latin1);
+  std::string jaasFile;
+  input.environment.emplace_back(config::kHostNameVariable, nameOfThisHost());
+  if (!input.usesKafkaEnvironment) return jaasFile;
+  for (auto& [name, value] : input.environment) {
+    replaceCredentialsVariable(name, value);
+    if (name != "KAFKA_OPTS" || !RE2::PartialMatch(value, jaasOption, &jaasFile)) continue;
+    RE2::Replace(&value, jaasOption, "");
+    if (trimBlanks(value).empty()) name.clear();
+  }
+  return jaasFile;
+}
+
+std::vector<config::Given> ownPeerAddress(const config::BrokerConfig& config, std::vector<std::string>& notices) {
+  const config::BrokerSettings& settings = config.settings();
+  const std::string source = config.synonyms(*config::find(config::brokerTable(), "peer.listen")).front().where;
+  const Address& derived = settings.peerListen.front().address;
+  if (settings.roles.controller || !source.ends_with("ADVERTISED_LISTENERS") || isAddressOfThisHost(derived.host))
+    return {};
+  std::vector<config::Given> given = {{"peer.listen", Address{"0.0.0.0", derived.port}.toString(), source}};
+  if (!settings.peerAdvertised.empty()) return given;
+  given.push_back({"peer.advertise", Address{nameOfThisHost(), derived.port}.toString(), source});
+  notices.push_back(
+      fmt::format("{} is not an address of this machine, so other nodes are sent to {}; if they cannot "
+                  "reach that, set KAFKA_PEER_ADVERTISE",
+                  quoteShort(derived.host), given.back().value));
+  return given;
+}
+
+void nameUnusedKafkaPaths(const config::BrokerConfig& config, const std::string& configFile,
+                          const std::string& jaasFile, std::vector<std::string>& notices) {
+  const char* propertiesFiles = std::getenv("MQ_KAFKA_FILES");
+  if (propertiesFiles == nullptr) return;
+  std::vector<std::string> used = {configFile, jaasFile};
+  for (const std::string& path : config::listItems(propertiesFiles)) {
+    if (path != configFile) nameUnreadProperties(path, configFile, config.settings(), notices);
+    used.push_back(path);
+  }
+  for (const config::Entry& entry : config.describe())
+    for (const std::string& item : config::listItems(entry.value))
+      if (item.starts_with('/') && entry.name != "metadata.log.dir") used.push_back(item);
+  for (const std::string& path : pathsMeantForKafka()) {
+    const auto overlaps = [&](const std::string& other) {
+      return isAtOrBelow(path, other) || isAtOrBelow(other, path);
+    };
+    if (std::ranges::none_of(used, overlaps))
+      notices.push_back(fmt::format("{} is mounted, but the node does not use it; the data is in {}", quoteShort(path),
+                                    escapeText(config.settings().dataDir)));
+  }
+}
+
+}  // namespace mq::cli

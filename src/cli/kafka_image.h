@@ -1,0 +1,20 @@
+// The part of Kafka's settings that depends on the machine: its name and addresses, and the files and mounts that
+// Kafka's container images use. config/ translates the rest.
+#pragma once
+#include "config/broker_settings.h"
+
+namespace mq::cli {
+
+// Adds the host name, and replaces each variable that names a password file by one with the password. Takes the JAAS
+// file out of KAFKA_OPTS, and returns its path; empty: there is none.
+std::string completeKafkaInput(config::StartInput& input);
+
+// Settings that replace a derived peer address which is not this machine's, such as that of the Docker host.
+std::vector<config::Given> ownPeerAddress(const config::BrokerConfig& config, std::vector<std::string>& notices);
+
+// In the image, names each file and mount for Kafka that the node does not use. A file that asks for security is a
+// usage error.
+void nameUnusedKafkaPaths(const config::BrokerConfig& config, const std::string& configFile,
+                          const std::string& jaasFile, std::vector<std::string>& notices);
+
+}  // namespace mq::cli
