@@ -95,6 +95,8 @@ $ mq consume jobs --share workers -e
 broken
 ```
 
+Any producer of a dead-letter topic can write a letter. So a redrive skips a copy that differs from its original, unless you pass *--force*. If the original is deleted, it can only warn. Give each team a dead-letter topic of its own.
+
 # RETENTION
 
 Retention deletes unfinished records and dead letters like any others, by default after 7 days. *mq explain group* reports the lost jobs. To keep every job until it is finished and to delete it then, give the topic *retention.ms=-1* and *retention.policy=consumed:workers*; see *mq-plugin*(7). A rejected record counts as finished, so turn on the copy first.

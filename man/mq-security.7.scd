@@ -6,7 +6,7 @@ mq-security - secure a cluster with TLS, logins, ACLs and quotas
 
 # DESCRIPTION
 
-A node without security settings lets anyone who reaches its ports read and delete everything. A secured cluster encrypts every connection, makes clients log in, and allows each user only what the ACLs say. The settings have Kafka's names, and *mq.toml*(5) lists them. Incomplete security stops the start, and *mq doctor* reports what is still open.
+A node without security settings lets anyone who reaches its ports read and delete everything. A secured cluster encrypts every connection, makes clients log in, and allows each user only what the ACLs say. The settings have Kafka's names, and *mq.toml*(5) lists them. Incomplete security stops the start, as does a security setting in a source that the node does not read, and *mq doctor* reports what is still open.
 
 # A NEW CLUSTER
 
@@ -90,6 +90,15 @@ _produce_
 _consume, mq topic verify_
 	Read on the topic. Joining a group and committing need Read on the group. A regular expression matches only topics that the user may describe
 
+_share groups and streams groups_
+	Read on the group, Describe on the subscribed topics, and Read on those that a member consumes. A streams group also needs Create for its missing internal topics
+
+_name a dead-letter topic_
+	AlterConfigs on the group, and Write on that topic. The broker then copies rejected records there without a check of Read on their source, so give AlterConfigs on a group only to users who may read its topics
+
+_mq share redrive_
+	Read on the dead-letter topic and on the group GROUP.redrive; Describe on the group, and DescribeConfigs unless you pass *--from*; Read and Write on its topics
+
 _list and describe topics, groups and transactions; mq group history_
 	Describe on each. Describe on the cluster lists all groups
 
@@ -106,10 +115,10 @@ _read or change settings_
 	DescribeConfigs or AlterConfigs on the topic or group. Brokers' settings and quotas need them on the cluster
 
 _inspect the cluster_
-	Describe on the cluster, for the quorum, log directories, reassignments, ACLs, users, events, health conditions, plugins, and the status of tiered storage
+	Describe on the cluster, for the quorum, log directories, reassignments, ACLs, users, events, health conditions, plugins, links, and the status of tiered storage
 
 _change the cluster_
-	Alter on the cluster, for elections, reassignments, voters, brokers, feature levels, ACLs, users, and the other *mq tier* commands. So a user with Alter on the cluster can grant itself everything
+	Alter on the cluster, for elections, reassignments, voters, brokers, feature levels, ACLs, users, links, and the other *mq tier* commands. So a user with Alter on the cluster can grant itself everything
 
 # QUOTAS
 
@@ -178,7 +187,7 @@ mq profile check billing
 
 ## Peers
 
-Nodes authenticate each other by mutual TLS on *peer.listen*. A node's peer certificate must be for the host under which the others know it, and must be valid for both client and server use. It needs no subject. ACLs do not apply to nodes, so peers need an authority that issues no client certificates. A node refuses to start if its peer port would accept the certificates of its clients, or if it has a secure listener and *peer.tls* is off. The peer port also refuses any chain that passes through an authority of clients.
+Nodes authenticate each other by mutual TLS on *peer.listen*. A node's peer certificate must be for the host under which the others know it, and must be valid for both client and server use. It needs no subject. ACLs do not apply to nodes, so peers need an authority that issues no client certificates. A node refuses to start if its peer port would accept the certificates of its clients, or if it has a secure listener and *peer.tls* is off. A node without *controllers* has no peer port. The peer port also refuses any chain that passes through an authority of clients.
 
 Do not let the peers trust a root above the clients' authority, because these checks cover only the authorities that the node's listeners have at the time. They miss an authority that was removed, and one from *mq config set* until a starting node has read the metadata. A controller without the role broker makes them only if its settings have the brokers' listeners and truststores.
 

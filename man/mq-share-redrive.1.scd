@@ -10,7 +10,7 @@ mq-share-redrive - produce the dead letters of a share group to their source aga
 
 # DESCRIPTION
 
-Appends each dead letter of the group to the partition that it came from, as a new record with the same key, value and headers. Every other reader of that topic sees the new record too. If the letter has no copy of the record, the command reads the original. If that is deleted as well, or the record at its offset is over a minute newer than the letter, the command names the letter, goes on, and exits with 1. It does the same with a record that its topic refuses even when it is compressed.
+Appends each dead letter of the group to the partition that it came from, as a new record with the same key, value and headers. Every other reader of that topic sees the new record too. If the letter has no copy of the record, the command reads the original. If that is deleted as well, or the record at its offset is over a minute newer than the letter, the command names the letter, goes on, and exits with 1. It does the same with a copy that differs from the original, which another producer may have written, and with a record that its topic refuses even when it is compressed.
 
 The letters stay in their topic. The share group GROUP.redrive remembers which ones are done, so the next run takes only new ones. A run that is killed, or two runs at once, may produce a record twice.
 
@@ -28,7 +28,7 @@ _GROUP_
 	take this range of that topic, done or not, and remember nothing (mq help offsets)
 
 *--force*
-	take an original that is newer than its letter; it is another record if the topic was created again
+	take a copy that differs from the original, or an original that is newer than its letter
 
 *--dry-run*
 	show what would happen without changing anything

@@ -98,6 +98,7 @@ def test_redrive_takes_each_letter_once_from_its_copy_or_its_source():
               for g in $G other; do echo forged | mq produce dlq.$T $H.group=$g $H.topic=dlq.$T $H.partition=0 $H.offset=0; done""")
         out, err = sh.run("mq share redrive $G -o start", 1)
         assert "redrove 1" in out and err.count("has no copy") == 3 and err.count("names no partition") == 1, (out, err)
+        assert "the original is deleted" in err
         assert sh("$W -e") == "4\n"
 
 
@@ -108,8 +109,11 @@ def test_redrive_tells_apart_records_that_had_the_same_offset():
               echo '{"value": null, "timestamp": 1000}' | $P -J
               printf '%s\n' first first second | $P""")
         out, err = sh.run("mq share redrive $G --from dlq.$T", 1)
-        assert "redrove 2" in out and "newer than the letter" in err, (out, err)
+        assert "redrove 0" in out and "newer than the letter" in err and err.count("another producer") == 3, (out, err)
+        assert "redrove 2" in sh("mq share redrive $G --from dlq.$T --offset 1: --force")
         assert sh("$W -e").split() == ["first", "second"]
+        sh("H='-H __dlq.errors'; echo ahead | mq produce dlq.$T -H a=b $H.group=$G $H.topic=$T $H.partition=0 $H.offset=99")
+        assert "another producer" in sh.run("mq share redrive $G --from dlq.$T", 1)[1]
 
 
 def test_a_run_on_an_empty_topic_fixes_the_start_for_the_next_run():

@@ -71,6 +71,7 @@ class SourceRecords {
     while (last_ != nullptr && last_->offset < offset) last_ = fetcher_.nextOrEnd();
     return last_ != nullptr && last_->offset == offset ? last_ : nullptr;
   }
+  bool hasReached(const TopicPartition& at, int64_t offset) const { return offset < spans_.at(at).to; }  // after find()
 
  private:
   Client& client_;
@@ -107,6 +108,11 @@ class Redrive {
     checkpoint();
     printLine(fmt::format("{} {} of group {}", isDryRun_ ? "would redrive" : "redrove",
                           counted(redriven_, "dead letter"), group_));
+    if (uncompared_ > 0)
+      printNote(
+          "warning: for {}, the first at {}, the original is deleted, so any producer of that topic may have written "
+          "it",
+          counted(uncompared_, "dead letter"), firstUncompared_);
     if (skipped_ > 0)
       fail(exitFailed, "{} could not be redriven; only --offset tries a skipped letter again",
            counted(skipped_, "dead letter"));
@@ -183,9 +189,10 @@ class Redrive {
     Record record = letter;
     std::erase_if(record.headers, [](auto& header) { return asText(header.first).starts_with(kLetterPrefix); });
     const bool isCopy = letter.key || letter.value;
+    const bool isForced = arguments_.has("force");
     // Kafka's copies lack the record's own headers.
-    const Record* original = isCopy && !record.headers.empty() ? nullptr : originals_.find(source, offset);
-    if (original != nullptr && (isOriginalOf(letter, *original) || (!isCopy && arguments_.has("force")))) {
+    const Record* original = isForced && isCopy && !record.headers.empty() ? nullptr : findOriginal(source, offset);
+    if (original != nullptr && (isOriginalOf(letter, *original) || (!isCopy && isForced))) {
       record = *original;
     } else if (!isCopy && original == nullptr) {
       return skip(letter,
@@ -194,12 +201,26 @@ class Redrive {
       return skip(letter, fmt::format("it has no copy, and {} has a record newer than the letter at offset {}; if its "
                                       "producer stamped it ahead of time, add --force",
                                       fmt::to_string(source), offset));
+    } else if (!isForced && (original != nullptr || !originals_.hasReached(source, offset))) {
+      return skip(letter, fmt::format("its copy is not the record at offset {} of {}, so another producer may have "
+                                      "written it; if the topic was created again, add --force",
+                                      offset, fmt::to_string(source)));
+    } else if (!isForced) {
+      if (uncompared_++ == 0) firstUncompared_ = whereIs(letter);
     }
     record.topic = sources_.find(source)->first.topic;
     record.partition = source.partition;
     record.offset = offset;
     record.timestamp.reset();  // retention counts from now
     return record;
+  }
+
+  const Record* findOriginal(const TopicPartition& source, int64_t offset) try {
+    return originals_.find(source, offset);
+  } catch (const CommandError& error) {
+    if (error.exitCode != exitDenied) throw;
+    fail(exitDenied, "{}; a redrive compares each dead letter with its original, which needs Read on that topic",
+         error.message);
   }
 
   std::nullopt_t skip(const Record& letter, std::string_view why) {
@@ -285,7 +306,8 @@ class Redrive {
   SourceRecords originals_, letters_;
   ShareStarts sources_, progress_;
   std::set<std::tuple<TopicPartition, int64_t, size_t>> seen_;  // of the latest letters
-  size_t redriven_ = 0, skipped_ = 0;
+  size_t redriven_ = 0, skipped_ = 0, uncompared_ = 0;
+  std::string firstUncompared_;
   std::optional<CommandError> problem_;
   std::vector<Position> sent_;  // by tag, since the last flush
   std::vector<Failed> failed_;
@@ -303,7 +325,8 @@ Command shareRedriveCommand() {
           "key, value and headers. Every other reader of that topic sees the new record too. If the letter has no "
           "copy of the record, the command reads the original. If that is deleted as well, or the record at its "
           "offset is over a minute newer than the letter, the command names the letter, goes on, and exits with 1. "
-          "It does the same with a record that its topic refuses even when it is compressed.\n\n"
+          "It does the same with a copy that differs from the original, which another producer may have written, and "
+          "with a record that its topic refuses even when it is compressed.\n\n"
           "The letters stay in their topic. The share group GROUP.redrive remembers which ones are done, so the "
           "next run takes only new ones. A run that is killed, or two runs at once, may produce a record twice.",
       .positionals = {{.name = "GROUP", .help = "the share group whose records failed"}},
@@ -316,8 +339,7 @@ Command shareRedriveCommand() {
             .value = "RANGE",
             .help = "take this range of that topic, done or not, and remember nothing (mq help offsets)"},
            {.name = "force",
-            .help =
-                "take an original that is newer than its letter; it is another record if the topic was created again"},
+            .help = "take a copy that differs from the original, or an original that is newer than its letter"},
            kDryRun}),
       .run = [](const Arguments& arguments) { return Redrive(arguments).run(); }};
 }
