@@ -63,6 +63,7 @@ def test_wrong_values_are_refused_by_name():
     acl = "declare.acls[0].principal=a,declare.acls[0].operations[0]=Read"
     for value, name in {"broker.replicas=1": "broker", "controllers.storage.sise=1Gi": "sise", "controllers.replicas=2": "replicas",
                         "image=": "image is not set", "config.node.id=7": "config.node.id", "outside.type=LoadBalancer": "outside.host",
+                        "config.link.old.sasl.password=a": "config.link.old.sasl.password",
                         "controllers.broker=false": "brokers.replicas", "upgrade.roll=other": "upgrade.roll",
                         "podUser=0": "podUser", "network.from=all": "from", "fullnameOverride=A.b": "fullnameOverride",
                         "declare.users[0].name=a,declare.users[0].password=b": "passwordSecret",

@@ -49,6 +49,7 @@ Co<void> explainLinkedTopic(Call& call, TopicScope scope, Explanation& into) {
 
 Co<void> explainLinkedGroups(Call& call, std::optional<std::string> group, Explanation& into) {
   const metadata::ImageRef image = call.context.feed().image();
+  const bool maySeeSource = isAllowedOnCluster(call, admin::Operation::describe);
   std::set<NodeId> unavailable;
   for (const auto& entry : image->links().byName) {
     const LinkSyncView sync = co_await surveyLinkSync(call, entry.first, unavailable);
@@ -60,7 +61,8 @@ Co<void> explainLinkedGroups(Call& call, std::optional<std::string> group, Expla
            .severity = Severity::warning,
            .summary = fmt::format("Members cannot join the group {} until it has moved from the source of the link {}.",
                                   quoteShort(view.group), entry.first),
-           .evidence = {view.waitsFor, "mq link release ends the wait, but records may then be read twice."},
+           .evidence = {maySeeSource ? view.waitsFor : "The reason needs Describe on the cluster.",
+                        "mq link release ends the wait, but records may then be read twice."},
            .next = "mq link status " + operandWords({entry.first}),
            .subject = Subject{Subject::Kind::group, view.group}});
     }
