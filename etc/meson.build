@@ -5,7 +5,7 @@ configure_file(input: 'mq.service.in', output: 'mq.service', install_dir: 'lib/s
 install_data('mq.sysusers', rename: 'mq.conf', install_dir: 'lib/sysusers.d')
 install_data('../README.md', '../LICENSE', install_dir: datadir / 'doc/mq')
 install_data('monitoring/alerts.yml', 'monitoring/grafana.json', install_dir: datadir / 'mq')
-install_data('image/entrypoint', 'image/kafka-tool', 'image/run-as-kafka', install_dir: datadir / 'mq/image')  # for the Containerfile
+install_data('image/common', 'image/entrypoint', 'image/kafka-tool', 'image/run-as-kafka', install_dir: datadir / 'mq/image')  # for the Containerfile
 custom_target(input: 'mq.toml', output: 'mq.toml', capture: true, install: true, install_dir: datadir / 'mq',
   command: ['sed', '-e', 's|^# data.dir = .*|data.dir = "/var/lib/mq"|', '-e', 's|^# http.listen = .*|http.listen = ["127.0.0.1:9644"]|',
     '-e', 's|^# http.api.enable = .*|http.api.enable = true|', '-e', '1s/Every setting is commented out and/A setting that is commented out/', '@INPUT@'])

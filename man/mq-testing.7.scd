@@ -17,9 +17,9 @@ $ mq serve --dev -- sh -c 'exit 3' || echo $?
 3
 ```
 
-The node logs only warnings, errors and audit lines, to stderr. It passes SIGINT, SIGTERM and SIGHUP on to the command, and serves until that has ended. If the node fails, mq stops the command and exits with 1.
+The node logs only warnings, errors and audit lines, to stderr. It passes SIGINT, SIGTERM and SIGHUP on to the command and to every process that it has started, and serves until they have ended. What the command leaves behind gets SIGTERM, and SIGKILL after 5 seconds. If the node fails, mq stops the command and exits with 1.
 
-With *--dev*, topics are created on first use, groups start without delay, and the data is deleted on exit, also after SIGKILL. These are defaults, which *mq serve --dev --print-config* lists. A file, a variable or a flag overrides them. Only a flag, such as *--data-dir*, changes the directory, which is then kept. *--set apply.topics=orders:3:1* creates topics before the node is ready.
+With *--dev*, topics are created on first use, groups start without delay, records do not expire, a nearly full disk takes writes, and the data is deleted on exit, also after SIGKILL. These are defaults, which *mq serve --dev --print-config* lists. A file, a variable or a flag overrides them. Only a flag, such as *--data-dir* or *--set log.dirs*, chooses a directory, and then all of the node's data is kept. *--set apply.topics=orders:3:1* creates topics before the node is ready, each with one replica.
 
 # FIXTURES
 
@@ -112,19 +112,43 @@ Replace *image: apache/kafka* with *image: mq*, and start with empty volumes. If
 	      KAFKA_CREATE_TOPICS: orders:3:1,prices:1:1:compact
 	```
 
-The image acts as Kafka's if it has no arguments, and a volume is at /var/lib/kafka/data or one of these is set, with the prefix KAFKA\_ or KAFKA\_CFG\_: LISTENERS, ADVERTISED\_LISTENERS, PROCESS\_ROLES, NODE\_ID, BROKER\_ID, CREATE\_TOPICS or AUTO\_CREATE\_TOPICS\_ENABLE. Then:
+The image acts as Kafka's if it has no arguments, and finds one of the volumes or files below, or one of these variables with the prefix KAFKA\_ or KAFKA\_CFG\_: LISTENERS, ADVERTISED\_LISTENERS, PROCESS\_ROLES, NODE\_ID, BROKER\_ID, LOG\_DIRS, CREATE\_TOPICS, AUTO\_CREATE\_TOPICS\_ENABLE, AUTHORIZER\_CLASS\_NAME, LISTENER\_SECURITY\_PROTOCOL\_MAP or SASL\_ENABLED\_MECHANISMS. Then:
 
-- The KAFKA\_NAME variables and CLUSTER\_ID are settings; see *mq.toml*(5). The log names those without effect.
+- The KAFKA\_NAME variables and CLUSTER\_ID are settings; see *mq.toml*(5). They override a server.properties in /mnt/shared/config or another directory of Kafka's images, which is read unless /etc/mq/mq.toml exists.
 - Topics are created on first use. KAFKA\_CREATE\_TOPICS creates them at the start, as NAME:PARTITIONS:REPLICAS with an optional cleanup policy.
-- The data is in KAFKA\_LOG\_DIRS (default /var/lib/kafka/data) if that is on a volume other than a tmpfs, unless only /var/lib/mq has data. Otherwise it is in /var/lib/mq. User 9092 must be able to write there.
+- The data is in KAFKA\_LOG\_DIRS, or else in /var/lib/kafka/data, /tmp/kafka-logs, /tmp/kraft-combined-logs or /bitnami/kafka/data, if that is on a volume other than a tmpfs. Otherwise it is in /var/lib/mq, where existing data also stays. User 9092 must be able to write there.
 
-If the node's data began without Kafka's variables, the image ignores them and warns. To apply them to that data, give the container the command */etc/kafka/docker/run*.
+The first lines of the log name each variable, file and mount for Kafka that has no effect. Data that began without Kafka's variables or file goes on without them, unless they ask for security, which stops the start. To apply them, give the container the command */etc/kafka/docker/run*, with *--config FILE* for the file.
 
-The image's health check passes once the node is ready, and fails if one of its event loops hangs. It does not check the rest of the cluster. Your own health checks and setup containers can use *nc* and these calls of the scripts in /opt/kafka/bin, which print mq's output:
+The image's health check passes once the node is ready, and fails if one of its event loops hangs. It does not check the rest of the cluster. Your own health checks and setup containers can run any program of the image, such as *nc* or *sleep*. These scripts are on the PATH and in /opt/kafka/bin, with and without .sh. They print mq's output, and the first three wait up to a minute for the broker.
 
-- *kafka-topics.sh* with *--list*, *--create* or *--describe*; it waits up to a minute for the broker
-- *kafka-broker-api-versions.sh*
-- *kafka-cluster.sh cluster-id*
+- *kafka-topics* with *--list*, *--describe*, *--create*, *--alter* or *--delete*
+- *kafka-configs* with *--describe* or *--alter* for topics and brokers, and to set a SCRAM password
+- *kafka-acls* with *--list*, *--add* or *--remove --force*
+- *kafka-console-producer* and *kafka-console-consumer*, for the values of one topic
+- *kafka-broker-api-versions*, *kafka-cluster cluster-id*, *kafka-consumer-groups --list* and *kafka-metadata-quorum describe --status*
+
+## Compose with logins
+
+	```
+	services:
+	  kafka:
+	    image: mq
+	    ports: ["127.0.0.1:9092:9092"]
+	    environment:
+	      KAFKA_NODE_ID: 1
+	      KAFKA_PROCESS_ROLES: broker,controller
+	      KAFKA_CONTROLLER_QUORUM_VOTERS: 1@kafka:9093
+	      KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
+	      KAFKA_LISTENERS: SASL_PLAINTEXT://:9092,CONTROLLER://:9093
+	      KAFKA_ADVERTISED_LISTENERS: SASL_PLAINTEXT://localhost:9092
+	      KAFKA_SASL_ENABLED_MECHANISMS: PLAIN
+	      KAFKA_LISTENER_NAME_SASL_PLAINTEXT_PLAIN_SASL_JAAS_CONFIG: >
+	        org.apache.kafka.common.security.plain.PlainLoginModule required
+	        user_shop="shop-secret";
+	```
+
+The PLAIN users may also be in a JAAS file that KAFKA\_OPTS names, or in KAFKA\_CLIENT\_USERS and KAFKA\_CLIENT\_PASSWORDS. Each start sets their passwords. They are ordinary users, who can log in at every SASL listener until *mq user delete* removes them. Several nodes with a secure listener also need certificates for each other; see *mq-security*(7).
 
 ## Testcontainers
 
@@ -155,7 +179,7 @@ If the job itself runs in a container, advertise and use kafka:9092.
 
 # LIMITS
 
-The image has no Java and no other tools of Kafka. It reads neither JAAS files nor properties files in /mnt/shared/config. Testcontainers' modules for Confluent's images, which Go, Node and Python use, do not start it.
+The image has no Java and no other tools of Kafka. It reads no JKS keystores, and has no Kerberos. Testcontainers' modules for Confluent's images, which Go, Node and Python use, do not start it.
 
 The containers on this page are tested with podman. Docker, GitHub's runners and Testcontainers' cleanup container (Ryuk) are untested.
 

@@ -65,6 +65,9 @@ nothing. After a crash, run *mq log replay* _DIR_ of the new release first.
 
 - A broker detects restored metadata only once it has written the file _metadata-position_. If its release lacks that file, a replica that is reassigned while the broker is down for the upgrade is set aside (*mq-recovery*(7)).
 - With *--kafka-env* and no setting for listeners, a node listens on the port of KAFKA\_ADVERTISED\_LISTENERS, where earlier releases used 9092. If a port mapping or a proxy leads to 9092, set KAFKA\_LISTENERS=PLAINTEXT://:9092 before the upgrade.
+- A node that was open because it ignored a security setting now enforces it or refuses to start. That concerns a broker's KAFKA\_ variables without *--kafka-env*, a mounted server.properties, a protocol map for the default listener, misspelt keys, and a Deny in *apply.files* that can never match. Run *mq serve --check-config* of the new release first.
+- If Kafka's settings advertise no host and the node's voter is at localhost, clients are sent to the machine's name, as in Kafka. To keep localhost, set advertised.listeners.
+- The chart refuses a password in *config*; pass it in *env*.
 - Upgrade all nodes before *mq tier claim*. A broker of an earlier release takes no uploads back, and may delete one that the metadata lacks.
 
 # COMPATIBILITY

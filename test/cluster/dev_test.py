@@ -2,11 +2,12 @@
 import contextlib
 import os
 import pathlib
+import re
 import signal
 import subprocess
 
 from kafka_settings_test import configuration
-from node import MQ, ROOT, free_port
+from node import MQ, ROOT, Node, free_port
 from pypi import environment_with
 from session import page_steps, run_session
 from shell import Shell, Terminal
@@ -46,6 +47,34 @@ def test_only_a_flag_changes_the_directory():
         sh("mq serve --dev --data-dir kept -- mq topic create t && mq serve --dev --data-dir kept -- mq topic describe t")
 
 
+def test_the_directories_of_a_node_are_kept_together():
+    with clean_shell() as sh:
+        for first, second in [("log.dirs=a",) * 2, ("log.dirs=b,c", "log.dirs=c,b"), ("metadata.log.dir=d",) * 2]:
+            sh(f"echo one | mq serve --dev --set {first} -- mq produce t --create")
+            assert sh(f"mq serve --dev --set {second} -- mq consume t -e") == "one\n"
+        assert sh("MQ_CFG_METADATA_LOG_DIR=b mq serve --dev -- mq topic list --no-headers") == ""
+
+
+def test_old_records_stay_and_declared_topics_get_one_replica():
+    with clean_shell() as sh:
+        assert sh("""mq serve --dev --set log.retention.check.interval.ms=50 --set apply.topics=t:1:3 -- sh -ec '
+                     echo "{\\"value\\": \\"old\\", \\"timestamp\\": 1000}" | mq produce t -J; sleep 0.5; mq consume t -e'""") == "old\n"
+
+
+def test_everything_that_the_command_started_ends_with_it():
+    worker = """setsid sh -c 'trap "mq cluster id > read; exit" TERM; touch started; while :; do sleep 0.1; done'"""
+    with clean_shell() as sh:
+        for rest, code in ("; true", 128 + signal.SIGTERM), ("& until [ -e started ]; do sleep 0.1; done; exit 3", 3):
+            sh("rm -f read started")
+            (sh.home / "tests").write_text(worker + rest)
+            process = sh.start("exec mq serve --dev -- sh tests")
+            assert eventually((sh.home / "started").exists, 60)
+            if code != 3:
+                process.terminate()
+            process.communicate(timeout=60)  # until the last process has closed its stdout
+            assert process.returncode == code and len(sh("cat read").strip()) == 22
+
+
 def test_a_command_runs_as_it_would_in_the_shell():
     with clean_shell() as sh:
         assert sh("mq serve --dev -- printf '[%s]' --help -- '' 'a b' --listen=x -x ++ '[a,b]'") == "[--help][--][][a b][--listen=x][-x][++][[a,b]]"
@@ -75,7 +104,7 @@ def test_an_interrupted_command_can_still_use_the_node():
 
 
 def test_nothing_outlives_sigkill():
-    command = "-- sh -c 'echo running; exec sleep 120'"
+    command = "-- sh -c 'echo running; sleep 120; true'"
     for line, kill in [(f"exec {SERVE}", os.killpg), (f"{SERVE} --exit-with-parent & wait", os.kill),
                        (f"exec mq serve --dev {command}", os.kill), (f"mq serve --dev --exit-with-parent {command} & wait", os.kill)]:
         with clean_shell() as sh:
@@ -123,9 +152,32 @@ def test_the_images_kafka_topics_waits_for_the_broker():
         assert setup.wait(90) == 0
         assert sh(f"{topics} --list --exclude-internal") == "orders\n"
         assert "retention.ms" in sh(f"{topics} --describe") and "retention.ms" in sh(f"{topics} --describe --topic orders")
-        assert "does not support" in sh.run(f"{topics} --list --topic orders", 2)[1]
+        assert "does not support" in sh.run(f"{topics} --list --partitions 1", 2)[1]
         node.terminate()
         assert node.wait(60) == 0
+
+
+def test_the_calls_of_setup_containers():
+    with Node("--set", "authorizer.class.name=StandardAuthorizer", "--set", "super.users=User:ANONYMOUS") as node, Shell(node.address) as sh:
+        for tool in "topics", "configs", "acls", "console-producer", "console-consumer", "consumer-groups", "metadata-quorum":
+            (sh.home / f"bin/kafka-{tool}").symlink_to(ROOT / "etc/image/kafka-tool")
+        sh(f"for t in a.1 a.2 b; do kafka-topics --bootstrap-server PLAINTEXT://{node.address} --create --topic $t; done")
+        assert sh("kafka-topics --list --topic 'a.*'") == "a.1\na.2\n" and "a.2" in sh("kafka-topics --describe --topic 'a.*'")
+        sh("kafka-topics --delete --topic 'a.*' && kafka-topics --delete --if-exists --topic a && kafka-topics --alter --topic b --partitions 2")
+        sh("kafka-topics --describe --topic a", 5)
+        sh("kafka-configs --alter --entity-type topics --entity-name b --add-config 'cleanup.policy=[compact,delete],retention.ms=5,segment.ms=9000'")
+        sh("kafka-configs --alter --topic b --delete-config retention.ms,cleanup.policy")
+        sh("for m in 256 512; do kafka-configs --alter --entity-type users --entity-name ann --add-config SCRAM-SHA-$m=[password=a=b]; done")
+        sh("kafka-acls --add --allow-principal User:ann --operation Read --topic b")
+        assert "segment.ms" in sh("kafka-configs --describe --topic b") and "User:ann" in sh("kafka-acls --list")
+        exported = sh("mq export")
+        assert all(word in exported for word in ("partitions = 2", "SCRAM-SHA-256", "SCRAM-SHA-512")) and "a.1" not in exported and "retention" not in exported
+        assert sh("echo hi | kafka-console-producer --topic c && kafka-console-consumer --topic c --from-beginning --max-messages 1") == "hi\n"
+        sh("kafka-consumer-groups --list && kafka-metadata-quorum describe --status")
+        sh("kafka-configs --alter --entity-type users --entity-name ann --entity-type clients --entity-name c --add-config a=1", 2)
+        entrypoint = ROOT / "etc/image/entrypoint"
+        assert sh(f"{entrypoint} echo one; {entrypoint} kafka-topics --list --topic b; {entrypoint} link list --no-headers") == "one\nb\n"
+        assert re.search(r"user \d+ cannot write to /proc/mq: .*; \w", sh.run(f"MQ_CFG_DATA_DIR=/proc/mq {entrypoint}", 1)[1])
 
 
 def run_fixture(file, source, line):

@@ -115,7 +115,7 @@ def test_kafkas_file_with_a_separate_controller_and_a_setup_container():
         topics = "podman run --rm --network kafka_default mq /opt/kafka/bin/kafka-topics.sh --bootstrap-server=kafka2:9092"
         sh(f"{topics} --create --if-not-exists --topic first-use --partitions 2 --replication-factor 2 --config retention.ms=-1")
         assert sh(f"{topics} --list") == "first-use" and "retention.ms" in sh(f"{topics} --describe --topic first-use")
-        refused(f"{topics} --delete --topic first-use", "does not support")
+        refused(f"{topics} --describe --unavailable-partitions", "does not support")
         assert records_after_one_more(29092) == 1
 
 
@@ -123,6 +123,25 @@ def test_the_compose_file_of_the_manual():
     with running(yaml.safe_load(code_under("Compose"))["services"]):
         assert records_after_one_more(9092) == 1
         assert sh("podman run --rm --network kafka_default mq config get -t prices cleanup.policy -b kafka:19092") == "compact"
+
+
+def test_the_file_with_logins_keeps_its_data_at_kafkas_default_path():
+    service = yaml.safe_load(code_under("Compose with logins"))["services"]["kafka"] | {"volumes": ["logs:/tmp/kafka-logs"]}
+    login = "-b localhost:9092 -X security.protocol=sasl_plaintext -X sasl.mechanism=PLAIN -X sasl.username=shop -X sasl.password=shop-secret"
+    for count in "12":
+        with running({"kafka": service}):
+            assert sh(f"echo x | kcat {login} -P -t t; mq consume t --count {login}") == count
+            assert attempt("mq topic list -b localhost:9092").returncode != 0
+
+
+def test_other_commands_and_users():
+    load_image()
+    assert sh("podman run --rm mq sh -c 'set -o pipefail; command -v kafka-topics kafka-configs.sh | wc -l'") == "2"
+    assert sh("podman run --rm mq id -u") == "9092"
+    refused("podman run --rm --user 1000 -e KAFKA_NODE_ID=1 mq", "user 1000 cannot write to /var/lib/mq")
+    sh("mkdir secrets; echo hunter2 > secrets/password")
+    refused("podman run --rm -v ./secrets:/etc/kafka/secrets:ro -e KAFKA_LISTENERS=SSL://:9092 -e KAFKA_SSL_KEYSTORE_FILENAME=absent.p12 "
+            "-e KAFKA_SSL_KEYSTORE_CREDENTIALS=password mq", "absent.p12")
 
 
 def test_the_service_in_ci_is_healthy_until_it_hangs():

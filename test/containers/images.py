@@ -61,7 +61,7 @@ def mq_image():
     curl = re.search(r"/\S+/libcurl.so.4", sh("ldconfig -p"))[0]
     store = next(pathlib.Path(MQ).parent.glob("plugins/**/tiered-storage.so"))
     programs = {"/usr/bin/mq": "stripped", "/usr/lib/mq/plugins/tiered-storage.so": store, curl: curl, "/bin/sh": "/bin/sh",
-                "/usr/share/mq/image/entrypoint": ROOT / "etc/image/entrypoint"}
+                **{f"/usr/share/mq/image/{name}": ROOT / "etc/image" / name for name in ("entrypoint", "common")}}
     return image("mq", programs, {"Env": ["PATH=/usr/bin", *instruction("ENV").split()], "User": instruction("USER"),
                                   "Volumes": {instruction("VOLUME"): {}}, "Entrypoint": json.loads(instruction("ENTRYPOINT")),
                                   "Cmd": json.loads(instruction("CMD"))})
