@@ -81,7 +81,8 @@ class ApplyModule final : public Module {
     }
     if (others.empty()) co_return;
     node_.first.log().warning(
-        "apply-differs", "the settings do not list these users, who can log in until mq user delete removes them: {}",
+        "apply-differs",
+        "the settings do not list these users, who can log in until they are deleted: {}; see: mq help user delete",
         fmt::join(others, ", "));
   }
 

@@ -5,8 +5,7 @@
 namespace mq::config {
 
 inline constexpr std::string_view kPeerTlsAdvice =
-    "set peer.tls=require, peer.ssl.keystore.location and peer.ssl.truststore.location; mq security init creates the "
-    "two files";
+    "set peer.tls=require, peer.ssl.keystore.location and peer.ssl.truststore.location (mq help security init)";
 
 // Whether the key, in any spelling, configures encryption, authentication, authorization or an access policy.
 bool asksForSecurity(std::string_view key, std::string_view value);

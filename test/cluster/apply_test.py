@@ -201,7 +201,7 @@ def test_what_a_strimzi_object_no_longer_declares_is_drift():
         assert sorted(line["prune"] for line in drift) == ["acls=shop", "quotas=shop", "settings=t", "users=shop"], drift
         apply(node, narrowed, "--yes " + " ".join(f"--prune {line['prune']}" for line in drift))
         apply(node, narrowed, "--dry-run")
-        assert "mq user add --generate --mechanism SCRAM-SHA-512 web" in apply(node, strimzi_object("KafkaUser", "web", authentication={"type": "scram-sha-512"})).stderr
+        assert "give it one in a Secret" in apply(node, strimzi_object("KafkaUser", "web", authentication={"type": "scram-sha-512"})).stderr
 
         node.add_users("ci")
         node.run("acl add --allow-principal ci --operation Describe --topic t")

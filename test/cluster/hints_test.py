@@ -134,7 +134,7 @@ def test_declarations():
         at = f"-b {node.address}"
         sh(f"mq topic create t {at}")
         sh.follow(f"mq export --topics no {at}", 3)
-        for text, flags, code in [("a: b", "", 2), (user, "", 0), (acl, "", 1), (acl, "--prune topics=t", 2),
+        for text, flags, code in [("a: b", "", 2), (user, "", 0), (user.replace("tls", "scram-sha-512"), "", 0), (acl, "", 1), (acl, "--prune topics=t", 2),
                                   ('topic = [{name = "t", replicas = 2}]', "", 1)]:
             for line in sh.run(f"echo '{text}' | mq apply - {flags} {at}", code)[1].splitlines():
                 if "see: " in line:
@@ -485,7 +485,7 @@ def test_pointers_to_the_help_in_messages_about_damaged_nodes():
              "settings.cc", "tier.cc", "first_admin.cc", "client_token.cc", "planner_tier.cc", "planner_link.cc", "policy_retention.cc", "loader.cc",
              "plugin_set.h", "cluster_copy.cc", "garbage.cc", "ownership.cc", "restore.cc", "tiered_partition.cc", "upload.cc",
              "lost_commit.cc", "store_guard.cc", "disk_admin.cc", "disks.cc", "opening.cc",
-             "group_types.cc", "concerns.cc", "log_move.cc", "plan_directories.cc"}
+             "group_types.cc", "concerns.cc", "log_move.cc", "plan_directories.cc", "module_apply.cc", "access_guards.cc", "kafka_security.h"}
     with Reader() as sh:
         for path, source in sources().items():
             for _, text in texts(source) if path.name in files else ():

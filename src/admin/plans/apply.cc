@@ -149,15 +149,10 @@ class ApplyPlanner {
     const bool lacksCredential =
         isNew || std::ranges::any_of(wanted.mechanisms, [&](int8_t id) { return !user.iterations.contains(id); });
     if (lacksCredential && wanted.password.empty()) {
-      const std::string mechanism =
-          wanted.mechanisms.size() == 1
-              ? fmt::format(" --mechanism {}", security::findScramMechanism(*wanted.mechanisms.begin())->name)
-              : "";
       plan_.warnings.push_back(
-          fmt::format("{}: user {} is not {}, because no password is declared; declare one (mq help declarations), or "
-                      "run: mq user {} --generate{} {}",
-                      wanted.origin, quoteShort(name), isNew ? "created" : "changed", isNew ? "add" : "passwd",
-                      mechanism, shellWord(name)));
+          fmt::format("{}: user {} is not {}, because no password is declared; give it one in a Secret or a "
+                      "password_file; see: mq help declarations",
+                      wanted.origin, quoteShort(name), isNew ? "created" : "changed"));
       return;
     }
     for (const security::ScramMechanism& mechanism : security::kScramMechanisms) {

@@ -127,9 +127,9 @@ class AccessGuards {
     for (const admin::AclDifference& change : plan_.prunedAcls) {
       const auto loses = [&](const std::string& principal) { return takesAlterFrom(change.acl, principal); };
       if (caller_.empty() ? loses(change.acl.principal) : std::ranges::any_of(caller_, loses)) {
-        plan_.refusals.push_back(
-            fmt::format("{} {} your own right to change ACLs, and cannot be pruned; declare it, or use mq acl remove",
-                        change.toString(), caller_.empty() ? "may be" : "is"));
+        plan_.refusals.push_back(fmt::format(
+            "{} {} your own right to change ACLs, and cannot be pruned; declare it, or see: mq help acl remove",
+            change.toString(), caller_.empty() ? "may be" : "is"));
       }
     }
     for (const admin::AclDifference& change : plan_.newAcls) {
