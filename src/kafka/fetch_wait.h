@@ -6,6 +6,7 @@
 #pragma once
 #include <algorithm>
 #include <optional>
+#include <string_view>
 
 #include "replica/partition.h"
 
@@ -13,6 +14,10 @@ namespace mq::kafka {
 
 // The one error that every client retries in every version of Fetch, without telling its application (README.md).
 inline constexpr Error kNotReadyError = Error::notLeaderOrFollower;
+
+// mq's commands and links never skip an offset. They ask the leaders in turn, so they wait for a download only as long
+// as they have asked, and get no error for it.
+inline bool maySkipOffsets(std::string_view softwareName) { return softwareName != "mq"; }
 
 class FetchWait {
  public:

@@ -87,11 +87,12 @@ Result<LogSlice> LogReads::read(Offset from, uint32_t bytesMax, Offset upTo, boo
                    log_.appender.end(), log_.name);
   }
   Offset upper = std::min(upTo, log_.appender.end());
-  if (const auto bad = log_.repair.damageFrom(from)) {
-    if (bad->first <= from)
-      return failure(Error::corruptMessage, "the batch [{}, {}) of {} is damaged on disk", bad->first, bad->end,
-                     log_.name);
-    upper = std::min(upper, bad->first);
+  std::optional<Failure> damaged;  // the answer if there is no batch before the damage
+  if (const auto bad = log_.repair.damageFrom(from); bad && (bad->first <= from || bad->first < upper)) {
+    damaged =
+        failure(Error::corruptMessage, "the batch [{}, {}) of {} is damaged on disk", bad->first, bad->end, log_.name);
+    if (bad->first <= from) return std::move(*damaged);
+    upper = bad->first;
   }
   if (from >= upper || log_.segments.empty()) return LogSlice{.file = nullptr, .base = from, .end = from};
   try {
@@ -134,6 +135,7 @@ Result<LogSlice> LogReads::read(Offset from, uint32_t bytesMax, Offset upTo, boo
     log_.home->suspect(log_.name, from);
     return Failure(Error::kafkaStorageError, describe(reason));
   }
+  if (damaged) return std::move(*damaged);
   return LogSlice{.file = nullptr, .base = from, .end = from};
 }
 

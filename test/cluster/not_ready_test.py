@@ -4,20 +4,24 @@ import os
 import struct
 
 import tiered
+from api import with_api
 from held_store import node_with_held_store
 from node import Node
-from records import Client, batch, string
+from records import Client, batch, keyed, string
 from tiered import NOT_LEADER
 from wire import eventually
 
 NO_SESSION, NEW_SESSION = -1, 0
+CORRUPT = 2
 
 
-def fetch(node, offsets, epoch=NO_SESSION, bytes_max=1 << 20):
+def fetch(node, offsets, epoch=NO_SESSION, bytes_max=1 << 20, software=None):
     """Fetch v7 of topic t without a wait, as {partition: (error, whether it has records)}."""
     body = struct.pack(">iiiibiii", -1, 0, 0, bytes_max, 0, 0, epoch, 1) + string("t") + struct.pack(">i", len(offsets))
     body += b"".join(struct.pack(">iqqi", partition, offset, -1, bytes_max) for partition, offset in offsets.items())
     with Client(node.port, timeout=60) as client:
+        if software:  # ApiVersions v3: the header's tags, two compact strings, and the body's tags
+            client.ask(18, 3, bytes([0, len(software) + 1]) + software.encode() + b"\x021\x00")
         answer = client.ask(1, 7, body + struct.pack(">i", 0))
     found, at = {}, 4 + 2 + 4 + 4 + 3 + 4
     for _ in offsets:
@@ -52,9 +56,32 @@ def test_readers_of_a_slow_store_get_an_error_or_the_records_of_other_partitions
         mixed = node.api.get("/topics/t/records")
         assert [record["partition"] for record in mixed["records"]] == [1] * 5, mixed
         assert [error["partition"] for error in mixed["errors"]] == [0], mixed
+        searched = node.api.get("/topics/t/search", grep="absent", timeout_ms=1500)
+        assert [error["partition"] for error in searched["errors"]] == [0], searched
+        assert fetch(node, {0: 0}, software="mq") == {0: (0, False)}
         assert [each.result() for each in alone] == [{0: (NOT_LEADER, False), 1: (0, False)}] * 2
         assert page.result().status >= 500 and b"still being loaded" in page.result().body, page.result()
 
         node.store_answers.set()
         assert fetch(node, {0: 0}) == {0: (0, True)}
         assert node.api.get("/topics/t/records", partition=0)["records"][0]["offset"] == 0
+
+
+def test_a_gap_that_ends_at_a_damaged_batch_is_not_taken_for_the_end():
+    with with_api(1, Node("--set", "log.cleaner.backoff.ms=100", start=False)).start() as node:
+        def offsets():
+            return [record["offset"] for record in node.api.get("/topics/t/records", offset=0)["records"]]
+
+        tiered.create(node, "t", 1, **tiered.LOCAL, cleanup_policy="compact", min_cleanable_dirty_ratio=0.01)
+        for i in range(36):  # offset 6 is the last of its segment
+            tiered.send(node, "t", keyed([(b"twice" if i in (6, 20) else b"k%02d" % i, b"v" * 1000)], 1000 + i))
+        assert eventually(lambda: 6 not in offsets(), 60)
+        assert node.stop() == 0
+        with open(next(node.data.rglob("t-0/00000000000000000007.log")), "r+b") as segment:
+            segment.seek(500)
+            segment.write(b"XX")
+        node.start()
+        assert eventually(lambda: fetch(node, {0: 7})[0][0] == CORRUPT, 60)  # repeated reads make the broker check it
+        assert fetch(node, {0: 6}) == {0: (CORRUPT, False)}
+        page = node.api.get("/topics/t/records", offset=0)
+        assert not page["at_end"] and [error["partition"] for error in page["errors"]] == [0], page

@@ -26,7 +26,6 @@ struct LaneBuffer {
   int64_t from = 0, to = 0;  // what is left to read: of the lane, or of the window
   int64_t floor = 0;         // backward: where the next window ends
   int64_t step = 0;          // the records of the next scan, or the offsets of the next window
-  std::optional<Instant> pendingSince = std::nullopt;  // its scans have not advanced, because records are not ready
 };
 
 class PageMerge {
@@ -126,8 +125,6 @@ std::vector<ScanRange> PageMerge::missingRanges() {
 
 void PageMerge::add(size_t lane, Scanned scanned) {
   LaneBuffer& buffer = buffers_[lane];
-  if (!scanned.isPending || scanned.next != buffer.from) buffer.pendingSince.reset();
-  if (scanned.isPending && !buffer.pendingSince) buffer.pendingSince = reader_.call().context.shard().now();
   buffer.from = scanned.next;
   if (!isBackward_ && !scanned.records.empty()) buffer.step = saturatingMul(buffer.step, 4);
   for (FoundRecord& record : scanned.records) {
@@ -147,13 +144,12 @@ void PageMerge::failStalledLanes(Instant now) {
   for (size_t index = 0; index < buffers_.size(); ++index) {
     Lane& lane = reader_.lanes()[index];
     const LaneBuffer& buffer = buffers_[index];
-    if (!lane.failure && !isReady(buffer) && buffer.pendingSince && now - *buffer.pendingSince >= limit)
+    if (!lane.failure && !isReady(buffer) && lane.pendingSince && now - *lane.pendingSince >= limit)
       lane.failure = notReadyFailure(reader_.topic()->name, lane.partition);
   }
 }
 
 FoundRecord PageMerge::remove(LaneBuffer& buffer, bool isNewest) {
-  buffer.pendingSince.reset();  // the lane was not scanned while it had records
   FoundRecord record = std::move(isNewest ? buffer.records.back() : buffer.records.front());
   isNewest ? buffer.records.pop_back() : buffer.records.pop_front();
   buffer.bytes -= record.bytes;

@@ -129,7 +129,7 @@ PartitionReader::PartitionReader(Call& call, metadata::TopicRef topic, ReadOptio
     : call_(call),
       topic_(std::move(topic)),
       options_(options),
-      deadline_(call.context.shard().now() + options.timeMax),
+      waitsUntil_(call.context.shard().now() + options.timeMax / 2),
       decoder_(std::make_shared<SliceDecoder>()),
       throttle_(chargeQuota(call, security::QuotaKind::fetch, 0, topic_->name)),
       timer_(call.context.shard()
@@ -200,9 +200,7 @@ kj::Promise<replica::Fetched> PartitionReader::fetch(int32_t partition, Offset f
       .bytesMax = bytesMax,
       .firstBatchWhole = true,
       .isolation = options_.isCommittedOnly ? replica::Isolation::readCommitted : replica::Isolation::readUncommitted};
-  // A slow partition leaves time for those that are read after it.
-  const Instant now = call_.context.shard().now();
-  return admin::fetchSlice(call_.context, {topic_->id, partition}, request, now + (deadline_ - now) / 2);
+  return admin::fetchSlice(call_.context, {topic_->id, partition}, request, waitsUntil_);
 }
 
 void PartitionReader::charge(int32_t partition, uint64_t bytes) {

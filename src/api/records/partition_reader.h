@@ -63,7 +63,7 @@ class PartitionReader {
   Call& call_;
   const metadata::TopicRef topic_;
   const ReadOptions options_;
-  const Instant deadline_;
+  const Instant waitsUntil_;  // for pending records; the rest of the time is for those that are ready
   const std::shared_ptr<SliceDecoder> decoder_;  // a running job shares it
   uint64_t bytesRead_ = 0;
   Duration throttle_;

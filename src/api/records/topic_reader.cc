@@ -7,6 +7,7 @@
 
 #include <fmt/ranges.h>
 
+#include "api/records/partition_reader.h"
 #include "api/records/scan.h"
 #include "base/escape.h"
 #include "base/saturating.h"
@@ -103,6 +104,7 @@ Co<void> TopicReader::askBounds(std::vector<size_t> lanes, bool waits) {
     if (lane.position == kNoPosition)
       lane.position = start_.kind == ReadStart::Kind::offset ? start_.value : answer->value("at", lane.end);
     if (isNamed && lane.position < lane.start) deletedOffsets_ += lane.start - lane.position;
+    if (lane.position < lane.start) lane.pendingSince.reset();
     lane.position = std::max(lane.position, lane.start);
   }
 }
@@ -132,7 +134,11 @@ Scanned TopicReader::takeScanned(const ScanRange& range, Result<Json>& answer) {
     return {.next = range.from};
   }
   Scanned scanned{.next = answer->at("next").get<int64_t>()};
-  scanned.isPending = answer->value("pending", false);
+  std::optional<Instant>& pendingSince = lanes_[range.lane].pendingSince;
+  if (scanned.next != range.from || !answer->value("pending", false))
+    pendingSince.reset();
+  else if (!pendingSince)
+    pendingSince = call_.context.shard().now();
   scannedBytes_ += answer->at("scanned_bytes").get<uint64_t>();
   scannedRecords_ += answer->at("scanned_records").get<uint64_t>();
   deletedOffsets_ += answer->value("deleted_offsets", int64_t{0});
@@ -162,8 +168,11 @@ void TopicReader::addUnavailableLeaders(std::vector<NodeId>& brokers) const {
 
 Json TopicReader::errors() const {
   Json list = Json::array();
-  for (const Lane& lane : lanes_)
-    if (lane.failure) list.push_back(partitionErrorJson(lane.partition, *lane.failure));
+  for (const Lane& lane : lanes_) {
+    if (lane.failure || lane.pendingSince)
+      list.push_back(
+          partitionErrorJson(lane.partition, lane.failure.value_or(notReadyFailure(topic_->name, lane.partition))));
+  }
   return list;
 }
 

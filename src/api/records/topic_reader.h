@@ -21,8 +21,9 @@ inline constexpr int64_t kNoPosition = -1;  // the partition's leader has not an
 struct Lane {
   int32_t partition = 0;
   int64_t position = kNoPosition;
-  int64_t start = 0, end = 0;                     // of the readable records, as of the last locate()
-  std::optional<Failure> failure = std::nullopt;  // of the last locate(), or of a later scan()
+  int64_t start = 0, end = 0;                          // of the readable records, as of the last locate()
+  std::optional<Failure> failure = std::nullopt;       // of the last locate(), or of a later scan()
+  std::optional<Instant> pendingSince = std::nullopt;  // its scans have not advanced, because records are not ready
 
   int64_t unread() const { return failure || position == kNoPosition ? 0 : std::max<int64_t>(end - position, 0); }
 };
@@ -44,7 +45,6 @@ size_t bytesOf(const std::vector<FoundRecord>& records);
 struct Scanned {
   int64_t next = 0;  // where the rest of the range begins
   std::vector<FoundRecord> records = {};
-  bool isPending = false;  // the records from `next` on were not ready in time
 };
 
 class TopicReader {

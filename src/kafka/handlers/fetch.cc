@@ -332,8 +332,10 @@ uint64_t storedBytesToAwait(const Plan& plan, uint64_t missing) {
   return mayGrow ? missing / kLz4RatioMax + 1 : missing;
 }
 
-bool isPending(const Plan& plan) {
-  return std::ranges::any_of(plan.items, [](const Item& item) { return item.found.isPending(); });
+bool isPending(const Plan& plan, bool withDownloads) {
+  return std::ranges::any_of(plan.items, [withDownloads](const Item& item) {
+    return withDownloads ? item.found.isPending() : item.found.pending == replica::Pending::disk;
+  });
 }
 
 // Something that the client should hear of without waiting.
@@ -665,22 +667,23 @@ Response throttleFetch(Request& request, const wire::FetchRequest& asked, Plan& 
 }
 
 // In a response without records, each partition that has some gets an error.
-void refuseNotReady(Server& server, Plan& plan, bool isStalled) {
-  if (std::ranges::any_of(plan.items, &Item::bytes)) return;
+void refuseNotReady(Plan& plan) {
   for (Item& item : plan.items) {
-    if (item.found.isUrgent() || !(item.found.isPending() || item.found.hasMore)) continue;
-    if (item.found.pending == replica::Pending::disk && std::exchange(isStalled, false)) {
-      server.metrics().fetchStalled.add();
-      server.shard().log().warning("read-stalled",
-                                   "a disk read has taken more than {} s; the consumer is told to fetch again",
-                                   replica::kReadyWithin / 1s);
-    }
-    item.found = {.error = kNotReadyError};
+    if (!item.found.isUrgent() && (item.found.isPending() || item.found.hasMore))
+      item.found = {.error = kNotReadyError};
   }
+}
+
+void reportStall(Server& server, const Plan& plan) {
+  const bool isDisk = isPending(plan, false);
+  if (isDisk) server.metrics().fetchStalled.add();
+  server.shard().log().warning("read-stalled", "{} has taken more than {} s; the consumer is told to fetch again",
+                               isDisk ? "a disk read" : "a download from tiered storage", replica::kReadyWithin / 1s);
 }
 
 Co<Response> serveFetch(Request& request, Plan plan, Duration maxWait) {
   Server& server = request.server;
+  const bool maySkip = maySkipOffsets(request.session.softwareName);
   FetchWait wait(plan.bytesMin, server.shard().now() + maxWait);
   for (;;) {
     if (plan.session) {
@@ -695,7 +698,8 @@ Co<Response> serveFetch(Request& request, Plan plan, Duration maxWait) {
       bytes = bytesAvailable(plan);
     }
     const bool isEmpty = plan.session ? plan.session->size() == 0 : plan.items.empty();
-    const FetchWait::Found found{bytes, isPending(plan), isEmpty || isUrgent(plan) || request.session.isLeaving};
+    const FetchWait::Found found{bytes, isPending(plan, maySkip),
+                                 isEmpty || isUrgent(plan) || request.session.isLeaving};
     const Duration left = wait.after(found, server.shard().now());
     if (left <= 0ns) break;
     const uint64_t missing = storedBytesToAwait(plan, wait.bytesMissing(found));
@@ -708,7 +712,10 @@ Co<Response> serveFetch(Request& request, Plan plan, Duration maxWait) {
     }
   }
   co_await adapt(request, plan);
-  refuseNotReady(server, plan, wait.isStalled(server.shard().now()));
+  if (std::ranges::none_of(plan.items, &Item::bytes)) {
+    if (wait.isStalled(server.shard().now()) && isPending(plan, maySkip)) reportStall(server, plan);
+    if (maySkip) refuseNotReady(plan);
+  }
   co_return answer(request, plan);
 }
 

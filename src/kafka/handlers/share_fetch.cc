@@ -2,6 +2,7 @@
 // then acquires from one shard after the other, because the limits of the request apply to all partitions together.
 #include <algorithm>
 
+#include "kafka/fetch_wait.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/lookup.h"
 #include "kafka/plain_batches.h"
@@ -147,6 +148,7 @@ class Acquirer {
   Co<void> run(uint64_t bytesMin, Instant deadline) {
     // The request's own wait is about records that do not exist yet.
     const Instant pendingDeadline = std::max(deadline, server_.shard().now() + replica::kReadyWithin);
+    const bool maySkip = maySkipOffsets(request_.session.softwareName);
     isAnswerable_ = !client_.refused().empty() || client_.shards().empty();
     while (!request_.session.isLeaving) {
       bool isEnough = bytesMin <= 1 || server_.shard().now() >= deadline;
@@ -157,12 +159,13 @@ class Acquirer {
         isEnough = available >= bytesMin || isAnswerable_;
       }
       if (isEnough) co_await lookEverywhere(look_);
-      const Duration left = (isEnough && isPending_ ? pendingDeadline : deadline) - server_.shard().now();
+      const bool awaitsPending = isEnough && isPending_ && (maySkip || notReady_.empty());
+      const Duration left = (awaitsPending ? pendingDeadline : deadline) - server_.shard().now();
       if (isAnswerable_ || (isEnough && left <= 0s)) break;
       co_await waitForNews(left);
     }
     // A response that has waited in vain says which partitions have records.
-    if (!isAnswerable_ && !request_.session.isLeaving)
+    if (maySkip && !isAnswerable_ && !request_.session.isLeaving)
       for (const TopicIdPartition& id : notReady_) partitions_[id].delivery = {id, Error::kafkaStorageError};
     if (lz4_ != Lz4Support::yes) co_await decompress();
   }
