@@ -31,7 +31,7 @@ When a leader fails, the controller elects a replica that has all committed reco
 # DURABILITY
 
 *durability=fsync*
-	The default. A replica has a record only once it has synced it to disk. Acknowledged records survive a power loss of all nodes. Small writes of all partitions share one sync through the node's *journal*, so they reach the disk twice.
+	The default. A replica has a record only once it has synced it to disk. Acknowledged records survive a power loss of all nodes. Small writes of all partitions share one sync through the node's *journal*, so they reach the disk twice. While the disk is short of throughput, the busiest partitions leave the journal and sync their own files; see *mq-sizing*(7).
 
 	A busy partition writes its segment files in large pieces, up to a second after the journal. If the node dies in between, its next start completes them from the journal. *log.tail.bytes* limits the memory for this.
 

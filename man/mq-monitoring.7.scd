@@ -40,6 +40,9 @@ Metrics of logs and of group lag are summed by topic. /metrics?detail=partition 
 *mq_produce_sync_seconds*
 	From there until the batch is durable on the leader. It grows when the leader's disk is slow.
 
+*mq_disk_throughput_limited*, *mq_disk_iops_limited*
+	1 while a disk is at that limit. The counters that begin with mq\_disk and end in \_bytes\_total show who uses it; see *mq-sizing*(7).
+
 *mq_produce_replication_seconds*
 	From there until all in-sync followers have the batch, for acks=all. Followers sync at the same time as the leader, so this is only the wait for the slowest one. *mq explain topic* names it.
 

@@ -39,7 +39,7 @@ Let W be the GB that producers send each second, C the compressed size as a frac
 	W x C x R x the retention in seconds, plus a quarter. With tiered storage, only the local retention counts. Each disk also needs *log.journal.bytes*.
 
 *Disk writes*
-	2 x W x C x R with large requests, and up to twice that with small ones. Every acknowledgement waits for a sync, so use disks that sync in under a millisecond. Each disk has one journal, which writes at most 4 MiB for each sync. Partitions with large batches bypass it.
+	2 x W x C x R with large requests, and up to twice that with small ones. Every acknowledgement waits for a sync, so it takes at least the disk's latency. Each disk has one journal, which writes at most 4 MiB for each sync. Partitions with large batches bypass it.
 
 *Network*
 	The brokers receive W + W x C x (R - 1), and send W x C x (R - 1 + G). A client that is not known to decode lz4 reads the uncompressed size; see *fetch.lz4.clients* in *mq.toml*(5).
@@ -48,6 +48,28 @@ Let W be the GB that producers send each second, C the compressed size as a frac
 	1 GB for each broker covers the process, *log.tail.bytes* and *queued.max.request.bytes*. Allow 100 bytes for each committed offset, and an estimated 300 MB for sampling the lag of large groups. The page cache needs W x C x R for each second that a consumer may lag without reading from disk.
 
 A broker samples the lag of at most 500,000 offsets of groups with members, and 50,000 of groups without. Further groups have no lag curves, no metrics by partition and no background findings.
+
+# CHOOSING A CLOUD VOLUME
+
+A volume on the network has a cap on throughput and one on operations per second (IOPS). The instance has caps too, and the lower ones count. mq finds them by itself, also when burst credits end, so size for the rate without credits.
+
+Let S be the compressed bytes that one broker stores on the volume each second, as leader and as follower.
+
+*Throughput*
+	Buy 3 x S, plus the rate of consumers that read old records. All small batches then use the journal, and an acknowledgement takes a few times the volume's latency. At 1.7 x S the broker still keeps up, but the busiest partitions leave the journal, and their producers wait some hundred milliseconds. Small batches get no more than about 0.7 of the volume's throughput, and batches of 256 KiB get 0.9.
+
+*IOPS*
+	3,000 are enough while the journal carries the load, because one write serves all partitions. A partition outside the journal needs two or three operations for each sync. More IOPS therefore help only a volume that is short of throughput.
+
+*File system*
+	Use XFS or ext4. On others, mq writes each append to the page cache at once, which takes more CPU time.
+
+*Memory*
+	On such a volume, new records stay in the page cache. A consumer that starts late reads them from there, and leaves the volume to the producers.
+
+Beyond a cap, mq slows producers down. Heartbeats, offset commits and the metadata log go first. Write-back, compaction, scrubbing, moves, uploads and reads of old records take small steps, and each gets a share. *mq explain* then names the limit and the disk's users, and *mq_disk_throughput_limited* or *mq_disk_iops_limited* is 1.
+
+These ratios were measured on a model of a volume (*./dev bench cloud*), not in a cloud. mq treats each data directory as its own disk, so put only one on a volume.
 
 # EXAMPLE
 

@@ -665,7 +665,8 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 *log.tail.bytes*
 	Memory in which busy partitions collect their newest records, which the journal has made durable,
 	before they are written to their segments in large pieces. Followers and consumers read them from
-	there. Values below 65536 count as 65536. 0: each append is written to the page cache at once.
+	there. Values below 65536 count as 65536. 0: each append is written to the page cache at once, as it
+	always is on file systems other than ext4 and XFS.
 
 	Allowed: a number of bytes, at least 0. Default: 50331648.
 

@@ -190,7 +190,7 @@ QUIET = {
     "mq_retention_disk_trimmed_bytes": "storage/log_directory_test",
     "mq_dropped_log_lines": "a log that cannot be written: uptime_test",
     "mq_segment_tail_bytes": "only while a partition is busy: journal_test",
-    **{name: "needs a slow disk: explain_brokers_test" for name in catalog() if name.startswith("mq_disk_")},
+    **{name: "needs a slow disk: disk_limits_test" for name in catalog() if name.startswith("mq_disk_")},
     "mq_scrub_failures": "storage/log_test",
     "mq_transaction_partitions_loading": "once a node is up it is 0",
     "mq_transaction_records_skipped": "records of another version: coordinator/transaction_records_test",

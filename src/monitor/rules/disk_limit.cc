@@ -22,8 +22,7 @@ constexpr DiskUser kDiskUsers[kDiskWorkCount] = {
     {"write-back of segments"},
     {"reads of old records",
      "A consumer or follower reads records that have left the page cache. Find it with mq group list, and limit it "
-     "with "
-     "a quota (consumer_byte_rate) if it may be slower."},
+     "with a quota (consumer_byte_rate) if it may be slower."},
     {"copies of replicas",
      "To slow copies down, throttle the reassignment, or lower replica.alter.log.dirs.io.max.bytes.per.second."},
     {"compaction", "To slow compaction down, lower log.cleaner.io.max.bytes.per.second."},
