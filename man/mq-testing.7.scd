@@ -116,7 +116,7 @@ The image acts as Kafka's if it has no arguments, and finds one of the volumes o
 
 - The KAFKA\_NAME variables and CLUSTER\_ID are settings; see *mq.toml*(5). They override a server.properties in /mnt/shared/config or another directory of Kafka's images, which is read unless /etc/mq/mq.toml exists.
 - Topics are created on first use. KAFKA\_CREATE\_TOPICS creates them at the start, as NAME:PARTITIONS:REPLICAS with an optional cleanup policy.
-- The data is in KAFKA\_LOG\_DIRS, or else in /var/lib/kafka/data, /tmp/kafka-logs, /tmp/kraft-combined-logs or /bitnami/kafka/data, if that is on a volume other than a tmpfs. Otherwise it is in /var/lib/mq, where existing data also stays. User 9092 must be able to write there.
+- The data is in KAFKA\_LOG\_DIRS, or else in /var/lib/kafka/data, /tmp/kafka-logs, /tmp/kraft-combined-logs or /bitnami/kafka/data, if that is on a volume other than a tmpfs. A volume for all of /tmp counts only with KAFKA\_LOG\_DIRS. Otherwise the data is in /var/lib/mq, where existing data also stays. User 9092 must be able to write there.
 
 The first lines of the log name each variable, file and mount for Kafka that has no effect. Data that began without Kafka's variables or file goes on without them, unless they ask for security, which stops the start. To apply them, give the container the command */etc/kafka/docker/run*, with *--config FILE* for the file.
 

@@ -170,3 +170,10 @@ def test_the_image_reads_or_names_what_is_mounted_for_kafka():
         file.write_text("authorizer.class.name=StandardAuthorizer\n")
         with Served(sh, line, address, "old") as node:
             assert node.process.poll() == 2 and "server.properties:1" in node.log()
+
+
+def test_a_volume_for_all_of_tmp_does_not_get_the_data():
+    with Shell() as sh:
+        mounts = "mount --rbind /tmp /tmp && mount -t tmpfs none /var/lib"
+        shown = sh(f"MQ_CFG_DATA_DIR=/var/lib/mq unshare -rm sh -c '{mounts} && exec {ENTRYPOINT.with_name('run-as-kafka')} --print-config'")
+        assert re.search(r"^data.dir +/var/lib/mq ", shown, re.M), shown
