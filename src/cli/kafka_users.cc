@@ -11,6 +11,7 @@
 #include "cli/jaas.h"
 #include "cli/small_files.h"
 #include "config/kafka_security.h"
+#include "config/security_names.h"
 #include "config/text.h"
 
 namespace mq::cli {
@@ -39,13 +40,18 @@ void addPlainUsers(const std::string& origin, const JaasLogin& login, std::vecto
     if (option.starts_with(kOptionPrefix)) users.push_back({origin, option.substr(kOptionPrefix.size()), password});
 }
 
-void addUsersOfSettings(KafkaKeys& keys, std::vector<GivenUser>& users) {
-  const std::vector<std::string> controllers = config::listItems(keys["controller.listener.names"].value);
+// Users of any other listener, such as the controllers', must not become clients.
+void addUsersOfSettings(const KafkaKeys& keys, const std::vector<std::string>& loginListeners,
+                        std::vector<GivenUser>& users, std::vector<std::string>& notices) {
   for (const auto& entry : keys) {
     const auto& [origin, key, value] = entry.second;
-    const bool isOfController = std::ranges::any_of(
-        controllers, [&](const std::string& name) { return config::isJaasKeyOf(entry.first, name); });
-    if (!key.ends_with("sasl.jaas.config") || !value.contains(kPlainModuleEnd) || isOfController) continue;
+    if (!key.ends_with("sasl.jaas.config") || !value.contains(kPlainModuleEnd)) continue;
+    const auto isOfListener = [&](const std::string& name) { return config::isJaasKeyOf(entry.first, name); };
+    if (key != "sasl.jaas.config" && std::ranges::none_of(loginListeners, isOfListener)) {
+      notices.push_back(escapeText(origin) +
+                        ": its users are not created, because it names no mechanism of a SASL listener for clients");
+      continue;
+    }
     const std::optional<JaasLogin> login = parseJaasSetting(value);
     if (!login) fail(exitUsage, R"({}: expected MODULE required user_NAME="PASSWORD" ...;)", escapeText(origin));
     addPlainUsers(escapeText(origin), *login, users);
@@ -62,12 +68,20 @@ void addBitnamiUsers(KafkaKeys& keys, std::vector<GivenUser>& users) {
   for (size_t i = 0; i < names.size(); ++i) users.push_back({escapeText(given.name), names[i], passwords[i]});
 }
 
-void addUsersOfFile(const std::string& path, std::vector<GivenUser>& users, std::vector<std::string>& notices) {
+void addUsersOfFile(const std::string& path, const std::vector<std::string>& loginListeners,
+                    std::vector<GivenUser>& users, std::vector<std::string>& notices) {
   const auto logins = parseJaasFile(readTextFile(path));
   if (!logins)
     fail(exitUsage, R"({}: expected KafkaServer {{ MODULE required user_NAME="PASSWORD" ...; }};)", escapeText(path));
   for (const JaasLogin& login : *logins) {
-    if (login.section.ends_with("KafkaServer") && login.module.ends_with(kPlainModuleEnd))
+    const auto isOfListener = [&](const std::string& name) {
+      return config::isSameListener(login.section, name + ".KafkaServer");
+    };
+    // Without a SASL listener, the caller refuses the users of any listener.
+    const bool isForClients = loginListeners.empty()
+                                  ? login.section.ends_with("KafkaServer")
+                                  : login.section == "KafkaServer" || std::ranges::any_of(loginListeners, isOfListener);
+    if (isForClients && login.module.ends_with(kPlainModuleEnd))
       addPlainUsers(escapeText(path), login, users);
     else
       notices.push_back(fmt::format("{}: {} in the section {} has no effect", escapeText(path),
@@ -81,23 +95,24 @@ std::vector<GivenUser> usersOfKafkaSettings(const config::StartInput& input, con
                                             const config::BrokerSettings& settings, std::vector<std::string>& notices) {
   std::vector<GivenUser> users;
   if (!settings.roles.broker) return users;
-  const auto loginListeners = std::ranges::count_if(settings.listeners, [&](const config::Endpoint& listener) {
-    return settings.security.listener(listener.listenerName()).usesSasl();
-  });
-  if (loginListeners > 0 ? !jaasFile.empty() : ::access(jaasFile.c_str(), F_OK) == 0)
-    addUsersOfFile(jaasFile, users, notices);
+  std::vector<std::string> loginListeners;
+  for (const config::Endpoint& listener : settings.listeners)
+    if (settings.security.listener(listener.listenerName()).usesSasl())
+      loginListeners.emplace_back(listener.listenerName());
+  if (loginListeners.empty() ? ::access(jaasFile.c_str(), F_OK) == 0 : !jaasFile.empty())
+    addUsersOfFile(jaasFile, loginListeners, users, notices);
   else if (!jaasFile.empty())
     notices.push_back(fmt::format("KAFKA_OPTS names {}, which does not exist", quoteShort(jaasFile)));
-  if (loginListeners == 0 && !users.empty()) {
+  if (loginListeners.empty() && !users.empty()) {
     fail(exitUsage,
          "{} has users, but no listener uses SASL; remove the file from KAFKA_OPTS, or secure the listener in "
          "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP",
          escapeText(jaasFile));
   }
   KafkaKeys keys = kafkaKeysInUse(input);
-  addUsersOfSettings(keys, users);
+  addUsersOfSettings(keys, loginListeners, users, notices);
   addBitnamiUsers(keys, users);
-  if (loginListeners > 1 && !users.empty())
+  if (loginListeners.size() > 1 && !users.empty())
     notices.push_back(users.front().origin +
                       ": users belong to the cluster, so each can log in at every SASL listener");
   return users;

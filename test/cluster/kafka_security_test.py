@@ -129,9 +129,12 @@ def test_a_sole_voter_takes_its_users_from_jaas_and_opens_no_peer_port():
             assert '"peers":null' in node.log() and '"topics":1' in node.log() and "hunter2" not in node.log(), node.log()
             assert node.creates("admin", "one; two") and node.creates("ann", "hunter2")
             assert not node.creates() and not node.creates("admin", "x") and not node.creates("quorum", "q")
-        (sh.home / "jaas.conf").write_text(f'// users\r\nKafkaServer {{\r\n {PLAIN} /* one */\r\n user_admin="new";\r\n}};\r\nClient {{ a.B required; }};')
-        with start(KAFKA_OPTS="-Djava.security.auth.login.config=jaas.conf") as node:
+        (sh.home / "jaas.conf").write_text(f'// users\r\nKafkaServer {{\r\n {PLAIN} /* one */\r\n user_admin="new";\r\n}};\r\nClient {{ a.B required; }};'
+                                           f'controller.KafkaServer {{ {PLAIN} user_quorum="q"; }}; in.KafkaServer {{ {PLAIN} user_di="d"; }};')
+        with start(KAFKA_OPTS="-Djava.security.auth.login.config=jaas.conf", KAFKA_LISTENER_NAME_GONE_PLAIN_SASL_JAAS_CONFIG=f'{PLAIN} user_gone="g";') as node:
             assert node.creates("admin", "new") and not node.creates("admin", "one; two")
+            assert node.creates("di", "d") and not node.creates("quorum", "q") and not node.creates("gone", "g")
+            assert "controller.KafkaServer" in node.log() and "NAME_GONE" in node.log(), node.log()
             assert re.search(r"do not list these users.*'ann'", node.log()), node.log()
         with start(KAFKA_CLIENT_USERS="bo,cy", KAFKA_CLIENT_PASSWORDS="b,c", KAFKA_SASL_ENABLED_MECHANISMS="") as node:
             assert node.creates("cy", "c"), node.log()
