@@ -216,8 +216,9 @@ def test_pruning_guards_access():
     with Guarded("--set", "allow.everyone.if.no.acl.found=true") as node:
         apply(node, SHOP + acl_table("a") + acl_table("*", "topic = 'news'") + acl_table("*", "cluster = true", "All"))
         before = node.run("export").stdout
-        for scope in "acls=*", "quotas=*", "users=User:*":
+        for scope in "acls=*", "quotas=*", "quotas=User:*":
             apply(node, topic("t"), f"--yes --prune {scope}", 2)
+        apply(node, SHOP, "--dry-run --prune quotas=User:*")
         for principal in "Group:x", "temp-*":
             apply(node, acl_table(principal, more="permission = 'deny'"), code=1)
         assert "your own right" in apply(node, acl_table("a"), "--yes --prune acls=User:*", 1, user="billing").stderr

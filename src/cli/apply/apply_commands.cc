@@ -39,12 +39,10 @@ admin::PruneScope pruneScopeOf(const Arguments& arguments) {
            "quotas",
            quoteShort(word));
     const std::string pattern = word.substr(equals + 1);
-    if (pattern != metadata::kEveryUser)
-      kind->second->push_back(checkedPattern(std::string(security::withoutUserPrefix(pattern))));
-    else if (kind->second == &scope.acls)
+    if (kind->second == &scope.acls && pattern == metadata::kEveryUser)
       scope.acls.push_back(pattern);
     else
-      fail(exitUsage, "User:* is a principal of ACLs; to prune all {0}, write '{0}=*'", kind->first);
+      kind->second->push_back(checkedPattern(std::string(security::withoutUserPrefix(pattern))));
   }
   return scope;
 }
