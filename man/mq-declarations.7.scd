@@ -148,7 +148,7 @@ A Strimzi object is the whole state of its topic or user. A setting, ACL, quota 
 	metadata.name or topicName, partitions, replicas and config. A topic that is annotated as unmanaged or paused is left alone.
 
 *KafkaUser*
-	authentication, authorization and quotas. For the types tls and tls-external, the principal is User:CN=NAME, and mq issues no certificate. For scram-sha-512, mq generates no password. It reads a secretKeyRef from a Secret in the same files, or else from the file SECRET/KEY beside the YAML file. Without a secretKeyRef, it takes the key password of a Secret that has the user's name. Or create the user with *mq user add --mechanism SCRAM-SHA-512*.
+	authentication, authorization and quotas. For the types tls and tls-external, the principal is User:CN=NAME, and mq issues no certificate. For scram-sha-512, mq generates no password. It reads a secretKeyRef from the file SECRET/KEY beside the YAML file, or else from a Secret in the same files. Without a secretKeyRef, it takes the key password of a Secret that has the user's name. Or create the user with *mq user add --mechanism SCRAM-SHA-512*.
 
 *topicctl*
 	meta.name, partitions, replicationFactor, retentionMinutes and settings.

@@ -203,6 +203,15 @@ def test_what_a_strimzi_object_no_longer_declares_is_drift():
         apply(node, narrowed, "--dry-run")
         assert "give it one in a Secret" in apply(node, strimzi_object("KafkaUser", "web", authentication={"type": "scram-sha-512"})).stderr
 
+        (node.base / "login").mkdir()
+        (node.base / "login/password").write_text(PASSWORD)
+        reference = {"valueFrom": {"secretKeyRef": {"name": "login", "key": "password"}}}
+        (node.base / "pay.yaml").write_text(strimzi_object("KafkaUser", "pay", authentication={"type": "scram-sha-512", "password": reference})
+                                            + json.dumps({"kind": "Secret", "metadata": {"name": "login"}, "stringData": {"password": "CHANGE_ME"}}))
+        assert "not that of the Secret" in node.run(f"apply {node.base}/pay.yaml").stderr
+        node.mq("topic", "list", "-b", f"127.0.0.1:{node.sasl_port}", "-X", "security.protocol=sasl_plaintext", "-X", "sasl.mechanism=SCRAM-SHA-512",
+                "-X", "sasl.username=pay")
+
         node.add_users("ci")
         node.run("acl add --allow-principal ci --operation Describe --topic t")
         assert "may not read them" in apply(node, strimzi_object("KafkaTopic", "t"), "--dry-run", user="ci").stderr

@@ -31,7 +31,7 @@ std::optional<std::string> kubernetesName(Fields& fields, std::string_view key) 
   return std::nullopt;
 }
 
-// Returns the file SECRET/KEY, as a mounted Secret has it. A Secret in the declarations takes its place.
+// Returns the file SECRET/KEY, as a mounted Secret has it. Without it, a Secret in the declarations counts.
 std::string readStrimziPassword(const std::string& user, Fields password) {
   Fields source = password.table("valueFrom");
   Fields secret = source.table("secretKeyRef");

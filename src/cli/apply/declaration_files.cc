@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
+#include <utility>
 
 #include "admin/declarations/reader.h"
 #include "cli/client/security_admin.h"
@@ -14,8 +15,14 @@
 namespace mq::cli {
 namespace {
 
+bool isPresent(const std::string& path) {
+  std::error_code error;
+  return !path.empty() && std::filesystem::symlink_status(path, error).type() != std::filesystem::file_type::not_found;
+}
+
+// The file of a secretKeyRef overrides a Secret in the declarations, whose value may be a placeholder or encrypted.
 std::string declaredPassword(const admin::DeclaredUser& user) {
-  if (!user.password.empty()) return checkedPassword(user.password, "correct it");
+  if (!user.password.empty() && !isPresent(user.passwordFile)) return checkedPassword(user.password, "correct it");
   if (!user.passwordFile.empty())
     return checkedPassword(readTextFile(user.passwordFile, kPasswordBytesMax), "write it to " + user.passwordFile);
   const char* value = std::getenv(user.passwordVariable.c_str());
@@ -104,7 +111,10 @@ LoadedDeclarations loadDeclarations(const std::vector<std::string>& paths, int32
   for (auto& [name, user] : reader.declared().users) {
     if (user.password.empty() && user.passwordFile.empty() && user.passwordVariable.empty()) continue;
     try {
-      user.password = declaredPassword(user);
+      const std::string ofSecret = std::exchange(user.password, declaredPassword(user));
+      if (!ofSecret.empty() && ofSecret != user.password && isPresent(user.passwordFile))
+        reader.notice(user.origin, fmt::format("the password is that of the file {}, not that of the Secret",
+                                               quoteShort(user.passwordFile)));
       if (const std::string edge = invisibleEdge(user.password); !edge.empty())
         reader.notice(user.origin, "the password " + edge);
     } catch (const CommandError& error) {
