@@ -361,10 +361,9 @@ class ServerProperties {
     for (KafkaListener& advertised : advertised_) {
       if (!advertised.host().empty()) continue;
       advertised.address.insert(0, ownHost());
-      if (advertisedKey_.line == 0) advertisedKey_ = listenersKey_;
       if (voter_ && voter_->host() == ownHost()) continue;
       file_.notices.push_back(fmt::format(
-          "listener {} has no advertised host, so clients are sent to {}; if they cannot resolve that name, set "
+          "listener {} has no advertised host, so it defaults to {}; if clients cannot resolve that name, set "
           "advertised.listeners (KAFKA_ADVERTISED_LISTENERS)",
           quoted(advertised.name), quoted(advertised.address)));
     }
@@ -395,7 +394,12 @@ class ServerProperties {
       return joinList(texts);
     };
     if (listenersKey_.line != 0) give("listeners", endpoints(listeners_), listenersKey_);
-    if (advertisedKey_.line != 0) give("advertised.listeners", endpoints(advertised_), advertisedKey_);
+    if (advertisedKey_.line != 0) {
+      give("advertised.listeners", endpoints(advertised_), advertisedKey_);
+    } else if (!advertised_.empty()) {
+      file_.defaults.push_back(
+          {"advertised.listeners", endpoints(advertised_), where(listenersKey_), listenersKey_.line});
+    }
 
     if (controller_) {
       give("peer.listen", controller_->bindAddress(), listenersKey_);
@@ -404,7 +408,7 @@ class ServerProperties {
       const KafkaListener listener = interBrokerListener();
       if (listener.name.empty() && !voter_) return;
       std::string address = voter_ ? voter_->address : freePeerAddress(listener);
-      give("peer.listen", address, advertised_.empty() ? listenersKey_ : advertisedKey_);
+      give("peer.listen", address, advertised_.empty() || advertisedKey_.line == 0 ? listenersKey_ : advertisedKey_);
       file_.notices.push_back(
           fmt::format("{} has no listener for other mq nodes, so peer.listen defaults to {}", path_, quoted(address)));
     }

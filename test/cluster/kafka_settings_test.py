@@ -77,6 +77,10 @@ def test_addresses_follow_kafkas_defaults():
             assert f"{host}:9093" in (settings["peer.listen"][0], settings["peer.advertise"][0]), advertised
         sole = "KAFKA_CONTROLLER_QUORUM_VOTERS=1@localhost:9093 KAFKA_LISTENERS=PLAINTEXT://:9092 KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://:19092"
         assert configuration(sh, "--kafka-env", sole)[0]["advertised.listeners"][0] == f"{host}:19092"
+        Path(sh.home, "mq.toml").write_text('advertised.listeners = ["public.example:9092"]')
+        guessed = "KAFKA_PROCESS_ROLES=broker KAFKA_NODE_ID=2 KAFKA_CONTROLLER_QUORUM_VOTERS=1@controller.example:9093 KAFKA_LISTENERS=PLAINTEXT://:9092"
+        for flags, advertised in ("", f"{host}:9092"), ("--config mq.toml", "public.example:9092"):
+            assert configuration(sh, f"--kafka-env {flags}", guessed)[0]["advertised.listeners"][0] == advertised
 
 
 def test_tools_find_settings_under_kafkas_names():
