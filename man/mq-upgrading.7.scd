@@ -67,6 +67,8 @@ nothing. After a crash, run *mq log replay* _DIR_ of the new release first.
 - With *--kafka-env* and no setting for listeners, a node listens on the port of KAFKA\_ADVERTISED\_LISTENERS, where earlier releases used 9092. If a port mapping or a proxy leads to 9092, set KAFKA\_LISTENERS=PLAINTEXT://:9092 before the upgrade.
 - A node that was open because it ignored a security setting now enforces it or refuses to start. That concerns a broker's KAFKA\_ variables without *--kafka-env*, a mounted server.properties, a protocol map for the default listener, misspelt keys, and a Deny in *apply.files* that can never match. Run *mq serve --check-config* of the new release first.
 - If Kafka's settings advertise no host and the node's voter is at localhost, clients are sent to the machine's name, as in Kafka. To keep localhost, set advertised.listeners.
+- *mq apply --dry-run* exits with 6 on what a Strimzi object does not declare. The pattern \* of *--prune* needs a declaration of that kind, and acls=User:\* covers that principal alone.
+- *mq share redrive* needs Read on the group's topics, and *--force* for a copy that differs from its original.
 - The chart refuses a password in *config*; pass it in *env*.
 - Upgrade all nodes before *mq tier claim*. A broker of an earlier release takes no uploads back, and may delete one that the metadata lacks.
 
