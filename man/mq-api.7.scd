@@ -659,6 +659,7 @@ This part is generated from the table that also gives /openapi.json.
 	- *not\_copied* (list of NotCopied or null): What the link leaves out; null until a broker has read the source.
 	- *missing\_rights* (list of string or null): The permissions that the link's login lacks at the source.
 	- *missing\_users* (list of string or null): The SCRAM users that only the source has. Passwords cannot be copied.
+	- *access\_differences* (list of string or null, optional): How the ACLs, default policies and fences of the clusters differ.
 	- *unavailable\_brokers* (list of integer): The brokers that did not answer. Their part is missing.
 
 *GET /links/{link}/topics*
@@ -734,14 +735,18 @@ This part is generated from the table that also gives /openapi.json.
 	- *topics* (list of object): The topics that the link will create or change.
 	- *topics.topic* (string): The name of the topic.
 	- *topics.partitions* (integer): The number of partitions at the source.
+	- *topics.bytes* (integer or null): The size of one replica on the source's disks; null if unknown.
 	- *topics.new* (boolean): Whether the link creates it.
 	- *topics.settings* (map of string): The settings that the link sets.
 	- *acls* (list of string): The ACLs that it will add.
-	- *quotas* (list of string): The quotas that it will set.
+	- *removed\_acls* (list of string): The ACLs that it has added, and will remove.
+	- *quotas* (list of string): The quotas that it will set or remove.
 	- *groups* (list of string): The groups whose offsets it will copy.
 	- *not\_copied* (list of NotCopied or null): What the link leaves out; null until a broker has read the source.
 	- *missing\_rights* (list of string or null): The permissions that the link's login lacks at the source.
 	- *missing\_users* (list of string or null): The SCRAM users that only the source has. Passwords cannot be copied.
+	- *access\_differences* (list of string or null, optional): How the ACLs, default policies and fences of the clusters differ.
+	- *limits* (list of string): What will not work with this source, or needs care.
 	- *refusals* (list of string): In a dry run: why the link would be refused.
 	- *dry\_run* (boolean): Whether nothing was changed.
 
@@ -843,7 +848,7 @@ This part is generated from the table that also gives /openapi.json.
 	- *progress* (integer): A number that grows while a step reads records.
 	- *partitions* (list of CutoverPartition): The outcome, once it is done.
 	- *groups* (list of string): The groups whose offsets were returned.
-	- *warnings* (list of string): What the operator should know.
+	- *warnings* (list of string): What the operator should know. Later responses may not repeat them.
 
 *POST /cutover/promote*
 	Fence the source, and make linked topics writable once they are equal to it. Needs: Alter on the cluster, and Read on the topics.
@@ -855,6 +860,7 @@ This part is generated from the table that also gives /openapi.json.
 	- *unfenced* (boolean, default false): Do not fence the source. Its producers must be stopped.
 	- *force* (boolean, default false): Do not contact the source. What was not copied is lost.
 	- *allow\_everyone* (boolean, optional): The source's allow.everyone.if.no.acl.found, if it hides that setting.
+	- *give\_up* (boolean, default false): Undo what earlier requests have begun, so that one of the clusters takes writes.
 	- *cursor* (integer, default 0): From the previous response.
 	- *dry\_run* (boolean, default false): Check the request and show its effect, but change nothing.
 
@@ -868,7 +874,7 @@ This part is generated from the table that also gives /openapi.json.
 	- *progress* (integer): A number that grows while a step reads records.
 	- *partitions* (list of CutoverPartition): The outcome, once it is done.
 	- *groups* (list of string): The groups whose offsets were returned.
-	- *warnings* (list of string): What the operator should know.
+	- *warnings* (list of string): What the operator should know. Later responses may not repeat them.
 
 *POST /cutover/return*
 	Give promoted topics back to their source, with their new records and group offsets. Needs: Alter on the cluster, Read on the topics, and Describe on all groups.
@@ -878,8 +884,9 @@ This part is generated from the table that also gives /openapi.json.
 	- *all* (boolean, default false): Take all topics of the link.
 	- *link* (string, optional): The link for \`all\`, if the cluster has several.
 	- *as\_producer* (boolean, default false): Produce the records even if the source could copy them.
-	- *force* (boolean, default false): Accept missing tombstones and records that are sent twice, and set late writes aside. With \`cancel\`: do not fence the source.
+	- *force* (boolean, default false): Accept missing tombstones, records that are sent twice, and late writes. With \`cancel\`: do not fence the source.
 	- *cancel* (boolean, default false): End an unfinished return, and make the topics writable again.
+	- *give\_up* (boolean, default false): Undo what earlier requests have begun, so that one of the clusters takes writes.
 	- *cursor* (integer, default 0): From the previous response.
 	- *dry\_run* (boolean, default false): Check the request and show its effect, but change nothing.
 
@@ -893,7 +900,7 @@ This part is generated from the table that also gives /openapi.json.
 	- *progress* (integer): A number that grows while a step reads records.
 	- *partitions* (list of CutoverPartition): The outcome, once it is done.
 	- *groups* (list of string): The groups whose offsets were returned.
-	- *warnings* (list of string): What the operator should know.
+	- *warnings* (list of string): What the operator should know. Later responses may not repeat them.
 
 *POST /cutover/follow*
 	Copy the topics that another cluster returns; that cluster sends this request. Needs: Alter on the cluster, and Read and Delete on the topics.
@@ -918,7 +925,7 @@ This part is generated from the table that also gives /openapi.json.
 	- *progress* (integer): A number that grows while a step reads records.
 	- *partitions* (list of CutoverPartition): The outcome, once it is done.
 	- *groups* (list of string): The groups whose offsets were returned.
-	- *warnings* (list of string): What the operator should know.
+	- *warnings* (list of string): What the operator should know. Later responses may not repeat them.
 
 ## plugins
 
@@ -2420,6 +2427,7 @@ This part is generated from the table that also gives /openapi.json.
 	- *not\_copied* (list of NotCopied or null): What the link leaves out; null until a broker has read the source.
 	- *missing\_rights* (list of string or null): The permissions that the link's login lacks at the source.
 	- *missing\_users* (list of string or null): The SCRAM users that only the source has. Passwords cannot be copied.
+	- *access\_differences* (list of string or null, optional): How the ACLs, default policies and fences of the clusters differ.
 
 *LinkProblem*
 	- *problem* (string or null): What is wrong.

@@ -64,7 +64,7 @@ _LINK_
 # EXAMPLES
 
 *mq link create old --topics '.\*' --dry-run*
-	show what would be copied, and which rights are missing
+	show whether the source will work, and what would be copied
 
 *mq link create old --topics '.\*' --rate 50M*
 	copy everything, at a limited rate

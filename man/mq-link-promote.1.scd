@@ -10,9 +10,9 @@ mq-link-promote - move the writing of linked topics to this cluster
 
 # DESCRIPTION
 
-The command verifies the copy, fences the source with an ACL, waits for open transactions and the last records, verifies those, and makes all the topics writable at once. It refuses if the lag is over 10 s. Promote topics together if they share transactions.
+The command verifies the copy, compares the access rules, fences the source with an ACL, waits for open transactions and the last records, verifies those, and makes all the topics writable at once. It refuses if the lag is over 10 s. Promote topics together if they share transactions.
 
-After an interruption, repeat the command, or lift the fence with 'mq link return'.
+If it gives up or is interrupted, it lifts the fence. After a kill, repeat it, or lift the fence with 'mq link return'. For a promoted topic, it restores a fence that was removed.
 
 # ARGUMENTS
 

@@ -12,7 +12,7 @@ mq-link-return - give promoted topics back to their source
 
 The command waits until the topics' groups have no members, makes the topics read-only, and sends the new records and the group offsets to the source. Kafka gets the committed records from a producer, so their offsets can shift. A source that is mq, and has a table \[link.NAME] for this cluster, copies them exactly; this cluster then follows it again.
 
-After an interruption, repeat the command. For a topic that is not promoted, it only lifts the fence.
+If it gives up or is interrupted, the topics become writable here again; a repetition sends only the rest. For a topic that is not promoted, it only lifts the fence.
 
 # ARGUMENTS
 
@@ -28,7 +28,7 @@ _TOPIC_
 	treat the source as Kafka
 
 *--force*
-	accept missing tombstones and records that are sent twice, and have a source that is not Kafka set late writes aside
+	accept missing tombstones, records that are sent twice, and late writes; a source that is not Kafka sets those aside
 
 *--cancel*
 	make returning topics writable again, and fence the source unless --force is given

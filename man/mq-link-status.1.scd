@@ -10,7 +10,7 @@ mq-link-status - show the state and lag of linked topics, partitions or groups
 
 # DESCRIPTION
 
-LAG is in records and BEHIND is in time. Both are unknown while the source does not respond, and TIME LEFT also while the lag does not shrink. Problems, and what is not copied, go to stderr. The command exits with 10 if a link has a problem.
+LAG is in records and BEHIND is in time. Both are unknown while the source does not respond, and TIME LEFT also while the lag does not shrink. Problems, differences in access, and what is not copied go to stderr. The command exits with 10 if a link has a problem.
 
 # ARGUMENTS
 

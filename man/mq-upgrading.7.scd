@@ -20,7 +20,7 @@ Behavior that an older node would not understand stays off until you raise the f
 
 ```
 mq cluster features
-mq cluster finalize cluster.version=3
+mq cluster finalize cluster.version=4
 ```
 
 The command is refused until every node runs the new release and is reachable. A new cluster starts at the highest level.
@@ -33,6 +33,8 @@ Level 1 turns on two protections:
 Level 2 adds users, ACLs, quotas, tiered topics and *retention.policy*.
 
 Level 3 adds nodes with several disks, and links to other clusters. Below it, a broker with several disks does not start.
+
+Level 4 lets a link store what this cluster has taken over (*mq-migration*(7)). Below it, a link copies a deleted topic or ACL again, overwrites quotas, removes no ACL, and does not notice that a group was rolled back. ACLs that it copied earlier count as this cluster's own. Lowering the level forgets all of this.
 
 *mq doctor* warns of the levels that are left to raise.
 
@@ -54,7 +56,7 @@ mq cluster finalize cluster.version=0 share.version=0 streams.version=0 --downgr
 
 Then install the old release node by node, as in the rolling upgrade.
 
-A cluster that was created at level 3 can go back to a release that knows level 2, if each broker has one directory and it
+A cluster that was created at level 3 or 4 can go back to a release that knows level 2, if each broker has one directory and it
 never had a link. Lower the level all the same: that keeps both features off while an old node runs.
 
 Stop each node cleanly before you start the old release on it. A running node keeps recent records and offsets in
@@ -70,6 +72,7 @@ nothing. After a crash, run *mq log replay* _DIR_ of the new release first.
 - *mq apply --dry-run* exits with 6 on what a Strimzi object does not declare. The pattern \* of *--prune* needs a declaration of that kind, and acls=User:\* covers that principal alone.
 - *mq share redrive* needs Read on the group's topics, and *--force* for a copy that differs from its original.
 - The chart refuses a password in *config*; pass it in *env*.
+- A link of an earlier release may have set *unclean.leader.election.enable* on its topics. Unset it with *mq config*.
 - Upgrade all nodes before *mq tier claim*. A broker of an earlier release takes no uploads back, and may delete one that the metadata lacks.
 
 # COMPATIBILITY

@@ -74,7 +74,7 @@ constexpr ConditionRow kConditionRows[] = {
     {.name = "tier-failing", .summary = "tiered partitions cannot use their store, so local disks keep their records"},
     {.name = "link-late-writes",
      .summary = "the source has records that promoted topics lack",
-     .advice = "move the producers that still write to the source, and copy these records by hand",
+     .advice = "move the producers that still write to the source, and fetch these records with the named command",
      .next = kLinkStatus},
     {.name = "link-stopped",
      .summary = "topics are no longer copied from their source",

@@ -5,8 +5,17 @@
 #include "admin/group_status.h"
 #include "api/partition_offsets.h"
 #include "api/service.h"
+#include "api/typed_json.h"
 
 namespace mq::api {
+
+template <>
+inline constexpr auto kMembers<link::GroupReader> =
+    std::array{member<&link::GroupReader::group>("group"),
+               member<&link::GroupReader::name, &TopicPartition::topic>(Field{.name = "topic"}),
+               member<&link::GroupReader::name, &TopicPartition::partition>(Field{.name = "partition"}),
+               member<&link::GroupReader::offset>("offset")};
+
 namespace {
 
 // The number of partitions of __consumer_offsets that each node leads.
@@ -55,6 +64,33 @@ Co<Result<void>> checkNoGroups(Service& service, security::Principal principal, 
       co_return failure(Error::nonEmptyGroup, "A {} group exists. Deleting it also deletes its offsets.", type);
   }
   co_return {};
+}
+
+Reply findReadersHere(Call& call) {
+  const int64_t led = coordinatorCounts(call.context.image())[call.context.node()];
+  const auto readers = co_await link::readersOfBroker(call.context, call.at("topics").get<std::vector<std::string>>());
+  if (!readers) co_return readers.failure();
+  Json result = Json::object();
+  result["partitions"] = led;
+  result["readers"] = encoded(*readers);
+  co_return result;
+}
+
+Co<Result<link::GroupReaders>> findReaders(Service& service, std::vector<std::string> topics) {
+  const std::map<NodeId, int64_t> coordinators = coordinatorCounts(service.context().image());
+  Json arguments = Json::object();
+  arguments["topics"] = topics;
+  link::GroupReaders all;
+  for (const auto& coordinator : coordinators) {
+    Result<Json> response = Error::coordinatorNotAvailable;
+    if (coordinator.first != kNoNode)
+      response = co_await service.callBroker(coordinator.first, kGroupReadersRoute, {}, arguments, kBrokerTimeout);
+    auto readers = decoded<link::GroupReaders>(response, "readers");
+    if (!readers || decoded<int64_t>(response, "partitions").value_or(-1) != coordinator.second)
+      co_return Failure(Error::coordinatorNotAvailable, "a coordinator is down, loads, or runs an older release");
+    std::ranges::move(*readers, std::back_inserter(all));
+  }
+  co_return std::move(all);
 }
 
 }  // namespace mq::api

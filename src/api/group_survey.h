@@ -1,6 +1,8 @@
-// What the operations of admin/ on share and streams groups must ask other brokers. The caller has checked the access.
+// What the operations of admin/ on share and streams groups, and links, must ask other brokers.
+// The caller has checked the access.
 #pragma once
 #include "api/route.h"
+#include "link/readers.h"
 
 namespace mq::api {
 
@@ -11,5 +13,10 @@ Co<std::vector<int64_t>> highWatermarksOf(Service& service, std::vector<TopicPar
 Co<Result<void>> checkNoGroups(Service& service, security::Principal principal, std::string type);
 inline constexpr std::string_view kCountGroupsRoute = "groups.count-of-type";
 Reply countGroupsHere(Call& call);
+
+// link::readersOfBroker() of every coordinator. Fails unless all respond.
+Co<Result<link::GroupReaders>> findReaders(Service& service, std::vector<std::string> topics);
+inline constexpr std::string_view kGroupReadersRoute = "links.own-readers";
+Reply findReadersHere(Call& call);
 
 }  // namespace mq::api

@@ -1,6 +1,7 @@
 #include "api/link_survey.h"
 
 #include "api/cluster_access.h"
+#include "api/group_survey.h"
 #include "api/routes/tables.h"
 #include "base/escape.h"
 #include "link/copier.h"
@@ -79,7 +80,8 @@ void placeLinkedPartition(LinkedPartitionView partition, NodeId reporter, std::s
 }
 
 constexpr Route kLinkSurveyRoutes[] = {{.name = kLedLinkedRoute, .handle = answerLedLinked},
-                                       {.name = kOwnLinkSyncRoute, .handle = answerOwnLinkSync}};
+                                       {.name = kOwnLinkSyncRoute, .handle = answerOwnLinkSync},
+                                       {.name = kGroupReadersRoute, .handle = findReadersHere}};
 
 }  // namespace
 
@@ -136,7 +138,7 @@ Co<void> surveyLinkedTopics(Call& call, std::span<LinkedTopicView> topics, std::
 }
 
 LinkOmissions omissionsOf(const link::Plan& plan) {
-  LinkOmissions omissions{plan.notCopied, {}, plan.missingUsers};
+  LinkOmissions omissions{plan.notCopied, {}, plan.missingUsers, link::differenceLines(plan)};
   for (const link::MissingRight& right : plan.missingRights) omissions.missingRights.push_back(right.toString());
   return omissions;
 }

@@ -45,7 +45,7 @@ struct LinkedGroupView {
 
 struct LinkOmissions {
   std::vector<link::NotCopied> notCopied;
-  std::vector<std::string> missingRights, missingUsers;
+  std::vector<std::string> missingRights, missingUsers, accessDifferences;
 };
 LinkOmissions omissionsOf(const link::Plan& plan);
 
@@ -68,7 +68,10 @@ inline constexpr auto kMembers<LinkOmissions> = std::array{
     member<&LinkOmissions::missingRights>("missing_rights", listOf(text()).orNull(),
                                           "The permissions that the link's login lacks at the source."),
     member<&LinkOmissions::missingUsers>("missing_users", listOf(text()).orNull(),
-                                         "The SCRAM users that only the source has. Passwords cannot be copied.")};
+                                         "The SCRAM users that only the source has. Passwords cannot be copied."),
+    member<&LinkOmissions::accessDifferences>(
+        optional("access_differences", listOf(text()).orNull(),
+                 "How the ACLs, default policies and fences of the clusters differ."))};
 template <>
 inline constexpr auto kMembers<LinkedGroupView> = std::array{
     member<&LinkedGroupView::group>("group", text(), "The id of the group."),

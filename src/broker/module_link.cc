@@ -1,4 +1,5 @@
 // The module "link": copies the records of linked topics from their sources.
+#include "api/group_survey.h"
 #include "broker/link_status.h"
 #include "broker/module.h"
 #include "link/copier.h"
@@ -15,7 +16,13 @@ class LinkModule final : public Module {
     for (const auto& [name, table] : node_.options.config.linkTables())
       throttles[name] = std::make_shared<replica::Throttle>();
     auto make = [this, throttles](Shard& shard, ShardBase& base) {
-      link::CopierOptions options{node_.id, node_.options.config, {shard, *node_.controller}, throttles};
+      auto findReaders = [this, &shard](std::vector<std::string> topics) {
+        return shard.call(0, [this, topics = std::move(topics)]() -> kj::Promise<Result<link::GroupReaders>> {
+          if (node_.api != nullptr) return api::findReaders(*node_.api, topics);
+          return Result<link::GroupReaders>(Failure(Error::brokerNotAvailable, "this broker is starting or stopping"));
+        });
+      };
+      link::CopierOptions options{node_.id, node_.options.config, {shard, *node_.controller}, throttles, findReaders};
       auto copier =
           std::make_unique<link::Copier>(shard, std::move(options), base.feed, *node_.partitions[shard.index()]);
       showCopier(shard, node_.id, *copier, base);

@@ -53,7 +53,10 @@ Result<void> LinkedTopicChange::change() {
     case Kind::finishReturn: return move(LinkedState::returning, LinkedState::returned);
     case Kind::remove:
     case Kind::detach: return detach();
-    case Kind::setFence: next_.fence = asked_.fence; return {};
+    case Kind::setFence:
+      if (next_.isTakenOver() && asked_.fence != next_.fence) return wrongState("following");
+      next_.fence = asked_.fence;
+      return {};
     case Kind::setVerified:
       for (const auto& partition : asked_.partitions)
         if (!isStale(partition)) linked(partition.index).verifiedEnd = partition.offset;
@@ -133,8 +136,7 @@ Result<void> LinkedTopicChange::copyAnew() {
   for (int32_t index = 0; index < std::ssize(next_.partitions); ++index) {
     const StopReason reason = linked(index).reason;
     if (!isAll && reason == StopReason::none) continue;
-    const bool isTiered = !image_.tierHead({topic_->id, index})->isEmpty();
-    const bool isObsolete = (reason == StopReason::gap && isTiered) || reason == StopReason::tooFarBehind;
+    const bool isObsolete = reason == StopReason::gap || reason == StopReason::tooFarBehind;
     if (Result<void> done = truncate(index, Offset(0), !isObsolete); !done) return done;
   }
   enter(LinkedState::following);

@@ -346,6 +346,7 @@ Plan<DeleteTopicsResponse> Planner::deleteTopics(Now now, const DeleteTopicsRequ
                        "first. Without a source, promote it with --force; see: mq help migration",
                        topic->name);
       std::vector<Record> item = tierRecordsForDeletion(now.image, *topic);
+      if (auto name = linkRecordForDeletion(now.image, *topic)) item.push_back(std::move(*name));
       item.emplace_back(metadata::RemoveTopicRecord{topic->id, {}});
       return records.add(std::move(item), false);
     }();

@@ -125,6 +125,8 @@ Result<void> checkLevelForDisks(const metadata::Image& image, int16_t level);
 
 // Refuses a level that is too low for the links that exist, or removes what deleted links have left.
 Result<std::vector<metadata::Record>> linkRecordsForLevel(const metadata::Image& image, int16_t level);
+// Keeps the name of a promoted topic, so that its link does not copy it again.
+std::optional<metadata::Record> linkRecordForDeletion(const metadata::Image& image, const metadata::Topic& topic);
 
 // Kafka's rules; the message says which one is broken.
 Result<void> checkTopicName(std::string_view name);

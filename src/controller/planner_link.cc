@@ -19,6 +19,7 @@ Result<void> checkLinkRequest(const AlterLinkRequest& request) {
   size_t longest = std::max(link.name.size(), link.sourceCluster.size());
   for (const auto* texts : {&link.topics, &link.excludedTopics, &link.groups, &request.groups})
     for (const std::string& text : *texts) longest = std::max(longest, text.size());
+  for (const metadata::LinkItemChange& change : request.items) longest = std::max(longest, change.item.name.size());
   std::set<std::string_view> names;
   for (const AlterLinkRequest::Topic& topic : request.topics) {
     longest = std::max(longest, topic.detail.size());
@@ -29,6 +30,12 @@ Result<void> checkLinkRequest(const AlterLinkRequest& request) {
   }
   if (longest <= kLinkTextBytesMax) return {};
   return failure(Error::invalidRequest, "a name or pattern has {} bytes; the limit is {}", longest, kLinkTextBytesMax);
+}
+
+using ItemKind = metadata::LinkItem::Kind;
+
+bool storesLinkItems(const metadata::Image& image) {
+  return image.level(metadata::kClusterVersion) >= metadata::kClusterVersionLinkItems;
 }
 
 class LinkChange {
@@ -42,18 +49,15 @@ class LinkChange {
 
   Result<void> decide() {
     if (request_.kind == Kind::create) return create();
-    const bool isFromReplica = request_.kind >= Kind::stop;
+    const bool isFromReplica = request_.kind >= Kind::stop && request_.kind <= Kind::truncated;
     // A return asks whether its source can follow before that creates its link.
     const bool needsLink = !isFromReplica && !(request_.kind == Kind::follow && request_.validateOnly);
     if (needsLink && image_->links().byName.find(name()) == nullptr)
       return failure(Error::resourceNotFound, "there is no link {}", quoteShort(name()));
     if (request_.kind == Kind::remove) return remove();
+    if (request_.kind == Kind::setItems) return setItems();
     if (request_.kind == Kind::releaseGroups || request_.kind == Kind::reclaimGroups) {
-      const bool hasMoved = request_.kind == Kind::releaseGroups;
-      for (const std::string& group : request_.groups) {
-        if (image_->links().hasMoved(name(), group) != hasMoved)
-          records_.emplace_back(metadata::LinkedGroupRecord{name(), group, hasMoved, {}});
-      }
+      moveGroups(request_.kind == Kind::releaseGroups);
       return {};
     }
     for (const AlterLinkRequest::Topic& topic : request_.topics)
@@ -91,6 +95,37 @@ class LinkChange {
     return {};
   }
 
+  void moveGroups(bool hasMoved) {
+    std::vector<metadata::LinkItemChange> items = request_.items;
+    for (const std::string& group : request_.groups) {
+      if (image_->links().hasMoved(name(), group) != hasMoved)
+        records_.emplace_back(metadata::LinkedGroupRecord{name(), group, hasMoved, {}});
+      if (!hasMoved) items.push_back({{ItemKind::group, group}});
+    }
+    if (storesLinkItems(*image_)) addItems(std::move(items));
+  }
+
+  Result<void> setItems() {
+    if (!storesLinkItems(*image_))
+      return failure(Error::invalidRequest, "{} was lowered meanwhile", metadata::kClusterVersion);
+    for (const metadata::LinkItemChange& change : request_.items)
+      if (change.isNew && image_->links().item(name(), change.item.kind, change.item.name) != nullptr)
+        return failure(Error::invalidRequest, "the broker's metadata of the link {} is out of date", name());
+    auto access = planner_.alterSecurity(now_, request_.access);
+    if (!access.response) return access.response.failure();
+    records_ = std::move(access.records);
+    addItems(request_.items);
+    return {};
+  }
+
+  void addItems(std::vector<metadata::LinkItemChange> changes) {
+    std::erase_if(changes, [&](const metadata::LinkItemChange& change) {
+      const metadata::LinkItemState* stored = image_->links().item(name(), change.item.kind, change.item.name);
+      return stored != nullptr ? change.state == *stored : !change.state;
+    });
+    if (!changes.empty()) records_.push_back(metadata::recordOf(*image_->links().byName.find(name()), changes));
+  }
+
   Result<void> remove() {
     for (const auto& [id, topic] : now_.image.links().topics) {
       if (topic->link != name()) continue;
@@ -117,6 +152,8 @@ class LinkChange {
   }
 
   Result<void> createTopic(const AlterLinkRequest::Topic& asked) {
+    if (image_->links().item(name(), ItemKind::topic, asked.name) != nullptr)
+      return failure(Error::topicAlreadyExists, "the topic {} was promoted and deleted", asked.name);
     const NewTopic topic{asked.name, static_cast<int32_t>(asked.partitions.size()), -1, {}, asked.configs};
     auto plan = planner_.createTopics(nowWith(*image_), {.topics = {topic}});
     if (const auto& created = plan.response.topics.front().result; !created) return created.failure();
@@ -172,8 +209,22 @@ Plan<Result<void>> Planner::alterLink(Now now, const AlterLinkRequest& request) 
   return {{}, std::move(records)};
 }
 
+std::optional<metadata::Record> linkRecordForDeletion(const metadata::Image& image, const metadata::Topic& topic) {
+  const metadata::LinkedTopicRef linked = image.links().topic(topic.id);
+  const metadata::Link* link = linked && linked->isTakenOver() ? image.links().byName.find(linked->link) : nullptr;
+  if (link == nullptr || !storesLinkItems(image)) return std::nullopt;
+  const metadata::LinkItemChange name{{ItemKind::topic, topic.name}, metadata::LinkItemState{.isOwn = true}};
+  return metadata::recordOf(*link, std::span(&name, 1));
+}
+
 Result<std::vector<metadata::Record>> linkRecordsForLevel(const metadata::Image& image, int16_t level) {
   std::vector<metadata::Record> records;
+  if (level >= metadata::kClusterVersionLinkItems) return records;
+  for (const auto& [name, link] : image.links().byName) {
+    std::vector<metadata::LinkItemChange> items = metadata::itemsOf(image.links(), name);
+    for (metadata::LinkItemChange& each : items) each.state.reset();
+    if (!items.empty()) records.push_back(metadata::recordOf(link, items));
+  }
   if (level >= metadata::kClusterVersionDisksAndLinks) return records;
   if (!image.links().byName.empty()) {
     return failure(Error::invalidUpdateVersion, "{} {} does not support links. Delete the link {} first",

@@ -407,15 +407,17 @@ struct AlterLinkRequest {
     beginReturn,    // name. promoted -> returning
     finishReturn,   // name. returning -> returned
     detach,         // name. The topics leave the link
-    releaseGroups,  // groups: they have moved
+    releaseGroups,  // groups: they have moved. Also stores `items`
     reclaimGroups,  // groups: they run at the source again
 
     // From replicas: name, id, and some partitions' leaderEpoch. Items that are out of date are skipped.
     stop,         // reason, detail, offset, end
     raiseEpoch,   // sourceEpoch
     setComplete,  // time
-    restart,      // empties partitions that may have missed tombstones
+    restart,      // empties partitions that may have missed tombstones, or end below the source's start
     truncated,    // broker: it has carried out the Truncation of that leaderEpoch
+
+    setItems,  // items and access, in one entry. From cluster.version 4
   };
   struct Partition {
     int32_t index = 0;
@@ -443,6 +445,8 @@ struct AlterLinkRequest {
   WallMs time = kNoTimestamp;
   bool isForced = false;
   bool validateOnly = false;
+  std::vector<metadata::LinkItemChange> items = {};
+  AlterSecurityRequest access = {};
 };
 
 // All of them as one, for the way to the controller of another node.

@@ -1,5 +1,7 @@
 #include "link/concerns.h"
 
+#include <ranges>
+
 #include "link/progress.h"
 #include "link/selection.h"
 #include "link/sync.h"
@@ -8,10 +10,7 @@ namespace mq::link {
 namespace {
 
 constexpr auto kLagOfConcern = std::chrono::minutes(10);
-
-std::string commandOnTopic(std::string_view command, const std::string& topic) {
-  return fmt::format("mq {} {}{}", command, topic.starts_with('-') ? "-- " : "", topic);
-}
+constexpr size_t kRisksMax = 3;  // the link's status lists all
 
 std::string_view cureOfStop(metadata::StopReason reason) {
   using enum metadata::StopReason;
@@ -31,6 +30,10 @@ Concern sourceUnwatched(const std::string& detail) {
 }
 
 }  // namespace
+
+std::string commandOnTopic(std::string_view command, const std::string& topic) {
+  return fmt::format("mq {} {}{}", command, topic.starts_with('-') ? "-- " : "", topic);
+}
 
 std::optional<Concern> concernOf(const std::string& name, const metadata::LinkedTopic& topic,
                                  const metadata::LinkState& links) {
@@ -58,8 +61,11 @@ std::optional<Concern> concernOf(const std::string& name, const metadata::Linked
 std::optional<Concern> concernOf(const PartitionStatus& status, const metadata::LinkedTopic& topic) {
   using enum admin::ConditionId;
   if (status.lateWrites)
-    return Concern{linkLateWrites, fmt::format("only the source has its offsets {} to {}", status.lateWrites->first,
-                                               status.lateWrites->end.value() - 1)};
+    return Concern{linkLateWrites,
+                   fmt::format("only the source has its offsets {0} to {1}; fetch them with: mq consume -t {2} -p {3} "
+                               "-o {0} -e -J -b SOURCE | mq produce -t {2} -p {3} -J -b TARGET",
+                               status.lateWrites->first, status.lateWrites->end.value() - 1, status.name.topic,
+                               status.name.partition)};
   const bool isFailing = status.problem != Problem::none;
   if (isFailing && topic.state == metadata::LinkedState::promoted) return sourceUnwatched(status.detail);
   if (topic.state != metadata::LinkedState::following) return std::nullopt;
@@ -88,8 +94,11 @@ std::vector<Concern> concernsOf(const SyncStatus& status, const metadata::LinkSt
   if (const auto& rights = status.plan.missingRights; !rights.empty())
     concerns.push_back({linkIncomplete, "the login at the source lacks " + rights.front().toString()});
   const auto& omitted = status.plan.notCopied;
-  if (const auto first = std::ranges::find(omitted, "topic", &NotCopied::kind); first != omitted.end())
+  const auto isMissingTopic = [](const NotCopied& item) { return item.kind == "topic" && !item.isIntended; };
+  if (const auto first = std::ranges::find_if(omitted, isMissingTopic); first != omitted.end())
     concerns.push_back({linkIncomplete, fmt::format("the topic {} is not copied: {}", first->name, first->reason)});
+  for (const AccessDifference& difference : status.plan.differences | std::views::take(kRisksMax))
+    if (difference.isRisk) concerns.push_back({linkIncomplete, escapeText(difference.text), difference.next});
   return concerns;
 }
 

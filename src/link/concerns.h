@@ -17,6 +17,8 @@ struct Concern {
   friend auto operator<=>(const Concern&, const Concern&) = default;  // the most serious first
 };
 
+std::string commandOnTopic(std::string_view command, const std::string& topic);
+
 std::optional<Concern> concernOf(const std::string& name, const metadata::LinkedTopic& topic,
                                  const metadata::LinkState& links);
 std::optional<Concern> concernOf(const PartitionStatus& status, const metadata::LinkedTopic& topic);

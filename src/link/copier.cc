@@ -13,6 +13,7 @@ class Copier::Impl {
         partitions_(partitions),
         context_{shard, Proposer(shard, options_.node, options_.controller)},
         truncations_(shard.log(), "link-task-failed"),
+        surveys_(shard.log(), "link-task-failed"),
         ticks_(shard.log(), "link-task-failed") {
     subscription_ = feed.subscribe([this](const metadata::ImageRef& image, const metadata::Delta& delta) {
       if (image->links().topics.empty()) return;
@@ -27,6 +28,7 @@ class Copier::Impl {
     subscription_ = nullptr;
     ticks_.cancelAll();
     truncations_.cancelAll();
+    surveys_.cancelAll();
     links_.clear();
     copies_.clear();
   }
@@ -72,9 +74,11 @@ class Copier::Impl {
       return link == nullptr || !led.contains(entry.first) || link->sourceCluster != entry.second->sourceCluster();
     });
     isQuiet_ = std::exchange(copiedAtTick_, context_.copiedBytes) == context_.copiedBytes;
+    PartitionCopies overtaken;
     for (auto& [name, copies] : led) {
       for (const auto& copy : copies) {
         copy->tick();
+        if (copy->isOvertaken()) overtaken.push_back(copy);
         isQuiet_ &= name.empty() || copy->sourceLeader() >= 0;
       }
       const metadata::Link* link = known.find(name);
@@ -85,7 +89,16 @@ class Copier::Impl {
       if (!copier) copier = std::make_unique<LinkCopier>(shard_, options_.config, *link, throttle);
       copier->tick(*link, std::move(copies));
     }
+    if (!overtaken.empty() && surveys_.isEmpty()) surveys_.add(surveyReaders(std::move(overtaken)));
     context_.proposer.send();
+  }
+
+  Co<void> surveyReaders(PartitionCopies copies) {
+    std::vector<std::string> topics;
+    for (const auto& copy : copies)  // those of one topic are adjacent
+      if (topics.empty() || topics.back() != copy->name().topic) topics.push_back(copy->name().topic);
+    const Result<GroupReaders> readers = co_await options_.findReaders(std::move(topics));
+    for (const auto& copy : copies) copy->takeReaders(readers);
   }
 
   // Begins the truncations that the metadata orders, and returns the partitions that this shard leads, by link.
@@ -136,7 +149,7 @@ class Copier::Impl {
   // The last tick found no new records and knew every source leader, and the metadata has not changed since.
   bool isQuiet_ = false;
   uint64_t copiedAtTick_ = 0;
-  Tasks truncations_, ticks_;
+  Tasks truncations_, surveys_, ticks_;
   kj::Own<void> subscription_;
 };
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "admin/context.h"
+#include "link/readers.h"
 #include "link/status.h"
 
 namespace mq::link {
@@ -15,6 +16,8 @@ struct CopierOptions {
   const config::BrokerConfig& config;
   controller::ControllerClient controller;
   std::map<std::string, std::shared_ptr<replica::Throttle>> throttles;  // by link; the same for all shards
+  // readersOfBroker() of all coordinators. Called on the copier's shard.
+  std::function<kj::Promise<Result<GroupReaders>>(std::vector<std::string> topics)> findReaders;
 };
 
 class Copier {

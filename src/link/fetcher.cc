@@ -2,9 +2,12 @@
 
 #include <algorithm>
 
+#include "link/source_versions.h"
 #include "record/batch.h"
 #include "wire/list_offsets_request.h"
 #include "wire/list_offsets_response.h"
+#include "wire/offset_for_leader_epoch_request.h"
+#include "wire/offset_for_leader_epoch_response.h"
 
 namespace mq::link {
 namespace {
@@ -64,6 +67,14 @@ Co<void> Fetcher::run() {
       restartSession();  // the source has not heard of this request
       pause_ = kShortPoll;
       continue;
+    }
+    if (sessionEpoch_ == 0 || !sourceChecksEpochs_) {
+      const Result<bool> isReady = co_await adaptToSource(request);
+      if (!isReady || !*isReady) {
+        co_await finishWrites();
+        isReady ? restartSession() : take(isReady.failure());
+        continue;
+      }
     }
     const CallOptions options{hasTopicIds_ ? int16_t{INT16_MAX} : kLastFetchWithNames, kFetchWithin,
                               kFetchResponseBytesMax};
@@ -130,6 +141,56 @@ wire::FetchRequest Fetcher::nextRequest() {
   }
   request.maxWaitMs = static_cast<int32_t>((changed_.empty() ? kLongPoll : kShortPoll) / 1ms);
   return request;
+}
+
+// False: a partition has left, so the request is out of date.
+Co<Result<bool>> Fetcher::adaptToSource(wire::FetchRequest& request) {
+  const Result<int16_t> version = co_await source_.versionOf(wire::FetchRequest::kDescriptor, broker_);
+  if (!version) co_return version.failure();
+  sourceChecksEpochs_ = *version >= kFetchChecksEpoch;
+  if (sourceChecksEpochs_) co_return true;
+  Result<bool> agree = co_await checkEpochs(request);
+  for (auto& topic : request.topics)
+    for (auto& partition : topic.partitions) partition.lastFetchedEpoch = kNoLeaderEpoch.value();
+  co_return agree;
+}
+
+// Once after each interruption is enough, because a leader loses no records within its epoch.
+Co<Result<bool>> Fetcher::checkEpochs(const wire::FetchRequest& fetch) {
+  wire::OffsetForLeaderEpochRequest request{.replicaId = -1};
+  std::map<TopicPartition, FetchPosition> asked;
+  for (const auto& topic : fetch.topics) {
+    for (const auto& partition : topic.partitions) {
+      const Member& member = members_.at({topic.topic, partition.partition});
+      if (partition.lastFetchedEpoch < 0 || !member.copy->needsEpochCheck()) continue;
+      asked.emplace(member.copy->name(), *member.asked);
+      if (request.topics.empty() || request.topics.back().topic != topic.topic)
+        request.topics.push_back({.topic = topic.topic});
+      request.topics.back().partitions.push_back(
+          {partition.partition, partition.currentLeaderEpoch, partition.lastFetchedEpoch});
+    }
+  }
+  if (asked.empty()) co_return true;
+  const auto response = co_await source_.call(std::move(request), broker_);
+  if (!response) co_return response.failure();
+  bool agree = true;
+  for (const auto& topic : response->topics) {
+    for (const auto& end : topic.partitions) {
+      const auto entry = asked.extract({topic.topic, end.partition});
+      if (!entry) continue;
+      PartitionCopy& copy = *members_.at(entry.key()).copy;
+      // For an epoch that the source does not know, only the comparison of the last batch is left.
+      const bool hasDiverged = end.endOffset >= 0 && (LeaderEpoch(end.leaderEpoch) < entry.mapped().lastEpoch ||
+                                                      Offset(end.endOffset) < entry.mapped().offset);
+      if (end.errorCode != Error::none)
+        copy.fail(end.errorCode);
+      else if (hasDiverged)
+        copy.takeDivergence(LeaderEpoch(end.leaderEpoch), Offset(end.endOffset));
+      agree = agree && end.errorCode == Error::none && !hasDiverged;
+    }
+  }
+  if (!asked.empty()) co_return Failure(Error::networkException, "the source leaves the end of a leader epoch out");
+  co_return agree;
 }
 
 void Fetcher::take(const Result<Fetched>& response) {

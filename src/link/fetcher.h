@@ -37,6 +37,8 @@ class Fetcher {
   Co<void> run();
   void admitJoining();
   wire::FetchRequest nextRequest();
+  Co<Result<bool>> adaptToSource(wire::FetchRequest& request);
+  Co<Result<bool>> checkEpochs(const wire::FetchRequest& fetch);
   void take(const Result<Fetched>& response);
   uint64_t takePartitions(const Fetched& response);  // returns the bytes of its records
   Co<void> finishWrites();
@@ -54,6 +56,7 @@ class Fetcher {
   std::map<TopicId, std::string> names_;  // by the source's id
   std::set<TopicPartition> changed_;      // their position may differ from `asked`
   bool hasTicked_ = false;                // since all members last heard of a response
+  bool sourceChecksEpochs_ = true;        // in a Fetch
   size_t askedCount_ = 0;
   int32_t sessionId_ = 0, sessionEpoch_ = 0;
   uint64_t responses_ = 0;

@@ -29,8 +29,6 @@ bool capOffset(GroupOffset& committed, int64_t end) {
   return true;
 }
 
-bool isRunningState(std::string_view state) { return state != "Empty" && state != "Dead"; }
-
 // Whether the group has read records that only this cluster has. A return of its other topics links it again.
 bool isPastPromotion(const metadata::LinkedTopic& topic, int32_t index, const GroupOffset& committed) {
   const metadata::LinkedPartition* partition = topic.partition(index);
@@ -42,6 +40,13 @@ bool isPastPromotion(const metadata::LinkedTopic& topic, int32_t index, const Gr
 bool hasOffset(const OffsetsByPartition& offsets, const OffsetsByPartition::value_type& entry) {
   const auto found = offsets.find(entry.first);
   return found != offsets.end() && found->second == entry.second;
+}
+
+// A group that the source lacks is this cluster's own, even if the source gets one of that name later.
+metadata::LinkItemState stateAtSource(const OffsetsByPartition& offsets) {
+  metadata::LinkItemState state{.isOwn = offsets.empty()};
+  for (const auto& [at, committed] : offsets) state.offsets[at] = Offset(committed.offset);
+  return state;
 }
 
 }  // namespace
@@ -115,21 +120,24 @@ Co<Result<void>> GroupSync::copyFromBroker(int32_t broker, std::map<std::string,
   for (const SourceGroup& group : *groups) {
     if (!coordinatesGroup(context_, group.groupId)) continue;
     states[group.groupId] = group.groupState;
-    if (!holds(group.groupId)) continue;
-    const Result<void> copied = co_await copyGroup(broker, group.groupId);
+    Result<void> copied;
+    AtSource seen;
+    if (!holds(group.groupId)) copied = co_await watchMoved(broker, group.groupId);
+    if (copied && holds(group.groupId)) copied = co_await copyGroup(broker, group.groupId, seen);
     if (problemOf(copied.errorCode()) == Problem::unreachable) co_return copied;
     if (outcome) outcome = copied;
   }
   co_return outcome;
 }
 
-Co<Result<void>> GroupSync::copyGroup(int32_t coordinator, std::string group) {
+Co<Result<void>> GroupSync::copyGroup(int32_t coordinator, std::string group, AtSource& seen) {
   const Instant began = context_.shard().now();
   Result<OffsetsByPartition> offsets = co_await fetchSourceOffsets(source_, coordinator, group);
   if (!offsets) co_return offsets.failure();
+  seen = stateAtSource(*offsets);
   const Result<LocalGroup> local = co_await readLocal(group);
   if (!local) co_return local.failure();
-  if (local->hasMembers) co_return co_await markMoved(group);
+  if (local->hasMembers) co_return co_await markMoved(group, seen);
   std::erase_if(*offsets, [&](const auto& entry) {
     const metadata::LinkedTopicRef topic = topicOfLink(context_.image(), link_, entry.first.topic);
     return hasOffset(local->offsets, entry) || (topic != nullptr && topic->wasForced);
@@ -151,10 +159,61 @@ Co<Result<void>> GroupSync::copyGroup(int32_t coordinator, std::string group) {
 }
 
 // A commit does not wait for the source, but the group's other partitions should get their last offsets.
-Co<void> GroupSync::copyIfPossible(std::string group) {
+Co<void> GroupSync::copyIfPossible(std::string group, AtSource& seen) {
   const auto slot = co_await sourceSlots_.take();
   const Result<int32_t> coordinator = co_await source_.coordinatorOf(group);
-  if (coordinator) (void)co_await copyGroup(*coordinator, group);
+  if (coordinator) (void)co_await copyGroup(*coordinator, group, seen);
+}
+
+// Links a group again if its offsets change at the source while it has no members here.
+Co<Result<void>> GroupSync::watchMoved(int32_t coordinator, std::string group) {
+  using Kind = controller::AlterLinkRequest::Kind;
+  const auto storedState = [&] {
+    const metadata::LinkItemState* state = context_.image().links().item(link_, metadata::LinkItem::Kind::group, group);
+    return state != nullptr ? AtSource(*state) : std::nullopt;
+  };
+  const AtSource stored = storedState();
+  if (!storesItems(context_.image()) || (stored && stored->isOwn)) co_return Result<void>();
+  const Result<OffsetsByPartition> offsets = co_await fetchSourceOffsets(source_, coordinator, group);
+  if (problemOf(offsets.errorCode()) == Problem::notAuthorized) co_return Result<void>();  // the source was tidied up
+  if (!offsets) co_return offsets.failure();
+  metadata::LinkItemState seen = stored.value_or(metadata::LinkItemState());
+  std::map<TopicPartition, Offset> changed;
+  for (const auto& [at, committed] : *offsets) {
+    const Offset offset(committed.offset);
+    if (committed.isStable && std::exchange(seen.offsets.try_emplace(at, -1).first->second, offset) != offset)
+      changed[at] = offset;
+  }
+  if (changed.empty()) co_return Result<void>();
+  const Result<LocalGroup> local = co_await readLocal(group);
+  if (!local) co_return local.failure();
+  if (holds(group) || storedState() != stored) co_return Result<void>();
+
+  const bool runsAtSource = stored && !local->hasMembers && std::ranges::any_of(changed, [&](const auto& entry) {
+                              return hasWorkedAtSource(entry.first, entry.second, *local);
+                            });
+  controller::AlterLinkRequest request{.kind = runsAtSource ? Kind::reclaimGroups : Kind::setItems,
+                                       .link = {.name = link_}};
+  if (runsAtSource)
+    request.groups.push_back(group);
+  else
+    request.items.push_back({{metadata::LinkItem::Kind::group, group}, std::move(seen)});
+  const Result<void> done = co_await context_.controller().alterLink(std::move(request));
+  if (done && runsAtSource)
+    context_.shard().log().warning("link-group-relinked",
+                                   "link {}: group {} has committed at the source, so its offsets are copied again",
+                                   link_, quoteShort(group));
+  co_return done;
+}
+
+// A return changes the source's offsets too, and a promoted topic has records that the source lacks.
+bool GroupSync::hasWorkedAtSource(const TopicPartition& at, Offset offset, const LocalGroup& local) const {
+  const metadata::LinkedTopicRef topic = topicOfLink(context_.image(), link_, at.topic);
+  if (topic == nullptr || topic->partition(at.partition) == nullptr || hasOtherRecords(*topic)) return false;
+  const Offset here(local.offsets.contains(at) ? local.offsets.at(at).offset : -1);
+  if (topic->isCopy()) return offset != here;
+  return topic->isWritable() && !topic->wasForced &&
+         here < std::min(offset, topic->partition(at.partition)->promotedEnd);
 }
 
 // --- the move
@@ -173,8 +232,9 @@ Co<void> GroupSync::attempt(std::string group, admin::GroupUse use) {
   Move& move = moves_[group];
   ++move.attempts;
   KJ_DEFER(--move.attempts);
-  Result<void> done = co_await prepareMove(group, use);
-  if (done) done = co_await markMoved(group);
+  AtSource seen;
+  Result<void> done = co_await prepareMove(group, use, seen);
+  if (done) done = co_await markMoved(group, seen);
   move.ended = context_.shard().now();
   if (done) {
     sourceStates_.erase(group);  // that state is from before the move
@@ -188,28 +248,48 @@ Co<void> GroupSync::attempt(std::string group, admin::GroupUse use) {
                                 quoteShort(group), move.waitsFor);
 }
 
-Co<Result<void>> GroupSync::prepareMove(std::string group, admin::GroupUse use) {
+Co<Result<void>> GroupSync::prepareMove(std::string group, admin::GroupUse use, AtSource& seen) {
   const Result<LocalGroup> local = co_await readLocal(group);
   if (!local) co_return local.failure();
-  if (use == admin::GroupUse::commit) co_await copyIfPossible(group).exclusiveJoin(context_.shard().after(1s));
+  if (use == admin::GroupUse::commit) co_await copyIfPossible(group, seen).exclusiveJoin(context_.shard().after(1s));
   if (local->hasMembers || use == admin::GroupUse::commit) co_return Result<void>();
 
   const std::vector<metadata::LinkedTopicRef> topics = topicsOf(*local);
   const bool arePromoted = !topics.empty() && std::ranges::all_of(topics, &metadata::LinkedTopic::isWritable);
   Result<OffsetsByPartition> offsets = local->offsets;
-  if (!arePromoted || std::ranges::none_of(topics, &metadata::LinkedTopic::wasForced))
+  if (!arePromoted || std::ranges::none_of(topics, &metadata::LinkedTopic::wasForced)) {
     offsets = co_await finalOffsets(group, *local);
+    if (offsets) seen = stateAtSource(*offsets);
+  }
   // An absent source must stop neither this cluster's own groups, nor new groups after the last promotion.
   const Problem problem = problemOf(offsets.errorCode());
   const bool isAbsent = problem == Problem::unreachable || problem == Problem::loginFailed ||
                         problem == Problem::notConfigured || offsets.errorCode() == Error::inconsistentClusterId;
-  if (isAbsent && (arePromoted || local->readsOtherTopics) && local->offsets.empty() && !sourceStates_.contains(group))
+  if (isAbsent && (arePromoted || !local->otherTopics.empty()) && local->offsets.empty() &&
+      !sourceStates_.contains(group)) {
+    seen = stateAtSource({});
     co_return Result<void>();
+  }
   if (!offsets) co_return offsets.failure();
+  if (const Result<void> checked = checkOwnTopics(*offsets, *local); !checked) co_return checked;
   const Result<void> fitted = co_await fitToCopy(*offsets);
   if (!fitted) co_return fitted;
   moves_.at(group).lastWrite = context_.shard().now();
   co_return co_await writeLocal(group, *offsets, *local);
+}
+
+// A group that moved now would never get its offsets in a topic that the link has yet to copy.
+Result<void> GroupSync::checkOwnTopics(const OffsetsByPartition& offsets, const LocalGroup& local) const {
+  const metadata::Image& image = context_.image();
+  for (const auto& entry : offsets) {
+    const std::string& name = entry.first.topic;
+    const metadata::TopicRef topic = image.topic(name);
+    if (topic != nullptr && image.links().topic(topic->id) == nullptr && selection_.hasTopic(name) &&
+        !wasTakenOver(image, link_, name) && !local.otherTopics.contains(name))
+      return cannotMoveYet(
+          "it has offsets in {}, but this cluster has its own topic of that name; delete or exclude it", name);
+  }
+  return {};
 }
 
 // Those in which the group has offsets, or else all of the link.
@@ -261,9 +341,11 @@ Co<Result<void>> GroupSync::checkSourceTopics(std::set<std::string> names) {
   co_return Result<void>();
 }
 
-kj::Promise<Result<void>> GroupSync::markMoved(const std::string& group) {
-  return context_.controller().alterLink(
-      {.kind = controller::AlterLinkRequest::Kind::releaseGroups, .link = {.name = link_}, .groups = {group}});
+kj::Promise<Result<void>> GroupSync::markMoved(const std::string& group, const AtSource& seen) {
+  return context_.controller().alterLink({.kind = controller::AlterLinkRequest::Kind::releaseGroups,
+                                          .link = {.name = link_},
+                                          .groups = {group},
+                                          .items = {{{metadata::LinkItem::Kind::group, group}, seen}}});
 }
 
 // --- offsets
@@ -299,7 +381,8 @@ Result<void> GroupSync::dropUnusable(OffsetsByPartition& offsets) const {
     const TopicPartition& at = entry.first;
     const metadata::LinkedTopicRef topic = topicOfLink(context_.image(), link_, at.topic);
     if (topic == nullptr || topic->partition(at.partition) == nullptr) {
-      if (topic != nullptr ? topic->isCopy() : context_.image().topic(at.topic) == nullptr)
+      if (topic != nullptr ? topic->isCopy()
+                           : !context_.image().topic(at.topic) && !wasTakenOver(context_.image(), link_, at.topic))
         outcome =
             cannotMoveYet("it has an offset of {}-{}, which is not copied yet", escapeText(at.topic), at.partition);
     } else if (hasOtherRecords(*topic)) {
@@ -331,10 +414,10 @@ Co<Result<GroupSync::LocalGroup>> GroupSync::readLocal(std::string group) {
   if (!local)
     co_return failure(local.errorCode(), "this cluster cannot read group {}: {}", quoteShort(group),
                       reasonOf(local.failure()));
-  const auto isOfOtherTopic = [&](const auto& entry) {
-    return topicOfLink(context_.image(), link_, entry.first.topic) == nullptr;
-  };
-  local->readsOtherTopics = std::erase_if(local->offsets, isOfOtherTopic) > 0;
+  for (const auto& entry : local->offsets)
+    if (topicOfLink(context_.image(), link_, entry.first.topic) == nullptr)
+      local->otherTopics.insert(entry.first.topic);
+  std::erase_if(local->offsets, [&](const auto& entry) { return local->otherTopics.contains(entry.first.topic); });
   co_return local;
 }
 

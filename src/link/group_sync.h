@@ -1,7 +1,8 @@
 // GroupSync: copies the offsets of one link's groups that this broker coordinates, and moves those groups here.
 //
 // A group has moved once the metadata says so. Until then only the link writes its offsets, and it has no members here.
-// Afterwards the link never writes it. So a new coordinator needs nothing from the previous one.
+// Afterwards the link does not write it, unless it runs at the source again. The metadata has the offsets that show
+// that, so a new coordinator needs nothing from the previous one.
 #pragma once
 #include <set>
 
@@ -37,17 +38,21 @@ class GroupSync {
     Error error = Error::none;  // the last one that was logged
     std::string waitsFor = "the source has not responded yet";
   };
+  using AtSource = std::optional<metadata::LinkItemState>;  // nullopt: the source has not responded
   struct LocalGroup {
     OffsetsByPartition offsets;  // of this link's topics
     bool hasMembers = false;
-    bool readsOtherTopics = false;
+    std::set<std::string> otherTopics = {};
   };
 
   Co<Result<void>> copyFromBroker(int32_t broker, std::map<std::string, std::string>& states);
-  Co<Result<void>> copyGroup(int32_t coordinator, std::string group);
-  Co<void> copyIfPossible(std::string group);
+  Co<Result<void>> copyGroup(int32_t coordinator, std::string group, AtSource& seen);
+  Co<void> copyIfPossible(std::string group, AtSource& seen);
+  Co<Result<void>> watchMoved(int32_t coordinator, std::string group);
+  bool hasWorkedAtSource(const TopicPartition& at, Offset offset, const LocalGroup& local) const;
   Co<void> attempt(std::string group, admin::GroupUse use);
-  Co<Result<void>> prepareMove(std::string group, admin::GroupUse use);
+  Co<Result<void>> prepareMove(std::string group, admin::GroupUse use, AtSource& seen);
+  Result<void> checkOwnTopics(const OffsetsByPartition& offsets, const LocalGroup& local) const;
   Co<Result<OffsetsByPartition>> finalOffsets(std::string group, const LocalGroup& local);
   Co<Result<void>> checkSourceTopics(std::set<std::string> names);
   std::vector<metadata::LinkedTopicRef> topicsOf(const LocalGroup& local) const;
@@ -55,7 +60,7 @@ class GroupSync {
   Result<void> dropUnusable(OffsetsByPartition& offsets) const;
   Co<Result<LocalGroup>> readLocal(std::string group);
   Co<Result<void>> writeLocal(std::string group, const OffsetsByPartition& offsets, const LocalGroup& local);
-  kj::Promise<Result<void>> markMoved(const std::string& group);
+  kj::Promise<Result<void>> markMoved(const std::string& group, const AtSource& seen);
 
   admin::Context& context_;
   Source& source_;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/check.h"
+#include "base/escape.h"
 #include "link/returning_producer.h"
 #include "record/batch.h"
 
@@ -53,12 +55,29 @@ const metadata::LinkedPartition& PartitionCopy::linked() const {
   return *replica_->asLink().topic()->partition(name().partition);
 }
 
+void PartitionCopy::enter(Phase next) {
+  const bool isFetching = phase_ != Phase::locating && !awaitsStart();
+  bool isAllowed = true;
+  switch (next) {
+    case Phase::locating:
+    case Phase::connecting: break;
+    case Phase::waiting: isAllowed = phase_ == Phase::connecting; break;
+    case Phase::comparing: isAllowed = phase_ == Phase::waiting && topic_->isCopy(); break;
+    case Phase::checked: isAllowed = isFetching; break;
+    case Phase::outOfRange: isAllowed = isFetching && phase_ != Phase::comparing; break;
+    case Phase::overtaken: isAllowed = phase_ == Phase::connecting && isFollowing(); break;
+  }
+  MQ_CHECK(isAllowed, name(), std::to_underlying(phase_), std::to_underlying(next));
+  MQ_CHECK((next == Phase::locating) == (sourceLeader_ < 0), name(), std::to_underlying(next), sourceLeader_);
+  phase_ = next;
+}
+
 // The other partitions of a topic that one has stopped compare themselves too, so that one command cures them all.
 bool PartitionCopy::fetches() const {
   if (isFollowing()) return true;
-  if (!topic_->isCopy()) return !hasLateWrite_ && progress_.sourceEnd() > watchedEnd_;
+  if (!topic_->isCopy()) return watch_ == Watch::watching && progress_.sourceEnd() > watchedEnd_;
   const bool mayBeAffected = topic_->reason == Reason::diverged || topic_->reason == Reason::gap;
-  return mayBeAffected && linked().reason == Reason::none && overlap_ != Overlap::checked;
+  return mayBeAffected && linked().reason == Reason::none && phase_ != Phase::checked;
 }
 
 bool PartitionCopy::isWatched() const { return topic_->isCopy() || topic_->state == metadata::LinkedState::promoted; }
@@ -77,9 +96,9 @@ void PartitionCopy::tick() {
     if (start > replica_->logStart() && mayDelete) run(replica_->asLink().moveStart(start));
   } else if (replica_->logEnd() == Offset(0) && linked().promotedEnd > Offset(0)) {
     startAt(linked().promotedEnd);
-  } else if (!topic_->isCopy() && !hasAborted_) {
+  } else if (!topic_->isCopy() && watch_ == Watch::aborting) {
     run(replica_->asLink().abortCopiedTransactions().then([this](Result<void>&& aborted) {
-      hasAborted_ = aborted.has_value();
+      if (aborted) watch_ = Watch::watching;
       return std::move(aborted);
     }));
   }
@@ -140,8 +159,10 @@ void PartitionCopy::takeMetadata(const wire::MetadataResponse::MetadataResponseT
   if (found == topic.partitions.end() || found->partitionIndex != name().partition)
     return fail(Error::unknownTopicOrPartition);
   if (found->leaderId < 0) return fail(Error::leaderNotAvailable);
-  if (sourceLeader_ != found->leaderId) overlap_ = Overlap::unchecked;
-  sourceLeader_ = found->leaderId;
+  // The leader may have lost records between its epochs.
+  if (sourceLeader_ == found->leaderId && LeaderEpoch(found->leaderEpoch) > sourceEpoch_)
+    return retryLater(problem_, detail_);
+  if (std::exchange(sourceLeader_, found->leaderId) != found->leaderId) enter(Phase::connecting);
   sourceEpoch_ = LeaderEpoch(found->leaderEpoch);
   // Even without a batch of that epoch, a group's committed offset may have it.
   if (topic_->isCopy() && sourceEpoch_ >= epoch_)
@@ -153,12 +174,12 @@ void PartitionCopy::takeMetadata(const wire::MetadataResponse::MetadataResponseT
 FetchPosition PartitionCopy::nextPosition() const {
   if (afterAppend_) return *afterAppend_;
   if (!topic_->isCopy()) return {watchedEnd_, kNoLeaderEpoch, sourceEpoch_};
-  return {replica_->logEnd() - (overlap_ == Overlap::fetching ? 1 : 0),
+  return {replica_->logEnd() - (phase_ == Phase::comparing ? 1 : 0),
           sourceLacksLastEpoch_ ? kNoLeaderEpoch : replica_->lastEpoch(), sourceEpoch_};
 }
 
 std::optional<FetchPosition> PartitionCopy::position() {
-  if (sourceLeader() < 0 || !fetches() || isOutOfRange_ || !replica_->admitsAppend(replica::Acks::leader))
+  if (sourceLeader() < 0 || !fetches() || awaitsStart() || !replica_->admitsAppend(replica::Acks::leader))
     return std::nullopt;
   if (isFollowing() && replica_->settings().cleanup.compacts && linked().completeUpTo == kNoTimestamp)
     return std::nullopt;
@@ -177,39 +198,39 @@ void PartitionCopy::takeContact(WallMs askedAt, bool hadRoom) {
     starvedSince_.reset();
   else if (!starvedSince_)
     starvedSince_ = shard_.now();
-  if (const std::optional<Offset> end = progress_.sourceEnd(); end && hasFetched_)
+  const bool hasFetched = phase_ == Phase::waiting || phase_ == Phase::comparing || phase_ == Phase::checked;
+  if (const std::optional<Offset> end = progress_.sourceEnd(); end && hasFetched)
     progress_.heard(*end, shard_.now(), askedAt);
 }
 
 Co<void> PartitionCopy::takeFetched(FetchPosition asked, WallMs askedAt, const Fetched& fetched,
                                     const ResponseFrame& frame) {
-  if (sourceLeader() < 0) co_return;
+  if (sourceLeader() < 0 || awaitsStart()) co_return;
   if (afterAppend_ || asked != nextPosition()) co_return retryLater(problem_, detail_);
   if (fetched.errorCode == Error::offsetOutOfRange) {
-    if (overlap_ == Overlap::fetching) co_return retryLater(problem_, detail_);
-    isOutOfRange_ = true;
-    co_return;
+    if (phase_ == Phase::comparing) co_return retryLater(problem_, detail_);
+    co_return enter(Phase::outOfRange);
   }
   if (fetched.errorCode != Error::none) co_return fail(fetched.errorCode);
   if (fetched.divergingEpoch.endOffset >= 0)
     co_return takeDivergence(LeaderEpoch(fetched.divergingEpoch.epoch), Offset(fetched.divergingEpoch.endOffset));
   if (fetched.highWatermark < 0) co_return fail(Error::offsetNotAvailable);
-  hasFetched_ = true;
+  if (phase_ == Phase::connecting) enter(topic_->isCopy() ? Phase::waiting : Phase::checked);
   progress_.heard(Offset(fetched.highWatermark), shard_.now(), askedAt);
 
   const Offset end = replica_->logEnd();
   Bytes records = fetched.records ? fetched.records->view() : Bytes();
   if (!topic_->isCopy()) co_return findLateWrite(records);
-  if (overlap_ == Overlap::unchecked && std::max(Offset(fetched.logStartOffset), replica_->localStart()) >= end) {
+  if (phase_ == Phase::waiting && std::max(Offset(fetched.logStartOffset), replica_->localStart()) >= end) {
     // The logs have no record in common, and the source reports no divergence below its log start.
     if (replica_->sizeBytes() > 0 && beginsInsideBatch(records, end)) {
       co_return stop(Reason::diverged, {Offset(-1), end},
                      fmt::format("the source has another batch at offset {} than this cluster has copied", end - 1));
     }
-    overlap_ = Overlap::checked;
+    enter(Phase::checked);
   }
-  if (overlap_ == Overlap::unchecked && Offset(fetched.highWatermark) >= end) co_return co_await beginOverlapCheck();
-  if (overlap_ == Overlap::unchecked || (overlap_ == Overlap::fetching && !checkOverlap(records))) co_return;
+  if (phase_ == Phase::waiting && Offset(fetched.highWatermark) >= end) co_return co_await beginOverlapCheck();
+  if (phase_ == Phase::waiting || (phase_ == Phase::comparing && !checkOverlap(records))) co_return;
   sourceStart_ = Offset(fetched.logStartOffset);
   if (!isFollowing() || Offset(fetched.highWatermark) <= end) co_return succeed();
 
@@ -236,8 +257,8 @@ void PartitionCopy::findLateWrite(Bytes records) {
   succeed();
   for (record::NextBatch next; (next = record::nextBatch(records)).kind != record::NextBatch::Kind::end;) {
     if (next.kind == record::NextBatch::Kind::torn) return;
-    hasLateWrite_ = next.kind == record::NextBatch::Kind::bad || isLate(record::BatchView(next.batch));
-    if (hasLateWrite_) {
+    if (next.kind == record::NextBatch::Kind::bad || isLate(record::BatchView(next.batch))) {
+      watch_ = Watch::lateWrite;
       return shard_.log().error("link-late-writes", "{}: the source has records from offset {} on that were not copied",
                                 name(), watchedEnd_);
     }
@@ -247,6 +268,7 @@ void PartitionCopy::findLateWrite(Bytes records) {
 }
 
 void PartitionCopy::takeDivergence(LeaderEpoch epoch, Offset end) {
+  if (sourceLeader() < 0) return;
   const Offset own = replica_->logEnd();
   // A source leader that has copied a compacted log lacks the epochs whose records were all superseded.
   if (replica_->settings().cleanup.compacts && end >= own && !std::exchange(sourceLacksLastEpoch_, true))
@@ -257,7 +279,7 @@ void PartitionCopy::takeDivergence(LeaderEpoch epoch, Offset end) {
 }
 
 Co<void> PartitionCopy::beginOverlapCheck() {
-  overlap_ = Overlap::fetching;
+  enter(Phase::comparing);
   lastHeader_.clear();
   Result<Buffer> header = co_await replica_->asLink().lastBatchHeader();
   if (!header) co_return retryLater(Problem::localError, textOfFailure(header.failure()));
@@ -278,7 +300,7 @@ bool PartitionCopy::checkOverlap(Bytes& records) {
     }
     records = records.subspan(first.sizeBytes);
   }
-  overlap_ = Overlap::checked;
+  enter(Phase::checked);
   return true;
 }
 
@@ -321,6 +343,7 @@ bool PartitionCopy::mayHaveMissedTombstones() {
 }
 
 Co<void> PartitionCopy::append(BatchScan scan, ResponseFrame frame) {
+  MQ_CHECK(phase_ == Phase::checked && isFollowing() && !afterAppend_, name(), std::to_underlying(phase_));
   const OffsetRange offsets{replica_->logEnd(), scan.end};
   sourceLacksLastEpoch_ = false;
   afterAppend_ = FetchPosition{scan.end, std::max(scan.maxEpoch, replica_->lastEpoch()), sourceEpoch_};
@@ -339,7 +362,7 @@ Co<void> PartitionCopy::append(BatchScan scan, ResponseFrame frame) {
 
 std::optional<replica::Position> PartitionCopy::wantedOffset() const {
   if (sourceLeader() < 0) return std::nullopt;
-  if (isOutOfRange_) return replica::Position::earliest;
+  if (phase_ == Phase::outOfRange) return replica::Position::earliest;
   if (!progress_.sourceEnd() || shard_.now() - progress_.lastContact() > kListEndEvery)
     return replica::Position::latest;
   return std::nullopt;
@@ -353,7 +376,7 @@ void PartitionCopy::takeOffset(replica::Position which, WallMs askedAt, Offset o
     if (!fetches()) succeed();
     return;
   }
-  isOutOfRange_ = false;
+  enter(Phase::connecting);
   const Offset end = replica_->logEnd();
   if (!topic_->isCopy()) {
     if (offset > watchedEnd_) {
@@ -369,16 +392,41 @@ void PartitionCopy::takeOffset(replica::Position which, WallMs askedAt, Offset o
                   fmt::format("the source's log does not reach offset {} of leader epoch {}, which this cluster has",
                               end - 1, replica_->lastEpoch()));
   } else if (end > Offset(0)) {
-    stop(Reason::gap, {end, offset},
-         fmt::format("the source deleted the offsets [{}, {}) before they were copied", end, offset));
+    gapEnd_ = offset;
+    isFollowing() ? enter(Phase::overtaken) : stopAtGap("");
   } else if (isFollowing()) {
     startAt(offset);
   } else {
-    overlap_ = Overlap::checked;
+    enter(Phase::checked);
   }
 }
 
+// --- the groups of this cluster
+
+// The source has deleted all that the copy has, so the copy may begin again at the source's start.
+void PartitionCopy::takeReaders(const Result<GroupReaders>& readers) {
+  if (!isCurrent() || !isOvertaken()) return;
+  const std::string gap =
+      fmt::format("the source deleted the offsets [{}, {}) before they were copied", replica_->logEnd(), gapEnd_);
+  if (!readers) {
+    return retryLater(Problem::localError, fmt::format("{}, and it is not known yet whether a group needs them: {}",
+                                                       gap, textOfFailure(readers.failure())));
+  }
+  for (const GroupReader& reader : *readers)
+    if (reader.name == name() && reader.offset < gapEnd_)
+      return stopAtGap(fmt::format(", and group {} would miss them", quoteShort(reader.group)));
+  shard_.log().warning("link-gap", "{}: {}; the copy continues after them", name(), gap);
+  context_.proposer.add(Proposer::Request::Kind::restart, *replica_, {});
+  retryLater(failures_ < 2 ? Problem::none : Problem::localError, gap);
+}
+
 // --- failures
+
+void PartitionCopy::stopAtGap(std::string_view consequence) {
+  const Offset end = replica_->logEnd();
+  stop(Reason::gap, {end, gapEnd_},
+       fmt::format("the source deleted the offsets [{}, {}) before they were copied{}", end, gapEnd_, consequence));
+}
 
 void PartitionCopy::fail(const Failure& why) {
   if (!isCurrent() || !isWatched()) return;
@@ -407,8 +455,7 @@ void PartitionCopy::retryLater(Problem problem, std::string detail) {
   retryAt_ = shard_.now() + 100ms * (1 << failures_);
   failures_ = std::min(failures_ + 1, 5);
   sourceLeader_ = -1;
-  overlap_ = Overlap::unchecked;
-  hasFetched_ = isOutOfRange_ = false;
+  enter(Phase::locating);
 }
 
 // If the controller does not get the request, the next attempt meets the same fault.
@@ -440,11 +487,11 @@ PartitionStatus PartitionCopy::status() {
   const bool isCopying = isFollowing() && (problem_ == Problem::none || problem_ == Problem::localError);
   progress_.describe(status, isCopying, shard_.now(), shard_.wallNow());
   // Equal ends mean nothing until the logs have been compared.
-  if (status.lagRecords == 0 && overlap_ != Overlap::checked) {
+  if (status.lagRecords == 0 && phase_ != Phase::checked) {
     status.lagRecords.reset();
     status.lagTime.reset();
   }
-  if (hasLateWrite_) status.lateWrites = OffsetRange{watchedEnd_, status.sourceEnd.value_or(watchedEnd_)};
+  if (watch_ == Watch::lateWrite) status.lateWrites = OffsetRange{watchedEnd_, status.sourceEnd.value_or(watchedEnd_)};
   const auto producers = replica_->producers();
   if (!producers) status.leaderEpoch = kNoLeaderEpoch;  // it does not serve, so no cut-over may rely on this status
   for (const replica::ActiveProducer& producer : producers.value_or(std::vector<replica::ActiveProducer>())) {

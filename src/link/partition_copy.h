@@ -7,6 +7,7 @@
 #include "link/batch_scan.h"
 #include "link/copy_progress.h"
 #include "link/proposer.h"
+#include "link/readers.h"
 #include "link/source.h"
 #include "wire/fetch_response.h"
 
@@ -52,26 +53,45 @@ class PartitionCopy {
   // Its session has had a response, which leaves unchanged partitions out. `hadRoom`: it was far below its limit.
   void takeContact(WallMs askedAt, bool hadRoom);
 
+  // --- OffsetForLeaderEpoch, for a source whose Fetch does not check the last epoch
+  bool needsEpochCheck() const { return phase_ == Phase::connecting; }
+  void takeDivergence(LeaderEpoch epoch, Offset end);
+
   // --- ListOffsets
   std::optional<replica::Position> wantedOffset() const;
   LeaderEpoch sourceEpoch() const { return sourceEpoch_; }
   void takeOffset(replica::Position which, WallMs askedAt, Offset offset);
 
+  // --- the groups of this cluster
+  bool isOvertaken() const { return phase_ == Phase::overtaken; }
+  void takeReaders(const Result<GroupReaders>& readers);
+
   void fail(const Failure& why);  // any of these requests
 
  private:
-  // After each interruption, the last batch is fetched again and compared before anything is appended.
-  enum class Overlap : uint8_t { unchecked, fetching, checked };
+  // Of the contact with the source's leader. Every interruption leads back to the first one.
+  enum class Phase : uint8_t {
+    locating,    // the leader is not known
+    connecting,  // it has not responded to a Fetch yet
+    waiting,     // its high watermark is below the end of the copy
+    comparing,   // the last batch is fetched again
+    checked,     // the logs agree, so records may be appended
+    outOfRange,  // its log start must be asked for
+    overtaken,   // its log starts beyond the end of the copy; the groups of this cluster must be asked for
+  };
+  // Of a topic that is no longer a copy.
+  enum class Watch : uint8_t { aborting, watching, lateWrite };
   using Reason = metadata::StopReason;
 
   bool isFollowing() const { return topic_->state == metadata::LinkedState::following; }
+  bool awaitsStart() const { return phase_ == Phase::outOfRange || phase_ == Phase::overtaken; }
+  void enter(Phase next);
   bool fetches() const;
   bool isWatched() const;
   const metadata::LinkedPartition& linked() const;
   FetchPosition nextPosition() const;
 
   void findLateWrite(Bytes records);
-  void takeDivergence(LeaderEpoch epoch, Offset end);
   Co<void> beginOverlapCheck();
   bool checkOverlap(Bytes& records);
   bool mayAppend(const BatchScan& scan, WallMs askedAt);
@@ -83,6 +103,7 @@ class PartitionCopy {
   void startAt(Offset start);
   void run(kj::Promise<Result<void>> step);
 
+  void stopAtGap(std::string_view consequence);
   void succeed();
   void retryLater(Problem problem, std::string detail);
   void stop(Reason reason, OffsetRange offsets, const std::string& detail);
@@ -96,13 +117,12 @@ class PartitionCopy {
   const metadata::LinkedTopicRef topic_;  // as the epoch began; its state holds for the whole epoch
   CopyProgress progress_;
 
+  Phase phase_ = Phase::locating;
   int32_t sourceLeader_ = -1;
   LeaderEpoch sourceEpoch_ = kNoLeaderEpoch;
   Offset sourceStart_{0};
-  bool isOutOfRange_ = false;
-  bool hasFetched_ = false;  // since the last interruption
+  Offset gapEnd_{-1};  // while it is overtaken
 
-  Overlap overlap_ = Overlap::unchecked;
   Buffer lastHeader_;
   bool sourceLacksLastEpoch_ = false;
   bool checksCrc_ = false;
@@ -111,8 +131,7 @@ class PartitionCopy {
 
   // After the promotion.
   Offset watchedEnd_;  // from the promoted end up to here, the source has no late write
-  bool hasLateWrite_ = false;
-  bool hasAborted_ = false;
+  Watch watch_ = Watch::aborting;
 
   Problem problem_ = Problem::none;
   std::string detail_;

@@ -4,40 +4,26 @@
 #include <set>
 
 #include "admin/enforced_configs.h"
-#include "admin/plans/apply.h"
 #include "admin/settings.h"
-#include "link/selection.h"
+#include "link/copied_settings.h"
+#include "link/source_access.h"
 #include "link/source_groups.h"
-#include "security/acl/acl_checks.h"
+#include "link/source_versions.h"
 #include "security/quota/quota_rules.h"
-#include "wire/describe_acls_request.h"
-#include "wire/describe_acls_response.h"
 #include "wire/describe_client_quotas_request.h"
 #include "wire/describe_client_quotas_response.h"
 #include "wire/describe_configs_request.h"
 #include "wire/describe_configs_response.h"
+#include "wire/describe_log_dirs_request.h"
+#include "wire/describe_log_dirs_response.h"
 #include "wire/describe_user_scram_credentials_request.h"
 #include "wire/describe_user_scram_credentials_response.h"
-#include "wire/metadata_request.h"
 
 namespace mq::link {
 namespace {
 
-using metadata::Acl;
 using metadata::AclOperation;
-using metadata::AclPermission;
 using metadata::AclResource;
-
-// These describe a cluster's replicas, disks and object store, and not the records.
-bool isSettingOfCluster(std::string_view name) {
-  return admin::isTransientSetting(name) || name.starts_with("remote.") || name.starts_with("local.retention.") ||
-         name == "min.insync.replicas" || name == "durability";
-}
-
-// These are set even where they equal this broker's default, so that another broker's default deletes nothing.
-bool isAlwaysSetOnCopy(std::string_view name) {
-  return name == "cleanup.policy" || name == "retention.ms" || name == "retention.bytes";
-}
 
 // Before 3.6, Kafka has one limit for timestamps in both directions.
 void splitTimestampLimit(std::vector<wire::DescribeConfigsResponse::DescribeConfigsResourceResult>& entries) {
@@ -52,8 +38,10 @@ void splitTimestampLimit(std::vector<wire::DescribeConfigsResponse::DescribeConf
 }
 
 bool lacksOperation(security::Operations allowed, AclOperation operation) {
-  return allowed != INT32_MIN && (allowed & security::bitOf(operation)) == 0;  // INT32_MIN: not reported
+  return hasRight(allowed, operation) == false;
 }
+
+enum class Purpose : uint8_t { copy, preview, access };
 
 class LinkPlanner {
  public:
@@ -61,25 +49,27 @@ class LinkPlanner {
       : context_(context), source_(source), link_(std::move(link)), before_(context.feed().image()) {}
 
   // The ACLs are read after the topics, so a new topic has those that were created before it.
-  Co<Result<Plan>> run(bool isPreview) {
+  Co<Result<Plan>> run(Purpose purpose) {
+    const bool isPreview = purpose == Purpose::preview;
     const Result<Selection> selection = Selection::of(link_);
     if (!selection) co_return selection.failure();
     selection_ = *selection;
-    Result<void> done = co_await planTopics(isPreview);
-    // After the cut-over, this cluster's operators own the ACLs and quotas.
-    const bool copiesAccess =
-        !link_.topics.empty() && (!plan_.topics.empty() || !isPastCutover(image().links(), link_.name));
-    if (done) done = co_await planSettings();
-    if (done && copiesAccess && link_.copiesAcls) done = co_await planAcls();
-    if (done && copiesAccess) done = co_await planQuotas();
-    if (done && copiesAccess) done = co_await findMissingUsers();
+    Result<void> done;
+    if (isPreview) done = co_await checkSource();
+    if (done && !plan_.refusals.empty()) co_return std::move(plan_);
+    if (done) done = co_await planTopics(isPreview);
+    if (done && purpose != Purpose::access) done = co_await planSettings();
+    if (done && !link_.topics.empty()) done = co_await compareAccess();
     if (done && isPreview && !link_.groups.empty()) done = co_await findGroups();
+    if (done && isPreview) co_await measureTopics();
     if (!done) co_return done.failure();
+    if (purpose == Purpose::access) plan_.topics.clear();
     co_return std::move(plan_);
   }
 
  private:
   static constexpr size_t kTopicsPerRequest = 100;
+  static constexpr int64_t kPartitionBytesMax = int64_t{1} << 44;  // so that no sum overflows
   using Described = wire::DescribeConfigsResponse::DescribeConfigsResult;
 
   const metadata::Image& image() const { return context_.image(); }
@@ -99,13 +89,18 @@ class LinkPlanner {
     return failure(error, "the source does not return its {}: {}", what, meaningOf(error));
   }
 
+  Co<Result<void>> checkSource() {
+    const auto versions = co_await source_.versions();
+    if (!versions) co_return versions.failure();
+    plan_.sourceCluster = source_.clusterId();
+    VersionFindings found = checkVersions(link_, *versions);
+    plan_.refusals = std::move(found.refusals);
+    plan_.limits = std::move(found.limits);
+    co_return Result<void>();
+  }
+
   Co<Result<void>> planTopics(bool isPreview) {
-    wire::MetadataRequest request{.topics = std::nullopt,
-                                  .allowAutoTopicCreation = false,
-                                  .includeClusterAuthorizedOperations = true,
-                                  .includeTopicAuthorizedOperations = true};
-    // Only version 10 has both the topic ids and the rights on the cluster.
-    const auto cluster = co_await source_.call(std::move(request), kAnyBroker, {.versionMax = 10});
+    const auto cluster = co_await describeWithRights(source_, std::nullopt);
     if (!cluster) co_return cluster.failure();
     plan_.sourceCluster = source_.clusterId();
     if (plan_.sourceCluster == image().clusterId().toString())
@@ -119,6 +114,9 @@ class LinkPlanner {
     for (const auto& broker : cluster->brokers) brokers_.push_back(broker.nodeId);
     for (const auto& topic : cluster->topics) {
       if (topic.isInternal || !topic.name) continue;
+      access_.topics.insert(*topic.name);
+      if (hasRight(topic.topicAuthorizedOperations, AclOperation::write) == true)
+        access_.writableTopics.insert(*topic.name);
       // A copy goes on when the patterns no longer match it, so it still needs new partitions and settings.
       const bool isLinked = !link_.topics.empty() && topicOfLink(image(), link_.name, *topic.name) != nullptr;
       if (isLinked || selection_.hasTopic(*topic.name)) planTopic(*topic.name, topic);
@@ -129,6 +127,8 @@ class LinkPlanner {
 
   void planTopic(const std::string& name, const wire::MetadataResponse::MetadataResponseTopic& there) {
     const metadata::TopicRef here = image().topic(name);
+    if (wasTakenOver(image(), link_.name, name))
+      return plan_.notCopied.push_back({"topic", name, "it was promoted, and then deleted here", true});
     if (here != nullptr) {
       const metadata::LinkedTopicRef linked = topicOfLink(image(), link_.name, name);
       if (linked == nullptr) return skip("topic", name, "this cluster has a topic of that name");
@@ -178,21 +178,25 @@ class LinkPlanner {
   void compareSettings(const Described& there, PlannedTopic& topic) {
     const metadata::ConfigsRef overrides = image().topicConfigs(topic.name);
     const config::TopicSettings here = config::resolveTopic(admin::describedTopicDefaults(context_), *overrides);
+    const bool isCompacted = std::ranges::any_of(there.configs, [](const auto& entry) {
+      return entry.name == "cleanup.policy" && entry.value.value_or("").contains("compact");
+    });
     config::TopicSettings wanted;
     for (const auto& entry : there.configs) {
       if (!entry.value) continue;
       const auto origin = static_cast<config::Source>(entry.configSource);
       const config::Setting* row = config::find(config::topicTable(), entry.name);
-      if (row == nullptr || row->hidden || isSettingOfCluster(entry.name)) {
+      if (entry.name == "remote.storage.enable" && entry.value == "true" && topic.partitionsHere == 0)
+        tiered_.push_back(topic.name);
+      if (!isCopiedSetting(entry.name)) {
         if (origin != config::Source::defaultValue)
           skip("setting", entry.name, row == nullptr ? "mq has no such setting" : "each cluster has its own value");
         continue;
       }
-      Result<void> usable = config::assign(*row, *entry.value, &wanted);
+      Result<void> usable = config::assign(*row, valueForMq(entry.name, *entry.value), &wanted);
       if (usable) usable = admin::checkPolicyIsLoaded(context_, entry.name, entry.value);
       if (!usable) {
-        // Without such a setting, the copy might delete records that the source keeps.
-        if (topic.partitionsHere == 0 && std::ranges::count(admin::kRetentionSettings, entry.name) > 0)
+        if (topic.partitionsHere == 0 && decidesRetention(entry.name, isCompacted))
           return skip("topic", topic.name, usable.failure().message);
         skip("setting", fmt::format("{} of {}", entry.name, topic.name), usable.failure().message);
         continue;
@@ -204,93 +208,74 @@ class LinkPlanner {
     }
   }
 
-  Co<Result<void>> planAcls() {
-    constexpr auto kAny = static_cast<int8_t>(AclResource::any);  // the same number in each field
-    wire::DescribeAclsRequest request{kAny, std::nullopt, kAny, std::nullopt, std::nullopt, kAny, kAny};
-    const auto described = co_await source_.call(std::move(request));
-    if (!described) co_return described.failure();
-    if (described->errorCode == Error::clusterAuthorizationFailed) {
-      refuseAcls("the link's login may not read the source's ACLs; allow it Describe on the cluster");
-    } else if (described->errorCode != Error::none && described->errorCode != Error::securityDisabled) {
-      co_return cannotRead("ACLs", described->errorCode);
+  Co<Result<void>> compareAccess() {
+    const bool isCopying = !plan_.topics.empty() || !isPastCutover(image().links(), link_.name);
+    Result<void> done = co_await readSourceAcls(source_, brokers_.empty() ? kAnyBroker : brokers_.front(), access_);
+    const bool isDenied = done.errorCode() == Error::clusterAuthorizationFailed;
+    const bool needsAcls = link_.copiesAcls && isCopying;
+    if (!done && needsAcls) {
+      if (!isDenied && done.errorCode() != Error::unsupportedVersion) co_return done;
+      plan_.refusals.emplace_back(isDenied ? "the link's login may not read the source's ACLs; allow it Describe on "
+                                             "the cluster, or create the link with --no-acls"
+                                           : "the source does not serve DescribeAcls; create the link with --no-acls");
     }
-    std::set<Acl> acls;
-    for (const auto& on : described->resources) {
-      for (const auto& rule : on.acls) {
-        acls.insert({static_cast<AclResource>(on.resourceType), static_cast<metadata::AclPattern>(on.patternType),
-                     on.resourceName, rule.principal, rule.host, static_cast<AclOperation>(rule.operation),
-                     static_cast<AclPermission>(rule.permissionType)});
-      }
-    }
-    const auto isFence = [&](const Acl& acl) { return isPartOfFence(acl, acls); };
-    if (!context_.authorizer().policy().isOn && !std::ranges::all_of(acls, isFence))
-      refuseAcls("the source has ACLs, but this cluster has no authorizer; set authorizer.class.name");
-    for (const Acl& acl : acls) planAcl(acl, acls);
-    co_return Result<void>();
+    co_await readQuotas(isCopying);
+    planAccess({link_, selection_, *before_, image(), context_.authorizer().policy(), access_}, plan_);
+    if (!isCopying) co_return Result<void>();
+    co_return co_await findMissingUsers();
   }
 
-  static bool isPartOfFence(const Acl& acl, const std::set<Acl>& all) {
-    const Acl fence{.name = acl.name,
-                    .principal = std::string(metadata::kEveryUser),
-                    .operation = AclOperation::write,
-                    .permission = AclPermission::deny};
-    const Acl opening{.name = acl.name, .principal = fence.principal, .operation = AclOperation::all};
-    return acl == fence || (acl == opening && all.contains(fence));
-  }
-
-  void refuseAcls(std::string_view why) {
-    plan_.refusals.push_back(fmt::format("{}, or create the link with --no-acls", why));
-  }
-
-  void planAcl(const Acl& acl, const std::set<Acl>& all) {
-    if (image().security().acls->find(acl) != nullptr) return;
-    if (acl.resource == AclResource::topic && acl.pattern == metadata::AclPattern::literal &&
-        acl.name != metadata::kAclWildcard) {
-      if (!takesAcls(*before_, acl.name) || !takesAcls(image(), acl.name)) return;
-      // A rehearsal or another cluster has left it. A copy would lock the producers out here too.
-      if (isPartOfFence(acl, all)) return skip("acl", acl.toString(), "a promotion uses this rule to fence the source");
-    }
-    const Result<void> valid = security::checkAcl(acl);
-    if (valid)
-      plan_.acls.push_back(acl);
-    else if (acl.permission == AclPermission::allow)
-      skip("acl", acl.toString(), valid.failure().message);
-    else
-      refuseAcls(fmt::format("mq cannot enforce the ACL {} ({}); replace it", quoteShort(acl.toString()),
-                             valid.failure().message));
-  }
-
-  bool takesAcls(const metadata::Image& at, const std::string& topic) const {
-    if (at.topic(topic) == nullptr) return selection_.hasTopic(topic);
-    const metadata::LinkedTopicRef linked = topicOfLink(at, link_.name, topic);
-    return linked != nullptr && linked->isCopy() && linked->fence == metadata::SourceFence::none;
-  }
-
-  Co<Result<void>> planQuotas() {
+  Co<void> readQuotas(bool isCopying) {
     const auto described = co_await source_.call(wire::DescribeClientQuotasRequest());
     const Error error = described ? described->errorCode : described.errorCode();
-    if (error == Error::clusterAuthorizationFailed) {
-      needOnCluster(AclOperation::describeConfigs, "copy the quotas");
-    } else if (error != Error::none) {
+    if (error == Error::none) {
+      access_.quotas.emplace();
+      if (described->entries)
+        for (const auto& entry : *described->entries) readQuota(entry);
+    } else if (error != Error::clusterAuthorizationFailed) {
       skip("quota", "*", cannotRead("quotas", error).message);
-    } else if (described->entries) {
-      for (const auto& entry : *described->entries) planQuota(entry);
+    } else if (isCopying) {
+      needOnCluster(AclOperation::describeConfigs, "copy the quotas");
     }
-    co_return Result<void>();
   }
 
-  void planQuota(const wire::DescribeClientQuotasResponse::EntryData& entry) {
+  void readQuota(const wire::DescribeClientQuotasResponse::EntryData& entry) {
     metadata::QuotaEntity given;
     for (const auto& part : entry.entity) given[part.entityType] = part.entityName;
     const Result<metadata::QuotaEntity> entity = security::normalized(given);
     if (!entity) return skip("quota", security::entityName(given), entity.failure().message);
-    const metadata::QuotaValues* here = image().security().quotas->find(*entity);
     for (const auto& quota : entry.values) {
       if (const Result<void> valid = security::checkQuota(*entity, quota.key, quota.value); !valid)
         skip("quota", fmt::format("{} of {}", quota.key, security::entityName(given)), valid.failure().message);
-      else if (here == nullptr || !here->contains(quota.key) || here->at(quota.key) != quota.value)
-        plan_.quotas.push_back({*entity, quota.key, quota.value});
+      else
+        (*access_.quotas)[*entity][quota.key] = quota.value;
     }
+  }
+
+  // A topic's size stays unknown unless some broker reports each of its partitions.
+  Co<void> measureTopics() {
+    std::map<std::string, std::map<int32_t, int64_t>> sizes;
+    for (const int32_t broker : brokers_) {
+      wire::DescribeLogDirsRequest request{.topics = std::nullopt};
+      const auto described = co_await source_.call(std::move(request), broker);
+      if (!described) continue;
+      for (const auto& directory : described->results) {
+        for (const auto& topic : directory.topics) {
+          for (const auto& partition : topic.partitions) {
+            int64_t& largest = sizes[topic.name][partition.partitionIndex];
+            largest = std::max(largest, std::min(partition.partitionSize, kPartitionBytesMax));
+          }
+        }
+      }
+    }
+    for (PlannedTopic& topic : plan_.topics) {
+      if (sizes[topic.name].size() != topic.sourceEpochs.size()) continue;
+      topic.bytes = 0;
+      for (const auto& partition : sizes[topic.name]) *topic.bytes += partition.second;
+    }
+    for (const std::string& name : tiered_)
+      plan_.limits.push_back(fmt::format(
+          "the source tiers {}, so its size is larger than shown, and all of it arrives on local disks", name));
   }
 
   Co<Result<void>> findMissingUsers() {
@@ -333,6 +318,8 @@ class LinkPlanner {
   const metadata::ImageRef before_;  // from before the first request
   Selection selection_;
   std::vector<int32_t> brokers_;
+  SourceAccess access_;
+  std::vector<std::string> tiered_;                        // new topics
   std::set<std::pair<std::string, std::string>> skipped_;  // kinds and names
   Plan plan_;
 };
@@ -345,13 +332,31 @@ std::string MissingRight::toString() const {
 
 Co<Result<Plan>> planLink(admin::Context& context, Source& source, metadata::Link link) {
   LinkPlanner planner(context, source, std::move(link));
-  co_return co_await planner.run(false);
+  co_return co_await planner.run(Purpose::copy);
+}
+
+Co<Result<Plan>> planLinkAccess(admin::Context& context, Source& source, metadata::Link link) {
+  LinkPlanner planner(context, source, std::move(link));
+  co_return co_await planner.run(Purpose::access);
 }
 
 Co<Result<Plan>> previewLink(admin::Context& context, metadata::Link link) {
   Source source(context.shard(), context.startConfig(), link.name, link.sourceCluster);
   LinkPlanner planner(context, source, std::move(link));
-  co_return co_await planner.run(true);
+  co_return co_await planner.run(Purpose::preview);
+}
+
+std::vector<std::string> differenceLines(const Plan& plan) {
+  constexpr size_t kLinesMax = 200;
+  std::vector<std::string> lines;
+  for (const AccessDifference& difference : plan.differences) {
+    if (lines.size() == kLinesMax) {
+      lines.push_back(fmt::format("{} more; compare the ACLs of both clusters", plan.differences.size() - kLinesMax));
+      break;
+    }
+    lines.push_back(difference.text);
+  }
+  return lines;
 }
 
 }  // namespace mq::link

@@ -40,14 +40,25 @@ class PlanApplier {
 
   // In one entry of the metadata log, so that no Allow exists without its Deny.
   Co<void> copyAccess(const Plan& plan) {
-    if (plan.acls.empty() && plan.quotas.empty()) co_return;
-    controller::AlterSecurityRequest request{.createAcls = plan.acls, .quotas = plan.quotas};
-    const auto stored = co_await context_.controller().alterSecurity(std::move(request));
+    if (plan.acls.empty() && plan.quotas.empty() && plan.items.empty()) co_return;
+    controller::AlterSecurityRequest access{.createAcls = plan.acls, .quotas = plan.quotas};
+    for (const metadata::Acl& acl : plan.removedAcls)
+      access.deleteAcls.push_back(
+          {acl.resource, acl.pattern, acl.name, acl.principal, acl.host, acl.operation, acl.permission});
+    Result<void> stored;
+    if (!plan.items.empty()) {
+      controller::AlterLinkRequest request{.kind = controller::AlterLinkRequest::Kind::setItems,
+                                           .link = {.name = link_},
+                                           .items = plan.items,
+                                           .access = std::move(access)};
+      stored = co_await context_.controller().alterLink(std::move(request));
+    } else if (const auto altered = co_await context_.controller().alterSecurity(std::move(access)); !altered) {
+      stored = altered.failure();
+    }
     if (!stored) co_return fail("the ACLs and quotas", stored.failure());
+    for (const metadata::Acl& acl : plan.removedAcls) audit("DeleteAcls", {acl.resource, acl.name}, acl.toString());
     for (const metadata::Acl& acl : plan.acls) audit("CreateAcls", {acl.resource, acl.name}, acl.toString());
-    for (const auto& quota : plan.quotas)
-      audit("AlterClientQuotas", security::Resource::cluster(),
-            fmt::format("{}: {}={}", security::entityName(quota.entity), quota.key, quota.value.value_or(0)));
+    for (const auto& quota : plan.quotas) audit("AlterClientQuotas", security::Resource::cluster(), toString(quota));
   }
 
   Co<void> copyTopic(const PlannedTopic& topic) {
@@ -92,6 +103,11 @@ class PlanApplier {
 };
 
 }  // namespace
+
+std::string toString(const controller::AlterSecurityRequest::Quota& quota) {
+  return fmt::format("{}: {}={}", security::entityName(quota.entity), quota.key,
+                     quota.value ? fmt::to_string(*quota.value) : "none");
+}
 
 Co<Result<void>> applyPlan(admin::Context& context, std::string link, const Plan& plan) {
   PlanApplier applier(context, link);

@@ -54,9 +54,20 @@ inline metadata::LinkedTopicRef topicOfLink(const metadata::Image& image, std::s
   return linked != nullptr && linked->link == link ? linked : nullptr;
 }
 
-// The link has topics, and copies none of them any more.
+inline bool storesItems(const metadata::Image& image) {
+  return image.level(metadata::kClusterVersion) >= metadata::kClusterVersionLinkItems;
+}
+
+// The link's topic of this name was promoted and then deleted.
+inline bool wasTakenOver(const metadata::Image& image, const std::string& link, const std::string& topic) {
+  return image.links().item(link, metadata::LinkItem::Kind::topic, topic) != nullptr;
+}
+
+// The link has had topics, and copies none of them any more.
 inline bool isPastCutover(const metadata::LinkState& links, const std::string& link) {
-  bool hasTopics = false;
+  const auto first = links.items.lowerBound(std::pair(link, metadata::LinkItem()));
+  bool hasTopics = first != links.items.end() && first->first.first == link &&
+                   first->first.second.kind == metadata::LinkItem::Kind::topic;
   for (const auto& [id, topic] : links.topics) {
     if (topic->link != link) continue;
     if (topic->isCopy()) return false;

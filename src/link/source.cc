@@ -61,9 +61,20 @@ Co<Result<ResponseFrame>> Source::send(Exchange exchange, int32_t broker, CallOp
 Co<Result<int16_t>> Source::versionOf(const wire::Message& request, int32_t broker) {
   Result<Connection> connection = co_await connectTo(broker);
   if (!connection) co_return connection.failure();
-  const int16_t version = (*connection)->versionOf(request);
+  const int16_t version = commonVersion((*connection)->versions(), request, INT16_MAX);
   keep(std::move(*connection));
   co_return version;
+}
+
+Co<Result<std::function<int16_t(const wire::Message&)>>> Source::versions() {
+  Result<Connection> connection = co_await connectTo(kAnyBroker);
+  if (!connection) co_return connection.failure();
+  const std::function<int16_t(const wire::Message&)> lookUp =
+      [served = (*connection)->versions()](const wire::Message& request) {
+        return commonVersion(served, request, INT16_MAX);
+      };
+  keep(std::move(*connection));
+  co_return lookUp;
 }
 
 Co<Result<wire::MetadataResponse>> Source::metadata(std::optional<std::vector<std::string>> topics) {

@@ -13,6 +13,7 @@
 //   unsupportedVersion        the source has no version of the request that can carry its fields
 //   messageTooLarge           the response exceeds responseBytesMax
 #pragma once
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -83,6 +84,9 @@ class Source {
   }
   // The version that call() would use for Request::kDescriptor; -1: the broker does not serve the request.
   Co<Result<int16_t>> versionOf(const wire::Message& request, int32_t broker = kAnyBroker);
+
+  // Likewise for every request. The function stays valid.
+  Co<Result<std::function<int16_t(const wire::Message&)>>> versions();
 
   // Of these topics, or of all. It creates none, and it renews the brokers' addresses.
   Co<Result<wire::MetadataResponse>> metadata(std::optional<std::vector<std::string>> topics);

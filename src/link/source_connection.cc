@@ -105,7 +105,8 @@ Co<Result<void>> SourceConnection::learnVersions() {
   wire::ApiVersionsResponse response;
   const Result<ResponseFrame> received = co_await sendSmall(request, response);
   if (!received)
-    co_return failure(Error::networkException, "{}; check that this is a Kafka listener {} TLS",
+    co_return failure(Error::networkException,
+                      "{}; check that this is a Kafka listener {} TLS, of version 2.4 or later",
                       received.failure().message, settings_.usesTls ? "with" : "without");
   if (response.errorCode != Error::none) co_return failed(Error::networkException, meaningOf(response.errorCode));
   for (const auto& api : response.apiKeys) versions_[api.apiKey] = {api.minVersion, api.maxVersion};
@@ -145,11 +146,11 @@ Co<Result<void>> SourceConnection::logIn() {
   co_return Result<void>();
 }
 
-int16_t SourceConnection::versionOf(const wire::Message& request, int16_t versionMax) const {
-  const auto served = versions_.find(request.number);
-  if (served == versions_.end()) return -1;
-  const int16_t version = std::min({versionMax, request.versions.last, served->second.last});
-  return request.versions.contains(version) && served->second.contains(version) ? version : int16_t{-1};
+int16_t commonVersion(const ServedVersions& served, const wire::Message& request, int16_t versionMax) {
+  const auto range = served.find(request.number);
+  if (range == served.end()) return -1;
+  const int16_t version = std::min({versionMax, request.versions.last, range->second.last});
+  return request.versions.contains(version) && range->second.contains(version) ? version : int16_t{-1};
 }
 
 bool SourceConnection::isReusable() {
@@ -161,7 +162,7 @@ bool SourceConnection::isReusable() {
 }
 
 Co<Result<ResponseFrame>> SourceConnection::send(Exchange exchange, CallOptions options) {
-  const int16_t version = versionOf(exchange.requestType, options.versionMax);
+  const int16_t version = commonVersion(versions_, exchange.requestType, options.versionMax);
   if (version < 0)
     co_return failed(Error::unsupportedVersion,
                      fmt::format("the broker serves no usable version of {}", exchange.requestType.name));

@@ -6,6 +6,9 @@
 
 namespace mq::link {
 
+using ServedVersions = std::map<int16_t, wire::VersionRange>;                                           // by API key
+int16_t commonVersion(const ServedVersions& served, const wire::Message& request, int16_t versionMax);  // -1: none
+
 class SourceConnection {
  public:
   SourceConnection(Shard& shard, const SourceSettings& settings, Address address)
@@ -16,7 +19,7 @@ class SourceConnection {
   Co<Result<ResponseFrame>> send(Exchange exchange, CallOptions options);
 
   const Address& address() const { return address_; }
-  int16_t versionOf(const wire::Message& request, int16_t versionMax = INT16_MAX) const;  // -1: none in common
+  const ServedVersions& versions() const { return versions_; }
   // False once the broker has closed it, or its login is about to expire (KIP-368). A new connection logs in again.
   bool isReusable();
 
@@ -36,7 +39,7 @@ class SourceConnection {
   const SourceSettings& settings_;
   const Address address_;
   kj::Own<Stream> stream_;
-  std::map<int16_t, wire::VersionRange> versions_;  // by API key
+  ServedVersions versions_;
   int32_t correlation_ = 0;
   Instant lastUsed_;
   std::optional<Instant> loginEnds_;

@@ -6,8 +6,9 @@
 namespace mq::link {
 
 using SourceGroup = wire::ListGroupsResponse::ListedGroup;
-// The groups of all types that this broker coordinates, and that the login may see.
+// The groups of all types that this broker coordinates, and that the login may see. An unknown state is empty.
 Co<Result<std::vector<SourceGroup>>> listSourceGroups(Source& source, int32_t broker);
+inline bool isRunningState(std::string_view state) { return state != "Empty" && state != "Dead"; }
 inline bool isShareGroup(const SourceGroup& group) { return group.protocolType == "share"; }
 
 struct GroupOffset {

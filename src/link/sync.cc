@@ -74,6 +74,7 @@ class Sync::Worker {
     if (!plan) co_return record(topics_, plan.failure(), problemOf(plan.errorCode()));
     plan_ = std::move(*plan);
     const Result<void> applied = co_await applyPlan(context_, link_.name, plan_);
+    plan_.items.clear();  // status() copies the plan
     co_return record(topics_, applied, Problem::localError);
   }
 

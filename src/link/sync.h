@@ -30,7 +30,7 @@ struct LinkedGroup {
 struct SyncStatus {
   std::string link = {};
   std::optional<CopyStatus> topics = {};  // nullopt: another broker copies them
-  Plan plan = {};                         // the last one, for its notCopied, missingRights and missingUsers
+  Plan plan = {};                         // the last one, for what it leaves out
   CopyStatus offsets = {};
   std::vector<LinkedGroup> groups = {};
   std::vector<std::string> movedButAtSource = {};  // groups that have members there, although they have moved

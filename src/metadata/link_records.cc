@@ -31,14 +31,34 @@ std::string_view toString(StopReason reason) {
   return "unknown";
 }
 
-Record recordOf(const Link& link) {
-  return LinkRecord{.name = link.name,
+Record recordOf(const Link& link, std::span<const LinkItemChange> changes) {
+  LinkRecord record{.name = link.name,
                     .sourceCluster = link.sourceCluster,
                     .topics = link.topics,
                     .excludedTopics = link.excludedTopics,
                     .groups = link.groups,
                     .bytesPerSecond = link.bytesPerSecond,
                     .copiesAcls = link.copiesAcls};
+  for (const LinkItemChange& change : changes) {
+    const LinkItemState state = change.state.value_or(LinkItemState());
+    record.items.push_back({.kind = std::to_underlying(change.item.kind),
+                            .name = change.item.name,
+                            .isRemoved = !change.state,
+                            .isOwn = state.isOwn,
+                            .quota = state.quota});
+    for (const auto& [at, offset] : state.offsets)
+      record.items.back().offsets.push_back({at.topic, at.partition, offset.value(), {}});
+  }
+  return record;
+}
+
+std::vector<LinkItemChange> itemsOf(const LinkState& state, const std::string& link) {
+  std::vector<LinkItemChange> items;
+  for (auto at = state.items.lowerBound(std::pair(link, LinkItem())); at != state.items.end(); ++at) {
+    if (at->first.first != link) break;
+    items.push_back({at->first.second, at->second});
+  }
+  return items;
 }
 
 Record recordOf(const TopicId& id, const LinkedTopic& topic) {
@@ -69,7 +89,7 @@ Record recordOf(const TopicId& id, const LinkedTopic& topic) {
 
 std::vector<Record> recordsOf(const LinkState& state) {
   std::vector<Record> records;
-  for (const auto& [name, link] : state.byName) records.push_back(recordOf(link));
+  for (const auto& [name, link] : state.byName) records.push_back(recordOf(link, itemsOf(state, name)));
   for (const auto& [id, topic] : state.topics) records.push_back(recordOf(id, *topic));
   for (const auto& [key, nothing] : state.movedGroups)
     records.emplace_back(LinkedGroupRecord{key.first, key.second, true, {}});
@@ -80,8 +100,18 @@ void applyTo(LinkState& state, const LinkRecord& record) {
   if (!record.isRemoved) {
     state.byName.set(record.name, {record.name, record.sourceCluster, record.topics, record.excludedTopics,
                                    record.groups, record.bytesPerSecond, record.copiesAcls});
+    for (const auto& item : record.items) {
+      const std::pair key(record.name, LinkItem{static_cast<LinkItem::Kind>(item.kind), item.name});
+      LinkItemState next{item.isOwn, item.quota};
+      for (const auto& at : item.offsets) next.offsets[{at.topic, at.partition}] = Offset(at.offset);
+      if (item.isRemoved)
+        state.items.erase(key);
+      else
+        state.items.set(key, std::move(next));
+    }
     return;
   }
+  for (const LinkItemChange& each : itemsOf(state, record.name)) state.items.erase(std::pair(record.name, each.item));
   state.byName.erase(record.name);
   const auto groups = state.movedGroups;
   for (const auto& [key, nothing] : groups)

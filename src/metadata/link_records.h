@@ -7,7 +7,8 @@
 
 namespace mq::metadata {
 
-Record recordOf(const Link& link);
+Record recordOf(const Link& link, std::span<const LinkItemChange> changes = {});
+std::vector<LinkItemChange> itemsOf(const LinkState& state, const std::string& link);
 Record recordOf(const TopicId& id, const LinkedTopic& topic);
 std::vector<Record> recordsOf(const LinkState& state);  // those that make it out of an empty one
 

@@ -1,7 +1,9 @@
 // LinkState: the part of the image that holds the links to other clusters, their topics and their groups.
 // A source's address and login are only in the brokers' files.
 #pragma once
+#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -48,8 +50,8 @@ enum class StopReason : int8_t {
   tooFarBehind,    // compaction at the source may have removed tombstones that were not copied yet
   missingOffsets,  // the source skips offsets of a topic without compaction
 };
-// The ACLs that a promotion may have created at the source.
-enum class SourceFence : int8_t { none, deny, denyAndAllow };
+// The ACLs that a promotion may have created at the source. `inherited`: the source had the Deny already; from level 4.
+enum class SourceFence : int8_t { none, deny, denyAndAllow, inherited };
 std::string_view toString(LinkedState state);  // "following"
 std::string_view toString(StopReason reason);  // "topic-recreated"
 
@@ -92,6 +94,7 @@ struct LinkedTopic {
 
   bool isCopy() const { return state == LinkedState::following || state == LinkedState::stopped; }
   bool isWritable() const { return state == LinkedState::promoted || state == LinkedState::detached; }
+  bool isTakenOver() const { return state == LinkedState::promoted || state == LinkedState::returning; }
   const LinkedPartition* partition(int32_t index) const {
     return index >= 0 && index < std::ssize(partitions) ? &partitions[static_cast<size_t>(index)] : nullptr;
   }
@@ -99,11 +102,32 @@ struct LinkedTopic {
 };
 using LinkedTopicRef = std::shared_ptr<const LinkedTopic>;
 
+// Something that has the same name in both clusters of a link. A topic has an item only after it was promoted and then
+// deleted, and a group only while it has moved. From level 4.
+struct LinkItem {
+  enum class Kind : int8_t { topic, group, acl, quota };
+  Kind kind = Kind::topic;
+  std::string name = {};
+  friend auto operator<=>(const LinkItem&, const LinkItem&) = default;
+};
+struct LinkItemState {
+  bool isOwn = false;                             // this cluster has taken it over, so the link never writes it
+  double quota = 0;                               // the value that the link has set
+  std::map<TopicPartition, Offset> offsets = {};  // a group's at the source, as last seen
+  friend bool operator==(const LinkItemState&, const LinkItemState&) = default;
+};
+struct LinkItemChange {
+  LinkItem item;
+  std::optional<LinkItemState> state = {};  // none: removes the item
+  bool isNew = false;                       // the request is refused if the item exists
+};
+
 struct LinkState {
   SortedMap<std::string, Link> byName;
   SortedMap<TopicId, LinkedTopicRef> topics;  // by this cluster's id; an entry ends with its topic
   // Link and group. These groups run in this cluster, so the link neither writes their offsets nor holds them back.
   SortedMap<std::pair<std::string, std::string>, std::monostate> movedGroups;
+  SortedMap<std::pair<std::string, LinkItem>, LinkItemState> items;  // by link; they end with it
 
   LinkedTopicRef topic(const TopicId& id) const {  // null: it was never linked
     const LinkedTopicRef* found = topics.find(id);
@@ -111,6 +135,9 @@ struct LinkState {
   }
   bool hasMoved(const std::string& link, const std::string& group) const {
     return movedGroups.find(std::pair(link, group)) != nullptr;
+  }
+  const LinkItemState* item(const std::string& link, LinkItem::Kind kind, const std::string& name) const {
+    return items.find(std::pair(link, LinkItem{kind, name}));
   }
 };
 

@@ -372,6 +372,23 @@ struct AlterLinkRequest {
   time @5 :Int64;
   isForced @6 :Bool;
   validateOnly @7 :Bool;
+  items @8 :List(Item);  # from cluster.version 4, like the next field
+  access @9 :AlterSecurityRequest;
+  struct Item {
+    kind @0 :Int8;
+    name @1 :Data;
+    state @2 :ItemState;
+    isNew @3 :Bool;
+  }
+  struct ItemState {
+    isOwn @0 :Bool;
+    quota @1 :Float64;
+    offsets @2 :List(SourceOffset);
+  }
+  struct SourceOffset {
+    partition @0 :TopicPartition;
+    offset @1 :Int64;
+  }
   struct Link {
     name @0 :Text;
     sourceCluster @1 :Text;

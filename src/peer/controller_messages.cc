@@ -365,8 +365,23 @@ void members(Fields& field, AlterLinkRequest::Topic& topic) {
   field("detail", topic.detail);
   field("fence", topic.fence);
 }
+void members(Fields& field, std::pair<TopicPartition, Offset>& entry) {
+  field("partition", entry.first);
+  field("offset", entry.second);
+}
+void members(Fields& field, metadata::LinkItemState& state) {
+  field("isOwn", state.isOwn);
+  field("quota", state.quota);
+  field("offsets", state.offsets);
+}
+void members(Fields& field, metadata::LinkItemChange& change) {
+  field("kind", change.item.kind);
+  field("name", change.item.name);
+  field("state", change.state);
+  field("isNew", change.isNew);
+}
 void members(Fields& field, AlterLinkRequest& request) {
-  field("kind", request.kind, {.max = std::to_underlying(AlterLinkRequest::Kind::truncated)});
+  field("kind", request.kind, {.max = std::to_underlying(AlterLinkRequest::Kind::setItems)});
   field("link", request.link);
   field("topics", request.topics);
   field("groups", request.groups);
@@ -374,6 +389,8 @@ void members(Fields& field, AlterLinkRequest& request) {
   field("time", request.time);
   field("isForced", request.isForced);
   field("validateOnly", request.validateOnly);
+  field("items", request.items);
+  field("access", request.access);
 }
 
 // --- ACLs, users and quotas

@@ -328,7 +328,7 @@ def test_several_disks_and_the_level_of_the_cluster():
         sh.paste(refusal)
 
 
-def test_a_link_that_is_paused_or_has_no_leader():
+def test_a_link_that_is_paused_has_no_leader_or_misses_late_writes():
     with Node(*QUICK) as source, target_cluster(source, *QUICK, "--set=default.replication.factor=1") as target, Reader() as sh:
         def suggested(words, saying):
             def line():
@@ -351,6 +351,12 @@ def test_a_link_that_is_paused_or_has_no_leader():
         target.mq("link", "resume", "t")
         wait_topic(target, "t", lag_records=0, problem=None)
         sh.paste(message.replace("next", "try"))
+
+        target.mq("link", "promote", "t", "--unfenced")
+        source.mq("produce", "t", input="late\n")
+        pasted.append(suggested("link status", r"only the source has.*$"))
+        sh(pasted[-1].split("with: ")[1].replace("SOURCE", source.address).replace("TARGET", target.any().address))
+        assert target.mq("consume", "t", "-e").stdout == "late\n"
 
 
 class WithoutExplain(Session):

@@ -1,11 +1,12 @@
 """A real Kafka under load moves to three nodes, loses a leader on the way, and returns. It needs Java and Maven Central."""
 import collections
 import pathlib
+import random
 import subprocess
 import time
 
 from link_cutover_test import DENIED, SMALL, content, link, refused, rows, transaction, write
-from links import JAVA, WITHIN, KafkaNode, artifact_jars, target_cluster, target_node, wait_topic
+from links import JAVA, WITHIN, KafkaNode, artifact_jars, linked_topic, target_cluster, target_node, wait_copied, wait_topic
 from transactional import Producer, committed_offset, visible
 from wire import eventually
 
@@ -62,13 +63,26 @@ class Clients(subprocess.Popen):
         self.wait_for("record", dict.fromkeys(GROUPS, written + 100))
 
 
+def overtake_the_first_copy(kafka, cluster):
+    """Kafka's retention deletes most of the topic clicks while a slow link copies its beginning."""
+    kafka.mq("topic", "create", "clicks", "-p", "1", "-c", "segment.bytes=1048576")
+    assert all(eventually(lambda: write(kafka, random.randbytes(100_000), "clicks") == 0, WITHIN) for _ in range(200))
+    cluster.mq("link", "create", "old", "--topics", "clicks", "--rate", "100k")
+    assert eventually(lambda: 0 < (linked_topic(cluster, "clicks").get("lag_records") or 0) < 200, WITHIN, 0.2)
+    kafka.mq("config", "set", "-t", "clicks", "retention.bytes=2000000")
+    assert eventually(lambda: any("link-gap" in node.log_path.read_text() for node in cluster.nodes.values()), WITHIN, 0.5)
+
+
 def test_a_loaded_kafka_moves_to_three_nodes_and_returns():
-    with KafkaNode(with_authorizer()) as kafka, target_cluster(kafka, *SMALL) as cluster, Clients(kafka.base) as clients:
+    retention = {"log.retention.check.interval.ms": 500, "log.initial.task.delay.ms": 0}
+    with KafkaNode(with_authorizer() | retention) as kafka, target_cluster(kafka, *SMALL) as cluster, Clients(kafka.base) as clients:
         kafka.mq("topic", "create", "orders", "counts", "-p", "3")
+        refused(kafka, "status", 1, "has no links")
+        overtake_the_first_copy(kafka, cluster)
         clients.start(kafka.address, *EVERYONE)
         clients.advance()
-        refused(kafka, "status", 1, "has no links")
         cluster.mq("link", "create", "old", "--topics", ".*")
+        wait_copied(kafka, cluster, "clicks")
         for topic in ("orders", "counts"):
             wait_topic(cluster, topic, state="following")
             cluster.wait_in_sync(topic, WITHIN)
@@ -80,7 +94,7 @@ def test_a_loaded_kafka_moves_to_three_nodes_and_returns():
         leader.kill()
         clients.advance()
         leader.start(WITHIN)
-        assert len(rows(cluster, "link", "verify")) == 12  # with the changelog and the repartition topic
+        assert len(rows(cluster, "link", "verify")) == 13  # with the changelog and the repartition topic
 
         clients.stop("streams")
         refused(cluster, "promote --all", 1, "--allow-everyone")

@@ -10,7 +10,7 @@ from node import Node
 from quorum import Quorum
 from records import Client, batch, keyed, produce, produced
 from tiered import DirectoryStore, Reader, create, expected, fill, send, settings, value, wait_tiered
-from transactional import Producer, settled, visible
+from transactional import Producer, committed_offset, settled, visible
 from wire import eventually, frame
 
 NOT_ENOUGH_REPLICAS, POLICY_VIOLATION, OFFSET_NOT_AVAILABLE = 19, 44, 78
@@ -303,7 +303,7 @@ def test_a_damaged_batch_missing_offsets_and_a_deleted_topic_are_named():
         assert wait_equal(source, target, "holes") == (0, 5)
 
 
-def test_the_copy_starts_where_the_source_does_and_names_a_gap():
+def test_the_copy_starts_where_the_source_does_and_stops_only_for_a_group():
     with linked_nodes() as (source, target):
         create(source, "t", 2)
         for partition, start in enumerate((200, 103)):
@@ -313,13 +313,22 @@ def test_the_copy_starts_where_the_source_does_and_names_a_gap():
         assert wait_equal(source, target, "t") == (200, 200)
         assert wait_equal(source, target, "t", 1) == (103, 200)
 
-        target.kill()
-        fill(source, "t", 200, 250)
-        assert trim(source, "t", 230) == 0
-        target.start(WITHIN)
-        assert "[200, 230)" in wait_topic(target, "t", state="stopped", reason="gap")["problem"]
+        def overtake(end):
+            target.kill()
+            fill(source, "t", end, end + 50)
+            assert trim(source, "t", end + 30) == 0
+            target.start(WITHIN)
+        source.mq("group", "seek", "at-source", "t=end")
+        assert eventually(lambda: committed_offset(target, "at-source", "t") == 200, WITHIN)
+        overtake(200)
+        assert wait_equal(source, target, "t") == (230, 250) and "[200, 230)" in target.log_path.read_text()
+
+        target.mq("group", "seek", "here", "t=end")
+        overtake(250)
+        problem = wait_topic(target, "t", state="stopped", reason="gap")["problem"]
+        assert "[250, 280)" in problem and "'here'" in problem, problem
         target.mq("link", "copy-anew", "t", "--yes")
-        assert wait_equal(source, target, "t") == (230, 250)
+        assert wait_equal(source, target, "t") == (280, 300) and not set_aside(target)
 
 
 def test_a_compacted_topic_that_may_have_missed_tombstones_is_copied_anew():
@@ -376,8 +385,6 @@ def test_a_tiered_copy_follows_the_start_is_copied_anew_and_can_be_restored():
         fill(source, "t", 200, 400)
         assert trim(source, "t", 250) == 0
         target.mq("link", "resume", "t")
-        wait_topic(target, "t", state="stopped", reason="gap")
-        target.mq("link", "copy-anew", "t", "--yes")
         assert wait_equal(source, target, "t") == (250, 400)
         end = wait_tiered(target, "t")[0]["tieredEnd"]
 

@@ -4,6 +4,7 @@ import contextlib
 import itertools
 import json
 import re
+import signal
 import subprocess
 import textwrap
 import threading
@@ -162,34 +163,94 @@ def test_promote_names_an_open_transaction_and_health_names_a_late_write():
         producer = Producer(source, "hangs", 600_000).init()
         transaction(producer, [b"a"])
         link(source, target, "t")
-        rows(target, "link", "promote", "t", "--dry-run")
-        assert not rows(source, "acl", "list")
-        waits(target, "promote t", f"Producer {producer.id} has an open transaction in t-0 from offset 0")
-        assert len(rows(source, "acl", "list")) == 1, "a closed source must get no Allow"
-        refused(target, "delete old --yes", 1, "has not finished")
-        assert rows(target, "link", "return", "t")[0]["state"] == "following" and not rows(source, "acl", "list")
+        for flags in ("--dry-run", ""):
+            waits(target, f"promote t {flags}", f"Producer {producer.id} has an open transaction in t-0 from offset 0")
+        assert "CreateAcls" not in source.log_path.read_text()
 
         assert producer.end(True) == 0
-        assert rows(target, "link", "promote", "t")[0]["end"] == 2
+        refused(target, "promote t", 0, "The fence of t is unproven")
+        assert len(rows(source, "acl", "list")) == 1, "a closed source must get no Allow"
         assert write(source, b"late") == 0
         assert eventually(lambda: re.search(r"t.0.*\b2\b", target.mq("cluster", "health", check=False).stdout), WITHIN, 0.5)
         refused(target, "return t --as-producer", 1, "did not send, between the offsets 2 and 2")
         assert write(target, b"b") == 0 and visible(target, "t", 0) == [b"a", b"b"]
 
 
-def test_a_broker_without_its_controller_lifts_no_fence():
-    with Node(*FENCEABLE) as source, Quorum(1, *SMALL, *link_settings(source), brokers=1) as target:
+@contextlib.contextmanager
+def fenced_by_command(proxy, target, producer):
+    """A promotion of t that waits behind its fence, for a transaction that began after its checks."""
+    hold = proxy.hold(CREATE_ACLS)
+    with running(target, "link", "promote", "t") as command:
+        assert hold["reached"].wait(WITHIN)
+        transaction(producer, [b"open"])
+        proxy.holds.pop(CREATE_ACLS)["released"].set()
+        assert hold["answered"].wait(WITHIN)
+        yield command
+
+
+def test_a_promotion_that_gives_up_lifts_its_own_fence():
+    with Node(*FENCEABLE, start=False) as source, Interceptor(source) as proxy, target_node(proxy) as target:
         source.mq("topic", "create", "t", "-p", "1")
-        transaction(Producer(source, "hangs", 600_000).init(), [b"a"])
         link(source, target, "t")
-        waits(target, "promote t", "open transaction")
-        deletion = target.mq("topic", "delete", "t", "--yes", check=False)
+        producer = Producer(source, "hangs", 600_000).init()
+        with fenced_by_command(proxy, target, producer) as command:
+            command.send_signal(signal.SIGINT)
+            assert command.wait(WITHIN) == 130
+        assert not rows(source, "acl", "list") and producer.end(False) == 0
+
+        for undo in (lambda: waits(target, "promote t", "The promotion was undone"),
+                     lambda: (target.mq("link", "pause", "t"), refused(target, "promote t", 1, "(paused). The promotion was undone"))):
+            with fenced_by_command(proxy, target, producer):
+                refused(target, "delete old --yes", 1, "has not finished")
+            undo()
+            assert write(source) == 0 and not linked_topic(target, "t")["fenced"] and producer.end(False) == 0
+
+        target.mq("link", "resume", "t")
+        assert "unproven" not in target.mq("link", "promote", "t").stderr
+        source.mq("acl", "remove", "--deny", "User:*", "--op", "write", "-t", "t", "--yes")
+        assert eventually(lambda: "next: mq link promote t" in target.mq("link", "status", check=False).stderr, WITHIN, 0.3)
+        refused(target, "promote t", 0, "fenced again")
+        assert write(source) == DENIED
+
+
+def test_a_broker_without_its_controller_lifts_no_fence():
+    with Node(*FENCEABLE, start=False) as source, Interceptor(source) as proxy, Quorum(1, *SMALL, *link_settings(proxy), brokers=1) as target:
+        source.mq("topic", "create", "t", "-p", "1")
+        link(source, target, "t")
+        with fenced_by_command(proxy, target[2], Producer(source, "hangs", 600_000).init()):
+            deletion = target.mq("topic", "delete", "t", "--yes", check=False)
         assert deletion.returncode != 0 and "would stay fenced" in deletion.stderr, deletion
         target[1].kill()  # so broker 2 cannot know whether the topic was promoted
         with running(target[2], "link", "return", "t") as command:
             assert not eventually(lambda: not rows(source, "acl", "list"), 3)
             target[1].start(WITHIN)
             assert command.wait(2 * WITHIN) == 0 and not rows(source, "acl", "list")
+
+
+def test_a_return_steps_over_stray_writes_and_is_undone_if_it_gives_up():
+    with Node(*FENCEABLE, start=False) as source, Interceptor(source) as proxy, target_node(proxy, *SMALL) as target:
+        source.mq("topic", "create", "t", "-p", "1", "-c", "max.message.bytes=1000", "-c", "compression.type=producer")
+        link(source, target, "t")
+        rows(target, "link", "promote", "t")
+        target.mq("config", "set", "-t", "t", "max.message.bytes=5000")
+        values = [b"a" * 600, b"b" * 600, b"c" * 2000]
+        assert all(write(target, value) == 0 for value in values)
+        target.mq("group", "seek", "g", "t=2")
+
+        def write_after(api, response):
+            if api in (DELETE_ACLS, PRODUCE):
+                assert eventually(lambda: write(source, b"stray") == 0, WITHIN)
+            return response
+        proxy.change = write_after
+        refused(target, "return t --as-producer", 1, "The return was undone")
+        assert write(source) == DENIED and write(target, b"d") == 0
+
+        source.mq("config", "set", "-t", "t", "max.message.bytes=5000")
+        refused(target, "return t --as-producer", 1, "--force")
+        refused(target, "return t --as-producer --force", 0, "Other producers have written")
+        held = visible(source, "t", 0)
+        assert [value for value in held if value != b"stray"] == [*values, b"d"]
+        assert committed_offset(source, "g", "t") == held.index(values[1]) + 1
 
 
 def test_verify_finds_a_difference_and_promote_refuses_it():
@@ -369,7 +430,8 @@ def test_a_repeated_return_sets_late_writes_aside_only_by_force_and_names_them()
         rows(target, "link", "promote", "t")
         interrupt_return(target, proxy, DELETE_ACLS, "--as-producer")
         assert eventually(lambda: write(source, b"late") == 0, WITHIN)
-        refused(target, "return t", 1, "between the offsets 1 and 1. The topics stay read-only")
+        refused(target, "return t", 1, "between the offsets 1 and 1")
+        assert write(source) == DENIED and linked_topic(target, "t")["state"] == "promoted"
         assert visible(source, "t", 0) == [b"a", b"late"]
         refused(target, "return t --force", 0, "sets aside its offsets 1 to 1 of t-0")
 

@@ -117,7 +117,7 @@ def test_a_group_waits_for_a_topic_of_a_later_stage_and_takes_no_offset_of_a_rec
         assert committed_offset(target, "stays", "later") == 4
 
 
-def test_the_link_never_writes_a_group_that_has_moved_also_after_a_restart():
+def test_the_link_writes_a_group_that_has_moved_only_after_a_rollback():
     with clusters() as (source, target):
         moved = "joined", "committed", "released"
         for group in *moved, "Unmatched":
@@ -135,12 +135,37 @@ def test_the_link_never_writes_a_group_that_has_moved_also_after_a_restart():
         running.leave()
         target.stop()
         target.start()
-        for group in moved:
-            Outsider(source, group, "t").commit({0: 5})
         wait_for_a_whole_round(source, target)
         for group in moved:
             wait_offset(target, group, 9)
         wait_offset(target, "Unmatched", -1)
+
+        member = ClassicMember(target, "joined", "t").join()
+        for group in moved:
+            Outsider(source, group, "t").commit({0: 5})
+        wait_for_a_whole_round(source, target)
+        member.leave()
+        wait_for_a_whole_round(source, target)
+        assert [committed_offset(target, group, "t") for group in moved] == [9, 5, 9]
+
+        member = ClassicMember(source, "joined", "t").join().commit({0: 6})
+        wait_offset(target, "joined", 6)
+        assert join_error(target, "joined") == LOAD_IN_PROGRESS
+        member.commit({0: 7}).leave()
+        ClassicMember(target, "joined", "t").join()
+        assert committed_offset(target, "joined", "t") == 7
+
+
+def test_a_group_waits_while_this_cluster_has_its_own_topic_of_that_name():
+    with clusters() as (source, target):
+        target.mq("topic", "create", "t")
+        Outsider(source, "g", "t").commit({0: 4})
+        create_link(target)
+        assert eventually(lambda: join_error(target, "g") == LOAD_IN_PROGRESS, WITHIN)
+        wait_held(target, "g", "its own topic")
+        target.mq("topic", "delete", "t", "--yes")
+        ClassicMember(target, "g", "t").join()
+        assert committed_offset(target, "g", "t") == 4
 
 
 def test_a_consumer_rolls_over_to_three_nodes_while_its_coordinator_dies():

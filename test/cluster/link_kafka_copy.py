@@ -156,6 +156,7 @@ def check_faults_while_mq_is_down(kafka, target):
     size = len(stored(kafka, "lost"))
     write(kafka, "lost", [b"only in mq"] * 10)
     wait_copied(kafka, target, "lost")
+    target.mq("group", "seek", "reader", "overtaken=end")
     target.stop()
     kafka.mq("topic", "delete", "remade", "--yes")
     assert eventually(lambda: kafka.mq("topic", "create", "remade", "-p", "1", check=False).returncode == 0, WITHIN, 0.5)

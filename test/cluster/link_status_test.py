@@ -116,6 +116,7 @@ def test_a_backlog_has_a_time_left_and_a_gap_names_its_cure():
         assert eventually(lambda: (row := linked_topic(target, "t")).get("time_left_ms") and (row["lag_ms"] or 0) >= 3600_000, WITHIN)
         assert eventually(lambda: any(samples(target, "mq_link_time_left_seconds")), WITHIN)
 
+        target.mq("group", "seek", "reader", "t=0")
         target.api.post("/links/old/pause", {"topics": ["t"]})
         wait_topic(target, "t", reason="paused", lag_records=None, next="mq link resume t")
         assert "paused" in conditions(target)["link-incomplete"]

@@ -26,10 +26,10 @@ def wait_failing(target, reason):
     assert eventually(is_reported, WITHIN, 0.2), linked_topic(target, "t")
 
 
-def test_topics_settings_acls_and_quotas_are_copied_but_no_deletion():
+def test_topics_settings_acls_and_quotas_are_copied_but_no_deletion_of_a_topic():
     with Node(*flags({**AUTHORIZER, "log.retention.hours": 720, "message.max.bytes": 500_000})) as source, \
             target_node(source, *flags({**AUTHORIZER, "message.max.bytes": 1000})) as target:
-        source.mq("topic", "create", "t", "-c", "min.insync.replicas=1", "-c", "segment.ms=1h")
+        source.mq("topic", "create", "t", "-c", "min.insync.replicas=1", "-c", "segment.ms=1h", "-c", "unclean.leader.election.enable=true")
         source.mq("produce", "t", input=os.urandom(5000).hex())
         source.mq("topic", "create", "own", "excluded")
         target.mq("topic", "create", "own")
@@ -41,7 +41,9 @@ def test_topics_settings_acls_and_quotas_are_copied_but_no_deletion():
 
         plan = create_link(target, excluded_topics=["ex.*"], dry_run=True)
         assert [row["topic"] for row in plan["topics"]] == ["t"] and plan["acls"] == ["Allow User:ann Read on Topic:t"], plan
-        assert {row["name"] for row in plan["not_copied"]} == {"own", "min.insync.replicas", "Deny User:* Write on Topic:t"}, plan
+        assert {row["name"] for row in plan["not_copied"]} == {
+            "own", "min.insync.replicas", "unclean.leader.election.enable", "Deny User:* Write on Topic:t"}, plan
+        assert plan["topics"][0]["bytes"] > 0, plan
         assert plan["missing_users"] == ["ann"] and not plan["missing_rights"] and not target.api.items("/links")
 
         create_link(target, excluded_topics=["ex.*"])
@@ -60,7 +62,7 @@ def test_topics_settings_acls_and_quotas_are_copied_but_no_deletion():
         source.mq("topic", "delete", "t", "--yes")
         source.mq("topic", "create", "later")
         wait_topic(target, "later", state="following")
-        assert linked_topic(target, "t") and not linked_topic(target, "excluded") and "ann" in target.mq("acl", "list").stdout
+        assert linked_topic(target, "t") and not linked_topic(target, "excluded") and "ann" not in target.mq("acl", "list").stdout
 
 
 def test_a_copy_that_the_patterns_no_longer_match_still_gets_partitions_and_settings():

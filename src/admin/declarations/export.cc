@@ -72,6 +72,9 @@ void exportAcls(Exported& out, const std::set<metadata::Acl>& acls) {
     operations[acl].push_back(tomlString(metadata::nameOf(operation)));
   }
   for (const auto& [acl, names] : operations) {
+    if (acl.permission == metadata::AclPermission::deny && acl.principal == metadata::kEveryUser &&
+        acl.resource == metadata::AclResource::topic && names == std::vector{tomlString("Write")})
+      out.toml += "\n# A promotion fences its source with such a rule. Remove it from a file for the new cluster.";
     out.toml += fmt::format("\n[[acl]]\nprincipal = {}\n", tomlString(acl.principal));
     if (acl.resource == metadata::AclResource::cluster) out.toml += "cluster = true\n";
     for (const auto& [key, type] : kResourceFields)

@@ -7,7 +7,6 @@
 #include "link/cutover/jobs.h"
 #include "link/operations.h"
 #include "link/selection.h"
-#include "security/quota/quota_rules.h"
 
 namespace mq::api {
 namespace {
@@ -19,16 +18,17 @@ Json linkPlanResult(const link::Plan& plan) {
   result["source_cluster"] = plan.sourceCluster;
   result["groups"] = plan.groups;
   result["refusals"] = plan.refusals;
-  for (const char* list : {"topics", "acls", "quotas"}) result[list] = Json::array();
+  result["limits"] = plan.limits;
+  for (const char* list : {"topics", "acls", "removed_acls", "quotas"}) result[list] = Json::array();
   for (const link::PlannedTopic& topic : plan.topics)
     result["topics"].push_back({{"topic", topic.name},
                                 {"partitions", topic.sourceEpochs.size()},
+                                {"bytes", orNull(topic.bytes)},
                                 {"new", topic.partitionsHere == 0},
                                 {"settings", topic.settings}});
   for (const metadata::Acl& acl : plan.acls) result["acls"].push_back(acl.toString());
-  for (const auto& quota : plan.quotas)
-    result["quotas"].push_back(
-        fmt::format("{}: {}={}", security::entityName(quota.entity), quota.key, quota.value.value_or(0)));
+  for (const metadata::Acl& acl : plan.removedAcls) result["removed_acls"].push_back(acl.toString());
+  for (const auto& quota : plan.quotas) result["quotas"].push_back(link::toString(quota));
   return result;
 }
 
@@ -107,6 +107,8 @@ Reply changeLinkedTopics(Call& call, LinkChange kind, std::string_view action) {
 Reply postLinkRelease(Call& call) {
   controller::AlterLinkRequest request{.kind = LinkChange::releaseGroups};
   call.at("groups").get_to(request.groups);
+  for (const std::string& group : request.groups)
+    request.items.push_back({{metadata::LinkItem::Kind::group, group}, metadata::LinkItemState{.isOwn = true}});
   return commitLinkChange(call, "ReleaseLinkedGroups", std::move(request), {{"groups", call.at("groups")}});
 }
 
@@ -126,6 +128,7 @@ constexpr Field kLinkCreateArguments[] = {
 constexpr Field kLinkPlannedTopic[] = {
     kTopicArgument,
     field("partitions", integer(0), "The number of partitions at the source."),
+    field("bytes", integer(0).orNull(), "The size of one replica on the source's disks; null if unknown."),
     field("new", boolean(), "Whether the link creates it."),
     field("settings", mapOf(text()), "The settings that the link sets."),
 };
@@ -135,11 +138,14 @@ constexpr Field kLinkCreateResult[] = {
     field("existed", boolean(), "Whether the link existed before."),
     field("topics", listOf(object(kLinkPlannedTopic)), "The topics that the link will create or change."),
     field("acls", listOf(text()), "The ACLs that it will add."),
-    field("quotas", listOf(text()), "The quotas that it will set."),
+    field("removed_acls", listOf(text()), "The ACLs that it has added, and will remove."),
+    field("quotas", listOf(text()), "The quotas that it will set or remove."),
     field("groups", listOf(text()), "The groups whose offsets it will copy."),
     kFieldsOf<LinkOmissions>[0],
     kFieldsOf<LinkOmissions>[1],
     kFieldsOf<LinkOmissions>[2],
+    kFieldsOf<LinkOmissions>[3],
+    field("limits", listOf(text()), "What will not work with this source, or needs care."),
     field("refusals", listOf(text()), "In a dry run: why the link would be refused."),
     kDryRunResult,
 };

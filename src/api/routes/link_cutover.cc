@@ -65,6 +65,7 @@ inline constexpr auto kMembers<JobProgress> = std::array{
     member<&JobProgress::offsetsLeft>("left"),
     member<&JobProgress::offsetsDeleted>("deleted"),
     member<&JobProgress::translated>("translated"),
+    member<&JobProgress::offsetsForeign>("foreign"),
 };
 template <>
 inline constexpr auto kMembers<GroupPosition> = std::array{
@@ -126,7 +127,8 @@ inline constexpr auto kMembers<CutoverReport> = std::array{
     member<&CutoverReport::partitions>("partitions", listOf(object("CutoverPartition", kFieldsOf<CutoverPartition>)),
                                        "The outcome, once it is done."),
     member<&CutoverReport::groups>("groups", listOf(text()), "The groups whose offsets were returned."),
-    member<&CutoverReport::warnings>("warnings", listOf(text()), "What the operator should know."),
+    member<&CutoverReport::warnings>("warnings", listOf(text()),
+                                     "What the operator should know. Later responses may not repeat them."),
 };
 
 namespace {
@@ -224,6 +226,7 @@ Reply cutoverHandler(Call& call) {
                                .isFull = call.flag("full"),
                                .isUnfenced = call.flag("unfenced"),
                                .asProducer = call.flag("as_producer"),
+                               .givesUp = call.flag("give_up"),
                                .cancels = call.flag("cancel")};
   if (call.has("link")) request.link = call.text("link");
   if (call.has("topics")) decodeInto(call.at("topics"), request.topics);
@@ -241,6 +244,8 @@ constexpr Field kCutoverTopics = optional("topics", listOf(text(1, 249), 1), "To
 constexpr Field kCutoverAll = optional("all", boolean(), "Take all topics of the link.", "false");
 constexpr Field kCutoverLink = optional("link", text(1, 249), "The link for `all`, if the cluster has several.");
 constexpr Field kCutoverCursor = optional("cursor", integer(0, int64_t{1} << 52), "From the previous response.", "0");
+constexpr Field kCutoverGiveUp = optional(
+    "give_up", boolean(), "Undo what earlier requests have begun, so that one of the clusters takes writes.", "false");
 
 constexpr Field kLinkVerifyArguments[] = {
     kCutoverTopics, kCutoverAll,
@@ -254,6 +259,7 @@ constexpr Field kLinkPromoteArguments[] = {
     optional("unfenced", boolean(), "Do not fence the source. Its producers must be stopped.", "false"),
     optional("force", boolean(), "Do not contact the source. What was not copied is lost.", "false"),
     optional("allow_everyone", boolean(), "The source's allow.everyone.if.no.acl.found, if it hides that setting."),
+    kCutoverGiveUp,
     kCutoverCursor,
     kDryRunArgument,
 };
@@ -263,10 +269,11 @@ constexpr Field kLinkReturnArguments[] = {
     kCutoverLink,
     optional("as_producer", boolean(), "Produce the records even if the source could copy them.", "false"),
     optional("force", boolean(),
-             "Accept missing tombstones and records that are sent twice, and set late writes aside. With `cancel`: do "
-             "not fence the source.",
+             "Accept missing tombstones, records that are sent twice, and late writes. With `cancel`: do not fence the "
+             "source.",
              "false"),
     optional("cancel", boolean(), "End an unfinished return, and make the topics writable again.", "false"),
+    kCutoverGiveUp,
     kCutoverCursor,
     kDryRunArgument,
 };

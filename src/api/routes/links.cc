@@ -225,6 +225,7 @@ constexpr Field kLinkResult[] = {
     kFieldsOf<LinkOmissions>[0],
     kFieldsOf<LinkOmissions>[1],
     kFieldsOf<LinkOmissions>[2],
+    kFieldsOf<LinkOmissions>[3],
     kUnavailableResult,
 };
 constexpr Field kLinksResult[] = {

@@ -5,6 +5,7 @@
 #include "cli/client/admin.h"
 #include "cli/client/config_admin.h"
 #include "cli/commands.h"
+#include "cli/link/link_commands.h"
 #include "cli/output.h"
 #include "cli/small_files.h"
 #include "config/broker_settings.h"
@@ -127,6 +128,7 @@ int change(const Arguments& arguments, const SettingChanges& changes) {
   const Resource resource = resourceOf(arguments, client);
   changeSettings(client, resource, changes, arguments.has("dry-run"));
   printChanges(resource.describe(), changes, arguments.has("dry-run"));
+  if (resource.type == kTopicResource) warnIfLinkOverwrites(client, resource.name, changedKeys(changes));
   return exitDone;
 }
 

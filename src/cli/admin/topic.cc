@@ -12,6 +12,7 @@
 #include "cli/flag_values.h"
 #include "cli/json_output.h"
 #include "cli/link/link_client.h"
+#include "cli/link/link_commands.h"
 #include "cli/output.h"
 #include "config/setting.h"
 #include "wire/create_partitions_request.h"
@@ -178,6 +179,7 @@ int runAlter(const Arguments& arguments) {
   if (count) growTo(client, topic.name, *count, isDryRun);
   if (!changes.empty()) changeSettings(client, topic, changes, isDryRun);
   printChanges(topic.name, changes, isDryRun);
+  warnIfLinkOverwrites(client, topic.name, changedKeys(changes));
   return exitDone;
 }
 
@@ -204,6 +206,7 @@ int runDelete(const Arguments& arguments) {
     if (!isUsable(client, topic, outcome)) continue;
     list += fmt::format("{}{} ({})", list.empty() ? "" : ", ", name, counted(topic.partitions.size(), "partition"));
     found.emplace_back(topic.topicId, name);
+    warnIfLinkCopiesAgain(client, name);
   }
   if (list.empty()) return outcome.exitCode();
   if (arguments.has("dry-run")) {

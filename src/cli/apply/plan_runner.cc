@@ -9,6 +9,7 @@
 #include "cli/client/security_admin.h"
 #include "cli/client/topic_deletion.h"
 #include "cli/client/topic_layout.h"
+#include "cli/link/link_commands.h"
 #include "cli/output.h"
 #include "config/topic_settings.h"
 #include "security/access.h"
@@ -241,6 +242,13 @@ class PlanRunner {
 
 void checkPlan(Client& client, const admin::Declarations& declared, const admin::ApplyPlan& plan, bool isDryRun) {
   PlanRunner(client, declared, plan, isDryRun ? PlanRunner::Mode::dryRun : PlanRunner::Mode::check).check();
+  for (const admin::TopicDifference& topic : plan.alteredTopics) {
+    std::vector<std::string> keys;
+    keys.reserve(topic.settings.size());
+    for (const auto& setting : topic.settings) keys.push_back(setting.first);
+    warnIfLinkOverwrites(client, topic.name, std::move(keys));
+  }
+  for (const admin::TopicDifference& topic : plan.prunedTopics) warnIfLinkCopiesAgain(client, topic.name);
 }
 
 void applyPlan(Client& client, const admin::Declarations& declared, const admin::ApplyPlan& plan,

@@ -125,6 +125,13 @@ void changeSettings(Client& client, const Resource& resource, const SettingChang
   failOnError(resource.describe(), answer.errorCode, answer.errorMessage);
 }
 
+std::vector<std::string> changedKeys(const SettingChanges& changes) {
+  std::vector<std::string> keys;
+  keys.reserve(changes.size());
+  for (const SettingChange& change : changes) keys.push_back(change.key);
+  return keys;
+}
+
 void printChanges(std::string_view subject, const SettingChanges& changes, bool isDryRun) {
   for (const auto& [key, value] : changes)
     printLine(fmt::format("{} {} {}{}", isDryRun ? "would set" : "set", subject, key,

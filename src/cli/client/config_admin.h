@@ -26,6 +26,7 @@ struct SettingChange {
   bool operator==(const SettingChange&) const = default;
 };
 using SettingChanges = std::vector<SettingChange>;
+std::vector<std::string> changedKeys(const SettingChanges& changes);
 
 // From KEY=VALUE words and bare keys, or from the decoded text of a Java properties file. Anything else is a usage
 // error.

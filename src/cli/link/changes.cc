@@ -21,16 +21,36 @@ int printLinkResult(const Arguments& arguments, const OutputJson& result, const 
   return exitDone;
 }
 
+std::optional<uint64_t> bytesOfPlannedTopic(const OutputJson& topic) {
+  if (!topic.contains("bytes") || topic.at("bytes").is_null()) return std::nullopt;
+  return topic.at("bytes").get<uint64_t>();
+}
+
+std::string sizeOfCopy(const OutputJson& plan) {
+  uint64_t sum = 0, unknown = 0;
+  for (const OutputJson& topic : plan.at("topics")) {
+    if (!topic.at("new").get<bool>()) continue;
+    const std::optional<uint64_t> bytes = bytesOfPlannedTopic(topic);
+    sum += bytes.value_or(0);
+    unknown += bytes ? 0 : 1;
+  }
+  return fmt::format("size: {} for each replica{}", humanBytes(sum),
+                     unknown > 0 ? fmt::format(", and {} of unknown size", counted(unknown, "topic")) : "");
+}
+
 std::vector<std::string> linkPlanLines(const OutputJson& plan) {
   std::vector<std::string> lines;
   for (const OutputJson& topic : plan.at("topics")) {
     lines.push_back(fmt::format("topic {}: {}", textIn(topic, "topic"),
                                 counted(topic.at("partitions").get<uint64_t>(), "partition")));
+    if (const auto bytes = bytesOfPlannedTopic(topic)) lines.back() += ", " + humanBytes(*bytes);
     for (const auto& setting : topic.at("settings").items())
       lines.back() += fmt::format(", {}={}", setting.key(), setting.value().get<std::string>());
   }
   for (const std::string kind : {"acl", "quota", "group"})
     for (const OutputJson& item : plan.at(kind + "s")) lines.push_back(kind + " " + item.get<std::string>());
+  for (const OutputJson& acl : plan.value("removed_acls", OutputJson::array()))
+    lines.push_back("remove acl " + acl.get<std::string>());
   return lines;
 }
 
@@ -48,6 +68,10 @@ int runLinkCreate(const Arguments& arguments) {
 
   std::vector<std::string> lines = isDryRun ? linkPlanLines(plan) : std::vector<std::string>();
   std::ranges::move(linkOmissions(plan), std::back_inserter(lines));
+  std::ranges::move(linkAccessDifferences(plan), std::back_inserter(lines));
+  for (const OutputJson& limit : plan.value("limits", OutputJson::array()))
+    lines.push_back("limit: " + limit.get<std::string>());
+  if (!plan.at("topics").empty()) lines.push_back(sizeOfCopy(plan));
   const std::string verb = plan.at("existed").get<bool>() ? "update" : "create";
   if (plan.at("refusals").empty())
     lines.push_back(fmt::format("{} link {} from cluster {}: {}, {}, {}, {}", isDryRun ? "would " + verb : verb + "d",
@@ -193,7 +217,7 @@ std::vector<Command> linkChangeCommands() {
                             kDryRun,
                             kJson}),
        .examples = {{"mq link create old --topics '.*' --dry-run",
-                     "show what would be copied, and which rights are missing"},
+                     "show whether the source will work, and what would be copied"},
                     {"mq link create old --topics '.*' --rate 50M", "copy everything, at a limited rate"}},
        .run = withRouteResponses<runLinkCreate>},
       {.path = "link delete",

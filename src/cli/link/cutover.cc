@@ -38,34 +38,32 @@ class CutoverLoop {
 
   // Returns the last report.
   OutputJson run(OutputJson request) {
-    using Clock = std::chrono::steady_clock;
     links_.client().brokers();  // so that another one can take over
     const Interrupts interrupts;
     for (auto advanced = Clock::now();;) {
       if (std::optional<OutputJson> report = attempt(request)) {
-        warnings_ = report->at("warnings").get<std::vector<std::string>>();
-        if (report->at("done").get<bool>()) {
-          printWarnings();
-          return std::move(*report);
-        }
-        if (verb_ == "return" && !warnings_.empty()) printWarnings();  // later reports do not repeat them
+        if (report->at("done").get<bool>()) return std::move(*report);
         request["cursor"] = report->at("cursor");
         waiting_ = fmt::format("{}: {}", textIn(*report, "step"), textIn(*report, "waiting"));
         if (hasAdvanced(*report)) advanced = Clock::now();
       }
       const auto idle = Clock::now() - advanced;
-      if (Interrupts::any()) giveUp(Interrupts::exitCode(), "interrupted");
+      if (Interrupts::any()) giveUp(request, Interrupts::exitCode(), "interrupted");
       if (idle >= timeout_)
-        giveUp(exitNothing, "no progress for " + humanDuration(static_cast<uint64_t>(timeout_.count())));
+        giveUp(request, exitNothing, "no progress for " + humanDuration(static_cast<uint64_t>(timeout_.count())));
       line_.show(waiting_);
       std::this_thread::sleep_for(std::chrono::milliseconds(idle < std::chrono::seconds(3) ? 100 : 500));
     }
   }
 
  private:
+  using Clock = std::chrono::steady_clock;
+  static constexpr std::chrono::seconds kUndoWithin{15};
+
   std::optional<OutputJson> attempt(const OutputJson& request) try {
     if (std::exchange(hasLostBroker_, false)) links_.client().brokers();
     Result<OutputJson> report = tryLinkRoute(links_.client(), verb_, request);
+    if (report) printWarnings(*report);
     if (report) return std::optional<OutputJson>(std::in_place, std::move(*report));
     if (report.errorCode() != Error::requestTimedOut && report.errorCode() != Error::brokerNotAvailable)
       failRoute(report.failure());
@@ -84,15 +82,35 @@ class CutoverLoop {
     return std::exchange(furthest, std::max(furthest, progress)) < progress;
   }
 
-  void printWarnings() {
-    line_.clear();
-    for (const std::string& warning : warnings_)
-      if (printed_.insert(warning).second) complain(warning);
+  void printWarnings(const OutputJson& report) {
+    for (const OutputJson& warning : report.at("warnings")) {
+      if (!printed_.insert(warning.get<std::string>()).second) continue;
+      line_.clear();
+      complain(warning.get<std::string>());
+    }
   }
 
-  [[noreturn]] void giveUp(int exitCode, std::string_view reason) {
-    printWarnings();
-    fail(exitCode, "{}; {} Repeat the command to continue.", reason, waiting_);
+  // Whether one of the clusters takes writes afterwards.
+  bool undo(OutputJson request) try {
+    const bool refusesProducers = verb_ == "promote" ? !request.value("force", false) : verb_ == "return";
+    if (!refusesProducers || request.value("dry_run", false) || request.value("cancel", false)) return true;
+    request["give_up"] = true;
+    for (const auto limit = Clock::now() + kUndoWithin; Clock::now() < limit;) {
+      if (const auto report = attempt(request); report && report->at("done").get<bool>()) return true;
+      std::this_thread::sleep_for(std::chrono::milliseconds(200));
+    }
+    return false;
+  } catch (const CommandError& error) {
+    complain(error.message);
+    return false;
+  }
+
+  [[noreturn]] void giveUp(const OutputJson& request, int exitCode, std::string_view reason) {
+    line_.clear();
+    const std::string waiting = waiting_;
+    if (undo(request)) fail(exitCode, "{}; {} Repeat the command to try again.", reason, waiting);
+    fail(exitCode, "{}; {} It could not be undone, so both clusters may refuse writes until you repeat the command.",
+         reason, waiting);
   }
 
   const std::string_view verb_;
@@ -100,7 +118,6 @@ class CutoverLoop {
   LinkClient links_;
   StepProgress line_;
   std::string waiting_;
-  std::vector<std::string> warnings_;
   std::set<std::string> printed_;
   std::map<std::string, int64_t> furthest_;  // by step
   bool hasLostBroker_ = false;
@@ -228,11 +245,14 @@ std::vector<Command> linkCutoverCommands() {
        .run = withRouteResponses<runLinkVerify>},
       {.path = "link promote",
        .summary = "Move the writing of linked topics to this cluster",
-       .details = "The command verifies the copy, fences the source with an ACL, waits for open transactions and the "
-                  "last records, verifies those, "
-                  "and makes all the topics writable at once. It refuses if the lag is over 10 s. Promote topics "
-                  "together if they share transactions.\n\n"
-                  "After an interruption, repeat the command, or lift the fence with 'mq link return'.",
+       .details =
+           "The command verifies the copy, compares the access rules, fences the source with an ACL, waits for open "
+           "transactions and the "
+           "last records, verifies those, "
+           "and makes all the topics writable at once. It refuses if the lag is over 10 s. Promote topics "
+           "together if they share transactions.\n\n"
+           "If it gives up or is interrupted, it lifts the fence. After a kill, repeat it, or lift the fence with "
+           "'mq link return'. For a promoted topic, it restores a fence that was removed.",
        .positionals = {kCutoverTopicNames},
        .flags = withCutoverFlags({kAllLinkedTopics,
                                   {.name = "unfenced", .help = "do not fence the source; stop its producers first"},
@@ -253,14 +273,15 @@ std::vector<Command> linkCutoverCommands() {
            "to the source. Kafka gets the committed records from a producer, so their offsets can shift. A source that "
            "is mq, and has a table "
            "[link.NAME] for this cluster, copies them exactly; this cluster then follows it again.\n\n"
-           "After an interruption, repeat the command. For a topic that is not promoted, it only lifts the fence.",
+           "If it gives up or is interrupted, the topics become writable here again; a repetition sends only the rest. "
+           "For a topic that is not promoted, it only lifts the fence.",
        .positionals = {kCutoverTopicNames},
        .flags = withCutoverFlags(
            {kAllLinkedTopics,
             {.name = "as-producer", .help = "treat the source as Kafka"},
             {.name = "force",
-             .help = "accept missing tombstones and records that are sent twice, and have a source that is not Kafka "
-                     "set late writes aside"},
+             .help = "accept missing tombstones, records that are sent twice, and late writes; a source that is not "
+                     "Kafka sets those aside"},
             {.name = "cancel",
              .help = "make returning topics writable again, and fence the source unless --force is given"},
             kDryRun}),

@@ -14,5 +14,6 @@ class LinkClient : public RouteClient {
 
 // What a link does not copy, and the rights and users that it lacks.
 std::vector<std::string> linkOmissions(const OutputJson& link);
+std::vector<std::string> linkAccessDifferences(const OutputJson& link);
 
 }  // namespace mq::cli

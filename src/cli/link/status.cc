@@ -100,6 +100,8 @@ int runLinkStatus(const Arguments& arguments) {
     for (const OutputJson& broker : link.at("unavailable_brokers"))
       notes.push_back(fmt::format("{}: broker {} did not respond", name, broker.get<int>()));
     hasProblems = hasProblems || !link.at("problems").empty();
+    if (view == "topics" && !arguments.has("json"))
+      for (const std::string& line : linkAccessDifferences(link)) notes.push_back(fmt::format("{}: {}", name, line));
     if (isForPeople(arguments) && view == "topics")
       for (const std::string& line : linkOmissions(link)) notes.push_back(fmt::format("{}: {}", name, line));
   }
@@ -128,7 +130,8 @@ std::vector<Command> linkStatusCommands() {
        .summary = "Show the state and lag of linked topics, partitions or groups",
        .details =
            "LAG is in records and BEHIND is in time. Both are unknown while the source does not respond, and TIME "
-           "LEFT also while the lag does not shrink. Problems, and what is not copied, go to stderr. The command exits "
+           "LEFT also while the lag does not shrink. Problems, differences in access, and what is not copied go to "
+           "stderr. The command exits "
            "with 10 if a link has a problem.",
        .positionals = {{.name = "LINK", .help = "the link (default: all)", .required = false}},
        .flags = withBrokerFlags(

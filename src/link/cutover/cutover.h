@@ -48,6 +48,7 @@ struct CutoverRequest {
   bool isUnfenced = false;                  // promote
   std::optional<bool> allowsEveryone = {};  // promote: see planFences()
   bool asProducer = false;                  // return
+  bool givesUp = false;                     // promote and return: only undoes what refuses producers
   bool cancels = false;                     // return
 };
 

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "link/cutover/pending.h"
+#include "link/source_access.h"
 #include "metadata/acl.h"
 #include "wire/create_acls_request.h"
 #include "wire/create_acls_response.h"
@@ -11,8 +12,6 @@
 #include "wire/delete_acls_response.h"
 #include "wire/describe_acls_request.h"
 #include "wire/describe_acls_response.h"
-#include "wire/describe_configs_request.h"
-#include "wire/describe_configs_response.h"
 
 namespace mq::link {
 namespace {
@@ -20,8 +19,6 @@ namespace {
 using metadata::AclOperation;
 using metadata::AclPattern;
 using metadata::AclPermission;
-
-constexpr std::string_view kAllowEveryoneKey = "allow.everyone.if.no.acl.found";
 
 // An Allow comes before its Deny, so that readers are never locked out.
 template <class Entry>
@@ -70,25 +67,19 @@ bool coversTopic(const TopicPatterns& patterns, const std::string& topic) {
          patterns.contains({AclPattern::literal, std::string(metadata::kAclWildcard)});
 }
 
-// Kafka lists an authorizer's setting only if it is set, and hides the value.
-Co<Result<bool>> readAllowEveryone(Source& source, int32_t broker, std::string topic) {
-  constexpr int8_t kBrokerConfigs = 4;
-  wire::DescribeConfigsRequest request;
-  request.resources.push_back({.resourceType = kBrokerConfigs,
-                               .resourceName = std::to_string(broker),
-                               .configurationKeys = std::vector{std::string(kAllowEveryoneKey)}});
-  const auto response = co_await source.call(std::move(request), broker);
-  if (!response) co_return response.failure();
-  for (const auto& result : response->results) {
-    if (result.errorCode != Error::none) break;
-    if (result.configs.empty()) co_return false;
-    if (const auto& value = result.configs.front().value; value == "true" || value == "false")
-      co_return value == "true";
-  }
-  co_return failure(kRefused,
-                    "The topic {} has no ACL at the source, so its fence depends on {}, which the source does not "
-                    "show. Pass that value with --allow-everyone.",
-                    topic, kAllowEveryoneKey);
+Co<Result<TopicPatterns>> fencedPatterns(Source& source, int32_t broker) {
+  const metadata::AclFilter denials{.pattern = AclPattern::literal,
+                                    .principal = std::string(metadata::kEveryUser),
+                                    .host = std::string(metadata::kAclWildcard),
+                                    .operation = AclOperation::write,
+                                    .permission = AclPermission::deny};
+  co_return co_await patternsWithAcls(source, broker, denials);
+}
+
+std::map<int32_t, std::set<std::string>> topicsByLeader(const SourceLeaders& leaders) {
+  std::map<int32_t, std::set<std::string>> topics;
+  for (const auto& [name, leader] : leaders) topics[leader.broker].insert(name.topic);
+  return topics;
 }
 
 }  // namespace
@@ -98,17 +89,45 @@ Co<Result<Fences>> planFences(Source& source, int32_t broker, std::vector<std::s
   const metadata::AclFilter all;
   const auto patterns = co_await patternsWithAcls(source, broker, all);
   if (!patterns) co_return patterns.failure();
+  const auto fenced = co_await fencedPatterns(source, broker);
+  if (!fenced) co_return fenced.failure();
   Fences fences;
   for (const std::string& topic : topics) {
-    fences[topic] = metadata::SourceFence::deny;
-    if (coversTopic(*patterns, topic)) continue;
+    const bool isFenced = fenced->contains({AclPattern::literal, topic});
+    fences[topic] = isFenced ? metadata::SourceFence::inherited : metadata::SourceFence::deny;
+    if (isFenced || coversTopic(*patterns, topic)) continue;
     if (!allowsEveryone) {
-      const Result<bool> setting = co_await readAllowEveryone(source, broker, topic);
+      const auto setting = co_await readAllowEveryone(source, broker);
       if (!setting) co_return setting.failure();
       allowsEveryone = *setting;
     }
+    if (!allowsEveryone)
+      co_return failure(kRefused,
+                        "The topic {} has no ACL at the source, so its fence depends on {}, which the source does not "
+                        "show. Pass that value with --allow-everyone.",
+                        topic, kAllowEveryone);
     if (*allowsEveryone) fences[topic] = metadata::SourceFence::denyAndAllow;
   }
+  co_return std::move(fences);
+}
+
+Co<Result<void>> checkMayFence(Source& source, std::string advice) {
+  const auto versions = co_await source.versions();
+  if (!versions) co_return versions.failure();
+  for (const wire::Message* request : {&wire::DescribeAclsRequest::kDescriptor, &wire::CreateAclsRequest::kDescriptor,
+                                       &wire::DeleteAclsRequest::kDescriptor})
+    if ((*versions)(*request) < 0)
+      co_return failure(kRefused, "The source does not serve the requests for ACLs. {}", advice);
+  const auto cluster = co_await describeWithRights(source, std::vector<std::string>());
+  if (!cluster) co_return cluster.failure();
+  if (hasRight(cluster->clusterAuthorizedOperations, AclOperation::alter) != false) co_return Result<void>();
+  co_return failure(kRefused, "The link's user needs Alter on the source cluster for the fence. {}", advice);
+}
+
+Co<Result<Fences>> missingFences(Source& source, Fences fences) {
+  const auto fenced = co_await fencedPatterns(source, kAnyBroker);
+  if (!fenced) co_return fenced.failure();
+  std::erase_if(fences, [&](const auto& fence) { return fenced->contains({AclPattern::literal, fence.first}); });
   co_return std::move(fences);
 }
 
@@ -137,21 +156,29 @@ Co<Result<void>> deleteFences(Source& source, Fences fences) {
 }
 
 Co<Result<void>> checkFences(Source& source, SourceLeaders leaders, bool isFenced) {
-  const metadata::AclFilter denials{.pattern = AclPattern::literal,
-                                    .principal = std::string(metadata::kEveryUser),
-                                    .host = std::string(metadata::kAclWildcard),
-                                    .operation = AclOperation::write,
-                                    .permission = AclPermission::deny};
-  std::map<int32_t, std::set<std::string>> topicsByLeader;
-  for (const auto& [name, leader] : leaders) topicsByLeader[leader.broker].insert(name.topic);
-  for (const auto& led : topicsByLeader) {
-    const auto fenced = co_await patternsWithAcls(source, led.first, denials);
+  const auto byLeader = topicsByLeader(leaders);
+  for (const auto& led : byLeader) {
+    const auto fenced = co_await fencedPatterns(source, led.first);
     if (!fenced) co_return fenced.failure();
     for (const std::string& topic : led.second)
       if (fenced->contains({AclPattern::literal, topic}) != isFenced)
         co_return failure(kPending, "Broker {} of the source has not applied the ACLs of {} yet.", led.first, topic);
   }
   co_return Result<void>();
+}
+
+Co<Result<std::map<std::string, bool>>> mayWriteAtSource(Source& source, SourceLeaders leaders) {
+  std::map<std::string, bool> mayWrite;
+  const auto byLeader = topicsByLeader(leaders);
+  for (const auto& led : byLeader) {
+    const auto described =
+        co_await describeWithRights(source, std::vector<std::string>(led.second.begin(), led.second.end()), led.first);
+    if (!described) co_return described.failure();
+    for (const auto& topic : described->topics)
+      if (const auto right = hasRight(topic.topicAuthorizedOperations, AclOperation::write); right && topic.name)
+        mayWrite[*topic.name] |= *right;
+  }
+  co_return std::move(mayWrite);
 }
 
 }  // namespace mq::link

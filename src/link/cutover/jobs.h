@@ -30,7 +30,7 @@ struct JobRequest {
   JobKind kind = JobKind::verify;
   Offset from{0};
   int64_t run = 0;                   // a finished job is repeated for another run
-  bool mayResend = false;            // all records, if it is unknown which of them were sent
+  bool mayResend = false;            // all records, if it is unknown which of them were sent; also accepts late writes
   std::vector<Offset> offsets = {};  // to translate, ascending
 };
 
@@ -40,8 +40,9 @@ struct JobProgress {
   std::string message = {};
   Offset reached{-1};  // verify: the clusters are equal up to here. Otherwise the source's end
   int64_t offsetsRead = 0, offsetsLeft = 0;
-  int64_t offsetsDeleted = 0;           // before they could be sent back
-  std::vector<Offset> translated = {};  // JobRequest::offsets at the source
+  int64_t offsetsDeleted = 0;                  // before they could be sent back
+  std::vector<Offset> translated = {};         // JobRequest::offsets at the source
+  std::optional<int64_t> offsetsForeign = {};  // that other producers have written at the source
 };
 
 struct CutoverJob {

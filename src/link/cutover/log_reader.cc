@@ -45,6 +45,8 @@ Result<void> decodeRecords(record::BatchView batch, record::Workspace& workspace
     into.entries.push_back({stored.offset, stored.timestamp, ownedText(stored.key), ownedText(stored.value),
                             std::string(asText(stored.headers.encoded())), stored.headers.size(), batch.codec(),
                             batch.isControl(), batch.producerId()});
+    if (batch.baseSequence() >= 0 && stored.offsetDelta >= 0)
+      into.entries.back().sequence = record::sequenceAfter(batch.baseSequence(), stored.offsetDelta);
     into.bytes += into.entries.back().sizeBytes();
   }
   return records->ok() ? Result<void>() : Result<void>(Failure(kDifferent, std::string(records->problem())));

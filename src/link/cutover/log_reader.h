@@ -17,6 +17,7 @@ struct LogEntry {
   record::Codec codec = record::Codec::none;
   bool isMarker = false;
   ProducerId producer = kNoProducer;
+  int32_t sequence = -1;
 
   size_t sizeBytes() const {
     return sizeof(LogEntry) + (key ? key->size() : 0) + (value ? value->size() : 0) + headers.size();

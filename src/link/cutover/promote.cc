@@ -1,7 +1,7 @@
 // Makes copies writable: after a fence, a drain and a verification, or by force.
 #include "base/wording.h"
-#include "link/cutover/steps.h"
-#include "link/selection.h"
+#include "link/access_plan.h"
+#include "link/cutover/undo.h"
 
 namespace mq::link {
 namespace {
@@ -10,7 +10,8 @@ using metadata::LinkedState;
 
 constexpr Duration kPromotionLagMax = 10s;
 // How long the source's ends must stand still. A write may have been authorized just before the fence.
-constexpr Duration kQuietFenced = 250ms, kQuietUnfenced = 1s;
+constexpr Duration kQuietFenced = 250ms, kQuietUnproven = 1s;
+constexpr const char* kWithoutFence = "To do without a fence, stop the producers and promote with --unfenced.";
 
 StepResult checkLag(Cutover& cutover) {
   if (auto read = co_await readStatus(cutover); !read) co_return read;
@@ -25,20 +26,50 @@ StepResult checkLag(Cutover& cutover) {
   co_return Result<void>();
 }
 
+// An earlier call has made the checks.
+bool isPastChecks(const Cutover& cutover) {
+  return cutover.fences().size() == cutover.topics.size() && !cutover.request.isDryRun;
+}
+
+bool isClosedHere(admin::Context& context, const std::string& topic) {
+  const security::AccessPolicy& policy = context.authorizer().policy();
+  if (!policy.isOn || policy.allowEveryoneIfNoAcl) return false;
+  const security::AccessPolicy open{.isOn = true, .allowEveryoneIfNoAcl = true};
+  return security::decide(open, *context.image().security().acls, {}, security::onTopic(admin::Operation::write, topic))
+             .reason == security::Decision::Reason::noAclOnResource;
+}
+
 Co<Result<Fences>> planMissingFences(Cutover& cutover) {
   std::vector<std::string> names = cutover.names();
   std::erase_if(names, [stored = cutover.fences()](const std::string& name) { return stored.contains(name); });
-  if (cutover.request.isUnfenced || names.empty()) return Result<Fences>();
-  return planFences(*cutover.source, cutover.leaders.begin()->second.broker, std::move(names),
-                    cutover.request.allowsEveryone);
+  if (cutover.request.isUnfenced || names.empty()) co_return Fences();
+  if (auto may = co_await checkMayFence(*cutover.source, kWithoutFence); !may) co_return may.failure();
+  Result<Fences> fences = co_await planFences(*cutover.source, cutover.leaders.begin()->second.broker, std::move(names),
+                                              cutover.request.allowsEveryone);
+  if (!fences) co_return std::move(fences);
+  for (auto& [topic, fence] : *fences) {
+    if (fence == metadata::SourceFence::inherited && !storesItems(cutover.context.image()))
+      fence = metadata::SourceFence::deny;
+    if (fence == metadata::SourceFence::denyAndAllow && isClosedHere(cutover.context, topic))
+      co_return failure(kRefused,
+                        "The topic {} has no ACL, and only the source has {}=true, so both clusters would refuse its "
+                        "clients. Add ACLs for them here.",
+                        topic, kAllowEveryone);
+  }
+  co_return std::move(fences);
+}
+
+// Before the verification, which can take hours. The step that fences checks again.
+StepResult checkFenceable(Cutover& cutover) {
+  if (cutover.request.cursor != 0 && !cutover.request.isDryRun) co_return Result<void>();
+  const Result<Fences> planned = co_await planMissingFences(cutover);
+  co_return planned ? Result<void>() : Result<void>(planned.failure());
 }
 
 // Each round covers what was written during the one before, so that little is left while the producers wait.
 StepResult verifyBeforeFence(Cutover& cutover) {
-  if (cutover.fences().size() == cutover.topics.size() && !cutover.request.isDryRun) co_return Result<void>();
+  if (isPastChecks(cutover)) co_return Result<void>();
   int64_t& cursor = cutover.report.cursor;
-  if (cutover.request.cursor == 0 || cutover.request.isDryRun)
-    if (const auto planned = co_await planMissingFences(cutover); !planned) co_return planned.failure();
   if (auto close = co_await checkLag(cutover); !close) co_return close;
   for (; cursor % kCursorRounds != kCursorRounds - 1; ++cursor) {
     cutover.report.progress = (cursor % kCursorRounds) << 48;  // above that of the rounds before
@@ -46,6 +77,59 @@ StepResult verifyBeforeFence(Cutover& cutover) {
   }
   cutover.report.progress = 0;
   co_return Result<void>();
+}
+
+// Under load some transaction is always open. One that hangs stays behind the verification, which has ended by now.
+StepResult checkDrainable(Cutover& cutover) {
+  if (isPastChecks(cutover)) co_return Result<void>();
+  if (auto read = co_await readStatus(cutover); !read) co_return read;
+  for (const CutoverTopic& topic : cutover.topics) {
+    for (int32_t index = 0; index < topic.topic->partitionCount(); ++index) {
+      const TopicPartition name{topic.name(), index};
+      const Offset verified = std::max(topic.verifiedEnd(index), cutover.rows[name].end);
+      for (const CutoverTransaction& open : cutover.status.at(name).openTransactions)
+        if (open.first <= verified) co_return waitsForTransaction(name, open);
+    }
+  }
+  const auto ends = co_await listSourceOffsets(*cutover.source, cutover.leaders, LogEdge::end);
+  co_return ends ? Result<void>() : Result<void>(ends.failure());
+}
+
+// The link leaves the ACLs of a promoted topic alone, so it copies their last changes now.
+StepResult compareAccess(Cutover& cutover) {
+  const metadata::Link* link = cutover.context.image().links().byName.find(cutover.request.link);
+  if (isPastChecks(cutover) || link == nullptr) co_return Result<void>();
+  const Result<Plan> plan = co_await planLinkAccess(cutover.context, *cutover.source, *link);
+  if (!plan) co_return plan.failure();
+  for (const std::string& line : differenceLines(*plan)) cutover.report.warnings.push_back("Access differs: " + line);
+  if (!plan->refusals.empty()) cutover.report.warnings.push_back("ACLs are not copied: " + plan->refusals.front());
+  if (cutover.request.isDryRun || !plan->refusals.empty()) co_return Result<void>();
+  const Result<void> copied = co_await applyPlan(cutover.context, cutover.request.link, *plan);
+  co_return copied ? copied : Result<void>(failure(kPending, "The link {}.", copied.failure().message));
+}
+
+// The proof of a fence is that the link's own login may write before it, and not after it. Returns whether the topics
+// are as `mayWrite` expects.
+Co<Result<bool>> testFences(Cutover& cutover, std::vector<std::string> names, bool mayWrite) {
+  const auto rights = co_await mayWriteAtSource(*cutover.source, cutover.leaders);
+  if (!rights) co_return rights.failure();
+  std::erase_if(names, [&](const std::string& name) { return rights->contains(name) && rights->at(name) == mayWrite; });
+  if (names.empty()) co_return true;
+  const char* why = "the source still lets the link's own login write, as a super user or because it ignores ACLs";
+  if (mayWrite) why = "the link's own login may not write there anyway, so it cannot test the fence";
+  if (!rights->contains(names.front())) why = "the source does not report the rights of the link's login";
+  cutover.report.warnings.push_back(
+      fmt::format("The fence of {}{} is unproven: {}. Make sure that the producers at the source stop.", names.front(),
+                  names.size() > 1 ? " and " + counted(names.size() - 1, "other topic") : "", why));
+  co_return false;
+}
+
+StepResult checkProvable(Cutover& cutover) {
+  std::vector<std::string> names = cutover.names();
+  std::erase_if(names, [stored = cutover.fences()](const std::string& name) { return stored.contains(name); });
+  if (cutover.request.isUnfenced || names.empty()) co_return Result<void>();
+  const Result<bool> tested = co_await testFences(cutover, std::move(names), true);
+  co_return tested ? Result<void>() : Result<void>(tested.failure());
 }
 
 // The metadata names a fence before it exists, so that no interruption leaves one behind unnoticed.
@@ -60,9 +144,7 @@ StepResult fenceSource(Cutover& cutover) {
   if (created.errorCode() == Error::clusterAuthorizationFailed) {
     for (auto& fence : *added) fence.second = metadata::SourceFence::none;
     if (auto stored = co_await cutover.storeFences(*added); !stored) co_return stored;
-    co_return failure(kRefused,
-                      "The link's user needs Alter on the source cluster to fence it. Grant that, or stop the "
-                      "producers and promote with --unfenced.");
+    co_return failure(kRefused, "The link's user needs Alter on the source cluster for the fence. {}", kWithoutFence);
   }
   if (!created) co_return created;
   co_return co_await checkFences(*cutover.source, cutover.leaders, true);
@@ -70,7 +152,10 @@ StepResult fenceSource(Cutover& cutover) {
 
 StepResult confirmEnds(Cutover& cutover) {
   const auto verified = cutover.status;
-  co_await cutover.context.shard().after(cutover.request.isUnfenced ? kQuietUnfenced : kQuietFenced);
+  Result<bool> holds = false;
+  if (!cutover.request.isUnfenced) holds = co_await testFences(cutover, cutover.names(), false);
+  if (!holds) co_return holds.failure();
+  co_await cutover.context.shard().after(*holds ? kQuietFenced : kQuietUnproven);
   if (auto located = co_await locateAtSource(cutover); !located) co_return located;
   if (auto drained = co_await drain(cutover); !drained) co_return drained;
   for (const auto& [name, status] : verified)
@@ -111,7 +196,9 @@ StepResult listPromoted(Cutover& cutover) {
   for (const CutoverTopic& topic : cutover.topics)
     for (int32_t index = 0; index < topic.topic->partitionCount(); ++index)
       cutover.rows[{topic.name(), index}].end = topic.promotedEnd(index);
-  co_return Result<void>();
+  const CutoverRequest& request = cutover.request;
+  if (request.isDryRun || request.isForced || request.isUnfenced) co_return Result<void>();
+  co_return co_await restoreFences(cutover);
 }
 
 StepResult warnOfUnlinked(Cutover& cutover) {
@@ -125,26 +212,22 @@ StepResult warnOfUnlinked(Cutover& cutover) {
   if (!selection) co_return selection.failure();
   for (const auto& topic : source->topics) {
     const std::string name = topic.name.value_or("");
-    if (!topic.isInternal && selection->hasTopic(name) && !std::ranges::binary_search(cutover.request.topics, name))
+    if (!topic.isInternal && selection->hasTopic(name) && !std::ranges::binary_search(cutover.request.topics, name) &&
+        !wasTakenOver(cutover.context.image(), cutover.request.link, name))
       cutover.report.warnings.push_back(fmt::format("The topic {} is not linked, so it stays at the source.", name));
   }
   co_return Result<void>();
 }
 
 constexpr LinkedState kReturnStates[] = {LinkedState::returning, LinkedState::returned};
-constexpr LinkedState kPromotedState[] = {LinkedState::promoted};
 constexpr CutoverStep kRefusalSteps[] = {{"check", requireFollowing}};
 constexpr CutoverStep kListingSteps[] = {{"switch", listPromoted}};
-constexpr size_t kStepsBeforeFence = 3;
+constexpr size_t kStepsBeforeFence = 7;
 constexpr CutoverStep kPromotionSteps[] = {
-    {"check", requireFollowing},
-    {"check", locateAtSource},
-    {"verify", verifyBeforeFence},
-    {"fence", fenceSource},
-    {"drain", drain},
-    {"drain", verifyTail},
-    {"drain", confirmEnds},
-    {"switch", commitPromotion},
+    {"check", requireFollowing},   {"check", locateAtSource}, {"check", checkFenceable},
+    {"verify", verifyBeforeFence}, {"check", checkDrainable}, {"check", compareAccess},
+    {"check", checkProvable},      {"fence", fenceSource},    {"drain", drain},
+    {"drain", verifyTail},         {"drain", confirmEnds},    {"switch", commitPromotion},
 };
 constexpr CutoverStep kForcedSteps[] = {
     {"check", stopCopying}, {"check", readStatus}, {"check", countLosses}, {"switch", commitPromotion}};
@@ -158,16 +241,13 @@ Co<Result<CutoverReport>> promoteTopics(CutoverCaller caller, CutoverRequest req
   const bool expectsAll = request.topics.empty() && !request.isForced;
   Cutover cutover(caller, std::move(request));
   if (auto opened = cutover.open(); !opened) co_return opened.failure();
+  if (cutover.request.givesUp) co_return cutover.finish(co_await undoPromotion(cutover));
   Result<void> outcome = co_await cutover.run(kReturnStates, kRefusalSteps);
   if (outcome) outcome = co_await cutover.run(kCopyStates, steps);
-  if (!outcome && !cutover.fences().empty() && cutover.topics.front().linked->isCopy()) {
-    const std::string note = "The source stays fenced until the topics are promoted or returned.";
-    cutover.report.warnings.push_back(note);
-    if (!isPending(outcome.errorCode())) outcome = failure(kRefused, "{} {}", outcome.failure().message, note);
-  }
-  if (outcome) outcome = co_await cutover.run(kPromotedState, kListingSteps);
+  if (outcome) outcome = co_await cutover.run(kOnlyPromoted, kListingSteps);
   if (outcome && expectsAll) outcome = co_await warnOfUnlinked(cutover);
-  co_return cutover.finish(outcome);
+  if (cutover.request.isForced) co_return cutover.finish(outcome);
+  co_return co_await finishOrUndo(cutover, std::move(outcome), undoPromotion);
 }
 
 }  // namespace mq::link

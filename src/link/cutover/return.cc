@@ -7,6 +7,8 @@
 #include "base/escape.h"
 #include "base/wording.h"
 #include "link/cutover/follow.h"
+#include "link/cutover/undo.h"
+#include "link/source_groups.h"
 
 namespace mq::link {
 namespace {
@@ -38,15 +40,54 @@ StepResult readGroups(Cutover& cutover, std::vector<std::string> topics) {
   co_return Result<void>();
 }
 
+// A dry run is made while the clients still run, so it only warns of them.
+Result<void> waitForClients(Cutover& cutover, Failure why) {
+  if (!cutover.request.isDryRun) return why;
+  cutover.report.warnings.push_back(std::move(why.message));
+  return {};
+}
+
 StepResult requireEmptyGroups(Cutover& cutover) {
   if (auto read = co_await readGroups(cutover, cutover.names()); !read) co_return read;
   for (const GroupPositions& group : cutover.groups) {
     if (!group.hasMembers) continue;
-    std::string message = fmt::format("The group {} has members in this cluster. Stop them.", quoteShort(group.group));
-    if (!cutover.request.isDryRun) co_return Failure(kPending, std::move(message));
-    cutover.report.warnings.push_back(std::move(message));
+    Failure why = failure(kPending, "The group {} has members in this cluster. Stop them.", quoteShort(group.group));
+    if (auto goesOn = waitForClients(cutover, std::move(why)); !goesOn) co_return goesOn;
   }
   co_return Result<void>();
+}
+
+// The source takes no offsets of a group with members.
+StepResult requireEmptyAtSource(Cutover& cutover) {
+  std::set<std::string> moved;
+  for (const GroupPositions& group : cutover.groups)
+    if (cutover.context.image().links().hasMoved(cutover.request.link, group.group)) moved.insert(group.group);
+  if (moved.empty()) co_return Result<void>();
+  const auto cluster = co_await cutover.source->metadata(std::vector<std::string>());
+  if (!cluster) co_return cluster.failure();
+  for (const auto& broker : cluster->brokers) {
+    const auto groups = co_await listSourceGroups(*cutover.source, broker.nodeId);
+    if (!groups) co_return groups.failure();
+    for (const SourceGroup& group : *groups) {
+      if (!moved.contains(group.groupId) || !isRunningState(group.groupState)) continue;
+      Failure why = failure(kPending, "The group {} has members at the source. Stop them.", quoteShort(group.groupId));
+      if (auto goesOn = waitForClients(cutover, std::move(why)); !goesOn) co_return goesOn;
+    }
+  }
+  co_return Result<void>();
+}
+
+StepResult requireNoTransactions(Cutover& cutover) {
+  if (auto read = co_await readStatus(cutover); !read) co_return read;
+  for (const auto& [name, status] : cutover.status)
+    if (!status.openTransactions.empty())
+      co_return waitForClients(cutover, waitsForTransaction(name, status.openTransactions.front()));
+  co_return Result<void>();
+}
+
+StepResult checkMayUnfence(Cutover& cutover) {
+  if (cutover.fences().empty()) return Result<void>();
+  return checkMayFence(*cutover.source, "The return has to lift it.");
 }
 
 // Compaction may have removed a tombstone here whose key the source still has.
@@ -67,12 +108,19 @@ bool maySetAside(const Cutover& cutover, const CutoverTopic& topic) {
   return !cutover.request.asProducer && (cutover.request.isForced || topic.linked->wasForced);
 }
 
-void warnOfDeleted(Cutover& cutover, const std::vector<JobRequest>& jobs, const std::vector<JobProgress>& progress) {
-  for (size_t i = 0; i < jobs.size(); ++i)
+void warnOfDifferences(Cutover& cutover, const std::vector<JobRequest>& jobs,
+                       const std::vector<JobProgress>& progress) {
+  for (size_t i = 0; i < jobs.size(); ++i) {
+    if (progress[i].offsetsForeign > 0)
+      cutover.report.warnings.push_back(fmt::format(
+          "Other producers have written {} to {}-{} at the source. They stay among the returned records, "
+          "and a group that continues after them skips them.",
+          counted(static_cast<uint64_t>(*progress[i].offsetsForeign), "offset"), jobs[i].topic, jobs[i].partition));
     if (progress[i].offsetsDeleted > 0)
       cutover.report.warnings.push_back(
           fmt::format("The offsets {} to {} of {}-{} were deleted here, so the source does not get them.", jobs[i].from,
                       jobs[i].from + progress[i].offsetsDeleted - 1, jobs[i].topic, jobs[i].partition));
+  }
 }
 
 void warnOfSetAside(Cutover& cutover, const CutoverTopic& topic) {
@@ -102,7 +150,7 @@ StepResult checkSourceEnds(Cutover& cutover) {
     });
   }
   const std::vector<JobProgress> progress = co_await cutover.poll(jobs);
-  if (cutover.request.isDryRun) warnOfDeleted(cutover, jobs, progress);
+  if (cutover.request.isDryRun) warnOfDifferences(cutover, jobs, progress);
   if (auto checked = cutover.outcomeOf(progress); !checked || cutover.request.asProducer) co_return checked;
   for (size_t i = 0; i < jobs.size(); ++i) {
     const TopicPartition name{jobs[i].topic, jobs[i].partition};
@@ -126,34 +174,6 @@ StepResult settle(Cutover& cutover) {
   co_return Result<void>();
 }
 
-StepResult checkStoredFences(Cutover& cutover, bool isFenced) {
-  SourceLeaders leaders = cutover.leaders;
-  std::erase_if(leaders,
-                [fences = cutover.fences()](const auto& leader) { return !fences.contains(leader.first.topic); });
-  return checkFences(*cutover.source, std::move(leaders), isFenced);
-}
-
-StepResult liftFences(Cutover& cutover) {
-  const Fences fences = cutover.fences();
-  if (fences.empty()) co_return Result<void>();
-  if (auto deleted = co_await deleteFences(*cutover.source, fences); !deleted) co_return deleted;
-  co_return co_await checkStoredFences(cutover, false);
-}
-
-// This broker's metadata may lack a promotion, whose fence must stay. The controller pauses only a copy.
-StepResult confirmCopies(Cutover& cutover) {
-  if (cutover.fences().empty()) return Result<void>();
-  LinkChange check = cutover.change(LinkChange::Kind::pause);
-  check.validateOnly = true;
-  return cutover.commit(std::move(check));
-}
-
-StepResult forgetFences(Cutover& cutover) {
-  Fences fences = cutover.fences();
-  for (auto& fence : fences) fence.second = metadata::SourceFence::none;
-  return cutover.storeFences(fences);
-}
-
 // Also translates the offsets of cutover.groups.
 StepResult produceToSource(Cutover& cutover) {
   std::map<TopicPartition, std::map<Offset, Offset>> translations;
@@ -171,7 +191,7 @@ StepResult produceToSource(Cutover& cutover) {
     for (auto& offset : translations[name]) offset.second = progress[i].translated.at(next++);
     cutover.rows[name].sourceEnd = progress[i].reached;
   }
-  warnOfDeleted(cutover, jobs, progress);
+  warnOfDifferences(cutover, jobs, progress);
   for (GroupPositions& group : cutover.groups)
     for (GroupPosition& position : group.positions)
       position.offset = translations[{position.topic, position.partition}].at(position.offset);
@@ -282,16 +302,13 @@ StepResult listPartitions(Cutover& cutover) {
 
 constexpr LinkedState kEveryState[] = {LinkedState::following, LinkedState::stopped, LinkedState::promoted,
                                        LinkedState::returning, LinkedState::returned};
-constexpr LinkedState kOnlyPromoted[] = {LinkedState::promoted};
-constexpr LinkedState kOnlyReturning[] = {LinkedState::returning};
-constexpr LinkedState kOnlyReturned[] = {LinkedState::returned};
 
 constexpr CutoverStep kRowSteps[] = {{"check", listPartitions}};
 constexpr CutoverStep kCancelSteps[] = {{"fence", cancelReturn}};
-constexpr CutoverStep kUnfenceSteps[] = {{"fence", confirmCopies}, {"fence", liftFences}, {"fence", forgetFences}};
 constexpr CutoverStep kBeginSteps[] = {
-    {"check", checkTombstones}, {"check", chooseMethod},       {"check", locateAtSource},
-    {"check", checkSourceEnds}, {"check", requireEmptyGroups}, {"check", beginReturn},
+    {"check", checkTombstones},      {"check", chooseMethod},          {"check", locateAtSource},
+    {"check", checkMayUnfence},      {"check", checkSourceEnds},       {"check", requireEmptyGroups},
+    {"check", requireEmptyAtSource}, {"check", requireNoTransactions}, {"check", beginReturn},
 };
 constexpr CutoverStep kSendSteps[] = {
     {"drain", chooseMethod}, {"drain", locateAtSource}, {"drain", settle},      {"drain", requireEmptyGroups},
@@ -309,12 +326,9 @@ StepResult runReturn(Cutover& cutover) {
   if (outcome && !request.cancels) outcome = co_await cutover.run(kOnlyPromoted, kBeginSteps);
   if (!outcome || request.isDryRun) co_return outcome;
   if (request.cancels) co_return co_await cutover.run(kOnlyReturning, kCancelSteps);
-  outcome = co_await cutover.run(kCopyStates, kUnfenceSteps);
+  outcome = co_await unfenceCopies(cutover);
   if (!outcome) co_return outcome;
   outcome = co_await cutover.run(kOnlyReturning, kSendSteps);
-  if (!outcome && !isPending(outcome.errorCode()))
-    co_return failure(kRefused, "{} The topics stay read-only until the return finishes, or --cancel ends it.",
-                      outcome.failure().message);
   if (outcome) outcome = co_await cutover.run(kOnlyReturned, kEndSteps);
   co_return outcome;
 }
@@ -324,8 +338,10 @@ StepResult runReturn(Cutover& cutover) {
 Co<Result<CutoverReport>> returnTopics(CutoverCaller caller, CutoverRequest request) {
   Cutover cutover(caller, std::move(request));
   if (auto opened = cutover.open(); !opened) co_return opened.failure();
-  const Result<void> outcome = co_await runReturn(cutover);
-  co_return cutover.finish(outcome);
+  if (cutover.request.givesUp) co_return cutover.finish(co_await undoReturn(cutover));
+  Result<void> outcome = co_await runReturn(cutover);
+  if (cutover.request.cancels) co_return cutover.finish(outcome);
+  co_return co_await finishOrUndo(cutover, std::move(outcome), undoReturn);
 }
 
 Co<Result<std::vector<GroupPositions>>> groupsOfBroker(admin::Context& context, const security::Principal& principal,

@@ -1,7 +1,8 @@
 // Produces a partition's committed records since the promotion to the source, and translates offsets on the way.
 //
 // Each attempt first matches what the source has beyond the promoted end against those records, and sends the rest.
-// All attempts use the same producer id and sequences, so the source refuses a delayed batch of an earlier one.
+// All attempts use the same producer id and sequences, so the source refuses a delayed batch of an earlier one, and
+// the records of other producers can be told apart.
 #include <algorithm>
 
 #include "link/cutover/log_reader.h"
@@ -26,7 +27,8 @@ class PartitionReturn {
   explicit PartitionReturn(CutoverJob& job)
       : job_(job),
         local_(job, LogReader::Side::local, LogReader::Unit::committedRecords, job.request.from),
-        next_(job.request.from) {}
+        next_(job.request.from),
+        sentEnd_(job.request.from) {}
 
   Co<Result<void>> run() {
     for (const Offset offset : job_.request.offsets)
@@ -49,7 +51,7 @@ class PartitionReturn {
       if (local_.entries().empty()) break;
       if (auto sent = co_await sendBatch(); !sent) co_return sent;
     }
-    job_.progress.translated.resize(job_.request.offsets.size(), next_);
+    job_.progress.translated.resize(job_.request.offsets.size(), sentEnd_);
     job_.progress.reached = next_;
     co_return Result<void>();
   }
@@ -63,19 +65,19 @@ class PartitionReturn {
     co_return Result<void>();
   }
 
-  // The first local record is at `next_` at the source.
+  // The source has the first local record, or had it. A group that would read it next continues after the one before.
   void advance() {
     const std::vector<Offset>& asked = job_.request.offsets;
     std::vector<Offset>& translated = job_.progress.translated;
     while (translated.size() < asked.size() && asked[translated.size()] <= local_.entries().front().offset)
-      translated.push_back(next_);
+      translated.push_back(sentEnd_);
     local_.entries().pop_front();
-    countRecord();
+    sequence_ = record::sequenceAfter(sequence_, 1);
   }
 
-  void countRecord() {
-    sequence_ = record::sequenceAfter(sequence_, 1);
-    ++next_;
+  void stepOverForeign(Offset end) {
+    job_.progress.offsetsForeign = job_.progress.offsetsForeign.value_or(0) + (end - next_);
+    next_ = end;
   }
 
   Co<Result<void>> matchSource() {
@@ -93,34 +95,52 @@ class PartitionReturn {
         if (auto read = co_await source.fill(); !read) co_return read;
       if (local_.entries().empty())
         if (auto read = co_await readLocal(); !read) co_return read;
-      if (!matchOffset(source.entries()))
+      const Offset first = next_;
+      matchNext(source.entries(), end);
+      // Once the return has lifted the fence, nothing keeps other producers out.
+      if (job_.progress.offsetsForeign && job_.request.kind == JobKind::checkReturn && !job_.request.mayResend)
         co_return failure(kRefused,
-                          "{} has records at the source that this cluster did not send, between the offsets {} and {}.",
-                          job_.name(), next_, end - 1);
+                          "{} has records at the source that this cluster did not send, between the offsets {} and {}. "
+                          "Stop their producer, and return with --force.",
+                          job_.name(), first, end - 1);
     }
+    if (hasUnknownGap_ && !job_.request.mayResend)
+      co_return failure(kRefused,
+                        "The source has deleted records of {} that this cluster may have sent. --force goes on.",
+                        job_.name());
     co_return Result<void>();
   }
 
-  // A record that the source has compacted away counts as sent, if a later one matches. A marker is the end of a
-  // transaction whose first write met the fence.
-  bool matchOffset(std::deque<LogEntry>& source) {
-    if (source.empty()) return false;
-    const LogEntry& there = source.front();
-    const bool isPresent = there.offset == next_;
-    if (there.isMarker) {
-      if (!isPresent) return false;
-      ++next_;
-    } else {
-      if (there.producer != returningProducer(job_.topicId)) return false;
-      isAligned_ =
-          isAligned_ && !local_.entries().empty() && (!isPresent || there.hasContentOf(local_.entries().front()));
-      if (isAligned_)
-        advance();
-      else
-        countRecord();
+  // The sequence of a returned record tells how many came before it, also if the source has removed those. A marker
+  // is the end of a transaction whose first write met the fence.
+  void matchNext(std::deque<LogEntry>& source, Offset end) {
+    if (source.empty()) {
+      hasUnknownGap_ = true;
+      next_ = end;
+      return;
     }
-    if (isPresent) source.pop_front();
-    return true;
+    const LogEntry& there = source.front();
+    if (there.isMarker || there.producer != returningProducer(job_.topicId)) {
+      hasUnknownGap_ = hasUnknownGap_ || there.offset > next_;
+      next_ = there.offset;
+      if (there.isMarker)
+        ++next_;
+      else
+        stepOverForeign(next_ + 1);
+      return source.pop_front();
+    }
+    hasUnknownGap_ = false;
+    isAligned_ = isAligned_ && !local_.entries().empty();
+    if (isAligned_ && sequence_ != there.sequence) {
+      advance();
+      sentEnd_ = next_ = std::min(next_ + 1, there.offset);
+      return;
+    }
+    isAligned_ = isAligned_ && there.hasContentOf(local_.entries().front());
+    if (isAligned_) advance();
+    sequence_ = record::sequenceAfter(std::max(there.sequence, 0), 1);
+    sentEnd_ = next_ = there.offset + 1;
+    source.pop_front();
   }
 
   record::BatchBuilder nextBatch() {
@@ -155,7 +175,10 @@ class PartitionReturn {
       batchBytes_ = plainBytes / 2;
       co_return Result<void>();
     }
-    for (int32_t i = 0; produced && i < count; ++i) advance();
+    for (int32_t i = 0; produced && i < count; ++i) {
+      advance();
+      sentEnd_ = ++next_;
+    }
     job_.progress.offsetsRead += count;
     co_return produced;
   }
@@ -170,6 +193,7 @@ class PartitionReturn {
     for (const auto& topic : response->responses) {
       for (const auto& partition : topic.partitionResponses) {
         const Error error = partition.errorCode;
+        if (error == Error::none && Offset(partition.baseOffset) > next_) stepOverForeign(Offset(partition.baseOffset));
         if (error == Error::none && Offset(partition.baseOffset) == next_) co_return Result<void>();
         if (error != Error::none && error != Error::outOfOrderSequenceNumber && error != Error::duplicateSequenceNumber)
           co_return sourceFailure(fmt::format("append offset {} of {}", local_.entries().front().offset, job_.name()),
@@ -182,9 +206,11 @@ class PartitionReturn {
 
   CutoverJob& job_;
   LogReader local_;
-  Offset next_;  // at the source
+  Offset next_;     // at the source
+  Offset sentEnd_;  // there, after the last record of this cluster
   int32_t sequence_ = 0;
-  bool isAligned_ = true;  // what was sent so far is the beginning of the local records
+  bool isAligned_ = true;       // what was sent so far is the beginning of the local records
+  bool hasUnknownGap_ = false;  // the source has removed records after the last one that is known to be sent
   size_t batchBytes_ = 900_KiB;
 };
 

@@ -253,7 +253,7 @@ StepResult readStatus(Cutover& cutover) {
     for (const CutoverStatus& status : *response) cutover.status[status.name] = status;
   }
   for (const CutoverTopic& topic : cutover.topics) {
-    for (int32_t index = 0; index < topic.topic->partitionCount(); ++index) {
+    for (int32_t index = 0; index < std::ssize(topic.linked->partitions); ++index) {
       const auto found = cutover.status.find({topic.name(), index});
       if (found == cutover.status.end() || found->second.leaderEpoch != topic.topic->partition(index)->leaderEpoch)
         co_return failure(kPending, "{}-{} has no leader that is ready.", topic.name(), index);
@@ -269,8 +269,11 @@ Result<void> checkReplicated(const CutoverStatus& status) {
 
 Result<void> checkSettled(const CutoverStatus& status) {
   if (status.openTransactions.empty()) return checkReplicated(status);
-  const CutoverTransaction& open = status.openTransactions.front();
-  return failure(kPending, "Producer {} has an open transaction in {} from offset {}.", open.producer, status.name,
+  return waitsForTransaction(status.name, status.openTransactions.front());
+}
+
+Failure waitsForTransaction(const TopicPartition& name, const CutoverTransaction& open) {
+  return failure(kPending, "Producer {} has an open transaction in {} from offset {}.", open.producer, name,
                  open.first);
 }
 

@@ -57,6 +57,9 @@ struct Cutover : CutoverCaller {
 
 inline constexpr metadata::LinkedState kCopyStates[] = {metadata::LinkedState::following,
                                                         metadata::LinkedState::stopped};
+inline constexpr metadata::LinkedState kOnlyPromoted[] = {metadata::LinkedState::promoted};
+inline constexpr metadata::LinkedState kOnlyReturning[] = {metadata::LinkedState::returning};
+inline constexpr metadata::LinkedState kOnlyReturned[] = {metadata::LinkedState::returned};
 // A cursor's remainder counts the rounds of verification before a promotion.
 inline constexpr int64_t kCursorRounds = 4;
 
@@ -65,6 +68,7 @@ StepResult locateAtSource(Cutover& cutover);  // both sides must have the same p
 StepResult readStatus(Cutover& cutover);      // pending unless every leader is in the present epoch
 Result<void> checkReplicated(const CutoverStatus& status);
 Result<void> checkSettled(const CutoverStatus& status);  // replicated, and without an open transaction
+Failure waitsForTransaction(const TopicPartition& name, const CutoverTransaction& open);
 StepResult verifyRound(Cutover& cutover);
 StepResult drain(Cutover& cutover);       // pending until the copy is settled, and ends where the source does
 StepResult verifyTail(Cutover& cutover);  // after drain()

@@ -301,7 +301,8 @@ class Doctor {
   void features() {
     constexpr std::pair<const char*, const char*> kRaisedAfterUpgrades[] = {
         {"cluster.version",
-         "protection against restored disks, cluster-wide safety settings, security, tiering, several disks and links"},
+         "protection against restored disks, cluster-wide safety settings, security, tiering, several disks, links, "
+         "and what a link leaves to this cluster"},
         {"share.version", "share groups and their dead letters"},
         {"streams.version", "streams groups"}};
     std::vector<std::string> items;

@@ -4,6 +4,7 @@
 
 #include "base/crc32c.h"
 #include "fleet.h"
+#include "link_owners.h"
 #include "record/builder.h"
 #include "run_to_end.h"
 #include "sim_store.h"
@@ -14,6 +15,8 @@
 #include "wire/create_topics_response.h"
 #include "wire/delete_records_request.h"
 #include "wire/delete_records_response.h"
+#include "wire/delete_topics_request.h"
+#include "wire/delete_topics_response.h"
 #include "wire/explain_request.h"
 #include "wire/explain_response.h"
 #include "wire/fetch_request.h"
@@ -54,6 +57,7 @@ class LinkRun {
   static constexpr const char* kLog = TwinTables::kLocal;
   static constexpr const char* kTable = TwinTables::kTiered;
   static constexpr const char* kLossy = "lossy";
+  static constexpr const char* kScratch = "scratch";  // it is promoted early, and deleted
   static constexpr int32_t kLossyPartitions = 3;
   static constexpr Duration kCuredWithin = 120s;
 
@@ -81,20 +85,35 @@ class LinkRun {
     co_await write(source_);
     co_await command("create", R"("topics":[".*"])");
     co_await waitUntil("link-equal: the topics are not created",
-                       [this] { return target_.image().links().topics.size() == 3; });
+                       [this] { return target_.image().links().topics.size() == 4; });
     if (random_.chance(1, 3)) co_await enableTiering();
+    LinkOwners owners(shard, *source_.client, *target_.client, kLog);
+    co_await owners.prepare();
+    if (random_.chance(1, 2)) {
+      hasReader_ = true;
+      for (int32_t index = 0; index < kLossyPartitions; ++index)
+        co_await owners.commit(*target_.client, "reader", {kLossy, index}, 0);
+    }
     for (uint64_t left = random_.between(2, 4); left > 0; --left) {
+      if (left == 2) co_await deleteScratch();
+      if (left == 1) co_await owners.change().exclusiveJoin(disturb());
+      co_await heal();
       co_await episode().exclusiveJoin(cureStops());
       co_await heal();
       co_await compare(source_, target_).exclusiveJoin(cureStops());
     }
+    co_await owners.check();
     co_await checkRefusals();
     co_await (random_.chance(1, 3) ? promoteByForce() : promote());
+    const bool givesUpReturn = random_.chance(1, 2);
+    if (givesUpReturn) co_await keepTombstones();
     co_await write(target_);
     co_await target_.tables->compare("the promotion");
     co_await heal();
-    co_await cutOver("return", R"("force":true)").exclusiveJoin(disturb());
+    if (givesUpReturn) co_await giveUp("return", R"("all":true,"force":true)");
+    co_await cutOver("return", R"("all":true,"force":true)").exclusiveJoin(disturb());
     co_await heal();
+    if (target_.image().topic(kScratch) != nullptr) violated("link-owner: a promoted topic is copied again");
     co_await compare(target_, source_);
     if (!store_.violation.empty()) violated("{}", store_.violation);
   }
@@ -106,6 +125,10 @@ class LinkRun {
       SimNode& node = world.addNode();
       side.fleet.brokers.push_back(std::make_unique<Broker>(Broker{.node = node}));
       side.addresses.push_back({node.host(), 9092});
+      if (&side == &source_ || random_.chance(1, 2)) continue;
+      side.fleet.brokers.back()->logDirs = {"/disk1", "/disk2"};
+      for (const std::string& path : side.fleet.brokers.back()->logDirs)
+        node.disk().attach(path, node.disk().addDisk());
     }
     side.fleet.pluginsOf = [this](const Broker& broker) { return store_.pluginsFor(broker.node.id()); };
     side.tables.emplace(*shard_, side.client.emplace(*shard_, side.addresses), random_.fork());
@@ -125,6 +148,10 @@ class LinkRun {
       set("advertised.listeners", broker->node.host() + ":9092");
       if (!side.fleet.isAlone()) set("controllers", fmt::format("{}", fmt::join(controllers, ",")));
       set("link.other.bootstrap.servers", fmt::format("{}", fmt::join(servers, ",")));
+      set("link.sync.interval.ms", "2000");
+      set("link.offsets.interval.ms", "2000");
+      set("authorizer.class.name", "StandardAuthorizer");
+      set("allow.everyone.if.no.acl.found", "true");
       if (&side == &target_) set("remote.log.storage.url", SimStore::kUrl);
       if (random_.chance(1, 5)) set("max.incremental.fetch.session.cache.slots", "0");
       set("remote.log.manager.task.interval.ms", "500");
@@ -144,7 +171,8 @@ class LinkRun {
     const int16_t lossyReplicas = source_.fleet.isAlone() ? 1 : 2;
     request.topics = {{.name = kLog, .numPartitions = 1, .replicationFactor = -1},
                       {.name = kTable, .numPartitions = 1, .replicationFactor = -1},
-                      {.name = kLossy, .numPartitions = kLossyPartitions, .replicationFactor = lossyReplicas}};
+                      {.name = kLossy, .numPartitions = kLossyPartitions, .replicationFactor = lossyReplicas},
+                      {.name = kScratch, .numPartitions = 1, .replicationFactor = -1}};
     request.topics[1].configs = {
         {"cleanup.policy", "compact"}, {"delete.retention.ms", "4000"}, {"min.cleanable.dirty.ratio", "0.01"}};
     request.topics[2].configs = {{"unclean.leader.election.enable", "true"}, {"min.insync.replicas", "1"}};
@@ -160,6 +188,15 @@ class LinkRun {
                                    .configs = {{.name = "remote.storage.enable", .value = "true"},
                                                {.name = "local.retention.bytes", .value = "0"}}});
     }
+    co_await insist(*shard_, *target_.client, std::move(request), 1);
+  }
+
+  // A forced return accepts that tombstones have expired, and one that gives up first takes long enough for that.
+  Co<void> keepTombstones() {
+    wire::IncrementalAlterConfigsRequest request;
+    request.resources.push_back({.resourceType = std::to_underlying(metadata::ResourceType::topic),
+                                 .resourceName = kTable,
+                                 .configs = {{.name = "delete.retention.ms", .value = "3600000"}}});
     co_await insist(*shard_, *target_.client, std::move(request), 1);
   }
 
@@ -209,13 +246,17 @@ class LinkRun {
 
   // --- faults
 
+  Co<void> separateFor(kj::Promise<void> meanwhile) {
+    for (const auto& from : target_.fleet.brokers)
+      for (const auto& to : source_.fleet.brokers) world.network().cut(from->node.id(), to->node.id());
+    co_await meanwhile;
+    world.network().heal();
+  }
+
   Co<void> episode() {
     const uint64_t kind = random_.below(5);
     if (kind == 0) {
-      for (const auto& from : target_.fleet.brokers)
-        for (const auto& to : source_.fleet.brokers) world.network().cut(from->node.id(), to->node.id());
-      co_await writeFor(12s);
-      world.network().heal();
+      co_await separateFor(writeFor(12s));
     } else if (kind == 1 && !source_.fleet.isAlone()) {
       co_await loseTail();
     } else if (kind == 2 && !target_.fleet.isAlone()) {
@@ -302,7 +343,8 @@ class LinkRun {
       for (const std::string topic : {kLog, kTable, kLossy}) {
         const metadata::LinkedTopicRef linked = target_.image().links().topic(target_.image().topic(topic)->id);
         if (linked->state != metadata::LinkedState::stopped) continue;
-        if (topic != kLossy || (linked->reason != StopReason::diverged && linked->reason != StopReason::gap))
+        if (topic != kLossy ||
+            (linked->reason != StopReason::diverged && (linked->reason != StopReason::gap || !hasReader_)))
           violated("link-stops: {}", linked->detail);
         ++marks[fmt::format("link-{}", toString(linked->reason))];
         std::ignore =
@@ -311,11 +353,12 @@ class LinkRun {
     }
   }
 
-  Co<void> cutOver(std::string route, std::string flag) {
+  // Repeats the request until it is done, or until the operator stops it.
+  Co<void> cutOver(std::string route, std::string flags, std::function<bool()> stops = nullptr) {
     constexpr std::string_view kCursor = R"("cursor":)";
     int64_t cursor = 0;
-    for (const Instant limit = world.now() + kCuredWithin;; co_await shard_->after(200ms)) {
-      const auto report = co_await call(route, fmt::format(R"("all":true,{},{}{})", flag, kCursor, cursor));
+    for (const Instant limit = world.now() + kCuredWithin; !stops || !stops(); co_await shard_->after(200ms)) {
+      const auto report = co_await call(route, fmt::format("{},{}{}", flags, kCursor, cursor));
       if (report && report->contains(R"("done":true)")) co_return;
       if (world.now() > limit)
         violated("link-cutover: {} does not end: {}", route, report ? *report : report.failure().message);
@@ -323,9 +366,72 @@ class LinkRun {
     }
   }
 
+  Co<void> deleteScratch() {
+    co_await cutOver("promote", R"("topics":["scratch"])").exclusiveJoin(disturb());
+    co_await heal();
+    wire::DeleteTopicsRequest request{.timeoutMs = 5000};
+    request.topics = {{.name = kScratch}};
+    co_await insist(*shard_, *target_.client, std::move(request), 6);
+  }
+
+  Co<void> writeUntilDropped(Side& side) {
+    for (;; co_await side.fleet.sleepMs(1, 20)) co_await attempted(produce(side, 1).ignoreResult());
+  }
+
+  Co<bool> takesWrites(Side& side) {
+    for (int left = 20; left > 0; --left) {
+      Error error = Error::requestTimedOut;
+      co_await attempted(produce(side, 1).then([&error](auto&& response) { error = errorOf(response); }));
+      if (error == Error::none) co_return true;
+      co_await shard_->after(250ms);
+    }
+    co_return false;
+  }
+
+  // Never resolves.
+  Co<void> separateInCutover() {
+    while (!isCuttingOver()) co_await shard_->after(5ms);
+    co_await target_.fleet.sleepMs(0, 60);
+    co_await separateFor(target_.fleet.sleepMs(1000, 25'000));
+    co_await disturb();
+  }
+
+  metadata::LinkedTopicRef lossyLink() const {
+    return target_.image().links().topic(target_.image().topic(kLossy)->id);
+  }
+
+  bool isCuttingOver() const {
+    const metadata::LinkedTopicRef linked = lossyLink();
+    return linked->state == metadata::LinkedState::returning ||
+           (linked->isCopy() && linked->fence != metadata::SourceFence::none);
+  }
+
+  // As `mq link` does after a timeout or an interruption.
+  Co<void> beginAndGiveUp(std::string route, std::string flags) {
+    co_await cutOver(route, flags, [this] { return isCuttingOver(); });
+    marks["link-gave-up-" + route] += isCuttingOver() ? 1 : 0;
+    co_await cutOver(route, flags + R"(,"give_up":true)");
+  }
+
+  Co<void> giveUp(std::string route, std::string flags) {
+    Side& written = route == "promote" ? source_ : target_;
+    co_await beginAndGiveUp(route, flags).exclusiveJoin(separateInCutover()).exclusiveJoin(writeUntilDropped(written));
+    co_await heal();
+    if (!lossyLink()->isWritable()) {
+      if (!co_await takesWrites(source_)) violated("link-gives-up: both clusters refuse writes after {}", route);
+    } else if (route == "promote") {
+      if (co_await takesWrites(source_)) violated("link-gives-up: both clusters take writes");
+    } else if (!co_await takesWrites(target_)) {
+      violated("link-gives-up: the target refuses writes");
+    }
+  }
+
   Co<void> promote() {
     co_await source_.tables->write();
-    co_await cutOver("promote", R"("unfenced":true)").exclusiveJoin(disturb()).exclusiveJoin(cureStops());
+    const bool isFenced = random_.chance(3, 4);
+    if (isFenced && random_.chance(2, 3)) co_await giveUp("promote", R"("all":true)").exclusiveJoin(cureStops());
+    const std::string flags = fmt::format(R"("all":true,"unfenced":{})", !isFenced);
+    co_await cutOver("promote", flags).exclusiveJoin(disturb()).exclusiveJoin(cureStops());
     co_await heal();
     co_await compare(source_, target_);
     ++marks["link-promoted"];
@@ -337,7 +443,7 @@ class LinkRun {
     co_await source_.tables->transact(true, 1000).exclusiveJoin(source_.fleet.sleepMs(20, 300));
     source_.client->close("the source is lost");
     for (const auto& broker : source_.fleet.brokers) source_.fleet.takeDown(*broker, true);
-    co_await cutOver("promote", R"("force":true)").exclusiveJoin(disturb());
+    co_await cutOver("promote", R"("all":true,"force":true)").exclusiveJoin(disturb());
     co_await heal();
     if (const auto kept = co_await target_.tables->read(kLog); kept != committed)
       violated("link-cutover: a forced promotion leaves {} instead of {}", kept, committed);
@@ -426,6 +532,7 @@ class LinkRun {
     marks["link-tiered"] += copy.image().tierHeads().size();
   }
 
+  bool hasReader_ = false;  // a group reads kLossy in the target
   Prng random_;
   SimStore store_;
   Shard* shard_ = nullptr;

@@ -21,6 +21,8 @@ Co<std::vector<int64_t>> highWatermarksOf(Service&, std::vector<TopicPartition>)
 
 Co<Result<void>> checkNoGroups(Service&, security::Principal, std::string) { co_return Error::unsupportedVersion; }
 
+Co<Result<link::GroupReaders>> findReaders(Service&, std::vector<std::string>) { co_return Error::unsupportedVersion; }
+
 Co<Result<void>> tryKeyStores(Service&, security::Principal, metadata::ConfigResource, metadata::Configs) {
   co_return Error::unsupportedVersion;
 }

@@ -134,7 +134,9 @@ class ControllerSamples {
             .broker = node(),
             .time = WallMs(number()),
             .isForced = flag(),
-            .validateOnly = flag()};
+            .validateOnly = flag(),
+            .items = {{{metadata::LinkItem::Kind::group, "g"}, {{true, 0.5, {{{"t", 1}, Offset(2)}}}}, true}},
+            .access = {.createAcls = {{.name = "t", .principal = "User:ann"}}}};
       case 17:
         return AlterTierRequest{node(), some<AlterTierRequest::Partition>([&] {
                                   return AlterTierRequest::Partition{idPartition(), LeaderEpoch(3), head(), flag()};

@@ -84,11 +84,12 @@ const OMISSION_COLUMNS = [
 ];
 
 /** @param {Fields} link */
-function omissions({ not_copied, missing_rights, missing_users }) {
+function omissions({ not_copied, missing_rights, missing_users, access_differences }) {
   if (!not_copied) return html`<${Empty} title="Unknown"><p>No broker has read the source yet.</p><//>`;
   const rows = [
     ...missing_rights.map((name) => ({ kind: "permission", name, reason: "the link's login lacks it at the source" })),
     ...missing_users.map((name) => ({ kind: "user", name, reason: "passwords cannot be copied; add the user here" })),
+    ...(access_differences ?? []).map((reason) => ({ kind: "access", name: "", reason })),
     ...not_copied,
   ];
   return html`<${Table} columns=${OMISSION_COLUMNS} rows=${rows} empty="The link leaves nothing out" />`;
