@@ -27,6 +27,10 @@ constexpr double kBusyFrom = 0.85, kQuickShareMax = 0.3;
 constexpr double kLeaveFrom = 0.97, kAtLimit = 0.93, kHasRoom = 0.75;  // of the highest rate
 constexpr double kCapOperationsMin = 100, kCapBytesMin = 2e6;  // per second; a disk below both is slow, not capped
 constexpr uint64_t kBypassFromMax = 128_KiB;                   // the journal saves such commits no operations
+// Leaving the journal gains nothing unless the disk has so many times the operations that the journal takes.
+constexpr double kOperationsToLeave = 1.7;
+constexpr double kSmallOperationBytes = 64_KiB;  // larger ones are few because of their size
+constexpr Duration kLeaveAgainAfter = 300s;
 
 constexpr double kBurstSeconds = 0.015, kBacklogSeconds = 2;
 constexpr uint64_t kBurstBytesMin = 256_KiB, kBacklogBytesMin = 32_MiB, kBacklogBytesMax = 512_MiB;
@@ -114,7 +118,7 @@ void DiskPace::endPeriod(Instant now) {
   if (limitedPeriods_ >= kLastingPeriods && limitedLoad_.bytes < kFastBytesPerSecond) lastSlow_ = now;
   if (lastSlow_ && (now - *lastSlow_ > kSlowRemembered || rate >= kFastBytesPerSecond)) lastSlow_.reset();
   learnLatency(isLimited);
-  moveThreshold(limit, load.logBytes, seconds / secondsOf(kPacePeriod));
+  moveThreshold(limit, load.logBytes, now);
   awaitedBytes_ = period.awaitedByteSeconds / seconds;
 
   for (size_t work = 0; work < kDiskWorkCount; ++work) {
@@ -169,14 +173,18 @@ DiskLimit DiskPace::judgeLimit(Load load, bool areOperationsLarge) {
   if (!period_->hasAnyLeft && (areOperationsLarge || period_->largestInJournal > 0)) highest = limitedLoad_.bytes;
   if (highest > 0) highest += (limitedLoad_.bytes - highest) * (limitedLoad_.bytes > highest ? 0.1 : 0.005);
   figures_.bytesPerSecondMax = static_cast<uint64_t>(highest);
+  if (period_->start < staysInJournalUntil_ && limitedLoad_.operations >= kAtLimit * operationsMax_)
+    return DiskLimit::operations;
   return highest > 0 && limitedLoad_.neededBytes >= kAtLimit * highest ? DiskLimit::bytes : DiskLimit::operations;
 }
 
 // Near both limits it moves in small steps, to stay there. Only the logs' own bytes count: a backfill or a
 // checkpoint takes whatever they leave, so it fills every disk.
-void DiskPace::moveThreshold(DiskLimit limit, double logBytesPerSecond, double periods) {
+void DiskPace::moveThreshold(DiskLimit limit, double logBytesPerSecond, Instant now) {
   const Period& period = *period_;
   const auto highest = static_cast<double>(figures_.bytesPerSecondMax);
+  if (limit != DiskLimit::none && !period.hasAnyLeft) operationsInJournal_ = limitedLoad_.operations;
+  if (now < staysInJournalUntil_) return;
   if (limit == DiskLimit::bytes && limitedLoad_.logBytes >= kHasRoom * highest) {
     if (period.largestInJournal == 0 || limitedLoad_.logBytes < kLeaveFrom * highest) return;
     const double spare = operationsMax_ > 0 ? 1 - limitedLoad_.operations / operationsMax_ : 1;
@@ -188,7 +196,15 @@ void DiskPace::moveThreshold(DiskLimit limit, double logBytesPerSecond, double p
   const bool hasRoom = limit == DiskLimit::bytes || (limitedPeriods_ == 0 && logBytesPerSecond < kHasRoom * highest);
   if (hasRoom) operationsMax_ = 0;
   if (bypassFrom_ == UINT64_MAX || (limit == DiskLimit::none && !hasRoom)) return;
-  if (!hasRoom) operationsMax_ = std::max(limitedLoad_.operations, 0.98 * operationsMax_);
+  const bool hasCapDropped = limitedLoad_.neededBytes < highest / 2;
+  if (!hasRoom) operationsMax_ = std::max(limitedLoad_.operations, hasCapDropped ? 0 : 0.98 * operationsMax_);
+  const bool areOperationsSmall = limitedLoad_.bytes < limitedLoad_.operations * kSmallOperationBytes;
+  if (!hasRoom && areOperationsSmall && operationsMax_ < kOperationsToLeave * operationsInJournal_) {
+    bypassFrom_ = UINT64_MAX;
+    staysInJournalUntil_ = now + kLeaveAgainAfter;
+    return;
+  }
+  const double periods = secondsOf(now - period.start) / secondsOf(kPacePeriod);
   const double step = hasRoom ? 0.04 : std::min((1 - limitedLoad_.neededBytes / highest) / 4, 0.12);
   const uint64_t higher = scaled(bypassFrom_, std::pow(1 + step, std::min(periods, 100.0))) + 1;
   bypassFrom_ = !period.hasAnyLeft ? UINT64_MAX : hasRoom ? higher : std::min(higher, kBypassFromMax);

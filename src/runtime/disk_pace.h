@@ -73,7 +73,7 @@ class DiskPace {
   bool hasStandingQueue() const;
   void learnLatency(bool isLimited);
   DiskLimit judgeLimit(Load load, bool areOperationsLarge);
-  void moveThreshold(DiskLimit limit, double logBytesPerSecond, double periods);
+  void moveThreshold(DiskLimit limit, double logBytesPerSecond, Instant now);
 
   const DiskSizes sizes_;
   std::optional<Period> period_;
@@ -95,7 +95,9 @@ class DiskPace {
   double limitedShare_ = 0, operationsShare_ = 0;
   std::optional<Instant> lastSlow_;
   uint64_t bypassFrom_ = UINT64_MAX;
-  double operationsMax_ = 0;  // per second; 0: they were not short since the disk last had room
+  double operationsMax_ = 0;        // per second; 0: they were not short since the disk last had room
+  double operationsInJournal_ = 0;  // per second, when the disk was last at its limit with all logs in the journal
+  Instant staysInJournalUntil_;
   DiskFigures figures_;
 };
 

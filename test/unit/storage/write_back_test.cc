@@ -72,6 +72,16 @@ TEST_CASE("scheduler: logs return to the journal when the disk's cap of operatio
   }) == "");
 }
 
+TEST_CASE("scheduler: logs stay in the journal when it takes nearly all of the disk's operations") {
+  CappedSite site(sim::DiskCaps{4'000'000, 60, 1ms});
+  CHECK(site.live(JournalSite::Then::crash, [](JournalSite& s) -> Co<void> {
+    co_await s.begin(kCappedLogs);
+    co_await loadAll(s, 10s);
+    const double bypassing = co_await loadAll(s, 15s);
+    CHECK(bypassing == 0);
+  }) == "");
+}
+
 TEST_CASE("scheduler: power cuts while logs enter and leave the journal") {
   for (uint64_t seed = 1; seed <= (kRunsAllSeeds ? 12 : 2); ++seed) {
     CappedSite site(seed % 3 == 0 ? sim::DiskCaps{1'000'000, 40, 1ms} : sim::DiskCaps{1'000'000, 3000, 1ms}, seed);
