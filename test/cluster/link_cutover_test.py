@@ -23,7 +23,7 @@ from wire import eventually
 SMALL = ("--set=offsets.topic.num.partitions=1", "--set=transaction.state.log.num.partitions=1", "--set=group.initial.rebalance.delay.ms=0")
 AUTHORIZER = "--set=authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 FENCEABLE = (*SMALL, AUTHORIZER, "--set=allow.everyone.if.no.acl.found=true")
-PRODUCE, LIST_OFFSETS, CREATE_ACLS, DELETE_ACLS, EXPLAIN = 0, 2, 30, 31, 23001
+PRODUCE, LIST_OFFSETS, DESCRIBE_ACLS, CREATE_ACLS, DELETE_ACLS, EXPLAIN = 0, 2, 29, 30, 31, 23001
 NOT_ENOUGH_REPLICAS, DENIED = 19, 29
 
 
@@ -33,6 +33,8 @@ class Interceptor(Proxy):
     class Intercepted(Session):
         def answer(self, api, version, request):
             hold = self.server.holds.get(api)
+            if hold and hold["containing"] not in request:
+                hold = None
             if hold:
                 hold["reached"].set()
                 hold["released"].wait(WITHIN)
@@ -46,8 +48,8 @@ class Interceptor(Proxy):
         self.holds, self.change = {}, lambda api, response: response
         node.start()
 
-    def hold(self, api):
-        hold = self.holds[api] = {name: threading.Event() for name in ("reached", "released", "answered")}
+    def hold(self, api, containing=b""):
+        hold = self.holds[api] = {"containing": containing, **{name: threading.Event() for name in ("reached", "released", "answered")}}
         return hold
 
 
@@ -143,8 +145,11 @@ def test_a_promotion_under_load_survives_a_kill_at_each_step():
             hold["released"].set()
             leader.start(WITHIN)
         target.wait_in_sync("t", WITHIN)
-        leader, hold = target.leader("t"), proxy.hold(LIST_OFFSETS)
+        leader, check = target.leader("t"), proxy.hold(DESCRIBE_ACLS, containing=b"User:*")
         with running(leader, "link", "promote", "--all") as command:  # it goes on through another broker
+            assert check["reached"].wait(WITHIN)  # only the command looks for the fence, but the copy sends ListOffsets too
+            hold = proxy.hold(LIST_OFFSETS)
+            check["released"].set()
             assert hold["reached"].wait(WITHIN)
             leader.kill()
             hold["released"].set()
