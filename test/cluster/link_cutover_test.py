@@ -218,6 +218,17 @@ def test_a_promotion_that_gives_up_lifts_its_own_fence():
         assert write(source) == DENIED
 
 
+def test_a_restored_fence_opens_no_topic_that_has_got_acls():
+    with Node(*FENCEABLE) as source, target_node(source) as target:
+        source.mq("topic", "create", "t", "-p", "1")
+        link(source, target, "t")
+        rows(target, "link", "promote", "t")
+        source.mq("acl", "add", "--allow", "ANONYMOUS", "--op", "all", "-t", "t")
+        source.mq("acl", "remove", "--principal", "User:*", "--yes")
+        refused(target, "promote t", 0, "fenced again")
+        assert write(source) == DENIED and len(rows(source, "acl", "list")) == 2
+
+
 def test_a_broker_without_its_controller_lifts_no_fence():
     with Node(*FENCEABLE, start=False) as source, Interceptor(source) as proxy, Quorum(1, *SMALL, *link_settings(proxy), brokers=1) as target:
         source.mq("topic", "create", "t", "-p", "1")

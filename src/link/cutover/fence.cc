@@ -1,6 +1,7 @@
 #include "link/cutover/fence.h"
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 
 #include "link/cutover/pending.h"
@@ -133,6 +134,14 @@ Co<Result<Fences>> missingFences(Source& source, Fences fences) {
 
 Co<Result<void>> createFences(Source& source, Fences fences) {
   if (fences.empty()) co_return Result<void>();
+  if (std::ranges::count(std::views::values(fences), metadata::SourceFence::denyAndAllow) > 0) {
+    // A topic that has got ACLs since the fence was planned is no longer open to everyone.
+    const metadata::AclFilter all;
+    const auto patterns = co_await patternsWithAcls(source, kAnyBroker, all);
+    if (!patterns) co_return patterns.failure();
+    for (auto& [topic, fence] : fences)
+      if (coversTopic(*patterns, topic)) fence = metadata::SourceFence::deny;
+  }
   wire::CreateAclsRequest request{.creations = fenceEntries<wire::CreateAclsRequest::AclCreation>(fences)};
   const auto response = co_await source.call(std::move(request));
   if (!response) co_return response.failure();
