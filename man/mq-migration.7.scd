@@ -109,7 +109,7 @@ The command does this:
 
 Now restart the producers with mq's address. A producer that was already connected to mq before its first link was created must restart too.
 
-If the command gives up or is interrupted, it lifts its fence. If it was killed or says that it could not, repeat it, or lift the fence with *mq link return*. Both need mq's controller, because only it knows whether the switch has happened. If mq is lost, remove the fence with *mq acl remove* against the source. If a transaction hangs, the command names its producer; end it with *mq txn abort* against the source.
+If the command gives up or is interrupted, it lifts its fence. If it was killed or says that it could not, repeat it, or lift the fence with *mq link return*. Both need mq's controller, because only it knows whether the switch has happened. If mq is lost, or a slow source creates the fence after the command has given up, remove the fence with *mq acl remove* against the source. If a transaction hangs, the command names its producer; end it with *mq txn abort* against the source.
 
 The fence does not stop super users, and some products store ACLs without enforcing them. The command calls a fence *unproven* unless the link's own login may write before it and not after it. Then make sure that the producers have stopped. A source without an authorizer cannot be fenced: stop its producers, and pass *--unfenced*.
 

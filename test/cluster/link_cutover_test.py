@@ -249,6 +249,33 @@ def test_level_3_keeps_a_fence_that_the_source_had_until_a_return():
         assert not rows(source, "acl", "list")
 
 
+def test_a_fence_that_an_undo_removes_after_the_switch_is_restored():
+    with Node(*FENCEABLE, start=False) as source, Interceptor(source) as proxy, target_node(proxy) as target:
+        source.mq("topic", "create", "t", "-p", "1")
+        link(source, target, "t")
+        producer, hold = Producer(source, "hangs", 600_000).init(), proxy.hold(DELETE_ACLS)
+        with fenced_by_command(proxy, target, producer) as command:
+            command.send_signal(signal.SIGINT)
+            assert hold["reached"].wait(WITHIN) and producer.end(False) == 0
+            rows(target, "link", "promote", "t")
+            hold["released"].set()
+            assert command.wait(WITHIN) == 130
+        assert write(source) == DENIED and write(target) == 0
+
+
+def test_an_undo_says_that_a_fence_may_arrive_late():
+    with Node(*FENCEABLE, start=False) as source, Interceptor(source) as proxy, target_node(proxy) as target:
+        source.mq("topic", "create", "t", "-p", "1")
+        link(source, target, "t")
+        hold = proxy.hold(CREATE_ACLS)
+        with running(target, "link", "promote", "t"):
+            assert hold["reached"].wait(WITHIN)
+        warnings = target.api.post("/cutover/promote", {"topics": ["t"], "give_up": True})["warnings"]
+        assert "may still create it" in warnings[-1], warnings
+        hold["released"].set()
+        assert eventually(lambda: "both clusters refuse writes to t" in target.mq("link", "status").stderr, WITHIN, 0.3)
+
+
 def test_a_broker_without_its_controller_lifts_no_fence():
     with Node(*FENCEABLE, start=False) as source, Interceptor(source) as proxy, Quorum(1, *SMALL, *link_settings(proxy), brokers=1) as target:
         source.mq("topic", "create", "t", "-p", "1")

@@ -26,12 +26,27 @@ StepResult confirmCopies(Cutover& cutover) {
 StepResult liftOwnFences(Cutover& cutover) {
   Fences own = cutover.fences();
   std::erase_if(own, [](const auto& fence) { return fence.second == SourceFence::inherited; });
-  if (!own.empty())
+  Result<Fences> missing = Fences();
+  if (!own.empty()) {
+    missing = co_await missingFences(*cutover.source, own);
+    if (!missing) co_return missing.failure();
     if (auto deleted = co_await deleteFences(*cutover.source, own); !deleted) co_return deleted;
-  if (auto forgotten = co_await forgetFences(cutover); !forgotten) co_return forgotten;
+  }
+  const Result<void> forgotten = co_await forgetFences(cutover);
+  if (!forgotten && isPending(forgotten.errorCode())) co_return forgotten;
+  if (!forgotten) {
+    // Another call has promoted the topics since confirmCopies().
+    if (auto restored = co_await restoreFences(cutover); !restored) co_return restored;
+    co_return Failure(kPending, forgotten.failure().message);
+  }
   cutover.report.warnings.emplace_back(own.size() == cutover.topics.size()
                                            ? "The promotion was undone, so the source takes writes again."
                                            : "The promotion was undone. The source keeps the ACLs that it had before.");
+  if (!missing->empty())
+    cutover.report.warnings.push_back(fmt::format(
+        "The source did not have the fence of {} yet, and a slow source may still create it. Then remove its "
+        "ACLs at the source; see: mq help migration",
+        missing->begin()->first));
   co_return Result<void>();
 }
 
