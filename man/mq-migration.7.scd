@@ -117,6 +117,8 @@ The link keeps watching the source. If the fence is removed, for example by *mq 
 
 	mq consume -t orders -p 0 -o 600 -e -J -b SOURCE | mq produce -t orders -p 0 -J -b TARGET
 
+After a return that was undone, the source also has records that mq sent. That command would append those a second time, so save its input in a file and remove them first.
+
 Under *allow.everyone.if.no.acl.found*, a topic's first ACL would lock out its readers, so the fence also allows everything else on such a topic. If the source hides that setting, the command asks for *--allow-everyone*.
 
 When all topics are promoted, all groups have moved and you no longer need the way back, run *mq link delete old*. The topics stay, and so does the fence at the source.
