@@ -17,9 +17,9 @@ FAULTS = {
     "the files of the copy are not synced": (COPY, "    file->sync();\n", ""),
     "the directory of the copy is not synced": (COPY, "files.syncDirectory(path);", "files.exists(path);"),
     "the last records are not copied": (COPY, "  co_await copySegments(0);\n", ""),
-    "the last snapshots are not copied": (COPY, "const bool isLast = log_.location.isFrozen();", "const bool isLast = false;"),
+    "the last snapshots are not copied": (COPY, "const bool isLast = static_cast<bool>(switching_);", "const bool isLast = false;"),
     "journal entries are not released": (COPY, "kMoveDrainLimit; !isQuiet();", "kMoveDrainLimit; log_.hasJobs();"),
-    "a truncation goes unnoticed": (COPY, " || log_.cleaning.epoch() != epoch_", ""),
+    "a truncation goes unnoticed": (COPY, "!switching_ && moving_.isCancelled()", "false"),
     "a first write does not wait for its entry": (
         "src/storage/disks/placement.cc", "co_await directory.failureSignal.unlessRaised<void>(stored());", "tasks.add(stored());"),
 }

@@ -22,7 +22,8 @@ FAULTS = {
     "a replay syncs no segment": ("src/storage/journal/replay.cc", "std::exchange(unsynced_, {})) file->sync();", "std::exchange(unsynced_, {})) file->size();"),
     "an erased log start counts as gone": ("src/storage/catalog.cc", " || erasedStarts_.contains(name)", ""),
     "recovery does not sync a truncation": ("src/storage/recovery.cc", "    if (!log_.wasClean) syncLastChanges();\n", ""),
-    "a partial write is not synced": ("src/storage/log_durability.cc", "  log_.journal.bypassUntilSynced();\n", ""),
+    "a partial write is not synced": (
+        "src/storage/log_durability.cc", "segment) {\n  log_.journal.bypassUntilSynced();\n", "segment) {\n"),
     "a missing frame is not noticed": ("src/storage/journal/scan.cc", "if (header.number > next_) noteMissing();", ""),
     "a sync leaves the tail unwritten": (TAIL, "  writeOut(Extent::all);\n  file_->sync();", "  file_->sync();"),
     "a tail outgrows its reserved space": (TAIL, "  if (!file_->reservePatiently(wanted)) return false;\n", ""),
