@@ -23,6 +23,7 @@ struct Broker {
   bool mayMove = false;  // no node lists it, so it listens for peers on another port after each start
   Duration clockOffset{0};
   uint64_t starts = 0;
+  uint64_t cutOffChanges = 0;  // a leader that is cut off forgets its share state, as at a start
   bool ready = false;
   kj::Own<kj::PromiseFulfiller<void>> stop;
   std::vector<std::string> logDirs = {};  // of the next start; empty: the home alone

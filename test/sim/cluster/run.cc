@@ -219,6 +219,7 @@ class Cluster {
                              "directory-offline", "compacted", "journal-replayed", "journal-suspended"})
       if (event == mark) ++marks[mark];
     if (event == "controller-leads" && ++leaderships_ > 1) ++marks["controller-change"];
+    if (event == "leader-cut-off" && node <= fleet_.brokers.size()) ++fleet_.brokers[node - 1]->cutOffChanges;
     if (event == "raft-snapshot") ++marks["snapshot-installed"];
     // Nothing tells an empty home whether its other disks missed an unclean election.
     const bool isExplained = std::exchange(explainsNextLine_, event == "epoch-compacted") || wipedHomes_.contains(node);

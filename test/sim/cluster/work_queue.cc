@@ -89,7 +89,8 @@ Co<ShareReply> WorkQueue::exchange(ShareSession& session, uint64_t number, NodeI
   const Instant sent = w_.shard.now();
   const std::vector<LeaderEpoch> epochs = epochsOf(broker);
   const Broker& leader = *fleet_.brokers.at(broker.value() - 1);
-  const uint64_t process = leader.starts;
+  const auto processOf = [&leader] { return leader.starts + leader.cutOffChanges; };
+  const uint64_t process = processOf();
   const bool mustHaveEnded = robbed_.contains(number);
   auto asking = fetches ? session.fetch(acks) : session.acknowledge(acks);
   const ShareReply reply = co_await asking;
@@ -103,7 +104,7 @@ Co<ShareReply> WorkQueue::exchange(ShareSession& session, uint64_t number, NodeI
     ++fleet_.marks[error == Error::none ? "share-confirmed" : "share-refused"];
     if (error == Error::none && ack.type == kAccept) jobs_[{ack.partition, ack.first}].confirmed = {now, broker};
   }
-  const bool hasOneLeader = !shardsMayHang_ && process == leader.starts && epochs == epochsOf(broker);
+  const bool hasOneLeader = !shardsMayHang_ && process == processOf() && epochs == epochsOf(broker);
   for (const auto& [id, delivered] : reply.jobs) {
     noteValue(id, delivered.value);
     fleet_.marks["share-redelivered"] += delivered.deliveries > 1 ? 1 : 0;
