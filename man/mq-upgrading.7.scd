@@ -73,6 +73,7 @@ nothing. After a crash, run *mq log replay* _DIR_ of the new release first.
 - *mq share redrive* needs Read on the group's topics, and *--force* for a copy that differs from its original.
 - The chart refuses a password in *config*; pass it in *env*.
 - A link of an earlier release may have set *unclean.leader.election.enable* on its topics. Unset it with *mq config*.
+- A link reports a problem, and *mq link status* exits with 10, if this cluster gives more access than its source.
 - Upgrade all nodes before *mq tier claim*. A broker of an earlier release takes no uploads back, and may delete one that the metadata lacks.
 
 # COMPATIBILITY

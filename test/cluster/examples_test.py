@@ -96,7 +96,7 @@ def run_page(page):
         if name == "mq-tier-restore":
             node.stop()
         if name.startswith("mq-link"):
-            target = stack.enter_context(target_node(node, *SETTINGS))
+            target = stack.enter_context(target_node(node, *SETTINGS, *ACLS))
             create_link(target)
             wait_copied(node, target, "orders", "payments", "blobs", "orders-copy")
             sh.environment["MQ_BROKERS"] = target.address
