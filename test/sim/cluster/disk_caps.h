@@ -4,7 +4,7 @@
 
 namespace mq::sim {
 
-// Never ends. The caps are lifted when the promise is dropped.
-Co<void> changeDiskCaps(Fleet& fleet);
+// Never ends. The caps are lifted while `areLifted` is set, and when the promise is dropped.
+Co<void> changeDiskCaps(Fleet& fleet, const bool& areLifted);
 
 }  // namespace mq::sim

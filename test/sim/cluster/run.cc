@@ -411,7 +411,9 @@ class Cluster {
     }
     co_await world_.sleep(fleet_.downTime());
     co_await fleet_.ensureServing();
+    areCapsLifted_ = true;  // the load is more than a capped disk takes
     co_await awaitInSync(*workload_, kInSyncWithin);
+    areCapsLifted_ = false;
     if (kind == 0) ++marks["wiped-refilled"];
   }
 
@@ -523,7 +525,7 @@ class Cluster {
 
     // A violation that a client meets ends the run at once.
     kj::Promise<void> troubles = faults();
-    if (has(FaultKind::caps)) troubles = troubles.exclusiveJoin(changeDiskCaps(fleet_));
+    if (has(FaultKind::caps)) troubles = troubles.exclusiveJoin(changeDiskCaps(fleet_, areCapsLifted_));
     co_await troubles.exclusiveJoin(clientsEnded.addBranch());
 
     world_.tell("all is healed");
@@ -740,7 +742,8 @@ class Cluster {
   GroupHistory groups_;
   TransactionHistory transactions_;
   std::vector<std::string> groupNames_;
-  bool isHarming_ = false;    // a disk will be wiped or damaged, and was not yet
+  bool isHarming_ = false;  // a disk will be wiped or damaged, and was not yet
+  bool areCapsLifted_ = false;
   uint64_t leaderships_ = 0;  // of the quorum
   bool explainsNextLine_ = false;
   std::set<uint32_t> wipedHomes_;  // of nodes that kept other disks
