@@ -56,7 +56,7 @@ A volume on the network has a cap on throughput and one on operations per second
 Let S be the compressed bytes that one broker stores on the volume each second, as leader and as follower.
 
 *Throughput*
-	Buy 3 x S, plus the rate of consumers that read old records. All small batches then use the journal, and an acknowledgement takes a few times the volume's latency. At 1.7 x S the broker still keeps up, but the busiest partitions leave the journal, and their producers wait some hundred milliseconds. Small batches get no more than about 0.7 of the volume's throughput, and batches of 256 KiB get 0.9.
+	Buy 3 x S, plus the rate of consumers that read old records. All small batches then use the journal, and an acknowledgement takes a few times the volume's latency. At 1.7 x S the broker still keeps up, but the busiest partitions leave the journal, and their producers wait some hundred milliseconds. Small batches get 0.6 to 0.7 of the volume's throughput, and batches of 256 KiB get 0.9.
 
 *IOPS*
 	3,000 are enough while the journal carries the load, because one write serves all partitions. A partition outside the journal needs two or three operations for each sync. More IOPS therefore help only a volume that is short of throughput.
