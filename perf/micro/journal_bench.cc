@@ -8,6 +8,7 @@
 #include <filesystem>
 
 #include "base/check.h"
+#include "runtime/disk_scheduler.h"
 #include "runtime/uv/file_system.h"
 #include "storage/journal/journal.h"
 
@@ -62,7 +63,8 @@ int main(int argc, char** argv) {
   const Uuid id = Prng(1).uuid();
   const auto identity = std::make_shared<storage::IdentityFile>(*files, path);
   identity->create({.clusterId = id, .node = 1, .directoryId = id, .journalId = {}});
-  storage::Journal journal(*files, log, identity, path, id, 1_GiB);
+  DiskScheduler scheduler([] { return Instant(Clock::now().time_since_epoch()); });
+  storage::Journal journal(*files, scheduler, log, identity, path, id, 1_GiB);
   journal.setSpareSpace(1_GiB);
   for (int round = 0; round < 3; ++round) {
     measure(journal, 256, 256_KiB);
