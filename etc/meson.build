@@ -14,8 +14,7 @@ foreach shell, place : {'bash': ['bash-completion/completions', 'mq'], 'zsh': ['
   custom_target(shell + '-completion', output: place[1], command: [mq, 'completion', shell], capture: true,
     install: true, install_dir: datadir / place[0])
 endforeach
-scdoc = find_program('scdoc', required: get_option('man'))
-parts += {'man': scdoc.found() ? '' : 'it needs scdoc'}
-if scdoc.found()
-  meson.add_install_script('install-man', meson.project_source_root() / 'man', get_option('mandir'), scdoc.full_path())
+parts += {'man': get_option('man').disabled() ? 'the option is disabled' : ''}
+if not get_option('man').disabled()
+  meson.add_install_script(python, convert_pages, 'install', lowdown.full_path(), meson.project_source_root() / 'man', get_option('mandir'))
 endif

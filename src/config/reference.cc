@@ -1,6 +1,8 @@
 #include "config/reference.h"
 
 #include <algorithm>
+#include <cctype>
+#include <utility>
 
 #include "config/broker_settings.h"
 #include "config/group_settings.h"
@@ -17,37 +19,36 @@ constexpr std::string_view kIntro =
     "overrides both. Settings marked live can also be changed while the broker runs (mq config set).\n"
     "`mq config explain KEY` shows a value and its source. `mq config lint FILE` checks a file.\n";
 
-constexpr std::string_view kManualHead = R"scd(mq.toml(5)
+constexpr std::string_view kManualHead = R"page(# mq.toml(5)
 
-# NAME
+Configuration of mq serve.
 
-mq.toml - configuration of mq serve
+## Description
 
-# DESCRIPTION
+`mq serve --config FILE` reads settings from a TOML file or from Kafka's server.properties. The file may be UTF-8 or
+UTF-16, with any line endings. `mq config lint FILE` checks a file without starting a node.
 
-*mq serve --config FILE* reads settings from a TOML file or from Kafka's server.properties. The file may be UTF-8 or
-UTF-16, with any line endings. *mq config lint FILE* checks a file without starting a node.
-
-Names are Kafka's where Kafka has the setting. In TOML, write them as dotted keys (*log.retention.ms = 3600000*), as
+Names are Kafka's where Kafka has the setting. In TOML, write them as dotted keys (`log.retention.ms = 3600000`), as
 tables or in quotes. An unknown key or an invalid value stops the start.
 
-Each of these sources overrides the ones before it: the default, the file, the environment
-(*MQ\_CFG\_NUM\_PARTITIONS=3*), the command line (*--set num.partitions=3*), a live value for all brokers, and a live
-value for one broker. If one source gives a setting in two units, the finer unit wins. *mq config explain* shows each
-value and its source. Settings marked live can be changed while the broker runs.
+Each of these sources overrides the ones before it: the default, the file, the environment (`MQ_CFG_NUM_PARTITIONS=3`),
+the command line (`--set num.partitions=3`), a live value for all brokers, and a live value for one broker. If one
+source gives a setting in two units, the finer unit wins. `mq config explain` shows each value and its source. Settings
+marked live can be changed while the broker runs.
 
-# UNITS
+## Units
 
-A plain number has the unit in the setting's name. In files, in the environment and on the command line, a duration
-may have the unit ms, s, m, h, d or w, and a size the unit B, k, M, G or T. Units are read in any case, and k, kB and
-KiB all mean 1024 bytes. TOML needs quotes: *log.retention.ms = "7d"*. Values are stored and shown as plain numbers.
-Admin clients must send plain numbers, as they must with Kafka.
+A plain number has the unit in the setting's name. In files, in the environment and on the command line, a duration may
+have the unit ms, s, m, h, d or w, and a size the unit B, k, M, G or T. Units are read in any case, and k, kB and KiB
+all mean 1024 bytes. TOML needs quotes: `log.retention.ms = "7d"`. Values are stored and shown as plain numbers. Admin
+clients must send plain numbers, as they must with Kafka.
 
-# THE SOURCE OF A LINK
+## The source of a link
 
-A link copies another cluster; see *mq-migration*(7). Each broker needs a table with the source's address and login:
+A link copies another cluster; see [mq-migration(7)](../mq-migration.7.md). Each broker needs a table with the source's
+address and login:
 
-```
+```toml
 [link.old]
 bootstrap.servers = "kafka1.example.org:9093,kafka2.example.org:9093"
 security.protocol = "sasl_ssl"
@@ -57,11 +58,11 @@ sasl.username = "mq-link"
 sasl.password = "secret"
 ```
 
-The link's name, here old, has lower-case letters, digits and hyphens. Only bootstrap.servers is required. The keys
-mean what they mean for the commands (*mq-security*(7)):
+The link's name, here old, has lower-case letters, digits and hyphens. Only bootstrap.servers is required. The keys mean
+what they mean for the commands ([mq-security(7)](../mq-security.7.md)):
 
 - client.id, by default mq-link-NAME.
-- security.protocol: plaintext (default), ssl, sasl\_plaintext or sasl\_ssl.
+- security.protocol: plaintext (default), ssl, sasl_plaintext or sasl_ssl.
 - sasl.mechanism: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512 with sasl.username and sasl.password, or OAUTHBEARER.
 - For OAUTHBEARER, after the prefix sasl.oauthbearer: token, token.file, or token.endpoint.url with client.id,
   client.secret, scope and token.endpoint.ca.location; and extensions.
@@ -73,25 +74,25 @@ mean what they mean for the commands (*mq-security*(7)):
 - ssl.enabled.protocols, ssl.cipher.suites, ssl.curves.list and ssl.sigalgs.list.
 
 In a server.properties, in --set and in the chart's config, a key is link.old.sasl.username. A variable such as
-MQ\_CFG\_LINK\_OLD\_SASL\_PASSWORD keeps a secret out of the file; the chart's env can take it from a Secret.
+MQ_CFG_LINK_OLD_SASL_PASSWORD keeps a secret out of the file; the chart's env can take it from a Secret.
 
 A change of the table needs a restart. Each new connection reads the certificates and the token file again. No request
 shows or changes a table, and the cluster's metadata does not contain it.
 
-# KAFKA'S VARIABLES
+## Kafka's variables
 
-With *mq serve --kafka-env*, the variables KAFKA\_NAME and KAFKA\_CFG\_NAME of Kafka's container images are read as
-lines of a server.properties. In NAME, one underscore stands for a dot, two for an underscore and three for a hyphen.
-They override the file, and MQ\_CFG\_NAME overrides them. Those without effect are listed at the start. Without the
-flag, all are ignored, and a warning lists those that name a setting. One that would secure a broker stops the start.
+With `mq serve --kafka-env`, the variables KAFKA_NAME and KAFKA_CFG_NAME of Kafka's container images are read as lines
+of a server.properties. In NAME, one underscore stands for a dot, two for an underscore and three for a hyphen. They
+override the file, and MQ_CFG_NAME overrides them. Those without effect are listed at the start. Without the flag, all
+are ignored, and a warning lists those that name a setting. One that would secure a broker stops the start.
 
-If nothing sets listeners, the node listens on each port of KAFKA\_ADVERTISED\_LISTENERS: on all interfaces in the image,
-and on 127.0.0.1 elsewhere. CLUSTER\_ID is cluster.id; a value that is no UUID is ignored with a warning.
+If nothing sets listeners, the node listens on each port of KAFKA_ADVERTISED_LISTENERS: on all interfaces in the image,
+and on 127.0.0.1 elsewhere. CLUSTER_ID is cluster.id; a value that is no UUID is ignored with a warning.
 
-The KAFKA\_SSL variables that end with FILENAME or CREDENTIALS name files in /etc/kafka/secrets, and
-KAFKA\_TLS\_CLIENT\_AUTH is ssl.client.auth. An empty variable for a number, a switch or security counts as unset.
+The KAFKA_SSL variables that end with FILENAME or CREDENTIALS name files in /etc/kafka/secrets, and
+KAFKA_TLS_CLIENT_AUTH is ssl.client.auth. An empty variable for a number, a switch or security counts as unset.
 
-# SERVER.PROPERTIES
+## server.properties
 
 A file is read as Java properties if it is not a valid mq.toml and its name ends in .properties. A file with another
 name, except one that ends in .toml, is recognized by Kafka's keys. It may also contain any setting of this page.
@@ -100,17 +101,17 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 - process.roles is roles, and broker.id is node.id.
 - One directory in log.dirs or log.dir is data.dir. With several, metadata.log.dir is. mq does not read Kafka's data.
 - controller.quorum.voters is controllers. controller.quorum.bootstrap.servers is accepted if it lists only this node.
-- The first listener in controller.listener.names is peer.listen. A node without such a listener uses port 9093 of the host
-  that its inter-broker listener advertises, unless peer.listen is set. If a controller or a listener has that port, it
-  uses its client port plus 1000. The other listeners are for clients.
+- The first listener in controller.listener.names is peer.listen. A node without such a listener uses port 9093 of the
+  host that its inter-broker listener advertises, unless peer.listen is set. If a controller or a listener has that
+  port, it uses its client port plus 1000. The other listeners are for clients.
 - With voters, a listener without an advertised host advertises that of the node's voter, or else the machine's name.
 - The only voter opens no peer port if it has a secure listener and no certificates for peers.
-- The PLAIN users of a sasl.jaas.config are created at the start; see *mq-testing*(7).
+- The PLAIN users of a sasl.jaas.config are created at the start; see [mq-testing(7)](../mq-testing.7.md).
 - Keys that have no meaning in mq are ignored and listed once at the start.
 - A controller listener with SSL means peer.tls=require, and its TLS settings apply to peer.listen.
 - A key that configures security or an access policy that mq does not have stops the start. Keys and certificates must
-  be PEM or PKCS12. See *mq-security*(7).
-)scd";
+  be PEM or PKCS12. See [mq-security(7)](../mq-security.7.md).
+)page";
 
 // Words in lines that fit `width`.
 std::vector<std::string> wrap(std::string_view text, size_t width) {
@@ -173,17 +174,36 @@ std::string aliasesOf(const Setting& row) {
   return text.empty() ? text : text + ". ";
 }
 
-// scdoc takes these for markup.
-std::string escaped(std::string_view text) {
+// An underscore inside a word is no markup.
+std::string escaped(std::string_view word) {
+  auto isWordAt = [&](size_t at) { return at < word.size() && std::isalnum(static_cast<unsigned char>(word[at])); };
   std::string out;
-  for (char c : text) {
-    if (c == '*' || c == '_' || c == '\\' || c == '<' || c == '[' || c == '#') out += '\\';
-    out += c;
+  for (size_t at = 0; at < word.size(); ++at) {
+    const bool isMarkup =
+        word[at] == '_' ? !isWordAt(at - 1) || !isWordAt(at + 1) : std::string_view("\\*<[`~").contains(word[at]);
+    if (isMarkup) out += '\\';
+    out += word[at];
   }
   return out;
 }
 
 }  // namespace
+
+std::string markdownLines(std::string_view lead, std::string_view text) {
+  constexpr size_t kColumns = 120;
+  std::string lines, line(lead);
+  for (const std::string& word : wrap(text, 1)) {
+    const std::string markdown = escaped(word);
+    // At the start of a line, a word such as "-", "#" or "1." would begin a list or a heading.
+    const bool mayStartLine = std::isalpha(static_cast<unsigned char>(word[0])) != 0;
+    if (mayStartLine && line.size() + 1 + markdown.size() > kColumns)
+      lines += std::exchange(line, lead.empty() ? "" : "  ") + "\n";
+    else if (!line.empty())
+      line += ' ';
+    line += markdown;
+  }
+  return lines + line + "\n";
+}
 
 std::string exampleToml() {
   std::string page;
@@ -212,55 +232,45 @@ std::string exampleToml() {
   return page;
 }
 
-std::string manualScdoc() {
+std::string manualMarkdown() {
   std::string page(kManualHead);
-  // scdoc takes a dash or a dot at the start of a line for a list.
-  auto indentedLine = [](const std::string& line) {
-    return (line.starts_with('-') || line.starts_with('.') ? "\t\\" : "\t") + escaped(line) + "\n";
-  };
   TopicSettings topic;
   BrokerSettings broker;
   auto printRow = [&](const Setting& row, const std::string& value, bool overrides) {
-    page += fmt::format("\n*{}*\n", escaped(row.name));
-    for (const std::string& line : wrap(row.doc, 100)) page += indentedLine(line);
     std::string facts = fmt::format("{}Allowed: {}. Default: {}.", overrides ? "" : aliasesOf(row),
                                     row.field->allowed(row), value.empty() ? "empty" : value);
     if (overrides && !row.broker.empty()) facts += fmt::format(" Broker setting for the default: {}.", row.broker);
     if (!overrides && row.change == Change::live) facts += " Live.";
-    page += "\n";
-    for (const std::string& line : wrap(facts, 100)) page += indentedLine(line);
+    page += markdownLines(fmt::format("- `{}`:", row.name), fmt::format("{} {}", row.doc, facts));
   };
   auto print = [&](const Setting& row, bool ofTopic) {
     printRow(row, defaultOf(row, topic, broker, ofTopic), ofTopic);
   };
   for (const Section& section : brokerTable()) {
-    std::string title(section.title);
-    std::transform(title.begin(), title.end(), title.begin(),
-                   [](char c) { return c >= 'a' && c <= 'z' ? c - 'a' + 'A' : c; });
-    page += fmt::format("\n# {}\n", title);
+    page += fmt::format("\n## {}\n\n", section.title);
     for (const Setting& row : section.rows) {
       if (!row.hidden) print(row, false);
     }
   }
   page +=
-      "\n# TOPIC SETTINGS\n\nSet these with *mq topic create -c* or *mq topic alter -c*. Changes take effect "
-      "immediately.\n";
+      "\n## Topic settings\n\nSet these with `mq topic create -c` or `mq topic alter -c`. Changes take effect "
+      "immediately.\n\n";
   for (const Section& section : topicTable()) {
     for (const Setting& row : section.rows) {
       if (!row.hidden) print(row, true);
     }
   }
   page +=
-      "\n# GROUP SETTINGS\n\nSet these for one group with *kafka-configs --entity-type groups*. Changes take effect "
-      "immediately. A stored setting of a share or streams group counts as unset if the broker does not allow its "
-      "value. Kafka's other group settings are accepted and have no effect.\n";
+      "\n## Group settings\n\nSet these for one group with `kafka-configs --entity-type groups`. Changes take effect "
+      "immediately. A stored setting of\na share or streams group counts as unset if the broker does not allow its "
+      "value. Kafka's other group settings are\naccepted and have no effect.\n\n";
   AllGroupSettings group;
   for (const Section& section : groupTable()) {
     for (const Setting& row : section.rows) {
       if (!row.hidden) printRow(row, row.field->print(&group), true);
     }
   }
-  page += "\n# SEE ALSO\n\n*mq*(1)\n";
+  page += "\n## See also\n\n[mq(1)](mq.1.md)\n";
   return page;
 }
 

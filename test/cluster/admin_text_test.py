@@ -114,11 +114,11 @@ def test_overlong_names_are_refused_and_quoted_short():
 def test_every_page_of_section_7_is_served_by_help():
     with Node(start=False) as node:
         overview = node.mq("help").stdout
-        for page in (ROOT / "man").glob("mq-*.7.scd"):
-            name, source = page.name[3:-6], page.read_text()
+        for page in (ROOT / "man").rglob("mq-*.7.md"):
+            name, source = page.name[3:-5], re.sub(r"\]\(\S+\)|```\w+", " ", page.read_text())
             shown = node.mq("help", name).stdout
             assert re.search(rf"\b{name}\b", overview), name
             if shown.startswith(f"{name} - "):  # generated from a help topic
                 continue
-            assert not re.search(r"^[\[|\]][-\[\]<=>] ", source, re.M), f"{page.name}: mq help cannot show tables"
-            assert "```" not in shown and set(re.findall("[A-Za-z]{4,}", source)) <= set(re.findall("[A-Za-z]{4,}", shown)), name
+            assert not re.search(r"```|\*\*|\.md\b|\|---\|", shown), name
+            assert set(re.findall("[a-z]{4,}", source.lower())) <= set(re.findall("[a-z]{4,}", shown.lower())), name

@@ -3,10 +3,10 @@ import base64
 import json
 import re
 import subprocess
-import textwrap
 
 from acl_test import PASSWORD, Guarded
 from certificates import Authority
+from manual import code_blocks, guide
 from node import MQ, ROOT, Node, free_port
 from session import Cue, Step, page_steps, run_session
 from shell import Shell
@@ -31,7 +31,7 @@ def topic(name, *lines):
 
 
 def test_the_manual():
-    shop = textwrap.dedent((ROOT / "man/mq-declarations.7.scd").read_text().split("\t```\n")[1])
+    shop = code_blocks(guide("declarations"), "toml")[0]
     run_session([Step("mq serve --data-dir data"), *page_steps("declarations")],
                 Cue("mq apply", before=f"echo '{shop}' > shop.toml"), Cue("mq apply shop.toml --dry-run", code=DRIFT))
 

@@ -14,6 +14,7 @@ import subprocess
 import sys
 
 from links import create_link, target_node, wait_copied
+from manual import code_blocks
 from node import ROOT, Node
 from quorum import Quorum
 from shell import Shell, Terminal
@@ -37,8 +38,7 @@ BEFORE = {"mq-acl-remove": "mq acl add --allow app --producer -t orders && mq ac
 
 
 def examples(page):
-    section = page.read_text().partition("\n# EXAMPLES\n")[2].partition("\n# ")[0]
-    return [re.sub(r"\\(.)", r"\1", line) for line in re.findall(r"^\*(.*)\*$", section, re.M)]
+    return [block.splitlines()[1] for block in code_blocks(page.read_text().partition("\n## Examples\n")[2])]
 
 
 def prepare(sh, node, replicas):
@@ -127,7 +127,7 @@ def run_apart(page):
 
 
 def test_every_example_works():
-    pages = [page for page in sorted((ROOT / "man").glob("*.scd")) if examples(page)]
+    pages = [page for page in sorted((ROOT / "man").rglob("mq*.md")) if examples(page)]
     assert len(pages) > 30, "the examples are not found"
     with concurrent.futures.ThreadPoolExecutor(3) as pool:
         failed = [page.name for page, code in zip(pages, pool.map(run_apart, pages)) if code]

@@ -7,6 +7,7 @@ import struct
 from api import quoted
 from api_users import api_of, can_log_in, cluster_with_users, connect, login_of
 from logins import Client, flags, string
+from manual import guide
 from node import ROOT, Node
 from shell import Shell
 from wire import eventually, frame
@@ -182,9 +183,9 @@ def test_the_guide_lists_every_cause_and_resource():
     causes |= found(r'\.name = "([a-z-]+)"', "admin/conditions.cc")
     assert {"consumer-hung", "disk-filling", "single-replica", "voters-even", "address-closed", "tier-failing"} <= causes
 
-    guide = (ROOT / "man/mq-explain.7.scd").read_text()
-    in_guide = set(re.findall(r"^\*([a-z-]+)\* \(", guide, re.M))
-    in_guide |= set(re.findall(r"\*([a-z-]+)\*(?!\()", guide.partition("\n# CONDITIONS\n")[2].partition("\n# ")[0]))
+    page = guide("explain")
+    in_guide = set(re.findall(r"^- `([a-z-]+)` \(", page, re.M))
+    in_guide |= set(re.findall(r"`([a-z-]+)`", guide("explain", "Conditions")))
     assert causes == in_guide, causes ^ in_guide
     resources = found(r'\.name = "([a-z-]+)"', "monitor/resources/resource_table.cc")
-    assert len(resources) > 10 and not [name for name in resources if f"_{name}_" not in guide]
+    assert len(resources) > 10 and not [name for name in resources if f"`{name}`" not in guide("explain", "Causes of resources")]

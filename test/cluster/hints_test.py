@@ -11,7 +11,8 @@ from disks import disk_node
 from hints import all_hints, hints, named_commands, sources, texts
 from journal_test import crash_with_records_only_in_the_journal, need_a_disk
 from links import create_link, target_cluster, wait_topic
-from node import ROOT, Node, free_port
+from manual import REFERENCE
+from node import Node, free_port
 from proxy import Proxy, Session, patched, with_versions
 from quorum import Quorum
 from records import Client
@@ -503,7 +504,7 @@ def test_pointers_to_the_help_in_messages_about_damaged_nodes():
 
 def test_every_command_that_the_sources_name_exists_with_its_flags():
     """Also those of the help. The manual stands for the tables: another test keeps it current."""
-    pages = {page.name.split(".")[0]: page.read_text() for page in (ROOT / "man").glob("mq-*.1.scd")}
+    pages = {page.name.split(".")[0]: page.read_text() for page in REFERENCE.glob("mq-*.1.md")}
     with Shell() as sh:
         def exists(line):
             words = line.split()
@@ -511,11 +512,11 @@ def test_every_command_that_the_sources_name_exists_with_its_flags():
                 return sh.start(f"mq {re.match('[a-z -]*', line)[0]} >/dev/null").wait(60) == 0
             name = f"mq-{words[0]}"
             for word in words[1:]:
-                if not word[0].islower() or "# COMMANDS" not in pages.get(name, ""):
+                if not word[0].islower() or "## Commands" not in pages.get(name, ""):
                     break
                 name += f"-{word}"
             flags = set(re.findall(r" (--[a-z-]+|-[A-Za-z])", line)) - {"--help"}
-            return name in pages and all(f"*{flag}*" in pages[name] for flag in flags)
+            return name in pages and all(re.search(f"`{flag}[` ]", pages[name]) for flag in flags)
         planted = '"mq topic lost", "mq topic " "list --lost", "see: mq help lost", suggest("lost"), "mq topic list -J"'
         assert [exists(line) for line in named_commands(planted)] == [False] * 4 + [True]
         named = {line: path.name for path, source in sources().items() for line in named_commands(source)}

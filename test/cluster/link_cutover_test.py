@@ -6,12 +6,12 @@ import json
 import re
 import signal
 import subprocess
-import textwrap
 import threading
 import time
 
 from links import WITHIN, any_node, link_settings, linked_topic, target_cluster, target_node, wait_copied, wait_topic
-from node import MQ, ROOT, Node
+from manual import code_blocks, guide
+from node import MQ, Node
 from proxy import Proxy, Session, patched
 from quorum import Quorum
 from records import Client, batch, crc32c, keyed, produce, produced
@@ -606,7 +606,7 @@ def test_promote_needs_rights_and_a_small_lag_and_force_counts_the_loss():
 
 
 def test_the_guide():
-    table = textwrap.dedent(re.search(r"\t```\n(.*?)\t```", (ROOT / "man/mq-migration.7.scd").read_text(), re.S)[1])
+    table = code_blocks(guide("migration"), "toml")[0]
     old = "-b 127.0.0.1:9192"
     clusters = f"""
         echo '{table.replace("kafka.example.org:9092", "127.0.0.1:9192")}' >mq.toml

@@ -1,6 +1,9 @@
 """The commands of README.md and of the operators' pages work in their order, and print what the pages show."""
+import pathlib
 import re
 import subprocess
+import sys
+import tempfile
 
 from node import ROOT, Node
 from session import PACKAGED_CLUSTER, Cue, Step, brokers_run, has_records, is_shown, page_steps, readme_steps, run_session
@@ -71,13 +74,9 @@ def test_upgrading():
             sh(line)
 
 
-def test_every_link_of_the_readme_leads_to_a_file():
-    links = re.findall(r"\]\((.*?)\)", (ROOT / "README.md").read_text())
-    missing = [link for link in links if not (ROOT / link).exists()]
-    assert links and not missing, missing
-
-
-def test_every_page_is_valid():
-    for page in (ROOT / "man").glob("*.scd"):
-        made = subprocess.run(["scdoc"], input=page.read_text(), capture_output=True, text=True, timeout=30)
-        assert made.returncode == 0, f"{page.name}: {made.stderr}"
+def test_every_page_becomes_a_man_page():
+    with tempfile.TemporaryDirectory() as top:
+        subprocess.run([sys.executable, ROOT / "src/cli/help/pages.py", "install", "lowdown", ROOT / "man", top], check=True)
+        for page in (ROOT / "man").rglob("mq*.md"):
+            roff = pathlib.Path(top, f"man{page.stem[-1]}", page.stem).read_text()
+            assert "NAME" in roff and not re.search(r"```|\.md\b|\|---\||\n: ", roff), page.name

@@ -2,10 +2,10 @@
 import functools
 import json
 import pathlib
-import re
 import shlex
 import shutil
 
+from manual import code_blocks, guide
 from node import MQ, ROOT, Node
 from plugins import FAULTY, SDK, SHIPPED, changed, compiled, directory, loading, run
 from wire import eventually
@@ -33,7 +33,7 @@ def failed_rules(path, *flags, fault=""):
 
 
 def test_the_guide():
-    source, build, use = re.findall(r"^```\n(.*?)^```$", (ROOT / "man/mq-plugin.7.scd").read_text(), re.M | re.S)
+    source, build, use = code_blocks(guide("plugin"))
     assert source.splitlines()[0] in run(MQ, "help", "plugin").stdout
     home = directory()
     (home / "newest.c").write_text(source)

@@ -10,6 +10,7 @@ import urllib.parse
 import urllib.request
 
 from api import api_cluster
+from manual import guide
 from node import ROOT, free_port
 from traffic import send
 from wire import eventually
@@ -77,7 +78,7 @@ def dashboard_queries():
 def test_each_alert_fires_for_its_trouble_and_not_for_a_healthy_cluster():
     promtool("check", "rules", RULES)
     promtool("test", "rules", ROOT / "test/cluster/alert_cases.yml")
-    page, cases = (ROOT / "man/mq-monitoring.7.scd").read_text(), (ROOT / "test/cluster/alert_cases.yml").read_text()
+    page, cases = guide("monitoring"), (ROOT / "test/cluster/alert_cases.yml").read_text()
     alerts = re.findall(r"alert: (\w+)", RULES.read_text())
     assert alerts and all(alert in page and alert in cases for alert in alerts)
 
@@ -107,7 +108,7 @@ def test_prometheus_scrapes_a_cluster():
 
         # Prometheus accepts a rule about a metric that does not exist. This cluster has no TLS and no link.
         known = {*prometheus.get("label/__name__/values"), "mq_tls_certificate_expiry_seconds", "mq_link_lag_seconds"}
-        named = set(re.findall(r"\b(?:mq|process)_\w+", RULES.read_text() + (ROOT / "man/mq-monitoring.7.scd").read_text()))
+        named = set(re.findall(r"\b(?:mq|process)_\w+", RULES.read_text() + guide("monitoring")))
         assert not [name for name in named if name not in known and f"{name}_count" not in known]
         rules = prometheus.get("rules")["groups"][0]["rules"]
         assert not any(rule["health"] == "err" or rule["state"] == "firing" and rule["labels"]["severity"] == "critical" for rule in rules), rules

@@ -1,7 +1,7 @@
 """Types the commands of a manual page into one shell, and compares their output with what the page shows.
 
-A literal block that is not indented holds commands. In a transcript each command begins with "$ ", and its whole output
-follows; "..." stands for any text. In any other block each line is a command.
+In a code block that is marked "console", each command begins with "$ ", and its whole output follows; "..." stands for any
+text. In a block that is marked "sh", each line is a command.
 What only a test needs (staging a failure, waiting, counting records) is not on the page, but in a Cue.
 
 The shell has its own network and mount namespaces, so the ports that the pages name are free.
@@ -15,6 +15,7 @@ import subprocess
 import time
 from collections.abc import Callable
 
+from manual import code_blocks, guide
 from node import ROOT
 from shell import Shell
 
@@ -54,17 +55,18 @@ def steps_of(lines):
     return steps
 
 
+def steps_in(text):
+    return [step for block in code_blocks(text, "sh|console") for step in steps_of(block.splitlines())]
+
+
 def page_steps(name):
-    blocks = re.findall(r"^```\n(.*?)^```$", (ROOT / f"man/mq-{name}.7.scd").read_text(), re.M | re.S)
-    return [step for block in blocks for step in steps_of(block.splitlines())]
+    return steps_in(guide(name))
 
 
 def readme_steps(section=None):
     """Without a section: the text before the first one."""
     text = (ROOT / "README.md").read_text()
-    text = (text.split(f"\n## {section}\n")[1] if section else text).split("\n## ")[0]
-    blocks = re.findall(r"(?:^    .*\n)+", text, re.M)
-    return [step for block in blocks for step in steps_of([line[4:] for line in block.splitlines()])]
+    return steps_in((text.split(f"\n## {section}\n")[1] if section else text).split("\n## ")[0])
 
 
 def is_shown(printed, shown, varies=False):

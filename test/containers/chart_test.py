@@ -2,14 +2,13 @@
 import functools
 import json
 import pathlib
-import re
-import textwrap
 import tomllib
 
 import kubernetes_node
 import yaml
 from images import refused, sh, until
-from node import ROOT, Node
+from manual import code_blocks, guide
+from node import Node
 
 RENDER = "helm template mq etc/helm --set image=mq"
 
@@ -27,8 +26,7 @@ def rendered(flags, values=None):
 
 def example(section):
     """The values that this section of the manual shows."""
-    text = (ROOT / "man/mq-kubernetes.7.scd").read_text().split(f"\n# {section}\n")[1]
-    return yaml.safe_load(textwrap.dedent(re.search(r"\t```\n(.*?)\t```", text, re.S)[1]))
+    return yaml.safe_load(code_blocks(guide("kubernetes", section), "yaml")[0])
 
 
 def pod_of(objects, name="mq"):
@@ -50,7 +48,7 @@ def test_two_renderings_are_equal():
 
 
 def test_each_disk_has_a_claim_and_a_mount():
-    objects = rendered("", example("SEVERAL VOLUMES"))
+    objects = rendered("", example("Several volumes"))
     claims = objects["StatefulSet", "mq-broker"]["spec"]["volumeClaimTemplates"]
     assert [(claim["metadata"]["name"], claim["spec"]["resources"]["requests"]["storage"], claim["spec"]["storageClassName"])
             for claim in claims] == [("data", "20Gi", "ssd"), ("disk-0", "4Ti", "ssd"), ("disk-1", "8Ti", "hdd")]
@@ -141,7 +139,7 @@ def test_openshift_assigns_the_ids():
 def test_policies_allow_the_own_pods_and_what_is_listed():
     objects = rendered("")
     assert "from" not in objects["NetworkPolicy", "mq"]["spec"]["ingress"][0] and ("NetworkPolicy", "mq-egress") not in objects
-    for network in example("RESTRICTED NAMESPACES")["network"], {"from": [], "egress": []}:
+    for network in example("Restricted namespaces")["network"], {"from": [], "egress": []}:
         objects = rendered("", {"network": network})
         node, hook = pod_of(objects), objects["Pod", "mq-test"]
         (own, *others), (peers,) = (rule["from"] for rule in objects["NetworkPolicy", "mq"]["spec"]["ingress"])
@@ -165,7 +163,7 @@ def test_a_parent_chart_names_it_and_turns_it_off():
 
 def test_declarations_change_only_the_pods_of_brokers():
     flags = "--set controllers.broker=false,brokers.replicas=3"
-    before, after = rendered(flags), rendered(flags, example("DECLARED TOPICS AND USERS"))
+    before, after = rendered(flags), rendered(flags, example("Declared topics and users"))
     assert [key for key in after if after[key] != before[key]] == [("StatefulSet", "mq-broker")]
     pod = pod_of(after, "mq-broker")
     [folder] = [mount["mountPath"] for mount in pod["spec"]["containers"][0]["volumeMounts"] if mount["name"] == "declared"]
@@ -177,7 +175,7 @@ def test_declarations_change_only_the_pods_of_brokers():
 
 
 def test_a_node_creates_what_the_manual_declares():
-    values = example("DECLARED TOPICS AND USERS")
+    values = example("Declared topics and users")
     values["declare"]["topics"].append({"name": "nested", "config": {"retention": {"bytes": 50_000_000_000}}})
     file = pathlib.Path("cluster.toml").absolute()
     file.write_text(pod_of(rendered("", values))["metadata"]["annotations"]["mq/declared"].replace("/etc/mq-declared", str(file.parent)))
@@ -226,7 +224,7 @@ def test_a_restricted_namespace_with_a_quota_admits_every_pod():
     until("kubectl get quota all -o jsonpath={.status.used} | grep cpu")
     limited = {"resources": {"limits": {"cpu": 1, "memory": "1Gi"}}}
     values = {"image": "mq", "fullnameOverride": "log", "podUser": "assigned", "controllers": limited, "brokers": {**limited, "replicas": 1},
-              **example("DECLARED TOPICS AND USERS"), **example("RESTRICTED NAMESPACES")}
+              **example("Declared topics and users"), **example("Restricted namespaces")}
     sh("helm install shop etc/helm -f -", json.dumps(values))
     until("kubectl get pod log-0 log-1 log-2 log-broker-100")
     upgrade = json.loads(sh("helm upgrade shop etc/helm --reuse-values --set brokers.replicas=0 --dry-run=server -o json"))

@@ -5,7 +5,6 @@ import functools
 import json
 import os
 import pathlib
-import re
 import signal
 import ssl
 import subprocess
@@ -15,6 +14,7 @@ import time
 import kubernetes_node
 from images import attempt, refused, sh, until
 from kubernetes_node import HOST
+from manual import code_blocks, guide
 from node import ROOT
 from wire import eventually
 
@@ -29,8 +29,7 @@ ROLLED = "kubectl rollout status statefulset/mq --timeout=10m"
 
 
 def follow(section):
-    text = (ROOT / "man/mq-kubernetes.7.scd").read_text().split(f"\n# {section}\n")[1].split("\n# ")[0]
-    lines = "".join(re.findall(r"^```\n(.*?)^```$", text, re.M | re.S)).splitlines()
+    lines = "".join(code_blocks(guide("kubernetes", section), "sh")).splitlines()
     assert lines, section
     for line in lines:
         sh(line)
@@ -85,7 +84,7 @@ def install():
     pathlib.Path("values.yaml").write_text(json.dumps(VALUES))
     sh(f"printf '127.0.0.1 localhost\n{HOST} {NAME}\n' > hosts; mount --bind hosts /etc/hosts")
     kubernetes_node.start()
-    follow("INSTALLING")
+    follow("Installing")
 
 
 @contextlib.contextmanager
@@ -126,7 +125,7 @@ def under_load(topic, stays_writable=True):
 
 def test_three_commands_give_a_secured_cluster():
     with under_load("first"):
-        follow("CLIENTS")
+        follow("Clients")
         assert sh("kubectl exec mq-0 -- mq consume orders --count") == "100"
         assert mq("broker list").count("east") == 3
         refused(f"mq topic list {OUTSIDE} -X sasl.password=wrong", "SASL_AUTHENTICATION_FAILED")
@@ -178,9 +177,9 @@ def test_a_voter_with_a_new_volume_votes_before_the_next_pod_stops():
     with under_load("replaced"):
         volume = "kubectl get pvc data-mq-1 -o jsonpath={.spec.volumeName}"
         before = sh(volume)
-        follow("A LOST VOLUME")
+        follow("A lost volume")
         assert sh(volume) != before and "observer" not in mq("cluster quorum")
-        follow("UPGRADING")
+        follow("Upgrading")
 
 
 def test_a_setting_that_stops_the_start_costs_one_pod():
@@ -193,7 +192,7 @@ def test_a_setting_that_stops_the_start_costs_one_pod():
 
 def test_brokers_come_and_go_and_their_set_rolls_second():
     with under_load("scaled"):
-        follow("ADDING BROKERS")
+        follow("Adding brokers")
         refused(f"{UPGRADE} --set brokers.replicas=0", "mq-check-empty")
         assert "decommission it first" in sh("kubectl logs job/mq-check-empty")
         before = containers()["mq-broker-100"]
@@ -201,16 +200,16 @@ def test_brokers_come_and_go_and_their_set_rolls_second():
         assert containers()["mq-broker-100"] == before
         sh(f"{UPGRADE}; kubectl rollout status statefulset/mq-broker --timeout=5m")
         assert containers()["mq-broker-100"] != before
-        follow("REMOVING BROKERS")
-        follow("ADDING BROKERS")  # on the volume that was kept
+        follow("Removing brokers")
+        follow("Adding brokers")  # on the volume that was kept
         refused(f"mq broker check-empty 100 {OUTSIDE}", "holds")
-        follow("REMOVING BROKERS")
+        follow("Removing brokers")
 
 
 def test_renewed_certificates_need_no_restart():
     with under_load("renewed"):
         before = containers()
-        follow("CERTIFICATES")
+        follow("Certificates")
         for pod in pods().values():
             for port, file in (9092, "server.pem"), (9093, "peer.pem"):
                 address, wanted = (pod["status"]["podIP"], port), sh(f"openssl x509 -in mq-security/node-1/{file}")

@@ -36,7 +36,7 @@ def unit(machine, name):
 
 
 def install_as_the_manual_says(machine):
-    transcript = (ROOT / "man/mq-install.7.scd").read_text().split("```\n")[1]
+    transcript = (ROOT / "man/mq-install.7.md").read_text().split("```console\n")[1].split("```")[0]
     steps = re.findall(r"^\$ (.*)\n((?:[^$].*\n)*)", transcript, re.M)
     assert len(steps) == 3
     for line, shown in steps:

@@ -2,6 +2,7 @@ test('tidy', python, args: files('tidy.py'), suite: 'tidy', depends: [], timeout
 test('tidy finds planted faults', python, args: [files('tidy.py'), '--self-test'], suite: 'tidy')
 test('generated pages are fresh', executable('pages', 'pages.cc', dependencies: [cli_dep, config_dep]),
   args: [meson.project_source_root()], suite: 'tidy')
+test('links', python, args: files('../cluster/run.py', 'links_test.py'), suite: 'tidy', timeout: 120)
 foreach list : run_command('find', meson.project_source_root() / 'test/sim', '-name', 'planted*.py', check: true).stdout().strip().split('\n')
   name = import('fs').stem(list)
   test(name + ' faults are there', python, args: [list, '--list'], suite: 'tidy')  # each one still has its place in the code

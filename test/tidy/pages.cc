@@ -1,5 +1,5 @@
-// Generated pages are fresh (what is about commands and settings): compares etc/mq.toml and man/*.scd under ROOT with
-// what the tables print. MQ_UPDATE_GOLDEN=1 rewrites them (`./dev test --update`).
+// Generated pages are fresh (what is about commands and settings): compares etc/mq.toml and man/reference/ under ROOT
+// with what the tables print. MQ_UPDATE_GOLDEN=1 rewrites them (`./dev test --update`).
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
@@ -43,12 +43,11 @@ int main(int argc, char** argv) {
   std::string root = argv[1];
   bool good = fresh(root + "/etc/mq.toml", mq::config::exampleToml());
   auto pages = mq::cli::manualPages();
-  pages["mq.toml.5.scd"] = mq::config::manualScdoc();
-  pages["mq-api.7.scd"] = mq::cli::withApiRoutes(contentOf(root + "/man/mq-api.7.scd"));
-  for (const auto& [name, content] : pages) good = fresh(root + "/man/" + name, content) && good;
-  for (const auto& entry : std::filesystem::directory_iterator(root + "/man")) {
-    std::string name = entry.path().filename();
-    if (pages.contains(name) || name.ends_with(".7.scd")) continue;  // chapter 7 is written by hand
+  pages["mq.toml.5.md"] = mq::config::manualMarkdown();
+  pages["mq-api-routes.7.md"] = mq::cli::apiRoutesPage();
+  for (const auto& [name, content] : pages) good = fresh(root + "/man/reference/" + name, content) && good;
+  for (const auto& entry : std::filesystem::directory_iterator(root + "/man/reference")) {
+    if (pages.contains(entry.path().filename())) continue;
     std::fprintf(stderr, "%s: there is no such command any more\n", entry.path().c_str());
     good = false;
   }

@@ -1,8 +1,9 @@
-// The generated part of mq-api(7): every route, and the types that the routes share.
+// mq-api-routes(7): every route, and the types that the routes share.
 #include <map>
 
 #include "api/route.h"
 #include "cli/help/manual.h"
+#include "config/reference.h"
 #include "http/problem.h"
 #include "http/routing.h"
 
@@ -11,8 +12,6 @@ namespace {
 
 using api::Field;
 using api::Type;
-
-constexpr std::string_view kRoutesHeading = "# ROUTES\n";
 
 std::string itemTypeText(const Type& type) {
   switch (type.kind) {
@@ -46,19 +45,19 @@ class RouteManual {
       if (std::exchange(section, subject) != subject) text_ += fmt::format("\n## {}\n", subject);
       addRoute(*route);
     }
-    text_ += "\n# TYPES\n";
+    text_ += "\n## Types\n";
     noteType(api::object("Problem", http::problemFields()));
     for (const auto& [name, fields] : types_) {
-      text_ += fmt::format("\n*{}*\n", scdocText(name));
+      text_ += fmt::format("\n### {}\n\n", name);
       addFields(fields, "");
     }
-    return std::move(text_) + "\n# SEE ALSO\n\n*mq*(1), *mq-security*(7), *mq.toml*(5)\n";
+    return std::move(text_) + "\n## See also\n\n[mq-api(7)](../mq-api.7.md), [mq-security(7)](../mq-security.7.md)\n";
   }
 
  private:
   void addRoute(const api::Route& route) {
-    text_ += fmt::format("\n*{} {}*\n\t{} Needs: {}.\n", http::methodName(route.method), scdocText(route.path),
-                         scdocText(route.summary), scdocText(route.needs));
+    text_ += fmt::format("\n### `{} {}`\n\n", http::methodName(route.method), route.path);
+    text_ += config::markdownLines("", fmt::format("{} Needs: {}.", route.summary, route.needs));
     addPart("Arguments", route.arguments);
     addPart(route.status == 200 ? "Result" : fmt::format("Result, with status {}", route.status), route.result);
     addPart("Events", route.events);
@@ -66,7 +65,7 @@ class RouteManual {
 
   void addPart(std::string_view title, std::span<const Field> fields) {
     if (fields.empty()) return;
-    text_ += fmt::format("\n\t{}:\n", title);
+    text_ += fmt::format("\n{}:\n\n", title);
     addFields(fields, "");
   }
 
@@ -74,8 +73,8 @@ class RouteManual {
   void addFields(std::span<const Field> fields, const std::string& prefix) {
     for (const Field& field : fields) {
       const std::string name = prefix + std::string(field.name);
-      text_ += fmt::format("\t- *{}* ({}): {}\n", scdocText(name), scdocText(fieldTypeText(field)),
-                           scdocText(field.description));
+      text_ += config::markdownLines(fmt::format("- `{}`", name),
+                                     fmt::format("({}): {}", fieldTypeText(field), field.description));
       noteType(field.type);
       if (field.type.name.empty()) addFields(field.type.fields(), name + ".");
     }
@@ -92,9 +91,11 @@ class RouteManual {
 
 }  // namespace
 
-std::string withApiRoutes(std::string_view page) {
-  return fmt::format("{}{}\nThis part is generated from the table that also gives /openapi.json.\n{}",
-                     page.substr(0, page.find(kRoutesHeading)), kRoutesHeading, RouteManual().write());
+std::string apiRoutesPage() {
+  return "# mq-api-routes(7)\n\nEvery route of the JSON API.\n\n"
+         "This page is generated from the table that also gives /openapi.json. [mq-api(7)](../mq-api.7.md) is the "
+         "guide.\n" +
+         RouteManual().write();
 }
 
 }  // namespace mq::cli

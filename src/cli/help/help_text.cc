@@ -58,14 +58,12 @@ class Page {
     }
   }
 
-  void block(const TextBlock& block) {
-    const std::string lead = std::string(block.indent, ' ') + block.bullet;
-    if (block.text.empty())
-      text_ += '\n';
-    else if (block.isLiteral)
-      text_ += lead + block.text + '\n';
+  void guideLine(std::string_view line) {
+    const size_t tab = line.find('\t');
+    if (tab == std::string_view::npos)
+      text_ += fmt::format("{}\n", line);
     else
-      wrap(lead, block.text, lead.size());
+      wrap(std::string(line.substr(0, tab)), line.substr(tab + 1), tab);
   }
 
  private:
@@ -150,7 +148,7 @@ std::string topicText(const Command& topic, int width) {
 
 std::string guideText(const Guide& guide, int width) {
   Page page(width);
-  for (const TextBlock& block : parseScdoc(guide.source)) page.block(block);
+  for (auto line : std::views::split(std::string_view(guide.text), '\n')) page.guideLine({line.begin(), line.end()});
   return page.text();
 }
 

@@ -30,9 +30,9 @@ TEST_CASE("reference: the example file is valid with every line taken in, and sa
 }
 
 TEST_CASE("reference: the manual names every setting") {
-  std::string manual = manualScdoc();
+  std::string manual = manualMarkdown();
   for (const Entry& entry : BrokerConfig().describe())
-    CHECK_MESSAGE(manual.find("*" + entry.name + "*") != std::string::npos, entry.name);
+    CHECK_MESSAGE(manual.find("`" + entry.name + "`") != std::string::npos, entry.name);
   for (const Entry& entry : describeTopic({}, {}))
-    CHECK_MESSAGE(manual.find("*" + entry.name + "*") != std::string::npos, entry.name);
+    CHECK_MESSAGE(manual.find("`" + entry.name + "`") != std::string::npos, entry.name);
 }
