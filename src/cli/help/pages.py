@@ -14,7 +14,7 @@ from xml.etree import ElementTree
 
 # Without its own extensions, lowdown reads a page as GitHub does.
 AS_ON_GITHUB = ["--out-no-smarty", "--parse-no-autolink", "--parse-no-metadata", "--parse-no-super", "--parse-no-intraemph"]
-TABLE_COLUMNS = 80
+TABLE_COLUMNS = 78
 
 
 def convert(lowdown: str, markdown: str, *options: str) -> str:
@@ -39,13 +39,16 @@ def split_page(page: pathlib.Path) -> tuple[str, str]:
     return parts[1], parts[2]
 
 
-def table_lines(table: ElementTree.Element, indent: str) -> Iterator[str]:
-    """A table that is too wide for a terminal becomes a list of its rows."""
-    rows = [[text_of(cell) for cell in row] for row in table.iter("tr")]
+def aligned(rows: list[list[str]]) -> list[str]:
+    """Empty if the table is too wide for a terminal. It then becomes a list of its rows."""
     widths = [max(map(len, column)) + 2 for column in zip(*rows, strict=True)]
-    if len(indent) + sum(widths) <= TABLE_COLUMNS:
-        for row in rows:
-            yield f"{indent}  {''.join(map(str.ljust, row, widths))}".rstrip()
+    return ["".join(map(str.ljust, row, widths)).rstrip() for row in rows] if sum(widths) <= TABLE_COLUMNS else []
+
+
+def table_lines(table: ElementTree.Element, indent: str) -> Iterator[str]:
+    rows = [[text_of(cell) for cell in row] for row in table.iter("tr")]
+    if lines := aligned(rows):
+        yield from (f"{indent}  {line}" for line in lines)
         return
     headers, *rows = rows
     if len(headers) == 2:
@@ -99,9 +102,20 @@ def embed(lowdown: str, sources: pathlib.Path, output: pathlib.Path, depfile: pa
     depfile.write_text(f"{output}: {inputs}\n", encoding="utf-8")
 
 
+def as_man_table(table: re.Match[str]) -> str:
+    """In lowdown's own tables, a long name overflows its cell."""
+    headers, _, *rows = ([cell.strip() for cell in line.strip("|").split("|")] for line in table[0].splitlines())
+    if lines := aligned([[cell.replace("`", "") for cell in row] for row in [headers, *rows]]):
+        return "\n".join(["```", *lines, "```\n"])
+    if len(headers) > 2:
+        rows = [[row[0], "; ".join(map("{}: {}".format, headers[1:], row[1:]))] for row in rows]
+    return "".join(f"{term}\n: {text}\n\n" for term, text in [[f"*{headers[0]}*", f"*{', '.join(headers[1:])}*"], *rows])
+
+
 def as_man_prose(markdown: str) -> str:
     """Adapts text outside code blocks to the conventions of man pages."""
     markdown = re.sub(r"\[([^\[\]]+)\]\([^()\s]+\)", r"\1", markdown)
+    markdown = re.sub(r"(?m)(?:^\|.*\n)+", as_man_table, markdown)
     markdown = re.sub(r"(?m)^## (.*)", lambda heading: f"# {heading[1].upper()}", markdown).replace("\n### ", "\n## ")
     return re.sub(r"(?m)^- ((?:`[^`\n]+`(?:, )?)+): ", r"\n\1\n: ", markdown)  # a term and its definition
 
@@ -117,10 +131,9 @@ def man_page(lowdown: str, page: pathlib.Path) -> str:
     for pattern, replacement in [(r"\\fC|\\f\(CR|\\f\[CR\]", r"\\fB"),  # a terminal has no other font for code
                                  (r'(?m)^\.IP "(\d+\.) *"$', r".IP \1 4"),
                                  (r"(?ms)^\.EX$.*?^\.EE$", r".RS 4\n\g<0>\n.RE"),
-                                 (r"(?m)^\.TS$", r".LP\n.TS"),
                                  (r"(?m)^\.TH .*", r"\g<0>\n.nr HY 0\n.nh\n.ad l")]:
         roff = re.sub(pattern, replacement, roff)
-    return "'\\\" t\n" + roff  # tells man to run tbl
+    return roff
 
 
 def install(lowdown: str, sources: pathlib.Path, mandir: str) -> None:
