@@ -106,9 +106,9 @@ def test_prometheus_scrapes_a_cluster():
         prometheus.expect("sum(mq_produce_queue_seconds_count) == sum(mq_produce_sync_seconds_count)")
         prometheus.expect("sum(mq_produce_sync_seconds_count) - sum(mq_produce_replication_seconds_count) == 7")
 
-        # Prometheus accepts a rule about a metric that does not exist. This cluster has no TLS and no link.
-        known = {*prometheus.get("label/__name__/values"), "mq_tls_certificate_expiry_seconds", "mq_link_lag_seconds"}
-        named = set(re.findall(r"\b(?:mq|process)_\w+", RULES.read_text() + guide("monitoring")))
+        # Prometheus accepts a rule about a metric that does not exist. This cluster has no TLS, no link and no forecast.
+        known = {*prometheus.get("label/__name__/values"), "mq_tls_certificate_expiry_seconds", "mq_link_lag_seconds", "mq_resource_left_seconds"}
+        named = set(re.findall(r"\b(?:mq|process)_\w+\b(?!\*)", RULES.read_text() + guide("monitoring")))
         assert not [name for name in named if name not in known and f"{name}_count" not in known]
         rules = prometheus.get("rules")["groups"][0]["rules"]
         assert not any(rule["health"] == "err" or rule["state"] == "firing" and rule["labels"]["severity"] == "critical" for rule in rules), rules
