@@ -11,6 +11,10 @@ from collections.abc import Callable
 
 from helpers import MQ, ROOT, Authority, free_port, read_metadata
 
+LOADGEN = ROOT / "build/perf/kafka/loadgen/loadgen"
+# Both brokers get these: groups start at once, and a deleted topic frees its disk space soon.
+FOR_THE_BENCHMARK = {"group.initial.rebalance.delay.ms": "0", "log.segment.delete.delay.ms": "1000"}
+
 
 class BenchError(Exception):
     """A broker or a load did not do what the scenario needs."""
@@ -29,7 +33,7 @@ class Target:
         head, *pairs = text.split(":")
         label, _, kind = head.rpartition("=")
         if kind not in KINDS or not all("=" in pair for pair in pairs):
-            raise BenchError(f"invalid target '{text}': expected [LABEL=]mq or [LABEL=]kafka, then :SETTING=VALUE for each setting")
+            raise BenchError(f"invalid target '{text}': expected [LABEL=] and mq, kafka or limit, then :SETTING=VALUE for each setting")
         return Target(label or kind, kind, {name: value for name, _, value in (pair.partition("=") for pair in pairs)})
 
     def cluster(self, nodes: int, parent: str | None) -> "Cluster":
@@ -111,14 +115,20 @@ class Mq(Cluster):
     """The pseudo-setting `binary` names another build."""
 
     def prepare(self, node: int) -> list[str]:
-        settings = [f"--set={name}={value}" for name, value in self.settings.items() if name != "binary"]
-        settings.insert(0, "--set=log.segment.delete.delay.ms=1000")  # as for Kafka
+        settings = [f"--set={name}={value}" for name, value in (FOR_THE_BENCHMARK | self.settings).items() if name != "binary"]
         if self.tls_ports:
             settings += ["--listen", f"SSL=127.0.0.1:{self.tls_ports[node]}", "--set=peer.tls=require",
                          f"--set=ssl.keystore.location={self.keystore}", f"--set=peer.ssl.truststore.location={self.truststore}"]
         return [self.settings.get("binary", MQ), "serve", "--node-id", str(node), "--data-dir", str(self.data[node]),
                 "--listen", f"127.0.0.1:{self.ports[node]}", "--peer-listen", f"127.0.0.1:{self.peer_ports[node]}",
                 "--controllers", self.controllers, *settings]
+
+
+class Limit(Cluster):
+    """One node that stores nothing, and serves only producers."""
+
+    def prepare(self, node: int) -> list[str]:
+        return [str(LOADGEN), "discard", "--brokers", self.brokers, "--topic", "any"]
 
 
 def fetch_jars(pom: str, jars: pathlib.Path) -> pathlib.Path:
@@ -165,9 +175,7 @@ class Kafka(Cluster):
             "offsets.topic.replication.factor": replicas,
             "share.coordinator.state.topic.replication.factor": replicas, "share.coordinator.state.topic.min.isr": min(2, replicas),
             "transaction.state.log.replication.factor": replicas, "transaction.state.log.min.isr": min(2, replicas),
-            # For the benchmark: groups start at once, and a deleted topic frees its disk space soon.
-            "group.initial.rebalance.delay.ms": 0, "log.segment.delete.delay.ms": 1000,
-            **self.settings}
+            **FOR_THE_BENCHMARK, **self.settings}
         if self.tls_ports:
             properties |= {"listeners": f"{properties['listeners']},SSL://127.0.0.1:{self.tls_ports[node]}",
                            "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SSL:SSL",
@@ -183,4 +191,4 @@ class Kafka(Cluster):
         return ["java", *self.JVM, *classes, "kafka.Kafka", str(file)]
 
 
-KINDS: dict[str, Callable[[dict[str, str], int, str | None], Cluster]] = {"mq": Mq, "kafka": Kafka}
+KINDS: dict[str, Callable[[dict[str, str], int, str | None], Cluster]] = {"mq": Mq, "kafka": Kafka, "limit": Limit}

@@ -2,10 +2,12 @@
 """Runs the same scenarios against mq and Apache Kafka in alternating rounds, and prints the ratios.
 
   ./dev bench kafka                                  mq's defaults against Kafka's defaults (about an hour)
+  ./dev bench kafka --readme                         the table of README.md
   ./dev bench kafka --only 'n1/wide'                 some scenarios; --list names them
   ./dev bench kafka --targets mq:durability=page-cache:compression.type=producer,kafka      neither syncs nor compresses
   ./dev bench kafka --targets new=mq,old=mq:binary=PATH                                     two builds of mq
   ./dev bench kafka --targets mq:tls=true,kafka:tls=true --only '/(produce|consume)-1k'     both with TLS
+  ./dev bench kafka --targets mq,limit,kafka --only first/java-max                          with a broker that stores nothing
   ./dev bench kafka --targets kafka,again=kafka                                             the noise of the method
 
 perf/kafka/README.md explains the method and the figures."""
@@ -20,7 +22,7 @@ import time
 
 import report
 from brokers import BenchError, Target, kafka_jars
-from scenarios import SCENARIOS, Run, Scenario, Sizes, warm_up
+from scenarios import HEADLINES, SCENARIOS, Run, Scenario, Sizes, warm_up
 
 WARM_JIT_SHARE = 0.05
 
@@ -35,8 +37,9 @@ class Comparison:
     def say(self, text: str) -> None:
         print(f"[{time.monotonic() - self.began:5.0f} s] {text}", file=sys.stderr, flush=True)
 
-    def order(self, round_number: int) -> list[Target]:
-        return self.targets[::-1] if round_number % 2 else self.targets
+    def order(self, round_number: int, scenario: Scenario) -> list[Target]:
+        targets = [target for target in self.targets if target.kind != "limit" or scenario.has_limit]
+        return targets[::-1] if round_number % 2 else targets
 
     def measure(self, scenario: Scenario, target: Target, run: Run) -> None:
         try:
@@ -69,15 +72,18 @@ class Comparison:
         with contextlib.ExitStack() as stack:
             runs = {}
             for target in self.targets:
+                if target.kind == "limit" and not any(scenario.has_limit for scenario in scenarios):
+                    continue
                 self.say(f"starting and warming up {target.label}")
                 run = runs[target.label] = Run(stack.enter_context(target.cluster(scenarios[0].nodes, self.directory)), self.sizes)
                 run.cluster.start()
-                warm_up(run)
+                if target.kind != "limit":
+                    warm_up(run)
                 if target.kind == "kafka":
                     self.warm_up_jvm(scenarios, run)
             for round_number in range(rounds):
                 for scenario in scenarios:
-                    for target in self.order(round_number):
+                    for target in self.order(round_number, scenario):
                         self.measure(scenario, target, runs[target.label])
 
     def run(self, scenarios: list[Scenario], rounds: int) -> None:
@@ -86,15 +92,16 @@ class Comparison:
                 self.on_warm_clusters(group, rounds)
         for round_number in range(rounds):
             for scenario in (scenario for scenario in scenarios if scenario.starts_cluster):
-                for target in self.order(round_number):
+                for target in self.order(round_number, scenario):
                     with target.cluster(scenario.nodes, self.directory) as cluster:
                         self.measure(scenario, target, Run(cluster, self.sizes))
 
 
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="./dev bench kafka", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--targets", default="mq,kafka", help="[LABEL=]mq|kafka[:SETTING=VALUE...],...; ratios are to the last one")
+    parser.add_argument("--targets", default="mq,kafka", help="[LABEL=]mq|kafka|limit[:SETTING=VALUE...],...; ratios are to the last one")
     parser.add_argument("--only", default="", metavar="REGEX", help="run the scenarios whose name matches")
+    parser.add_argument("--readme", action="store_const", const=HEADLINES, dest="only", help="run the scenarios of README.md")
     parser.add_argument("--list", action="store_true", help="print the names of the scenarios")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=5, help="duration of a produce run (default 5)")

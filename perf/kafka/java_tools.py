@@ -52,7 +52,7 @@ def produce(cluster: Cluster, topic: str, records: int, rate: int, is_random: bo
 
 
 def consume(cluster: Cluster, topic: str, records: int) -> Figures:
-    columns = last_line(cluster, "ConsumerPerformance", f"--topic {topic} --num-records {records}").split(",")
+    columns = last_line(cluster, "ConsumerPerformance", f"--topic {topic} --num-records {records} --timeout 60000").split(",")
     return {"bytes": float(columns[4]) * RECORD_BYTES, "mb_s": float(columns[-1]) * RECORD_BYTES / 1e6}  # without the join
 
 

@@ -8,10 +8,8 @@ import subprocess
 import time
 from collections.abc import Callable
 
-from brokers import BenchError, Cluster
-from helpers import ROOT
+from brokers import LOADGEN, BenchError, Cluster
 
-LOADGEN = ROOT / "build/perf/kafka/loadgen/loadgen"
 Figures = dict[str, float]
 
 

@@ -29,8 +29,8 @@ def table(results: Results, scenarios: list[Scenario], labels: list[str]) -> str
     header = ["scenario", "figure", *labels, *(f"{label}/{base}" for label in others)]
     rows = [header, ["---"] * len(header)]
     for scenario in scenarios:
-        rounds = results[scenario.name]
+        rounds = results.get(scenario.name, {})
         for name in scenario.shown:
-            rows.append([scenario.name, name, *(spread(rounds[label], name) for label in labels),
-                         *(ratio(rounds[label], rounds[base], name) for label in others)])
+            rows.append([scenario.name, name, *(spread(rounds.get(label, []), name) for label in labels),
+                         *(ratio(rounds.get(label, []), rounds.get(base, []), name) for label in others)])
     return "\n".join("| " + " | ".join(row) + " |" for row in rows)

@@ -1,4 +1,5 @@
 """What the benchmark measures. The names start with first/ or n1/ (one node), n3/ (three nodes) or life/ (a new cluster each time)."""
+import concurrent.futures
 import contextlib
 import dataclasses
 import functools
@@ -41,6 +42,7 @@ class Scenario:
     name: str
     shown: list[str]
     measure: Callable[[Run], Figures]
+    has_limit: bool = False  # it also runs against the broker that stores nothing
 
     @property
     def nodes(self) -> int:
@@ -88,7 +90,8 @@ def java_produce(name: str, partitions: int, records: int, rate: int, is_random:
         with topics.temporary(run.cluster, partitions, settings) as topic:
             return load.measure_work(run.cluster, lambda: java_tools.produce(run.cluster, topic, records, rate, is_random))
 
-    return Scenario(name, (["mb_s"] if rate < 0 else ["ack_mean_ms", "ack_p99_ms"]) + SERVER, measure)
+    return Scenario(name, (["mb_s"] if rate < 0 else ["ack_mean_ms", "ack_p99_ms"]) + SERVER, measure,
+                    has_limit=rate < 0 and not settings and not name.startswith("n3/"))
 
 
 def java_consume(name: str, tool: Callable[[Cluster, str, int], Figures], records_per_mb: int = 950) -> Scenario:
@@ -111,6 +114,22 @@ def lagging_groups(run: Run) -> Figures:
     with topics.temporary(run.cluster) as topic:
         load.run(run.cluster, topic, f"{WIDE} --max-mb {run.sizes.fill_mb} --seconds 60")
         return load.measure(run.cluster, topic, "consume --group --consumers 3 --seconds 60")
+
+
+def pipeline(run: Run) -> Figures:
+    """Three of Java's groups follow Java's producer. The figures begin when the groups have joined."""
+    records = 400_000
+    with topics.temporary(run.cluster, 30) as topic, concurrent.futures.ThreadPoolExecutor() as pool:
+        readers = [pool.submit(java_tools.consume, run.cluster, topic, records) for _ in range(3)]
+        time.sleep(6)
+
+        def work() -> Figures:
+            figures = java_tools.produce(run.cluster, topic, records, 20_000)
+            for reader in readers:
+                reader.result()
+            return figures
+
+        return load.measure_work(run.cluster, work)
 
 
 def sustained(run: Run) -> Figures:
@@ -206,6 +225,7 @@ SCENARIOS = [
     java_produce("first/java-paced", partitions=100, records=120_000, rate=10_000),
     Scenario("first/java-consume", ["mb_s", *SERVER], java_consume_new),
     Scenario("first/lagging-groups", THROUGHPUT, lagging_groups),
+    Scenario("first/pipeline", ["ack_mean_ms", "ack_p99_ms", *SERVER], pipeline),
     Scenario("first/sustained", THROUGHPUT, sustained),
     Scenario("first/fan-out", SERVER, fan_out),
     produce("n1/rawproduce-1k", "rawproduce --connections 2"),
@@ -249,3 +269,5 @@ SCENARIOS = [
     Scenario("life/wide-10000p", THROUGHPUT, active_partitions),
     Scenario("life/failover-rf3", ["recovery_ms", "max_gap_ms", "max_gap_other_ms", *FAILOVER_FAULTS], failover),
 ]
+# The rows of the table in README.md.
+HEADLINES = r"first/(java-(max|random|consume)|lagging-groups|pipeline)"

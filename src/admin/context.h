@@ -107,9 +107,9 @@ class Context {
     return authorizer_.allows(principal, access);
   }
 
-  uint32_t shardOf(const TopicIdPartition& id) const { return replica::shardOf(id, shard_.count()); }
+  uint32_t shardOf(const TopicIdPartition& id) const { return shards_[shard_.index()].partitions->shardOf(id); }
   replica::Partitions& partitions() { return partitionsOf(shard_.index()); }
-  uint64_t nextWaitToken() { return (nextWait_++ << 10) | shard_.index(); }  // for Partitions; unique in the node
+  uint64_t nextUniqueId() { return (nextId_++ << 10) | shard_.index(); }  // in the node
   // Only tasks that run on the given shard may use what these return.
   replica::Partitions& partitionsOf(uint32_t shard) { return *shards_[shard].partitions; }
   coordinator::GroupCoordinator& coordinatorOf(uint32_t shard) { return *shards_[shard].groups; }
@@ -155,7 +155,7 @@ class Context {
   config::BrokerConfig config_;
   security::AuditTrail audit_;
   security::Authorizer authorizer_;
-  uint64_t nextWait_ = 1;
+  uint64_t nextId_ = 1;
   kj::Own<void> subscription_;
 };
 

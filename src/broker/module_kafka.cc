@@ -44,6 +44,7 @@ class KafkaModule final : public Module {
       options.conditions = [this](Shard& from) { return node_.conditionTexts(from); };
       options.plugins = node_.options.plugins;
       options.plainBatches = plainBatches_;
+      options.budgets = budgets_;
       options.credentials = node_.credentials;
       options.quotas = node_.quotas;
       options.shares = node_.shares;
@@ -208,7 +209,7 @@ class KafkaModule final : public Module {
     const metadata::ImageRef image = node_.controller->image();
     std::map<uint32_t, std::vector<TopicIdPartition>> byShard;
     for (const TopicIdPartition& id : awaitingComparison(*image, node_.id))
-      byShard[replica::shardOf(id, node_.first.count())].push_back(id);
+      byShard[node_.partitions[0]->shardOf(id)].push_back(id);
     std::vector<controller::ReplicaLog> logs;
     for (auto& entry : byShard) {
       auto part = co_await node_.first.call(
@@ -274,6 +275,7 @@ class KafkaModule final : public Module {
   std::vector<kj::Own<Listener>> sockets_;  // reserved until the acceptor takes them
   std::unique_ptr<Registration> registration_;
   const std::shared_ptr<kafka::PlainBatches> plainBatches_ = std::make_shared<kafka::PlainBatches>();
+  std::shared_ptr<kafka::ServerBudgets> budgets_ = std::make_shared<kafka::ServerBudgets>(node_.settings);
   std::unique_ptr<kafka::Acceptor> acceptor_;
   std::pair<bool, bool> staleAndFenced_;  // as the servers were last told
   Tasks tasks_{node_.first.log(), "leader-contact-failed"};

@@ -49,8 +49,9 @@ void showReplicas(const replica::Partitions& partitions, metrics::ShardMetrics& 
 }
 
 struct ShardReplication {
-  ShardReplication(Shard& shard, ShardBase& base, const NodeParts& node)
-      : links(shard, {}, {}),
+  ShardReplication(Shard& shard, ShardBase& base, const NodeParts& node,
+                   std::shared_ptr<peer::ResponseMemory> responseMemory)
+      : links(shard, {}, {.memory = std::move(responseMemory)}),
         partitions(shard, node.id, node.options.config, *node.logs[shard.index()], base.feed, base.metrics),
         server(shard, [this](replica::Follower who) { return partitions.serveFollower(who); }, {}) {
     base.conditions.add([this, &logs = *node.logs[shard.index()]](ConditionReport& report) {
@@ -76,8 +77,10 @@ class ReplicationModule final : public Module {
   using Module::Module;
 
   Co<void> build() override {
-    co_await node_.buildOnShards(shards_, [this](Shard& shard, ShardBase& base) {
-      return std::make_unique<ShardReplication>(shard, base, node_);
+    const auto memory =
+        std::make_shared<peer::ResponseMemory>(static_cast<uint64_t>(node_.settings.requestMemoryBytes) / 2);
+    co_await node_.buildOnShards(shards_, [this, memory](Shard& shard, ShardBase& base) {
+      return std::make_unique<ShardReplication>(shard, base, node_, memory);
     });
     for (ShardReplication* shard : shards_) {
       node_.partitions.push_back(&shard->partitions);
@@ -85,7 +88,7 @@ class ReplicationModule final : public Module {
       if (node_.neighbours) node_.neighbours->addShard(shard->links);
     }
     node_.peerHandlers.on(peer::kCopy, [this](const replica::CopyRequest& request) {
-      const uint32_t owner = replica::shardOf(request.id, node_.first.count());
+      const uint32_t owner = shards_[0]->partitions.shardOf(request.id);
       return node_.first.call(owner, [shard = shards_[owner], request] { return shard->partitions.copy(request); });
     });
   }
@@ -93,9 +96,12 @@ class ReplicationModule final : public Module {
   Co<void> join() override {
     if (node_.disks->isSeveral()) co_await watchDisks();
     if (!node_.neighbours) co_return;
+    const int16_t level = node_.controller->image()->level(metadata::kClusterVersion);
+    const replica::ShardMap map{node_.first.count(), level >= replica::ShardMap::kRotatedFromLevel};
     auto throttles = std::make_shared<replica::Throttles>();
     for (uint32_t i = 0; i < shards_.size(); ++i) {
-      co_await node_.first.call(i, [this, parts = shards_[i], throttles](Shard& shard) {
+      co_await node_.first.call(i, [this, parts = shards_[i], throttles, map](Shard& shard) {
+        parts->partitions.setShardMap(map);
         controller::ControllerClient client(shard, *node_.controller);
         replica::Peers peers{
             .leaders = &parts->links, .throttles = throttles, .isMetadataContinued = node_.isMetadataContinued};
@@ -138,7 +144,7 @@ class ReplicationModule final : public Module {
   }
 
   Co<void> interrupt() override {
-    co_await node_.onShards(shards_, [](ShardReplication& shard) { shard.partitions.stopWaiting(); });
+    co_await node_.onShards(shards_, [](ShardReplication& shard) { shard.partitions.stopServing(); });
   }
 
   Co<void> close() override {

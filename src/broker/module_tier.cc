@@ -48,9 +48,11 @@ class TierModule final : public Module {
   }
 
   Co<void> join() override {
+    budgets_->compactions.setLimit(static_cast<uint64_t>(std::max<int64_t>(node_.settings.cleanerThreads, 1)));
     auto make = [this, rates = std::make_shared<tier::StoreRates>()](Shard& shard, ShardBase& base) {
       tier::TieringOptions options{node_.id, node_.options.config, node_.options.dataDirectory, store_, rates, {}};
       options.gate = gate_;
+      options.budgets = budgets_;
       options.alter = [client = controller::ControllerClient(shard, *node_.controller)](auto request) mutable {
         return client.alterTier(std::move(request));
       };
@@ -89,6 +91,7 @@ class TierModule final : public Module {
  private:
   std::shared_ptr<plugin::SegmentStore> store_;
   std::shared_ptr<tier::StoreGate> gate_ = std::make_shared<tier::StoreGate>();
+  std::shared_ptr<tier::NodeBudgets> budgets_ = std::make_shared<tier::NodeBudgets>(node_.first.count());
   std::vector<TierCopies*> copies_;
 };
 

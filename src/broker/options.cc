@@ -14,9 +14,7 @@ storage::Tuning storageTuning(const config::BrokerSettings& settings, uint32_t s
   tuning.freeBytesMin = static_cast<uint64_t>(settings.diskFloorBytes);
   tuning.freePercentMin = static_cast<uint32_t>(settings.diskFloorPercent);
   tuning.trim = settings.retentionDiskTrim && !settings.cleanupPaused;
-  // Zero turns it off; a share of little must not.
-  auto scrub = static_cast<uint64_t>(settings.scrubBytesPerSecond);
-  tuning.scrubBytesPerSecond = scrub == 0 ? 0 : std::max<uint64_t>(scrub / shards, 1);
+  tuning.scrubBytesPerSecond = static_cast<uint64_t>(settings.scrubBytesPerSecond);
   const auto threads = static_cast<uint32_t>(settings.cleanerThreads);
   const uint32_t share = std::max<uint32_t>(threads, 1);
   tuning.cleansMax = settings.cleanerEnable ? threads : 0;

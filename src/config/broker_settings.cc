@@ -124,9 +124,9 @@ constexpr Setting kRequests[] = {
     {.name = "queued.max.request.bytes",
      .field = &kField<&B::requestMemoryBytes>,
      .min = 1048576,
-     .doc = "Memory for the requests and responses of all connections, divided among the shards (at least 256 KiB "
-            "each). While it is used up, the broker stops reading large requests. Requests that exceed a shard's share "
-            "use one extra allowance: half of this value or socket.request.max.bytes, whichever is larger. The default "
+     .doc = "Memory for the requests and responses of all connections. While it is used up, the broker stops reading "
+            "large requests. Requests of many megabytes use one extra allowance: half of this value or "
+            "socket.request.max.bytes, whichever is larger. Records that followers fetch get another half. The default "
             "is lowered to a quarter of a cgroup memory limit."},
     {.name = "request.read.timeout.ms",
      .field = &kField<&B::requestReadTimeoutMs>,

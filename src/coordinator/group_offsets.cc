@@ -29,7 +29,7 @@ kj::Promise<Result<GroupOffsets>> groupOffsetsHere(Shard& from, const std::vecto
   };
 
   const int32_t index = partitionOf(request.group, offsetsTopic->partitionCount());
-  const uint32_t owner = replica::shardOf({offsetsTopic->id, index}, from.count());
+  const uint32_t owner = shards[from.index()].partitions->shardOf({offsetsTopic->id, index});
   auto fetched = from.call(owner, [there = shards[owner].groups, index, step = std::move(step)]() mutable {
     return there->ask<Groups::FetchedGroup>(index, std::move(step));
   });
@@ -64,7 +64,7 @@ kj::Promise<Result<ShareStateResults>> shareStatesHere(Shard& from, const std::v
   if (calls.empty()) return Result<ShareStateResults>(ShareStateResults());
   const std::optional<int32_t> index = coordinatorPartitionOf(image, calls.front().group);
   if (!index) return Result<ShareStateResults>(Error::notCoordinator);
-  const uint32_t owner = replica::shardOf({image.topic(kOffsetsTopic)->id, *index}, from.count());
+  const uint32_t owner = shards[from.index()].partitions->shardOf({image.topic(kOffsetsTopic)->id, *index});
   auto perform = [there = shards[owner].groups, index = *index, calls = std::move(calls)] {
     return there->ask<ShareStateResults>(index, [&](Groups& groups, const Now& now, auto answer, Effects& effects) {
       groups.shareStates(calls, now, std::move(answer), effects);

@@ -70,7 +70,7 @@ void LedPartitions::follow(const metadata::Image& image) {
   for (int32_t index = 0; topic != nullptr && index < topic->partitionCount(); ++index) {
     TopicIdPartition id{topic->id, index};
     const metadata::Partition& partition = *topic->partition(index);
-    if (replica::shardOf(id, shard_.count()) != shard_.index() || partition.leader != options_.node) continue;
+    if (partitions_.shardOf(id) != shard_.index() || partition.leader != options_.node) continue;
     if (runtimes_.contains(index)) continue;
     LeaderEpoch epoch = partition.leaderEpoch;
     auto runtime = std::make_unique<Runtime>(

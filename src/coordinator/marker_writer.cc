@@ -52,7 +52,7 @@ kj::Promise<Result<void>> writeMarker(Shard& shard, const CoordinatorShard& ther
 
 kj::Promise<Result<void>> writeMarkerHere(Shard& from, const std::vector<CoordinatorShard>& shards,
                                           const MarkerRequest& request) {
-  uint32_t owner = replica::shardOf(request.partition, from.count());
+  uint32_t owner = shards[from.index()].partitions->shardOf(request.partition);
   return from.call(owner, [there = shards[owner], request](Shard& shard) { return writeMarker(shard, there, request); })
       .catch_([](kj::Exception&& e) { return Result<void>(Failure(Error::kafkaStorageError, describe(e))); });
 }

@@ -45,7 +45,7 @@ kj::Promise<Result<void>> mayEnterHere(Shard& from, const std::vector<Coordinato
   metadata::TopicRef topic = image.topic(kTransactionsTopic);
   if (topic == nullptr) return Result<void>(Error::notCoordinator);
   int32_t index = partitionOf(request.transactionalId, topic->partitionCount());
-  uint32_t owner = replica::shardOf({topic->id, index}, from.count());
+  uint32_t owner = shards[from.index()].partitions->shardOf({topic->id, index});
   Transactions::Add add{.id = request.transactionalId,
                         .producer = request.producer,
                         .partitions = {request.partition},

@@ -25,7 +25,8 @@ constexpr size_t kTurnRequestsMax = 64;        // likewise
 constexpr size_t kGatherBytesMax = 256 << 10;  // written at a time
 constexpr size_t kGatherAnswersMax = 64;
 constexpr size_t kUnsentBytesMax = 256 << 10;      // of encoded answers; with more the client is not served further
-constexpr size_t kCopiedSliceBytesMax = 16 << 10;  // less is cheaper to read and write with the head than to sendfile
+constexpr size_t kCopiedSliceBytesMax = 32 << 10;  // less is cheaper to read and write with the head than to sendfile
+constexpr size_t kBlockingBytesMin = 16 << 10;     // of unsent responses, for a client to be blamed for the memory
 constexpr uint64_t kSlowestBytesPerSecond = 64 << 10;  // a frame may take longer than its time-out at this pace
 // While other clients wait for the memory that a response holds, its client has this long, plus a second per MiB.
 constexpr Duration kReadUnderPressureWithin = 5s;
@@ -42,32 +43,15 @@ size_t plainBytesOf(const Response& response) {
   return bytes;
 }
 
-// The answer with its slices read into it.
-Buffer withSlicesRead(const Response& response) {
-  size_t total = response.bytes.size();
-  for (const FileSlice& slice : response.slices) total += slice.length;
-  Buffer whole(total);
-  size_t from = 0, to = 0;
-  for (size_t i = 0; i < response.slices.size(); ++i) {
-    size_t count = response.splices[i].at - from;
-    std::memcpy(whole.data() + to, response.bytes.data() + from, count);
-    from += count;
-    to += count;
-    const FileSlice& slice = response.slices[i];
-    if (slice.plain) {
-      for (const Bytes piece : slice.plain->pieces) {
-        std::ranges::copy(piece, whole.data() + to);
-        to += piece.size();
-      }
-      continue;
-    }
-    size_t read = slice.file->read(slice.position, {whole.data() + to, slice.length});
-    KJ_REQUIRE(read == slice.length, "a log file is shorter than its index says", slice.file->path().c_str(),
-               slice.position, slice.length, read);
-    to += slice.length;
+void appendSlice(const FileSlice& slice, Buffer& into) {
+  if (slice.plain) {
+    for (const Bytes piece : slice.plain->pieces) into.insert(into.end(), piece.begin(), piece.end());
+    return;
   }
-  std::memcpy(whole.data() + to, response.bytes.data() + from, response.bytes.size() - from);
-  return whole;
+  into.resize(into.size() + slice.length);
+  const size_t read = slice.file->read(slice.position, MutableBytes(into).last(slice.length));
+  KJ_REQUIRE(read == slice.length, "a log file is shorter than its index says", slice.file->path().c_str(),
+             slice.position, slice.length, read);
 }
 
 void recordThrottling(const Request& request) {
@@ -219,9 +203,7 @@ Connection::Overdue Connection::overdue(Instant now) const {
   }
   const Duration idle = durationOfMsOrForever(settings.connectionsIdleMaxMs);
   if (writingSince_) {
-    const BufferPool& pool = server_.pool();
-    const bool blocksOthers = (unsentBytes_ >= kCopiedSliceBytesMax && pool.isBlockedByCounted()) ||
-                              (unsentBytes_ >= kUnsentBytesMax && pool.spent());
+    const bool blocksOthers = unsentBytes_ >= kBlockingBytesMin && server_.pool().spent();
     const Duration limit = kReadUnderPressureWithin + std::chrono::seconds(unsentBytes_ >> 20);
     if (now - *writingSince_ > (blocksOthers ? std::min(idle, limit) : idle)) return Overdue::notReading;
   }
@@ -324,7 +306,7 @@ Co<void> Connection::receive() {
 bool Connection::mayStart(int16_t key) const {
   if (isLoggingIn_) return unanswered_ == 0 && unsentBytes_ == 0;
   const bool isBehind = pending_.size() >= kInFlightMax || unsentBytes_ >= kUnsentBytesMax ||
-                        (unsentBytes_ > 0 && server_.pool().spent());
+                        ((unsentBytes_ > 0 || !pending_.empty()) && server_.pool().spent());
   return !isBehind && (unanswered_ == 0 || (isProducing_ && key == wire::ProduceRequest::kApiKey));
 }
 
@@ -487,54 +469,57 @@ Co<void> Connection::transmit() {
 }
 
 Co<void> Connection::send(std::vector<std::unique_ptr<Pending>>& answers) {
-  Response& last = answers.back()->response;
-  uint64_t sliceBytes = 0;
-  for (const FileSlice& slice : last.slices) sliceBytes += slice.length;
-  Buffer copied;
-  bool bySendfile = sliceBytes > kCopiedSliceBytesMax;
-  if (sliceBytes > 0 && !bySendfile) copied = withSlicesRead(last);
-
   std::array<kj::ArrayPtr<const kj::byte>, kGatherAnswersMax> pieces;
   size_t count = 0;
   for (const auto& answer : answers) {
     const Response& response = answer->response;
-    if (!response.closeBecause.empty() || response.bytes.empty()) continue;
-    if (!response.slices.empty()) {
-      if (bySendfile) continue;
-      pieces[count++] = kj::arrayPtr(copied.data(), copied.size());
-    } else {
+    if (response.closeBecause.empty() && !response.bytes.empty() && response.slices.empty())
       pieces[count++] = kj::arrayPtr(response.bytes.data(), response.bytes.size());
-    }
   }
-  if (bySendfile) stream_->cork(true);
   if (count > 0) co_await stream_->write(kj::arrayPtr(pieces.data(), count));
-  if (bySendfile) {
-    co_await sendWithSlices(last);
-    stream_->cork(false);
-  }
+  if (!answers.back()->response.slices.empty()) co_await sendWithSlices(answers.back()->response);
 }
 
+// Small slices are copied, and leave in one write with the headers around them.
 Co<void> Connection::sendWithSlices(Response& response) {
-  std::vector<kj::ArrayPtr<const kj::byte>> pieces;  // what lies in memory between two files
-  auto add = [&](Bytes piece) {
-    if (!piece.empty()) pieces.emplace_back(piece.data(), piece.size());
-  };
+  size_t smallBytes = response.bytes.size();
+  bool hasLarge = false;
+  for (const FileSlice& slice : response.slices) {
+    hasLarge |= slice.length > kCopiedSliceBytesMax;
+    if (slice.length <= kCopiedSliceBytesMax) smallBytes += slice.length;
+  }
+  BufferPool& pool = server_.pool();
+  const size_t gatheredMax = std::min(smallBytes, pool.spent() ? kCopiedSliceBytesMax : kGatherBytesMax);
+  pool.count(gatheredMax);
+  KJ_DEFER(pool.uncount(gatheredMax));
+  Buffer gathered;
+  gathered.reserve(gatheredMax);
+  if (hasLarge) stream_->cork(true);
   size_t from = 0;
+  const auto gatherHeadUpTo = [&](size_t end) {
+    gathered.insert(gathered.end(), response.bytes.data() + from, response.bytes.data() + end);
+    from = end;
+  };
   for (size_t i = 0; i < response.slices.size(); ++i) {
-    add(Bytes(response.bytes).subspan(from, response.splices[i].at - from));
-    from = response.splices[i].at;
+    gatherHeadUpTo(response.splices[i].at);
     FileSlice& slice = response.slices[i];
-    if (slice.plain) {
-      std::ranges::for_each(slice.plain->pieces, add);
-      continue;
+    const bool isSmall = slice.length <= kCopiedSliceBytesMax;
+    if (!isSmall || gathered.size() + slice.length > gatheredMax) {
+      std::vector<kj::ArrayPtr<const kj::byte>> pieces{kj::arrayPtr(gathered.data(), gathered.size())};
+      if (!isSmall && slice.plain)
+        for (const Bytes piece : slice.plain->pieces) pieces.emplace_back(piece.data(), piece.size());
+      co_await stream_->write(kj::arrayPtr(pieces.data(), pieces.size()));
+      gathered.clear();
     }
-    if (!pieces.empty()) co_await stream_->write(kj::arrayPtr(pieces.data(), pieces.size()));
-    pieces.clear();
-    co_await stream_->sendFile(*slice.file, slice.position, slice.length);
+    if (isSmall)
+      appendSlice(slice, gathered);
+    else if (!slice.plain)
+      co_await stream_->sendFile(*slice.file, slice.position, slice.length);
     slice.file.reset();
   }
-  add(Bytes(response.bytes).subspan(from));
-  if (!pieces.empty()) co_await stream_->write(kj::arrayPtr(pieces.data(), pieces.size()));
+  gatherHeadUpTo(response.bytes.size());
+  if (!gathered.empty()) co_await stream_->write(gathered.data(), gathered.size());
+  if (hasLarge) stream_->cork(false);
 }
 
 }  // namespace mq::kafka

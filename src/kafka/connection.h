@@ -11,8 +11,8 @@
 // Until the client has logged in (login.h), it is served one small request at a time, within a deadline. A client that
 // exceeds a quota gets its response at once, and then its next request waits for the throttle time (KIP-219).
 //
-// What a client can make us hold is bounded: frames by the shard's BufferPool, requests by kInFlightMax, answers that
-// it does not take by 256 KiB or, once the BufferPool is spent, by any at all; then the socket is not read. Half a
+// What a client can make us hold is bounded: frames by the BufferPool, requests by kInFlightMax, answers that
+// it does not take by 256 KiB or, once the BufferPool is spent, both by one; then the socket is not read. Half a
 // frame, a reader that takes nothing and silence all have a deadline (overdue()), checked by the Server's sweep.
 //
 // Ends: the peer closes (what is pending is still answered, long polls at once), the peer is no Kafka client (one line
@@ -51,12 +51,13 @@ class Connection {
   enum class Overdue : uint8_t { no, stalled, notReading, abandoned, idle };
   Overdue overdue(Instant now) const;
   const Session& session() const { return session_; }
+  void forgetFetchList() { session_.fetchList = nullptr; }
 
  private:
   struct Pending {
     explicit Pending(Request&& r) : request(std::move(r)) {}
     ~Pending() { count(0); }
-    void count(size_t bytes);  // against the shard's budget
+    void count(size_t bytes);  // against the node's budget
     bool isProduce() const;
     Request request;
     kj::Promise<void> work = nullptr;

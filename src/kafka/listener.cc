@@ -68,8 +68,6 @@ Acceptor::Acceptor(Shard& shard, std::vector<kj::Own<Listener>> sockets, const s
                    std::vector<Server*> servers, const TlsPortsByName& tls)
     : shard_(shard),
       servers_(std::move(servers)),
-      largeRequests_(
-          static_cast<size_t>(std::max<int64_t>(settings().requestBytesMax, settings().requestMemoryBytes / 2))),
       rates_(*servers_[shard.index()]),
       tasks_(shard.log(), "accept-failed") {
   for (size_t i = 0; i < listeners.size(); ++i) {
@@ -87,16 +85,6 @@ std::vector<metrics::Registration> Acceptor::showMetrics(metrics::Registry& regi
 }
 
 void Acceptor::start() {
-  for (Server* server : servers_) {
-    auto connectBudget = [server, &budget = largeRequests_] {
-      server->pool().borrowWith([server, &budget](size_t bytes) { return budget.borrow(server->shard(), bytes); });
-    };
-    if (server == servers_[shard_.index()]) {
-      connectBudget();
-    } else {
-      shard_.post(server->shard().index(), connectBudget);  // arrives before the shard's first connection
-    }
-  }
   for (Bound& bound : bound_) tasks_.add(accept(bound));
 }
 

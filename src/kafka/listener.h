@@ -11,7 +11,6 @@
 #include <vector>
 
 #include "kafka/connection_rates.h"
-#include "kafka/large_request_budget.h"
 #include "kafka/server.h"
 #include "runtime/socket.h"
 #include "runtime/tasks.h"
@@ -60,7 +59,6 @@ class Acceptor {
 
   Shard& shard_;
   std::vector<Server*> servers_;
-  LargeRequestBudget largeRequests_;
   ConnectionRates rates_;
   std::vector<Bound> bound_;
   size_t count_ = 0;

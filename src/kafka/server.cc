@@ -22,21 +22,14 @@ bool isShownOnceUsed(const Api& api) {
   return api.name.contains("Telemetry") || api.name.contains("Share") || api.name.contains("Streams");
 }
 constexpr Duration kDrainAtMost = 2s;
-constexpr size_t kShardMemoryMin = 256 << 10;  // below this a shard could not hold a few ordinary requests
-
-size_t requestMemoryOfShard(const config::BrokerSettings& settings, uint32_t shards) {
-  return std::max(static_cast<size_t>(settings.requestMemoryBytes) / shards, kShardMemoryMin);
-}
-
-BufferPool::Options poolOptions(const config::BrokerSettings& settings, uint32_t shards) {
-  const size_t bytes = requestMemoryOfShard(settings, shards);
-  return {.bytesMax = bytes - bytes / 4,
-          .reserveBytes = bytes / 8,
-          .readAheadBytesMax = bytes / 4,
-          .idleBytesMax = std::min<size_t>(bytes / 4, 16 << 20)};
-}
 
 }  // namespace
+
+ServerBudgets::ServerBudgets(const config::BrokerSettings& settings)
+    : requestMemory(RequestMemory::of(static_cast<uint64_t>(settings.requestMemoryBytes),
+                                      static_cast<uint64_t>(settings.requestBytesMax))),
+      fetchSessions(static_cast<uint64_t>(settings.fetchSessionsMax)),
+      clientMetrics(telemetry::kReportBytesPerNodeMax) {}
 
 Server::Server(Shard& shard, ServerOptions options, controller::MetadataFeed& feed,
                controller::ControllerClient controller, std::vector<coordinator::CoordinatorShard> shards,
@@ -48,20 +41,20 @@ Server::Server(Shard& shard, ServerOptions options, controller::MetadataFeed& fe
                options.admitGroup, options.disks},
               feed, controller, std::move(shards)),
       options_(std::move(options)),
-      clientMetrics_(std::make_unique<telemetry::ShardState>(shard.count())),
+      budgets_(options_.budgets ? options_.budgets : std::make_shared<ServerBudgets>(settings())),
+      clientMetrics_(std::make_unique<telemetry::ShardState>(budgets_->clientMetrics)),
       registry_(metrics),
       metrics_(metrics.shard),
       apiMetrics_(apis().size()),
-      pool_(poolOptions(settings(), shard.count())),
-      fetchSessions_(shard.random(), shard.index(), shard.count(),
-                     static_cast<size_t>(settings().fetchSessionsMax) / shard.count() + 1),
+      pool_(budgets_->requestMemory, &shard),
+      fetchSessions_(shard.random(), shard.index(), shard.count(), budgets_->fetchSessions),
       tasks_(shard.log(), "kafka-task") {
   if (options_.plainBatches == nullptr) options_.plainBatches = std::make_shared<PlainBatches>();
   for (const Api& api : apis()) {
     if (isShownOnceUsed(api)) continue;
     apiRegistrations_.push_back(metrics.add(apiMetrics_[indexOf(api)], {.value = std::string(api.name)}));
   }
-  metrics_.requestMemoryLimit.set(static_cast<int64_t>(requestMemoryOfShard(settings(), shard.count())));
+  if (shard.index() == 0) metrics_.requestMemoryLimit.set(settings().requestMemoryBytes);
   subscription_ =
       feed.subscribe([this](const metadata::ImageRef&, const metadata::Delta& delta) { imageChanged(delta); });
   tasks_.add(sweep());
@@ -160,7 +153,9 @@ Co<void> Server::sweep() {
     pool_.trim();
     if (shard().index() == 0) options_.plainBatches->trim();
     Instant now = shard().now();
+    fetchSessions_.trim(now);
     for (const auto& [id, connection] : connections_) {
+      connection->forgetFetchList();
       switch (connection->overdue(now)) {
         case Connection::Overdue::no: break;
         case Connection::Overdue::stalled:

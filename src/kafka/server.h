@@ -34,6 +34,15 @@ namespace mq::kafka {
 class Connection;
 class PlainBatches;
 
+// One for each node.
+struct ServerBudgets {
+  explicit ServerBudgets(const config::BrokerSettings& settings);
+
+  RequestMemory requestMemory;
+  Budget fetchSessions;
+  Budget clientMetrics;
+};
+
 struct ServerOptions {
   NodeId node{1};
   config::BrokerConfig config;  // as started; dynamic values are put on top of it here
@@ -57,6 +66,7 @@ struct ServerOptions {
   link::Sync* const* linkSync = nullptr;
   decltype(admin::ContextOptions::admitGroup) admitGroup = nullptr;
   storage::Disks* disks = nullptr;
+  std::shared_ptr<ServerBudgets> budgets = nullptr;  // null: the server makes its own
 };
 
 class Server : public admin::Context {
@@ -113,6 +123,7 @@ class Server : public admin::Context {
   void imageChanged(const metadata::Delta& delta);
 
   ServerOptions options_;
+  const std::shared_ptr<ServerBudgets> budgets_;
   std::unique_ptr<telemetry::ShardState> clientMetrics_;
   metrics::Registry& registry_;
   metrics::ShardMetrics& metrics_;

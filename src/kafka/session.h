@@ -21,6 +21,7 @@ class ClientQuotas;
 
 namespace mq::kafka {
 
+class FetchList;
 class Login;
 class ShareClient;
 
@@ -71,6 +72,7 @@ struct Session {
   WallMs connected{0};
   SessionActivity activity = {};
   telemetry::Pacing pacing = {};
+  std::shared_ptr<FetchList> fetchList = nullptr;  // of its last fetch without a session
 
   Lz4Support lz4Support(const config::BrokerSettings& settings) const;
   // Whether the client is one of mq's commands or Kafka's admin client. They change groups and transactions with the

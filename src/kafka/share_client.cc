@@ -42,14 +42,19 @@ void ShareClient::subscribe(const Request& request, const share::SessionUse& use
       lists[server_.shardOf(id)].push_back(id);
     }
   }
+  inbox_ = std::make_shared<share::Inbox>(server_.shard().index(), server_.shard().now());
   for (uint32_t shard = 0; shard < lists.size(); ++shard) {
-    if (!lists[shard].empty()) shards_.push_back(shard);
+    if (!lists[shard].empty()) {
+      shards_.push_back(shard);
+      inbox_->setDue(shard, true);
+    }
     if (shard == server_.shard().index()) {
-      server_.sharesOf(shard).subscribe(use.fetch, lists[shard]);
+      server_.sharesOf(shard).subscribe(use.fetch, lists[shard], inbox_);
     } else {
-      postToShares(server_, shard, [fetch = use.fetch, list = std::move(lists[shard])](share::Service& service) {
-        service.subscribe(fetch, list);
-      });
+      postToShares(server_, shard,
+                   [fetch = use.fetch, list = std::move(lists[shard]), inbox = inbox_](share::Service& service) {
+                     service.subscribe(fetch, list, inbox);
+                   });
     }
   }
 }

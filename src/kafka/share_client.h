@@ -26,7 +26,7 @@ void postToShares(Server& server, uint32_t shard, Work work) {
 
 class ShareClient {
  public:
-  explicit ShareClient(Server& server) : server_(server), id_(server.nextWaitToken()) {}
+  explicit ShareClient(Server& server) : server_(server), id_(server.nextUniqueId()) {}
   ~ShareClient();
   KJ_DISALLOW_COPY(ShareClient);
 
@@ -37,6 +37,7 @@ class ShareClient {
   // metadata, which includes the ACLs, are those of the previous fetch.
   void subscribe(const Request& request, const share::SessionUse& use);
   const std::vector<uint32_t>& shards() const { return shards_; }  // that have partitions of the session
+  share::Inbox& inbox() const { return *inbox_; }
   const std::map<TopicIdPartition, Error>& refused() const { return refused_; }
 
  private:
@@ -48,6 +49,7 @@ class ShareClient {
   share::SessionUse subscribed_;
   int64_t imageOffset_ = -1;
   std::vector<uint32_t> shards_;
+  std::shared_ptr<share::Inbox> inbox_;
   std::map<TopicIdPartition, Error> refused_;
 };
 

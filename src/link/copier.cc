@@ -86,7 +86,7 @@ class Copier::Impl {
       std::shared_ptr<replica::Throttle>& throttle = options_.throttles[name];
       if (!throttle) throttle = std::make_shared<replica::Throttle>();  // this broker has no [link.NAME]
       std::unique_ptr<LinkCopier>& copier = links_[name];
-      if (!copier) copier = std::make_unique<LinkCopier>(shard_, options_.config, *link, throttle);
+      if (!copier) copier = std::make_unique<LinkCopier>(shard_, options_.config, *link, throttle, *options_.fetchers);
       copier->tick(*link, std::move(copies));
     }
     if (!overtaken.empty() && surveys_.isEmpty()) surveys_.add(surveyReaders(std::move(overtaken)));
@@ -114,7 +114,7 @@ class Copier::Impl {
             continue;
           }
         }
-        if (replica::shardOf(id, shard_.count()) != shard_.index()) continue;
+        if (partitions_.shardOf(id) != shard_.index()) continue;
         replica::Partition* replica = partitions_.find(id);
         if (replica == nullptr) continue;
         if (mayTruncate && replica->asLink().truncation() != nullptr)

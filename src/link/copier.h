@@ -8,6 +8,7 @@
 #include "admin/context.h"
 #include "link/readers.h"
 #include "link/status.h"
+#include "runtime/budget.h"
 
 namespace mq::link {
 
@@ -18,6 +19,7 @@ struct CopierOptions {
   std::map<std::string, std::shared_ptr<replica::Throttle>> throttles;  // by link; the same for all shards
   // readersOfBroker() of all coordinators. Called on the copier's shard.
   std::function<kj::Promise<Result<GroupReaders>>(std::vector<std::string> topics)> findReaders;
+  std::shared_ptr<Budget> fetchers;  // counts those of all links and shards
 };
 
 class Copier {

@@ -7,23 +7,27 @@ namespace {
 
 // A broker that is cut off from its cluster may go on serving fetches, so an error alone does not find each new leader.
 constexpr Duration kRefreshLeadersEvery = 15s;
-// The fetchers of a link on one broker divide this among them. Each holds two responses at most.
+// The fetchers of all links of a broker divide this among them. Each holds two responses at most.
 constexpr int64_t kLinkResponseBytes = 64 << 20;
 constexpr int64_t kFetcherBytesMin = 128 << 10, kFetcherBytesMax = 4 << 20;
 
 }  // namespace
 
 LinkCopier::LinkCopier(Shard& shard, const config::BrokerConfig& config, const metadata::Link& link,
-                       std::shared_ptr<replica::Throttle> throttle)
+                       std::shared_ptr<replica::Throttle> throttle, Budget& fetchers)
     : shard_(shard),
       source_(shard, config, link.name, link.sourceCluster),
       limits_{std::move(throttle)},
+      fetchersOfNode_(fetchers, nullptr),
       tasks_(shard.log(), "link-task-failed") {}
 
 void LinkCopier::tick(const metadata::Link& link, PartitionCopies copies) {
   std::erase_if(fetchers_, [](const auto& entry) { return entry.second->isEmpty(); });
   const int64_t rate = link.bytesPerSecond > 0 ? link.bytesPerSecond : INT64_MAX;
-  const int64_t fetchers = std::max<int64_t>(std::ssize(fetchers_), 1) * shard_.count();
+  ownFetchers_.resize(fetchers_.size());
+  // Before its first fetcher, a shard expects that all others are about to start one too.
+  const auto fetchers =
+      static_cast<int64_t>(fetchersOfNode_.budget().used() + (fetchers_.empty() ? shard_.count() : 0));
   const int64_t share = std::clamp(kLinkResponseBytes / fetchers, kFetcherBytesMin, kFetcherBytesMax);
   limits_.responseBytes = static_cast<int32_t>(std::clamp<int64_t>(rate / 4 / fetchers, 1, share));
   limits_.throttle->setRate(rate);

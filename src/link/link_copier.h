@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "link/fetcher.h"
+#include "runtime/budget.h"
 
 namespace mq::link {
 
@@ -14,7 +15,7 @@ using PartitionCopies = std::vector<std::shared_ptr<PartitionCopy>>;
 class LinkCopier {
  public:
   LinkCopier(Shard& shard, const config::BrokerConfig& config, const metadata::Link& link,
-             std::shared_ptr<replica::Throttle> throttle);
+             std::shared_ptr<replica::Throttle> throttle, Budget& fetchers);
 
   const std::string& sourceCluster() const { return source_.clusterId(); }
   void tick(const metadata::Link& link, PartitionCopies copies);
@@ -25,6 +26,8 @@ class LinkCopier {
   Shard& shard_;
   Source source_;
   FetchLimits limits_;
+  Account fetchersOfNode_;
+  Loan ownFetchers_ = fetchersOfNode_.overdraw(0);
   std::map<std::pair<int32_t, bool>, std::unique_ptr<Fetcher>> fetchers_;  // by broker, and by the use of topic ids
   Instant refreshAt_;
   Error lastError_ = Error::none;

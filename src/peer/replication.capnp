@@ -23,6 +23,7 @@ struct Place {
   logStart @7 :Int64;
   compacted @8 :Int64;  # 0 from an older node
   isRecalled @9 :Bool;
+  hasConsumers @10 :Bool;
 }
 
 struct Dropped {
@@ -37,6 +38,8 @@ struct FollowRequest {
   bytesMax @2 :UInt32;
   atMostUs @3 :UInt64;
   idleAtMostUs @4 :UInt64;
+  knowsRotation @5 :Bool;
+  isRotated @6 :Bool;
 }
 
 struct DurableReport {
@@ -68,6 +71,7 @@ struct Followed {
 
 struct FollowResponse {
   partitions @0 :List(Followed);
+  isRotated @1 :Bool;
 }
 
 # Of Services.copy.

@@ -20,6 +20,9 @@ namespace {
 // Reports on their way: beyond, what is reported waits and is merged. Enough that none waits for another's answer.
 constexpr size_t kReportsMax = 16 + kHeldResultsMax;
 
+// A session asks for little at first, and for more while its responses are full and the node has the memory.
+constexpr uint64_t kWindowMin = 1_MiB, kWindowGrowth = 4;
+
 // The low bits of a question's id are its method, so a Return needs no table. Ids from 2^31 on are reserved.
 constexpr uint32_t kQuestionStep = 16, kBootstrapQuestion = 15, kQuestionsEnd = 1u << 31;
 
@@ -31,9 +34,11 @@ kj::Exception disconnected(std::string why) {
 
 class ReplicationLinks::Session final : public replica::LeaderSession {
  public:
-  Session(Shard& shard, kj::Own<Stream> stream, const ReplicationOptions& options, std::string name,
+  Session(Shard& shard, kj::Own<Stream> stream, const ReplicationOptions& options, std::string name, NodeId leader,
           std::function<void()> onBroken)
       : state_(std::make_shared<State>(shard, kj::mv(stream), options, std::move(name))) {
+    state_->up->borrowWith(
+        [&shard, memory = options.memory, leader](size_t bytes) { return memory->borrow(shard, leader, bytes); });
     state_->onBroken = std::move(onBroken);
   }
   ~Session() override { state_->end("the follower closed it"); }
@@ -110,7 +115,8 @@ class ReplicationLinks::Session final : public replica::LeaderSession {
         sendReports();
       } else if (method == ReplicationMethod::follow && answered) {
         const auto results = result.getResults().getContent().getAs<schema::Replication::FollowResults>();
-        answered->fulfill({.partitions = read(results.getResponse()), .buffer = memory});
+        const auto response = results.getResponse();
+        answered->fulfill({.partitions = read(response), .buffer = memory, .isRotated = response.getIsRotated()});
       }
     }
 
@@ -142,6 +148,7 @@ class ReplicationLinks::Session final : public replica::LeaderSession {
     std::unique_ptr<RpcStream> up;  // null: the session has ended
     std::string why;                // it has ended, or its connection has failed
     uint32_t lastQuestion = 0;
+    uint64_t window = kWindowMin;
     kj::Own<kj::PromiseFulfiller<replica::FollowResponse>> answered;  // null: no fetch waits
     Instant sentAt = shard.now();                                     // of the last fetch or ping
     std::function<void()> onBroken;
@@ -155,7 +162,7 @@ class ReplicationLinks::Session final : public replica::LeaderSession {
     for (int silentWaits = 0; state.up && silentWaits < state.shard.timeoutFactor();) {
       const uint64_t before = state.up->largeBytesRead();
       co_await state.shard.after(std::exchange(limit, state.options.answerTimeout));
-      if (state.up && state.up->largeBytesRead() == before) ++silentWaits;
+      if (state.up && state.up->largeBytesRead() == before && !state.up->isWaitingForMemory()) ++silentWaits;
     }
     state.answered->reject(deadlinePassed());
   }
@@ -172,6 +179,8 @@ class ReplicationLinks::Session final : public replica::LeaderSession {
       if (!isDone) state->end("a request was not answered");
     });
     request.atMost = std::min(request.atMost, kFollowMax);
+    const uint64_t affordable = std::max(state->options.memory->room() / 8, kWindowMin);
+    request.bytesMax = static_cast<uint32_t>(std::min<uint64_t>({request.bytesMax, state->window, affordable}));
     state->call<schema::Replication::FollowParams>(ReplicationMethod::follow,
                                                    [&](auto params) { write(params.initRequest(), request); });
     state->sentAt = state->shard.now();
@@ -180,6 +189,9 @@ class ReplicationLinks::Session final : public replica::LeaderSession {
     try {
       replica::FollowResponse response = co_await answer.promise;
       isDone = true;
+      uint64_t bytes = 0;
+      for (const replica::Followed& news : response.partitions) bytes += news.bytes.size();
+      state->window = std::max(state->window, bytes * kWindowGrowth);
       co_return response;
     } catch (...) {
       if (state->up) state->onBroken();
@@ -191,7 +203,7 @@ class ReplicationLinks::Session final : public replica::LeaderSession {
 };
 
 ReplicationLinks::ReplicationLinks(Shard& shard, Identity self, ReplicationOptions options)
-    : shard_(shard), self_(std::move(self)), options_(options) {}
+    : shard_(shard), self_(std::move(self)), options_(std::move(options)) {}
 
 void ReplicationLinks::setPeers(std::map<NodeId, Address> peers) {
   std::erase_if(shards_, [&](const auto& known) { return !peers.contains(known.first); });
@@ -240,8 +252,8 @@ Co<kj::Own<replica::LeaderSession>> ReplicationLinks::openSession(NodeId node, u
   auto onBroken = [call = onBroken_, &here = shard_, node] {
     if (call) call(here, node);
   };
-  kj::Own<replica::LeaderSession> session =
-      kj::heap<Session>(shard_, kj::mv(opened.stream), options_, fmt::format("node {}", node), std::move(onBroken));
+  kj::Own<replica::LeaderSession> session = kj::heap<Session>(shard_, kj::mv(opened.stream), options_,
+                                                              fmt::format("node {}", node), node, std::move(onBroken));
   co_return kj::mv(session);
 }
 

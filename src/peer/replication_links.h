@@ -7,6 +7,7 @@
 #include <map>
 
 #include "peer/identity.h"
+#include "peer/response_memory.h"
 #include "peer/server_options.h"
 #include "replica/replication.h"
 #include "runtime/shard.h"
@@ -18,6 +19,7 @@ struct ReplicationOptions {
   Duration answerTimeout = 10s;  // beyond what a follow() was to wait: then, unless bytes arrive, its leader is gone
   Duration pingInterval = 9s;    // after the last fetch or ping; below ServerOptions::idleTimeout
   size_t messageBytesMax = kMessageBytesMax;
+  std::shared_ptr<ResponseMemory> memory = std::make_shared<ResponseMemory>(128_MiB);  // the same for all shards
 };
 
 class ReplicationLinks final : public replica::LeaderSessions {

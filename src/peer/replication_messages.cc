@@ -51,10 +51,13 @@ void write(schema::FollowRequest::Builder into, const replica::FollowRequest& re
     places[i].setLogStart(place.logStart.value());
     places[i].setCompacted(place.compacted.value());
     places[i].setIsRecalled(place.isRecalled);
+    places[i].setHasConsumers(place.hasConsumers);
   }
   auto dropped = into.initDropped(checkedSize(request.dropped));
   for (unsigned i = 0; i < dropped.size(); ++i) writeId(dropped[i], request.dropped[i]);
   into.setBytesMax(request.bytesMax);
+  into.setKnowsRotation(request.isRotated.has_value());
+  into.setIsRotated(request.isRotated.value_or(false));
   into.setIdleAtMostUs(static_cast<uint64_t>(std::max<int64_t>(0, request.idleAtMost / 1us)));
   into.setAtMostUs(static_cast<uint64_t>(std::max<int64_t>(0, request.atMost / 1us)));
 }
@@ -70,10 +73,12 @@ replica::FollowRequest read(schema::FollowRequest::Reader request) {
                              .durable = offsetAtLeast(0, place.getDurable()),
                              .logStart = offsetAtLeast(0, place.getLogStart()),
                              .compacted = offsetAtLeast(0, place.getCompacted()),
-                             .isRecalled = place.getIsRecalled()});
+                             .isRecalled = place.getIsRecalled(),
+                             .hasConsumers = place.getHasConsumers()});
   }
   result.dropped.reserve(checkedSize(request.getDropped()));
   for (auto dropped : request.getDropped()) result.dropped.push_back(readId(dropped));
+  result.isRotated = request.getKnowsRotation() ? std::optional(request.getIsRotated()) : std::nullopt;
   result.bytesMax = std::min(request.getBytesMax(), kFollowBytesMax);
   result.idleAtMost = std::chrono::microseconds(std::min<uint64_t>(request.getIdleAtMostUs(), kFollowMax / 1us));
   result.atMost = std::chrono::microseconds(std::min<uint64_t>(request.getAtMostUs(), kFollowMax / 1us));

@@ -94,12 +94,13 @@ class Conversation {
         words += 16 + (standIns.back() ? 0 : one.length / sizeof(capnp::word));
       }
       auto message = std::make_unique<capnp::MallocMessageBuilder>(static_cast<unsigned>(words));
-      auto partitions = returnTo(question, message->initRoot<capnp::rpc::Message>())
-                            .initResults()
-                            .getContent()
-                            .initAs<schema::Replication::FollowResults>()
-                            .initResponse()
-                            .initPartitions(static_cast<unsigned>(response.partitions.size()));
+      auto results = returnTo(question, message->initRoot<capnp::rpc::Message>())
+                         .initResults()
+                         .getContent()
+                         .initAs<schema::Replication::FollowResults>()
+                         .initResponse();
+      results.setIsRotated(response.isRotated);
+      auto partitions = results.initPartitions(static_cast<unsigned>(response.partitions.size()));
       for (unsigned i = 0; i < partitions.size(); ++i) {
         replica::Followed& one = response.partitions[i];
         if (standIns[i]) {

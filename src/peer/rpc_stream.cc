@@ -15,6 +15,11 @@ constexpr size_t kInputBytes = 64 << 10;
 constexpr size_t kInputStepBytes = 256 << 10;
 constexpr size_t kScratchWords = 128;
 
+struct Input {
+  std::shared_ptr<void> loan;
+  std::unique_ptr<uint64_t[]> words;
+};
+
 using Segments = kj::ArrayPtr<const kj::ArrayPtr<const capnp::word>>;
 
 kj::ArrayPtr<const capnp::word> wordsAt(const std::shared_ptr<void>& memory, size_t position, size_t bytes) {
@@ -56,12 +61,14 @@ size_t RpcStream::nextMessageBytes() const {
 }
 
 // Handlers may still hold the bytes before inBegin_.
-void RpcStream::makeRoom(size_t messageBytes) {
+void RpcStream::makeRoom(size_t messageBytes, std::shared_ptr<void> loan) {
   const size_t arrived = inEnd_ - inBegin_;
   if (arrived == 0 && inCapacity_ == kInputBytes && in_.use_count() == 1) inBegin_ = inEnd_ = 0;
   if (inCapacity_ - inBegin_ >= (arrived == 0 ? kInputBytes / 2 : messageBytes)) return;
   inCapacity_ = std::max(messageBytes, kInputBytes);
-  std::shared_ptr<void> fresh(::operator new(inCapacity_), [](void* memory) { ::operator delete(memory); });
+  const auto input =
+      std::make_shared<Input>(Input{std::move(loan), std::make_unique_for_overwrite<uint64_t[]>(inCapacity_ / 8)});
+  std::shared_ptr<void> fresh(input, input->words.get());
   if (arrived > 0) std::memcpy(fresh.get(), static_cast<uint8_t*>(in_.get()) + inBegin_, arrived);
   in_ = std::move(fresh);
   inBegin_ = 0;
@@ -80,7 +87,13 @@ Co<void> RpcStream::readAll(Handler handler) {
       handler(message, in_);
       continue;
     }
-    makeRoom(bytes);
+    std::shared_ptr<void> loan;
+    if (borrow_ && bytes > kInputBytes && bytes > inCapacity_ - inBegin_) {
+      isWaitingForMemory_ = true;
+      loan = co_await borrow_(bytes);
+      isWaitingForMemory_ = false;
+    }
+    makeRoom(bytes, std::move(loan));
     const size_t step = std::min(inBegin_ + bytes - inEnd_, kInputStepBytes);
     const size_t count =
         co_await stream_->tryRead(static_cast<uint8_t*>(in_.get()) + inEnd_, step, inCapacity_ - inEnd_);

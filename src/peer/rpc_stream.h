@@ -9,6 +9,7 @@
 #include <kj/async-io.h>
 #include <kj/function.h>
 
+#include <functional>
 #include <memory>
 
 #include "base/bytes.h"
@@ -26,6 +27,12 @@ class RpcStream {
   RpcStream(kj::Own<kj::AsyncIoStream> stream, size_t messageBytesMax, FileParts* files = nullptr);
   KJ_DISALLOW_COPY(RpcStream);
 
+  // From now on a large message waits for its memory before it is read, and TCP holds the sender back meanwhile.
+  // The result is kept as long as the message.
+  using Borrow = std::function<kj::Promise<std::shared_ptr<void>>(size_t bytes)>;
+  void borrowWith(Borrow borrow) { borrow_ = std::move(borrow); }
+  bool isWaitingForMemory() const { return isWaitingForMemory_; }
+
   // Called once. Resolves when the other side closes. Rejects if a read, a write or the handler fails.
   kj::Promise<void> receive(Handler handler);
   // Grows while a large message arrives. A caller that waits for it takes that as a sign of life.
@@ -42,13 +49,15 @@ class RpcStream {
  private:
   Co<void> readAll(Handler handler);
   size_t nextMessageBytes() const;
-  void makeRoom(size_t messageBytes);
+  void makeRoom(size_t messageBytes, std::shared_ptr<void> loan);
   Co<void> writeAll();
 
   kj::Own<kj::AsyncIoStream> stream_;
   const size_t messageBytesMax_;
   FileParts* const files_;
 
+  Borrow borrow_;
+  bool isWaitingForMemory_ = false;
   std::shared_ptr<void> in_;
   size_t inCapacity_ = 0;
   size_t inBegin_ = 0, inEnd_ = 0;  // read, and not handled yet

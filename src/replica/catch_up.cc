@@ -14,8 +14,11 @@ bool CatchUp::holds(const FollowPlace& place, Offset leaderHighWatermark, Instan
     return false;
   }
   Behind& behind = behind_[place.id];
+  const bool keepsUp = place.durable >= std::exchange(behind.end, place.from);
   if (lag >= behind.lag) return false;
-  behind = {lag, came};
+  behind.lag = lag;
+  if (keepsUp && !share_.isShared(shard_.now())) return false;
+  behind.came = came;
   if (place.durable >= place.from) durable(place.id);
   return true;
 }

@@ -3,6 +3,7 @@
 //
 //   a piece is written ──▶ durable ──▶ its turn (DiskShare) ──▶ release
 //
+// Without producers, a replica asks for the next piece while the last one is synced, which keeps a long link busy.
 // One that loses ground so is not held until it has won that back. On the fetcher's shard.
 #pragma once
 #include <deque>
@@ -32,6 +33,7 @@ class CatchUp {
  private:
   struct Behind {
     int64_t lag = INT64_MAX;      // the least so far, in offsets
+    Offset end{0};                // of the last piece
     std::optional<Instant> came;  // of the piece that is not durable yet
   };
   Co<void> giveTurns();

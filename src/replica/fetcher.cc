@@ -2,13 +2,12 @@
 
 #include <algorithm>
 
-#include "replica/partitions.h"
-
 namespace mq::replica {
 namespace {
 
 constexpr Duration kFirstPause = 20ms;  // acknowledgements wait for us
 constexpr size_t kSmallResponseBytesMax = 64_KiB;
+constexpr uint64_t kThrottledResponseBytesMin = 1_MiB;
 constexpr Duration kSyncAwaitedFor = 3ms;
 constexpr Duration kIdleWaitMax = 8s;  // the next fetch must come before the connection needs a ping
 constexpr Duration kConnectWithin = 10s;
@@ -33,7 +32,7 @@ Fetcher::~Fetcher() { tasks_.cancelAll(); }
 
 Fetcher::Line* Fetcher::lineOf(const TopicIdPartition& id) {
   if (lines_.empty()) return nullptr;
-  return lines_[shardOf(id, static_cast<uint32_t>(lines_.size()))].get();
+  return lines_[leaderMap_.shardOf(id)].get();
 }
 
 void Fetcher::follow(const TopicIdPartition& id) {
@@ -139,7 +138,8 @@ Co<void> Fetcher::serve() {
     const Instant began = shard_.now();
     try {
       uint32_t shards = co_await shard_.within(kConnectWithin, sessions_.shardsOf(leader_));
-      for (uint32_t i = 0; i < std::max(shards, 1u); ++i) {
+      leaderMap_.shards = std::max(shards, 1u);
+      for (uint32_t i = 0; i < leaderMap_.shards; ++i) {
         lines_.push_back(std::make_unique<Line>());
         lines_.back()->shard = i;
       }
@@ -175,6 +175,7 @@ Co<void> Fetcher::serveLine(Line& line) {
     if (!line.durable.empty()) reportLater(line);
     FollowResponse response = co_await shard_.within(options_.waitMax + kAnswerWithin, kj::mv(asked));
     line.isAsking = false;
+    if (std::exchange(leaderMap_.isRotated, response.isRotated) != response.isRotated) co_return;
     size_t bytes = 0;
     for (const Followed& news : response.partitions) bytes += news.bytes.size();
     co_await take(line, std::move(response));
@@ -198,10 +199,15 @@ bool Fetcher::awaitsSync(const Line& line) const {
 
 FollowRequest Fetcher::requestOf(Line& line) {
   FollowRequest request{.places = {}, .dropped = {}, .bytesMax = options_.bytesMax, .atMost = options_.waitMax};
+  request.isRotated = leaderMap_.isRotated;
   for (const TopicIdPartition& id : std::exchange(line.toName, {})) {
     line.durable.erase(id);
     Partition* partition = find_(id);
     if (partition == nullptr) continue;
+    if (partition->isThrottled(partition->self())) {
+      const uint64_t burst = std::max(options_.throttle.burst(), kThrottledResponseBytesMin);
+      request.bytesMax = static_cast<uint32_t>(std::min<uint64_t>(request.bytesMax, burst));
+    }
     if (auto place = partition->asFollower().followPlace()) request.places.push_back(*place);
   }
   for (const TopicIdPartition& id : std::exchange(line.dropped, {})) request.dropped.push_back(id);

@@ -17,6 +17,7 @@
 #include "replica/catch_up.h"
 #include "replica/partition.h"
 #include "replica/replication.h"
+#include "replica/shard_map.h"
 #include "replica/throttle.h"
 #include "runtime/shard.h"
 #include "runtime/tasks.h"
@@ -32,6 +33,7 @@ class Fetcher {
     Throttle& throttle;
     DiskShare& diskShare;
     Duration lagMax;
+    const ShardMap& ownMap;
   };
   using Find = std::function<Partition*(const TopicIdPartition&)>;
 
@@ -82,7 +84,8 @@ class Fetcher {
   uint64_t lastFollow_ = 0;
   std::deque<TopicIdPartition> throttled_;  // to be named, one after the other
   CatchUp catchUp_;
-  Lines lines_;  // none: no connection
+  ShardMap leaderMap_ = options_.ownMap;  // a guess until the leader has answered
+  Lines lines_;                           // none: no connection
   Tasks tasks_;
 };
 

@@ -346,13 +346,13 @@ Fetched Partition::fetch(const Fetch& request) {
     fetched.error = Error::notLeaderOrFollower;
   if (fetched.error == Error::none && log_->offlineReason()) fetched.error = Error::kafkaStorageError;
   if (fetched.error != Error::none) return fetched;
+  if (follows) asFollower_.noteConsumer();
 
   fetched.highWatermark = highWatermark_;
   fetched.lastStableOffset = lastStableOffset();
   MQ_CHECK(fetched.lastStableOffset <= highWatermark_, name_, fetched.lastStableOffset, highWatermark_);
   fetched.logStart = logStart();
   fetched.compression = settings_.compression;
-  fetched.readyCount = readyCount_;
   if (asLink_.isCopy() && request.from > log_->end()) {  // the source may have it
     fetched.error = Error::offsetNotAvailable;
     return fetched;
@@ -446,7 +446,6 @@ Co<Fetched> Partition::fetchWhenReady(Fetch request, Instant deadline) {
 }
 
 void Partition::noteReady() {
-  ++readyCount_;
   for (auto& wait : std::exchange(readyWaits_, {})) wait->fulfill();
 }
 

@@ -1,6 +1,6 @@
 // Partition: this node's replica of one partition, and the only way handlers and coordinators reach a log.
 //
-// It belongs to one shard (see shardOf) and is touched only there; other shards go through Shard::call. It knows
+// It belongs to one shard (see ShardMap) and is touched only there; other shards go through Shard::call. It knows
 // leadership, epochs and the high watermark; what bytes are and where they lie is storage's business.
 //
 //   log start ≤ last stable offset ≤ high watermark ≤ durable end (of every in-sync replica) ≤ log end
@@ -122,7 +122,6 @@ struct Fetched {
   Pending pending = Pending::no;  // instead of bytes
   uint64_t loadedBytes = 0;       // that this fetch has begun to load
   bool hasMore = false;           // readable records follow that a size limit or the end of the segment left out
-  uint32_t readyCount = 0;        // Partition::readyCount() at the time of the fetch
 
   uint64_t cost() const { return length + loadedBytes; }  // against a request's limit
   bool isPending() const { return pending != Pending::no; }
@@ -242,7 +241,6 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   // reaches that end.
   Fetched fetch(const Fetch& request);
   Co<Fetched> fetchWhenReady(Fetch request, Instant deadline);  // still pending only at the deadline
-  uint32_t readyCount() const { return readyCount_; }           // grows whenever pending records may have become ready
   void countBytesOut(uint64_t bytes);
 
   kj::Promise<Result<FoundOffset>> findOffset(int64_t timestamp, Isolation isolation, LeaderEpoch currentLeaderEpoch);
@@ -428,7 +426,6 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   Offset highWatermark_{0};
   uint64_t readableBytes_ = 0;  // of the log when the high watermark last moved
   CommitWaits waits_;
-  uint32_t readyCount_ = 0;
   std::vector<kj::Own<kj::PromiseFulfiller<void>>> readyWaits_;
   ColdReads coldReads_{shard_, [this] { noteLoaded(); }};
   RepairState repair_;

@@ -38,7 +38,12 @@ std::optional<FollowPlace> FollowerRole::followPlace() const {
                      .durable = log().durableEnd(),
                      .logStart = std::min(replica_.durableStart_, log().start()),
                      .compacted = log().compactedEnd(),
-                     .isRecalled = replica_.isRecalled()};
+                     .isRecalled = replica_.isRecalled(),
+                     .hasConsumers = hasConsumers_};
+}
+
+void FollowerRole::noteConsumer() {
+  if (!std::exchange(hasConsumers_, true)) replica_.watcher_.followAnew(replica_);
 }
 
 kj::Promise<FollowerRole::Next> FollowerRole::replicate(Followed news, std::shared_ptr<void> buffer) {

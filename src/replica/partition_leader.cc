@@ -95,6 +95,7 @@ Followed LeaderRole::follow(const FollowerId& who, const FollowPlace& place, boo
     news.error = Error::unknownLeaderEpoch;
     return news;
   }
+  isReadElsewhere_ |= place.hasConsumers;
   news.highWatermark = replica_.highWatermark_;
   news.logStart = replica_.logStart();
   // Where the follower's last epoch ended earlier here, or never was, it has records that are not ours (KIP-101,

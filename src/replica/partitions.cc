@@ -31,12 +31,6 @@ static void limitCleanup(config::TopicSettings& settings, const metadata::Linked
   settings.retentionPolicy.clear();
 }
 
-uint32_t shardOf(const TopicIdPartition& id, uint32_t shards) {
-  uint64_t topic = 0;
-  for (uint8_t byte : id.topic.bytes) topic = topic * 31 + byte;
-  return static_cast<uint32_t>((topic + static_cast<uint32_t>(id.partition)) % shards);
-}
-
 Partitions::Partitions(Shard& shard, NodeId self, config::BrokerConfig config, storage::LogShard& logs,
                        controller::MetadataFeed& feed, metrics::Registry& metrics)
     : shard_(shard),
@@ -46,6 +40,11 @@ Partitions::Partitions(Shard& shard, NodeId self, config::BrokerConfig config, s
       logs_(logs),
       metrics_(metrics),
       image_(metadata::emptyImage()),
+      subscribers_(shard,
+                   [this](const TopicIdPartition& id, const Fetch& request) {
+                     Partition* partition = find(id);
+                     return partition ? partition->fetch(request) : Fetched{.error = whyMissing(id).error};
+                   }),
       tasks_(shard.log(), "partition-failed") {
   subscription_ =
       feed.subscribe([this](const metadata::ImageRef& image, const metadata::Delta& delta) { follow(image, delta); });
@@ -55,7 +54,7 @@ Partitions::~Partitions() noexcept { close(); }
 
 void Partitions::close() {
   subscription_ = nullptr;
-  stopWaiting();
+  stopServing();
   healer_ = nullptr;
   away_ = nullptr;
   following_ = nullptr;
@@ -90,7 +89,8 @@ void Partitions::connect(Peers peers) {
                          .backoff = backoff,
                          .throttle = peers_.throttles->follower,
                          .diskShare = peers_.throttles->catchUp,
-                         .lagMax = durationOfMs(settings.replicaLagMaxMs)},
+                         .lagMax = durationOfMs(settings.replicaLagMaxMs),
+                         .ownMap = shardMap_},
         find);
   }
   if (peers_.copy)
@@ -220,7 +220,7 @@ bool Partitions::isHeldHere(const metadata::Partition* assignment) const {
 
 void Partitions::take(const metadata::Topic& topic, int32_t index) {
   TopicIdPartition id{topic.id, index};
-  if (shardOf(id, shard_.count()) != shard_.index()) return;
+  if (shardOf(id) != shard_.index()) return;
   const metadata::Partition& assignment = *topic.partition(index);
   // A committed record has taken it from us: what we have of it goes, as with its topic.
   if (!isHeldHere(&assignment)) return drop(topic, index, removalFor(id));
@@ -296,7 +296,7 @@ storage::Removal Partitions::removalFor(const TopicIdPartition& id) const {
 
 void Partitions::drop(const metadata::Topic& topic, int32_t index, storage::Removal how) {
   TopicIdPartition id{topic.id, index};
-  if (shardOf(id, shard_.count()) != shard_.index()) return;
+  if (shardOf(id) != shard_.index()) return;
   // Its open may be waiting for the name, which a newer topic holds and will never give up.
   if (opening_.contains(id)) logs_.cancelOpen({topic.name, index}, topic.id);
   if (!partitions_.contains(id) && !failed_.contains(id)) return;
@@ -471,141 +471,30 @@ Partitions::Counts Partitions::counts() const {
   return counts;
 }
 
-// --- long polls
+// --- consumers
 
-kj::Promise<void> Partitions::waitForData(uint64_t token, std::vector<WaitOn> on, uint64_t bytesWanted,
-                                          Duration atMost) {
-  if (stopping_) return kj::READY_NOW;
-  for (const WaitOn& item : on) {
-    Partition* partition = find(item.partition);
-    if (!partition) return kj::READY_NOW;
-    Offset end =
-        item.isolation == Isolation::readCommitted ? partition->lastStableOffset() : partition->highWatermark();
-    if (end != item.end || partition->offlineReason()) return kj::READY_NOW;
-    if (item.readyCount && *item.readyCount != partition->readyCount()) return kj::READY_NOW;
-  }
-  auto promise = kj::newPromiseAndFulfiller<void>();
-  Wait& wait = waits_[token];
-  wait.bytesWanted = std::max<uint64_t>(bytesWanted, 1);
-  wait.done = kj::mv(promise.fulfiller);
-  wait.partitions.reserve(on.size());
-  for (const WaitOn& item : on) {
-    wait.partitions.push_back(item.partition);
-    wait.hasPending |= item.readyCount.has_value();
-    audiences_[item.partition].waits.insert(token);
-  }
-  // Ended by data, by time, or by being dropped: the entry goes in each case.
-  return promise.promise.exclusiveJoin(shard_.after(atMost)).attach(kj::defer([this, token] { wake(token); }));
-}
-
-void Partitions::cancelWait(uint64_t token) {
-  wake(token);
-  if (auto reader = readers_.find(token); reader != readers_.end()) reader->second.endWait();
-}
-
-void Partitions::wake(uint64_t token) {
-  auto found = waits_.find(token);
-  if (found == waits_.end()) return;
-  Wait wait = std::move(found->second);
-  waits_.erase(found);
-  for (const TopicIdPartition& id : wait.partitions) leave(id, &Audience::waits, token);
-  wait.done->fulfill();
-}
-
-void Partitions::stopWaiting() {
-  stopping_ = true;
-  while (!waits_.empty()) wake(waits_.begin()->first);
-  for (auto& [token, reader] : readers_) reader.endWait();
-}
-
-Partitions::Audience* Partitions::audienceOf(const TopicIdPartition& id) {
-  auto found = audiences_.find(id);
-  return found == audiences_.end() ? nullptr : &found->second;
-}
-
-void Partitions::leave(const TopicIdPartition& id, std::set<uint64_t> Audience::* part, uint64_t token) {
-  auto found = audiences_.find(id);
-  if (found == audiences_.end()) return;
-  (found->second.*part).erase(token);
-  const Audience& left = found->second;
-  if (left.waits.empty() && left.readers.empty() && left.followers.empty()) audiences_.erase(found);
-}
-
-std::vector<Reader::Found> Partitions::look(uint64_t token, const ReaderChanges& changes, uint64_t bytesMax) {
-  Reader& reader = readers_[token];
-  for (const TopicIdPartition& id : changes.served) reader.serveLast(id);
-  for (const TopicIdPartition& id : changes.dropped) {
-    reader.drop(id);
-    leave(id, &Audience::readers, token);
-  }
-  for (const Reader::Place& place : changes.named) {
-    reader.name(place);
-    audiences_[place.id].readers.insert(token);
-  }
-  return reader.look(bytesMax, [&](const TopicIdPartition& id, const Fetch& request) {
-    Partition* partition = find(id);
-    return partition ? partition->fetch(request) : Fetched{.error = whyMissing(id).error};
-  });
-}
-
-kj::Promise<void> Partitions::waitForNews(uint64_t token, uint64_t bytesWanted, Duration atMost) {
-  auto reader = readers_.find(token);
-  if (stopping_ || reader == readers_.end()) return kj::READY_NOW;
-  return reader->second.wait(bytesWanted).exclusiveJoin(shard_.after(atMost));
-}
-
-void Partitions::endReader(uint64_t token) {
-  auto found = readers_.find(token);
-  if (found == readers_.end()) return;
-  found->second.endWait();
-  found->second.forEach([&](const TopicIdPartition& id) { leave(id, &Audience::readers, token); });
-  readers_.erase(found);
+void Partitions::tell(const Partition& partition, Subscribers::Change change, uint64_t bytes) {
+  if (onNews_) onNews_(partition.id());
+  subscribers_.tell(partition.id(), change, bytes);
 }
 
 void Partitions::readable(Partition& partition, uint64_t bytes) {
-  if (onNews_) onNews_(partition.id());
-  Audience* audience = audienceOf(partition.id());
-  if (!audience) return;
+  tell(partition, Subscribers::Change::readable, bytes);
   tellFollowers(partition.id(), partition.asLeader().isReadElsewhere());
-  for (uint64_t token : audience->readers) readers_.at(token).readable(partition.id(), bytes);
-  std::vector<uint64_t> due;
-  for (uint64_t token : audience->waits) {
-    Wait& wait = waits_.at(token);
-    wait.bytesWanted -= std::min(wait.bytesWanted, bytes);
-    if (wait.bytesWanted == 0) due.push_back(token);
-  }
-  for (uint64_t token : due) wake(token);
 }
 
 void Partitions::changed(Partition& partition) {
-  if (onNews_) onNews_(partition.id());
+  tell(partition, Subscribers::Change::urgent);
   if (partition.offlineReason()) noteOffline(partition);
   if (following_ && partition.offlineReason()) following_->drop(partition.id());
-  Audience* audience = audienceOf(partition.id());
-  if (!audience) return;
   tellFollowers(partition.id(), true);
-  for (uint64_t token : audience->readers) readers_.at(token).changed(partition.id(), true);
-  std::vector<uint64_t> due(audience->waits.begin(), audience->waits.end());
-  for (uint64_t token : due) wake(token);
 }
 
-void Partitions::loaded(Partition& partition) {
-  if (onNews_) onNews_(partition.id());
-  Audience* audience = audienceOf(partition.id());
-  if (!audience) return;
-  for (uint64_t token : audience->readers) readers_.at(token).loaded(partition.id());
-  std::vector<uint64_t> due;
-  for (uint64_t token : audience->waits)
-    if (waits_.at(token).hasPending) due.push_back(token);
-  for (uint64_t token : due) wake(token);
-}
+void Partitions::loaded(Partition& partition) { tell(partition, Subscribers::Change::loaded); }
 
 void Partitions::startMoved(Partition& partition) {
-  if (onNews_) onNews_(partition.id());
-  Audience* audience = audienceOf(partition.id());
-  if (!audience) return;
+  tell(partition, Subscribers::Change::quiet);
   tellFollowers(partition.id(), true);
-  for (uint64_t token : audience->readers) readers_.at(token).changed(partition.id(), false);
 }
 
 // --- leaders and followers
@@ -613,9 +502,9 @@ void Partitions::startMoved(Partition& partition) {
 void Partitions::written(Partition& partition) { tellFollowers(partition.id(), true); }
 
 void Partitions::tellFollowers(const TopicIdPartition& id, bool isUrgent) {
-  Audience* audience = audienceOf(id);
-  if (!audience) return;
-  for (uint64_t number : audience->followers) sessions_.at(number)->moved(id, isUrgent);
+  const auto followed = followedBy_.find(id);
+  if (followed == followedBy_.end()) return;
+  for (uint64_t number : followed->second) sessions_.at(number)->moved(id, isUrgent);
 }
 
 void Partitions::lags(Partition& partition) {
@@ -646,11 +535,14 @@ kj::Own<FollowerSession> Partitions::serveFollower(Follower who) {
 }
 
 void Partitions::hear(const TopicIdPartition& id, ServedFollower& session) {
-  audiences_[id].followers.insert(session.who().session);
+  followedBy_[id].insert(session.who().session);
 }
 
 void Partitions::hearNoMore(const TopicIdPartition& id, ServedFollower& session) {
-  leave(id, &Audience::followers, session.who().session);
+  const auto followed = followedBy_.find(id);
+  if (followed == followedBy_.end()) return;
+  followed->second.erase(session.who().session);
+  if (followed->second.empty()) followedBy_.erase(followed);
 }
 
 void Partitions::recognised(ServedFollower& session) {

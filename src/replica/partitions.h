@@ -14,26 +14,14 @@
 #include "replica/healer.h"
 #include "replica/in_sync.h"
 #include "replica/partition.h"
-#include "replica/reader.h"
 #include "replica/served_follower.h"
+#include "replica/shard_map.h"
+#include "replica/subscription.h"
 #include "runtime/shard.h"
 #include "runtime/tasks.h"
 #include "storage/log_directory.h"
 
 namespace mq::replica {
-
-// Which shard owns a partition: fixed for the life of the process, computed the same everywhere. Neighbouring
-// partitions of a topic lie on neighbouring shards.
-uint32_t shardOf(const TopicIdPartition& id, uint32_t shards);
-
-struct WaitOn {
-  TopicIdPartition partition;
-  // Where the readable bytes ended when the caller looked: the high watermark it got, or for read_committed the last
-  // stable offset. If they end elsewhere by now the wait is over at once.
-  Offset end;
-  Isolation isolation = Isolation::readUncommitted;
-  std::optional<uint32_t> readyCount = std::nullopt;  // Fetched::readyCount, if the records were pending
-};
 
 // How a node of a cluster reaches the others; each shard has its own.
 struct Peers {
@@ -53,6 +41,10 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
              controller::MetadataFeed& feed, metrics::Registry& metrics);
   ~Partitions() noexcept;
   KJ_DISALLOW_COPY(Partitions);
+
+  // Before the first image, and the same on all shards. The default is a rotated map.
+  void setShardMap(ShardMap map) { shardMap_ = map; }
+  uint32_t shardOf(const TopicIdPartition& id) const { return shardMap_.shardOf(id); }
 
   // Once, at any time before close(): until then nothing is followed or proposed. What `peers` points at outlives
   // close().
@@ -75,36 +67,17 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   // Why find() was null: UNKNOWN_TOPIC_OR_PARTITION, NOT_LEADER_OR_FOLLOWER, KAFKA_STORAGE_ERROR (with the reason).
   Failure whyMissing(const TopicIdPartition& id) const;
 
-  // Long polls. Resolves when `bytesWanted` more bytes have become readable in the given partitions together, when one
-  // of them is deleted, loses its leader or fails, when `atMost` has passed, or when cancelled. `token` is the
-  // caller's, unique in the node; since a dropped Shard::call does not stop what it called, a fetch that ends early
-  // cancels its waits.
-  kj::Promise<void> waitForData(uint64_t token, std::vector<WaitOn> partitions, uint64_t bytesWanted, Duration atMost);
-  void cancelWait(uint64_t token);
-
-  // The same for who follows many partitions over many fetches, of which few have news at a time. `token` is the
-  // caller's, unique in the node; the reader is made by the first look and lives until endReader(). Of a partition that
-  // is not here (any more) a look tells whyMissing(), until the caller drops it.
-  struct ReaderChanges {
-    std::vector<Reader::Place> named;  // new, or to be read from elsewhere
-    std::vector<TopicIdPartition> dropped;
-    std::vector<TopicIdPartition> served;  // their bytes were sent, so they come last now
-  };
-  // What the reader should hear of since its last look. `bytesMax`: of all of them, as for Partition::fetch.
-  std::vector<Reader::Found> look(uint64_t token, const ReaderChanges& changes, uint64_t bytesMax);
-  // Until bytesWanted more than the last look saw are readable, or as waitForData(). cancelWait() ends it too.
-  kj::Promise<void> waitForNews(uint64_t token, uint64_t bytesWanted, Duration atMost);
-  void endReader(uint64_t token);
-  size_t readerCount() const { return readers_.size(); }
-  // The listener hears of everything that a reader would. It is called in the middle of a change, so it must not use
+  // For consumers. A fetch of a partition that is not here returns whyMissing().
+  Subscribers& subscribers() { return subscribers_; }
+  // The listener hears of everything that a consumer would. It is called in the middle of a change, so it must not use
   // the partition before a later event.
   void onNews(std::function<void(const TopicIdPartition&)> listener) { onNews_ = std::move(listener); }
 
   // As Partition::judgeContact(). Returns the number of leaders that are cut off.
   size_t judgeContact(bool isQuorumSilent);
 
-  // Ends every wait and every later one at once: the node is stopping.
-  void stopWaiting();
+  // Takes no more sessions of followers: the node is stopping.
+  void stopServing() { stopping_ = true; }
 
   // Lets go of every log: before LogShard::close().
   void close();
@@ -156,13 +129,6 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   }
 
  private:
-  struct Wait {
-    uint64_t bytesWanted;
-    std::vector<TopicIdPartition> partitions;
-    kj::Own<kj::PromiseFulfiller<void>> done;
-    bool hasPending = false;
-  };
-
   void readable(Partition& partition, uint64_t bytes) override;
   void changed(Partition& partition) override;
   void loaded(Partition& partition) override;
@@ -179,6 +145,7 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
 
   Partition* partitionOf(const TopicIdPartition& id) override { return find(id); }
   const metadata::Image& image() const override { return *image_; }
+  const ShardMap& shardMap() const override { return shardMap_; }
   Throttle& sendThrottle() override { return peers_.throttles->leader; }
   void hear(const TopicIdPartition& id, ServedFollower& session) override;
   void hearNoMore(const TopicIdPartition& id, ServedFollower& session) override;
@@ -201,7 +168,7 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   void applySettings(const std::string& topic);
   kj::Promise<void> open(TopicIdPartition id, TopicPartition name);
   config::TopicSettings settingsOf(std::string_view topic) const;
-  void wake(uint64_t token);
+  void tell(const Partition& partition, Subscribers::Change change, uint64_t bytes = 0);
   void checkOpened();
 
   Shard& shard_;
@@ -212,6 +179,7 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   storage::LogShard& logs_;
   metrics::Registry& metrics_;
   metadata::ImageRef image_;
+  ShardMap shardMap_{shard_.count()};
 
   std::map<TopicIdPartition, std::shared_ptr<Partition>> partitions_;
   std::map<TopicIdPartition, Failure> failed_;  // could not be opened
@@ -221,20 +189,10 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   std::set<TopicIdPartition> offline_;  // of partitions_
   std::vector<kj::Own<kj::PromiseFulfiller<void>>> whenOpened_;
 
-  // Who wants to hear of a partition, by token.
-  struct Audience {
-    std::set<uint64_t> waits;
-    std::set<uint64_t> readers;
-    std::set<uint64_t> followers;
-  };
-  Audience* audienceOf(const TopicIdPartition& id);
-  void leave(const TopicIdPartition& id, std::set<uint64_t> Audience::* part, uint64_t token);
-
-  std::map<uint64_t, Wait> waits_;
-  std::map<uint64_t, Reader> readers_;
+  Subscribers subscribers_;
   std::function<void(const TopicIdPartition&)> onNews_;
-  std::map<TopicIdPartition, Audience> audiences_;
-  std::map<uint64_t, ServedFollower*> sessions_;  // of followers
+  std::map<TopicIdPartition, std::set<uint64_t>> followedBy_;  // keys of sessions_
+  std::map<uint64_t, ServedFollower*> sessions_;               // of followers
   uint64_t lastSession_ = 0;
   bool stopping_ = false;
 

@@ -12,6 +12,7 @@
 #pragma once
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include <kj/async.h>
@@ -32,9 +33,10 @@ struct FollowPlace {
   Offset from;                               // its log end
   LeaderEpoch lastEpoch = kNoLeaderEpoch;    // of its last batch; -1: it holds nothing
   Offset durable;
-  Offset logStart;          // durable
-  Offset compacted{0};      // storage::Log::compactedEnd()
-  bool isRecalled = false;  // Partition::isRecalled()
+  Offset logStart;            // durable
+  Offset compacted{0};        // storage::Log::compactedEnd()
+  bool isRecalled = false;    // Partition::isRecalled()
+  bool hasConsumers = false;  // they wait for each new high watermark
 };
 
 struct FollowRequest {
@@ -43,6 +45,8 @@ struct FollowRequest {
   uint32_t bytesMax = 0;                  // of the answer; one batch may be more
   Duration atMost{0};                     // to wait for news
   Duration idleAtMost{0};  // to go on waiting while the answer would be empty; an older leader ignores it
+  // The follower's guess of the leader's ShardMap. None: it is of a release that knows no rotated map.
+  std::optional<bool> isRotated = true;
 };
 
 // Of a partition, how far it is durable at the follower, and from where. `durable` -1: nothing to say of it, but the
@@ -79,6 +83,7 @@ struct Followed {
 struct FollowResponse {
   std::vector<Followed> partitions;
   std::shared_ptr<void> buffer;  // the follower's side: what `bytes` lie in
+  bool isRotated = true;         // of the leader's ShardMap. If the guess was wrong, the follower opens new sessions.
 };
 
 // Any replica may ask any other for committed batches, to mend its own with. The answer: whole batches with good
@@ -104,7 +109,7 @@ class LeaderSession {
 class LeaderSessions {
  public:
   virtual ~LeaderSessions() = default;
-  // Shards of that node, by which its partitions are spread (shardOf). Rejected when it cannot be reached.
+  // Shards of that node, by which its partitions are spread (ShardMap). Rejected when it cannot be reached.
   virtual kj::Promise<uint32_t> shardsOf(NodeId node) = 0;
   virtual kj::Promise<kj::Own<LeaderSession>> open(NodeId node, uint32_t shard) = 0;
 };

@@ -24,7 +24,7 @@ class LeaderRole {
                   storage::Disk disk);
   void report(const FollowerId& who, const DurableReport& report);
   void followerGone(const FollowerId& who);
-  // Consumers were sent to a follower, so a new high watermark is worth an answer of its own.
+  // Consumers read from a follower, so a new high watermark is worth an answer of its own.
   bool isReadElsewhere() const { return isReadElsewhere_; }
 
   // --- the in-sync replicas (InSync)
@@ -95,6 +95,7 @@ class FollowerRole {
   kj::Promise<Next> replicate(Followed news, std::shared_ptr<void> buffer);
   void forgetLeader() { leaderHighWatermark_ = leaderStart_ = Offset(-1); }
   void followStart();
+  void noteConsumer();  // one has fetched from this follower
   bool isMovingStart() const { return isMovingStart_; }
 
  private:
@@ -111,6 +112,7 @@ class FollowerRole {
   Offset leaderHighWatermark_{-1};
   Offset leaderStart_{-1};
   bool isMovingStart_ = false;
+  bool hasConsumers_ = false;
 };
 
 }  // namespace mq::replica

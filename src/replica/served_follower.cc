@@ -7,7 +7,7 @@
 namespace mq::replica {
 namespace {
 
-constexpr uint32_t kPartitionBytesMax = 1_MiB;  // in one answer, so that one partition does not fill it
+constexpr uint64_t kPartitionBytesMin = 1_MiB;  // of its share of a response
 constexpr uint32_t kBytesMax = 64_MiB;
 constexpr Duration kWaitMax = 30s;
 
@@ -125,8 +125,10 @@ FollowResponse ServedFollower::look(uint32_t bytesMax) {
   FollowResponse response;
   uint32_t left = bytesMax;
   bool isFirst = true;
+  size_t dueLeft = due_.size();
   for (auto next = due_.begin(); next != due_.end();) {
     const TopicIdPartition id = *next++;
+    uint64_t share = left / dueLeft--;
     Kept& kept = places_.at(id);
     MQ_CHECK(kept.isDue && !kept.isAwaited, id.partition);  // no bytes are sent twice for one fetch position
     if (kept.isCold && isLoading_) continue;
@@ -138,9 +140,11 @@ FollowResponse ServedFollower::look(uint32_t bytesMax) {
     Throttle* throttle = partition->isThrottled(who_.node) ? &home_->sendThrottle() : nullptr;
     if (throttle && heldFor_ == 0s) heldFor_ = throttle->delay(shard_.now());
     const bool isHeld = throttle && heldFor_ > 0s;
-    Followed news = partition->asLeader().follow(
-        who_, kept.place, kept.isNew, isHeld ? 0 : std::min(left, kPartitionBytesMax), isFirst && !isHeld,
-        kept.loads < storage::kLoadsMax ? storage::Disk::avoid : storage::Disk::await);
+    if (throttle) share = std::min(share, throttle->burst());
+    const auto limit = static_cast<uint32_t>(std::min<uint64_t>(left, std::max(share, kPartitionBytesMin)));
+    Followed news =
+        partition->asLeader().follow(who_, kept.place, kept.isNew, isHeld ? 0 : limit, isFirst && !isHeld,
+                                     kept.loads < storage::kLoadsMax ? storage::Disk::avoid : storage::Disk::await);
     if (news.error == Error::unknownLeaderEpoch) {
       notDue(kept);
       continue;
@@ -224,12 +228,21 @@ Co<FollowResponse> ServedFollower::serve(FollowRequest request) {
       if (isRecognised()) {
         wasRecognised_ = true;
         home_->recognised(*this);
+        if (!request.isRotated && home_->shardMap().isRotated && shard_.count() > 1)
+          shard_.log().warning("follower-too-old",
+                               "node {} runs an older release, and cannot copy all partitions from this broker, which "
+                               "started at cluster.version 4; restart this broker",
+                               who_.node);
         continue;
       }
       isUrgent_ = false;
       if (left <= Duration::zero()) end("this process of the node is not registered in the metadata");
     } else {
+      const bool isRotated = home_->shardMap().isRotated;
+      if (request.isRotated == !isRotated)
+        co_return FollowResponse{.partitions = {}, .buffer = {}, .isRotated = isRotated};
       FollowResponse response = look(bytesMax);
+      response.isRotated = isRotated;
       isIdle_ = idleExtra > 0s && due_.empty();
       if (isIdle_) left += idleExtra;
       if (isNews_ || left <= Duration::zero()) {

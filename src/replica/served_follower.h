@@ -1,5 +1,5 @@
 // ServedFollower: one session of a follower on one shard of its leader. Keeps the places that it named, and looks only
-// at those that may have news, as Reader does for consumers.
+// at those that may have news.
 //
 // A place is due when it is named, when bytes come behind it, when the partition changes; and, without waking anybody,
 // when the high watermark or the log start has moved. Once bytes, an error or a divergence were sent for it, it waits
@@ -17,6 +17,7 @@
 #include "replica/followers.h"
 #include "replica/partition.h"
 #include "replica/replication.h"
+#include "replica/shard_map.h"
 #include "replica/throttle.h"
 #include "runtime/shard.h"
 
@@ -30,6 +31,7 @@ class ServedFollower final : public FollowerSession {
     virtual ~Home() = default;
     virtual Partition* partitionOf(const TopicIdPartition& id) = 0;  // null: not here, or not yet
     virtual const metadata::Image& image() const = 0;
+    virtual const ShardMap& shardMap() const = 0;
     virtual Throttle& sendThrottle() = 0;
     virtual void hear(const TopicIdPartition& id, ServedFollower& session) = 0;
     virtual void hearNoMore(const TopicIdPartition& id, ServedFollower& session) = 0;

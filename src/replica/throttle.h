@@ -32,6 +32,12 @@ class Throttle {
     spent_ += bytes;
   }
 
+  // The bytes that may go at once without a long pause after them.
+  uint64_t burst() const {
+    std::lock_guard lock(mutex_);
+    return static_cast<uint64_t>(rate_ / (1s / kSavedMax));
+  }
+
   uint64_t spent() const {
     std::lock_guard lock(mutex_);
     return spent_;
@@ -60,6 +66,11 @@ class DiskShare {
   void noteProducer(Instant now) {
     std::lock_guard lock(mutex_);
     sharedUntil_ = now + kSharedFor;
+  }
+
+  bool isShared(Instant now) {
+    std::lock_guard lock(mutex_);
+    return now < sharedUntil_ && percent_ < 100;
   }
 
   // Books the next free turn for a write that will take about `cost`: how long it is until then.

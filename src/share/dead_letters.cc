@@ -195,7 +195,7 @@ Co<Result<Offset>> writeDeadLetters(Environment& environment, std::shared_ptr<re
 
 kj::Promise<Result<void>> appendHere(Shard& from, const std::vector<coordinator::CoordinatorShard>& shards,
                                      TopicIdPartition id, Buffer batch) {
-  const uint32_t owner = replica::shardOf(id, from.count());
+  const uint32_t owner = shards[from.index()].partitions->shardOf(id);
   return from.call(owner, [partitions = shards[owner].partitions, id, batch = std::move(batch)]() mutable {
     return appendOnShard(*partitions, id, std::move(batch));
   });

@@ -4,8 +4,7 @@
 #include <list>
 #include <map>
 
-#include <kj/async.h>
-
+#include "share/inbox.h"
 #include "share/requests.h"
 
 namespace mq::share {
@@ -37,22 +36,26 @@ struct Subscription {
 struct Member {
   std::shared_ptr<const Client> client;
   FetchId fetch;  // the latest
-  Instant lastFetch;
   std::map<TopicIdPartition, Subscription> subscriptions;
   std::list<Subscription*> due;  // in the order of service
 
-  kj::Own<kj::PromiseFulfiller<void>> waiting;
-  Instant waitingSince;
+  Shard* shard = nullptr;
+  std::shared_ptr<Inbox> inbox;
+  bool isMarkedDue = false;                  // in the inbox
   std::optional<TopicIdPartition> wokenFor;  // the next waiter there is woken if this one leaves the records
 
-  bool isWaiting() const { return waiting.get() != nullptr; }
-  void wake() {
-    if (isWaiting()) std::exchange(waiting, nullptr)->fulfill();
+  void markDue(bool isDue) {
+    if (std::exchange(isMarkedDue, isDue) != isDue) inbox->setDue(shard->index(), isDue);
+  }
+  bool wake() {
+    markDue(true);
+    return inbox->wake(*shard);
   }
   void tell(Subscription& subscription, News news) {
     if (!subscription.isFetched) return;
     if (!subscription.due) subscription.due = due.insert(due.end(), &subscription);
     subscription.news = std::max(subscription.news, news);
+    markDue(true);
     if (news == News::urgent) wake();
   }
   void setIdle(Subscription& subscription) {

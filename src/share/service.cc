@@ -14,7 +14,7 @@ constexpr size_t kUnknownPartitionsMax = 1000;  // in a session
 constexpr uint64_t kLookBytesMax = 4_MiB;       // scanned in one turn
 constexpr Duration kGroupKeptFor = 1h;
 
-void passWakeOn(Member& member) {
+void wakeNextWaiter(Member& member) {
   const std::optional<TopicIdPartition> id = std::exchange(member.wokenFor, std::nullopt);
   const auto found = id ? member.subscriptions.find(*id) : member.subscriptions.end();
   if (found != member.subscriptions.end()) found->second.partition.wakeLongestWaiter();
@@ -30,8 +30,10 @@ Service::Service(Environment environment)
   commons_->remove = [this](SharePartition& partition) { remove(partition); };
   commons_->tasks.add(forgetIdleGroups());
   environment_.partitions().onNews([this](const TopicIdPartition& id) {
-    for (auto at = partitions_.lower_bound({id, {}}); at != partitions_.end() && at->first.first == id; ++at)
+    for (auto at = partitions_.lower_bound({id, {}}); at != partitions_.end() && at->first.first == id; ++at) {
+      at->second->markMembersDue();
       at->second->reviewSoon();
+    }
   });
   subscription_ = environment_.feed.subscribe([this](const auto&, const auto& delta) { followMetadata(delta); });
 }
@@ -98,14 +100,15 @@ void Service::disconnect(uint64_t connection) {
 void Service::addMember(FetchId fetch, std::shared_ptr<const Client> client) {
   Member& member = members_[fetch.session];
   member.client = std::move(client);
-  member.lastFetch = environment_.shard.now();
-  subscribe(fetch, {});  // a session that is opened again keeps only its locks
+  member.shard = &environment_.shard;
+  // A session that is opened again keeps only its locks.
+  subscribe(fetch, {}, std::make_shared<Inbox>(environment_.shard.index(), environment_.shard.now()));
 }
 
 void Service::removeMember(SessionId id) {
   const auto found = members_.find(id);
   if (found == members_.end()) return;
-  found->second.wake();
+  if (found->second.inbox != nullptr) found->second.wake();
   for (auto& [partition, subscription] : found->second.subscriptions) subscription.partition.endSession(subscription);
   members_.erase(found);
 }
@@ -114,7 +117,6 @@ Member* Service::memberOf(FetchId fetch) {
   const auto found = members_.find(fetch.session);
   if (found == members_.end() || fetch.number < found->second.fetch.number) return nullptr;
   found->second.fetch = fetch;
-  found->second.wake();  // whatever the session does next ends its wait
   return &found->second;
 }
 
@@ -153,10 +155,13 @@ Co<void> Service::forgetIdleGroups() {
   }
 }
 
-void Service::subscribe(FetchId fetch, const std::vector<TopicIdPartition>& sorted) {
+void Service::subscribe(FetchId fetch, const std::vector<TopicIdPartition>& sorted, std::shared_ptr<Inbox> inbox) {
   Member* member = memberOf(fetch);
   if (member == nullptr) return;
-  passWakeOn(*member);
+  if (member->inbox != nullptr) member->wake();  // a fetch that still waits is superseded
+  member->inbox = std::move(inbox);
+  member->isMarkedDue = !sorted.empty();
+  wakeNextWaiter(*member);
   for (auto& [id, subscription] : member->subscriptions)
     if (!std::ranges::binary_search(sorted, id)) subscription.partition.forget(subscription);
   for (const TopicIdPartition& id : sorted) partitionOf(member->client->group, id).subscribe(*member);
@@ -166,7 +171,6 @@ Looked Service::look(const Look& look) {
   Member* member = memberOf(look.fetch);
   Looked looked{.rest = look, .isEnded = member == nullptr};
   if (member == nullptr) return looked;
-  member->lastFetch = environment_.shard.now();
   // A partition that is served moves to the end of the list.
   auto next = member->due.begin();
   for (size_t left = member->due.size(); left > 0 && !looked.isFull(); --left) {
@@ -178,22 +182,19 @@ Looked Service::look(const Look& look) {
     }
     subscription.partition.look(subscription, looked);
   }
-  passWakeOn(*member);
+  member->markDue(!member->due.empty());
+  wakeNextWaiter(*member);
   return looked;
 }
 
-kj::Promise<void> Service::wait(FetchId fetch, Instant since) {
+void Service::wakeIfDue(FetchId fetch, Inbox& inbox) {
   Member* member = memberOf(fetch);
   const auto hasNews = [](const Subscription* each) { return each->partition.hasNewsFor(*each); };
-  if (member == nullptr || std::ranges::any_of(member->due, hasNews)) return kj::READY_NOW;
-  auto woken = kj::newPromiseAndFulfiller<void>();
-  member->waiting = kj::mv(woken.fulfiller);
-  member->waitingSince = since;
-  return kj::mv(woken.promise);
+  if (member == nullptr || std::ranges::any_of(member->due, hasNews)) inbox.wake(environment_.shard);
 }
 
-void Service::endWait(FetchId fetch) {
-  if (Member* member = memberOf(fetch)) passWakeOn(*member);
+void Service::passWakeOn(FetchId fetch) {
+  if (const auto member = members_.find(fetch.session); member != members_.end()) wakeNextWaiter(member->second);
 }
 
 kj::Promise<Result<void>> Service::acknowledge(SessionId session, const TopicIdPartition& id,

@@ -27,11 +27,11 @@ class Service {
   void disconnect(uint64_t connection);
 
   // On the shard of the partitions.
-  void subscribe(FetchId fetch, const std::vector<TopicIdPartition>& sorted);  // replaces the session's list
+  // Replaces the session's list and inbox. The caller has marked this shard as due if the list is not empty.
+  void subscribe(FetchId fetch, const std::vector<TopicIdPartition>& sorted, std::shared_ptr<Inbox> inbox);
   Looked look(const Look& look);
-  // Resolves when another look may find something, or at endWait(), which must follow.
-  kj::Promise<void> wait(FetchId fetch, Instant since);
-  void endWait(FetchId fetch);
+  void wakeIfDue(FetchId fetch, Inbox& inbox);  // the fetch waits, and this shard was due when it began to
+  void passWakeOn(FetchId fetch);               // this shard has woken the fetch, which does not look here
   // Resolves when the outcome is stored. The caller must not drop the promise.
   kj::Promise<Result<void>> acknowledge(SessionId session, const TopicIdPartition& id,
                                         std::vector<Acknowledgement> list);

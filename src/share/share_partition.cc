@@ -164,15 +164,25 @@ bool SharePartition::hasNewsFor(const Subscription& subscription) const {
 }
 
 void SharePartition::wakeLongestWaiter() {
-  Subscription* longest = nullptr;
-  for (Subscription* each : subscriptions_) {
-    if (each->isFetched && each->member.wokenFor == id_) return;  // that one has the first turn
-    if (!each->member.isWaiting() || each->news == News::none || confirmedCall_ < each->neededCall) continue;
-    if (longest == nullptr || each->member.waitingSince < longest->member.waitingSince) longest = each;
+  for (;;) {
+    Subscription* longest = nullptr;
+    Instant longestSince = Instant::max();
+    for (Subscription* each : subscriptions_) {
+      if (each->isFetched && each->member.wokenFor == id_) return;  // that one has the first turn
+      if (each->news == News::none || confirmedCall_ < each->neededCall) continue;
+      if (const std::optional<Instant> since = each->member.inbox->waitingSince(); since && *since < longestSince) {
+        longest = each;
+        longestSince = *since;
+      }
+    }
+    if (longest == nullptr || !hasNewsFor(*longest)) return;
+    if (longest->member.wake()) longest->member.wokenFor = id_;  // else another shard was quicker
   }
-  if (longest == nullptr || !hasNewsFor(*longest)) return;
-  longest->member.wokenFor = id_;
-  longest->member.wake();
+}
+
+void SharePartition::markMembersDue() {
+  for (Subscription* each : subscriptions_)
+    if (each->isFetched) each->member.markDue(true);
 }
 
 void SharePartition::tellPending() {
@@ -334,8 +344,8 @@ std::optional<PartitionView> SharePartition::view(size_t runsMax) const {
     places[member.fetch.session] = view.sessions.size();
     view.sessions.push_back({.client = *member.client,
                              .counts = each->counts,
-                             .isWaiting = member.isWaiting(),
-                             .sinceFetch = now - member.lastFetch,
+                             .isWaiting = member.inbox->waitingSince().has_value(),
+                             .sinceFetch = now - member.inbox->lastLook(),
                              .sinceAcquired = now - each->lastAcquired});
   }
   if (!states_) return view;

@@ -37,6 +37,7 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
   // Acquires what `looked.rest` allows, and adds the records or an error to `looked`.
   void look(Subscription& subscription, Looked& looked);
   bool hasNewsFor(const Subscription& subscription) const;
+  void markMembersDue();  // before the review, so that a fetch finds what a producer was told is there
   void wakeLongestWaiter();
   // Resolves when the outcome is stored. The caller must not drop the promise.
   Co<Result<void>> acknowledge(SessionId holder, std::vector<Acknowledgement> list);

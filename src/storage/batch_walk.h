@@ -53,7 +53,7 @@ class HeaderWalk {
   FileWindow window_;
   uint64_t position_;
   uint64_t end_;
-  size_t ahead_ = 4 << 10;
+  size_t ahead_ = kReadOne;  // most fetches need only one header
   bool broken_ = false;
 };
 

@@ -1,6 +1,7 @@
 // What LogDirectory keeps on shard 0, as its LogShards reach it: every method is called by tasks on shard 0. Inside
 // storage/ only.
 #pragma once
+#include <atomic>
 #include <map>
 #include <memory>
 #include <optional>
@@ -160,7 +161,8 @@ struct LogDirectory::State {
   kj::Own<kj::PromiseFulfiller<void>> journalWake;
   bool keepsJournal = false;  // a shard has stopped with entries that are in no synced segment
 
-  uint32_t cleans = 0;  // under way
+  std::atomic<Instant> scrubPaidAt = Instant();  // all shards share the scrubber's rate
+  uint32_t cleans = 0;                           // under way
   std::function<uint32_t()> cleansOfNode = [this] { return cleans; };
   WallMs lastClean = kNoTimestamp;
   std::vector<uint32_t> dirtyPercents;  // of the dirtiest log, by shard

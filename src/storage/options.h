@@ -24,7 +24,7 @@ struct Tuning {
   uint64_t freeBytesMin = 1_GiB;         // the floor: with less free disk, appends are refused; 0: no floor
   uint32_t freePercentMin = 5;           // the smaller of the two floors counts
   bool trim = false;                     // below the floor the oldest sealed segments are deleted before their time
-  uint64_t scrubBytesPerSecond = 4_MiB;  // of one shard; 0: no scrubbing
+  uint64_t scrubBytesPerSecond = 4_MiB;  // of a disk; 0: no scrubbing
   uint32_t cleansMax = 1;                // compactions of the node at a time; 0: none
   Duration cleanBackoff = 15s;           // after looking for what to compact in vain
   double cleanBytesPerSecond = 1e18;     // read and written, of one compaction

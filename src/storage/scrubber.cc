@@ -36,6 +36,7 @@ Scrubber::Scrubber(ShardLogs& logs)
 
 void Scrubber::restart() {
   passes_.cancelAll();
+  logs_.scrubPaidAt() = Instant();
   if (logs_.tuning.scrubBytesPerSecond > 0) passes_.add(run());
 }
 
@@ -125,7 +126,12 @@ Co<void> Scrubber::scrub(TopicPartition name, Offset offset, Pace pace) {
     at = piece->next;
     if (pace == Pace::atOnce) continue;
     const Duration due(static_cast<int64_t>(bytes * 1'000'000'000 / logs_.tuning.scrubBytesPerSecond));
-    if (Duration spent = logs_.shard.now() - began; due > spent) co_await logs_.shard.after(due - spent);
+    std::atomic<Instant>& paidAt = logs_.scrubPaidAt();
+    Instant from = paidAt;
+    while (!paidAt.compare_exchange_weak(from, std::max(from, began) + due)) {
+    }
+    if (const Duration wait = std::max(from, began) + due - logs_.shard.now(); wait > 0s)
+      co_await logs_.shard.after(wait);
   }
 }
 

@@ -103,6 +103,7 @@ class ShardLogs {
   // One of the cleans that may run in the node at a time; give it back. False: all are taken.
   kj::Promise<bool> takeClean();
   void giveClean(bool cleaned);
+  std::atomic<Instant>& scrubPaidAt() { return directory_.scrubPaidAt; }
   void tellDirty(uint32_t percent);  // the dirty part of the dirtiest log
 
   void suspect(const TopicPartition& name, Offset offset);

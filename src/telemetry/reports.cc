@@ -41,19 +41,21 @@ bool Report::isCurrent(WallMs now) const {
 }
 
 void Reports::remove(Position position) {
-  bytes_ -= memoryOf(**position);
+  bytes_.resize(bytes_.amount() - memoryOf(**position));
   positions_.erase({(*position)->principal, (*position)->instance});
   oldestFirst_.erase(position);
 }
 
 void Reports::add(Report report) {
+  const uint64_t before = bytes_.amount();  // at the limit, a shard keeps what it has
   const Key key(report.principal, report.instance);
   if (const auto known = positions_.find(key); known != positions_.end()) {
     report.readings = withEarlierTotals((*known->second)->readings, report.readings);
     remove(known->second);
   }
-  bytes_ += memoryOf(report);
-  while (bytes_ > bytesMax_ && !oldestFirst_.empty()) remove(oldestFirst_.begin());
+  bytes_.resize(bytes_.amount() + memoryOf(report));
+  while (memory_.budget().room() == 0 && bytes_.amount() > before && !oldestFirst_.empty())
+    remove(oldestFirst_.begin());
   positions_[key] = oldestFirst_.insert(oldestFirst_.end(), std::make_shared<const Report>(std::move(report)));
 }
 

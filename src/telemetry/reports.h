@@ -7,6 +7,7 @@
 #include "base/types.h"
 #include "base/uuid.h"
 #include "metrics/registry.h"
+#include "runtime/budget.h"
 #include "telemetry/otlp.h"
 #include "telemetry/subscriptions.h"
 
@@ -30,9 +31,9 @@ using ReportRef = std::shared_ptr<const Report>;  // any thread may read it
 
 class Reports {
  public:
-  explicit Reports(size_t bytesMax) : bytesMax_(bytesMax) {}
+  explicit Reports(Budget& memory) : memory_(memory, nullptr) {}
 
-  // Replaces the instance's report, and adds its deltas to the earlier totals. The oldest reports make room.
+  // Replaces the instance's report, and adds its deltas to the earlier totals. This shard's oldest make room.
   void add(Report report);
   std::vector<ReportRef> list(WallMs now);  // forgets the expired ones
 
@@ -42,15 +43,15 @@ class Reports {
   using Position = std::list<ReportRef>::iterator;
   void remove(Position position);
 
-  const size_t bytesMax_;
-  size_t bytes_ = 0;
+  Account memory_;
+  Loan bytes_ = memory_.overdraw(0);
   std::list<ReportRef> oldestFirst_;
   std::map<Key, Position> positions_;
 };
 
 // What one shard keeps.
 struct ShardState {
-  explicit ShardState(size_t shards) : reports(kReportBytesPerNodeMax / shards) {}
+  explicit ShardState(Budget& memory) : reports(memory) {}
 
   Subscriptions subscriptions;
   Reports reports;

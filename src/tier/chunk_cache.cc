@@ -7,7 +7,6 @@
 namespace mq::tier {
 namespace {
 
-constexpr size_t kChunkDownloadsMax = 16;  // each holds its chunk in memory
 constexpr uint64_t kChunkChargeMin = 16_KiB;
 constexpr uint64_t kCacheDiskShare = 10;  // the cache takes at most a tenth of the disk
 
@@ -22,16 +21,20 @@ uint64_t chargeOfChunk(const Chunk& chunk) { return std::max<uint64_t>(chunk.byt
 
 }  // namespace
 
-ChunkCache::ChunkCache(StoreClient& store, const std::string& dataDirectory, uint64_t budgetBytes)
+ChunkCache::ChunkCache(StoreClient& store, const std::string& dataDirectory, NodeBudgets& budgets)
     : store_(store),
       shard_(store.shard()),
       directory_(dataDirectory + "/tier-cache"),
-      budget_(budgetBytes),
+      budgets_(budgets),
       tasks_(shard_.log(), "tier-cache-failed") {
+  budgets_.caches.at(shard_.index()).cache = this;
   tasks_.add(prepare(dataDirectory));
 }
 
-ChunkCache::~ChunkCache() noexcept(false) { charge(-static_cast<int64_t>(usedBytes_)); }
+ChunkCache::~ChunkCache() noexcept(false) {
+  budgets_.caches[shard_.index()].cache = nullptr;
+  charge(-static_cast<int64_t>(used_.amount()));
+}
 
 // A file's name begins with the index of its shard. The previous process may have had more shards.
 Co<void> ChunkCache::prepare(std::string dataDirectory) {
@@ -44,7 +47,7 @@ Co<void> ChunkCache::prepare(std::string dataDirectory) {
         if (!entry.isDirectory && owner % count == index) files.remove(directory + "/" + entry.name);
       }
     }
-    return files.space(dataDirectory).total / kCacheDiskShare / count;
+    return files.space(dataDirectory).total / kCacheDiskShare;
   };
   try {
     diskLimit_ = co_await shard_.run(Pool::read, std::move(job));
@@ -52,12 +55,15 @@ Co<void> ChunkCache::prepare(std::string dataDirectory) {
     shard_.log().warning("tier-cache-failed", "cannot empty {}: {}", directory_, describe(exception));
   }
   isPrepared_ = true;
-  serveQueue();
+  setBudget(budget_);
 }
 
 void ChunkCache::setBudget(uint64_t bytes) {
   budget_ = bytes;
-  while (usedBytes_ > budget() && uses_.size() > 1) evict(*uses_.front());
+  if (!isPrepared_) return;
+  budgets_.cacheBytes.setLimit(std::min(budget_, diskLimit_));
+  budgets_.readAheadBytes.setLimit(budget() / 2);
+  while (budgets_.cacheBytes.used() > budget() && uses_.size() > 1) evict(*uses_.front());
   serveQueue();
 }
 
@@ -92,7 +98,7 @@ Result<std::optional<ChunkFile>> ChunkCache::find(const ObjectEntry& object, con
     return find(object, chunk, waiter);
   }
   store_.metrics().tierCacheHits.add();
-  uses_.splice(uses_.end(), uses_, entry.use);
+  noteUse(entry);
   entry.firstRead = entry.firstRead.value_or(now);
   entry.heldUntil = std::min(now + kHeldBetweenReads, *entry.firstRead + kHeldWhileRead);
   return ChunkFile{std::move(file), entry.index};
@@ -102,13 +108,14 @@ bool ChunkCache::prefetch(const ObjectEntry& object, const Chunk& chunk) {
   if (entries_.contains({ObjectId(object), chunk.position})) return true;
   while (!ahead_.empty() && shard_.now() - ahead_.front()->requested > kChunkAbandoned) endAhead(*ahead_.front());
   const uint64_t bytes = chargeOfChunk(chunk);
-  if (!isPrepared_ || !queue_.empty() || downloads_ >= kChunkDownloadsMax) return false;
-  if (aheadBytes_ + bytes > budget() / 2 || !makeRoom(bytes, Need::readAhead)) return false;
+  if (!isPrepared_ || !queue_.empty()) return false;
+  Loan slot = downloads_.tryBorrow(1);
+  if (!slot || bytes > budgets_.readAheadBytes.room() || !makeRoom(bytes, Need::readAhead)) return false;
   Entry& entry = add(object, chunk);
   entry.isAhead = true;
   ahead_.push_back(&entry);
-  aheadBytes_ += bytes;
-  tasks_.add(download(entry));
+  aheadBytes_.resize(aheadBytes_.amount() + bytes);
+  tasks_.add(download(entry, std::move(slot)));
   return true;
 }
 
@@ -132,29 +139,75 @@ ChunkCache::Entry& ChunkCache::add(const ObjectEntry& object, const Chunk& chunk
   return entries_.emplace(id, std::move(entry)).first->second;
 }
 
-void ChunkCache::serveQueue() {
-  while (isPrepared_ && !queue_.empty() && downloads_ < kChunkDownloadsMax) {
+void ChunkCache::serveQueue(Loan slot) {
+  while (isPrepared_ && !queue_.empty()) {
     Entry& entry = *queue_.front();
     if (shard_.now() - entry.requested > kChunkAbandoned) {
       queue_.pop_front();
       entry.waiters.wakeAll();
       entries_.erase(ChunkId(entry.id));
-    } else if (makeRoom(chargeOfChunk(entry.chunk), Need::reader)) {
-      queue_.pop_front();
-      tasks_.add(download(entry));
-    } else {
-      if (std::exchange(isRetryArmed_, true)) return;
-      tasks_.add(shard_.after(kRoomRetry).then([this] {
-        isRetryArmed_ = false;
-        serveQueue();
-      }));
-      return;
+      continue;
     }
+    if (!slot) slot = downloads_.tryBorrow(1);
+    if (!slot) return awaitSlot();
+    if (!makeRoom(chargeOfChunk(entry.chunk), Need::reader)) return retryLater();
+    queue_.pop_front();
+    tasks_.add(download(entry, std::exchange(slot, {})));
   }
 }
 
+// Shards that wait take turns.
+void ChunkCache::awaitSlot() {
+  if (std::exchange(awaitsSlot_, true)) return;
+  tasks_.add(downloads_.borrow(1).then([this](Loan&& slot) {
+    awaitsSlot_ = false;
+    serveQueue(std::move(slot));
+  }));
+}
+
+void ChunkCache::retryLater() {
+  if (std::exchange(isRetryArmed_, true)) return;
+  tasks_.add(shard_.after(kRoomRetry).then([this] {
+    isRetryArmed_ = false;
+    serveQueue();
+  }));
+}
+
+void ChunkCache::noteUse(Entry& entry) {
+  entry.lastUse = shard_.now();
+  uses_.splice(uses_.end(), uses_, entry.use);
+  showOldestUse();
+}
+
+void ChunkCache::showOldestUse() {
+  budgets_.caches[shard_.index()].oldestUse = uses_.empty() ? Instant::max() : uses_.front()->lastUse;
+}
+
+void ChunkCache::askOthersForRoom(uint64_t bytes, Instant usedBefore) {
+  uint32_t oldest = shard_.index();
+  for (uint32_t i = 0; i < budgets_.caches.size(); ++i) {
+    const Instant use = budgets_.caches[i].oldestUse;
+    if (i == shard_.index() || use >= usedBefore) continue;
+    usedBefore = use;
+    oldest = i;
+  }
+  if (oldest == shard_.index()) return;
+  shard_.post(oldest, [&other = budgets_.caches[oldest], bytes] {
+    if (other.cache != nullptr) other.cache->evictUnheld(bytes);
+  });
+}
+
+void ChunkCache::evictUnheld(uint64_t bytes) {
+  const uint64_t goal = used_.amount() - std::min(used_.amount(), bytes);
+  for (auto next = uses_.begin(); next != uses_.end() && used_.amount() > goal;)
+    if (Entry& entry = **next++; entry.heldUntil <= shard_.now()) evict(entry);
+}
+
 bool ChunkCache::makeRoom(uint64_t bytes, Need need) {
-  const auto fits = [&] { return usedBytes_ == 0 || usedBytes_ + bytes <= budget(); };
+  const auto fits = [&] { return used_.amount() == 0 || bytes <= budgets_.cacheBytes.room(); };
+  // Early, so that the room is there when the next chunk needs it.
+  if (budgets_.cacheBytes.room() < bytes + budget() / 8)
+    askOthersForRoom(2 * bytes, uses_.empty() ? Instant::max() : uses_.front()->lastUse);
   const auto evictUntilItFits = [&](bool alsoAhead) {
     for (auto next = uses_.begin(); next != uses_.end() && !fits();) {
       Entry& entry = **next++;
@@ -163,22 +216,23 @@ bool ChunkCache::makeRoom(uint64_t bytes, Need need) {
   };
   evictUntilItFits(false);
   if (need == Need::reader) evictUntilItFits(true);
+  if (need == Need::reader && !fits()) askOthersForRoom(bytes, Instant::max());
   return fits();
 }
 
-Co<void> ChunkCache::download(Entry& entry) {
+Co<void> ChunkCache::download(Entry& entry, Loan slot) {
   const auto bytes = static_cast<int64_t>(chargeOfChunk(entry.chunk));
   entry.state = State::downloading;
   entry.path = fmt::format("{}/{}-{}.chunk", directory_, shard_.index(), nextFile_++);
   charge(bytes);
-  ++downloads_;
   Result<ChunkIndex> index = co_await downloadFile(entry);
-  --downloads_;
+  slot = {};
   if (index) {
     store_.metrics().tierChunkDownloads.add();
     entry.state = State::ready;
     entry.index = std::make_shared<const ChunkIndex>(std::move(*index));
     entry.use = uses_.insert(uses_.end(), &entry);
+    noteUse(entry);
     entry.heldUntil = shard_.now() + kHeldUnread;
   } else {
     entry.state = State::failed;
@@ -217,7 +271,7 @@ Co<Result<ChunkIndex>> ChunkCache::downloadFile(const Entry& entry) {
 
 void ChunkCache::endAhead(Entry& entry) {
   if (!std::exchange(entry.isAhead, false)) return;
-  aheadBytes_ -= chargeOfChunk(entry.chunk);
+  aheadBytes_.resize(aheadBytes_.amount() - chargeOfChunk(entry.chunk));
   std::erase(ahead_, &entry);
 }
 
@@ -226,6 +280,7 @@ void ChunkCache::evict(Entry& entry) {
   charge(-static_cast<int64_t>(chargeOfChunk(entry.chunk)));
   removeFile(std::move(entry.path));
   uses_.erase(entry.use);
+  showOldestUse();
   entries_.erase(ChunkId(entry.id));
 }
 
@@ -236,7 +291,7 @@ void ChunkCache::removeFile(std::string path) {
 }
 
 void ChunkCache::charge(int64_t bytes) {
-  usedBytes_ += static_cast<uint64_t>(bytes);
+  used_.resize(used_.amount() + static_cast<uint64_t>(bytes));
   store_.metrics().tierCacheBytes.add(bytes);
 }
 

@@ -2,10 +2,13 @@
 //
 //   queued -> downloading -> ready -> evicted          a failed download is remembered for a moment, then forgotten
 //
-// Room is reserved before a download, so the files never exceed the budget, except that one chunk always fits. Chunks
-// that readers wait for get room in the order of their requests. A ready chunk is held for a short time, until its
-// reader has reached its end; so with more readers than room, they take turns and each download is used.
+// Room is reserved before a download, so the files never exceed the budget, except that one chunk of each shard always
+// fits. Chunks that readers wait for get room in the order of their requests. A ready chunk is held for a short time,
+// until its reader has reached its end; so with more readers than room, they take turns and each download is used.
 // Read-ahead uses only room that no reader waits for, and at most half of the budget.
+//
+// The budget is the node's. A shard drops only its own chunks, so near the limit it asks the shard with the least
+// recently used ones to do that.
 //
 // The cache is empty after a start. It keeps no file open.
 #pragma once
@@ -13,16 +16,17 @@
 
 #include "tier/chunk_file.h"
 #include "tier/meta_cache.h"
+#include "tier/node_budgets.h"
 
 namespace mq::tier {
 
 class ChunkCache {
  public:
-  ChunkCache(StoreClient& store, const std::string& dataDirectory, uint64_t budgetBytes);
+  ChunkCache(StoreClient& store, const std::string& dataDirectory, NodeBudgets& budgets);
   ~ChunkCache() noexcept(false);
   KJ_DISALLOW_COPY(ChunkCache);
 
-  void setBudget(uint64_t bytes);  // of this shard
+  void setBudget(uint64_t bytes);  // of the node
 
   Result<std::optional<ChunkFile>> find(const ObjectEntry& object, const Chunk& chunk, const WaiterRef& waiter);
   // Starts a download if the chunk is missing. False: there is no spare room.
@@ -47,7 +51,7 @@ class ChunkCache {
     std::string path;
     std::shared_ptr<const ChunkIndex> index;
     std::list<Entry*>::iterator use;
-    Instant heldUntil;
+    Instant lastUse, heldUntil;
     std::optional<Instant> firstRead;
   };
   enum class Need : uint8_t { reader, readAhead };
@@ -55,10 +59,16 @@ class ChunkCache {
   Co<void> prepare(std::string dataDirectory);
   Entry* readyEntry(const ObjectEntry& object, const Chunk& chunk);
   Entry& add(const ObjectEntry& object, const Chunk& chunk);
-  uint64_t budget() const { return std::min(budget_, diskLimit_); }
-  void serveQueue();
+  uint64_t budget() const { return budgets_.cacheBytes.limit(); }
+  void noteUse(Entry& entry);
+  void showOldestUse();
+  void askOthersForRoom(uint64_t bytes, Instant usedBefore);
+  void evictUnheld(uint64_t bytes);
+  void retryLater();
+  void serveQueue(Loan slot = {});
+  void awaitSlot();
   bool makeRoom(uint64_t bytes, Need need);
-  Co<void> download(Entry& entry);
+  Co<void> download(Entry& entry, Loan slot);
   Co<Result<ChunkIndex>> downloadFile(const Entry& entry);
   void endAhead(Entry& entry);
   void evict(Entry& entry);
@@ -68,17 +78,20 @@ class ChunkCache {
   StoreClient& store_;
   Shard& shard_;
   const std::string directory_;
-  uint64_t budget_;
+  NodeBudgets& budgets_;
+  Account bytes_{budgets_.cacheBytes, &shard_}, downloads_{budgets_.downloads, &shard_};
+  uint64_t budget_ = 0;
   uint64_t diskLimit_ = UINT64_MAX;
   bool isPrepared_ = false;
 
   std::map<ChunkId, Entry> entries_;
   std::deque<Entry*> queue_;
-  std::list<Entry*> uses_;     // the ready ones, least recently used first
-  std::vector<Entry*> ahead_;  // those with isAhead, oldest first
-  uint64_t usedBytes_ = 0;     // of the downloading and the ready ones
-  uint64_t aheadBytes_ = 0;
-  size_t downloads_ = 0;
+  std::list<Entry*> uses_;          // the ready ones, least recently used first
+  std::vector<Entry*> ahead_;       // those with isAhead, oldest first
+  Loan used_ = bytes_.overdraw(0);  // of the downloading and the ready ones
+  Account readAhead_{budgets_.readAheadBytes, &shard_};
+  Loan aheadBytes_ = readAhead_.overdraw(0);
+  bool awaitsSlot_ = false;
   uint64_t nextFile_ = 0;
   bool isRetryArmed_ = false;
   Tasks tasks_;

@@ -76,7 +76,7 @@ std::optional<OffsetRange> LocalRetention::dueForReadBack() const {
 
 Co<void> LocalRetention::readBackAndDelete() {
   KJ_DEFER(isReading_ = false);
-  const kj::Own<Slots::Slot> slot = co_await context_.proofs.take();
+  const Loan slot = co_await context_.proofs.borrow(1);
   const std::optional<OffsetRange> range = dueForReadBack();
   if (!range) co_return;
   Result<std::vector<ObjectEntry>> objects = co_await loadEntries(context_.store, head().manifest, *range);

@@ -96,12 +96,13 @@ struct TierReader::View final : Waiter {
   }
 };
 
-TierReader::TierReader(StoreClient& store, const std::string& dataDirectory, LoadedManifest loaded)
+TierReader::TierReader(StoreClient& store, const std::string& dataDirectory, NodeBudgets& budgets,
+                       LoadedManifest loaded)
     : store_(store),
       shard_(store.shard()),
       loaded_(std::move(loaded)),
       metas_(store),
-      chunks_(store, dataDirectory, options_.cacheBytes),
+      chunks_(store, dataDirectory, budgets),
       tasks_(shard_.log(), "tier-read-failed") {}
 
 TierReader::~TierReader() noexcept(false) {}

@@ -12,14 +12,14 @@ namespace mq::tier {
 class TierReader final : public replica::RemoteReader {
  public:
   struct Options {
-    uint64_t cacheBytes = 1_GiB;       // of this shard
+    uint64_t cacheBytes = 1_GiB;       // of the node
     uint64_t readAheadBytes = 32_MiB;  // for each sequential reader
   };
 
   // See TieredPartition::loadedManifest().
   using LoadedManifest = std::function<Result<ManifestRef>(const TopicIdPartition&)>;
 
-  TierReader(StoreClient& store, const std::string& dataDirectory, LoadedManifest loaded);
+  TierReader(StoreClient& store, const std::string& dataDirectory, NodeBudgets& budgets, LoadedManifest loaded);
   ~TierReader() noexcept(false) override;
 
   void setOptions(Options options);

@@ -119,7 +119,7 @@ void TieredPartition::watchPredecessors() {
 Co<void> TieredPartition::patrol() {
   isPatrolling_ = true;
   KJ_DEFER(isPatrolling_ = false);
-  const kj::Own<Slots::Slot> slot = co_await context_.proofs.take();
+  const Loan slot = co_await context_.proofs.borrow(1);
   const metadata::TierHead checked = head();
   const ObjectEntry* oldest = manifest_ && hasManifest() ? manifest_->objectAt(checked.start) : nullptr;
   if (oldest == nullptr) co_return;
@@ -279,18 +279,18 @@ Co<Result<void>> TieredPartition::lead() {
   if (!isFolderChecked_ && !era_.isFirst()) {
     if (Result<void> known = co_await checkLostCommits(); !known || !isLeading()) co_return known;
   }
-  kj::Own<Slots::Slot> slot = co_await context_.transfers.take();
+  Loan slot = co_await context_.transfers.borrow(1);
   if (Result<void> loaded = co_await loadHeadManifest(); !loaded)
     co_return co_await leadWithoutManifest(loaded.failure());
-  slot = nullptr;  // a long listing must not hold up the uploads of other partitions
+  slot = {};  // a long listing must not hold up the uploads of other partitions
   // After a failed attempt the sweep comes first, because the store may be full.
   if (isLeading() && hasManifest() && (!isFolderChecked_ || !unproposed_.empty())) {
     if (Result<void> swept = co_await sweep(); !swept && !isFolderChecked_) co_return swept;
   }
-  slot = co_await context_.transfers.take();
+  slot = co_await context_.transfers.borrow(1);
   if (!hasManifest() || !isFolderChecked_) co_return Result<void>();
   Result<void> changed = co_await changeHead();
-  slot = nullptr;
+  slot = {};
   if (!changed) {
     sweptSequence_ = -1;
     co_return changed;
@@ -321,7 +321,7 @@ Co<Result<void>> TieredPartition::leadWithoutManifest(Failure why) {
 }
 
 Co<Result<void>> TieredPartition::checkLostCommits() {
-  const kj::Own<Slots::Slot> slot = co_await context_.sweeps.take();
+  const Loan slot = co_await context_.sweeps.borrow(1);
   const Result<ManifestRef> lost = co_await findOnlyCopy(context_, folder(), *partition_);
   if (!lost) co_return lost.failure();
   // An older manifest may be left over from a recall, and list records that were deleted since.
@@ -404,7 +404,7 @@ Co<Result<void>> TieredPartition::seed() {
 }
 
 Co<Result<void>> TieredPartition::recall() {
-  const kj::Own<Slots::Slot> slot = co_await context_.transfers.take();
+  const Loan slot = co_await context_.transfers.borrow(1);
   if (Result<void> loaded = co_await loadHeadManifest(); !loaded) co_return loaded;
   if (!needsRecall() || !manifest_) co_return Result<void>();
   isRecalling_ = true;
@@ -450,17 +450,17 @@ Co<Result<void>> TieredPartition::upload() {
 
 // The compaction of another partition may take hours. This one goes on uploading, and keeps its place in the queue.
 Co<Result<void>> TieredPartition::compactInTurn() {
-  kj::Own<Slots::Slot> turn;
-  auto taken = context_.compactions.take().then([&turn](kj::Own<Slots::Slot> slot) { turn = kj::mv(slot); }).fork();
+  Loan turn;
+  auto taken = context_.compactions.borrow(1).then([&turn](Loan slot) { turn = kj::mv(slot); }).fork();
   for (;;) {
     co_await taken.addBranch().exclusiveJoin(shard_.after(durationOfMs(context_.settings.remoteTaskMs)));
-    while (turn.get() == nullptr && hasManifest() && (needsTrim() || needsUpload())) {
-      const kj::Own<Slots::Slot> slot = co_await context_.transfers.take();
+    while (!turn && hasManifest() && (needsTrim() || needsUpload())) {
+      const Loan slot = co_await context_.transfers.borrow(1);
       if (Result<void> changed = co_await changeHead(); !changed) co_return changed;
     }
     const std::optional<Offset> end = compactionEnd();
     if (!end || era_ != context_.era) co_return Result<void>();
-    if (turn.get() != nullptr) co_return co_await compact(*end);
+    if (turn) co_return co_await compact(*end);
   }
 }
 
@@ -471,7 +471,7 @@ Co<Result<void>> TieredPartition::compact(Offset end) {
       .end = end,
       .now = context_.wall.now(),
       .deleteRetentionMs = context_.wall.extended(settings().deleteRetentionMs),
-      .keyMapBytes = static_cast<uint64_t>(broker.cleanerDedupeBytes) / shard_.count(),
+      .keyMapBytes = static_cast<uint64_t>(broker.cleanerDedupeBytes) / context_.budgets.compactions.limit(),
       .loadFactor = broker.cleanerLoadFactor,
       .sizes = objectSizesOf(broker),
       .mergedBytesMax = settings().cleanup.deletes ? static_cast<uint64_t>(settings().segmentBytes) : UINT64_MAX};
@@ -486,7 +486,7 @@ Co<Result<void>> TieredPartition::compact(Offset end) {
 }
 
 Co<Result<void>> TieredPartition::sweep() {
-  const kj::Own<Slots::Slot> slot = co_await context_.sweeps.take();
+  const Loan slot = co_await context_.sweeps.borrow(1);
   const int64_t sequence = head().sequence;
   if (!hasManifest()) co_return Result<void>();
   SweepRules rules{folder(), head(), manifest_, epoch_, unproposed_, isTrimFailing_, era_};

@@ -20,13 +20,13 @@ Tiering::Tiering(Shard& shard, TieringOptions options, replica::Partitions& part
       options_(std::move(options)),
       partitions_(partitions),
       store_(shard, options_.store, *options_.rates, metrics, {}),
-      reader_(store_, options_.dataDirectory,
+      reader_(store_, options_.dataDirectory, *options_.budgets,
               [this](const TopicIdPartition& id) -> Result<ManifestRef> {
                 const TieredPartition* tiered = find(id);
                 return tiered != nullptr ? tiered->loadedManifest() : ManifestRef();
               }),
       proposer_(shard, options_.node, options_.alter),
-      context_{store_, proposer_, options_.config.settings(), feed.image()},
+      context_{store_, proposer_, options_.config.settings(), feed.image(), *options_.budgets},
       guardStore_(shard, options_.store, unlimited_, metrics, {}),
       tasks_(shard.log(), "tier-task-failed") {
   applySettings();
@@ -75,7 +75,7 @@ void Tiering::applySettings() {
   const Duration timeout = durationOfMs(settings.remoteRequestTimeoutMs);
   for (StoreClient* client : {&store_, &guardStore_})
     client->setOptions({.timeout = timeout, .patience = std::min<Duration>(timeout, StoreClient::Options().patience)});
-  reader_.setOptions({.cacheBytes = static_cast<uint64_t>(settings.remoteCacheBytes) / shard_.count()});
+  reader_.setOptions({.cacheBytes = static_cast<uint64_t>(settings.remoteCacheBytes)});
 }
 
 // --- partitions

@@ -22,7 +22,8 @@ struct TieringOptions {
   std::shared_ptr<plugin::SegmentStore> store;
   std::shared_ptr<StoreRates> rates;  // the same for all shards
   AlterTier alter;
-  std::shared_ptr<StoreGate> gate = nullptr;  // the same for all shards
+  std::shared_ptr<StoreGate> gate = nullptr;       // the same for all shards
+  std::shared_ptr<NodeBudgets> budgets = nullptr;  // likewise
 };
 
 class Tiering final : private replica::Tier {

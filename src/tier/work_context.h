@@ -2,10 +2,10 @@
 #pragma once
 #include "base/saturating.h"
 #include "config/broker_settings.h"
-#include "runtime/slots.h"
 #include "storage/age_clock.h"
 #include "tier/era.h"
 #include "tier/head_proposer.h"
+#include "tier/node_budgets.h"
 #include "tier/ownership.h"
 
 namespace mq::tier {
@@ -15,12 +15,13 @@ struct WorkContext {
   HeadProposer& proposer;
   config::BrokerSettings settings;  // with the dynamic values
   metadata::ImageRef image;
+  NodeBudgets& budgets;
   Era era = Era::of(*image);
   storage::AgeClock wall{store.shard()};  // for ages, so that a wrong clock deletes nothing
-  Slots transfers{4};                     // uploads and recalls
-  Slots compactions{1};
-  Slots sweeps{3};
-  Slots proofs{4};          // a partition takes at most two
+  Account transfers{budgets.transfers, &store.shard()};
+  Account compactions{budgets.compactions, &store.shard()};
+  Account sweeps{budgets.sweeps, &store.shard()};
+  Account proofs{budgets.proofs, &store.shard()};
   Instant lastPatrol = {};  // the latest turn that a leader has reserved
   Adoptions adoptions{store, settings};
 

@@ -1,5 +1,6 @@
 # Tests with real processes, files and sockets. Every SUBJECT_test.py of this folder is a test; MQ_BIN is the binary just built.
-cluster_env = environment({'MQ_BIN': mq.full_path(), 'MQ_EOS_WORKER': eos_worker.full_path(), 'MQ_POWERLOSS': powerloss_dir})
+cluster_variables = {'MQ_BIN': mq.full_path(), 'MQ_EOS_WORKER': eos_worker.full_path(), 'MQ_POWERLOSS': powerloss_dir}
+cluster_env = environment(cluster_variables)
 cluster_depends = [mq, eos_worker, powerloss_library, plugin_files]
 cluster_files = run_command(python, '-c', 'import glob, sys; print(*sorted(glob.glob("*_test.py", root_dir=sys.argv[1])))',
   meson.current_source_dir(), check: true).stdout().split()
@@ -14,6 +15,10 @@ foreach file : cluster_files
   test('cluster ' + name, python, args: files('run.py', file), suite: name in cluster_quick ? ['cluster', 'quick'] : 'cluster',
     env: cluster_env, depends: cluster_depends, timeout: 600, is_parallel: name not in cluster_alone,
     priority: name in cluster_alone ? -2 : -1)
+  # A test that sets its own number of shards keeps it.
+  test('32 shards ' + name, python, args: files('run.py', file), suite: name in cluster_quick ? 'cluster' : 'long',
+    env: cluster_variables + {'MQ_TEST_SHARDS': '32'}, depends: cluster_depends, timeout: 600, is_parallel: name in cluster_quick,
+    priority: name in cluster_quick ? -1 : -2)
 endforeach
 test('released', python, args: files('run.py', '../released/released_test.py'), suite: ['cluster', 'quick'], env: cluster_env,
   depends: mq, timeout: 600, priority: -1)

@@ -76,8 +76,11 @@ class Node:
         return f"{self.host}:{self.port}"
 
     def command(self):
+        shards = os.environ.get("MQ_TEST_SHARDS")
+        has_own = not shards or any("shards=" in str(word) for word in self.arguments)
         return [*self.prefix, self.binary, "serve", "--data-dir", str(self.data), "--listen", self.address,
-                "--peer-listen", f"{self.peer_host or self.host}:{self.peer_port}", *self.arguments]
+                "--peer-listen", f"{self.peer_host or self.host}:{self.peer_port}", *self.arguments,
+                *([] if has_own else ["--set", f"shards={shards}"])]
 
     def start(self, wait=30.0):
         return self.spawn().ready(wait)

@@ -41,9 +41,11 @@ void fuzzOne(Bytes input) {
   Bytes stream = input.subspan(1);
   std::vector<Bytes> expected = framesOf(stream);
 
-  BufferPool pool({.bytesMax = scarce ? size_t{200'000} : size_t{64} << 20,
-                   .reserveBytes = scarce ? size_t{80'000} : size_t{1} << 20,
-                   .readAheadBytesMax = scarce ? size_t{70'000} : size_t{16} << 20});
+  RequestMemory memory{.data = Budget(scarce ? 120'000 : 64 << 20),
+                       .small = Budget(scarce ? 80'000 : 1 << 20),
+                       .oversized = Budget(scarce ? 0 : 64 << 20),
+                       .readAhead = Budget(scarce ? 70'000 : 16 << 20)};
+  BufferPool pool(memory);
   size_t received = 0;
   {
     std::vector<Frame> held;
@@ -71,7 +73,7 @@ void fuzzOne(Bytes input) {
       }
       if (space.empty()) {
         MQ_CHECK(scarce || !held.empty());
-        if (held.empty()) break;  // a frame that has to borrow from the node
+        if (held.empty()) break;  // an oversized frame
         held.clear();
         continue;
       }

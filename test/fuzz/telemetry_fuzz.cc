@@ -16,7 +16,8 @@ void fuzzOne(Bytes input) {
   if (input.empty()) return;
   const auto readings = decodePush(static_cast<int8_t>(input[0]), input.subspan(1), 1 << 16, {.prefixes = {"*"}});
   if (!readings) return;
-  Reports reports(1 << 20);
+  Budget memory(1 << 20);
+  Reports reports(memory);
   for (int push = 0; push < 2; ++push) reports.add({.pushed = WallMs(0), .readings = *readings});
   const ReportRef report = reports.list(WallMs(0)).at(0);
   MQ_CHECK(report->readings.series.size() <= kSeriesPerClientMax);

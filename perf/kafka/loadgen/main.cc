@@ -9,7 +9,8 @@ int main(int argc, char** argv) {
   namespace loadgen = mq::loadgen;
   const std::map<std::string, loadgen::Figures (*)(const loadgen::Options&)> modes{
       {"produce", loadgen::produce},   {"consume", loadgen::consume},       {"latency", loadgen::latency},
-      {"failover", loadgen::failover}, {"rawproduce", loadgen::rawProduce}, {"rawconsume", loadgen::rawConsume}};
+      {"failover", loadgen::failover}, {"rawproduce", loadgen::rawProduce}, {"rawconsume", loadgen::rawConsume},
+      {"discard", loadgen::discard}};
   std::string mode;
   loadgen::Options options;
   CLI::App app("Load for any broker that speaks Kafka's protocol. Prints its figures as one line of JSON.");

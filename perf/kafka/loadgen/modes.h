@@ -47,4 +47,7 @@ Figures failover(const Options& options);
 Figures rawProduce(const Options& options);
 Figures rawConsume(const Options& options);
 
+// Is the broker at that address on loopback, until it is killed.
+Figures discard(const Options& options);
+
 }  // namespace mq::loadgen

@@ -22,7 +22,8 @@ constexpr Duration kFailedBoundsWait = 200ms;  // nothing announces that a parti
 // `end` is where the readable records end.
 struct PartitionBounds {
   Offset start;
-  replica::WaitOn end;
+  TopicIdPartition id;
+  Offset end;
 };
 using BoundsList = std::vector<Result<PartitionBounds>>;
 
@@ -37,7 +38,7 @@ Result<PartitionBounds> boundsOnShard(replica::Partitions& partitions, const Top
   const Result<replica::ReadableOffsets> offsets = partition->readableOffsets();
   if (!offsets) return offsets.failure();
   const Offset end = isolation == replica::Isolation::readCommitted ? offsets->lastStable : offsets->highWatermark;
-  return PartitionBounds{offsets->start, {id, end, isolation}};
+  return PartitionBounds{offsets->start, id, end};
 }
 
 Co<BoundsList> readBounds(Call& call, TopicId topic) {
@@ -56,39 +57,36 @@ Co<BoundsList> readBounds(Call& call, TopicId topic) {
   co_return std::move(bounds);
 }
 
-kj::Promise<void> whenBeyondPositions(Call& call, const BoundsList& bounds) {
+Co<void> whenBeyondPositions(Call& call, const BoundsList& bounds) {
   admin::Context& context = call.context;
-  std::map<uint32_t, std::vector<replica::WaitOn>> byShard;
+  replica::Subscription subscription(context.shard());
+  std::vector<replica::SubscribedRef> subscribed;
   Duration atMost = kBoundsWait;
+  std::vector<kj::Promise<bool>> haveMoved;
   for (size_t i = 0; i < bounds.size(); ++i) {
     if (!bounds[i]) {
       atMost = kFailedBoundsWait;
       continue;
     }
-    const replica::WaitOn& end = bounds[i]->end;
-    if (end.end.value() > call.at("partitions").at(i).value("position", int64_t{-1})) return kj::READY_NOW;
-    byShard[context.shardOf(end.partition)].push_back(end);
-  }
-  const uint64_t token = context.nextWaitToken();
-  kj::Promise<void> first = context.shard().after(atMost);
-  for (auto& [owner, ends] : byShard) {
-    replica::Partitions& partitions = context.partitionsOf(owner);
-    auto wait = [&partitions, token, awaited = std::move(ends), atMost]() mutable {
-      return partitions.waitForData(token, std::move(awaited), 1, atMost);
+    if (bounds[i]->end.value() > call.at("partitions").at(i).value("position", int64_t{-1})) co_return;
+    const uint32_t owner = context.shardOf(bounds[i]->id);
+    auto subscribe = [&partitions = context.partitionsOf(owner), isolation = isolationOf(call), end = bounds[i]->end,
+                      partition = subscribed.emplace_back(subscription.add(bounds[i]->id, owner, i))] {
+      partitions.subscribers().subscribe(partition);
+      const Result<PartitionBounds> now = boundsOnShard(partitions, partition->id, isolation);
+      return !now || now->end != end;
     };
-    // A dropped call goes on, so the shards that have no news must be told.
-    auto cancel = [&shard = context.shard(), &partitions, token, index = owner] {
-      shard.post(index, [&partitions, token] { partitions.cancelWait(token); });
-    };
-    first = first.exclusiveJoin(context.shard().call(owner, std::move(wait)).attach(kj::defer(std::move(cancel))));
+    haveMoved.push_back(context.shard().call(owner, std::move(subscribe)));
   }
-  return first;
+  for (kj::Promise<bool>& hasMoved : haveMoved)
+    if (co_await hasMoved) co_return;
+  co_await subscription.wait(1, 0).ignoreResult().exclusiveJoin(context.shard().after(atMost));
 }
 
 Json boundsJson(const Result<PartitionBounds>& bounds, const Result<replica::FoundOffset>* atTime) {
   if (!bounds) return failureJson(bounds.failure());
   if (atTime != nullptr && !*atTime) return failureJson(atTime->failure());
-  const int64_t end = bounds->end.end.value();
+  const int64_t end = bounds->end.value();
   Json item = {{"start", bounds->start.value()}, {"end", end}};
   if (atTime != nullptr) item["at"] = (*atTime)->offset.value() < 0 ? end : (*atTime)->offset.value();
   return item;

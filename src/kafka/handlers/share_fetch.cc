@@ -1,5 +1,6 @@
 // ShareFetch and ShareAcknowledge. Both use the session and wait until their acknowledgements are stored. ShareFetch
-// then acquires from one shard after the other, because the limits of the request apply to all partitions together.
+// then acquires from one shard with news after the other, because the limits of the request apply to all partitions
+// together.
 #include <algorithm>
 
 #include "kafka/fetch_wait.h"
@@ -140,8 +141,8 @@ class Acquirer {
         look_(look),
         partitions_(partitions) {}
   ~Acquirer() {
-    for (const uint32_t shard : waitedAt_)
-      postToShares(server_, shard, [fetch = look_.fetch](share::Service& service) { service.endWait(fetch); });
+    endWait();
+    passWakeOn();
   }
   KJ_DISALLOW_COPY(Acquirer);
 
@@ -163,6 +164,7 @@ class Acquirer {
       const Duration left = (awaitsPending ? pendingDeadline : deadline) - server_.shard().now();
       if (isAnswerable_ || (isEnough && left <= 0s)) break;
       co_await waitForNews(left);
+      endWait();
     }
     // A response that has waited in vain says which partitions have records.
     if (maySkip && !isAnswerable_ && !request_.session.isLeaving)
@@ -175,7 +177,7 @@ class Acquirer {
  private:
   // Returns the available bytes.
   Co<uint64_t> lookEverywhere(share::Look look) {
-    const std::vector<uint32_t>& shards = client_.shards();
+    const std::vector<uint32_t> shards = client_.inbox().beginLook(server_.shard().now());
     uint64_t available = 0;
     isPending_ = false;
     notReady_.clear();
@@ -183,7 +185,7 @@ class Acquirer {
       const uint32_t shard = shards[(look.fetch.number + i) % shards.size()];
       share::Looked looked =
           co_await atShares(server_, shard, [look](share::Service& service) { return service.look(look); });
-      waitedAt_.erase(shard);
+      if (wokenBy_ == shard) wokenBy_.reset();
       available += looked.availableBytes;
       for (const share::Delivery& seen : looked.measured) {
         const StoredRange stored{seen.id, seen.file, seen.position, seen.length};
@@ -207,19 +209,31 @@ class Acquirer {
   kj::Promise<void> waitForNews(Duration atMost) {
     Shard& here = server_.shard();
     kj::Promise<void> any = here.after(atMost).exclusiveJoin(request_.session.leaving.addBranch());
-    for (const uint32_t shard : client_.shards()) {
-      waitedAt_.insert(shard);
-      auto wait = [fetch = look_.fetch, since = request_.received](share::Service& service) {
-        return service.wait(fetch, since);
-      };
-      any = any.exclusiveJoin(atShares(server_, shard, wait));
-    }
+    passWakeOn();
+    share::Inbox::Wait wait = client_.inbox().beginWait(request_.received);
+    any = any.exclusiveJoin(kj::mv(wait.woken));
+    for (const uint32_t shard : wait.dueShards)
+      postToShares(server_, shard,
+                   [fetch = look_.fetch, inbox = client_.inbox().shared_from_this()](share::Service& service) {
+                     service.wakeIfDue(fetch, *inbox);
+                   });
     // A long scan goes on in the next turn.
     return isPending_ ? any.then([&here] { return here.call(here.index(), [] {}); }) : kj::mv(any);
   }
 
+  void endWait() {
+    if (const std::optional<uint32_t> shard = client_.inbox().endWait()) wokenBy_ = shard;
+  }
+
+  // A shard that has woken this fetch in vain must offer its records to the next one that waits.
+  void passWakeOn() {
+    if (const std::optional<uint32_t> shard = std::exchange(wokenBy_, std::nullopt))
+      postToShares(server_, *shard, [fetch = look_.fetch](share::Service& service) { service.passWakeOn(fetch); });
+  }
+
   Co<void> decompress() {
-    uint64_t left = std::min(look_.bytesMax, std::max<uint64_t>(server_.pool().options().bytesMax / 2, 1_MiB));
+    const Loan memory = server_.pool().lendToResponse(look_.bytesMax);
+    uint64_t left = memory.amount();
     size_t storedBytes = 0;
     bool isFirst = true;
     for (auto& entry : partitions_) {
@@ -284,7 +298,7 @@ class Acquirer {
   const share::Look look_;
   SharedPartitions& partitions_;
   const Lz4Support lz4_ = request_.session.lz4Support(server_.settings());
-  std::set<uint32_t> waitedAt_;
+  std::optional<uint32_t> wokenBy_;         // and not looked at since
   std::vector<TopicIdPartition> notReady_;  // in the last look
   bool isAnswerable_ = false, isPending_ = false, hasLeftSuspects_ = false;
 };

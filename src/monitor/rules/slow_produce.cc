@@ -163,9 +163,8 @@ void addMemoryPauses(admin::Context& context, Sampler& sampler, std::vector<Find
        .summary = fmt::format("Requests wait because broker {} has no memory left for them.", context.node()),
        .evidence = {fmt::format("It paused reading from a connection {} times in the last {} s.", pauses,
                                 observed / 1s + 1),
-                    fmt::format("queued.max.request.bytes is {}, divided among {}.",
-                                humanBytes(static_cast<uint64_t>(context.settings().requestMemoryBytes)),
-                                counted(context.shard().count(), "shard"))},
+                    fmt::format("queued.max.request.bytes is {}.",
+                                humanBytes(static_cast<uint64_t>(context.settings().requestMemoryBytes)))},
        .next = "mq config explain queued.max.request.bytes"});
 }
 

@@ -94,7 +94,7 @@ class Cluster {
       if (has(info.kind)) world_.tell("fault kind {}", info.name);
     fleet_.isSynced = has(FaultKind::crashAll) ? random_.chance(1, 3) : random_.chance(4, 5);
     if (has(FaultKind::disks)) fleet_.isSynced = true;
-    fleet_.shardsMax = has(FaultKind::shards) ? 16 : isLarge() ? 1 : has(FaultKind::scarcity) ? 6 : 3;
+    fleet_.shardsMax = has(FaultKind::shards) ? 32 : isLarge() ? 1 : has(FaultKind::scarcity) ? 6 : 3;
     world_.network().options().delayMax = std::chrono::microseconds(random_.between(100, 3000));
     world_.network().options().resetOneIn = !isLarge() && random_.chance(1, 3) ? random_.between(300, 3000) : 0;
     config::StartInput input;

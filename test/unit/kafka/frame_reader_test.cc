@@ -67,7 +67,8 @@ TEST_CASE("FrameReader: frames come out as they were sent, however the network c
   Prng random(11);
   for (size_t chunk : {size_t{1 << 20}, size_t{65'536}, size_t{4096}, size_t{1500}, size_t{7}, size_t{0}}) {
     CAPTURE(chunk);
-    BufferPool pool({});
+    RequestMemory memory;
+    BufferPool pool(memory);
     {
       FrameReader reader(pool, {});
       Feed feed(reader);
@@ -89,7 +90,8 @@ TEST_CASE("FrameReader: frames come out as they were sent, however the network c
 }
 
 TEST_CASE("FrameReader: a length without a body costs no memory") {
-  BufferPool pool({});
+  RequestMemory memory;
+  BufferPool pool(memory);
   FrameReader reader(pool, {});
   Feed feed(reader);
   Buffer head = frame(kProduce, 0);
@@ -108,7 +110,8 @@ TEST_CASE("FrameReader: a length without a body costs no memory") {
 }
 
 TEST_CASE("FrameReader: who has delivered a large frame gets the memory for the next one at once") {
-  BufferPool pool({});
+  RequestMemory memory;
+  BufferPool pool(memory);
   FrameReader reader(pool, {});
   Feed feed(reader);
   REQUIRE(feed.push(frame(kProduce, 256 << 10)));
@@ -120,7 +123,8 @@ TEST_CASE("FrameReader: who has delivered a large frame gets the memory for the 
 }
 
 TEST_CASE("FrameReader: a large frame is read where it stays") {
-  BufferPool pool({});
+  RequestMemory memory;
+  BufferPool pool(memory);
   FrameReader reader(pool, {});
   Feed feed(reader);
   REQUIRE(
@@ -131,7 +135,8 @@ TEST_CASE("FrameReader: a large frame is read where it stays") {
 }
 
 TEST_CASE("FrameReader: small frames do not pin the buffer they came in") {
-  BufferPool pool({});
+  RequestMemory memory;
+  BufferPool pool(memory);
   FrameReader reader(pool, {});
   Feed feed(reader);
   Buffer many;
@@ -148,7 +153,8 @@ TEST_CASE("FrameReader: small frames do not pin the buffer they came in") {
 TEST_CASE("FrameReader: lengths that cannot be are mistakes at once") {
   for (int32_t length : {0, -1, 1, 7, INT32_MIN, INT32_MAX, (100 << 20) + 1}) {
     CAPTURE(length);
-    BufferPool pool({});
+    RequestMemory memory;
+    BufferPool pool(memory);
     FrameReader reader(pool, {});
     Buffer bytes(4);
     storeBigEndian(bytes.data(), length);
@@ -159,7 +165,8 @@ TEST_CASE("FrameReader: lengths that cannot be are mistakes at once") {
 
 TEST_CASE("FrameReader: it is said what the wrong protocol looks like") {
   auto mistakeOf = [](std::string_view text) {
-    BufferPool pool({});
+    RequestMemory memory;
+    BufferPool pool(memory);
     FrameReader reader(pool, {});
     Feed(reader).push(asBytes(text));
     return reader.mistake();
@@ -175,7 +182,8 @@ bool only3And18(int16_t key, int16_t version) { return (key == 3 || key == 18) &
 
 TEST_CASE("FrameReader: an API or version that is not served is a mistake before its body comes") {
   auto push = [](int16_t key, int16_t version) {
-    BufferPool pool({});
+    RequestMemory memory;
+    BufferPool pool(memory);
     FrameReader reader(pool, {.served = only3And18});
     Buffer bytes = frame(key, 1000);
     storeBigEndian(bytes.data() + 6, version);
@@ -190,7 +198,8 @@ TEST_CASE("FrameReader: an API or version that is not served is a mistake before
 }
 
 TEST_CASE("FrameReader: data waits when the pool is spent, heartbeats do not") {
-  BufferPool pool({.bytesMax = 300'000, .reserveBytes = 100'000, .readAheadBytesMax = 0, .idleBytesMax = 0});
+  RequestMemory memory{.data = Budget(200'000), .small = Budget(100'000), .readAhead = Budget(0), .idle = Budget(0)};
+  BufferPool pool(memory);
   BufferRef spent = pool.take(100'000, Claim::data), more = pool.take(100'000, Claim::data);
   FrameReader producer(pool, {}), other(pool, {});
   Feed data(producer), small(other);
@@ -205,7 +214,8 @@ TEST_CASE("FrameReader: data waits when the pool is spent, heartbeats do not") {
 TEST_CASE("FrameReader: what waited for memory goes on where it was") {
   kj::EventLoop loop;
   kj::WaitScope scope(loop);
-  BufferPool pool({.bytesMax = 300'000, .reserveBytes = 100'000, .readAheadBytesMax = 0, .idleBytesMax = 0});
+  RequestMemory memory{.data = Budget(200'000), .small = Budget(100'000), .readAhead = Budget(0), .idle = Budget(0)};
+  BufferPool pool(memory);
   BufferRef spent = pool.take(100'000, Claim::data), more = pool.take(100'000, Claim::data);
   FrameReader reader(pool, {});
   Buffer sent = frame(kProduce, 50'000, 9);

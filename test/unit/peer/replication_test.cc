@@ -199,6 +199,40 @@ TEST_CASE("Replication: a follower's shard reaches the shard it wants, by a long
   });
 }
 
+TEST_CASE("Replication: a large response waits for the node's memory, however long, and a small one passes") {
+  Site site;
+  const auto sending = [&](uint32_t shard, uint32_t length) {
+    site.led[shard].answer = [&site, shard, length](const replica::FollowRequest&) {
+      replica::Followed one{.id = kFirst, .length = length};
+      one.file = site.first.shard(shard).files().open(fmt::format("/f{}", shard), OpenMode::create);
+      one.file->write(0, pattern(length));
+      return replica::FollowResponse{.partitions = {one}, .buffer = {}};
+    };
+  };
+  site.run(2, [&](Shard& shard) -> Co<void> {
+    const auto memory = std::make_shared<ResponseMemory>(2'000'000);
+    ReplicationLinks links(shard, identityOf(2), {.memory = memory});
+    links.setPeers(site.peers);
+    auto first = co_await links.open(NodeId(1), 0);
+    auto second = co_await links.open(NodeId(1), 1);
+    for (const uint32_t each : {0U, 1U}) sending(each, 600'000);
+    replica::FollowResponse unwritten = co_await first->follow(places({kFirst}));
+    size_t received = 0;
+    const auto count = [&](const replica::FollowResponse& response) { received = response.partitions[0].bytes.size(); };
+    auto waiting = second->follow(places({kFirst})).then(count).eagerlyEvaluate(nullptr);
+    sending(0, 1000);
+    co_await first->follow(places({kFirst}));
+    co_await site.world.sleep(12s);
+    CHECK(received == 0);
+    CHECK(memory->room() > 1'300'000);
+    co_await memory->borrow(shard, NodeId(3), 800'000);  // one leader takes at most half
+    unwritten = {};
+    co_await waiting;
+    CHECK(received == 600'000);
+    CHECK(memory->room() == 2'000'000);
+  });
+}
+
 TEST_CASE("Replication: bytes of the leader's files arrive as they are, from memory or from the disk") {
   for (uint64_t seed = 1; seed <= 10; ++seed) {
     Site site(seed);

@@ -32,7 +32,7 @@ Co<void> createGroup(Site& site) {
 Co<FetchId> openSession(Site& site, Service& service, std::string member) {
   const SessionRequest request{.client = {"g", member}, .connection = 1, .isFetch = true};
   const Result<SessionUse> use = co_await service.useSession(request);
-  service.subscribe(use->fetch, {kJobs});
+  service.subscribe(use->fetch, {kJobs}, std::make_shared<Inbox>(0, Instant()));
   co_await site.until([&] { return !service.look({use->fetch, {1}, 1000}).isPending; });
   co_return use->fetch;
 }

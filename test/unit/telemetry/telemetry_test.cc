@@ -42,7 +42,8 @@ TEST_CASE("A push is decoded in every codec, within the limit of its decompresse
 TEST_CASE("Deltas add up, other values are replaced, and another user cannot change a report") {
   const std::string sums =
       otlpSample("delta", 2, SampleKind::deltaSum) + otlpSample("total", 5, SampleKind::cumulativeSum);
-  Reports reports(SIZE_MAX);
+  Budget memory(SIZE_MAX);
+  Reports reports(memory);
   reports.add(reportOf(1, sums + otlpSample("gauge", 1)));
   reports.add(reportOf(1, ""));
   reports.add(reportOf(1, sums));
@@ -61,7 +62,8 @@ TEST_CASE("The values of a client, the reports of a shard and the series of a sc
   CHECK(report.readings.omitted == 2);
   CHECK(report.readings.series.contains({"", "overall"}));
 
-  Reports reports(3'000'000);
+  Budget memory(3'000'000);
+  Reports reports(memory);
   for (uint64_t instance = 0; instance < 30; ++instance) {
     report.instance = Uuid::fromHalves(1, instance);
     reports.add(report);
