@@ -3,7 +3,8 @@ api_sources = files(
   'broker_survey.cc',
   'budget.cc',
   'call.cc',
-  'cluster_facts.cc',
+  'change_effects.cc',
+    'cluster_facts.cc',
   'event_search.cc',
   'explain/broker.cc',
   'explain/client.cc',
@@ -87,5 +88,5 @@ api_uses = [monitor_dep, json_dep]
 api_flags = cpp.get_supported_arguments('-Wno-deprecated-declarations')
 api_lib = static_library('api', custom_target(kwargs: joined_many, input: api_sources),
   cpp_pch: 'pch/precompiled.h', cpp_args: api_flags, override_options: cold_options,
-  include_directories: src_inc, dependencies: [api_uses, formats_dep, rdkafka_dep, record_dep, re2_dep, share_dep, wire_dep])
+  include_directories: src_inc, dependencies: [api_uses, declarations_dep, formats_dep, rdkafka_dep, record_dep, re2_dep, share_dep, wire_dep])
 api_dep = declare_dependency(link_with: api_lib, include_directories: src_inc, dependencies: api_uses)

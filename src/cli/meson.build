@@ -45,6 +45,7 @@ cli_sources = files(
   'client/config_admin.cc',
   'client/group_admin.cc',
   'client/group_lag.cc',
+  'client/guard.cc',
   'client/kafka_client.cc',
   'client/offset_range.cc',
   'client/partition_admin.cc',
@@ -91,7 +92,7 @@ cli_sources = files(
 subdir('help')
 subdir('admin')
 cli_common = {'cpp_pch': 'pch/precompiled.h', 'include_directories': src_inc,
-  'dependencies': [admin_dep, base_dep, broker_dep, config_dep, formats_dep, runtime_dep, runtime_uv_dep, tls_dep, security_dep, wire_dep, kj_dep,
+  'dependencies': [admin_dep, declarations_dep, base_dep, broker_dep, config_dep, formats_dep, runtime_dep, runtime_uv_dep, tls_dep, security_dep, wire_dep, kj_dep,
                    rdkafka_dep, json_dep, kj_http_dep, re2_dep, toml_dep, simdjson_dep, cli11_dep.partial_dependency(includes: true, compile_args: true)]}
 cli_lib = static_library('cli', custom_target(kwargs: joined_many, input: cli_record_sources), version_header, kwargs: cli_common)
 cli_cold_lib = static_library('cli_cold', cli_cold_sources, cli_admin_sources, guide_pages, version_header, override_options: cold_options,

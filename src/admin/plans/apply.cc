@@ -31,32 +31,7 @@ bool hasSetting(const ClusterContents::Topic& topic, const std::string& name, co
 
 std::string shownSetting(const ClusterContents::Topic& topic, const std::string& name) {
   if (topic.settings.contains(name)) return topic.settings.at(name);
-  return topic.inherited.contains(name) ? "default " + topic.inherited.at(name) : "default";
-}
-
-bool keepsFewerRecords(const config::TopicSettings& before, const config::TopicSettings& after) {
-  const auto isLowered = [&](int64_t config::TopicSettings::* limit) {
-    return after.*limit >= 0 && (before.*limit < 0 || after.*limit < before.*limit);
-  };
-  const bool deletesMore = !before.cleanup.deletes || isLowered(&config::TopicSettings::retentionMs) ||
-                           isLowered(&config::TopicSettings::retentionBytes);
-  const bool compactsMore = !before.cleanup.compacts || isLowered(&config::TopicSettings::deleteRetentionMs) ||
-                            isLowered(&config::TopicSettings::minCompactionLagMs) ||
-                            isLowered(&config::TopicSettings::maxCompactionLagMs);
-  return (after.cleanup.deletes && deletesMore) || (after.cleanup.compacts && compactsMore) ||
-         before.retentionPolicy != after.retentionPolicy || (before.remoteStorage && !after.remoteStorage);
-}
-
-bool mayDeleteRecords(const ClusterContents::Topic& topic, const TopicDifference& change) {
-  config::Overrides before = topic.settings;
-  before.insert(topic.inherited.begin(), topic.inherited.end());
-  config::Overrides after = before;
-  for (const auto& [name, value] : change.settings) {
-    if (std::ranges::count(kRetentionSettings, name) == 0) continue;
-    if (!value || !before.contains(name)) return true;  // the default is not known
-    after[name] = *value;
-  }
-  return keepsFewerRecords(config::resolveTopic({}, before), config::resolveTopic({}, after));
+  return topic.guarded.values.contains(name) ? "default " + topic.guarded.values.at(name) : "default";
 }
 
 class ApplyPlanner {
@@ -97,15 +72,19 @@ class ApplyPlanner {
       plan_.refusals.push_back(
           fmt::format("{}: topic {} has {}, not {}, and only a reassignment changes that; see: mq help reassign plan",
                       wanted.origin, name, counted(topic.replicas, "replica"), replicas));
-    if (partitions > topic.partitions)
+    if (partitions > topic.partitions) {
       plan_.grownTopics.push_back({{Action::change,
                                     "topic",
                                     name,
                                     wanted.origin,
                                     {fmt::format("partitions: {} -> {}", topic.partitions, partitions)}},
                                    partitions});
+      plan_.grownTopics.back().effects =
+          effectsOf({.topic = name, .partitionsBefore = topic.partitions, .partitions = partitions});
+    }
     if (altered.settings.empty()) return;
-    altered.deletesRecords = mayDeleteRecords(topic, altered);
+    altered.effects = effectsOf({.topic = name, .before = topic.guarded, .settings = altered.settings});
+    altered.deletesRecords = std::ranges::count(altered.effects, Effect::Kind::deletesRecords, &Effect::kind) > 0;
     plan_.alteredTopics.push_back(std::move(altered));
   }
 

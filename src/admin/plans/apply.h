@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "admin/plans/effects.h"
 #include "config/setting.h"
 #include "metadata/security_state.h"
 
@@ -50,8 +51,8 @@ struct Declarations {
 struct ClusterContents {
   struct Topic {
     int32_t partitions = 0, replicas = 0;
-    config::Overrides settings = {};   // set on the topic itself
-    config::Overrides inherited = {};  // the values of the other kRetentionSettings
+    config::Overrides settings = {};  // set on the topic itself
+    SettingsBefore guarded = {};      // the guardedSettings(), wherever they are set
   };
   struct User {
     std::map<int8_t, int32_t> iterations;  // by mechanism
@@ -64,10 +65,6 @@ struct ClusterContents {
   bool hasAuthorizer = true;
 };
 
-// The settings that decide which records a topic keeps.
-inline constexpr std::string_view kRetentionSettings[] = {
-    "cleanup.policy",      "retention.ms",          "retention.bytes",       "retention.policy",
-    "delete.retention.ms", "min.compaction.lag.ms", "max.compaction.lag.ms", "remote.storage.enable"};
 // Whether a reassignment or a recall sets it while it runs. Such a setting is neither pruned nor exported.
 inline bool isTransientSetting(std::string_view name) {
   return name.ends_with(".replication.throttled.replicas") || name == "remote.log.recall";
@@ -103,6 +100,7 @@ struct Difference {
   std::vector<std::string> details = {};
   bool deletesRecords = false;
   bool deletesPart = false;  // a change that prunes a credential or a limit
+  std::vector<Effect> effects = {};
 
   std::string toString() const;  // "topic orders (partitions: 3 -> 6)"
 };

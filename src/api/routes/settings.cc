@@ -2,6 +2,7 @@
 #include "admin/settings.h"
 
 #include "api/body_access.h"
+#include "api/change_effects.h"
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
 #include "api/metadata_change.h"
@@ -125,6 +126,8 @@ Reply patchSettings(Call& call) {
       result["set"].push_back(key);
     }
   }
+  const std::vector<std::string> effects = co_await effectsOfSettings(call, resource, call.at("settings"));
+  if (!effects.empty()) result["warnings"] = effects;
   const Result<void> changed = co_await changeSettings(call, resource, std::move(changes));
   if (!changed) co_return changed.failure();
   result["dry_run"] = call.isDryRun();
@@ -168,6 +171,7 @@ constexpr Field kSettingChanges =
 constexpr Field kSettingsChangeResult[] = {
     field("set", listOf(text()), "The settings that got a value."),
     field("unset", listOf(text()), "The settings that had a value and were unset."),
+    kEffectsResult,
     kDryRunResult,
 };
 
@@ -197,6 +201,7 @@ constexpr Route changingSettings(Route route) {
 }
 
 constexpr Route kSettingsRoutes[] = {
+    {.name = kOwnEffectsRoute, .handle = answerOwnEffects},
     listingSettings({.name = "settings.of-topic",
                      .path = "/topics/{topic}/settings",
                      .summary = "List the settings of a topic with their sources.",

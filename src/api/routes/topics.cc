@@ -2,7 +2,9 @@
 #include "admin/topics.h"
 
 #include "admin/enforced_configs.h"
+#include "admin/plans/effects.h"
 #include "api/body_access.h"
+#include "api/change_effects.h"
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
 #include "api/metadata_change.h"
@@ -240,6 +242,7 @@ Reply deleteTopic(Call& call) {
 
 Reply postPartitions(Call& call) {
   const std::string& name = call.text("topic");
+  const metadata::TopicRef before = call.context.image().topic(name);
   controller::CreatePartitionsRequest request{.validateOnly = call.isDryRun()};
   request.topics.push_back({.topic = name, .count = call.integer32("partitions")});
   TopicMutation mutation(call);
@@ -253,6 +256,10 @@ Reply postPartitions(Call& call) {
   Json result = Json::object();
   result["name"] = name;
   result["partitions"] = call.integer("partitions");
+  const auto effects = admin::effectsOf({.topic = name,
+                                         .partitionsBefore = before ? before->partitionCount() : 0,
+                                         .partitions = call.integer("partitions")});
+  if (!effects.empty()) result["warnings"] = admin::textsOf(effects);
   result["dry_run"] = call.isDryRun();
   co_return std::move(result);
 }
@@ -323,7 +330,7 @@ constexpr Field kTopicDeleteResult[] = {kTopicNameResult, kDryRunResult};
 
 constexpr Field kTotalPartitions = field("partitions", integer(1, INT32_MAX), "The new total number of partitions.");
 constexpr Field kTopicGrowArguments[] = {kTopicArgument, kTotalPartitions, kDryRunArgument};
-constexpr Field kTopicGrowResult[] = {kTopicNameResult, kTotalPartitions, kDryRunResult};
+constexpr Field kTopicGrowResult[] = {kTopicNameResult, kTotalPartitions, kEffectsResult, kDryRunResult};
 
 constexpr Route kTopicRoutes[] = {
     {.name = "topics.list",

@@ -4,6 +4,7 @@
 #include "base/wording.h"
 #include "cli/client/admin.h"
 #include "cli/client/config_admin.h"
+#include "cli/client/guard.h"
 #include "cli/commands.h"
 #include "cli/link/link_commands.h"
 #include "cli/output.h"
@@ -43,10 +44,14 @@ std::vector<Flag> withResourceFlags(std::vector<Flag> own) {
   return withBrokerFlags(std::move(own));
 }
 
+int resourceFlagCount(const Arguments& arguments) {
+  return arguments.has("topic") + arguments.has("broker") + arguments.has("all-brokers") + arguments.has("group") +
+         arguments.has("client-metrics");
+}
+
 Resource resourceOf(const Arguments& arguments, Client& client) {
-  int given = arguments.has("topic") + arguments.has("broker") + arguments.has("all-brokers") + arguments.has("group") +
-              arguments.has("client-metrics");
-  if (given > 1) fail(exitUsage, "pass only one of --topic, --broker, --all-brokers, --group and --client-metrics");
+  if (resourceFlagCount(arguments) > 1)
+    fail(exitUsage, "pass only one of --topic, --broker, --all-brokers, --group and --client-metrics");
   if (auto group = arguments.text("group")) return {kGroupResource, *group};
   if (auto name = arguments.text("client-metrics")) return {kSubscriptionResource, *name};
   if (auto topic = arguments.text("topic")) return {kTopicResource, checkedTopicName(*topic)};
@@ -69,7 +74,24 @@ bool isTopic(Client& client, const std::string& name) {
   return std::ranges::any_of(topics, [&](const auto& topic) { return topic.name == name; });
 }
 
+// Catches `mq config get orders retention.ms`, where the flag before the topic is missing.
+void refuseBareTopic(const Arguments& arguments) {
+  const std::vector<std::string>& words = arguments.positionals();
+  if (words.empty() || resourceFlagCount(arguments) > 0 || words[0].contains('=') ||
+      config::find(config::brokerTable(), words[0]) != nullptr)
+    return;
+  Client client(clientOptions(arguments));
+  if (!isTopic(client, words[0])) return;
+  std::string meant = fmt::format("config {} -t {}", words.size() == 1 ? "list" : arguments.command().name(), words[0]);
+  for (const std::string& word : std::span(words).subspan(1)) meant += " " + shellWord(word);
+  const bool isGet = arguments.command().name() == "get";
+  if (!isGet && words.size() > 1 && arguments.has("dry-run")) meant += " --dry-run";
+  fail(isGet && client.brokers().brokers.size() == 1 ? exitNotFound : exitUsage,
+       "{} is a topic, not a setting; try: {}", quoteShort(words[0]), client.suggest(meant));
+}
+
 int runGet(const Arguments& arguments) {
+  refuseBareTopic(arguments);
   Client client(clientOptions(arguments));
   Resource resource = resourceOf(arguments, client);
   auto result = describeSettings(client, resource, arguments.positionals());
@@ -77,11 +99,7 @@ int runGet(const Arguments& arguments) {
   int exitCode = exitDone;
   for (const std::string& key : arguments.positionals()) {
     auto found = std::find_if(result.configs.begin(), result.configs.end(), [&](auto& c) { return c.name == key; });
-    if (found == result.configs.end() && resource.type == kBrokerResource && isTopic(client, key)) {
-      printNote("{} is a topic, not a setting; list its settings with: {}", quoteShort(key),
-                client.suggest("config list -t " + key));
-      exitCode = exitNotFound;
-    } else if (found == result.configs.end()) {
+    if (found == result.configs.end()) {
       complain(fmt::format("{} has no setting {}; see: {}", resource.describe(), quoteShort(key),
                            client.suggest("config list " + flagsOf(resource))));
       exitCode = exitNotFound;
@@ -126,6 +144,10 @@ int change(const Arguments& arguments, const SettingChanges& changes) {
   if (changes.empty()) fail(exitUsage, "nothing to set; pass KEY=VALUE or -d KEY");
   Client client(clientOptions(arguments));
   const Resource resource = resourceOf(arguments, client);
+  const std::vector<admin::Effect> effects = effectsOfSettings(client, resource, changes);
+  if (!effects.empty())
+    changeSettings(client, resource, changes, /*isDryRun=*/true);  // a refusal comes before the question
+  guard(arguments, effects);
   changeSettings(client, resource, changes, arguments.has("dry-run"));
   printChanges(resource.describe(), changes, arguments.has("dry-run"));
   if (resource.type == kTopicResource) warnIfLinkOverwrites(client, resource.name, changedKeys(changes));
@@ -133,9 +155,13 @@ int change(const Arguments& arguments, const SettingChanges& changes) {
 }
 
 int runSet(const Arguments& arguments) {
+  refuseBareTopic(arguments);
   return change(arguments, settingChanges(arguments.positionals(), arguments.all("delete")));
 }
-int runUnset(const Arguments& arguments) { return change(arguments, settingChanges({}, arguments.positionals())); }
+int runUnset(const Arguments& arguments) {
+  refuseBareTopic(arguments);
+  return change(arguments, settingChanges({}, arguments.positionals()));
+}
 
 int runExport(const Arguments& arguments) {
   Client client(clientOptions(arguments));
@@ -244,6 +270,10 @@ int runExplain(const Arguments& arguments) {
   return exitDone;
 }
 
+constexpr std::string_view kGuardDetails =
+    "If the change can delete records, as a lower retention.ms does, the command says so. On a terminal it then asks "
+    "first, unless --yes is given. In a script it goes on.";
+
 }  // namespace
 
 std::vector<Command> configCommands() {
@@ -269,6 +299,7 @@ std::vector<Command> configCommands() {
        .run = runSubscriptions},
       {.path = "config set",
        .summary = "Change settings",
+       .details = kGuardDetails,
        .positionals = {{.name = "KEY=VALUE",
                         .help = "a setting and its value; times and sizes may have a unit (7d, 1GiB)",
                         .required = false,
@@ -278,13 +309,15 @@ std::vector<Command> configCommands() {
                                     .value = "KEY",
                                     .help = "reset this setting to its default",
                                     .repeats = true},
+                                   kYes,
                                    kDryRun}),
        .examples = {{"mq config set -t orders retention.ms=86400000", "keep records for one day"}},
        .run = runSet},
       {.path = "config unset",
        .summary = "Reset settings to their defaults",
+       .details = kGuardDetails,
        .positionals = {{.name = "KEY", .help = "a setting, such as retention.ms", .repeats = true}},
-       .flags = withResourceFlags({kDryRun}),
+       .flags = withResourceFlags({kYes, kDryRun}),
        .run = runUnset},
       {.path = "config export",
        .summary = "Print the overridden settings as a properties file",
@@ -295,8 +328,9 @@ std::vector<Command> configCommands() {
        .run = runExport},
       {.path = "config import",
        .summary = "Apply all settings of a properties file, or none if one is invalid",
+       .details = kGuardDetails,
        .positionals = {lines},
-       .flags = withResourceFlags({kDryRun}),
+       .flags = withResourceFlags({kYes, kDryRun}),
        .run = runImport},
       {.path = "config diff",
        .summary = "Compare a properties file with the current settings",

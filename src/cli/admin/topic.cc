@@ -4,6 +4,7 @@
 #include "cli/client/admin.h"
 #include "cli/client/config_admin.h"
 #include "cli/client/failover.h"
+#include "cli/client/guard.h"
 #include "cli/client/offset_range.h"
 #include "cli/client/partition_sizes.h"
 #include "cli/client/topic_deletion.h"
@@ -167,6 +168,10 @@ void growTo(Client& client, const std::string& topic, int64_t count, bool isDryR
   printChanges(topic, {{"partitions", std::to_string(count)}}, isDryRun);
 }
 
+std::vector<admin::Effect> effectsOfGrowth(const std::string& topic, int64_t before, int64_t after) {
+  return admin::effectsOf({.topic = topic, .partitionsBefore = before, .partitions = after});
+}
+
 int runAlter(const Arguments& arguments) {
   const Resource topic{kTopicResource, checkedTopicName(arguments.positionals()[0])};
   const auto count = arguments.number("partitions", 1, INT32_MAX);
@@ -174,8 +179,13 @@ int runAlter(const Arguments& arguments) {
   const bool isDryRun = arguments.has("dry-run");
   if (!count && changes.empty()) fail(exitUsage, "nothing to alter; pass --partitions N, -c KEY=VALUE or -d KEY");
   Client client(clientOptions(arguments));
-  // Partitions cannot be taken back, so a wrong setting must be known before.
-  if (count && !changes.empty()) changeSettings(client, topic, changes, /*isDryRun=*/true);
+  std::vector<admin::Effect> effects = effectsOfSettings(client, topic, changes);
+  // A wrong setting must be known before the question, and before partitions are added, which cannot be taken back.
+  if ((count || !effects.empty()) && !changes.empty()) changeSettings(client, topic, changes, /*isDryRun=*/true);
+  if (count)
+    std::ranges::move(effectsOfGrowth(topic.name, partitionCount(client, topic.name), *count),
+                      std::back_inserter(effects));
+  guard(arguments, effects);
   if (count) growTo(client, topic.name, *count, isDryRun);
   if (!changes.empty()) changeSettings(client, topic, changes, isDryRun);
   printChanges(topic.name, changes, isDryRun);
@@ -188,7 +198,9 @@ int runAddPartitions(const Arguments& arguments) {
   const int64_t more = integerOf(word).value_or(0);
   if (more < 1 || more > INT32_MAX / 2) fail(exitUsage, "invalid number of partitions to add: {}", quoteShort(word));
   Client client(clientOptions(arguments));
-  growTo(client, topic, std::ssize(partitionsOf(client, topic)) + more, arguments.has("dry-run"));
+  const int64_t count = std::ssize(partitionsOf(client, topic));
+  guard(arguments, effectsOfGrowth(topic, count, count + more));
+  growTo(client, topic, count + more, arguments.has("dry-run"));
   return exitDone;
 }
 
@@ -298,6 +310,8 @@ std::vector<Command> topicCommands() {
        .run = withRouteResponses<runDescribe>},
       {.path = "topic alter",
        .summary = "Change settings or add partitions",
+       .details = "If the change can delete records or moves keys to other partitions, the command says so. On a "
+                  "terminal it then asks first, unless --yes is given. In a script it goes on.",
        .positionals = {kTopic},
        .flags = withBrokerFlags({{.name = "partitions",
                                   .shortNames = "p",
@@ -313,6 +327,7 @@ std::vector<Command> topicCommands() {
                                   .value = "KEY",
                                   .help = "reset this setting to its default",
                                   .repeats = true},
+                                 kYes,
                                  kDryRun}),
        .run = runAlter},
       {.path = "topic partitions", .summary = "Change the number of partitions of a topic"},
@@ -322,7 +337,7 @@ std::vector<Command> topicCommands() {
                   "The change cannot be undone. In a script that may run twice, set the total with 'mq topic alter "
                   "--partitions' instead.",
        .positionals = {kTopic, {.name = "N", .help = "the number of partitions to add"}},
-       .flags = withBrokerFlags({kDryRun}),
+       .flags = withBrokerFlags({kYes, kDryRun}),
        .examples = {{"mq topic partitions add orders 2",
                      "add two partitions, so that two more consumers can share the topic"}},
        .run = runAddPartitions},

@@ -9,6 +9,7 @@
 #include "cli/apply/plan_runner.h"
 #include "cli/client/admin.h"
 #include "cli/client/failover.h"
+#include "cli/client/guard.h"
 #include "cli/json_output.h"
 #include "cli/output.h"
 #include "security/login/scram.h"
@@ -125,12 +126,21 @@ void printDifference(const Arguments& arguments, const admin::Difference& change
   out.flush();
 }
 
-void confirmDeletions(const Arguments& arguments, const admin::ApplyPlan& plan) {
+std::vector<admin::Effect> effectsOfPlan(const admin::ApplyPlan& plan) {
+  std::vector<admin::Effect> effects;
+  for (const admin::Difference* change : plan.differences())
+    std::ranges::copy(change->effects, std::back_inserter(effects));
+  return effects;
+}
+
+// A deletion needs --yes in a script too.
+void confirmPlan(const Arguments& arguments, const admin::ApplyPlan& plan) {
   std::vector<const admin::Difference*> changes = plan.differences();
   std::erase_if(changes, [](const admin::Difference* change) {
     return !change->deletesRecords && !change->deletesPart && change->action != admin::Difference::Action::remove;
   });
-  if (changes.empty() || arguments.has("yes")) return;
+  if (changes.empty() || arguments.has("yes")) return guard(arguments, effectsOfPlan(plan));
+  warnOf(effectsOfPlan(plan));
   for (const admin::Difference* change : changes) complain(plannedText(*change));
   confirm(arguments, fmt::format("make {}?", counted(changes.size(), "change that deletes", "changes that delete")));
 }
@@ -206,9 +216,10 @@ int runApplyFiles(const Arguments& arguments) {
   checkPlan(client, *declared, plan, arguments.has("dry-run"));
   if (arguments.has("dry-run")) {
     for (const admin::Difference* change : plan.differences()) printDifference(arguments, *change);
+    warnOf(effectsOfPlan(plan));
     return exitConflict;
   }
-  confirmDeletions(arguments, plan);
+  confirmPlan(arguments, plan);
   applyPlan(client, *declared, plan, read.topicIds,
             [&](const admin::Difference& change) { printDifference(arguments, change); });
   client.returnTo(firstBroker);
@@ -253,7 +264,7 @@ Command applyCommand() {
           "alone what the files "
           "do not mention, unless --prune covers it. What a Strimzi object no longer declares is shown as drift. It "
           "asks before a deletion, and before a change that can "
-          "delete records.\n\n"
+          "delete records. On a terminal it also asks before it adds partitions.\n\n"
           "With --dry-run it exits with 6 if the cluster differs, and with 0 if not. An invalid file gives 2, and "
           "a change that "
           "cannot be made gives 1.",

@@ -6,6 +6,7 @@
 #include "cli/apply/batches.h"
 #include "cli/client/acl_admin.h"
 #include "cli/client/failover.h"
+#include "cli/client/guard.h"
 #include "cli/client/security_admin.h"
 #include "cli/output.h"
 #include "config/topic_settings.h"
@@ -76,8 +77,10 @@ void takeTopicSettings(const wire::DescribeConfigsResponse::DescribeConfigsResul
   if (result.errorCode != Error::none)
     failOnError("cannot read the settings of topic " + result.resourceName, result.errorCode, result.errorMessage);
   admin::ClusterContents::Topic& topic = read.contents.topics[result.resourceName];
+  const std::vector<std::string> guarded = admin::guardedSettings(/*isOfBrokers=*/false);
   for (const auto& entry : result.configs) {
     if (!entry.value) continue;
+    if (std::ranges::count(guarded, entry.name) > 0) topic.guarded.add(entryOf(entry), config::Source::dynamicTopic);
     const auto source = static_cast<config::Source>(entry.configSource);
     if (source == config::Source::dynamicTopic) {
       topic.settings[entry.name] = *entry.value;
@@ -85,7 +88,6 @@ void takeTopicSettings(const wire::DescribeConfigsResponse::DescribeConfigsResul
     }
     if (source != config::Source::defaultValue || isSetInAnotherUnit(entry.name, *entry.value))
       read.brokerDefaults[entry.name] = *entry.value;
-    if (std::ranges::count(admin::kRetentionSettings, entry.name) > 0) topic.inherited[entry.name] = *entry.value;
   }
 }
 
@@ -93,7 +95,8 @@ using TopicResources = std::vector<wire::DescribeConfigsRequest::DescribeConfigs
 
 void describeTopicSettings(Client& client, const TopicResources& resources, ContentsRead& read) {
   for (const auto batch : batchesOf(resources)) {
-    const auto response = client.call(wire::DescribeConfigsRequest{.resources = {batch.begin(), batch.end()}});
+    const auto response =
+        client.call(wire::DescribeConfigsRequest{.resources = {batch.begin(), batch.end()}, .includeSynonyms = true});
     if (response.results.size() != batch.size())
       fail(exitFailed, "{} left out the settings of a topic", client.where());
     for (const auto& result : response.results) takeTopicSettings(result, read);
@@ -107,7 +110,7 @@ void readTopicSettings(Client& client, const admin::Declarations& declared, cons
     std::optional<std::vector<std::string>> keys;
     if (!admin::matchesAny(scope, name)) {
       if (!declared.topics.contains(name) || declared.topics.at(name).settings.empty()) continue;
-      keys.emplace(std::begin(admin::kRetentionSettings), std::end(admin::kRetentionSettings));
+      keys = admin::guardedSettings(/*isOfBrokers=*/false);
       for (const auto& [key, setting] : declared.topics.at(name).settings) keys->push_back(key);
     }
     resources.push_back({.resourceType = kTopicResource, .resourceName = name, .configurationKeys = std::move(keys)});

@@ -1,0 +1,58 @@
+// What a change of settings, of the number of partitions or of a group's offsets would delete or reorder. Every front
+// end asks here before it makes such a change, and in a dry run.
+#pragma once
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/types.h"
+#include "config/setting.h"
+
+namespace mq::admin {
+
+// The settings that decide which records a topic keeps.
+inline constexpr std::string_view kRetentionSettings[] = {
+    "cleanup.policy",      "retention.ms",          "retention.bytes",       "retention.policy",
+    "delete.retention.ms", "min.compaction.lag.ms", "max.compaction.lag.ms", "remote.storage.enable"};
+
+struct Effect {
+  enum class Kind : uint8_t {
+    deletesRecords,
+    risksRecords,  // a later failure can then lose them
+    reordersKeys,
+    movesGroup,  // it skips records, or reads them again
+  };
+  Kind kind;
+  std::string text;  // a sentence without its full stop
+};
+
+// The settings of a topic, or the defaults that brokers give to all topics, before a change.
+struct SettingsBefore {
+  config::Overrides values;     // a setting that is missing is unknown
+  config::Overrides fallbacks;  // what applies once the setting is unset
+
+  // Takes a setting as DescribeConfigs shows it. `own` is the layer that the change writes to.
+  void add(const config::Entry& entry, config::Source own);
+};
+
+struct Change {
+  std::string topic = {};  // empty: `settings` are those of brokers
+  SettingsBefore before = {};
+  std::map<std::string, std::optional<std::string>> settings = {};  // no value: it is unset
+  int64_t partitionsBefore = 0, partitions = 0;
+
+  std::string group = {};
+  std::map<TopicPartition, int64_t> offsetsBefore = {}, offsets = {};
+};
+
+std::vector<Effect> effectsOf(const Change& change);
+std::vector<std::string> textsOf(const std::vector<Effect>& effects);
+
+// The settings on which effectsOf() depends. A change of others has no effect, and needs no look at the cluster.
+std::vector<std::string> guardedSettings(bool isOfBrokers);
+bool changesGuardedSetting(const Change& change);
+
+}  // namespace mq::admin

@@ -1,0 +1,72 @@
+#include "cli/client/guard.h"
+
+#include <algorithm>
+
+#include "cli/output.h"
+
+namespace mq::cli {
+namespace {
+
+// False if the settings cannot be read. The change itself reports a missing topic or a denial.
+bool readSettingsBefore(Client& client, const Resource& resource, config::Source own, admin::Change& change) try {
+  const auto result = describeSettings(client, resource, admin::guardedSettings(resource.type == kBrokerResource));
+  for (const auto& described : result.configs)
+    if (described.value || !described.synonyms.empty()) change.before.add(entryOf(described), own);
+  return true;
+} catch (const CommandError&) {
+  return false;
+}
+
+// Brokers differ in their static settings, so each is judged alone.
+std::vector<admin::Effect> effectsOnAllBrokers(Client& client, const admin::Change& change) {
+  std::vector<admin::Effect> all;
+  bool isAnswered = false;
+  for (const auto brokers = client.brokers().brokers; const auto& broker : brokers) {
+    admin::Change own = change;
+    if (!readSettingsBefore(client, {kBrokerResource, std::to_string(broker.nodeId)},
+                            config::Source::dynamicDefaultBroker, own))
+      continue;
+    isAnswered = true;
+    for (admin::Effect& effect : admin::effectsOf(own))
+      if (std::ranges::count(all, effect.text, &admin::Effect::text) == 0) all.push_back(std::move(effect));
+  }
+  return isAnswered ? all : admin::effectsOf(change);
+}
+
+}  // namespace
+
+config::Entry entryOf(const wire::DescribeConfigsResponse::DescribeConfigsResourceResult& described) {
+  config::Entry entry{.name = described.name,
+                      .value = described.value.value_or(""),
+                      .source = static_cast<config::Source>(described.configSource)};
+  for (const auto& layer : described.synonyms)
+    if (layer.value)
+      entry.synonyms.push_back({layer.name, *layer.value, static_cast<config::Source>(layer.source), ""});
+  return entry;
+}
+
+std::vector<admin::Effect> effectsOfSettings(Client& client, const Resource& resource, const SettingChanges& changes) {
+  const bool isOfTopic = resource.type == kTopicResource;
+  admin::Change change{.topic = isOfTopic ? resource.name : ""};
+  for (const auto& [key, value] : changes) change.settings[key] = value;
+  if ((!isOfTopic && resource.type != kBrokerResource) || !admin::changesGuardedSetting(change)) return {};
+  if (resource.name.empty()) return effectsOnAllBrokers(client, change);
+  readSettingsBefore(client, resource, isOfTopic ? config::Source::dynamicTopic : config::Source::dynamicBroker,
+                     change);
+  return admin::effectsOf(change);
+}
+
+void warnOf(const std::vector<admin::Effect>& effects) {
+  for (const admin::Effect& effect : effects) printNote("warning: {}", effect.text);
+}
+
+bool asksAbout(const Arguments& arguments, const std::vector<admin::Effect>& effects) {
+  return !effects.empty() && canAsk() && !arguments.has("yes") && !arguments.has("dry-run");
+}
+
+void guard(const Arguments& arguments, const std::vector<admin::Effect>& effects) {
+  warnOf(effects);
+  if (asksAbout(arguments, effects)) confirm(arguments, "make this change?");
+}
+
+}  // namespace mq::cli
