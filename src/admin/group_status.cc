@@ -4,12 +4,34 @@
 
 #include "admin/coordinators.h"
 #include "admin/group_members.h"
+#include "admin/group_partitions.h"
 #include "base/escape.h"
 
 namespace mq::admin {
 
 using coordinator::GroupStatus;
 using coordinator::GroupSummary;
+
+namespace {
+
+PartitionsByTopic partitionsOfStatus(const GroupStatus& group, const metadata::Image& image) {
+  PartitionsByTopic named;
+  for (const auto& [topic, positions] : group.offsets) {
+    std::vector<int32_t>& partitions = named[topic];
+    for (const coordinator::GroupPosition& position : positions) partitions.push_back(position.partition);
+  }
+  for (const coordinator::MemberStatus& member : group.members) {
+    if (group.type == GroupType::share) break;  // a partition that it has not begun has no lag
+    for (const std::string& topic : member.subscribed) named.try_emplace(topic);
+    for (const auto& [topic, assigned] : member.assigned) std::ranges::copy(assigned, std::back_inserter(named[topic]));
+  }
+  return partitionsOfGroup(std::move(named), group.protocolType, [&image](const std::string& name) {
+    const metadata::TopicRef topic = image.topic(name);
+    return topic == nullptr ? 0 : topic->partitionCount();
+  });
+}
+
+}  // namespace
 
 Co<GroupSizes> groupSizes(Context& context) {
   GroupSizes all;
@@ -34,7 +56,7 @@ bool hideDeniedTopics(Context& context, const Principal& principal, GroupSummary
   const auto isDenied = [&](const auto& topic) {
     return !context.allows(principal, security::onTopic(Operation::describe, topic.first));
   };
-  return std::erase_if(group.offsets, isDenied) + std::erase_if(group.assigned, isDenied) > 0;
+  return std::erase_if(group.offsets, isDenied) + std::erase_if(group.partitions, isDenied) > 0;
 }
 
 Co<Result<GroupStatus>> uncheckedGroupStatus(Context& context, std::string id) {
@@ -46,6 +68,7 @@ Co<Result<GroupStatus>> uncheckedGroupStatus(Context& context, std::string id) {
       owner, [&there = context.coordinatorOf(owner), index, id] { return there.status(index, id); });
   if (status.errorCode() == Error::groupIdNotFound)
     co_return failure(Error::groupIdNotFound, "The group {} does not exist.", quoteShort(id));
+  if (status) status->partitions = partitionsOfStatus(*status, context.image());
   co_return std::move(status);
 }
 

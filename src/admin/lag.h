@@ -1,7 +1,7 @@
 // Lag: how far a group is behind the end of what it reads, in records and in time.
 //
 //   records   end (high watermark) minus the committed offset, or minus the start of the log where retention has taken
-//             what the group had not read, or where a member owns a partition and has committed nothing
+//             what the group had not read, or where it has committed nothing
 //   time      now minus the append time of the first record that is not committed; 0 when there is none. A topic of
 //             LogAppendTime keeps that time; of others the batch's largest time is taken, which its producer gave.
 #pragma once

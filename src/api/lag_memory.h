@@ -13,7 +13,7 @@ inline kj::Promise<void> reserveLagMemory(Call& call, const std::vector<monitor:
   size_t largest = 0;
   for (const monitor::GroupBatch batch : batches) {
     size_t bytes = 0;
-    for (const coordinator::GroupSize& group : batch) bytes += group.offsets * kBytesPerOffset;
+    for (const coordinator::GroupSize& group : batch) bytes += group.partitions() * kBytesPerOffset;
     largest = std::max(largest, bytes);
   }
   if (largest <= kUncountedBytesMax) return kj::READY_NOW;

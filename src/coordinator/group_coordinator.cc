@@ -26,17 +26,6 @@ Error GroupCoordinator::whyNotServed(int32_t partition) const {
   return std::ranges::count(led_.list(), partition) > 0 ? Error::coordinatorLoadInProgress : Error::notCoordinator;
 }
 
-namespace {
-
-void collectAssigned(GroupStatus& status) {
-  if (status.type == GroupType::share) return;
-  for (const MemberStatus& member : status.members)
-    for (const auto& [topic, partitions] : member.assigned)
-      std::ranges::copy(partitions, std::back_inserter(status.assigned[topic]));
-}
-
-}  // namespace
-
 Result<std::vector<GroupSize>> GroupCoordinator::sizes(int32_t partition) {
   std::optional<std::vector<GroupSize>> found;
   led_.step<Groups>(partition, [&](Groups& groups, const Now& now, Effects&) { found = groups.sizes(now.image); });
@@ -48,7 +37,6 @@ Result<GroupStatus> GroupCoordinator::status(int32_t partition, const std::strin
   std::optional<Result<GroupStatus>> found;
   led_.step<Groups>(partition, [&](Groups& groups, const Now& now, Effects&) { found = groups.status(group, now); });
   if (!found) return whyNotServed(partition);
-  if (*found) collectAssigned(**found);
   return std::move(*found);
 }
 

@@ -152,10 +152,13 @@ std::vector<GroupSize> Groups::sizes(const metadata::Image& image) const {
     for (const auto& [name, topic] : group.offsets.topics()) size.offsets += topic.entries.size();
     size.members = summary.memberCount;
     if (group.share() != nullptr) size.lastCommit = group.share()->storedAt();
+    size_t partitions = 0;
     for (const auto& [name, shareStarts] : summary.offsets) {
       size.topics.push_back(name);
       size.offsets += shareStarts.size();
+      if (readsWholeTopics(summary.protocolType)) partitions += image.topic(name)->partitions.size();
     }
+    size.uncommitted = partitions - std::min(partitions, size.offsets);
   }
   return sizes;
 }

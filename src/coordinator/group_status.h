@@ -21,6 +21,11 @@ struct GroupPosition {
   int64_t finishedCount = 0;  // of a share group, whose offset is its start: the finished offsets above that
 };
 
+// Whether the consumers of a group subscribe to topics and commit offsets.
+inline bool readsWholeTopics(std::string_view protocolType) {
+  return protocolType == kafkaName(GroupType::consumer) || protocolType == kafkaName(GroupType::streams);
+}
+
 struct GroupSummary {
   std::string id;
   GroupState state = GroupState::empty;
@@ -28,7 +33,7 @@ struct GroupSummary {
   std::string protocolType;  // "consumer", "connect"; empty: the group only has offsets
   size_t memberCount = 0;
   std::map<std::string, std::vector<GroupPosition>> offsets;  // only of topics that exist
-  std::map<std::string, std::vector<int32_t>> assigned;       // to members that commit offsets
+  std::map<std::string, std::vector<int32_t>> partitions;     // admin/group_status.h fills it
 
   bool isSettled() const { return state == GroupState::stable || state == GroupState::empty; }
 };
@@ -43,6 +48,9 @@ struct GroupSize {
   GroupType type = GroupType::classic;
   std::vector<std::string> topics = {};  // that it has offsets for
   size_t members = 0;
+  size_t uncommitted = 0;  // partitions of `topics` that belong to the group, but have no offset
+
+  size_t partitions() const { return offsets + uncommitted; }
 };
 
 struct MemberStatus : MemberProfile {

@@ -142,7 +142,7 @@ def test_imported_offsets_are_compared_with_the_log():
         assert "out of range" in node.api.post("/groups/api/reset", {"to": "offset", "offset": 99})["warnings"][0]
 
 
-def test_a_group_moves_from_its_offset_and_a_rewind_asks_only_on_a_terminal():
+def test_a_group_moves_from_its_offset_and_a_move_asks_only_on_a_terminal():
     with Node(*QUICK) as node, Shell(node.address) as sh:
         sh("seq 10 | mq produce t --create && mq group seek g t=5")
         for words, offset in {"seek g t:0=stored+1": 6, "reset g --to stored-2 --yes": 4, "seek g t=stored+99": 10, "seek g t=+1": 1}.items():
@@ -152,10 +152,11 @@ def test_a_group_moves_from_its_offset_and_a_rewind_asks_only_on_a_terminal():
         for point in "stored1", "stored+", "stored+-1":
             sh.refuses(f"mq group seek g t={point}", 2, "stored+N")
 
-        for words, offset in {"t=8": 8, "t=0 --dry-run": 8, "t=7 --yes": 7}.items():
+        for words, offset in {"t=1": 1, "t=8 --yes": 8, "t=0 --dry-run": 8, "t=7 --yes": 7}.items():
             assert Terminal(sh, f"mq group seek g {words}").end() == 0 and exported(node, "g") == [offset]
+        assert Terminal(sh, "mq group seek g t=end").shows(r"(?s)will skip 3 offsets.*\[y/N\] ")
         for answer, code, offset in ("\n", 1, 7), ("y\n", 0, 1):
             terminal = Terminal(sh, "mq group seek g t:0=+1")
-            assert terminal.shows(r"(?s)7 +1 +-6.*stored\+N.*by 6 offsets.*\[y/N\] "), terminal.text
+            assert terminal.shows(r"(?s)7 +1 +-6.*stored\+N.*read 6 offsets again.*\[y/N\] "), terminal.text
             terminal.type(answer)
             assert terminal.end() == code and exported(node, "g") == [offset]

@@ -3,6 +3,7 @@
 #include <map>
 
 #include "admin/group_members.h"
+#include "admin/group_partitions.h"
 #include "admin/group_status.h"
 #include "admin/group_types.h"
 #include "admin/groups.h"
@@ -259,18 +260,15 @@ Result<admin::OffsetPoint> askedResetPoint(const Call& call) {
   return point;
 }
 
-Result<std::vector<TopicPartition>> partitionsToReset(Call& call, const CommittedOffsets& committed) {
+Result<std::vector<TopicPartition>> askedPartitionsToReset(Call& call, std::vector<TopicPartition> ofGroup) {
   if (call.has("topic")) {
     const auto topic = topicOfOffsets(call, call.text("topic"));
     return topic ? askedPartitions(call, **topic) : topic.failure();
   }
   if (call.has("partitions")) return failure(Error::invalidRequest, "The field 'partitions' needs the field 'topic'.");
-  std::vector<TopicPartition> chosen;
-  for (const auto& [name, offset] : committed) {
+  for (const TopicPartition& name : ofGroup)
     if (auto readable = checkReadable(call, name); !readable) return readable.failure();
-    chosen.push_back(name);
-  }
-  return chosen;
+  return ofGroup;
 }
 
 Reply resetGroupOffsets(Call& call) {
@@ -279,7 +277,7 @@ Reply resetGroupOffsets(Call& call) {
   const admin::GroupToReset group{status->id, admin::namesOfMembers(status->members), offsetsOf(*status)};
   const auto point = askedResetPoint(call);
   if (!point) co_return point.failure();
-  const auto chosen = partitionsToReset(call, group.committed);
+  const auto chosen = askedPartitionsToReset(call, admin::partitionsToReset(status->partitions, group, *point));
   if (!chosen) co_return chosen.failure();
   const admin::LogRanges ranges = co_await gatherRanges(call, *chosen, *point);
   const auto plan = admin::planOffsetReset(group, ranges, *point);
@@ -303,7 +301,7 @@ constexpr Field kResetArguments[] = {
     optional("offset", integer(0), "With to=offset: the offset."),
     optional("time_ms", integer(0), "With to=time: move to the first record at or after this time."),
     optional("shift", integer(), "With to=shift: add this to each committed offset; it may be negative."),
-    optional("topic", text(1, 249), "Reset only this topic. Without it, every committed offset is reset."),
+    optional("topic", text(1, 249), "Reset only this topic. Without it, all partitions of the group are reset."),
     optional("partitions", listOf(integer(0, INT32_MAX), 1, kOffsetsPerRequestMax),
              "Reset only these partitions of the topic."),
     kDryRunArgument,

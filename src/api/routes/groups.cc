@@ -89,7 +89,7 @@ Co<void> addListedGroups(Call& call, std::vector<coordinator::GroupStatus> group
   for (GroupSummary& group : groups) {
     if (!mayDescribeGroup(call, group.id)) {
       group.offsets.clear();
-      group.assigned.clear();
+      group.partitions.clear();
     }
     admin::hideDeniedTopics(call.context, call.principal, group);
     lags.push_back(monitor::committedOf(group));

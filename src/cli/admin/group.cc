@@ -8,6 +8,7 @@
 #include "cli/client/group_admin.h"
 #include "cli/client/group_lag.h"
 #include "cli/client/kafka_client.h"
+#include "cli/client/offset_range.h"
 #include "cli/client/share_starts.h"
 #include "cli/commands.h"
 #include "cli/flag_values.h"
@@ -31,11 +32,24 @@ std::string assignedText(const GroupMember& member) {
   return text.empty() ? "-" : text;
 }
 
+// False also for a group that the user may list, but not describe.
+bool readsTopic(Client& client, const std::string& name, const std::string& topic) try {
+  const GroupView group = findGroup(client, name).value_or(GroupView{.name = name});
+  return partitionsOfGroup(client, group, positionsOf(client, group)).contains(topic);
+} catch (const CommandError& error) {
+  if (error.exitCode != exitDenied) throw;
+  printNote("warning: left out {}", error.message);
+  return false;
+}
+
 int runList(const Arguments& arguments) {
   Client client(clientOptions(arguments));
+  const auto topic = arguments.text("topic");
+  if (topic) partitionsOf(client, checkedTopicName(*topic));  // a misspelt topic is an error, and no empty list
   Table table({"GROUP", "STATE", "TYPE", "PROTOCOL"});
   for (const ListedGroup& group : listGroups(client)) {
     if (auto state = arguments.text("state"); state && *state != group.state) continue;
+    if (topic && !readsTopic(client, group.name, *topic)) continue;
     auto orNone = [](const std::string& text) { return text.empty() ? std::string("-") : text; };
     table.row({group.name, orNone(group.state), orNone(group.type), orNone(group.protocolType)},
               jsonLine({{"group", group.name},
@@ -63,18 +77,16 @@ Moment look(Client& client, const std::string& name, const std::vector<std::stri
   auto isWanted = [&](const std::string& topic) {
     return topics.empty() || std::find(topics.begin(), topics.end(), topic) != topics.end();
   };
-  std::set<TopicPartition> assigned;
-  for (const GroupMember& member : moment.view.members) {
-    for (const auto& [topic, partitions] : member.assigned) {
-      if (!isWanted(topic)) continue;
-      for (int32_t partition : partitions) {
-        assigned.insert({topic, partition});
-        moment.owners[{topic, partition}] = &member;
-      }
-    }
-  }
+  for (const GroupMember& member : moment.view.members)
+    for (const auto& [topic, assigned] : member.assigned)
+      for (const int32_t partition : assigned) moment.owners[{topic, partition}] = &member;
+  std::set<TopicPartition> partitions;
+  for (const auto& [topic, numbers] :
+       retryDuringFailover(client, [&] { return partitionsOfGroup(client, moment.view, stored); }))
+    for (const int32_t number : numbers)
+      if (isWanted(topic)) partitions.insert({topic, number});
   std::erase_if(stored, [&](const auto& entry) { return !isWanted(entry.first.topic); });
-  moment.lags = retryDuringFailover(client, [&] { return lagsOf(client, stored, assigned, wallClockMs()); });
+  moment.lags = retryDuringFailover(client, [&] { return lagsOf(client, stored, partitions, wallClockMs()); });
   for (auto& [at, lag] : moment.lags)
     if (lag.records && unfinished.contains(at)) lag.records = std::min(*lag.records, unfinished[at]);
   return moment;
@@ -314,7 +326,8 @@ const Positional kTopics = {.name = "TOPIC",
                             .repeats = true};
 
 constexpr std::string_view kLagDetails =
-    "LAG is the end offset minus the committed offset. An assigned partition without a commit counts from its start. "
+    "LAG is the end offset minus the committed offset. A partition without a commit counts from its start. A group has "
+    "all partitions of its topics, unless its consumers assign partitions themselves. "
     "LAG includes transaction markers and the records of open and "
     "aborted transactions.\n\nSECONDS is the age of the first record that the group has not committed: 0 if there is "
     "none, and - if it is unknown. With message.timestamp.type=LogAppendTime the age comes from the broker's clock. "
@@ -329,7 +342,8 @@ std::vector<Command> groupCommands() {
       {.path = "group list",
        .summary = "List consumer groups",
        .flags = withBrokerFlags(withTableFlags(
-           {{.name = "state", .value = "STATE", .help = "list only groups in this state: Stable, Empty, ..."}})),
+           {{.name = "state", .value = "STATE", .help = "list only groups in this state: Stable, Empty, ..."},
+            {.name = "topic", .shortNames = "t", .value = "TOPIC", .help = "list only groups that read this topic"}})),
        .run = runList,
        .aliases = "ls"},
       {.path = "group describe",

@@ -4,11 +4,11 @@
 #include "admin/group_members.h"
 #include "admin/plans/offset_changes.h"
 #include "base/group_kinds.h"
-#include "base/saturating.h"
 #include "cli/admin/offsets_check.h"
 #include "cli/admin/offsets_file.h"
 #include "cli/admin/offsets_fit.h"
 #include "cli/client/group_admin.h"
+#include "cli/client/guard.h"
 #include "cli/client/offset_range.h"
 #include "cli/client/share_starts.h"
 #include "cli/commands.h"
@@ -25,6 +25,12 @@
 namespace mq::cli {
 namespace {
 
+std::map<TopicPartition, int64_t> bareOffsets(const StoredOffsets& offsets) {
+  std::map<TopicPartition, int64_t> bare;
+  for (const auto& [at, stored] : offsets) bare.emplace_hint(bare.end(), at, stored.offset);
+  return bare;
+}
+
 void addResetOffsets(Client& client, const GroupView& group, const StoredOffsets& before,
                      const std::vector<TopicSelection>& selections, const OffsetPoint& point, StoredOffsets& into) {
   admin::LogRanges ranges;
@@ -32,8 +38,7 @@ void addResetOffsets(Client& client, const GroupView& group, const StoredOffsets
     const std::vector<int32_t> all = partitionsOf(client, topic);
     ranges.merge(logRanges(client, topic, partitions.empty() ? all : partitions, point));
   }
-  admin::GroupToReset toReset{group.name, admin::namesOfMembers(group.members)};
-  for (const auto& [at, stored] : before) toReset.committed[at] = stored.offset;
+  const admin::GroupToReset toReset{group.name, admin::namesOfMembers(group.members), bareOffsets(before)};
   const auto plan =
       planOrFail(client, admin::planOffsetReset(toReset, ranges, point), {Error::invalidRequest, exitNothing});
   std::ranges::for_each(plan.warnings, complain);
@@ -57,12 +62,9 @@ void printMoves(const Arguments& arguments, const std::string& group, const Stor
   printTable(table, arguments);
 }
 
-// How many offsets the group would read again.
-int64_t rewoundOffsets(const StoredOffsets& before, const StoredOffsets& after) {
-  int64_t count = 0;
-  for (const auto& [at, to] : after)
-    if (before.contains(at)) count = saturatingAdd(count, std::max<int64_t>(before.at(at).offset - to.offset, 0));
-  return count;
+std::vector<admin::Effect> effectsOfMoves(const std::string& group, const StoredOffsets& before,
+                                          const StoredOffsets& after) {
+  return admin::effectsOf({.group = group, .offsetsBefore = bareOffsets(before), .offsets = bareOffsets(after)});
 }
 
 int runSeek(const Arguments& arguments) {
@@ -77,8 +79,8 @@ int runSeek(const Arguments& arguments) {
   StoredOffsets before = positionsOf(client, group), wanted;
   for (const auto& [selection, point] : targets) addResetOffsets(client, group, before, {selection}, point, wanted);
   checkOffsets(client, {{words[0], wanted}});
-  const int64_t rewound = rewoundOffsets(before, wanted);
-  const bool asks = rewound > 0 && canAsk() && !arguments.has("yes") && !arguments.has("dry-run");
+  const std::vector<admin::Effect> effects = effectsOfMoves(words[0], before, wanted);
+  const bool asks = asksAbout(arguments, effects);
   if (asks) {
     printMoves(arguments, words[0], before, wanted);
     const auto isSigned = [](const auto& target) {
@@ -86,9 +88,8 @@ int runSeek(const Arguments& arguments) {
     };
     if (std::ranges::any_of(targets, isSigned))
       printNote("+N counts from the start and -N from the end; stored+N and stored-N count from the committed offset");
-    confirm(arguments, fmt::format("rewind group {} by {}, which it will read again?", quoteShort(words[0]),
-                                   counted(rewound, "offset")));
   }
+  guard(arguments, effects);
   Outcome outcome;
   StoredOffsets done = arguments.has("dry-run") ? wanted : storePositions(client, group, wanted, outcome);
   if (!asks) printMoves(arguments, words[0], before, done);
@@ -109,13 +110,14 @@ int runReset(const Arguments& arguments) {
   StoredOffsets before = positionsOf(client, group), wanted;
   if (!found && before.empty()) noSuchGroup(client, name);
   if (selections.empty()) {
-    for (const auto& [at, stored] : before) {
+    const auto partitions = partitionsOfGroup(client, group, before);
+    for (const TopicPartition& at : admin::partitionsToReset(partitions, {name, "", bareOffsets(before)}, point))
       topicEntry(selections, at.topic).partitions.push_back(at.partition);
-    }
   }
   addResetOffsets(client, group, before, selections, point, wanted);
   checkOffsets(client, {{name, wanted}});
   printMoves(arguments, name, before, wanted);
+  warnOf(effectsOfMoves(name, before, wanted));
   if (arguments.has("dry-run")) return exitDone;
   confirm(arguments, fmt::format("reset {} of group {} as shown?", counted(wanted.size(), "offset"), quoteShort(name)));
   Outcome outcome;
@@ -271,6 +273,10 @@ int runImport(const Arguments& arguments) {
   }
   checkOffsets(client, groups);
   fitToLogs(client, groups);
+  std::vector<admin::Effect> effects;
+  for (const auto& [group, offsets] : groups)
+    std::ranges::move(effectsOfMoves(group, positionsOf(client, views[group]), offsets), std::back_inserter(effects));
+  guard(arguments, effects);
   Outcome outcome;
   Output out;
   bool dry = arguments.has("dry-run");
@@ -347,8 +353,8 @@ constexpr std::string_view kPoints =
 
 std::vector<Command> groupChangeCommands() {
   static const std::string seekDetails = fmt::format(
-      "Commits an offset for each partition of TOPIC, or for the listed partitions. On a terminal, a seek that rewinds "
-      "shows its effect and asks first. Elsewhere it does not ask.\n\n{}",
+      "Commits an offset for each partition of TOPIC, or for the listed partitions. On a terminal, a seek that moves a "
+      "committed offset shows its effect and asks first. Elsewhere it warns.\n\n{}",
       kPoints);
   static const std::string resetDetails = fmt::format(
       "Prints the current and the new offset of each partition, then asks for confirmation. In a script, pass "
@@ -374,7 +380,7 @@ std::vector<Command> groupChangeCommands() {
                            {.name = "topic",
                             .shortNames = "t",
                             .value = "TOPIC[:N,...]",
-                            .help = "reset only this topic or these partitions (default: all with a committed offset)",
+                            .help = "reset only this topic or these partitions (default: all of the group)",
                             .repeats = true},
                            kReallyDo,
                            kDryRun})),
@@ -420,6 +426,7 @@ std::vector<Command> groupChangeCommands() {
                                   .shortNames = "g",
                                   .value = "GROUP",
                                   .help = "import all lines into this group, ignoring the group in the file"},
+                                 kYes,
                                  kDryRun}),
        .examples = {{"mq group import < offsets.jsonl", "restore offsets that were saved with 'mq group export'"},
                     {"jq -c '{topic,partition,offset:(.offset+1)}' batch.jsonl | mq group import -g billing",

@@ -14,6 +14,7 @@
 #include "wire/consumer_group_describe_request.h"
 #include "wire/consumer_group_describe_response.h"
 #include "wire/consumer_protocol_assignment.h"
+#include "wire/consumer_protocol_subscription.h"
 #include "wire/describe_groups_request.h"
 #include "wire/framing.h"
 #include "wire/list_groups_request.h"
@@ -39,6 +40,7 @@ constexpr auto kErrorOfGroup = [](auto& all) { return all.groups.empty() ? Error
 
 GroupView classicView(const std::string& name, wire::DescribeGroupsResponse::DescribedGroup&& told) {
   GroupView view{.name = name, .state = told.groupState, .type = "classic", .protocol = told.protocolData};
+  view.protocolType = told.protocolType;
   view.historySinceMs = told.historySinceMs;
   view.history = std::move(told.history);
   for (const auto& member : told.members) {
@@ -49,6 +51,8 @@ GroupView classicView(const std::string& name, wire::DescribeGroupsResponse::Des
     row.host = member.clientHost;
     // The clients' own: the broker has not looked at it, and other kinds of groups put other things there.
     if (told.protocolType != "consumer" || member.memberAssignment.empty()) continue;
+    if (const auto subscription = wire::decodeVersioned<wire::ConsumerProtocolSubscription>(member.memberMetadata))
+      view.subscribed.insert(subscription->topics.begin(), subscription->topics.end());
     auto assignment = wire::decodeVersioned<wire::ConsumerProtocolAssignment>(member.memberAssignment);
     if (!assignment) continue;
     for (const auto& topic : assignment->assignedPartitions) {
@@ -61,6 +65,7 @@ GroupView classicView(const std::string& name, wire::DescribeGroupsResponse::Des
 
 void addAssigned(Client&, const auto& group, GroupView& view) {
   for (size_t i = 0; i < group.members.size(); ++i) {
+    view.subscribed.insert(group.members[i].subscribedTopicNames.begin(), group.members[i].subscribedTopicNames.end());
     for (const auto& topic : group.members[i].assignment.topicPartitions)
       view.members[i].assigned[topic.topicName] = topic.partitions;
   }
@@ -104,6 +109,7 @@ std::optional<GroupView> findGroupOfType(Client& client, const std::string& name
   failOnError("group " + quoteShort(name), told.errorCode, told.errorMessage);
   GroupView view{
       .name = name, .state = told.groupState, .type = type, .protocol = std::optional(told.assignorName).value_or("")};
+  view.protocolType = type;
   view.coordinator = coordinator;
   view.historySinceMs = told.historySinceMs;
   for (const auto& rebalance : told.history) {
@@ -228,6 +234,27 @@ StoredOffsets storedOffsets(Client& client, const std::string& group) {
   };
   response.groups.empty() ? take(response.topics) : take(response.groups[0].topics);
   return stored;
+}
+
+admin::PartitionsByTopic partitionsOfGroup(Client& client, const GroupView& group, const StoredOffsets& stored) {
+  admin::PartitionsByTopic named;
+  for (const auto& entry : stored) named[entry.first.topic].push_back(entry.first.partition);
+  for (const GroupMember& member : group.members)
+    for (const auto& [topic, assigned] : member.assigned) std::ranges::copy(assigned, std::back_inserter(named[topic]));
+  std::vector<std::string> names;
+  for (const auto& entry : named) names.push_back(entry.first);
+  for (const std::string& topic : group.subscribed) named.try_emplace(topic);
+  std::optional<std::map<std::string, int32_t>> counts;
+  return admin::partitionsOfGroup(named, group.protocolType, [&](const std::string& name) {
+    if (!counts) {
+      counts.emplace();
+      // A subscribed topic may be missing or hidden, and a request for it by name would count as a client's error.
+      const auto response = client.metadata(names.size() == named.size() ? &names : nullptr);
+      for (const auto& topic : response.topics)
+        (*counts)[topic.name.value_or("")] = static_cast<int32_t>(topic.partitions.size());
+    }
+    return (*counts)[name];
+  });
 }
 
 StoredOffsets storeOffsets(Client& client, const std::string& group, const StoredOffsets& offsets, Outcome& outcome) {

@@ -4,10 +4,12 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "admin/group_partitions.h"
 #include "base/types.h"
 #include "cli/client/admin.h"
 #include "cli/client/client.h"
@@ -34,9 +36,11 @@ struct GroupMember {
 
 struct GroupView {
   std::string name;
-  std::string state;     // as Kafka prints it: "Empty", "Stable"
-  std::string type;      // "classic", "consumer" or "streams"
-  std::string protocol;  // the assignor in use; empty: none
+  std::string state;                      // as Kafka prints it: "Empty", "Stable"
+  std::string type;                       // "classic", "consumer" or "streams"
+  std::string protocol;                   // the assignor in use; empty: none
+  std::string protocolType = {};          // "consumer", "connect"; empty: offsets only
+  std::set<std::string> subscribed = {};  // by any member
   int32_t coordinator = -1;
   std::vector<GroupMember> members;
   int64_t historySinceMs = -1;  // -1: the broker does not keep one
@@ -56,6 +60,7 @@ GroupView describeGroup(Client& client, const std::string& name, bool withHistor
 [[noreturn]] void noSuchGroup(const Client& client, const std::string& name);
 
 StoredOffsets storedOffsets(Client& client, const std::string& group);
+admin::PartitionsByTopic partitionsOfGroup(Client& client, const GroupView& group, const StoredOffsets& stored);
 // As a client outside of the group; what was refused goes to the outcome. Returns what is stored now.
 StoredOffsets storeOffsets(Client& client, const std::string& group, const StoredOffsets& offsets, Outcome& outcome);
 

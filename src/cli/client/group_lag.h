@@ -11,7 +11,7 @@ using admin::Lags;
 using admin::PartitionLag;
 using admin::TotalLag;
 
-// Of all partitions that are committed or in `also` (assigned, but nothing committed yet).
+// Of all partitions that are committed or in `also` (nothing is committed yet).
 Lags lagsOf(Client& client, const StoredOffsets& stored, const std::set<TopicPartition>& also, int64_t nowMs);
 
 std::string secondsText(std::optional<int64_t> ms);  // "1.234"; "-" for none

@@ -25,8 +25,8 @@ std::vector<coordinator::GroupSize> takeUnwatched(std::vector<coordinator::Group
   std::vector<coordinator::GroupSize> watched, unwatched;
   for (coordinator::GroupSize& group : groups) {
     size_t& left = group.hasMembers ? withMembers : withoutMembers;
-    const bool fits = group.offsets <= left;
-    if (fits) left -= group.offsets;
+    const bool fits = group.partitions() <= left;
+    if (fits) left -= group.partitions();
     (fits ? watched : unwatched).push_back(std::move(group));
   }
   groups = std::move(watched);
@@ -38,7 +38,7 @@ std::vector<GroupBatch> batchesOf(GroupBatch groups) {
   while (!groups.empty()) {
     size_t count = 0;
     for (size_t offsets = 0; count < groups.size() && offsets < kBatchOffsets; ++count)
-      offsets += groups[count].offsets;
+      offsets += groups[count].partitions();
     batches.push_back(groups.first(count));
     groups = groups.subspan(count);
   }

@@ -9,7 +9,7 @@ namespace mq::monitor {
 
 struct GroupView {
   coordinator::GroupStatus status;
-  LagReading reading;  // of this one group; it also has the assigned partitions without a committed offset
+  LagReading reading;  // of this one group; it also has the partitions without a committed offset
 
   const admin::Lags& lags() const { return reading.groups.front().lags; }
   // They point into `status`.

@@ -99,7 +99,7 @@ Co<LagReading> GroupWatch::read(GroupBatch batch, Duration timeBudget) {
   std::vector<GroupLag> groups;
   Pace pace(shard_);
   for (const coordinator::GroupStatus& status : statuses) {
-    if (status.offsets.empty() && status.assigned.empty())
+    if (status.offsets.empty() && status.partitions.empty())
       groups_.erase(status.id);
     else
       addEarlierTimes(groups.emplace_back(committedOf(status)));
@@ -123,12 +123,12 @@ Co<void> GroupWatch::sample(Scope scope) {
   admin::GroupSizes due = co_await admin::groupSizes(context_);
   const WallMs now = shard_.wallNow();
   offsets_ = activeOffsets_ = 0;
-  for (const coordinator::GroupSize& group : due.groups) offsets_ += group.offsets;
+  for (const coordinator::GroupSize& group : due.groups) offsets_ += group.partitions();
   const std::vector<coordinator::GroupSize> unwatched = takeUnwatched(due.groups, now);
   std::set<std::string> ids;
   for (const coordinator::GroupSize& group : due.groups) {
     ids.insert(group.id);
-    if (isActiveGroup(group, now)) activeOffsets_ += group.offsets;
+    if (isActiveGroup(group, now)) activeOffsets_ += group.partitions();
   }
   std::erase_if(groups_, [&](const auto& entry) { return !ids.contains(entry.first); });
   if (scope == Scope::active)

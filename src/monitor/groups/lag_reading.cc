@@ -91,7 +91,7 @@ GroupLag committedOf(const coordinator::GroupSummary& group) {
       lag.lags.insert_or_assign(
           lag.lags.end(), {topic, position.partition},
           admin::PartitionLag{.committed = position.offset.value(), .finished = position.finishedCount});
-  for (const auto& [topic, partitions] : group.assigned)
+  for (const auto& [topic, partitions] : group.partitions)
     for (const int32_t partition : partitions) lag.lags.try_emplace({topic, partition});
   return lag;
 }

@@ -31,7 +31,7 @@ struct GroupLag {
   std::map<TopicPartition, FirstUnread> firstUnread;
 };
 
-// The input of measureLags(): the committed offsets, and the assigned partitions that have none.
+// The input of measureLags(): the partitions of the group, with their committed offsets.
 GroupLag committedOf(const coordinator::GroupSummary& group);
 
 struct LagReading {

@@ -4,8 +4,9 @@ namespace mq::monitor {
 
 std::vector<TopicPartition> GroupEvidence::uncommitted() const {
   std::vector<TopicPartition> partitions;
+  const auto owners = view.owners();
   for (const auto& [partition, lag] : view.lags()) {
-    if (lag.committed) continue;
+    if (lag.committed || !owners.contains(partition)) continue;
     const std::optional<PartitionOffsets>& offsets = view.reading.offsets.at(partition);
     if (offsets && offsets->highWatermark > offsets->start) partitions.push_back(partition);
   }

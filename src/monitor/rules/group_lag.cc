@@ -137,6 +137,12 @@ class LagRules {
     return kPatienceMinMs + 2 * std::min(*reader.commitIntervalMs, kCommitIntervalMaxMs);
   }
 
+  // Members subscribe to its topic, but the assignment has left it out.
+  bool isPassedOver(const TopicPartition& partition) {
+    const auto subscribes = [&](const MemberStatus& member) { return member.subscribed.contains(partition.topic); };
+    return status_.isSettled() && ownerOf(partition) == nullptr && std::ranges::any_of(status_.members, subscribes);
+  }
+
   void findLagging() {
     for (const auto& [partition, first] : group_.view.reading.groups.front().firstUnread) {
       if (first.time.nothingLeft) continue;
@@ -148,7 +154,7 @@ class LagRules {
       // Without a commit, the consumer may have begun behind the records that are older than its assignment.
       const bool isFromFuture = first.time.ms > present_.timeMs + kPatienceMinMs;
       const int64_t ageMs = isFromFuture ? INT64_MAX : lag.ms.value_or(INT64_MAX);
-      const bool countsAll = lag.committed || ageMs < assignedMs_;
+      const bool countsAll = lag.committed || ageMs < assignedMs_ || isPassedOver(partition);
       const int64_t position = countsAll ? first.offset : std::max(first.offset, progress.firstEnd);
       if (position >= offsets.highWatermark) continue;
       const bool isBlocked =
@@ -230,10 +236,15 @@ class LagRules {
     return fmt::format("mq explain partition {}", operandWords({laggingName(partition)}));
   }
 
+  std::string seekToStart(const TopicPartition& partition) const {
+    return "mq group seek " + operandWords({status_.id, laggingName(partition) + "=start"});
+  }
+
   void explainUnreadable() {
     std::vector<const TopicPartition*> unavailable;
     std::vector<std::string> outOfRange;
     std::set<Subject> unavailableTopics, outOfRangeTopics;
+    std::string remedy;
     for (const auto& [partition, lag] : group_.view.lags()) {
       const std::optional<PartitionOffsets>& offsets = offsets_.at(partition);
       if (!offsets) {
@@ -245,6 +256,7 @@ class LagRules {
       // No deletion explains an offset beyond the end.
       outOfRangeTopics.insert(*lag.committed < offsets->start ? Subject{Subject::Kind::topic, partition.topic}
                                                               : Subject());
+      if (remedy.empty()) remedy = status_.members.empty() ? seekToStart(partition) : partitionCommand(partition);
       if (outOfRange.size() < kLaggingShown)
         outOfRange.push_back(
             fmt::format("The committed offset of {} is {}, but the partition starts at {} and ends at {}.",
@@ -266,7 +278,7 @@ class LagRules {
                                               isShare() ? "the group misses records"
                                                         : "auto.offset.reset decides where the group goes on"),
                        .evidence = std::move(outOfRange),
-                       .next = lagCommand(group_),
+                       .next = std::move(remedy),
                        .involves = {outOfRangeTopics.begin(), outOfRangeTopics.end()}});
   }
 
@@ -377,6 +389,8 @@ class LagRules {
     }
     addPartitions(allLagging(), evidence);
     evidence.push_back(lagText());
+    if (severity != Severity::info)
+      evidence.emplace_back("Start its consumers. If nobody needs the group any more, delete it.");
     into_.push_back(
         {.cause = "consumer-absent",
          .severity = severity,
@@ -384,7 +398,7 @@ class LagRules {
                                 severity == Severity::info ? "is between two runs" : "has no members",
                                 counted(static_cast<uint64_t>(present_.records), "record waits", "records wait")),
          .evidence = std::move(evidence),
-         .next = lagCommand(group_)});
+         .next = group_.history.departures.empty() ? lagCommand(group_) : historyCommand(group_)});
   }
 
   // Such a group never has members, and its lag is the dead letters since the last redrive.
@@ -507,7 +521,9 @@ class LagRules {
     for (const Lagging& one : lagging_) {
       if (one.stalledMs < patienceMsOf(one.owner)) continue;
       // A member without any commit, and one that has not reached this partition yet, have other findings.
-      if (!one.lag->committed && readers_.at(one.owner).movedAgoMs.value_or(0) < patienceMsOf(one.owner)) continue;
+      const bool isLeftOut = one.owner == nullptr && !status_.members.empty();
+      if (!one.lag->committed && !isLeftOut && readers_.at(one.owner).movedAgoMs.value_or(0) < patienceMsOf(one.owner))
+        continue;
       if (one.owner == nullptr)
         unowned.push_back(&one);
       else if (!busy.contains(one.owner))
@@ -516,13 +532,31 @@ class LagRules {
     for (const auto& [id, partitions] : byMember | std::views::take(kLaggingShown))
       readers_.at(partitions.front()->owner).isFetching ? explainOverdue(partitions) : explainHung(partitions);
     // During a rebalance, a partition may be on its way to a member.
-    if (!unowned.empty() && status_.isSettled())
-      into_.push_back({.cause = "partitions-unassigned",
-                       .severity = Severity::warning,
-                       .summary = fmt::format("No member of group {} reads {} for which it has offsets.", group_.name(),
-                                              counted(unowned.size(), "partition")),
-                       .evidence = evidenceFor(unowned),
-                       .next = lagCommand(group_)});
+    if (!status_.isSettled()) return;
+    if (!unowned.empty()) explainUnassigned(unowned);
+    // These partitions say nothing about the speed of the members.
+    if (!status_.members.empty()) std::erase_if(lagging_, [](const Lagging& one) { return one.owner == nullptr; });
+  }
+
+  void explainUnassigned(const LaggingList& partitions) {
+    hasUnassigned_ = true;
+    Finding finding{.cause = "partitions-unassigned",
+                    .severity = Severity::warning,
+                    .summary = fmt::format("No member of group {} reads {} where records wait.", group_.name(),
+                                           counted(partitions.size(), "partition")),
+                    .evidence = evidenceFor(partitions),
+                    .next = describeCommand()};
+    const auto added = std::ranges::find_if(
+        partitions, [&](const Lagging* one) { return !one->lag->committed && isPassedOver(*one->partition); });
+    if (added != partitions.end()) {
+      finding.evidence.emplace_back(
+          "Consumers notice an added partition when they refresh their metadata, by default within 5 minutes.");
+      finding.evidence.emplace_back(
+          "With auto.offset.reset=latest they then skip its records. To prevent that, stop the consumers, move each "
+          "such partition to its start, and start them again.");
+      finding.next = seekToStart(*(*added)->partition);
+    }
+    into_.push_back(std::move(finding));
   }
 
   std::string heartbeatText(const MemberStatus& member) const {
@@ -615,6 +649,7 @@ class LagRules {
       patienceMs = std::max(patienceMs, patienceMsOf(one.owner));
     }
     const auto keepsUp = [&](std::string_view predicate) {
+      if (hasUnassigned_) return;
       into_.push_back({.cause = "group-keeps-up",
                        .severity = Severity::info,
                        .summary = fmt::format("Group {} {}.", group_.name(), predicate),
@@ -674,7 +709,7 @@ class LagRules {
                         : fmt::format("Group {} consumes no faster than records are produced, so it does not catch up.",
                                       group_.name()),
          .evidence = std::move(evidence),
-         .next = lagCommand(group_)});
+         .next = describeCommand()});
     if (!isUneven) return;
     into_.back().summary =
         fmt::format("Group {} does not catch up on {}, which gets far more records than the other partitions.",
@@ -699,6 +734,7 @@ class LagRules {
   std::map<const MemberStatus*, Reader> readers_;  // only for look-ups
   std::vector<Lagging> blocked_;                   // by an open transaction
   std::vector<Lagging> lagging_;                   // the most records first
+  bool hasUnassigned_ = false;
 };
 
 }  // namespace

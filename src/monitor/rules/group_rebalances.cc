@@ -112,7 +112,7 @@ bool isLikelyPollTimeout(const Departure& departure) {
 
 bool hasUnreadRecordsBefore(const GroupEvidence& group, WallMs time) {
   const int64_t ageMs = std::max<int64_t>(group.view.reading.time - time, 0);
-  const auto isOlder = [&](const auto& entry) { return entry.second.ms.value_or(0) > ageMs; };
+  const auto isOlder = [&](const auto& entry) { return entry.second.committed && entry.second.ms.value_or(0) > ageMs; };
   return std::ranges::any_of(group.view.lags(), isOlder) || !group.uncommitted().empty();
 }
 

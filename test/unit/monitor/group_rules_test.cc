@@ -22,6 +22,7 @@ struct Workload {
   int64_t hangsAt = kNever;
   bool fetchesWhileHung = false;
   bool isMember = true;
+  int64_t partitionAddedAt = kNever;  // the member does not notice it
   GroupType type = GroupType::classic;
 };
 
@@ -42,7 +43,8 @@ class SimulatedGroup {
     coordinator::MemberStatus& member = status.members.emplace_back();
     member.clientId = "app";
     member.rebalanceTimeout = 5min;
-    status.assigned = member.assigned = {{"t", {0}}};
+    member.subscribed = {"t"};
+    status.partitions = member.assigned = {{"t", {0}}};
   }
 
   // The causes of all concerns, each with the verb of its next command.
@@ -62,6 +64,7 @@ class SimulatedGroup {
   WallMs now() const { return WallMs((1'000'000 + second_) * 1000); }
 
   void step() {
+    if (second_ == work_.partitionAddedAt) group_.view.status.partitions["t"] = {0, 1};
     if (second_ % work_.batchEvery == 0) {
       offsets_.highWatermark += work_.batch;
       timesByEnd_[offsets_.highWatermark] = now().value() - work_.timestampAge * 1000;
@@ -239,6 +242,13 @@ TEST_CASE("groups: consumers in trouble are found, and kicked only beyond their 
   CHECK(SimulatedGroup({.hangsAt = 60, .isMember = false}).run(80) == "consumer-absent");
   CHECK(SimulatedGroup({.hangsAt = 60, .type = GroupType::share}).run(170) == "");
   CHECK(SimulatedGroup({.hangsAt = 60, .type = GroupType::share}).run(190) == "commits-overdue");
+}
+
+TEST_CASE("groups: a partition that no member has is reported, and makes nobody slow") {
+  CHECK(SimulatedGroup({.partitionAddedAt = 60}).run(400) == "partitions-unassigned");
+  CHECK(SimulatedGroup({.timestampAge = 86'400, .partitionAddedAt = 60}).run(400) == "partitions-unassigned");
+  CHECK(SimulatedGroup({.batchEvery = kNever, .partitionAddedAt = 60}).run(400) == "");
+  CHECK(SimulatedGroup({.consumeRate = 5, .partitionAddedAt = 10}).run(90) == "consumer-slow partitions-unassigned");
 }
 
 TEST_CASE("groups: records are skipped only if they were deleted before the commit") {
