@@ -312,15 +312,15 @@ class CommandLine {
            usageLine(command));
     }
     if (arguments.positionals_.size() > most) {
-      fail(exitUsage, "{} is one argument too many; usage: {}", quoteShort(arguments.positionals_[most]),
-           usageLine(command));
+      fail(exitUsage, "{} is one argument too many{}; usage: {}", quoteShort(arguments.positionals_[most]),
+           command.flag("topic") != nullptr ? " (a topic follows --topic)" : "", usageLine(command));
     }
   }
 
   [[noreturn]] static void refuseFlag(const Command& command, std::string_view word) {
     std::string_view bare = word.substr(word.starts_with("--") ? 2 : 1);
     bare = bare.substr(0, bare.find('='));
-    if (const std::string_view meant = meantFlag(command, bare); !meant.empty())
+    if (const std::string meant = meantFlag(command, bare); !meant.empty())
       fail(exitUsage, "unknown option {}; use {}", quoteShort(word), meant);
     std::vector<std::string_view> names;
     for (const Flag& flag : command.flags) names.push_back(flag.name);

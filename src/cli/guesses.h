@@ -11,6 +11,8 @@ namespace mq::cli {
 // The words of the command that `word` stands for below `path`, such as "group lag" for "lag". Empty if none.
 std::string meantCommand(std::string_view path, std::string_view word);
 // What to write in place of the flag, which is given without dashes. Empty if nothing is known.
-std::string_view meantFlag(const Command& command, std::string_view flag);
+std::string meantFlag(const Command& command, std::string_view flag);
+// The same for a --property of Kafka's console tools.
+std::string_view meantProperty(const Command& command, std::string_view key);
 
 }  // namespace mq::cli

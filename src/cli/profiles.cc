@@ -16,6 +16,8 @@
 #include "cli/client/client_properties.h"
 #include "cli/client/security.h"
 #include "cli/client/tls_properties.h"
+#include "cli/guesses.h"
+#include "cli/output.h"
 #include "cli/secrets.h"
 #include "cli/small_files.h"
 
@@ -118,6 +120,31 @@ Destination byProject(const std::string& path) {
   refuse(path, table, "a project file must contain either profile = \"NAME\" or brokers = \"HOST:PORT,...\"");
 }
 
+// What applies without flags and without MQ_BROKERS.
+std::optional<Destination> savedDestination() {
+  if (auto name = variable("MQ_PROFILE")) return byProfile(*name, "MQ_PROFILE");
+  if (auto path = projectFile()) return byProject(*path);
+  if (ProfileUse use = readProfileUse(); !use.current.empty()) return byProfile(use.current, "mq profile use");
+  return std::nullopt;
+}
+
+// A variable that was exported long ago must not send a command to another cluster unnoticed.
+void warnIfVariableOverrides() {
+  const std::optional<std::string> brokers = variable("MQ_BROKERS");
+  if (!brokers) return;
+  std::string overridden;
+  try {
+    const std::optional<Destination> saved = savedDestination();
+    if (!saved || saved->profile == Profile{*brokers}) return;
+    overridden = fmt::format("{} ({})", saved->profile.brokers, saved->reason);
+  } catch (const CommandError&) {
+    if (!variable("MQ_PROFILE")) return;  // the command does not need those files
+    overridden = "MQ_PROFILE";
+  }
+  printNote("warning: MQ_BROKERS={} overrides {}; unset the variable, or choose with -b or --profile", *brokers,
+            overridden);
+}
+
 // Empty if the assignments name no user.
 std::string userIn(const std::vector<std::string>& assignments) {
   std::string user;
@@ -213,10 +240,7 @@ Destination findDestination(const std::optional<std::string>& brokers, const std
   }
   if (brokers) return {{*brokers}, "--brokers"};
   if (auto list = variable("MQ_BROKERS")) return {{*list}, "MQ_BROKERS"};
-  if (auto name = variable("MQ_PROFILE")) return byProfile(*name, "MQ_PROFILE");
-  if (auto path = projectFile()) return byProject(*path);
-  if (ProfileUse use = readProfileUse(); !use.current.empty()) return byProfile(use.current, "mq profile use");
-  return {{"localhost:9092"}, "the default"};
+  return savedDestination().value_or(Destination{{"localhost:9092"}, "the default"});
 }
 
 std::string destinationText(const Destination& destination) {
@@ -250,7 +274,10 @@ bool applyDestination(Arguments& arguments, bool mayAsk) {
   std::vector<std::string> typed, merged;
   for (const std::string& text : given) {
     if (text == "dump") continue;
-    if (auto [key, value] = keyValue(text, "-X"); !becomesFlag(key, value)) typed.push_back(text);
+    const auto [key, value] = keyValue(text, "-X");
+    if (const std::string_view meant = meantProperty(arguments.command(), key); !meant.empty())
+      fail(exitUsage, "unknown property {}; use {}", quoteShort(key), meant);
+    if (!becomesFlag(key, value)) typed.push_back(text);
   }
   std::vector<std::string> fromFile;
   for (const auto& [key, value] : applyCommandConfig(arguments))
@@ -258,6 +285,7 @@ bool applyDestination(Arguments& arguments, bool mayAsk) {
   if (logsInAsAnother(userIn(fromFile), typed))
     std::erase_if(fromFile, [](const std::string& text) { return text.starts_with("sasl.password="); });
   typed.insert(typed.begin(), fromFile.begin(), fromFile.end());
+  if (mayAsk && !arguments.has("brokers") && !arguments.has("profile")) warnIfVariableOverrides();
   Destination destination = findDestination(arguments.text("brokers"), arguments.text("profile"));
   arguments.set("brokers", {destination.profile.brokers});
   if (destination.name) arguments.set("profile", {*destination.name});

@@ -79,10 +79,19 @@ def test_guesses_from_other_tools():
                              "explain billing": "mq explain group billing", "explain grop billing": "'mq explain group'",
                              "consume orders --max-messages 1": "use -n", "group reset billing --to-earliest": "use --to start",
                              "group reset billing --shift-by 1": "use --to stored+N", "group seek billing --shift-by=1": "TOPIC=stored+N",
+                             "topic purge orders": "'mq topic empty'", "topic size": "--sort bytes", "consume orders --since 1h": "-o @-1h",
+                             "consume orders --print-key": "use -K", "consume orders --property print.key=true": "use -K",
+                             "produce orders --key-separator :": "use -K", "topic describe --topic orders": "TOPIC without a flag",
+                             "topic alter orders --replication-factor 3": "mq reassign plan TOPIC --replicas N",
+                             "config set orders retention.ms=1d": "mq config set -t orders retention.ms=1d",
                              "topic list --consumer.config f": "--command-config"}.items():
             sh.refuses(f"mq {typed}", 2, meant)
         sh.follow("mq lag", 2)
         sh.follow("mq config get orders", 5)
+        sh.follow("mq config get orders retention.ms", 5)
+        sh.follow("mq topic describe --under-replicated-partitions", 2)
+        sh("mq leader elect --preferred --all")
+        assert "partition orders:0" in sh.start("mq explain partition orders-0").communicate(timeout=60)[0]
         explanation = command_in(sh.refuses("mq explain orders", 2))
         assert "orders" in sh.start(explanation).communicate(timeout=60)[0]
         assert sh("mq group lag") == sh("mq group lag --all")

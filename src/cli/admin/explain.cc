@@ -42,8 +42,10 @@ wire::ExplainRequest questionOf(const Arguments& arguments) {
   if (question.subject == "broker") {
     question.number = subjectNumber(word, "a broker id");
   } else if (question.subject == "partition") {
-    const size_t colon = word.find(':');
-    if (colon == std::string::npos) fail(exitUsage, "write the partition as TOPIC:N, not {}", quoteShort(word));
+    const size_t colon =
+        word.contains(':') ? word.find(':') : word.rfind('-');  // logs and Kafka's tools write orders-0
+    if (colon == std::string::npos || (word[colon] == '-' && !integerOf(word.substr(colon + 1))))
+      fail(exitUsage, "write the partition as TOPIC:N, not {}", quoteShort(word));
     question.name = subjectName(word.substr(0, colon));
     question.number = subjectNumber(word.substr(colon + 1), "a partition number");
   } else {

@@ -7,6 +7,7 @@
 #include "cli/client/failover.h"
 #include "cli/client/partition_admin.h"
 #include "cli/commands.h"
+#include "cli/flag_values.h"
 #include "cli/output.h"
 
 namespace mq::cli {
@@ -45,6 +46,7 @@ int elect(const Arguments& arguments, Election type) {
 }
 
 int runElect(const Arguments& arguments) {
+  atMostOneOf(arguments, {"preferred", "unclean"});
   const bool unclean = arguments.has("unclean");
   if (arguments.positionals().empty() != arguments.has("all"))
     fail(exitUsage, "pass either partitions as TOPIC[:N,...] or --all");
@@ -121,6 +123,7 @@ std::vector<Command> leaderCommands() {
        .positionals = partitions,
        .flags = withBrokerFlags(
            {{.name = "all", .help = "all partitions that need an election"},
+            {.name = "preferred", .help = "elect the preferred replica (the default)"},
             {.name = "unclean", .help = "elect an out-of-sync replica and accept the loss of acknowledged records"},
             kYes,
             kDryRun}),
