@@ -15,7 +15,7 @@
 namespace mq::api {
 namespace {
 
-constexpr size_t kRareErrorsShown = 5;
+constexpr size_t kRareErrorsShown = 5, kAskingClientsShown = 2;
 
 // Too rare for a warning, but it may be the one error that the user asks about. Failovers and new topics are left out.
 bool isRareError(const monitor::BrokerIncident& one, WallMs now) {
@@ -24,6 +24,18 @@ bool isRareError(const monitor::BrokerIncident& one, WallMs now) {
          security::weightOf(one.incident.action, error) == security::ErrorWeight::ifRepeated &&
          now - one.tally.last < monitor::kRecentIncidentMs &&
          monitor::severityOfRefusal(one.incident, one.tally, now) == Severity::info;
+}
+
+// Why a topic that a client asks for stays missing. Empty for any other incident.
+std::string remarkOnMissingTopic(Call& call, const security::Incident& incident) {
+  const auto resource = monitor::resourceOf(incident);
+  if (incident.error != Error::unknownTopicOrPartition || !resource ||
+      resource->type != security::ResourceType::topic || call.context.image().topic(std::string(resource->name)))
+    return "";
+  return fmt::format("{} Create the topic, or correct its name in the client.",
+                     call.context.settings().autoCreateTopics
+                         ? "Brokers create a missing topic only if the client allows that."
+                         : "Brokers do not create a missing topic, because auto.create.topics.enable is false.");
 }
 
 struct ClientEvidence {
@@ -54,6 +66,7 @@ Co<ClientEvidence> gatherIncidents(Call& call, monitor::IncidentFilter filter, E
       if (!filter.matches(incident, tally)) continue;
       incidents.push_back({broker, std::move(incident), std::move(tally)});
       if (!json.at("cure").is_null()) incidents.back().cure = json.at("cure").get<std::string>();
+      incidents.back().remark = remarkOnMissingTopic(call, incidents.back().incident);
     }
   }
   evidence.findings = monitor::explainIncidents(incidents, now);
@@ -106,6 +119,19 @@ Co<void> explainClient(Call& call, std::string client, Explanation& into) {
                                 monitor::someNames(evidence.floodedBrokers)),
                     "The lines audit-denied and audit-login-failed in its log show who causes them."},
        .next = "mq help security"});
+}
+
+Co<Failure> explainMissingTopic(Call& call, std::string topic, Failure missing) {
+  Explanation ignored;
+  const monitor::IncidentFilter filter{.topic = topic};
+  const ClientEvidence evidence = co_await gatherIncidents(call, filter, ignored);
+  size_t shown = 0;
+  for (const Finding& finding : evidence.findings) {
+    if (finding.cause != "request-refused" || ++shown > kAskingClientsShown) continue;
+    missing.message += " " + finding.summary;
+    if (shown == 1) missing.message += fmt::format(" {}", fmt::join(finding.evidence, " "));
+  }
+  co_return missing;
 }
 
 Co<void> explainClientErrors(Call& call, monitor::IncidentFilter filter, Explanation& into) {

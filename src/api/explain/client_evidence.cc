@@ -7,6 +7,7 @@
 #include "api/cluster_access.h"
 #include "api/service.h"
 #include "base/wording.h"
+#include "controller/planner.h"
 #include "security/acl/acl_advice.h"
 #include "security/acl/acl_checks.h"
 #include "security/quota/quota_rules.h"
@@ -100,13 +101,16 @@ Cure cureOfFailedLogin(const Incident& incident, const IncidentTally& tally,
   return claimed.name == security::kAnonymous ? "mq help security" : "mq user list";
 }
 
-// The command only shows something, because the client may be the one to change.
+// Most commands only show something, because the client may be the one to change.
 Cure cureOfRefusal(Call& call, const Incident& incident) {
   const security::Resource resource = monitor::resourceOf(incident).value_or(security::Resource::cluster());
   const std::string name(resource.name);
   if (mayBeCut(incident.resource)) return "mq doctor";
   if (resource.type == security::ResourceType::topic) {
-    if (call.context.image().topic(name) == nullptr) return "mq topic list";
+    if (call.context.image().topic(name) == nullptr) {
+      const bool canExist = incident.error == Error::unknownTopicOrPartition && controller::checkTopicName(name);
+      return canExist ? "mq topic create " + monitor::operandWords({name}) : "mq topic list";
+    }
     if (incident.error == Error::unknownTopicOrPartition && incident.action == "Metadata") return std::nullopt;
     return "mq topic describe " + monitor::operandWords({name});
   }

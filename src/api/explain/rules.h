@@ -40,6 +40,8 @@ Co<std::set<TopicPartition>> explainTransactions(Call& call, std::vector<TopicPa
 Co<void> explainReassignments(Call& call, std::optional<TopicScope> scope, Explanation& into);  // nullopt: all topics
 // The errors, denials and throttling that are a concern.
 Co<void> explainClientErrors(Call& call, monitor::IncidentFilter filter, Explanation& into);
+// Adds the clients that ask for the topic to the message.
+Co<Failure> explainMissingTopic(Call& call, std::string topic, Failure missing);
 Co<monitor::StorageFaults> findStorageFaults(Call& call, std::set<NodeId> brokers);
 // Asks the leaders of the scope's partitions, and adds their findings.
 Co<FollowerEvidence> askLeaders(Call& call, metadata::TopicRef topic, TopicScope scope, Explanation& into);

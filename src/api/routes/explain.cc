@@ -72,6 +72,14 @@ bool isStaleWithoutQuorum(const Finding& finding) {
   return !finding.isConcern() && std::ranges::count(kCauses, finding.cause) > 0;
 }
 
+// The items of health begin with orders-0, which scripts rely on. An explanation writes orders:0, as commands do.
+void respellPartition(const metadata::Image& image, std::string& line) {
+  const size_t start = line.starts_with("broker ") && line.contains(": ") ? line.find(": ") + 2 : 0;
+  const admin::ConditionItem item = admin::parseConditionItem(std::string_view(line).substr(start));
+  if (item.partition && image.topic(item.topic) && !image.topic(fmt::format("{}-{}", item.topic, *item.partition)))
+    line[start + item.topic.size()] = ':';
+}
+
 // The rules that run for one subject. A rule that fails or takes too long keeps what it has found so far.
 class Inquiry {
  public:
@@ -119,8 +127,10 @@ class Inquiry {
                           .next = "mq doctor"});
     if (std::ranges::count(findings, "metadata-stale", &Finding::cause) > 0)
       std::erase_if(findings, isStaleWithoutQuorum);
-    for (Finding& finding : findings)
+    for (Finding& finding : findings) {
       if (!finding.subject) finding.subject = subject;
+      for (std::string& line : finding.evidence) respellPartition(call_.context.image(), line);
+    }
     const monitor::Silences silences = co_await silences_;
     std::vector<monitor::Silence> silenced = silences.apply(findings, call_.context.shard().wallNow());
     monitor::markSymptoms(findings);
@@ -207,6 +217,8 @@ Result<TopicScope> explainedScope(Call& call) {
 
 Reply answerAboutTopic(Call& call) {
   const Result<TopicScope> scope = explainedScope(call);
+  if (scope.errorCode() == Error::unknownTopicOrPartition && !call.context.image().topic(call.text("topic")))
+    co_return co_await explainMissingTopic(call, call.text("topic"), scope.failure());
   if (!scope) co_return scope.failure();
   RecordQuery query;
   if (call.has("key")) query.key = call.text("key");

@@ -5,6 +5,7 @@
 #include "base/wording.h"
 #include "controller/outage.h"
 #include "metadata/reported_isr.h"
+#include "monitor/finding_json.h"
 #include "monitor/history/reasons.h"
 
 namespace mq::monitor {
@@ -82,9 +83,10 @@ Finding conditionFinding(NodeId broker, admin::ConditionId id, const std::vector
                   .severity = condition.isProblem ? Severity::problem : Severity::warning,
                   .summary = fmt::format("Broker {} reports {}: {}.", broker, condition.name, condition.summary),
                   .evidence = condition.items,
-                  .next = "mq doctor"};
+                  .next = std::string(admin::rowOf(id).next.empty() ? "mq help health" : admin::rowOf(id).next)};
   if (admin::rowOf(id).isOfOfflineDisk) finding.next = fmt::format("mq disk list {}", broker);
   cutEvidence(finding.evidence, kConditionItemsShown);
+  finding.evidence.push_back(fmt::format("{}{}", kAdviceLabel, admin::rowOf(id).advice));
   return finding;
 }
 

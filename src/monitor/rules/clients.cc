@@ -24,6 +24,7 @@ struct ClientTrouble {
   security::IncidentTally tally;
   Subject subject;
   Severity refusalSeverity;
+  std::string remark;
   std::set<std::string> clientIds = {}, hosts = {}, brokers = {};
 };
 
@@ -71,6 +72,7 @@ Finding describeRefusal(const ClientTrouble& trouble) {
   if (std::string_view reason = trouble.tally.reason; !reason.empty())
     finding.evidence.push_back(fmt::format("The reason was: {}{}", reason, reason.ends_with('.') ? "" : "."));
   if (!trouble.cure) finding.evidence.emplace_back("The topic exists now.");
+  if (!trouble.remark.empty()) finding.evidence.push_back(trouble.remark);
   if (const std::string_view advice = adviceForError(incident.error); !advice.empty())
     finding.evidence.emplace_back(advice);
   if (incident.error == Error::requestTimedOut) finding.involves = {Subject()};  // any broker may be the slow one
@@ -230,14 +232,14 @@ std::vector<Finding> explainIncidents(std::vector<BrokerIncident> incidents, Wal
   std::ranges::stable_sort(incidents, std::greater(), [](const BrokerIncident& one) { return one.tally.last; });
   std::vector<ClientTrouble> troubles;
   std::map<std::tuple<Incident, std::optional<std::string>, Severity>, size_t> indexes;
-  for (auto& [broker, incident, tally, cure] : incidents) {
+  for (auto& [broker, incident, tally, cure, remark] : incidents) {
     // Each client is judged alone: one error for each of many clients is no repetition.
     const Severity severity = incident.error == Error::none ? Severity::info : severityOfRefusal(incident, tally, now);
     Subject subject = subjectOfIncident(incident);
     const std::string clientId = std::exchange(incident.clientId, "");
     const std::string host = std::exchange(incident.host, "");
     const auto [known, isNew] = indexes.try_emplace({incident, cure, severity}, troubles.size());
-    if (isNew) troubles.push_back({incident, cure, tally, std::move(subject), severity});
+    if (isNew) troubles.push_back({incident, cure, tally, std::move(subject), severity, remark});
     ClientTrouble& trouble = troubles[known->second];
     if (!isNew) trouble.tally.add(tally);
     if (!clientId.empty()) trouble.clientIds.insert(quoteShort(clientId));

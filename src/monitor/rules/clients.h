@@ -26,6 +26,7 @@ struct BrokerIncident {
   security::Incident incident;
   security::IncidentTally tally;
   std::optional<std::string> cure = std::nullopt;  // the next command; nullopt: the cause has ended
+  std::string remark = {};                         // a further line of evidence
 };
 
 // Joins the incidents that have the same cause and the same cure. The latest comes first.

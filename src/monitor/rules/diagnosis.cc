@@ -105,10 +105,16 @@ class Doctor {
   }
 
  private:
+  // Advice that suggests a command ends with it.
+  static std::string commandOfAdvice(const std::string& advice) {
+    const size_t colon = advice.rfind(": mq");
+    return colon == std::string::npos ? "mq doctor" : advice.substr(colon + 2);
+  }
+
   Finding& add(Severity severity, std::string check, std::string what, std::vector<std::string>&& items,
                std::string todo) {
     auto& into = severity == Severity::problem ? problems_ : warnings_;
-    into.push_back({std::move(check), severity, std::move(what), std::move(items), "mq doctor", Subject()});
+    into.push_back({std::move(check), severity, std::move(what), std::move(items), commandOfAdvice(todo), Subject()});
     into.back().advice = std::move(todo);
     return into.back();
   }
@@ -167,8 +173,9 @@ class Doctor {
           fmt::format("{} of {} voters {} unreachable", away.size(), voters, away.size() == 1 ? "is" : "are");
       if (present <= needed) what += "; with one more failure the quorum is lost";
       const Severity severity = present <= needed ? Severity::problem : Severity::warning;
-      listAs(admin::rowOf(ConditionId::voterUnavailable).name,
-             add(severity, "voters-away", what, std::move(away), leave));
+      Finding& finding = add(severity, "voters-away", what, std::move(away), leave);
+      listAs(admin::rowOf(ConditionId::voterUnavailable).name, finding);
+      finding.next = "mq cluster quorum";  // the command of the advice is only for a node that is lost
     }
     if (voters == 1 && facts_.nodes.size() > 1) {
       warning("voter-alone",
@@ -253,6 +260,7 @@ class Doctor {
       problem("broker-missing", fmt::format("broker {} has replicas, but clients get no address for it", id), {},
               "start the broker; if it runs, give it a listener with the same name as on the other brokers");
       problems_.back().failsHealth = true;
+      problems_.back().next = Subject::broker(NodeId(id)).explainCommand();
     }
   }
 
@@ -321,7 +329,8 @@ class Doctor {
     if (items.empty()) return;
     warning("upgrade-not-finalized", "every broker supports feature levels that are not finalized", std::move(items),
             "once the dedicated controllers are upgraded too, and you will not roll back, finalize them: " +
-                suggest(fmt::format("cluster finalize{}", levels)));
+                suggest(fmt::format("cluster finalize{}", levels)))
+        .next = "mq cluster features";  // the command of the advice cannot be undone
   }
 
   static bool explainsOfflineDisk(const metrics::Condition& condition) {
