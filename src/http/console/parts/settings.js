@@ -1,10 +1,11 @@
 // The settings of a topic or a broker, with the source of each value.
 import { Lock, Pencil, Undo2 } from "lucide";
 import { mq } from "../lib/command.js";
+import { isDuration, missingUnit, withUnit } from "../lib/durations.js";
 import { bytes, duration } from "../lib/format.js";
 import { html } from "../lib/html.js";
 import { setQuery, usePlace } from "../lib/router.js";
-import { Badge, Button, Muted } from "../ui/basics.js";
+import { Badge, Button, Muted, withBreaks } from "../ui/basics.js";
 import { Action, DialogButton } from "../ui/dialog.js";
 import { Input, Switch, useForm } from "../ui/form.js";
 import { Card } from "../ui/layout.js";
@@ -55,27 +56,24 @@ const Layers = ({ setting: { layers, documentation } }) =>
 /** @param {{owner: Owner, setting: Fields}} props */
 function Change({ owner, setting }) {
   const { key } = setting;
-  const [{ value }, bind] = useForm({ value: setting.value ?? "" });
-  const deletes = /retention|cleanup\.policy/.test(key);
-  return html`<${Action} title="Change ${key}" verb="Change" destructive=${deletes} route="PATCH ${owner.path}" done="Changed ${key}."
-    fields=${{ ...owner.fields, settings: { [key]: value } }}
+  const [{ value }, bind] = useForm({ value: withUnit(key, setting.value ?? "") });
+  const hint = isDuration(key) ? `A time with a unit, such as 30s or 7d. As a number: ${setting.allowed}` : setting.allowed;
+  return html`<${Action} title="Change ${key}" verb="Change" guarded=${!setting.secret} route="PATCH ${owner.path}" done="Changed ${key}."
+    fields=${{ ...owner.fields, settings: { [key]: value } }} mistake=${missingUnit({ [key]: value })}
     command=${mq("config set", [`${key}=${setting.secret ? "VALUE" : value}`], owner.options)}>
-    <p>${setting.documentation} ${deletes && html`<b>Records that fall outside the new value are deleted.</b>`}</p>
-    <${Input} wide label="Value" type=${setting.secret ? "password" : "text"} hint=${setting.allowed} ...${bind("value")} />
+    <p>${setting.documentation}</p>
+    <${Input} wide label="Value" type=${setting.secret ? "password" : "text"} hint=${hint} ...${bind("value")} />
     <${Layers} setting=${setting} />
   <//>`;
 }
 
 /** @param {{owner: Owner, setting: Fields}} props */
 const Unset = ({ owner, setting }) =>
-  html`<${Action} destructive title="Unset ${setting.key}?" verb="Unset" route="PATCH ${owner.path}" done="Unset ${setting.key}."
+  html`<${Action} guarded title="Unset ${setting.key}?" verb="Unset" route="PATCH ${owner.path}" done="Unset ${setting.key}."
     fields=${{ ...owner.fields, settings: { [setting.key]: null } }} command=${mq("config unset", [setting.key], owner.options)}>
     <p>The value of the next layer applies then.</p>
     <${Layers} setting=${setting} />
   <//>`;
-
-/** @param {string} key It may wrap after each dot. */
-const withBreaks = (key) => key.split(/(?<=\.)/).map((word) => html`${word}<wbr />`);
 
 /** @param {Owner} owner */
 const columnsOf = (owner) => [

@@ -31,9 +31,12 @@ const STARTS = { latest: "Newest", earliest: "Oldest", offset: "Offset", time: "
 /** @param {Fields} choice */
 const isSearch = ({ key, header, grep, field }) => Boolean(key || header || grep || field);
 
+/** @param {string} text It is literal, unless it begins with "re:". The API and --grep take an RE2 expression. */
+const expressionOf = (text) => (text.startsWith("re:") ? text.slice(3) : text.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"));
+
 /** @type {(topic: string, choice: Choice, decoders: string) => string} */
 function commandOf(topic, choice, decoders) {
-  const filters = { "--key": choice.key, "--header": choice.header, "--grep": choice.grep, "--jq-lite": choice.field };
+  const filters = { "--key": choice.key, "--header": choice.header, "--grep": expressionOf(choice.grep), "--jq-lite": choice.field };
   const reading = { "-p": choice.partition, "--read-uncommitted": Boolean(choice.uncommitted), "-J": true };
   const common = { ...decodeOptions(decoders), ...filters, ...reading };
   if (choice.live || choice.to === "latest")
@@ -75,7 +78,8 @@ function Pages({ fields, start }) {
 /** @param {{topic: string, choice: Choice}} props */
 function Results({ topic, choice }) {
   const isolation = choice.uncommitted ? "read_uncommitted" : undefined;
-  const filters = Object.fromEntries(["key", "header", "grep", "field"].map((name) => [name, choice[name] || undefined]));
+  const asked = { ...choice, grep: expressionOf(choice.grep) };
+  const filters = Object.fromEntries(["key", "header", "grep", "field"].map((name) => [name, asked[name] || undefined]));
   const fields = { topic, ...filters, partition: choice.partition || undefined, isolation, cut_bytes: ROW_BYTES, decode: !choice.stored };
   if (choice.live) return html`<${Tail} fields=${fields} />`;
   const start = { earliest: {}, offset: { offset: choice.offset || 0 }, time: { time_ms: choice.time || 0 } }[choice.to] ?? null;
@@ -101,7 +105,7 @@ function Controls({ partitions, choice, command, onChoose }) {
     <div class="toolbar">
       <${Input} wide label="Key" placeholder="user-* or re:^user" ...${bind("key")} />
       <${Input} wide label="Header" placeholder="NAME or NAME=GLOB" ...${bind("header")} />
-      <${Input} wide label="Value contains" placeholder="an RE2 expression" ...${bind("grep")} />
+      <${Input} wide label="Value contains" placeholder="text or re:^text" ...${bind("grep")} />
       <${Input} wide label="JSON field" placeholder=".user.id=7" ...${bind("field")} />
     </div>
     <div class="toolbar">

@@ -5,12 +5,12 @@ import { html } from "../lib/html.js";
 import { go, link } from "../lib/router.js";
 import { pointOf, PositionInputs } from "../parts/position.js";
 import { Action } from "../ui/dialog.js";
-import { numberOf, Select, useForm } from "../ui/form.js";
+import { Input, numberOf, Select, useForm } from "../ui/form.js";
 import { column, figure, Table } from "../ui/table.js";
 
 /** @typedef {import("../lib/api.js").Fields} Fields */
 
-const POSITIONS = { earliest: "The oldest record", latest: "The end", time: "A time", offset: "An offset" };
+const POSITIONS = { earliest: "The oldest record", latest: "The end", time: "A time", offset: "An offset", shift: "Skip or go back" };
 
 /** @param {Fields} move */
 const shiftOf = ({ from, to }) => (from === null ? 0 : to - from);
@@ -32,16 +32,27 @@ function showMoves({ offsets }) {
 
 /** @param {{group: Fields}} props */
 export function ResetGroup({ group: { group, topics } }) {
-  const [form, bind] = useForm({ topic: "", to: "earliest", time: "", offset: "" });
-  const point = pointOf(form);
-  const position = { time: { time_ms: numberOf(form.time) }, offset: { offset: numberOf(form.offset) } }[form.to];
+  const [form, bind] = useForm({ topic: "", partition: "", to: "earliest", time: "", offset: "", shift: "1" });
+  const shift = form.shift && `stored${Number(form.shift) < 0 ? "" : "+"}${Number(form.shift)}`;
+  const point = form.to === "shift" ? shift : pointOf(form);
+  const position = {
+    time: { time_ms: numberOf(form.time) },
+    offset: { offset: numberOf(form.offset) },
+    shift: { shift: numberOf(form.shift) },
+  }[form.to];
+  const partitions = form.topic && form.partition ? [Number(form.partition)] : undefined;
+  const selection = partitions ? `${form.topic}:${partitions[0]}` : form.topic;
   return html`<${Action} destructive title="Reset the offsets of ${group}?" verb="Reset" route="POST /groups/{group}/reset"
     preview=${showMoves}
-    fields=${point ? { group, topic: form.topic || undefined, to: form.to, ...position } : null}
-    command=${mq("group reset", [group], { "--topic": form.topic, "--to": point || "POINT", "--execute": true })}
+    fields=${point ? { group, topic: form.topic || undefined, partitions, to: form.to, ...position } : null}
+    command=${mq("group reset", [group], { "--topic": selection, "--to": point || "POINT", "--execute": true })}
     done=${({ offsets }) => `Reset ${counted(offsets.length, "offset")}.`}>
-    <${Select} wide label="Topic" options=${["", ...topics]} ...${bind("topic")} />
+    <${Select} label="Topic" options=${["", ...topics]} ...${bind("topic")} />
+    <${Input} label="Partition" type="number" min="0" disabled=${!form.topic} placeholder=${form.topic ? "all" : "choose a topic first"}
+      ...${bind("partition")} value=${form.topic && form.partition} />
     <${PositionInputs} label="Move to" options=${POSITIONS} to=${form.to} bind=${bind} />
+    ${form.to === "shift" &&
+      html`<${Input} label="Records" type="number" hint="1 skips the next record, -1 goes back" ...${bind("shift")} />`}
   <//>`;
 }
 

@@ -2,6 +2,7 @@
 import { Gauge, Pencil, Plus, Trash2 } from "lucide";
 import { useState } from "preact/hooks";
 import { assignments, mq } from "../lib/command.js";
+import { missingUnit, withUnit } from "../lib/durations.js";
 import { counted, duration } from "../lib/format.js";
 import { html } from "../lib/html.js";
 import { useQuery } from "../lib/query.js";
@@ -18,12 +19,13 @@ const PATH = "/telemetry/subscriptions/{subscription}";
 const NEW_SETTINGS = { metrics: "*", "interval.ms": "30s", match: "" };
 
 function Subscribe({ subscription = "", settings: initial = NEW_SETTINGS }) {
-  const [{ name, ...settings }, bind] = useForm({ name: subscription, ...initial });
+  const interval = withUnit("interval.ms", initial["interval.ms"] ?? "");
+  const [{ name, ...settings }, bind] = useForm({ name: subscription, ...initial, "interval.ms": interval });
   return html`<${Action} title="Subscribe to client metrics" verb="Save" route="PUT ${PATH}"
     fields=${name ? { subscription: name, settings } : null} done="Saved. Running clients notice it at the end of their interval."
-    command=${mq("config set", assignments(settings), { "--client-metrics": name || "NAME" })}>
+    mistake=${missingUnit(settings)} command=${mq("config set", assignments(settings), { "--client-metrics": name || "NAME" })}>
     <${Input} label="Name" readOnly=${Boolean(subscription)} ...${bind("name")} />
-    <${Input} label="Interval" hint="Milliseconds, or such as 30s" ...${bind("interval.ms")} />
+    <${Input} label="Interval" hint="Such as 30s or 5min" ...${bind("interval.ms")} />
     <${Input} wide label="Metrics" hint="Prefixes such as org.apache.kafka.producer., or * for all" ...${bind("metrics")} />
     <${Input} wide label="Clients" placeholder="all" hint="Such as client_id=billing-.*" ...${bind("match")} />
   <//>`;

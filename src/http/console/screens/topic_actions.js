@@ -13,10 +13,9 @@ import { figure, Table } from "../ui/table.js";
 /** @param {Props} props */
 export function AddPartitions({ topic: { name, partitions } }) {
   const [{ total }, bind] = useForm({ total: String(partitions + 1) });
-  return html`<${Action} title="Add partitions to ${name}" verb="Add" route="POST /topics/{topic}/partitions"
+  return html`<${Action} guarded title="Add partitions to ${name}" verb="Add" route="POST /topics/{topic}/partitions"
     fields=${total ? { topic: name, partitions: Number(total) } : null} command=${mq("topic alter", [name], { "-p": total })}
     done="${name} has ${total} partitions.">
-    <p>Keys map to other partitions afterwards, so the records of a key lose their order once. Partitions cannot be removed.</p>
     <${Input} label="New total" type="number" min=${partitions + 1} hint="It has ${partitions} now." ...${bind("total")} />
   <//>`;
 }

@@ -2,6 +2,7 @@
 import { Layers, Plus } from "lucide";
 import { isStale } from "../lib/api.js";
 import { assignments, mq } from "../lib/command.js";
+import { missingUnit } from "../lib/durations.js";
 import { bytes, count, duration } from "../lib/format.js";
 import { html } from "../lib/html.js";
 import { go, link, setQuery, usePlace } from "../lib/router.js";
@@ -22,7 +23,7 @@ function CreateTopic() {
   const number = { type: "number", min: 1, placeholder: "default" };
   return html`<${Action} title="Create a topic" verb="Create" route="POST /topics" fields=${form.name ? fields : null}
     command=${mq("topic create", [form.name || "TOPIC"], { "-p": form.partitions, "-r": form.replicas, "-c": assignments(settings) })}
-    done="Created the topic ${form.name}." onDone=${() => go(link(["topics", form.name]))}>
+    mistake=${missingUnit(settings)} done="Created the topic ${form.name}." onDone=${() => go(link(["topics", form.name]))}>
     <${Input} wide label="Name" hint="Letters, digits, '.', '_' and '-'" ...${bind("name")} />
     <${Input} label="Partitions" ...${number} ...${bind("partitions")} />
     <${Input} label="Replication factor" ...${number} ...${bind("replicas")} />

@@ -34,8 +34,11 @@ export const Status = ({ tone, children }) => html`<span class="status ${tone}">
 /** @param {{children: Content}} props */
 export const Muted = ({ children }) => html`<span class="muted">${children}</span>`;
 
+/** @param {string} name It may wrap after each dot. */
+export const withBreaks = (name) => name.split(/(?<=\.)/).map((word) => html`${word}<wbr />`);
+
 /** @param {{to: (string | number)[], children?: Content}} props A link to a topic, a group or another named thing. */
-export const Name = ({ to, children = to.at(-1) }) => html`<a class="name" href=${link(to)}>${children}</a>`;
+export const Name = ({ to, children = withBreaks(String(to.at(-1))) }) => html`<a class="name" href=${link(to)}>${children}</a>`;
 
 /** @param {{id: number | null, tone?: string, title?: string}} props */
 export const Broker = ({ id, tone, title = `Broker ${id}` }) =>

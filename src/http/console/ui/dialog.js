@@ -8,7 +8,7 @@ import { place } from "../lib/router.js";
 import { Store, useStore } from "../lib/store.js";
 import { Button, Command, Icon } from "./basics.js";
 import { Input } from "./form.js";
-import { Loading, Refusal } from "./states.js";
+import { Loading, Notice, Refusal } from "./states.js";
 
 /** @typedef {import("../lib/html.js").Content} Content */
 /** @typedef {import("../lib/api.js").Fields} Fields */
@@ -64,25 +64,29 @@ export function Dialog({ title, kind, onClose = closeDialog, children }) {
  * @property {string} command
  * @property {string | ((result: Fields) => string)} done The message after a success.
  * @property {boolean} [destructive]
+ * @property {boolean} [guarded] Shows the warnings of a dry run, which must succeed before the change.
+ * @property {string | null} [mistake] Why the form cannot be sent.
  * @property {string} [retype] A name that the user must type first.
  * @property {(result: Fields) => Content} [preview] Shows the result of a dry run, which must succeed before the change.
  * @property {(result: Fields) => void} [onDone]
  * @property {Content} [children]
  */
 
-/** @param {Pick<ActionProps, "route" | "fields" | "preview">} props */
-function useDryRun({ route, fields, preview }) {
+/** @type {(route: string | null, fields: Fields | null) => import("../lib/query.js").Query} */
+function useDryRun(route, fields) {
   const settled = useSettled(fields);
-  const query = useQuery(preview && settled ? route : null, { ...settled, dry_run: true }, { everyMs: 0 });
+  const query = useQuery(settled ? route : null, { ...settled, dry_run: true }, { everyMs: 0 });
   return JSON.stringify(settled) === JSON.stringify(fields) ? query : {};
 }
 
 /** @param {ActionProps} props */
-export function Action({ title, verb, route, fields, command, done, destructive, retype, preview, onDone, children }) {
+export function Action({ title, verb, route, fields, command, done, destructive, guarded, mistake, retype, preview, onDone, children }) {
   const [typed, setTyped] = useState("");
   const [attempt, setAttempt] = useState(/** @type {{isBusy?: boolean, problem?: Error}} */ ({}));
-  const dryRun = useDryRun({ route, fields, preview });
-  const isReady = fields && !attempt.isBusy && (!retype || typed === retype) && (!preview || dryRun.data);
+  const isTried = Boolean(preview || guarded);
+  const dryRun = useDryRun(isTried && !mistake ? route : null, fields);
+  const warnings = (guarded && dryRun.data?.warnings) || [];
+  const isReady = fields && !mistake && !attempt.isBusy && (!retype || typed === retype) && (!isTried || dryRun.data);
   const problem = attempt.problem ?? dryRun.problem;
 
   /** @param {Event} event */
@@ -114,12 +118,14 @@ export function Action({ title, verb, route, fields, command, done, destructive,
         !dryRun.problem &&
         html`<section class="preview" aria-label="Preview">${dryRun.data ? preview(dryRun.data) : html`<${Loading} />`}</section>`
       }
+      ${mistake && html`<${Notice}>${mistake}<//>`}
+      ${warnings.map((text) => html`<${Notice}>${text[0].toUpperCase()}${text.slice(1)}.<//>`)}
       ${problem && html`<${Refusal} problem=${problem} />`}
       <${Command} text=${command} />
       <footer>
         ${dryRun.problem && html`<${Button} onClick=${refresh}>Check again<//>`}
         <${Button} data-cancel onClick=${closeDialog}>Cancel<//>
-        <${Button} type="submit" kind=${destructive ? "danger" : "primary"} disabled=${!isReady}>${verb}<//>
+        <${Button} type="submit" kind=${destructive || warnings.length ? "danger" : "primary"} disabled=${!isReady}>${verb}<//>
       </footer>
     </form>
   <//>`;

@@ -62,7 +62,8 @@ export function Finding({ finding, isSweep, isOpen = !isSweep && finding.severit
     <details open=${isOpen}>
       <summary>
         <span>
-          <${Prose} text=${summary} /> <${Badge} tone=${tone} title=${severity}>${cause}<//> ${isSweep && subjectLink(subject, next)}
+          <span class="headline"><${Prose} text=${summary} /></span>${" "}
+          <${Badge} tone=${tone} title=${severity}>${cause}<//> ${isSweep && subjectLink(subject, next)}
         </span>
         <${Icon} shape=${ChevronDown} />
       </summary>
