@@ -73,6 +73,7 @@ def test_the_defaults_of_brokers_are_guarded():
         assert "7 d 0 h instead of 30 d" in told(*everywhere, "log.retention.ms", None)
         assert "tombstones" in told(*everywhere, "log.cleaner.delete.retention.ms", "1s")
         assert "before their retention ends" in told(*everywhere, "retention.disk.trim", "true")
+        assert told(*everywhere, "log.cleanup.paused", "true") == "" and "pause" in told(*everywhere, "log.cleanup.paused", None)
         sh("mq topic create orders")
         assert "config get -t orders retention.ms" in sh.refuses("mq config get orders retention.ms", 2)
 

@@ -12,7 +12,16 @@ namespace mq::admin {
 namespace {
 
 constexpr std::string_view kUncleanElections = "unclean.leader.election.enable";
-constexpr std::string_view kDiskTrim = "retention.disk.trim";
+
+// Settings of brokers that are no default of a topic setting.
+struct BrokerSwitch {
+  std::string_view name;
+  bool deletesIf;
+  std::string_view effect;
+};
+constexpr BrokerSwitch kBrokerSwitches[] = {
+    {"retention.disk.trim", true, "a broker whose disk is nearly full will delete records before their retention ends"},
+    {"log.cleanup.paused", false, "retention and compaction will delete the records that became due during the pause"}};
 
 // A static value may be in a coarser unit, such as log.retention.hours.
 std::string valueOfLayer(std::string_view setting, const config::Synonym& layer) {
@@ -141,13 +150,12 @@ class EffectFinder {
     if (!before_.uncleanLeaderElection && after_.uncleanLeaderElection)
       add(kUncleanElections, "can lose acknowledged records when a partition has no replica in sync",
           Kind::risksRecords);
-    if (isOfBrokers_ && change_.settings.contains(std::string(kDiskTrim)) &&
-        config::isTrue(valueAfter(kDiskTrim).value_or("true")) &&
-        !config::isTrue(knownValue(change_.before.values, kDiskTrim).value_or("false")))
-      effects_.push_back({Kind::risksRecords,
-                          fmt::format("with {}, a broker whose disk is nearly full will delete records before their "
-                                      "retention ends",
-                                      kDiskTrim)});
+    for (const auto& [name, deletesIf, effect] : kBrokerSwitches) {
+      if (!isOfBrokers_ || !change_.settings.contains(std::string(name))) continue;
+      const auto before = knownValue(change_.before.values, name), after = valueAfter(name);
+      if ((!before || config::isTrue(*before) != deletesIf) && (!after || config::isTrue(*after) == deletesIf))
+        effects_.push_back({Kind::deletesRecords, fmt::format("with the new {}, {}", name, effect)});
+    }
   }
 
   void findReorderedKeys() {
@@ -212,7 +220,8 @@ std::vector<std::string> textsOf(const std::vector<Effect>& effects) {
 std::vector<std::string> guardedSettings(bool isOfBrokers) {
   std::vector<std::string> names;
   for (const config::Setting* row : guardedRows(isOfBrokers)) names.emplace_back(row->name);
-  if (isOfBrokers) names.emplace_back(kDiskTrim);
+  for (const BrokerSwitch& row : kBrokerSwitches)
+    if (isOfBrokers) names.emplace_back(row.name);
   return names;
 }
 

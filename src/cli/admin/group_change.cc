@@ -117,7 +117,7 @@ int runReset(const Arguments& arguments) {
   addResetOffsets(client, group, before, selections, point, wanted);
   checkOffsets(client, {{name, wanted}});
   printMoves(arguments, name, before, wanted);
-  warnOf(effectsOfMoves(name, before, wanted));
+  if (const auto effects = effectsOfMoves(name, before, wanted); asksAbout(arguments, effects)) warnOf(effects);
   if (arguments.has("dry-run")) return exitDone;
   confirm(arguments, fmt::format("reset {} of group {} as shown?", counted(wanted.size(), "offset"), quoteShort(name)));
   Outcome outcome;

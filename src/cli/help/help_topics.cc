@@ -77,7 +77,8 @@ const std::vector<Command>& helpTopics() {
        .summary = "How a command chooses its cluster",
        .details = "A profile is a TOML table in ~/.config/mq/profiles.toml. It has brokers = \"HOST:PORT,...\" and may "
                   "have a subtable named properties with the keys that -X takes.\n\nThe first source below that is set "
-                  "chooses the cluster. A profile's properties are sent to other brokers only if you pass both "
+                  "chooses the cluster. A command warns if MQ_BROKERS overrides a source below it that says otherwise. "
+                  "A profile's properties are sent to other brokers only if you pass both "
                   "--profile and -b, so a password cannot reach the wrong cluster by accident.\n\n--command-config "
                   "FILE reads Java or librdkafka client properties. Its bootstrap.servers counts as -b. -X overrides "
                   "the file, and the file overrides the profile. A saved password is not used if another sasl.username "
