@@ -1,5 +1,7 @@
 #include "storage/tail/tail_file.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
@@ -155,8 +157,9 @@ void TailFile::writeOut(Extent extent) {
   const FileRef direct = isLarge && !fillsPageCache_ ? direct_ : nullptr;
   lock.unlock();
   try {
-    const uint64_t pagesFirst = direct ? roundedDown(first + kDirectAlignment - 1, kDirectAlignment) : end;
-    const uint64_t pagesEnd = direct ? roundedDown(end, kDirectAlignment) : end;
+    const auto page = static_cast<uint64_t>(::getpagesize());  // on arm64 it may exceed kDirectAlignment, and a block
+    const uint64_t pagesFirst = direct ? std::min(roundedDown(first + page - 1, page), end) : end;
+    const uint64_t pagesEnd = std::max(roundedDown(end, page), pagesFirst);
     writeRange(first, pagesFirst, nullptr);
     writeRange(pagesFirst, pagesEnd, direct);
     writeRange(pagesEnd, end, nullptr);

@@ -1,5 +1,6 @@
 // The disk's scheduler, on a simulated disk with caps: write-back, checkpoints, and which logs use the journal.
 #include <doctest/doctest.h>
+#include <unistd.h>
 
 #include "../seeds.h"
 #include "journal_site.h"
@@ -177,6 +178,7 @@ TEST_CASE("scheduler: chunks bypass the page cache only on a fast disk") {
 TEST_CASE("scheduler: chunks go through the page cache for minutes after a late reader") {
   CappedSite fast(std::nullopt);
   fast.node.options().hasSyncedWriter = false;
+  fast.options.tailBytes = 1_KiB * ::getpagesize();  // so that a chunk holds whole pages
   CHECK(fast.live(JournalSite::Then::crash, [](JournalSite& s) -> Co<void> {
     co_await s.begin(1);
     co_await loadAll(s, 30s, 100ms);
@@ -184,6 +186,7 @@ TEST_CASE("scheduler: chunks go through the page cache for minutes after a late 
     REQUIRE(log.read(Offset(0), 1, log.end(), true).has_value());
     const uint64_t direct = s.disk.directSegmentBytes();
     CHECK(direct > 0);
+    CHECK(direct % ::getpagesize() == 0);  // no page is written in both ways
     for (int second = 0; second < 60; ++second) {
       co_await loadAll(s, 1s, 100ms);
       REQUIRE(log.read(log.end() - 1, 1, log.end(), true).has_value());  // as a follower does
