@@ -4,6 +4,7 @@
 #include <kj/debug.h>
 
 #include <algorithm>
+#include <atomic>
 #include <bit>
 #include <cstring>
 #include <utility>
@@ -63,7 +64,11 @@ size_t RpcStream::nextMessageBytes() const {
 // Handlers may still hold the bytes before inBegin_.
 void RpcStream::makeRoom(size_t messageBytes, std::shared_ptr<void> loan) {
   const size_t arrived = inEnd_ - inBegin_;
-  if (arrived == 0 && inCapacity_ == kInputBytes && in_.use_count() == 1) inBegin_ = inEnd_ = 0;
+  if (arrived == 0 && inCapacity_ == kInputBytes && in_.use_count() == 1) {
+    // use_count() orders nothing, and the last other holder may have read these bytes on another shard.
+    std::atomic_thread_fence(std::memory_order_acquire);
+    inBegin_ = inEnd_ = 0;
+  }
   if (inCapacity_ - inBegin_ >= (arrived == 0 ? kInputBytes / 2 : messageBytes)) return;
   inCapacity_ = std::max(messageBytes, kInputBytes);
   const auto input =
