@@ -217,8 +217,9 @@ class RealFile final : public File {
     void* mapping =
         ::mmap(nullptr, span, PROT_READ, MAP_SHARED, descriptor_.get(), static_cast<off_t>(offset - before));
     if (mapping == MAP_FAILED) return length;
-    std::vector<unsigned char> pages((span + page - 1) / page);
+    std::vector<unsigned char> pages(span / 4096 + 1);  // qemu answers in its host's pages, which may be smaller
     const bool isTold = ::mincore(mapping, span, pages.data()) == 0;
+    pages.resize((span + page - 1) / page);
     ::munmap(mapping, span);
     if (!isTold) return length;
     const auto missing = std::ranges::find_if(pages, [](unsigned char state) { return (state & 1) == 0; });

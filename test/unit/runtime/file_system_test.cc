@@ -113,11 +113,11 @@ TEST_CASE("RealFileSystem: what is evicted comes from the disk again, and what i
   if (system.f_type == EXT4_SUPER_MAGIC || system.f_type == XFS_SUPER_MAGIC) {  // others may have no disk
     void* mapped = ::mmap(nullptr, text.size(), PROT_READ, MAP_SHARED, file->descriptor(), 0);
     const auto pageBytes = static_cast<size_t>(::getpagesize());
-    std::vector<unsigned char> resident(text.size() / pageBytes + 1);
+    std::vector<unsigned char> resident(text.size() / 4096 + 1);  // qemu answers in its host's pages
     REQUIRE(::mincore(mapped, text.size(), resident.data()) == 0);
     ::munmap(mapped, text.size());
     CHECK(resident[100'000 / pageBytes] % 2 == 0);  // the pages at both ends lie only in part in the range
-    CHECK(resident.back() % 2 == 0);
+    CHECK(resident[text.size() / pageBytes] % 2 == 0);
   }
   CHECK(contentOf(*file) == text);
 }
