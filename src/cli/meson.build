@@ -1,4 +1,6 @@
 version_header = configure_file(output: 'version.h', configuration: {'MQ_VERSION': '"' + meson.project_version() + '"'})
+# A source of its own, so that a commit compiles nothing else.
+commit_source = vcs_tag(input: 'commit.cc.in', output: 'commit.cc', command: [find_program('../../etc/commit')])
 # What runs for each record.
 cli_record_sources = files(
   'client/connection.cc',
@@ -95,7 +97,7 @@ cli_common = {'cpp_pch': 'pch/precompiled.h', 'include_directories': src_inc,
   'dependencies': [admin_dep, declarations_dep, base_dep, broker_dep, config_dep, formats_dep, runtime_dep, runtime_uv_dep, tls_dep, security_dep, wire_dep, kj_dep,
                    rdkafka_dep, json_dep, kj_http_dep, re2_dep, toml_dep, simdjson_dep, cli11_dep.partial_dependency(includes: true, compile_args: true)]}
 cli_lib = static_library('cli', custom_target(kwargs: joined_many, input: cli_record_sources), version_header, kwargs: cli_common)
-cli_cold_lib = static_library('cli_cold', cli_cold_sources, cli_admin_sources, guide_pages, version_header, override_options: cold_options,
+cli_cold_lib = static_library('cli_cold', cli_cold_sources, cli_admin_sources, guide_pages, version_header, commit_source, override_options: cold_options,
   kwargs: cli_common)
 subdir('apply')
 cli_dep = declare_dependency(link_with: [cli_lib, cli_cold_lib, cli_apply_lib], include_directories: src_inc,

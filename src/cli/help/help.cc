@@ -2,6 +2,7 @@
 #include <cstdio>
 
 #include "cli/commands.h"
+#include "cli/commit.h"
 #include "cli/help/help_text.h"
 #include "cli/output.h"
 #include "version.h"
@@ -36,7 +37,7 @@ int runHelp(const Arguments& arguments) {
 }
 
 int runVersion(const Arguments&) {
-  std::printf("mq %s\n", MQ_VERSION);
+  std::printf("mq %s (commit %s)\n", MQ_VERSION, sourceCommit());
   return exitDone;
 }
 
@@ -52,6 +53,8 @@ Command helpCommand() {
           .run = runHelp};
 }
 
-Command versionCommand() { return {.path = "version", .summary = "Print the version", .run = runVersion}; }
+Command versionCommand() {
+  return {.path = "version", .summary = "Print the version and the commit", .run = runVersion};
+}
 
 }  // namespace mq::cli
