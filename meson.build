@@ -12,6 +12,19 @@ elif cpp.get_id() == 'gcc' and cpp.version().version_compare('<15')
   add_project_arguments('-include', meson.project_source_root() / 'src/runtime/old_gcc.h', language: 'cpp')
 endif
 
+# The versions of Debian 12, the oldest that are tested. An older library would fail minutes into the build.
+too_old = []
+foreach name, least : {'CLI11': '2.1', 'fmt': '9.1', 'kj': '0.9', 'libcurl': '7.88', 'libuv': '1.44', 'libzstd': '1.5',
+                       'nlohmann_json': '3.11', 'openssl': '3.0', 'rdkafka': '2.0', 'spdlog': '1.10', 'tomlplusplus': '3.3'}
+  library = dependency(name, required: false)
+  if library.found() and library.version().version_compare('<' + least)
+    too_old += '@0@ is @1@, and mq needs @2@'.format(name, library.version(), least)
+  endif
+endforeach
+if too_old.length() > 0
+  error('The libraries of this system are too old: ' + '; '.join(too_old) + '. Build on Debian 12 or 13; see mq-install(7).')
+endif
+
 # Debian's meson does not know the level by name.
 add_project_arguments('-std=c++23', language: 'cpp')
 add_project_arguments(cpp.get_supported_arguments(

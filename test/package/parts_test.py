@@ -1,4 +1,4 @@
-"""Meson says at set-up which optional parts it leaves out, and why."""
+"""Meson says at set-up which optional parts it leaves out, and which libraries are too old."""
 import os
 import pathlib
 import tempfile
@@ -25,3 +25,11 @@ def test_missing_parts_are_left_out_unless_they_are_required():
         assert said.count("left out") == 1 and "left out: npm cannot get its packages" in said, said
         assert "a package needs every part" in run(ROOT / "etc/package", build, scratch, code=1)
         assert "The tests need every part" in setup("--reconfigure", "-Dtests=true", "-Dconsole=disabled", code=1)
+
+
+def test_old_libraries_are_named_at_once():
+    with tempfile.TemporaryDirectory() as scratch:
+        for name, version in {"kj": "0.8.0", "libuv": "1.43.0"}.items():  # as on Ubuntu 22.04
+            pathlib.Path(scratch, f"{name}.pc").write_text(f"Name: {name}\nDescription: old\nVersion: {version}\n")
+        said = run("meson", "setup", f"{scratch}/build", ROOT, f"--pkg-config-path={scratch}", code=1)
+        assert "too old: kj is 0.8.0, and mq needs 0.9; libuv is 1.43.0, and mq needs 1.44." in said, said
