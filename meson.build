@@ -43,6 +43,10 @@ if cpp.get_id() == 'clang'
     add_project_arguments('-gline-tables-only', language: 'cpp')
   endif
 endif
+if host_machine.cpu_family() != 'x86_64'
+  # Compute as x86-64 does, where most tests run: char is signed, and a product is rounded before it is added.
+  add_project_arguments('-fsigned-char', '-ffp-contract=off', language: ['c', 'cpp'])
+endif
 if cpp.has_link_argument('-fuse-ld=lld')
   add_project_link_arguments('-fuse-ld=lld', language: 'cpp')
 endif
@@ -62,7 +66,7 @@ kj_dep = [dependency('kj', static: true), dependency('kj-async', static: true)]
 kj_http_dep = dependency('kj-http', static: true)
 capnp_dep = [dependency('capnp', static: true), dependency('capnp-rpc', static: true)]
 uv_dep = dependency('libuv')
-uring_dep = dependency('liburing', static: true, required: get_option('io_uring'))
+uring_dep = dependency('liburing', version: '>=2.3', static: true, required: get_option('io_uring'))
 isal_dep = dependency('libisal')
 zstd_dep = dependency('libzstd')
 lz4_dep = dependency('liblz4')
@@ -101,7 +105,7 @@ endforeach
 cold_options = get_option('optimization') in ['2', '3'] ? ['optimization=s'] : []
 
 # Each optional part adds its name here: with '' if it is built, or else with the reason.
-parts = {'io_uring': uring_dep.found() ? '' : 'it needs liburing'}
+parts = {'io_uring': uring_dep.found() ? '' : 'it needs liburing 2.3'}
 
 subdir('src')
 # The linker keeps the first copy of each template instance. So the fully optimized libraries come first.
@@ -110,7 +114,7 @@ data_path = [base_lib, runtime_lib, runtime_uv_lib, record_lib, wire_lib, storag
 mq = executable('mq', 'src/main.cc', link_whole: data_path, dependencies: [cli_dep], install: true,
   # The tarball has its libraries there. Without new dtags, the path also holds for their libraries and for plugins.
   install_rpath: '$ORIGIN/../lib/mq/libraries',
-  link_args: cpp.get_supported_link_arguments('-Wl,--disable-new-dtags', '-Wl,--gc-sections', '-Wl,-z,pack-relative-relocs'))
+  link_args: cpp.get_supported_link_arguments('-Wl,--disable-new-dtags', '-Wl,--gc-sections'))
 subdir('plugins/support')
 subdir('plugins')
 alias_target('plugins', mq, plugin_files)

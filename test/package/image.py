@@ -5,7 +5,8 @@ import sys
 import tempfile
 
 from machine import bootstrap, run
-from node import MQ, ROOT
+from node import ROOT
+from packages import Packages
 
 LIMITS = ["--ulimit=nofile=1024:1024", "--ulimit=nproc=1024:1024"]  # podman's own are more than some machines may grant
 
@@ -26,6 +27,5 @@ if __name__ == "__main__":
     with tempfile.TemporaryDirectory(prefix="mq-image-") as name:
         directory = pathlib.Path(name)
         directory.chmod(0o755)
-        deb = run(ROOT / "etc/package", pathlib.Path(MQ).parent, directory / "packages").splitlines()[-2]
-        bootstrap(directory / "root", directory / "base.tar", pathlib.Path(deb))
+        bootstrap(directory / "root", directory / "base.tar", Packages(directory / "packages").deb)
         build_image(directory)("save", "-o", sys.argv[1], "mq")

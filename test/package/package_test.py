@@ -1,23 +1,26 @@
-"""The .deb, the tarball and the image, each from installing to removing, in a clean Debian."""
+"""The .deb, the tarball, the wheel and the image, each from installing to removing."""
 import atexit
 import functools
 import json
 import os
 import pathlib
+import platform
 import re
 import shutil
+import sys
 import tempfile
 import unittest
 
 from image import LIMITS, build_image
 from machine import OWN_RELEASE, RELEASES, Machine, bootstrap, chroot, mmdebstrap, run
-from node import MQ, ROOT, free_port
+from node import ROOT, free_port
+from packages import VERSION, Packages, check_symbol_versions
 from wire import eventually
 
 
 @functools.cache
 def made():
-    """A directory with root/, base.tar and packages/; the .deb; the tarball."""
+    """A directory with root/, base.tar and packages/; the Packages."""
     if os.geteuid() != 0:
         raise unittest.SkipTest("booting a clean Debian needs root")
     if OWN_RELEASE not in RELEASES:
@@ -26,9 +29,9 @@ def made():
     atexit.register(scratch.rmdir)
     run("mount", "-t", "tmpfs", "-o", "mode=755", "none", scratch)  # on a disk, deleting so many files takes longer than the tests
     atexit.register(run, "umount", "--lazy", scratch)
-    deb, tarball = map(pathlib.Path, run(ROOT / "etc/package", os.path.dirname(MQ), scratch / "packages").splitlines()[-2:])
-    bootstrap(scratch / "root", scratch / "base.tar", deb)
-    return scratch, deb, tarball
+    packages = Packages(scratch / "packages")
+    bootstrap(scratch / "root", scratch / "base.tar", packages.deb)
+    return scratch, packages
 
 
 def unit(machine, name):
@@ -110,7 +113,8 @@ def upgrade_remove_purge(machine):
 
 
 def test_the_deb_and_then_the_tarball():
-    scratch, _, tarball = made()
+    scratch, packages = made()
+    tarball = packages.tarball
     with Machine(scratch / "root") as machine:
         install_as_the_manual_says(machine)
         check_service(machine)
@@ -128,30 +132,70 @@ def test_the_deb_and_then_the_tarball():
         check_plugins(machine, "/usr/local")
 
 
-def test_the_tarball_needs_only_glibc():
-    scratch, _, tarball = made()
+def try_the_tarball(root):
+    """In a root that has only the runtimes of C and C++, and busybox."""
+    for name in "anywhere", "tmp":
+        (root / name).mkdir(exist_ok=True)
+    run("tar", "xf", made()[1].tarball, "-C", root / "anywhere", "--strip-components=1")
+    # Nothing listens at the store's port. The plugin must get as far as libcurl's attempt to connect.
+    said = chroot(root, "/bin/busybox", "sh", "-ec", f"""
+        export PATH=/anywhere/bin MQ_BROKERS=127.0.0.1:{free_port()}
+        export AWS_ACCESS_KEY_ID=a AWS_SECRET_ACCESS_KEY=b AWS_REGION=us-east-1 AWS_EC2_METADATA_DISABLED=true
+        export AWS_ENDPOINT_URL=http://127.0.0.1:{free_port()}
+        mq serve --data-dir /data --listen $MQ_BROKERS --peer-listen 127.0.0.1:{free_port()} 2>/log &
+        mq cluster health --wait 60
+        echo bare | mq produce t --create; mq consume t -e; mq plugin list
+        ! mq plugin check tiered-storage --url s3://bucket/prefix""")
+    assert all(part in said for part in ("\nbare\n", "retention-consumed", "schema-decoder", "onnect to")), said
+
+
+@functools.cache
+def bare_debian(release):
+    root = made()[0] / f"bare-{release}"
+    mmdebstrap(release, root, "--variant=extract", "--include=libc6,libstdc++6,busybox")
+    for name in "bin", "lib", "lib64":
+        if not (root / name).exists():
+            (root / name).symlink_to(f"usr/{name}")
+    return root
+
+
+def test_the_tarball_needs_only_the_runtimes_of_c_and_cpp():
     for release in RELEASES[RELEASES.index(OWN_RELEASE):]:
-        root = scratch / f"bare-{release}"
-        mmdebstrap(release, root, "--variant=extract", "--include=libc6,busybox")
-        for name in "bin", "lib", "lib64":
-            if not (root / name).exists():
-                (root / name).symlink_to(f"usr/{name}")
-        for name in "anywhere", "tmp":
-            (root / name).mkdir(exist_ok=True)
-        run("tar", "xf", tarball, "-C", root / "anywhere", "--strip-components=1")
-        # Nothing listens at the store's port. The plugin must get as far as libcurl's attempt to connect.
-        said = chroot(root, "/bin/busybox", "sh", "-ec", f"""
-            export PATH=/anywhere/bin MQ_BROKERS=127.0.0.1:{free_port()}
-            export AWS_ACCESS_KEY_ID=a AWS_SECRET_ACCESS_KEY=b AWS_REGION=us-east-1 AWS_EC2_METADATA_DISABLED=true
-            export AWS_ENDPOINT_URL=http://127.0.0.1:{free_port()}
-            mq serve --data-dir /data --listen $MQ_BROKERS --peer-listen 127.0.0.1:{free_port()} 2>/log &
-            mq cluster health --wait 60
-            echo bare | mq produce t --create; mq consume t -e; mq plugin list
-            ! mq plugin check tiered-storage --url s3://bucket/prefix""")
-        assert all(part in said for part in ("\nbare\n", "retention-consumed", "onnect to")), said
-    licences = root / "anywhere/share/doc/mq/licences"
+        try_the_tarball(bare_debian(release))
+    tree = bare_debian(OWN_RELEASE) / "anywhere"
+    licences = tree / "share/doc/mq/licences"
     named = {line.split(":")[0] for line in (licences / "SOURCES").read_text().splitlines()}
-    assert named == set(os.listdir(root / "anywhere/lib/mq/libraries")) and (licences / "libzstd1").stat().st_size > 0
+    assert named == set(os.listdir(tree / "lib/mq/libraries")) and (licences / "libzstd1").stat().st_size > 0
+    check_symbol_versions(tree, made()[1])
+
+
+def test_the_tarball_runs_on_glibc_2_34():
+    """With the libstdc++ of GCC 11, as on RHEL 9."""
+    if OWN_RELEASE != "bookworm" or platform.machine() != "x86_64" or not shutil.which("micromamba"):
+        raise unittest.SkipTest("it needs Debian 12 on x86-64, and micromamba, which gets that glibc from conda-forge")
+    conda, root = made()[0] / "conda", made()[0] / "old"
+    run("micromamba", "create", "-qy", "-p", conda, "--override-channels", "-c", "conda-forge", "--no-deps",
+        "sysroot_linux-64=2.34", "libstdcxx-ng=11.4", "libgcc-ng=11.4")
+    shutil.copytree(conda / "x86_64-conda-linux-gnu/sysroot/lib64", root / "lib64")
+    for name in "libstdc++.so.6", "libgcc_s.so.1":
+        shutil.copy(conda / "lib" / name, root / "lib64")
+    (root / "bin").mkdir()
+    shutil.copy(bare_debian(OWN_RELEASE) / "bin/busybox", root / "bin")
+    assert "version 2.34" in chroot(root, "/lib64/libc.so.6")
+    try_the_tarball(root)
+
+
+def test_the_wheel():
+    scratch, packages = made()
+    venv = scratch / "venv"
+    run(sys.executable, "-m", "venv", venv)
+    run(venv / "bin/pip", "install", "--no-index", packages.wheel)
+    said = run("mq", "serve", "--dev", "--", "sh", "-ec", "echo wheel | mq produce t --create; mq consume t -e; mq plugin list; mq version",
+               cwd=scratch, env={"PATH": f"{venv}/bin:/usr/bin:/bin"})
+    assert all(part in said for part in ("\nwheel\n", "retention-consumed", "schema-decoder", "tiered-storage", f"mq {VERSION} ")), said
+    assert f"librdkafka.so.1 => {venv}/" in run("ldd", venv / "bin/mq")
+    run(venv / "bin/pip", "uninstall", "--yes", "mq")
+    assert not [path for path in venv.rglob("*") if path.is_file() and "mq" in path.relative_to(venv).parts]
 
 
 def test_the_image():
@@ -161,6 +205,8 @@ def test_the_image():
             podman("run", "-d", "--name=node", "--network=none", "--cgroups=disabled", "--log-driver=k8s-file", *LIMITS, "-v", "data:/var/lib/mq", "mq")
             podman("exec", "node", "sh", "-c", "test ! -e /usr/share/man/man1/mq.1.gz && mq cluster health -e && echo x | mq produce t --create")
             assert podman("exec", "node", "sh", "-c", "cat /proc/1/comm; stat -c %u /proc/1; mq consume t -e") == "mq\n9092\n" + expected
+            assert podman("exec", "node", "mq", "version").startswith(f"mq {VERSION} ")
+            assert "tiered-storage" in podman("exec", "node", "mq", "plugin", "list")
             podman("stop", "--time=60", "node")
             assert podman("wait", "node") == "0\n"
             assert [json.loads(line) for line in podman("logs", "node").splitlines()][-1]["text"] == "clean"
