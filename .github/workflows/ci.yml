@@ -1,0 +1,18 @@
+# Checked with actionlint. It has not run on GitHub.
+name: ci
+on:
+  push:
+    branches: [main]
+  pull_request:
+permissions:
+  contents: read
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    container:
+      image: debian:12
+      options: --privileged --init  # the tests mount file systems, make namespaces and boot a Debian
+    steps:
+      - uses: actions/checkout@v4
+      - run: .ci/run
