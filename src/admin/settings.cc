@@ -12,6 +12,7 @@
 #include "config/text.h"
 #include "controller/planner.h"
 #include "plugin/names.h"
+#include "storage/disks.h"
 #include "telemetry/subscriptions.h"
 
 namespace mq::admin {
@@ -142,19 +143,14 @@ Result<void> checkDeadLetterTopic(Context& context, const Principal& principal, 
   return context.authorize(principal, security::onTopic(Operation::write, topic));
 }
 
-// A mistyped path would cordon nothing. A path that the setting has already may stay, although its disk has left.
+// A path that the setting has already may stay, although its disk has left.
 Result<void> checkCordonedPaths(const Context& context, const config::Alteration& change) {
   const bool adds = change.op == config::AlterOp::set || change.op == config::AlterOp::append;
   const config::BrokerSettings& settings = context.settings();
-  const std::vector<std::string>& disks = settings.logDirs.items;
-  if (change.name != "cordoned.log.dirs" || !adds || !change.value || disks.empty()) return {};
-  for (const std::string& path : config::listItems(*change.value)) {
-    const auto isNamed = [&](const std::string& disk) { return path == disk || path == disk + "/"; };
-    if (path == "*" || std::ranges::any_of(disks, isNamed) ||
-        std::ranges::any_of(settings.cordonedLogDirs.items, isNamed))
-      continue;
-    return failure(Error::invalidConfig, "{}: {} is not a log directory of broker {}; it has {}", change.name,
-                   quoteShort(path, 500), context.node(), fmt::join(disks, ", "));
+  if (change.name != "cordoned.log.dirs" || !adds || !change.value) return {};
+  for (const std::string& item : config::listItems(*change.value)) {
+    if (std::ranges::count(settings.cordonedLogDirs.items, item) > 0) continue;
+    if (Result<void> known = storage::checkCordon(item, settings.logDirs.items); !known) return known;
   }
   return {};
 }

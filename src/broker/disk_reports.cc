@@ -21,7 +21,10 @@ void addDiskConditions(const storage::Disks& disks, ConditionReport& report) {
   for (const storage::DiskStatus& disk : disks.status()) {
     if (disk.isHome || isReplaced(disk)) continue;
     switch (disk.state) {
-      case storage::DiskState::online: break;
+      case storage::DiskState::online:
+        if (disk.isSlow) report.add(ConditionId::diskSlow, "{}", disk.path);
+        if (disk.sharesHome) report.add(ConditionId::diskShared, "{}", disk.path);
+        break;
       case storage::DiskState::failed:
         report.add(ConditionId::diskFailed, "{}", offlineText(disk.path, disk.reason));
         break;
@@ -34,6 +37,8 @@ void addDiskConditions(const storage::Disks& disks, ConditionReport& report) {
       case storage::DiskState::forgotten: report.add(ConditionId::diskForgotten, "{}", disk.path); break;
     }
   }
+  for (const TopicPartition& name : disks.pausedCopies())
+    report.add(ConditionId::diskCopyPaused, name, "its copy would take the disk below disk.free.min.bytes");
   for (const storage::MoveStatus& move : disks.moves())
     if (move.failure && !disks.directory(move.from).offlineReason())
       report.add(ConditionId::diskMoveFailed, move.name, move.failure->message);

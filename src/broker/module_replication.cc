@@ -1,4 +1,5 @@
 // The module "replication": the replicas of each shard, their fetchers, and the server for their followers.
+#include "broker/disk_space.h"
 #include "broker/module.h"
 #include "replica/partitions.h"
 
@@ -91,6 +92,10 @@ class ReplicationModule final : public Module {
       const uint32_t owner = shards_[0]->partitions.shardOf(request.id);
       return node_.first.call(owner, [shard = shards_[owner], request] { return shard->partitions.copy(request); });
     });
+    node_.peerHandlers.on(
+        peer::kLogSizes, [this](const std::vector<TopicIdPartition>& ids) -> kj::Promise<Result<std::vector<int64_t>>> {
+          return localLogSizes(node_, ids);
+        });
   }
 
   Co<void> join() override {
@@ -98,6 +103,9 @@ class ReplicationModule final : public Module {
     if (!node_.neighbours) co_return;
     const int16_t level = node_.controller->image()->level(metadata::kClusterVersion);
     const replica::ShardMap map{node_.first.count(), level >= replica::ShardMap::kRotatedFromLevel};
+    node_.disks->setAskLeaders([this](std::vector<TopicIdPartition> ids) {
+      return askingLeaders_.wrap<storage::LeaderSizes>(askLeadersForSizes(node_, std::move(ids)));
+    });
     auto throttles = std::make_shared<replica::Throttles>();
     for (uint32_t i = 0; i < shards_.size(); ++i) {
       co_await node_.first.call(i, [this, parts = shards_[i], throttles, map](Shard& shard) {
@@ -166,6 +174,7 @@ class ReplicationModule final : public Module {
   }
 
   std::vector<ShardReplication*> shards_;
+  kj::Canceler askingLeaders_;  // the disks outlive the links to other nodes
 };
 
 }  // namespace

@@ -1,4 +1,5 @@
 // The module "storage": the partition logs of each shard.
+#include "broker/disk_space.h"
 #include "broker/module.h"
 #include "broker/options.h"
 #include "broker/rollback_guard.h"
@@ -85,9 +86,11 @@ class StorageModule final : public Module {
       return replica::removalOf(image, node_.id, id, guard_->isContinued(), isListed);
     });
     co_await guard_->follow();
+    if (node_.disks->isSeveral()) tasks_.add(relieveFullDisks(node_));
   }
 
   Co<void> close() override {
+    tasks_.cancelAll();
     co_await node_.onShards(node_.logs, [](storage::LogShard& logs) { return logs.close(); });
     if (guard_) co_await guard_->close();
   }
@@ -102,6 +105,7 @@ class StorageModule final : public Module {
 
   std::unique_ptr<RollbackGuard> guard_;
   bool isCleanupPaused_ = false;
+  Tasks tasks_{node_.first.log(), "disks-task-failed"};
 };
 
 }  // namespace

@@ -107,7 +107,9 @@ class Node::Impl {
         [](kj::Exception&& exception) { return std::string(exception.getDescription().cStr()); });
     if (!node_.isClustered() && !node_.disks->isSeveral()) return metadata;
     // Others hold what is here: they get its leaderships, and a restart gets what it missed from them.
-    return metadata.exclusiveJoin(node_.disks->whenOffline()).exclusiveJoin(kj::mv(node_.fatal.promise));
+    return metadata.exclusiveJoin(node_.disks->whenOffline())
+        .exclusiveJoin(node_.disks->whenDiskReturns())
+        .exclusiveJoin(kj::mv(node_.fatal.promise));
   }
 
   Duration stopWithin() const { return durationOfMs(node_.settings.shutdownTimeoutMs); }

@@ -1,5 +1,7 @@
 #include "broker/watchdog.h"
 
+#include <algorithm>
+
 #include "base/saturating.h"
 #include "broker/node_parts.h"
 
@@ -39,11 +41,17 @@ int Watchdog::Standstill::tick(std::optional<int64_t> now) {
   return ticks;
 }
 
-int Watchdog::SlowSyncs::tick(const Standstill& disk, int slowTicks) {
-  count += disk.ticks == slowTicks;
-  quietTicks = disk.ticks >= slowTicks ? 0 : quietTicks + 1;
-  if (quietTicks > kProbeTicks + slowTicks + 2) count = 0;
-  return count;
+bool Watchdog::DiskJudge::hasSlowSyncs() const { return slowSyncs >= kSlowSyncsMax; }
+
+Pace Watchdog::DiskJudge::tick(std::optional<int64_t> sync, int longest, int slowTicks) {
+  longest = std::max(longest, running.tick(sync));
+  slowSyncs += running.ticks == slowTicks;
+  quietTicks = running.ticks >= slowTicks ? 0 : quietTicks + 1;
+  if (quietTicks > kProbeTicks + slowTicks + 2) slowSyncs = 0;
+  const bool isSlow = longest >= kSlowTicks || hasSlowSyncs();
+  recoveryTicksLeft = isSlow ? kRecoveryTicks : std::max(recoveryTicksLeft - 1, 0);
+  if (isSlow) return longest >= kStalledTicks ? Pace::stalled : Pace::slow;
+  return recoveryTicksLeft > 0 || slowSyncs >= kSlowSyncsSuspect ? Pace::recovering : Pace::normal;
 }
 
 Co<void> Watchdog::run() {
@@ -57,11 +65,13 @@ Co<void> Watchdog::run() {
     }
     if (node_.controller.get() == nullptr) continue;
     if (!node_.settings.controllers.empty()) reportOverload();
-    if (tick % kProbeTicks == 0) node_.controller->probeDisk();
+    const bool probes = tick % kProbeTicks == 0;
+    if (probes) node_.controller->probeDisk();
     controller::Vitals vitals = judge();
     if (vitals.pace == Pace::stalled && node_.controller->vitals().pace != Pace::stalled)
       node_.first.log().error("node-stalled", "node {} is stalled: {}", node_.id, vitals.cause);
     vitals.shortage = node_.disks->shortage();
+    if (node_.disks->isSeveral()) vitals.disks = judgeDisks(probes);
     node_.controller->setVitals(std::move(vitals));
   }
 }
@@ -77,37 +87,68 @@ void Watchdog::reportOverload() {
 Co<void> Watchdog::checkShard(uint32_t index) {
   shards_[index].response = 0;
   storage::LogShard* logs = index < node_.logs.size() ? node_.logs[index] : nullptr;
-  const int sync = co_await node_.first.call(index, [logs] { return logs != nullptr ? logs->checkLogs() : 0; });
-  shards_[index] = {.response = std::nullopt, .sync = sync};
+  std::vector<int> syncs =
+      co_await node_.first.call(index, [logs] { return logs != nullptr ? logs->checkLogs() : std::vector<int>(); });
+  shards_[index] = {.response = std::nullopt, .syncs = std::move(syncs)};
+}
+
+// In a second.
+int Watchdog::slowTicks() const {
+  const Duration tick = durationOfMs(node_.settings.stallTimeoutMs) / kStalledTicks;
+  return static_cast<int>((1s + tick - 1ns) / tick) * node_.first.timeoutFactor();
+}
+
+int Watchdog::longestSyncWait(DiskIndex disk) const {
+  int longest = 0;
+  for (const ShardWaits& shard : shards_)
+    if (disk < shard.syncs.size()) longest = std::max(longest, shard.syncs[disk]);
+  return longest;
 }
 
 controller::Vitals Watchdog::judge() {
-  int longest = 0;
-  std::string cause;
-  // The first slow part is named, because it holds up those after it.
-  auto consider = [&](int ticks, std::string_view what) {
-    longest = std::max(longest, ticks);
-    if (ticks >= kSlowTicks && cause.empty()) cause = what;
-  };
   const controller::ControllerWaits waits = node_.controller->waits();
-  int disk = metadataDisk_.tick(waits.diskJob);
-  for (size_t i = 0; i < shards_.size(); ++i) {
-    consider(shards_[i].response.value_or(0), silentShard(i));
-    disk = std::max(disk, shards_[i].sync);
+  const auto slowest = std::ranges::max_element(shards_, {}, [](const auto& one) { return one.response.value_or(0); });
+  const int shard = slowest->response.value_or(0), logs = longestSyncWait(kHomeDisk);
+  const int metadata = metadata_.tick(waits.staleOffset) / node_.first.timeoutFactor();
+  DiskJudge& home = disks_[kHomeDisk];
+  const Pace pace = home.tick(waits.diskJob, std::max({shard, logs, metadata}), slowTicks());
+  if (pace < Pace::slow) return {pace};
+  // The first slow part is named, because it holds up those after it.
+  std::string cause = shard >= kSlowTicks ? silentShard(static_cast<size_t>(slowest - shards_.begin()))
+                      : std::max(logs, home.running.ticks) >= kSlowTicks ? "its disk does not complete writes"
+                      : metadata >= kSlowTicks                           ? "it does not apply new metadata"
+                                                                         : "its disk takes over a second for each sync";
+  return {pace, std::move(cause), home.hasSlowSyncs()};
+}
+
+std::vector<controller::ImpairedDisk> Watchdog::judgeDisks(bool probes) {
+  std::vector<controller::ImpairedDisk> impaired;
+  for (const storage::DiskStatus& disk : node_.disks->status()) {
+    if (disk.state != storage::DiskState::online) continue;
+    const Pace pace = disk.isHome ? Pace::normal : judgeDisk(disk.index, disk.path, probes);
+    if (pace != Pace::normal || disk.shortage != storage::DiskShortage::none)
+      impaired.push_back({pace, disk.shortage, node_.disks->replicasOn(disk.index)});
   }
-  consider(disk, "its disk does not complete writes");
-  consider(metadata_.tick(waits.staleOffset) / node_.first.timeoutFactor(), "it does not apply new metadata");
+  if (std::vector<TopicIdPartition> ids = node_.disks->withoutDisk(); !ids.empty())
+    impaired.push_back({Pace::stalled, storage::DiskShortage::exhausted, std::move(ids)});
+  return impaired;
+}
 
-  const Duration tick = durationOfMs(node_.settings.stallTimeoutMs) / kStalledTicks;
-  const int slowTicks = static_cast<int>((1s + tick - 1ns) / tick) * node_.first.timeoutFactor();
-  const int slowSyncs = slowSyncs_.tick(metadataDisk_, slowTicks);
-  const bool hasSlowDisk = slowSyncs >= kSlowSyncsMax;
-  if (hasSlowDisk) consider(kSlowTicks, "its disk takes over a second for each sync");
-
-  recoveryTicksLeft_ = longest >= kSlowTicks ? kRecoveryTicks : std::max(recoveryTicksLeft_ - 1, 0);
-  if (longest >= kSlowTicks)
-    return {longest >= kStalledTicks ? Pace::stalled : Pace::slow, std::move(cause), hasSlowDisk};
-  return {recoveryTicksLeft_ > 0 || slowSyncs >= kSlowSyncsSuspect ? Pace::recovering : Pace::normal};
+// As a node does, a disk gives up its work once it is stalled or each sync is slow, and until its pace is normal again.
+Pace Watchdog::judgeDisk(DiskIndex index, const std::string& path, bool probes) {
+  DiskJudge& disk = disks_[index];
+  const Pace pace = disk.tick(node_.disks->sampledCall(index), longestSyncWait(index), slowTicks());
+  if (probes && (pace != Pace::normal || disk.slowSyncs > 0)) node_.disks->probe(index);
+  const bool isWithdrawn = pace == Pace::stalled || disk.hasSlowSyncs() || (disk.isWithdrawn && pace != Pace::normal);
+  if (std::exchange(disk.isWithdrawn, isWithdrawn) != isWithdrawn) {
+    node_.disks->setSlow(index, isWithdrawn);
+    if (isWithdrawn)
+      node_.first.log().error("disk-slow", "{} takes seconds for each sync, so other replicas take over where they can",
+                              path);
+    else
+      node_.first.log().info("disk-recovered", "{} has its normal pace again", path);
+  }
+  return isWithdrawn ? Pace::slow : std::min(pace, Pace::recovering);
 }
 
 }  // namespace mq::broker

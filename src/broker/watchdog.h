@@ -1,14 +1,19 @@
-// Watchdog: measures whether this node's shards, disk and metadata make progress, and gives the verdict (Vitals) to the
-// node's controller, from where heartbeats carry it. On shard 0.
+// Watchdog: measures whether this node's shards, disks and metadata make progress, and gives the verdict (Vitals) to
+// the node's controller, from where heartbeats carry it. On shard 0.
+//
+// Every disk is judged by the same rule. The home has the metadata, so its pace is that of the whole node. The pace of
+// another disk concerns only the replicas on it.
 //
 // Waits are counted in ticks of the watchdog, not by the clock. So a process that was paused as a whole is not stalled.
 #pragma once
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "controller/requests.h"
 #include "runtime/coro.h"
+#include "runtime/file.h"
 #include "runtime/tasks.h"
 
 namespace mq::broker {
@@ -26,7 +31,7 @@ class Watchdog {
  private:
   struct ShardWaits {
     std::optional<int> response;  // ticks since the shard was called; unset once it has responded
-    int sync = 0;
+    std::vector<int> syncs = {};  // by disk
   };
   // Counts the ticks for which a wait has stayed at one position.
   struct Standstill {
@@ -35,23 +40,32 @@ class Watchdog {
     int ticks = 0;
   };
 
-  // Counts the jobs on the metadata's disk that outlast a tick, while they follow each other closely.
-  struct SlowSyncs {
-    int tick(const Standstill& disk, int slowTicks);
-    int count = 0;
+  // Turns the waits for one disk into its pace.
+  struct DiskJudge {
+    // `sync` tells which small sync is running. `longest` is the longest other wait, in ticks.
+    controller::Pace tick(std::optional<int64_t> sync, int longest, int slowTicks);
+    bool hasSlowSyncs() const;
+
+    Standstill running;
+    int slowSyncs = 0;  // that have outlasted `slowTicks`, while they follow each other closely
     int quietTicks = 0;
+    int recoveryTicksLeft = 0;
+    bool isWithdrawn = false;  // only of a disk besides the home
   };
 
   Co<void> run();
   void reportOverload();
   Co<void> checkShard(uint32_t index);
+  int slowTicks() const;
+  int longestSyncWait(DiskIndex disk) const;
   controller::Vitals judge();
+  std::vector<controller::ImpairedDisk> judgeDisks(bool probes);
+  controller::Pace judgeDisk(DiskIndex index, const std::string& path, bool probes);
 
   NodeParts& node_;
   std::vector<ShardWaits> shards_;
-  Standstill metadataDisk_, metadata_;
-  SlowSyncs slowSyncs_;
-  int recoveryTicksLeft_ = 0;
+  Standstill metadata_;
+  std::map<DiskIndex, DiskJudge> disks_;
   bool wasOverloaded_ = false;
   Tasks tasks_;
 };

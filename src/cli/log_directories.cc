@@ -12,6 +12,7 @@
 #include "cli/commands.h"
 #include "cli/output.h"
 #include "config/text.h"
+#include "storage/disks.h"
 
 namespace mq::cli {
 namespace {
@@ -20,9 +21,7 @@ bool hasEntry(const std::string& directory, std::string_view name) {
   return ::access(fmt::format("{}/{}", directory, name).c_str(), F_OK) == 0;
 }
 
-}  // namespace
-
-std::vector<config::Given> resolveLogDirectories(const config::BrokerConfig& config) {
+std::vector<config::Given> resolveDisks(const config::BrokerConfig& config) {
   const config::BrokerSettings& settings = config.settings();
   std::vector<config::Given> given;
   // A server.properties with one entry sets data.dir, also after the node's other disks were drained and removed.
@@ -56,6 +55,23 @@ std::vector<config::Given> resolveLogDirectories(const config::BrokerConfig& con
     fail(exitUsage, "log.dirs and data.dir: {} is inside {}; give each a directory of its own", quoteShort(*inner, 500),
          quoteShort(outer, 500));
   }
+  return given;
+}
+
+}  // namespace
+
+std::vector<config::Given> resolveLogDirectories(const config::BrokerConfig& config) {
+  std::vector<config::Given> given = resolveDisks(config);
+  const config::BrokerSettings& settings = config.settings();
+  std::vector<std::string> disks, cordoned;
+  for (const std::string& entry : settings.logDirs.items) disks.push_back(absolutePath(entry));
+  for (const std::string& entry : settings.cordonedLogDirs.items) {
+    cordoned.push_back(entry == "*" ? entry : absolutePath(entry));
+    if (const Result<void> known = storage::checkCordon(cordoned.back(), disks); !known)
+      fail(exitUsage, "{}", known.failure().message);
+  }
+  if (cordoned != settings.cordonedLogDirs.items)
+    given.push_back({"cordoned.log.dirs", fmt::format("{}", fmt::join(cordoned, ",")), "cordoned.log.dirs"});
   return given;
 }
 

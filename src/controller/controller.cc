@@ -157,7 +157,7 @@ class Controller::Impl final : public StateMachine {
     status.shareVersionMax = metadata::kShareVersionMax;
     status.streamsVersionMax = metadata::kStreamsVersionMax;
     status.settings = local_.ownSettings();
-    status.vitals = vitals_;
+    status.vitals = {vitals_.pace, vitals_.cause, vitals_.hasSlowDisk, vitals_.shortage};
     status.isOutOfSpace = isOutOfSpace();
     if (local_.leader() == options_.node) status.voterProblems = voterProblems();
     return status;

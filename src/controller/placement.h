@@ -46,6 +46,9 @@ class Placement {
   // The same for replicas chosen by hand, which are all registered: checks the budget only.
   Result<void> take(const std::vector<std::vector<NodeId>>& replicas);
 
+  void avoid(NodeId broker) {  // as a drained one
+    if (isRegistered(broker)) brokers_.at(broker).isSpare = true;
+  }
   bool isRegistered(NodeId broker) const { return brokers_.contains(broker); }
   bool isUsable(NodeId broker) const { return isRegistered(broker) && !brokers_.at(broker).isDown; }
 

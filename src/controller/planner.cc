@@ -109,6 +109,15 @@ Result<void> checkValueSize(std::string_view name, std::string_view value) {
 }
 
 // The replicas of one partition, chosen by hand.
+// New partitions avoid the brokers on which no disk can take a write.
+Placement placementAt(const Now& now, int64_t replicasMax) {
+  Placement placement(now.image, replicasMax);
+  for (const auto& [id, broker] : now.image.brokers())
+    if (now.vitalsOf(id) != nullptr && now.vitalsOf(id)->shortage == storage::DiskShortage::exhausted)
+      placement.avoid(id);
+  return placement;
+}
+
 Result<void> checkReplicas(const Placement& placement, const std::vector<NodeId>& replicas) {
   if (replicas.empty())
     return failure(Error::invalidReplicaAssignment, "The manual partition assignment includes an empty replica list.");
@@ -134,7 +143,7 @@ class TopicMaker {
       : now_(now),
         config_(config),
         settings_(config.settings()),
-        placement_(now.image, settings_.partitionsMax),
+        placement_(placementAt(now, settings_.partitionsMax)),
         records_(now) {}
 
   Result<CreatedTopic> make(const NewTopic& topic) {
@@ -359,7 +368,7 @@ Plan<DeleteTopicsResponse> Planner::deleteTopics(Now now, const DeleteTopicsRequ
 Plan<CreatePartitionsResponse> Planner::createPartitions(Now now, const CreatePartitionsRequest& request) const {
   Plan<CreatePartitionsResponse> plan;
   Records records(now);
-  Placement placement(now.image, effective(now.image).settings().partitionsMax);
+  Placement placement = placementAt(now, effective(now.image).settings().partitionsMax);
   auto counts = countOf(request.topics, [](const NewPartitions& t) { return std::string_view(t.topic); });
   std::set<std::string_view> answered;
   for (auto& asked : request.topics) {

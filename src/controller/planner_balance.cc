@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "controller/elections.h"
+#include "controller/impaired_replicas.h"
 #include "controller/planner.h"
 
 namespace mq::controller {
@@ -15,7 +16,8 @@ constexpr double kHotAboveMean = 1.5;
 
 class Balance {
  public:
-  Balance(const metadata::Image& image, const Loads& loads, int64_t hotFrom) : image_(image) {
+  Balance(const Now& now, const Loads& loads, int64_t hotFrom) : now_(now), image_(now.image) {
+    const metadata::Image& image = now.image;
     double sum = 0;
     for (const auto& [node, broker] : image.brokers()) {
       if (mayLead(image, *broker) != MayLead::yes) continue;
@@ -61,7 +63,7 @@ class Balance {
  private:
   void tryMove(const TopicIdPartition& id, const Partition& partition, NodeId to) {
     if (partition.leader == to || partition.leader == kNoNode || !partition.adding.empty()) return;
-    if (Elections::isUnverified(partition, to)) return;
+    if (Elections::isUnverified(partition, to) || !isUnimpaired(now_, to, id)) return;
     if (!brokers_.contains(to) || std::ranges::count(partition.isr, to) == 0 || moves_.size() >= kMovesMax) return;
     const double rate = rates_.contains(id) ? rates_.at(id) : 0;
     if (brokers_.at(to) + rate > limit_ || !moves_.emplace(id, to).second) return;
@@ -69,6 +71,7 @@ class Balance {
     if (rate != 0) brokers_.at(partition.leader) -= rate;
   }
 
+  const Now& now_;
   const metadata::Image& image_;
   std::map<NodeId, double> brokers_;  // that may lead: bytes per second after the moves so far
   std::map<TopicIdPartition, double> rates_;
@@ -80,7 +83,7 @@ class Balance {
 
 Plan<std::monostate> Planner::balance(Now now, const Loads& loads) const {
   if (now.space != Space::plenty) return {};
-  Balance balance(now.image, loads, effective(now.image).settings().leaderHotBytesPerSecond);
+  Balance balance(now, loads, effective(now.image).settings().leaderHotBytesPerSecond);
   balance.relieveHot();
   return {{}, balance.withPreferred()};
 }

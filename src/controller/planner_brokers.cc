@@ -6,6 +6,7 @@
 
 #include "base/wording.h"
 #include "controller/elections.h"
+#include "controller/impaired_replicas.h"
 #include "controller/outage.h"
 #include "controller/planner.h"
 
@@ -359,6 +360,8 @@ Plan<Result<BrokerState>> Planner::heartbeat(Now now, const BrokerHeartbeat& bea
     plan.records =
         leadsUnverified ? elections.change(isUnsettled, settle) : elections.change(reported, isUnsettled, settle);
   }
+  if (plan.records.empty() && !beat.vitals.disks.empty() && now.space != Space::none)
+    plan.records = withoutSlowReplicas(now, Elections(now.image, effective(now.image).settings()), beat);
   plan.response = BrokerState{.isFenced = broker->fenced, .mayStop = beat.wantsStop && broker->stopping};
   return plan;
 }

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "controller/elections.h"
+#include "controller/impaired_replicas.h"
 #include "controller/placement.h"
 #include "controller/planner.h"
 
@@ -84,6 +85,14 @@ Plan<AlterPartitionsResponse> Planner::alterPartitions(Now now, const AlterParti
       PartitionRules rules = elections.rulesOf(*topic, next.replicationFactor());
       std::vector<NodeId> isr;
       for (const InSyncReplica& member : asked.isr) isr.push_back(member.node);
+      // A replica on a slow disk catches up whenever the partition is idle. It returns only where it is needed.
+      auto staysOut = [&](NodeId node) { return !has(present->isr, node) && isOnSlowDisk(now, node, asked.id); };
+      const auto slow = static_cast<size_t>(std::ranges::count_if(isr, staysOut));
+      if (slow > 0 && isr.size() - slow >= rules.minInSync) {
+        std::erase_if(isr, staysOut);
+        if (std::ranges::is_permutation(isr, present->isr))
+          return failure(Error::ineligibleReplica, "the disk of the new replica is slow");
+      }
       Elections::setInSync(next, std::move(isr), rules);
       Elections::finishReassignment(next, [&](NodeId node) { return mayLead(now.image, node); }, rules);
       decided.emplace(std::move(key), std::move(next));
@@ -94,29 +103,6 @@ Plan<AlterPartitionsResponse> Planner::alterPartitions(Now now, const AlterParti
   // Also where nothing changes: with the new partition epoch the leader knows that no earlier proposal can be taken.
   plan.records = recordsOf(now.image, std::move(decided), true);
   return plan;
-}
-
-// A replica without space gives up its leadership and, if enough remain, its place in the ISR. It does so only in
-// favour of a leader with more space, so nothing moves when all disks fill together.
-static Result<Partition> withoutFullReplica(const Now& now, const Partition& present, NodeId full,
-                                            const PartitionRules& rules) {
-  auto shortageOf = [&](NodeId node) {
-    return now.vitalsOf(node) != nullptr ? now.vitalsOf(node)->shortage : storage::DiskShortage::none;
-  };
-  const storage::DiskShortage own = std::max(shortageOf(full), storage::DiskShortage::belowFloor);
-  auto roomier = [&](NodeId node) {
-    const bool isFit = node != full && has(present.isr, node) && shortageOf(node) < own;
-    return isFit ? mayLead(now.image, node) : MayLead::no;
-  };
-  const bool mayLeave = present.isr.size() > rules.minInSync;
-  if (!has(present.isr, full) || (!mayLeave && present.leader != full))
-    return failure(Error::notEnoughReplicas, "only the replicas {} are in sync", fmt::join(present.isr, ","));
-  Partition next = present;
-  if (mayLeave) Elections::doubt(next, full, true);
-  if (!Elections::elect(next, roomier, rules))
-    return failure(Error::eligibleLeadersNotAvailable, "no other in-sync replica with more disk space can lead");
-  Elections::setLeader(next, next.leader);
-  return next;
 }
 
 // A forgotten last candidate stays one, with an empty log. That log leads unless another replica has a better one.
@@ -160,7 +146,7 @@ Plan<AlterPartitionsResponse> Planner::withdrawReplicas(Now now, const WithdrawR
     if (present->isAway(request.broker) && present->leader == kNoNode)
       return failure(Error::leaderNotAvailable, "the partition has no leader to copy from");
     if (!asked.isDamaged) {
-      Result<Partition> relieved = withoutFullReplica(now, *present, request.broker, rules);
+      Result<Partition> relieved = withoutFullReplica(now, asked.id, request.broker, rules);
       if (!relieved) return relieved.failure();
       decided[{topic->name, asked.id.partition}] = std::move(*relieved);
       return {};

@@ -195,11 +195,18 @@ enum class Pace : uint8_t {
   slow,        // something has waited for a third of the timeout
   stalled,     // for all of it
 };
+// One of a node's several disks that is slow or short of space, or the lack of any disk.
+struct ImpairedDisk {
+  Pace pace = Pace::normal;  // from `slow` on, its replicas give way to others
+  storage::DiskShortage shortage = storage::DiskShortage::none;
+  std::vector<TopicIdPartition> replicas = {};  // sorted
+};
 struct Vitals {
   Pace pace = Pace::normal;
-  std::string cause = {};    // from `slow` on: "shard 1 does not respond"
-  bool hasSlowDisk = false;  // its syncs return, but each takes seconds
-  storage::DiskShortage shortage = storage::DiskShortage::none;
+  std::string cause = {};                                        // from `slow` on: "shard 1 does not respond"
+  bool hasSlowDisk = false;                                      // its syncs return, but each takes seconds
+  storage::DiskShortage shortage = storage::DiskShortage::none;  // of the disk with the least
+  std::vector<ImpairedDisk> disks = {};                          // only in heartbeats
 };
 
 // From a registered broker, several times within its session: without, it is fenced.

@@ -26,6 +26,8 @@ constexpr std::pair<CauseId, CauseId> kSymptoms[] = {
     {"disk-failed", "partitions-under-replicated"},
     {"disk-hung", "partitions-under-replicated"},
     {"disk-missing", "partitions-under-replicated"},
+    {"disk-slow", "partitions-under-replicated"},
+    {"disk-copy-paused", "partitions-under-replicated"},
     {"partitions-offline", "partitions-unavailable"},
     {"records-deleted", "records-skipped"},
     {"records-deleted", "request-refused"},

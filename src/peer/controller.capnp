@@ -250,6 +250,12 @@ struct Vitals {
   cause @1 :Text;
   hasSlowDisk @2 :Bool;
   shortage @3 :UInt8;  # storage::DiskShortage; 0 from an older node
+  disks @4 :List(ImpairedDisk);
+  struct ImpairedDisk {
+    pace @0 :UInt8;
+    shortage @1 :UInt8;
+    replicas @2 :List(TopicIdPartition);
+  }
 }
 struct BrokerHeartbeat {
   id @0 :Int32;

@@ -197,11 +197,21 @@ void members(Fields& field, ReplicaLog& log) {
   field("highWatermark", log.highWatermark);
   field("end", log.end);
 }
+void members(Fields& field, controller::ImpairedDisk& disk) {
+  field("pace", disk.pace);
+  field("shortage", disk.shortage);
+  field("replicas", disk.replicas);
+  if (!field.isReading()) return;
+  disk.pace = std::min(disk.pace, controller::Pace::stalled);
+  disk.shortage = std::min(disk.shortage, storage::DiskShortage::exhausted);
+  std::ranges::sort(disk.replicas);
+}
 void members(Fields& field, Vitals& vitals) {
   field("pace", vitals.pace);
   field("cause", vitals.cause);
   field("hasSlowDisk", vitals.hasSlowDisk);
   field("shortage", vitals.shortage);
+  if (field.isPresent("disks", !vitals.disks.empty())) field("disks", vitals.disks);
   if (!field.isReading()) return;
   constexpr size_t kCauseBytesMax = 500;  // it is stored in the metadata
   vitals.pace = std::min(vitals.pace, controller::Pace::stalled);

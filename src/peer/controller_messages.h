@@ -11,6 +11,7 @@
 
 namespace mq::peer {
 
+void members(Fields& field, TopicIdPartition& id);
 void members(Fields& field, controller::Request& request);
 void members(Fields& field, Result<controller::Answered>& answer);
 void members(Fields& field, controller::NodeStatus& status);

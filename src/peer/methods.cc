@@ -41,6 +41,12 @@ void copyResults(Fields& field, Result<Buffer>& batches) {
   if (batches && field.isPresent("batches", !batches->empty())) field("batches", *batches);
 }
 
+void logSizesParameters(Fields& field, std::vector<TopicIdPartition>& ids) { field("partitions", ids); }
+void logSizesResults(Fields& field, Result<std::vector<int64_t>>& sizes) {
+  copyFailure(field, "status", sizes);
+  if (sizes) field("sizes", *sizes);
+}
+
 void apiParameters(Fields& field, ApiCall& call) {
   field("route", call.route);
   field("principal", call.principal);
@@ -67,6 +73,8 @@ const Method<coordinator::ShareStateCalls, coordinator::ShareStateResults> kShar
     "shareStates", Channel::control, Error::coordinatorNotAvailable, shareStatesParameters, shareStatesResults};
 const Method<replica::CopyRequest, Buffer> kCopy = {"copy", Channel::bulk, Error::networkException, copyParameters,
                                                     copyResults};
+const Method<std::vector<TopicIdPartition>, std::vector<int64_t>> kLogSizes = {
+    "logSizes", Channel::control, std::nullopt, logSizesParameters, logSizesResults};
 const Method<ApiCall, std::string> kCallApi = {"callApi", Channel::bulk, std::nullopt, apiParameters, apiResults};
 
 }  // namespace mq::peer

@@ -56,4 +56,6 @@ interface Services {
   askOnce @10 (request :Controller.Request, ticket :UInt64, term :Int64) -> (answer :Controller.Answer);
   appendLetters @11 (request :Coordinator.LettersRequest) -> (status :Controller.Status);
   shareStates @12 (calls :List(Coordinator.ShareStateCall)) -> (status :Controller.Status, results :List(Coordinator.ShareStateResult));
+  # The bytes of each local log; -1 if the node does not serve it.
+  logSizes @13 (partitions :List(Controller.TopicIdPartition)) -> (status :Controller.Status, sizes :List(Int64));
 }

@@ -39,7 +39,7 @@ Co<void> AwayReplicas::run() {
     auto wake = kj::newPromiseAndFulfiller<void>();
     wake_ = kj::mv(wake.fulfiller);
     Items items = toWithdraw();  // first: a refill that is still watched would count as failed again
-    if (!refills_.empty()) co_await reviewRefills();
+    reviewRefills();
     if (shard_.now() >= deadline()) {
       co_return endNode_(fmt::format(
           "a disk has failed, and no controller has recorded that within log.dir.failure.timeout.ms. Node {} stops, so "
@@ -83,7 +83,7 @@ Instant AwayReplicas::deadline() const {
   return first;
 }
 
-Co<void> AwayReplicas::reviewRefills() {
+void AwayReplicas::reviewRefills() {
   for (auto at = refills_.begin(); at != refills_.end();) {
     auto& [id, refill] = *at;
     const metadata::Partition* state = home_.image().partition(id);
@@ -92,19 +92,17 @@ Co<void> AwayReplicas::reviewRefills() {
       refill.progressAt = shard_.now();
     const bool isOver = state == nullptr || state->leader == kNoNode || std::ranges::count(state->isr, self_) > 0 ||
                         std::ranges::count(state->replicas, self_) == 0 || watched_.contains(id);
-    const uint64_t copied = partition != nullptr ? partition->sizeBytes() : 0;
-    if (!isOver && (refill.bytes == 0 || copied < refill.bytes))
-      co_await logs_.reserveForRefill(id, refill.bytes - std::min(refill.bytes, copied));
     at = isOver ? refills_.erase(at) : std::next(at);
   }
 }
 
 Co<AwayReplicas::Items> AwayReplicas::toGiveUp() {
-  uint64_t tooLarge = UINT64_MAX;
   const auto isRunning = [&](const auto& entry) { return shard_.now() - entry.second.progressAt < kRefillStuckAfter; };
-  auto running = static_cast<size_t>(std::ranges::count_if(refills_, isRunning));
+  const auto running = static_cast<size_t>(std::ranges::count_if(refills_, isRunning));
   const Duration delay = durationOfMs(config_.settings().logDirRefillDelayMs);
   Items items;
+  std::map<TopicIdPartition, Items::value_type> due;
+  std::vector<storage::WantedRefill> wanted;
   for (const auto& entry : watched_) {
     const Watched& watched = entry.second;
     const metadata::Partition* state = stateOf(watched);
@@ -118,17 +116,14 @@ Co<AwayReplicas::Items> AwayReplicas::toGiveUp() {
       if (isForgotten) items.push_back(item);
       continue;
     }
-    const uint64_t bytes = watched.partition->sizeBytes();
-    const bool isDue = isForgotten || shard_.now() - *watched.awaySince >= delay;
-    if (!isDue || running >= kRefillsMax || (bytes >= tooLarge && !isForgotten)) continue;
-    if (co_await logs_.reserveForRefill(entry.first, bytes)) {
-      items.push_back(item);
-      ++running;
-    } else {
-      tooLarge = bytes;
-    }
+    if (running >= kRefillsMax || (!isForgotten && shard_.now() - *watched.awaySince < delay)) continue;
+    due.emplace(entry.first, item);
+    wanted.push_back({entry.first, watched.partition->sizeBytes()});
   }
-  const bool lacksRoom = running == 0 && tooLarge != UINT64_MAX;
+  storage::ReservedRefills reserved;
+  if (!wanted.empty()) reserved = co_await logs_.reserveRefills(std::move(wanted), kRefillsMax - running);
+  for (const TopicIdPartition& id : reserved.ids) items.push_back(due.at(id));
+  const bool lacksRoom = running == 0 && reserved.ids.empty() && reserved.lacksRoom;
   if (!std::exchange(lacksRoom_, lacksRoom) && lacksRoom)
     shard_.log().warning("replica-not-healed",
                          "no disk has room for the replicas of a failed disk; replace that disk, or reassign them");
@@ -152,7 +147,7 @@ Co<void> AwayReplicas::send(Items items) {
     const metadata::Partition* state = stateOf(sent[i]);
     if (items[i].isAway || !response->partitions[i].result || state == nullptr) continue;
     if (!items[i].isForgotten && (state->leader == kNoNode || state->leader == self_)) continue;
-    refills_[items[i].id] = {.bytes = sent[i].partition->sizeBytes(), .progressAt = shard_.now()};
+    refills_[items[i].id] = {.progressAt = shard_.now()};
     home_.refill(items[i].id);
   }
 }

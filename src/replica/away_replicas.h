@@ -32,7 +32,6 @@ class AwayReplicas {
     std::optional<Instant> withdrawBy = {};  // set while the image does not list it as away
   };
   struct Refill {
-    uint64_t bytes = 0;  // of the copy that was given up; 0 if its disk was missing at the start
     Offset end{0};
     Instant progressAt;
   };
@@ -42,7 +41,7 @@ class AwayReplicas {
   const metadata::Partition* stateOf(const Watched& watched);  // null: the replica was removed
   Items toWithdraw();
   Instant deadline() const;
-  Co<void> reviewRefills();
+  void reviewRefills();
   Co<Items> toGiveUp();
   Co<void> send(Items items);
 

@@ -7,8 +7,9 @@
 
 namespace mq {
 namespace {
-constexpr Duration kAskAgainAfter = 1s;  // the steps ahead may be stuck
-}
+constexpr Duration kAskAgainAfter = 1s;       // the steps ahead may be stuck
+constexpr uint64_t kSampledBytesMax = 1_MiB;  // a larger call may take long on a sound disk
+}  // namespace
 
 // What a waiter has on its own shard.
 struct DiskScheduler::Slot {
@@ -26,6 +27,8 @@ struct DiskScheduler::State {
   std::mutex mutex;
   DiskPace pace;
   std::array<std::deque<Waiter>, kDiskWorkCount> waiting;
+  int64_t samples = 0;
+  bool isSampling = false;
 };
 
 DiskScheduler::DiskScheduler(std::function<Instant()> clock, DiskSizes sizes)
@@ -54,6 +57,11 @@ DiskFigures DiskScheduler::figures() {
   state_->pace.advance(clock_());
   exchangeNews();
   return state_->pace.figures();
+}
+
+std::optional<int64_t> DiskScheduler::sampledCall() {
+  const std::scoped_lock lock(state_->mutex);
+  return state_->isSampling ? std::optional(state_->samples) : std::nullopt;
 }
 
 // Equal logs would all leave at once, and all return. So each one counts its commits up to twice.
@@ -126,13 +134,17 @@ DiskTurn::~DiskTurn() {
 DiskTimer::DiskTimer(DiskScheduler& scheduler, DiskWork work, DiskCost cost)
     : scheduler_(scheduler), work_(work), cost_(cost), began_(scheduler.clock_()) {
   const std::scoped_lock lock(scheduler_.state_->mutex);
-  scheduler_.state_->pace.begin(began_);
+  DiskScheduler::State& state = *scheduler_.state_;
+  state.pace.begin(began_);
+  isSampled_ = work <= DiskWork::sync && cost.bytes <= kSampledBytesMax && !std::exchange(state.isSampling, true);
+  state.samples += isSampled_ ? 1 : 0;
 }
 
 DiskTimer::~DiskTimer() {
   const Instant now = scheduler_.clock_();
   const std::scoped_lock lock(scheduler_.state_->mutex);
   scheduler_.state_->pace.end(work_, cost_, began_, now);
+  if (isSampled_) scheduler_.state_->isSampling = false;
   scheduler_.exchangeNews();
 }
 

@@ -10,6 +10,7 @@
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <optional>
 
 #include "runtime/disk_work.h"
 #include "runtime/shard.h"
@@ -28,6 +29,7 @@ class DiskTimer {
   const DiskWork work_;
   const DiskCost cost_;
   Instant began_;
+  bool isSampled_ = false;
 };
 
 // The right to one step. The next waiter gets its turn when this one is destroyed.
@@ -69,6 +71,8 @@ class DiskScheduler {
   bool isBacklogFull() const { return backlog_.load(std::memory_order_relaxed) >= backlogMax_; }
 
   DiskFigures figures();
+  // One small write or sync that an acknowledgement waits for is sampled at a time. This is its number, while it runs.
+  std::optional<int64_t> sampledCall();
 
  private:
   friend class DiskTimer;

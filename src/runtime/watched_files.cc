@@ -1,6 +1,7 @@
 #include "runtime/watched_files.h"
 
 #include <algorithm>
+#include <exception>
 
 namespace mq {
 namespace {
@@ -12,10 +13,14 @@ void markEventLoopThread() { isEventLoopThread = true; }
 class WatchedFiles::Call {
  public:
   explicit Call(WatchedFiles& files)
-      : count_(isEventLoopThread ? files.running_[files.tick_].inEventLoops : files.running_[files.tick_].inPools) {
+      : files_(files),
+        count_(isEventLoopThread ? files.running_[files.tick_].inEventLoops : files.running_[files.tick_].inPools) {
     ++count_;
   }
-  ~Call() { --count_; }
+  ~Call() {
+    if (files_.hasHung_ && std::uncaught_exceptions() > exceptions_) files_.hasFailedSinceHang_ = true;
+    --count_;
+  }
   KJ_DISALLOW_COPY(Call);
 
   // In `call.on(x).f()`, the Call lasts until f() has returned.
@@ -25,7 +30,9 @@ class WatchedFiles::Call {
   }
 
  private:
+  WatchedFiles& files_;
   std::atomic<uint32_t>& count_;
+  const int exceptions_ = std::uncaught_exceptions();
 };
 
 class WatchedFiles::WatchedFile final : public File {
@@ -113,6 +120,11 @@ void WatchedFiles::closeDropped() {
   std::vector<FileRef> files;  // closed after the lock is released
   const std::scoped_lock lock(mutex_);
   files.swap(dropped_);
+}
+
+bool WatchedFiles::runAnyway(const std::function<bool(FileSystem&)>& calls) {
+  const Call running(*this);
+  return calls(system_);
 }
 
 FileRef WatchedFiles::open(const std::string& path, OpenMode mode) {

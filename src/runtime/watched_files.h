@@ -3,6 +3,7 @@
 #pragma once
 #include <array>
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <mutex>
 
@@ -22,9 +23,11 @@ class WatchedFiles final : public FileSystem, public std::enable_shared_from_thi
   Hang tick();  // from one thread, at a fixed interval. Returns where a call hangs now
   bool hasHung() const { return hasHung_; }
   bool hasCalls() const;
+  bool hasFailedSinceHang() const { return hasFailedSinceHang_; }  // a call has returned with an error
   // Later calls fail without reaching the disk. Files are then closed only by closeDropped(), because that may block.
   void refuseCalls() { isRefusing_ = true; }
   void closeDropped();
+  bool runAnyway(const std::function<bool(FileSystem&)>& calls);  // also after refuseCalls(); they count as one
 
   FileRef open(const std::string& path, OpenMode mode) override;
   std::vector<DirectoryEntry> list(const std::string& directory) override;
@@ -54,7 +57,7 @@ class WatchedFiles final : public FileSystem, public std::enable_shared_from_thi
   std::array<Running, kTicksMax + 2> running_;  // by the tick in which they began
   std::atomic<uint32_t> tick_ = 0;              // an index into that
   uint32_t ticksSinceHang_ = 0;
-  std::atomic<bool> hasHung_ = false, isRefusing_ = false;
+  std::atomic<bool> hasHung_ = false, hasFailedSinceHang_ = false, isRefusing_ = false;
   std::mutex mutex_;  // for dropped_
   std::vector<FileRef> dropped_;
 };

@@ -4,6 +4,7 @@
 // thread or request to what LogDirectory does.
 #pragma once
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -28,7 +29,7 @@ struct DisksTuning {
 enum class DiskState : uint8_t {
   online,
   failed,     // by an I/O error; the next start tries it again
-  hung,       // a call took too long; no start touches it until retry()
+  hung,       // a call took too long; see whenDiskReturns()
   missing,    // the start did not find it, or could not open it
   forgotten,  // given up; an empty directory at its path becomes a new disk
 };
@@ -42,6 +43,8 @@ struct DiskStatus {
   bool isHome = false;
   bool isConfigured = true;  // log.dirs names it
   bool isCordoned = false;   // also set if log.dirs does not name it
+  bool isSlow = false;
+  bool sharesHome = false;  // it is another directory on the home's file system, as an absent mount is
   DiskShortage shortage = DiskShortage::none;
   DirectoryUsage usage;  // zero unless it is online
   uint64_t floorBytes = 0;
@@ -53,7 +56,7 @@ struct ReplicaOnDisk {
   TopicPartition name;
   DiskIndex disk = 0;
   uint64_t bytes = 0;    // unknown, and perhaps 0, on a disk that is not online
-  bool isPlaced = true;  // false: it has never had records, and `disk` is only one that could take it
+  bool isPlaced = true;  // false: it has never had records, and `disk` is the one that it will get
 };
 
 struct MoveStatus {
@@ -65,6 +68,16 @@ struct MoveStatus {
   int64_t offsetLag = 0;
   std::optional<Failure> failure;  // it is over; this stays until the next request for the replica
 };
+
+// Those of the given replicas that are out of sync, each with the size of its leader's log. The size is unset if the
+// leader has not responded, and 0 if it is too old to tell.
+using LeaderSizes = std::map<TopicIdPartition, std::optional<uint64_t>>;
+using AskLeaders = std::function<kj::Promise<LeaderSizes>(std::vector<TopicIdPartition>)>;
+
+// Whether an item of cordoned.log.dirs is this absolute and normal path, however it is spelled.
+bool namesDisk(std::string_view item, std::string_view path);
+// A mistyped path would cordon nothing. `paths` is log.dirs; without any, every item passes.
+Result<void> checkCordon(std::string_view item, const std::vector<std::string>& paths);
 
 class Disks {
  public:
@@ -86,6 +99,15 @@ class Disks {
   std::vector<MoveStatus> moves() const;
   // The replicas on disks that are not online. Before settleUnknown(), some may no longer be assigned to the node.
   std::vector<TopicIdPartition> away() const;
+  std::vector<TopicIdPartition> replicasOn(DiskIndex disk) const;  // sorted; empty with one directory
+  std::vector<TopicIdPartition> withoutDisk() const;  // sorted: the replicas without files, while no disk is online
+  std::vector<TopicPartition> pausedCopies() const;   // replicas that do not catch up, because no disk has room
+  void setAskLeaders(AskLeaders ask);
+
+  // For the watchdog. A slow disk takes no new replicas. A probe is a small sync, which the disk's scheduler times.
+  std::optional<int64_t> sampledCall(DiskIndex disk) const;
+  void setSlow(DiskIndex disk, bool isSlow);
+  void probe(DiskIndex disk);
 
   // As in LogDirectory, over the disks that are online.
   bool wasClean() const;
@@ -100,6 +122,8 @@ class Disks {
   // Set if the node can hold no log any more: its home has failed, or no disk of log.dirs is left.
   const std::optional<std::string>& offlineReason() const;
   kj::Promise<std::string> whenOffline();
+  // A hung disk works again. Only a start can open it, because the controller must compare its replicas.
+  kj::Promise<std::string> whenDiskReturns();
 
   // Resolves once the request is stored. The replica's present disk cancels a move. Errors:
   //   LOG_DIR_NOT_FOUND           the path is no disk
@@ -107,9 +131,9 @@ class Disks {
   //   INVALID_REPLICA_ASSIGNMENT  the target is cordoned
   //   REPLICA_NOT_AVAILABLE       the replica is not here; it goes to that disk if it arrives before a restart
   kj::Promise<Result<void>> move(TopicIdPartition id, std::string path);
-  // Both: LOG_DIR_NOT_FOUND, or INVALID_REQUEST for a disk in another state. They may be repeated.
-  kj::Promise<Result<void>> forget(std::string path);  // one that is not online; its logs become Absence::forgotten
-  kj::Promise<Result<void>> retry(std::string path);   // the next start opens a hung disk again
+  // Gives up a disk that is not online; its logs become Absence::forgotten. It may be repeated. Errors:
+  // LOG_DIR_NOT_FOUND, or INVALID_REQUEST for a disk in another state.
+  kj::Promise<Result<void>> forget(std::string path);
 
   struct State;  // disks/state.h
 

@@ -279,6 +279,9 @@ void LogAppender::sequence(std::unique_ptr<Pending> pending) {
                   Failure(Error::kafkaStorageError,
                           "the disk is full: free space is below the configured minimum (disk.free.min.bytes)"));
   }
+  if (log_.isCopyPaused && pending->request.origin == Origin::replica &&
+      pending->request.tolerates == DiskShortage::none)
+    return refuse(std::move(pending), Failure(Error::kafkaStorageError, "no disk has room for the leader's log"));
   if (!std::exchange(endsTurn_, true)) log_.home->flushAtEndOfTurn(log_);
   if (pending->request.origin != Origin::replica) {
     MutableBytes batch = pending->stored;

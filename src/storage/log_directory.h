@@ -91,6 +91,15 @@ using RemovalOf = std::function<Removal(const TopicIdPartition&, bool isListed)>
 // Whether the metadata log has committed the deletion of the topic. Called on shard 0.
 using WasDeleted = std::function<bool(const TopicId&, bool isListed)>;
 
+struct WantedRefill {
+  TopicIdPartition id;
+  uint64_t bytes = 0;  // of the old copy, in case the leader does not tell its own; 0: unknown
+};
+struct ReservedRefills {
+  std::vector<TopicIdPartition> ids;
+  bool lacksRoom = false;  // for one of the others
+};
+
 class Disks;
 class ShardDisks;
 
@@ -195,18 +204,17 @@ class LogShard {
   bool writable() const;       // false if a disk is at its free-space floor
   bool refusesWrites() const;  // that, or a write found no space within the last seconds
   bool refusesWrites(DiskIndex disk) const;
-  // Chooses the disk for the new copy of a log that is away, and counts `bytes` (0: unknown) against it for a few
-  // seconds. Repeat the call with what is left while the copy grows. False: no disk would stay under 80% full, or, if
-  // the log's disk is forgotten, above its floor.
-  kj::Promise<bool> reserveForRefill(TopicIdPartition id, uint64_t bytes);
+  // Chooses disks for the new copies of up to `countMax` logs that are away, and keeps their space. A disk must stay
+  // under 80% full or, once a forgotten disk is replaced, above its floor.
+  kj::Promise<ReservedRefills> reserveRefills(std::vector<WantedRefill> wanted, size_t countMax);
   // One line for each partition of the node with records that were set aside (set_aside.h). Empty but on shard 0.
   std::vector<std::string> setAside() const;
   const std::optional<std::string>& offlineReason() const;  // of the home
   DiskIndex diskCount() const;                              // it grows when a disk is replaced
   const std::string& pathOf(DiskIndex disk) const;          // a replaced disk and its successor have the same
   Figures figures(DiskIndex disk = kHomeDisk) const;
-  // LogWatch::check() on each disk; call it at a fixed interval. Returns the home's result: other disks fail alone.
-  int checkLogs();
+  // LogWatch::check() on each disk; call it at a fixed interval. Returns the results by disk.
+  std::vector<int> checkLogs();
 
   // Flushes, syncs, seals the state of every log, so that the next start scans nothing.
   kj::Promise<void> close();

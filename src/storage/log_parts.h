@@ -65,7 +65,8 @@ class LogParts {
   LastRuns lastRuns;
   bool isTouched = false;  // see ShardLogs::touch()
 
-  bool isPlaced = true;  // false: it has no files, and needs a disk before it makes one
+  bool isPlaced = true;       // false: it has no files, and needs a disk before it makes one
+  bool isCopyPaused = false;  // its disk has no room for the rest of the leader's log
 
   LogLocks locks;
   SegmentList segments;

@@ -313,7 +313,7 @@ bool Segment::fits(uint64_t bytes, Offset last) const {
 // them in advance: at most a fourth of its size, so that many partitions do not fill a disk with what they do not use.
 void Segment::reserve(File& file, uint64_t bytes) {
   uint64_t end = facts_.size + bytes;
-  if (end <= reserved_ || facts_.size < kReserveFrom) return;
+  if (end <= reserved_ || facts_.size < kReserveFrom || !context_.reservesAhead) return;
   uint64_t wish = end + std::min(facts_.size / 4, kReserveBytesMax);
   reserved_ = file.reserve(wish) ? wish : end + kReserveBytesMax;  // in vain: not at each write again
 }

@@ -37,6 +37,7 @@ struct SegmentContext {  // of one Log, shared by its segments
   std::reference_wrapper<FileCache> files;
   std::string directory;               // of the partition; changed by the Log when it renames it (close() all first)
   uint32_t indexIntervalBytes = 4096;  // may change at any time
+  bool reservesAhead = true;
 };
 
 struct BatchMark {  // what the indexes need to know of a batch that is appended

@@ -131,22 +131,24 @@ def test_the_disk_of_the_metadata_is_named_and_watched():
         assert eventually(lambda: home.path in node.api.causes("broker/1").get("disk-full", {}).get("summary", ""), 60, 0.3)
 
 
-def test_a_move_frees_a_full_disk():
+def test_a_full_disk_starts_a_move_that_frees_it():
     with disk_node(2, *SMALL, "--set", "disk.free.min.percent=20", size="32m") as node:
         fill(node, 4, batches=4)
         full, other = node.disks
         on_full, on_other = ([int(name[2:]) for name in disk.replicas()] for disk in node.disks)
+        node.mq("config", "set", "--broker", "1", "replica.alter.log.dirs.io.max.bytes.per.second=1", f"cordoned.log.dirs={other.path}")
         (full.files / ".ballast").write_bytes(bytes(23_300_000))
         node.disks.wait(full, full=True)
         assert eventually(lambda: not send(node, "t", on_full[0], 1), 60) and send(node, "t", on_other[0], 1)
         assert gauges(node, "full") == [1, 0]
         assert full.path in health(node) and other.path not in health(node)
+        exits(node, 0, f"disk resume 1 {other.path}")
         assert "has room" in exits(node, 1, f"disk drain 1 {other.path}") and gauges(node, "cordoned") == [0, 0]
 
-        finding = eventually(lambda: node.api.causes("broker/1").get("disk-full"), 60, 0.3)
-        assert full.path in finding["summary"] and f"to {other.path} frees" in " ".join(finding["evidence"]), finding
+        assert eventually(lambda: rows(node, "disk replicas 1 --moving"), 60, 0.3)
+        assert full.path in eventually(lambda: node.api.causes("broker/1").get("disk-full"), 60, 0.3)["summary"]
         assert node.api.get("/cluster/disk-forecast")["items"][0]["path"] == full.path
-        exits(node, 0, finding["next"].removeprefix("mq ") + " --wait 120")
+        node.mq("config", "unset", "--broker", "1", "replica.alter.log.dirs.io.max.bytes.per.second")
         node.disks.wait(full, full=False)
         exits(node, 0, "cluster health --wait 60")
         assert all(send(node, "t", partition, 1) for partition in range(4))

@@ -190,37 +190,63 @@ def test_a_disk_from_a_snapshot_truncates_no_other_replica():
         assert read(cluster, 0) == RECORDS * 2 and "has missed a run" in node.log_path.read_text()
 
 
-def test_the_other_disks_serve_beside_one_that_hangs():
+def test_the_other_disks_serve_beside_one_that_hangs_until_it_returns():
     for calls in SYNCS, ALL_CALLS:
-        with disk_node(2, "--set=log.dir.failure.timeout.ms=6000") as node:
+        with disk_node(2, "--set=log.dir.failure.timeout.ms=5000") as node:
             fill(node, partitions=2)
             disk = node.disks.holding("t-0")
             disk.hang(calls)
             assert node.mq("produce", "t", "-p", "0", "--timeout", "3s", input="x\n", check=False).returncode != 0
-            assert eventually(lambda: list(node.data.glob("disk-hung-*")), 60)
             if calls == SYNCS:
                 node.disks.wait(disk, state="hung")
                 fill(node, "while", 2)
                 node.process.terminate()
             assert node.process.wait(60) == 1
-            node.start()
+            node.start(60)
             node.disks.wait(disk, state="hung")
             fill(node, "after", 2)
             assert read(node, 1) == RECORDS
-            disk.repair()
             node.mq("disk", "retry", "1", disk.path)
-            assert node.stop() == 0
+            disk.repair()
+            assert node.process.wait(60) == 1 and "responds again" in node.log()
             assert read(node.start(), 0).startswith(RECORDS)
+
+
+def test_a_hung_disk_whose_call_fails_stays_out():
+    with disk_node(2, "--set=log.dir.failure.timeout.ms=3000") as node:
+        fill(node, partitions=2)
+        disk = node.disks.holding("t-0")
+        disk.hang(SYNCS)
+        node.mq("produce", "t", "-p", "0", "--timeout", "1s", input="x\n", check=False)
+        node.disks.wait(disk, state="hung")
+        disk.fail(SYNCS)
+        node.disks.wait(disk, state="failed")
+        disk.repair()
+        assert not eventually(lambda: not node.running(), 4)
 
 
 def test_a_node_whose_disks_have_all_hung_can_start_again():
     with disk_node(1, "--set=log.dir.failure.timeout.ms=3000") as node:
         fill(node, partitions=1)
         node.disks[0].hang()
-        assert node.process.wait(60) == 1 and list(node.data.glob("disk-hung-*"))
+        assert node.process.wait(60) == 1
         node.disks[0].repair()
-        assert node.spawn().process.wait(60) == 1 and "tries the hung disks again" in node.log()
         assert read(node.start(), 0) == RECORDS
+
+
+def test_a_cordon_is_checked_at_the_start_and_a_directory_on_the_home_s_disk_is_reported():
+    with disk_node(2, start=False) as node:
+        mounted, absent = node.disks
+        absent.unmount()
+        arguments = node.arguments
+        node.arguments = [*arguments, f"--set=cordoned.log.dirs={mounted.path}x"]
+        refused = subprocess.run(node.command(), capture_output=True, text=True, timeout=60)
+        assert refused.returncode != 0 and "is not a log directory" in refused.stderr, refused.stderr
+        node.arguments = [*arguments, f"--set=cordoned.log.dirs={os.path.relpath(absent.path)}/"]
+        fill(node.start(), partitions=2)
+        assert absent.replicas() == [] and f"{absent.path} and data.dir" in node.log_path.read_text()
+        health = node.mq("cluster", "health", "-J").stdout
+        assert "disk-shared" in health and absent.path in health and mounted.path not in health
 
 
 def test_a_refused_or_interrupted_start_keeps_the_stop_clean():

@@ -150,12 +150,12 @@ def disk_node(count, *arguments, start=True, **options):
 
 
 @contextlib.contextmanager
-def disk_cluster(count, *arguments, nodes=3, start=True, **options):
+def disk_cluster(count, *arguments, nodes=3, brokers=0, start=True, **options):
     with contextlib.ExitStack() as stack:
         def prepare(number, node):
             with_api(number, node)
             stack.enter_context(Disks(node, count, **options))
-        cluster = stack.enter_context(Quorum(nodes, *arguments, start=start, prepare=prepare))
+        cluster = stack.enter_context(Quorum(nodes, *arguments, brokers=brokers, start=start, prepare=prepare))
         yield cluster
         for node in cluster.nodes.values():
             assert_no_api_fault(node)

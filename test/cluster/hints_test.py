@@ -500,8 +500,8 @@ def test_pointers_to_the_help_in_messages_about_damaged_nodes():
              "diagnosis.cc", "conditions.cc", "elections.cc", "planner.cc", "controller.cc", "raft_driver.cc", "follower.cc", "rollback.cc", "log_truncate.cc",
              "settings.cc", "tier.cc", "first_admin.cc", "client_token.cc", "planner_tier.cc", "planner_link.cc", "policy_retention.cc", "loader.cc",
              "plugin_set.h", "cluster_copy.cc", "garbage.cc", "ownership.cc", "restore.cc", "tiered_partition.cc", "upload.cc",
-             "lost_commit.cc", "store_guard.cc", "disk_admin.cc", "disks.cc", "opening.cc",
-             "group_types.cc", "concerns.cc", "log_move.cc", "plan_directories.cc", "module_apply.cc", "access_guards.cc", "kafka_security.h",
+             "lost_commit.cc", "store_guard.cc", "disk_admin.cc", "disks.cc",
+             "group_types.cc", "concerns.cc", "plan_directories.cc", "module_apply.cc", "access_guards.cc", "kafka_security.h",
              "undo.cc"}
     with Reader() as sh:
         for path, source in sources().items():

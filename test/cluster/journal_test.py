@@ -2,6 +2,7 @@
 import contextlib
 import os
 import pathlib
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -119,6 +120,19 @@ def test_the_tools_warn_until_the_journal_is_replayed():
         assert refused.returncode == 1 and "is in use by process" in refused.stderr, refused
         refused = node.mq("log", "replay", str(node.data / "t-0"), check=False)
         assert refused.returncode == 1 and "not a data directory" in refused.stderr and not (node.data / "t-0" / ".lock").exists()
+
+
+def test_what_the_journal_completes_is_not_called_damage():
+    need_a_disk()
+    with Node() as node:
+        segment, whole = node.data / "t-0" / SEGMENT, []
+        crash_with_records_only_in_the_journal(node, before_the_kill=lambda: whole.append(segment.read_bytes()))
+        synced = segment.stat().st_size
+        segment.write_bytes(whole[0].ljust(synced + 30, b"\0")[:synced + 30])  # it ends inside a batch
+        for command in "verify", "dump", "stat":
+            assert "mq log replay" in node.mq("log", command, str(node.data)).stderr
+        shutil.rmtree(node.data / "journal")
+        assert node.mq("log", "verify", str(node.data), check=False).returncode == 10
 
 
 def test_the_journal_is_replayed_although_the_list_of_partitions_is_lost():

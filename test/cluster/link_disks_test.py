@@ -36,9 +36,9 @@ def test_a_hung_disk_holds_back_no_other_and_its_copy_returns_from_the_source():
             fill(source, "u", 100, 110)
             assert wait_equal(source, target, "u") == (0, 110)
             wait_topic(target, "t", lag_records=None)
+            target.mq("disk", "forget", "1", hung.path, "--accept-loss", "--yes")
         finally:
             hung.repair()
-        target.mq("disk", "forget", "1", hung.path, "--accept-loss", "--yes")
         assert wait_equal(source, target, "t") == (0, 110)
 
 

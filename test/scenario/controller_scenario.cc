@@ -23,6 +23,7 @@
 //   isr TOPIC-P=1,2,3 [by=ID] [old|future|stale]  proposed by the leader, of the present epochs unless said otherwise
 //   elect [unclean|preview] all|TOPIC-P ...
 //   reassign [same] TOPIC-P=1,2|cancel ...  same: the replication factor may not change
+//   beat ID [slow-disk=TOPIC-P] [full-disk=TOPIC-P] [no-disk]  what the heartbeat says of the broker's disks
 //   withdraw TOPIC-P ID damaged|full  that replica is not to be counted on
 //   withdraw TOPIC-P ID away|forgotten [late]  its disk has failed, or was given up; late: in an earlier epoch
 //   drain                             what drained brokers lead goes to others
@@ -359,6 +360,14 @@ class ControllerWorld {
     beat.offset = has("behind") ? beat.epoch - 1 : image_->offset();
     beat.wantsStop = has("stop");
     beat.vitals = {has("stalled") ? Pace::stalled : has("slow") ? Pace::slow : Pace::normal, "its disk hangs"};
+    for (const std::string& word : words) {
+      const bool isSlow = word.starts_with("slow-disk="), isFull = word.starts_with("full-disk=");
+      if (isSlow || isFull)
+        beat.vitals.disks.push_back({isSlow ? Pace::slow : Pace::normal,
+                                     isFull ? storage::DiskShortage::belowFloor : storage::DiskShortage::none,
+                                     {idOf(word.substr(word.find('=') + 1))}});
+    }
+    if (has("no-disk")) beat.vitals.shortage = storage::DiskShortage::exhausted;
     vitals_[beat.id] = beat.vitals;
     auto plan = planner_.heartbeat(now(), beat);
     std::string text = plan.response ? fmt::format("{}{}\n", plan.response->isFenced ? "fenced" : "alive",

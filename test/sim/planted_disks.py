@@ -15,7 +15,7 @@ FAULTS = {
     "the log start is left behind": (MOVES, "source.directory->catalog", "directory.catalog"),
     "the high watermark is left behind": (MOVES, "id.topic, *offsets}", "id.topic, {offsets->mark, Offset(0), offsets->compactedEverywhere}}"),
     "the files of the copy are not synced": (COPY, "    file->sync();\n", ""),
-    "the directory of the copy is not synced": (COPY, "files.syncDirectory(path);", "files.exists(path);"),
+    "the directory of the copy is not synced": (COPY, "files.syncDirectory(path); });\n}", "files.exists(path); });\n}"),
     "the last records are not copied": (COPY, "  co_await copySegments(0);\n", ""),
     "the last snapshots are not copied": (COPY, "const bool isLast = static_cast<bool>(switching_);", "const bool isLast = false;"),
     "journal entries are not released": (COPY, "kMoveDrainLimit; !isQuiet();", "kMoveDrainLimit; log_.hasJobs();"),

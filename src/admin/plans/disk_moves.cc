@@ -3,18 +3,21 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <set>
 
 #include <fmt/ranges.h>
 
 #include "base/escape.h"
 #include "base/wording.h"
+#include "storage/disks/choice.h"
 
 namespace mq::admin {
 namespace {
 
 constexpr double kShareGapMax = 0.05;
-constexpr double kShareGainMin = 1e-6;  // a smaller replica is not worth a move
-constexpr double kCrowdedShare = 0.8;
+constexpr double kShareGainMin = 1e-6;    // a smaller replica is not worth a move
+constexpr double kNearFloorShare = 0.1;   // of the disk, above its floor
+constexpr double kReliefShareMin = 0.01;  // that moves must free to be worth their traffic
 
 class DiskPlanner {
  public:
@@ -27,7 +30,7 @@ class DiskPlanner {
       spaces_.push_back({total, total - free, free - static_cast<double>(group.front().floorBytes)});
       for (const storage::DiskStatus& disk : group)
         disks_[disk.index] = {disk.index, &spaces_.back(),
-                              !disk.isCordoned && disk.shortage == storage::DiskShortage::none};
+                              !disk.isCordoned && !disk.isSlow && disk.shortage == storage::DiskShortage::none};
     }
     std::map<TopicIdPartition, const storage::MoveStatus*> moving;
     for (const storage::MoveStatus& move : layout.moves)
@@ -106,17 +109,19 @@ class DiskPlanner {
     source.staying.erase(replica);
   }
 
-  // Partitions of one topic grow alike, so they are spread while space allows it.
   Disk* targetFor(const storage::ReplicaOnDisk& replica) {
-    const auto rank = [&](Disk& disk) {
-      const double share = disk.space->shareWith(sizeOf(replica));
-      return std::tuple(std::max(share, kCrowdedShare), disk.replicasOfTopic[replica.id.topic], share);
-    };
-    Disk* best = nullptr;
-    for (auto& [index, disk] : disks_)
-      if (disk.takesReplicas && disk.space->room >= sizeOf(replica) && (best == nullptr || rank(disk) < rank(*best)))
-        best = &disk;
-    return best;
+    std::vector<Disk*> candidates;
+    std::vector<storage::DiskOffer> offers;
+    for (auto& [index, disk] : disks_) {
+      candidates.push_back(&disk);
+      offers.push_back({.isCordoned = !disk.takesReplicas,
+                        .total = disk.space->total,
+                        .used = disk.space->used,
+                        .room = disk.space->room,
+                        .replicasOfTopic = disk.replicasOfTopic[replica.id.topic]});
+    }
+    const size_t best = storage::chooseDisk(offers, sizeOf(replica));
+    return offers[best].takes(sizeOf(replica)) ? candidates[best] : nullptr;
   }
 
   bool narrowWidestGap() {
@@ -220,6 +225,37 @@ Result<std::vector<DiskMove>> planDiskDrain(const DiskLayout& layout, const stor
 }
 
 std::vector<DiskMove> planDiskBalance(const DiskLayout& layout) { return DiskPlanner(layout).balance(); }
+
+uint64_t bytesTooNearFloor(const storage::DiskStatus& disk) {
+  const uint64_t wanted =
+      disk.floorBytes + static_cast<uint64_t>(kNearFloorShare * static_cast<double>(disk.usage.totalBytes));
+  return wanted - std::min(wanted, disk.usage.availableBytes);
+}
+
+std::vector<DiskMove> planDiskRelief(DiskLayout layout) {
+  std::set<TopicIdPartition> failed;
+  for (const storage::MoveStatus& move : layout.moves) {
+    if (!move.failure) return {};
+    failed.insert(move.id);
+  }
+  std::erase_if(layout.replicas, [&](const storage::ReplicaOnDisk& replica) { return failed.contains(replica.id); });
+  const std::vector<DiskMove> balance = planDiskBalance(layout);
+  std::vector<DiskMove> plan;
+  for (const auto& group : byFileSystem(layout.disks)) {
+    const uint64_t excess = bytesTooNearFloor(group.front());
+    const auto least = static_cast<uint64_t>(kReliefShareMin * static_cast<double>(group.front().usage.totalBytes));
+    std::vector<DiskMove> own;
+    uint64_t freed = 0;
+    for (const DiskMove& move : balance) {
+      if (excess == 0 || freed >= excess + least) break;
+      if (std::ranges::count(group, move.replica.disk, &storage::DiskStatus::index) == 0) continue;
+      own.push_back(move);
+      freed += move.replica.bytes;
+    }
+    if (freed >= least) plan.insert(plan.end(), own.begin(), own.end());
+  }
+  return plan;
+}
 
 std::vector<TopicPartition> lastCopiesOn(const DiskLayout& layout, const std::string& path,
                                          const metadata::Image& image, NodeId broker) {

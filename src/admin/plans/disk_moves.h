@@ -33,6 +33,11 @@ struct DiskMove {
 Result<std::vector<DiskMove>> planDiskDrain(const DiskLayout& layout, const storage::DiskStatus& drained);
 // Brings the used shares of the disks within 5 percentage points, as far as the sizes of the replicas allow.
 std::vector<DiskMove> planDiskBalance(const DiskLayout& layout);
+// What a disk lacks of having a tenth of its size free above its floor.
+uint64_t bytesTooNearFloor(const storage::DiskStatus& disk);
+// The first moves of a balance that give such disks this room again. There are none while any move is in progress, and
+// a move that has failed is not repeated.
+std::vector<DiskMove> planDiskRelief(DiskLayout layout);
 
 // The partitions on the offline disks at `path` of which no other running broker is known to have all committed
 // records. Sorted.

@@ -197,9 +197,11 @@ Reply postDiskResume(Call& call) {
   if (!layout) co_return layout.failure();
   const auto disk = layout->find(call.text("path"));
   const std::string path = disk ? disk->path : call.text("path");  // the setting may name a disk that is gone
-  const auto namesDisk = [&](const std::string& item) { return item == path || item == path + "/"; };
-  if (std::ranges::any_of(call.context.settings().cordonedLogDirs.items, namesDisk)) {
-    const config::Alteration cordon = cordonChange(config::AlterOp::subtract, fmt::format("{0},{0}/", path));
+  std::vector<std::string> spellings = call.context.settings().cordonedLogDirs.items;
+  std::erase_if(spellings, [&](const std::string& item) { return !storage::namesDisk(item, path); });
+  if (!spellings.empty()) {
+    const config::Alteration cordon =
+        cordonChange(config::AlterOp::subtract, fmt::to_string(fmt::join(spellings, ",")));
     if (const Result<void> set = co_await changeDiskSettings(call, cordon); !set) co_return set.failure();
   } else if (!disk) {
     co_return disk.failure();
@@ -255,11 +257,6 @@ Reply postDiskRetry(Call& call) {
   if (disk->state == storage::DiskState::online || disk->state == storage::DiskState::forgotten)
     co_return failure(Error::policyViolation, "The disk {} is {}, not hung.", disk->path,
                       admin::diskStateName(disk->state));
-  if (!call.isDryRun() && disk->state == storage::DiskState::hung) {
-    const Result<void> done = co_await call.context.disks().retry(disk->path);
-    auditDiskChange(call, "RetryDisk", done.errorCode(), disk->path);
-    if (!done) co_return done.failure();
-  }
   co_return Json{{"dry_run", call.isDryRun()}};
 }
 
@@ -399,7 +396,7 @@ constexpr Route kDiskRoutes[] = {
     {.name = "disks.retry",
      .method = Method::post,
      .path = "/brokers/{broker}/disks/retry",
-     .summary = "Let the broker's next start open a hung disk again.",
+     .summary = "Check that a disk is offline. It changes nothing, because every start tries every disk.",
      .needs = "Alter on the cluster",
      .admit = needsAccess<Operation::alter>,
      .arguments = kDiskChangeArguments,

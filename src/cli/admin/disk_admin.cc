@@ -313,9 +313,9 @@ std::vector<Command> diskAdminCommands() {
            {{.name = "accept-loss", .help = "give up the last copies of partitions too"}, kYes, kDryRun}),
        .run = withRouteResponses<runDiskForget>},
       {.path = "disk retry",
-       .summary = "Let the broker's next start open a hung disk again",
-       .details = "A start does not touch a disk that has hung, because it could hang again. Repair the disk, run this "
-                  "command, and restart the broker.",
+       .summary = "Let a broker of an older release open a hung disk at its next start",
+       .details = "A broker of this release needs no command: it stops once a hung disk responds again, and every "
+                  "start tries every disk.",
        .positionals = {broker, path},
        .flags = withBrokerFlags({kDryRun}),
        .run = withRouteResponses<runDiskRetry>},

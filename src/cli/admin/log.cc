@@ -1,7 +1,5 @@
 // `mq log dump|grep|stat|verify`: what lies in a data directory, ours or Kafka's, of a running broker or a stopped one.
 // They only read. `mq log replay` completes the segments of a node that crashed.
-#include <sys/file.h>
-
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
@@ -12,6 +10,7 @@
 
 #include <re2/re2.h>
 
+#include "cli/admin/journaled_logs.h"
 #include "cli/admin/log_print.h"
 #include "cli/admin/other_disks.h"
 #include "cli/commands.h"
@@ -80,11 +79,6 @@ std::vector<Place> placesOf(FileSystem& files, std::string path) {
   return places;
 }
 
-bool hasRunningNode(FileSystem& files, const std::string& directory) {
-  const std::string lock = directory + "/.lock";
-  return files.exists(lock) && ::flock(files.open(lock, OpenMode::read)->descriptor(), LOCK_SH | LOCK_NB) != 0;
-}
-
 // A running node writes a busy segment in chunks, which end inside batches.
 bool isBeingWritten(FileSystem& files, const Place& place, const LogProblem& problem) try {
   if (!problem.isTornTail || !hasRunningNode(files, place.directory + "/..")) return false;
@@ -94,16 +88,6 @@ bool isBeingWritten(FileSystem& files, const Place& place, const LogProblem& pro
   });
 } catch (const kj::Exception&) {
   return false;
-}
-
-// Whether the data directory has a journal and no running node.
-bool needsReplay(FileSystem& files, const std::string& directory) {
-  try {
-    if (storage::IdentityFile(files, directory).read().journalId.isZero()) return false;
-    return !hasRunningNode(files, directory);
-  } catch (const kj::Exception&) {
-    return false;  // not a data directory of mq
-  }
 }
 
 void warnOfJournals(FileSystem& files, std::span<const Place> places) {
@@ -134,10 +118,10 @@ std::vector<Place> allPlaces(FileSystem& files, std::span<const std::string> pat
 std::string pathOf(const Place& place, const LogProblem& problem) { return place.directory + "/" + problem.file; }
 
 // Whether there are any.
-bool tellProblems(FileSystem& files, const Place& place, const LogReader& reader) {
+bool tellProblems(FileSystem& files, JournaledLogs& journaled, const Place& place, const LogReader& reader) {
   bool hasProblem = false;
   for (const LogProblem& problem : reader.problems()) {
-    if (isBeingWritten(files, place, problem)) continue;
+    if (isBeingWritten(files, place, problem) || journaled.completes(place.directory, problem)) continue;
     complain(fmt::format("{} at byte {}: {}", pathOf(place, problem), problem.position, problem.what));
     hasProblem = true;
   }
@@ -147,6 +131,7 @@ bool tellProblems(FileSystem& files, const Place& place, const LogReader& reader
 int dump(std::span<const std::string> paths, const LogStyle& style) {
   auto files = realFileSystem();
   Output out;
+  JournaledLogs journaled(*files);
   bool damaged = false;
   for (const Place& place : allPlaces(*files, paths)) {
     LogReader reader(*files, place.directory);
@@ -158,7 +143,7 @@ int dump(std::span<const std::string> paths, const LogStyle& style) {
       if (place.file.empty() || place.file == file.name) printer.print(file);
     }
     out.flush();
-    damaged |= tellProblems(*files, place, reader);
+    damaged |= tellProblems(*files, journaled, place, reader);
   }
   return damaged ? exitUnhealthy : exitDone;
 }
@@ -200,6 +185,7 @@ int runStat(const Arguments& arguments) {
   auto files = realFileSystem();
   Table table({"PARTITION", "SEGMENTS", "BATCHES", "RECORDS", "SIZE", "START", "END", "NEWEST", "CODECS"},
               {false, true, true, true, true, true, true});
+  JournaledLogs journaled(*files);
   bool damaged = false;
   for (const Place& place : allPlaces(*files, arguments.positionals())) {
     LogReader reader(*files, place.directory);
@@ -212,7 +198,7 @@ int runStat(const Arguments& arguments) {
         if (dumped.good) sum.add(dumped.batch);
       });
     }
-    damaged |= tellProblems(*files, place, reader);
+    damaged |= tellProblems(*files, journaled, place, reader);
     table.row({place.name, std::to_string(sum.segments), std::to_string(sum.batches), std::to_string(sum.records),
                bytesCell(arguments, sum.bytes), numberCell(sum.start), numberCell(sum.end), isoTime(sum.newest),
                fmt::format("{}", fmt::join(sum.codecs, ","))});
@@ -249,13 +235,14 @@ Verified verifyOnce(FileSystem& files, const Place& place) {
 }
 
 // A broker may be writing, rolling and deleting meanwhile: what is wrong stays wrong, in the same place.
-Verified verifyPlace(FileSystem& files, const Place& place) {
+Verified verifyPlace(FileSystem& files, JournaledLogs& journaled, const Place& place) {
   constexpr int kLooks = 3;
   constexpr auto kPause = std::chrono::milliseconds(600);  // a busy segment can end inside a batch for a second
   std::optional<Verified> verified;
   for (int look = 1;; ++look) {
     try {
       Verified seen = verifyOnce(files, place);
+      std::erase_if(seen.problems, [&](const LogProblem& one) { return journaled.completes(place.directory, one); });
       if (verified) {
         std::set<std::pair<std::string, uint64_t>> again;
         for (const LogProblem& problem : seen.problems) again.emplace(problem.file, problem.position);
@@ -276,10 +263,11 @@ Verified verifyPlace(FileSystem& files, const Place& place) {
 int runVerify(const Arguments& arguments) {
   auto files = realFileSystem();
   Output out;
+  JournaledLogs journaled(*files);
   size_t partitions = 0, segments = 0, problems = 0;
   uint64_t bytes = 0;
   for (const Place& place : allPlaces(*files, arguments.positionals())) {
-    Verified verified = verifyPlace(*files, place);
+    Verified verified = verifyPlace(*files, journaled, place);
     ++partitions;
     segments += verified.segments;
     bytes += verified.bytes;

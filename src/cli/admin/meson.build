@@ -25,6 +25,7 @@ cli_admin_sources = custom_target(kwargs: joined_many, input: files(
   'offsets_check.cc',
   'offsets_file.cc',
   'offsets_fit.cc',
+  'journaled_logs.cc',
   'other_disks.cc',
   'plan_directories.cc',
   'plugin.cc',

@@ -119,8 +119,11 @@ Co<void> Disks::State::settleUnknown(RemovalOf removalOf) {
     if (isHeld && target != nullptr)
       queuedMoves.emplace(id, MoveStatus{id, log->second.name, find(record.disk)->index, target->index});
   }
+  for (const auto& [id, disk] : std::map(table.intentions()))
+    if (!openLogs.contains(id)) table.setReplica(id, {});
   tasks.add(stored());
   isSettled = true;
+  tasks.add(watchIncoming());
   for (size_t i = 0, count = disks.size(); i < count; ++i)
     if (disks[i]->state == DiskState::forgotten) tasks.add(awaitReplacement(*disks[i]));
   startMoves();

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/escape.h"
+#include "runtime/disk_scheduler.h"
 #include "storage/disks/shard_disks.h"
 #include "storage/disks/state.h"
 
@@ -12,6 +13,7 @@ namespace {
 
 constexpr uint32_t kDiskOpenFilesMin = 16;  // of a shard
 constexpr uint64_t kDiskTailBytesMin = 8_MiB;
+constexpr Duration kReplacementAwaitedFor = 5s;
 
 // A fixed share, so that a slow disk cannot use up the memory or the descriptors of the others.
 Options optionsOfDisk(const DisksOptions& all, const std::string& path) {
@@ -43,7 +45,7 @@ Disks::State::State(Shard& shard0, DisksOptions given, DirectoryOwner ownedBy)
       tuning{.directory = options.home.tuning},
       members(shard0.count(), nullptr),
       tasks(shard0.log(), "disks-task-failed") {
-  if (isSeveral) hangs = std::make_unique<HangWatch>(shard, options.home.path, options.failureTimeout);
+  if (isSeveral) hangs = std::make_unique<HangWatch>(shard, options.failureTimeout);
   DiskParts& first = addDisk(options.home.path);
   if (isSeveral) return;
   home().claim(owner);
@@ -60,7 +62,7 @@ DiskParts& Disks::State::addDisk(const std::string& path) {
   if (isSeveral) {
     disk.files = std::make_shared<WatchedFiles>(shard.files(), disk.index);
     disk.shard = std::make_unique<DiskShard>(shard, disk.index, *disk.files);
-    hangs->watch(disk.index, disk.files, path, Uuid());
+    hangs->watch(disk.index, disk.files, path);
   }
   auto directory = std::make_unique<LogDirectory::State>(isSeveral ? *disk.shard : shard, optionsOfDisk(options, path));
   directory->tuning = tuning.directory;
@@ -144,7 +146,8 @@ void Disks::State::takeOffline(DiskParts& disk, DiskState state, const std::stri
 }
 
 void Disks::State::wentOffline(DiskParts& disk) {
-  if (disk.isOnline()) disk.state = DiskState::failed;
+  // The calls that are refused after a hang fail too.
+  if (disk.isOnline()) disk.state = disk.files && disk.files->hasHung() ? DiskState::hung : DiskState::failed;
   if (disk.index != kHomeDisk) {
     disk.files->refuseCalls();
     // This is stored before any of its replicas is given up, because the table's changes are written in order.
@@ -164,21 +167,6 @@ void Disks::State::checkDisksLeft() {
                           (*first)->directory->offline.value_or(""));
   }
   if (offline && offlineWaiter.get() != nullptr) offlineWaiter->fulfill(std::string(*offline));
-}
-
-Co<void> Disks::State::watchHangs() {
-  for (std::set<DiskIndex> marked;;) {
-    co_await shard.after(hangs->tick());
-    for (const auto& disk : disks) {
-      if (!disk->files->hasHung()) continue;
-      takeOffline(*disk, DiskState::hung, hangs->reason(disk->path()));
-      if (!isOpen || disk->index == kHomeDisk || disk->id.isZero() || !marked.insert(disk->index).second) continue;
-      if (disk->state == DiskState::failed) disk->state = DiskState::hung;
-      tasks.add(home().runRetrying(Pool::sync, [&files = home().shard.files(), mark = hangs->markPath(disk->id)] {
-        files.replaceFile(mark, "");
-      }));
-    }
-  }
 }
 
 // Writes to open files still succeed after a lazy unmount, and new files would land on the disk below.
@@ -241,28 +229,11 @@ Co<Result<void>> Disks::State::forget(std::string path) {
       shard.log().warning("disk-forgotten", "{} is given up with its replicas", path);
       tasks.add(awaitReplacement(*disk));
     }
+    // The copies begin once the shards know, and belong on the new disk if that is mounted already.
+    const Instant deadline = shard.now() + kReplacementAwaitedFor;
+    while (disk->isConfigured && !disk->hasSoughtReplacement && shard.now() < deadline) co_await shard.after(20ms);
     co_await tellShards(disk->index);
   }
-  co_return Result<void>();
-}
-
-Co<Result<void>> Disks::State::retry(std::string path) {
-  const Result<DiskParts*> named = find(path);
-  if (!named) co_return named.failure();
-  DiskParts& disk = **named;
-  if (disk.isOnline() || disk.state == DiskState::forgotten)
-    co_return failure(Error::invalidRequest, "{} is {}", path, disk.isOnline() ? "online" : "forgotten");
-  if (disk.state != DiskState::hung) co_return Result<void>();
-  try {
-    co_await home().runRetrying(
-        Pool::sync, [&files = home().shard.files(), root = options.home.path, mark = hangs->markPath(disk.id)] {
-          if (files.exists(mark)) files.remove(mark);
-          files.syncDirectory(root);
-        });
-  } catch (const kj::Exception& reason) {
-    co_return Failure(Error::kafkaStorageError, describe(reason));
-  }
-  if (disk.state == DiskState::hung) disk.state = DiskState::failed;
   co_return Result<void>();
 }
 
@@ -321,9 +292,6 @@ const std::optional<std::string>& Disks::offlineReason() const { return state_->
 kj::Promise<Result<void>> Disks::forget(std::string path) {
   return detached(state_->tasks, state_->forget(std::move(path)));
 }
-kj::Promise<Result<void>> Disks::retry(std::string path) {
-  return detached(state_->tasks, state_->retry(std::move(path)));
-}
 kj::Promise<Result<void>> Disks::move(TopicIdPartition id, std::string path) {
   return state_->requestMove(id, std::move(path));
 }
@@ -334,6 +302,12 @@ kj::Promise<std::string> Disks::whenOffline() {
   state_->offlineWaiter = kj::mv(waiter.fulfiller);
   return kj::mv(waiter.promise);
 }
+
+kj::Promise<std::string> Disks::whenDiskReturns() { return kj::mv(state_->diskReturned.promise); }
+void Disks::setAskLeaders(AskLeaders ask) { state_->askLeaders = std::move(ask); }
+void Disks::setSlow(DiskIndex disk, bool isSlow) { state_->disks.at(disk)->isSlow = isSlow; }
+void Disks::probe(DiskIndex disk) { state_->tasks.add(state_->probe(*state_->disks.at(disk))); }
+std::optional<int64_t> Disks::sampledCall(DiskIndex disk) const { return state_->shard.scheduler(disk).sampledCall(); }
 
 std::vector<DiskStatus> Disks::status() const {
   std::vector<DiskStatus> all;
@@ -349,6 +323,8 @@ std::vector<DiskStatus> Disks::status() const {
                    .isConfigured = disk->isConfigured,
                    .isCordoned = state_->isCordoned(*disk)});
     if (!disk->isOnline()) continue;
+    all.back().isSlow = disk->isSlow;
+    all.back().sharesHome = disk->index != kHomeDisk && disk->sharesSpaceWith(*state_->disks[kHomeDisk]);
     all.back().shortage = directory.shortage;
     all.back().usage = disk->outside->usage();
     all.back().floorBytes = directory.floorBytes(directory.space);
@@ -374,6 +350,29 @@ std::vector<TopicIdPartition> Disks::away() const {
   for (const auto& [id, record] : state_->table.replicas())
     if (!state_->find(record.disk)->isOnline()) ids.push_back(id);
   return ids;
+}
+
+std::vector<TopicIdPartition> Disks::replicasOn(DiskIndex disk) const {
+  std::vector<TopicIdPartition> ids;
+  for (const auto& [id, record] : state_->table.replicas())
+    if (record.disk == state_->disks.at(disk)->id) ids.push_back(id);
+  return ids;
+}
+
+std::vector<TopicIdPartition> Disks::withoutDisk() const {
+  std::vector<TopicIdPartition> ids;
+  if (std::ranges::any_of(state_->disks, [](const auto& disk) { return disk->isConfigured && disk->isOnline(); }))
+    return ids;
+  for (const auto& [id, log] : state_->openLogs)
+    if (!state_->table.replicas().contains(id)) ids.push_back(id);
+  return ids;
+}
+
+std::vector<TopicPartition> Disks::pausedCopies() const {
+  std::vector<TopicPartition> names;
+  for (const auto& [id, copy] : state_->incoming)
+    if (copy.isPaused && state_->openLogs.contains(id)) names.push_back(state_->openLogs.at(id).name);
+  return names;
 }
 
 bool Disks::wasClean() const {

@@ -1,24 +1,18 @@
 #include "storage/disks/hang_watch.h"
 
-#include "runtime/tasks.h"
-
 namespace mq::storage {
 
-HangWatch::HangWatch(Shard& shard0, std::string home, Duration timeout)
-    : system_(shard0.files()),
-      log_(shard0.log()),
-      home_(std::move(home)),
-      timeout_(timeout),
-      thread_(shard0.startWatchdog(tick(), [this] { return check(); })) {}
+HangWatch::HangWatch(Shard& shard0, Duration timeout)
+    : log_(shard0.log()), timeout_(timeout), thread_(shard0.startWatchdog(tick(), [this] { return check(); })) {}
 
 std::string HangWatch::reason(const std::string& path) const {
   return fmt::format("log directory {} is offline: a call has not returned within {} ms (log.dir.failure.timeout.ms)",
                      path, timeout_ / 1ms);
 }
 
-void HangWatch::watch(DiskIndex disk, std::shared_ptr<WatchedFiles> files, std::string path, const Uuid& id) {
+void HangWatch::watch(DiskIndex disk, std::shared_ptr<WatchedFiles> files, std::string path) {
   const std::scoped_lock lock(mutex_);
-  watched_[disk] = {std::move(files), std::move(path), id};
+  watched_[disk] = {std::move(files), std::move(path)};
 }
 
 bool HangWatch::check() {
@@ -27,14 +21,7 @@ bool HangWatch::check() {
   for (const auto& [index, disk] : watched_) {
     const Hang hang = disk.files->tick();
     if (hang == Hang::none || (hang == Hang::inPool && !isStopped_ && index != kHomeDisk)) continue;
-    const bool marks = hang == Hang::inEventLoop && index != kHomeDisk && !disk.id.isZero();
-    log_.error("node-failed", "{}. The process ends without waiting for that call{}", reason(disk.path),
-               marks ? "; the next start leaves this disk out" : "");
-    try {
-      if (marks) system_.open(markPath(disk.id), OpenMode::create);  // no sync, which could hang too
-    } catch (const kj::Exception& error) {
-      log_.error("node-failed", "{}", describe(error));
-    }
+    log_.error("node-failed", "{}. The process ends without waiting for that call", reason(disk.path));
     return false;
   }
   return true;

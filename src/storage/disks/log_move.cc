@@ -59,16 +59,20 @@ LogMove::LogMove(LogParts& log, ShardLogs& target, Disks::State& disks, const st
       interruption_(interruption),
       id_{log.topic, log.name.partition},
       future_(fmt::format("{}/{}", target.options.path, futureName(id_))),
+      isOffline_(log.offline() && !source_.offline && !log.durability.hasUnsynced() && log.journal.isVoid()),
       pacedUntil_(target.shard.now()) {}
 
 Co<Result<void>> LogMove::run() {
   try {
-    co_await copyAll();
+    if (isOffline_)
+      co_await copyOffline();
+    else
+      co_await copyAll();
     checkInterrupted();
   } catch (const kj::Exception& reason) {
     co_return interruption_.value_or(Failure(Error::kafkaStorageError, describe(reason)));
   }
-  offsets_ = log_.offsets.current();
+  if (!isOffline_) offsets_ = log_.offsets.current();
   try {
     co_return co_await source_.shard.call(
         0, [&disks = disks_, id = id_, offsets = offsets_] { return disks.commitMove(id, offsets); });
@@ -81,6 +85,7 @@ Co<Result<void>> LogMove::run() {
 void LogMove::switchToCopy() {
   if (offsets_) log_.offsets.noteSent(*offsets_);
   source_.handOver(log_, target_);
+  for (const Offset offset : suspects_) target_.suspect(log_.name, offset);
 }
 
 Co<void> LogMove::copyAll() {
@@ -97,8 +102,32 @@ Co<void> LogMove::copyAll() {
   co_await onTarget([path = future_](FileSystem& files) { files.syncDirectory(path); });
 }
 
+Co<void> LogMove::copyOffline() {
+  co_await restart();
+  std::vector<DirectoryEntry> entries =
+      co_await readOn(source_, [&files = source_.shard.files(), path = log_.directory] { return files.list(path); });
+  std::erase_if(entries, [](const DirectoryEntry& entry) { return entry.isDirectory || !isPartitionFile(entry.name); });
+  for (const DirectoryEntry& entry : entries) offlineBytes_ += entry.size;
+  co_await pace(0);
+  for (const DirectoryEntry& entry : entries) {
+    co_await copyFile(entry);
+    if (copied_.contains(entry.name)) co_await copyTime(entry);
+  }
+  co_await syncOutput();
+  co_await onTarget([path = future_](FileSystem& files) { files.syncDirectory(path); });
+  offsets_ =
+      co_await source_.shard.call(0, [&disks = disks_, disk = source_.disk, name = log_.name, topic = log_.topic] {
+        const Catalog& catalog = disks.disks[disk]->directory->catalog;
+        return StoredOffsets{catalog.get(Catalog::recoveryPoint, name, topic),
+                             catalog.get(Catalog::highWatermark, name, topic),
+                             catalog.get(Catalog::compactedEverywhere, name, topic)};
+      });
+}
+
 void LogMove::checkInterrupted() const {
-  if (const std::optional<Failure> why = interruption_ ? interruption_ : log_.unusable()) endMove(why->message);
+  if (interruption_) endMove(interruption_->message);
+  if (const std::optional<Failure> why = log_.unusable(); why && (!isOffline_ || source_.offline))
+    endMove(why->message);
 }
 
 // One that is requested while appends wait has not begun.
@@ -110,6 +139,7 @@ Co<void> LogMove::restart() {
   moving_ = log_.locks.request(LogOp::move);
   for (; !moving_.mayRun(); checkInterrupted()) co_await log_.locks.changed();
   segments_.clear();
+  damageEnds_.clear();
   copied_.clear();
   copiedBytes_ = 0;
   co_await syncOutput();
@@ -121,6 +151,7 @@ Co<void> LogMove::restart() {
 }
 
 MoveProgress LogMove::progress() const {
+  if (isOffline_) return {.copiedBytes = copiedBytes_, .totalBytes = offlineBytes_};
   const Offset copiedEnd = segments_.empty() ? Offset(0) : segments_.rbegin()->second.offset;
   return {.copiedBytes = std::min(copiedBytes_, log_.segments.bytes()),
           .totalBytes = log_.segments.bytes(),
@@ -176,24 +207,32 @@ Co<void> LogMove::copyPiece(Offset base) {
   const std::string path = segment.path();
   const SegmentPlace from = segments_.contains(base) ? segments_.at(base) : SegmentPlace{0, base};
   auto read = [&files = source_.shard.files(), path, tail = segment.tailFile(), facts = segment.facts(), from,
-               isDense = base >= log_.segments.gapsEnd(), bytes = turn ? turn->bytes() : kMovePieceBytes] {
+               damageEnd = damageEnds_[base], isDense = base >= log_.segments.gapsEnd(),
+               bytes = turn ? turn->bytes() : kMovePieceBytes] {
     const FileRef file = tail ? tail : openIfPresent(files, path);
     if (file == nullptr) return Piece();
-    CheckedPiece checked = checkPiece(*file, facts, from, bytes, isDense);
-    const uint64_t length = checked.damage.empty() ? checked.next.position - from.position : 0;
-    return Piece{readUpTo(*file, from.position, length), std::move(checked)};
+    CheckedPiece checked = from.position < damageEnd.position ? CheckedPiece{.next = damageEnd}
+                                                              : checkPiece(*file, facts, from, bytes, isDense);
+    // Damage may reach to the end of the segment, which is too much for one piece.
+    const bool isGood = checked.damage.empty() && from.position >= damageEnd.position;
+    const uint64_t length = checked.next.position - from.position;
+    return Piece{readUpTo(*file, from.position, isGood ? length : std::min(length, kMovePieceBytes)),
+                 std::move(checked)};
   };
   const Piece piece = co_await readOn(source_, std::move(read), std::move(turn));
   if (wasTruncated() || !log_.segments.contains(base)) co_return;
-  if (!piece.checked.damage.empty()) {
-    const Damage& damage = piece.checked.damage.front();
-    source_.suspect(log_.name, damage.offsets.first);
-    endMove(fmt::format("{} {}. Move it after its repair; see: mq help recovery", path, damage.problem));
+  for (const Damage& damage : piece.checked.damage) {
+    source_.shard.log().warning("log-damaged", "{} {}. The move copies it as it is", path, damage.problem);
+    suspects_.push_back(damage.offsets.first);
+    damageEnds_[base] = piece.checked.next;
   }
-  if (piece.bytes == nullptr || from.position + piece.bytes->size() != piece.checked.next.position)
+  SegmentPlace next = piece.checked.next;
+  if (from.position < damageEnds_[base].position && next.position - from.position > kMovePieceBytes)
+    next = {from.position + kMovePieceBytes, from.offset};
+  if (piece.bytes == nullptr || from.position + piece.bytes->size() != next.position)
     endMove(path + " has disappeared or was truncated");
   co_await write(fileName(base, kLogSuffix), from.position, piece.bytes);
-  segments_[base] = piece.checked.next;
+  segments_[base] = next;
   copiedBytes_ += piece.bytes->size();
   co_await pace(piece.bytes->size());
 }
@@ -216,10 +255,7 @@ Co<void> LogMove::copyOtherFiles() {
     if (isCopied && copied_[entry.name].size == entry.size && copied_[entry.name].modified == entry.modified) continue;
     if (!isSegment) co_await copyFile(entry);
     if (!copied_.contains(entry.name)) continue;
-    copied_[entry.name] = entry;
-    co_await onTarget([path = future_ + "/" + entry.name, time = entry.modified](FileSystem& files) {
-      files.setModified(path, time);
-    });
+    co_await copyTime(entry);
   }
   co_await syncOutput();
   for (const auto& entry : gone) {
@@ -228,6 +264,12 @@ Co<void> LogMove::copyOtherFiles() {
     copied_.erase(entry.first);
     co_await onTarget([path = future_ + "/" + entry.first](FileSystem& files) { files.remove(path); });
   }
+}
+
+Co<void> LogMove::copyTime(DirectoryEntry entry) {
+  copied_[entry.name] = entry;
+  co_await onTarget(
+      [path = future_ + "/" + entry.name, time = entry.modified](FileSystem& files) { files.setModified(path, time); });
 }
 
 Co<void> LogMove::copyFile(DirectoryEntry entry) {
@@ -239,6 +281,7 @@ Co<void> LogMove::copyFile(DirectoryEntry entry) {
     const Piece piece = co_await readOn(source_, std::move(read));
     if (piece.bytes == nullptr) co_return;
     co_await write(entry.name, position, piece.bytes);
+    if (isOffline_) copiedBytes_ += piece.bytes->size();
     co_await pace(piece.bytes->size());
   }
 }

@@ -8,20 +8,22 @@
 namespace mq::storage {
 namespace {
 
-constexpr size_t kRequestedDisksMax = 100'000;
+constexpr size_t kIntentionsMax = 100'000;  // beyond it, only replicas that have arrived get one
 
 Failure diskOffline(const DiskParts& disk) { return {Error::kafkaStorageError, disk.directory->offline.value_or("")}; }
 
-Result<void> checkTarget(const DiskParts& disk, uint64_t bytes) {
-  if (!disk.isOnline()) return diskOffline(disk);
-  const DiskSpace& space = disk.directory->space;
-  const uint64_t floor = disk.directory->floorBytes(space);
-  if (space.available >= floor + bytes) return {};
-  return failure(Error::kafkaStorageError, "{} has {} bytes free and must keep {}, so it has no room for {} more",
-                 disk.path(), space.available, floor, bytes);
-}
+Result<void> storageFailure(kj::Exception&& reason) { return Failure(Error::kafkaStorageError, describe(reason)); }
 
 }  // namespace
+
+Result<void> Disks::State::checkTarget(const DiskParts& disk, const TopicIdPartition& id, uint64_t bytes) const {
+  if (!disk.isOnline()) return diskOffline(disk);
+  const double room = offerOf(disk, id).room;
+  if (room >= static_cast<double>(bytes)) return {};
+  const uint64_t available = disk.directory->space.available;
+  return failure(Error::kafkaStorageError, "{} has {} bytes free and must keep {:.0f}, so it has no room for {} more",
+                 disk.path(), available, static_cast<double>(available) - room, bytes);
+}
 
 Co<Result<void>> Disks::State::requestMove(TopicIdPartition id, std::string path) {
   const Result<DiskParts*> named = find(path);
@@ -38,16 +40,20 @@ Co<Result<void>> Disks::State::requestMove(TopicIdPartition id, std::string path
   if (!target.isOnline()) co_return diskOffline(target);
   if (source != &target && isCordoned(target))
     co_return failure(Error::invalidReplicaAssignment, "{} is cordoned", path);
-  if (isSeveral && source == nullptr && (size || requestedDisks.size() < kRequestedDisksMax))
-    requestedDisks[id] = target.index;
-  if (!size || (isSeveral && !openLogs.contains(id)))
-    co_return failure(Error::replicaNotAvailable, "node {} does not have this replica", owner.node);
-  if (!isSeveral || source == nullptr) co_return Result<void>();
+  const bool isHere = size && (!isSeveral || openLogs.contains(id));
+  if (isSeveral && source == nullptr) {
+    if (const Result<void> room = checkTarget(target, id, 0); isHere && !room) co_return room;
+    if (isHere || table.intentions().size() < kIntentionsMax) table.setIntended(id, target.id);
+    const Result<void> kept = co_await stored().then([] { return Result<void>(); }, storageFailure);
+    if (isHere) co_return kept;
+  }
+  if (!isHere) co_return failure(Error::replicaNotAvailable, "node {} does not have this replica", owner.node);
+  if (!isSeveral) co_return Result<void>();
   if (!source->isOnline()) co_return diskOffline(*source);
 
   const Uuid wanted = source == &target ? Uuid() : target.id;
   if (record.target != wanted && !wanted.isZero()) {
-    if (const Result<void> room = checkTarget(target, size->totalBytes); !room) co_return room;
+    if (const Result<void> room = checkTarget(target, id, size->totalBytes); !room) co_return room;
     queuedMoves.insert_or_assign(id, MoveStatus{.id = id,
                                                 .name = openLogs.at(id).name,
                                                 .from = source->index,
@@ -61,9 +67,7 @@ Co<Result<void>> Disks::State::requestMove(TopicIdPartition id, std::string path
   table.setReplica(id, record);
   if (std::ranges::none_of(runningMoves, [&](const auto& running) { return running.second.to == target.index; }))
     startMoves();
-  co_return co_await stored().then(
-      [] { return Result<void>(); },
-      [](kj::Exception&& reason) { return Result<void>(Failure(Error::kafkaStorageError, describe(reason))); });
+  co_return co_await stored().then([] { return Result<void>(); }, storageFailure);
 }
 
 void Disks::State::startMoves() {
@@ -117,7 +121,7 @@ Co<void> Disks::State::runMove(TopicIdPartition id) {
 }
 
 Co<Result<void>> Disks::State::copyAndCommit(MoveStatus move) {
-  const DiskParts& target = *disks[move.to];
+  DiskParts& target = *disks[move.to];
   LogDirectory::State& directory = *target.directory;
   ShardDisks* member = members[openLogs.at(move.id).shard];
   if (member == nullptr) co_return Error::brokerNotAvailable;
@@ -131,6 +135,7 @@ Co<Result<void>> Disks::State::copyAndCommit(MoveStatus move) {
   const uint32_t onShard = openLogs.at(move.id).shard;
   co_await directory.failureSignal.unlessRaised<OpenTicket>(directory.prepareOpen(move.name, move.id.topic, nullptr));
   co_await stored();
+  co_await measureSpace(target);
   co_return co_await shard.call(onShard, [member, move] { return member->move(move.id, move.to); });
 }
 
@@ -143,7 +148,7 @@ Result<uint64_t> Disks::State::noteProgress(const TopicIdPartition& id, MoveProg
   if (table.replica(id).target != target.id) return Failure(Error::invalidRequest, "the move was cancelled");
   queuedMoves.erase(id);  // it was cancelled and requested again
   if (isCordoned(target)) return failure(Error::invalidReplicaAssignment, "{} is cordoned", target.path());
-  if (const Result<void> room = checkTarget(target, move.totalBytes - std::min(move.copiedBytes, move.totalBytes));
+  if (const Result<void> room = checkTarget(target, id, move.totalBytes - std::min(move.copiedBytes, move.totalBytes));
       !room)
     return room.failure();
   return std::max<uint64_t>(tuning.moveBytesPerSecond / runningMoves.size(), 1);

@@ -106,15 +106,6 @@ class Opening {
   Co<void> inspect() {
     for (const std::string& path : state_.options.paths)
       if (path != home_.path()) state_.addDisk(path);
-    for (const auto& [id, record] : state_.table.disks()) {
-      const Result<DiskParts*> disk = state_.find(record.path);
-      if (!disk || *disk == &home_ || !home_.files->exists(state_.hangs->markPath(id))) continue;
-      if (record.has(DiskRecord::forgotten)) continue;
-      state_.takeOffline(**disk, DiskState::hung,
-                         fmt::format("log directory {} is offline: it did not respond in an earlier run; see: mq help "
-                                     "disk retry",
-                                     record.path));
-    }
     std::vector<kj::Promise<FoundAtPath>> looks;
     looks.reserve(state_.disks.size());
     for (const auto& disk : state_.disks) looks.push_back(inspectDisk(*disk));
@@ -274,6 +265,9 @@ class Opening {
       for (const std::string_view name : {kStampFile, kDisksFile})
         if (home_.files->exists(state_.home().path(name))) home_.files->remove(state_.home().path(name));
     }
+    // Older releases kept a hung disk out of later starts with such a file.
+    for (const DirectoryEntry& entry : home_.files->list(home_.path()))
+      if (entry.name.starts_with("disk-hung-")) home_.files->remove(state_.home().path(entry.name));
     warnOfSharedSpace();
   }
 
@@ -281,7 +275,12 @@ class Opening {
     std::map<uint64_t, std::string> first;
     for (const auto& disk : state_.disks) {
       if (!disk->isOnline() || !disk->isConfigured || disk->mount.device == 0) continue;
-      if (const auto [at, isFirst] = first.emplace(disk->mount.device, disk->path()); !isFirst) {
+      if (disk.get() != &home_ && disk->sharesSpaceWith(home_)) {
+        state_.shard.log().warning("config-notice",
+                                   "{} and data.dir {} are on one file system, so they fill and fail together; is its "
+                                   "disk mounted?",
+                                   disk->path(), home_.path());
+      } else if (const auto [at, isFirst] = first.emplace(disk->mount.device, disk->path()); !isFirst) {
         state_.shard.log().warning("config-notice", "{} and {} are on one file system, so they fill and fail together",
                                    at->second, disk->path());
       }
@@ -307,15 +306,7 @@ Co<void> Disks::State::open() {
   co_await opening.run();
   isOpen = true;
   if (!opening.hasReplacement()) checkDisksLeft();  // only a running node can forget the old disk
-  if (!offline) co_return;
-  // retry() needs a running node, and no other disk is left that the marks could protect.
-  std::string_view advice;
-  for (const auto& [id, record] : table.disks()) {
-    if (home().offline || !shard.files().exists(hangs->markPath(id))) continue;
-    shard.files().remove(hangs->markPath(id));
-    advice = ". The next start tries the hung disks again, without that command";
-  }
-  refuseDirectory("{}{}", *offline, advice);
+  if (offline) refuseDirectory("{}", *offline);
 }
 
 // Opens a disk on its own threads, and enters it in the table. One without an id is formatted.
@@ -326,6 +317,7 @@ Co<void> Disks::State::load(DiskParts& disk) {
   auto job = [&directory, ofHome, isHome = disk.index == kHomeDisk] {
     if (!isHome) directory.claim(ofHome, DiskRole::other);
     directory.load();
+    if (!isHome) probeDirectory(directory.shard.files(), directory.options.path);  // a hang must not meet an event loop
     return directory.shard.files().mountOf(directory.options.path);
   };
   try {
@@ -333,7 +325,6 @@ Co<void> Disks::State::load(DiskParts& disk) {
       disk.mount = co_await directory.failureSignal.unlessRaised(disk.shard->run(Pool::background, std::move(job)));
       disk.id = directory.directoryId;
       disk.isLoaded = true;
-      hangs->watch(disk.index, disk.files, disk.path(), disk.id);
       directory.startTasks();
       if (disk.index != kHomeDisk) tasks.add(watchMount(disk));
     }
@@ -368,12 +359,16 @@ Co<void> Disks::State::stamp(DiskParts& disk) {
 
 // Each attempt keeps its threads. So a new one begins neither for a path that is not writable yet nor for a hung one.
 Co<void> Disks::State::awaitReplacement(DiskParts& forgotten) {
+  bool hasLooked = false;
   for (Duration pause = 1s; forgotten.isConfigured; pause = std::min<Duration>(2 * pause, 60s)) {
     DiskParts& disk = addDisk(forgotten.path());
     disk.isAttached = disk.isConfigured = false;
     std::string told;
     for (bool isReady = false; !isReady && disk.isOnline();) {
-      co_await shard.after(pause);
+      if (std::exchange(hasLooked, true)) {
+        forgotten.hasSoughtReplacement = true;
+        co_await shard.after(pause);
+      }
       const FoundAtPath found = co_await inspectDisk(disk);
       if (isClosing) co_return;
       if (!found.canReplace(table.disks().at(forgotten.id))) continue;

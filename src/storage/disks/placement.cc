@@ -1,7 +1,10 @@
 // Disks: which disk a log is opened on, and which one it gets at its first append.
 #include <algorithm>
-#include <tuple>
+#include <filesystem>
 
+#include <fmt/ranges.h>
+
+#include "base/escape.h"
 #include "storage/disks/shard_disks.h"
 #include "storage/disks/state.h"
 
@@ -10,86 +13,83 @@ namespace {
 
 constexpr Duration kReplicaYoungFor = 3600s;
 constexpr uint64_t kYoungReplicaBytes = 1_GiB;  // by which such a replica is expected to grow
-constexpr double kCrowdedShare = 0.8;
-constexpr Duration kRefillReservedFor = 3s;  // longer than the free space takes to show the copy
-
-uint64_t usedBytesOf(const DiskParts& disk) {
-  const DiskSpace& space = disk.directory->space;
-  return space.total - std::min(space.available, space.total);
-}
-
-double usedShare(const DiskParts& disk, uint64_t moreBytes) {
-  return static_cast<double>(usedBytesOf(disk) + moreBytes) /
-         static_cast<double>(std::max<uint64_t>(disk.directory->space.total, 1));
-}
+constexpr Duration kSlowDiskAwaitedFor = 1s;
 
 }  // namespace
 
+bool namesDisk(std::string_view item, std::string_view path) {
+  if (item == path) return true;
+  std::string normal = std::filesystem::path(item).lexically_normal();
+  if (normal.size() > 1 && normal.ends_with('/')) normal.pop_back();
+  return normal == path;
+}
+
+Result<void> checkCordon(std::string_view item, const std::vector<std::string>& paths) {
+  if (item == "*" || paths.empty() ||
+      std::ranges::any_of(paths, [&](const auto& path) { return namesDisk(item, path); }))
+    return {};
+  return failure(Error::invalidConfig, "cordoned.log.dirs: {} is not a log directory of this broker; it has {}",
+                 quoteShort(item, 500), fmt::join(paths, ", "));
+}
+
 bool Disks::State::isCordoned(const DiskParts& disk) const {
-  return !disk.isConfigured || std::ranges::any_of(tuning.cordoned, [&](const std::string& path) {
-    return path == "*" || path == disk.path() || path == disk.path() + "/";
+  return !disk.isConfigured || std::ranges::any_of(tuning.cordoned, [&](const std::string& item) {
+    return item == "*" || namesDisk(item, disk.path());
   });
 }
 
-bool Disks::State::takesReplicas(const DiskParts& disk) const {
-  return disk.isOnline() && !isCordoned(disk) && disk.directory->shortage == DiskShortage::none;
+DiskOffer Disks::State::offerOf(const DiskParts& disk, const TopicIdPartition& moved) const {
+  uint64_t coming = 0;
+  for (const auto& other : disks) coming += disk.sharesSpaceWith(*other) ? other->incomingBytes : 0;
+  for (const auto& [id, move] : runningMoves)
+    if (id != moved && disk.sharesSpaceWith(*disks[move.to]))
+      coming += move.totalBytes - std::min(move.totalBytes, move.copiedBytes);
+  const DiskSpace& space = disk.directory->space;
+  return {
+      .shortage = disk.directory->shortage,
+      .isCordoned = isCordoned(disk),
+      .isSlow = disk.isSlow,
+      .total = static_cast<double>(std::max<uint64_t>(space.total, 1)),
+      .used = static_cast<double>(space.total - std::min(space.available, space.total) + coming),
+      .room = static_cast<double>(space.available) - static_cast<double>(disk.directory->floorBytes(space) + coming),
+      .growth = static_cast<double>(disk.placements.size() * kYoungReplicaBytes),
+      .replicasOfTopic = table.countOn(disk.id, moved.topic)};
 }
 
-// A cordoned or full disk is the last resort: the replica is assigned to this node, and must be somewhere.
-DiskParts* Disks::State::choose(const TopicIdPartition& id, const TopicPartition& name) {
-  const auto requested = requestedDisks.find(id);
-  auto rank = [&](const DiskParts& disk) {
-    return std::tuple(disk.directory->shortage, isCordoned(disk),
-                      requested == requestedDisks.end() || requested->second != disk.index,
-                      usedShare(disk, 0) >= kCrowdedShare, table.countOn(disk.id, id.topic),
-                      usedShare(disk, disk.placements.size() * kYoungReplicaBytes));
-  };
-  DiskParts* best = nullptr;
+// A disk that does not take the replica is the last resort: the replica is assigned to this node, and must be
+// somewhere.
+DiskParts* Disks::State::choose(const TopicIdPartition& id, const TopicPartition& name, uint64_t bytes) {
+  const DiskParts* intended = find(table.intended(id));
+  if (intended == nullptr && incoming.contains(id)) intended = disks[incoming.at(id).disk].get();
+  std::vector<DiskParts*> candidates;
+  std::vector<DiskOffer> offers;
   for (const auto& disk : disks) {
     if (!disk->isOnline() || !disk->isConfigured || (disk->index != kHomeDisk && disk->directory->knows(name)))
       continue;
     while (!disk->placements.empty() && shard.now() - disk->placements.front() > kReplicaYoungFor)
       disk->placements.pop_front();
-    if (best == nullptr || rank(*disk) < rank(*best)) best = disk.get();
+    candidates.push_back(disk.get());
+    offers.push_back(offerOf(*disk, id));
+    offers.back().isIntended = disk.get() == intended;
   }
-  return best;
+  return offers.empty() ? nullptr : candidates[chooseDisk(offers, static_cast<double>(bytes))];
 }
 
-bool Disks::State::reserveForRefill(const TopicIdPartition& id, uint64_t bytes) {
-  const Instant now = shard.now();
-  const DiskParts* present = find(table.replica(id).disk);
-  if (present == nullptr || present->isOnline()) {  // it has begun
-    if (present != nullptr || requestedDisks.contains(id))
-      refills[id] = {present != nullptr ? present->index : requestedDisks.at(id), bytes, now + kRefillReservedFor};
-    return true;
-  }
-  std::erase_if(refills, [&](const auto& entry) { return entry.first == id || entry.second.until < now; });
-  uint64_t usedBytes = 0;
-  size_t replicaCount = 0;
-  for (const auto& disk : disks) {
-    if (!disk->isOnline() || !disk->isConfigured) continue;
-    usedBytes += usedBytesOf(*disk);
-    replicaCount += table.countOn(disk->id);
-  }
-  const uint64_t meanBytes = usedBytes / std::max<size_t>(replicaCount, 1);
-  std::vector<uint64_t> due(disks.size(), bytes);
-  for (const auto& [other, refill] : refills) due[refill.disk] += refill.bytes > 0 ? refill.bytes : meanBytes;
-
-  // Until then, a new disk is expected at its path.
-  const bool isReplaced = present->state == DiskState::forgotten && !present->isConfigured;
-  const DiskParts* best = nullptr;
-  for (const auto& disk : disks) {
-    if (!takesReplicas(*disk)) continue;
-    const DiskSpace& space = disk->directory->space;
-    const double share = usedShare(*disk, due[disk->index]);
-    if (space.available < disk->directory->floorBytes(space) + due[disk->index]) continue;
-    if (share >= kCrowdedShare && !isReplaced) continue;
-    if (best == nullptr || share < usedShare(*best, due[best->index])) best = disk.get();
-  }
-  if (best == nullptr) return false;
-  refills[id] = {best->index, bytes, now + kRefillReservedFor};
-  requestedDisks[id] = best->index;
+bool Disks::State::intend(const TopicIdPartition& id, DiskParts& disk) {
+  if (table.intended(id) == disk.id) return false;
+  table.setIntended(id, disk.id);
+  disk.placements.push_back(shard.now());
   return true;
+}
+
+// The periodic measurement may not show the last copy yet.
+Co<void> Disks::State::measureSpace(DiskParts& disk) {
+  auto job = [&files = *disk.files, path = disk.path()] { return files.space(path); };
+  try {
+    disk.directory->space = co_await shard.within(kSlowDiskAwaitedFor, disk.shard->run(Pool::read, std::move(job)));
+  } catch (const kj::Exception& reason) {  // the periodic one reports it
+    shard.log().debug("disk-space", "{}", describe(reason));
+  }
 }
 
 Co<std::optional<DiskIndex>> Disks::State::locate(TopicPartition name, TopicId topic, uint32_t onShard,
@@ -116,29 +116,37 @@ Co<std::optional<DiskIndex>> Disks::State::locate(TopicPartition name, TopicId t
 }
 
 // The home holds the log's name until the log has left it. The entry is durable before the log gets a file.
-Co<Result<DiskIndex>> Disks::State::place(TopicPartition name, TopicId topic) {
+Co<Result<Placed>> Disks::State::place(TopicPartition name, TopicId topic) {
   const TopicIdPartition id{topic, name.partition};
   if (const DiskParts* placed = find(table.replica(id).disk))
-    co_return placed->index;  // a stopping shard did not go there
+    co_return Placed{placed->index};  // a stopping shard did not go there
   placing.insert(id);
   KJ_DEFER(placing.erase(id); changes.notify());
-  DiskParts* disk = choose(id, name);
+  LeaderSizes sizes;
+  if (askLeaders) sizes = co_await askLeaders(std::vector(1, id));
+  const bool isCopy = sizes.contains(id);
+  uint64_t bytes = isCopy ? sizes[id].value_or(0) : 0;
+  if (isCopy && bytes == 0) bytes = incoming.contains(id) ? incoming.at(id).bytes : meanReplicaBytes();
+  uncount(id);
+  DiskParts* disk = choose(id, name, bytes);
+  incoming.erase(id);
   if (disk == nullptr) co_return failure(Error::kafkaStorageError, "no disk can take {} now", name);
+  if (isCopy) admit(id, {.disk = disk->index, .bytes = bytes, .since = shard.now()});
+  intend(id, *disk);
   LogDirectory::State& directory = *disk->directory;
   const bool isHome = disk->index == kHomeDisk;
   table.setReplica(id, {.disk = disk->id});
   directory.catalog.remove(name, topic);  // a crash in listCopy() may have left offsets
-  disk->placements.push_back(shard.now());
   try {
     if (!isHome) co_await directory.failureSignal.unlessRaised<OpenTicket>(directory.prepareOpen(name, topic, nullptr));
     co_await directory.failureSignal.unlessRaised<void>(stored());
   } catch (const kj::Exception& reason) {
     table.setReplica(id, {});
+    table.setIntended(id, disk->id);
     if (!isHome) directory.release(name);
     co_return Failure(Error::kafkaStorageError, describe(reason));
   }
-  requestedDisks.erase(id);
-  co_return disk->index;
+  co_return Placed{disk->index, copyStateOf(id)};
 }
 
 // After the removal of the files, or instead of it if the disk is away.
@@ -147,25 +155,31 @@ Co<void> Disks::State::erase(TopicIdPartition id) {
   queuedMoves.erase(id);
   while (runningMoves.contains(id)) co_await changes.wait();
   failedMoves.erase(id);
-  if (!refills.contains(id)) requestedDisks.erase(id);
   table.setReplica(id, {});
   co_await stored();
 }
 
+// The disk that is reported for a replica without files is stored, and holds as long as it takes replicas.
 Co<std::vector<ReplicaOnDisk>> Disks::State::replicas() {
   std::vector<ReplicaOnDisk> all;
+  bool hasIntended = false;
   for (uint32_t i = 0; i < members.size(); ++i) {
     if (members[i] == nullptr) continue;
     std::vector<ReplicaOnDisk> held = co_await shard.call(i, [member = members[i]] { return member->replicas(); });
     for (ReplicaOnDisk& replica : held) {
       // The table is ahead of the shard in a placement and at the end of a move.
-      const DiskParts* disk = isSeveral ? find(table.replica(replica.id).disk) : nullptr;
-      if (disk == nullptr && !replica.isPlaced) disk = choose(replica.id, replica.name);
+      DiskParts* disk = isSeveral ? find(table.replica(replica.id).disk) : nullptr;
+      if (disk == nullptr && !replica.isPlaced) {
+        disk = choose(replica.id, replica.name, 0);
+        if (disk != nullptr && openLogs.contains(replica.id)) hasIntended |= intend(replica.id, *disk);
+      }
       if (disk != nullptr) replica.disk = disk->index;
       if (committing.contains(replica.id)) replica.disk = runningMoves.at(replica.id).from;
       all.push_back(std::move(replica));
     }
   }
+  // On a full or slow home, the next write takes these changes along.
+  if (hasIntended) co_await shard.within<void>(kSlowDiskAwaitedFor, stored()).catch_([](kj::Exception&&) {});
   co_return all;
 }
 

@@ -5,6 +5,14 @@
 #include "storage/disks/log_move.h"
 
 namespace mq::storage {
+namespace {
+
+void setCopyState(LogParts& log, CopyState state) {
+  log.isCopyPaused = state == CopyState::paused;
+  log.segments.context().reservesAhead = state == CopyState::none;  // the disk keeps room only for the leader's bytes
+}
+
+}  // namespace
 
 // What this reads of shard 0's state does not change while the node starts.
 ShardDisks::ShardDisks(Shard& shard, Disks::State& disks)
@@ -155,17 +163,19 @@ Co<void> ShardDisks::place(LogParts& log) {
   Held& held = held_.at({log.topic, log.name.partition});
   LogLock lock = log.locks.request(LogOp::switchDisk);
   held.isBusy = true;
-  const Result<DiskIndex> disk = co_await shard_.call(
+  const Result<Placed> placed = co_await shard_.call(
       0, [disks = disks_, name = log.name, topic = log.topic] { return disks->place(name, topic); });
+  if (placed) setCopyState(log, placed->copy);
   if (!lock.mayRun()) co_await lock.whenRunning();
   held.isBusy = false;
   changes_.notify();
-  ShardLogs* target = disk && !isClosing_ ? on(*disk) : nullptr;
+  ShardLogs* target = placed && !isClosing_ ? on(placed->disk) : nullptr;
   if (target == nullptr) {
-    log.appender.withdrawPending(disk ? Failure(Error::notLeaderOrFollower, "the broker is stopping") : disk.failure());
+    log.appender.withdrawPending(placed ? Failure(Error::notLeaderOrFollower, "the broker is stopping")
+                                        : placed.failure());
     co_return;
   }
-  held.disk = *disk;
+  held.disk = placed->disk;
   if (target != &home()) {
     home().handOver(log, *target);
     shard_.post(0, [disks = disks_, name = log.name] { disks->home().release(name); });
@@ -192,9 +202,14 @@ Co<Result<void>> ShardDisks::moveNow(TopicIdPartition id, DiskIndex to) {
   co_return result;
 }
 
-kj::Promise<bool> ShardDisks::reserveForRefill(TopicIdPartition id, uint64_t bytes) {
-  if (!isSeveral_) return true;
-  return shard_.call(0, [disks = disks_, id, bytes] { return disks->reserveForRefill(id, bytes); });
+kj::Promise<ReservedRefills> ShardDisks::reserveRefills(std::vector<WantedRefill> wanted, size_t countMax) {
+  return shard_.call(
+      0, [disks = disks_, wanted = std::move(wanted), countMax] { return disks->reserveRefills(wanted, countMax); });
+}
+
+void ShardDisks::setCopyStates(const std::map<TopicIdPartition, CopyState>& states) {
+  for (const auto& [id, state] : states)
+    if (LogParts* log = find(id)) setCopyState(*log, state);
 }
 
 std::vector<ReplicaOnDisk> ShardDisks::replicas() const {
@@ -235,8 +250,8 @@ kj::Promise<Result<Offset>> LogShard::trimDamaged(TopicPartition name, TopicId t
   if (logs.offline) return Result<Offset>(Failure(Error::kafkaStorageError, *logs.offline));
   return logs.trimDamaged(std::move(name), topic, start);
 }
-kj::Promise<bool> LogShard::reserveForRefill(TopicIdPartition id, uint64_t bytes) {
-  return disks_->reserveForRefill(id, bytes);
+kj::Promise<ReservedRefills> LogShard::reserveRefills(std::vector<WantedRefill> wanted, size_t countMax) {
+  return disks_->reserveRefills(std::move(wanted), countMax);
 }
 kj::Promise<void> LogShard::close() { return disks_->close(); }
 const std::optional<std::string>& LogShard::offlineReason() const { return disks_->home().offline; }
@@ -276,10 +291,11 @@ std::vector<std::string> LogShard::setAside() const {
   return lines;
 }
 
-int LogShard::checkLogs() {
+std::vector<int> LogShard::checkLogs() {
+  std::vector<int> waits(diskCount());
   for (ShardLogs* logs : disks_->all())
-    if (logs->disk != kHomeDisk && !logs->isAway()) logs->checkLogs();
-  return disks_->home().checkLogs();
+    if (!logs->isAway()) waits[logs->disk] = logs->checkLogs();
+  return waits;
 }
 
 DiskIndex LogShard::diskCount() const {

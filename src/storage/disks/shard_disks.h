@@ -26,12 +26,13 @@ class ShardDisks {
   void cancelOpen(TopicPartition name, TopicId topic);
   // Without `how`, the files stay.
   kj::Promise<void> remove(TopicPartition name, TopicId topic, std::optional<Removal> how);
-  kj::Promise<bool> reserveForRefill(TopicIdPartition id, uint64_t bytes);
+  kj::Promise<ReservedRefills> reserveRefills(std::vector<WantedRefill> wanted, size_t countMax);
   Co<void> close();
 
   // --- for Disks
   void attach(const DiskParts& disk, bool isForgotten);  // may be repeated
   std::vector<ReplicaOnDisk> replicas() const;
+  void setCopyStates(const std::map<TopicIdPartition, CopyState>& states);
   std::optional<MoveProgress> sizeOf(const TopicIdPartition& id) const;
   kj::Promise<Result<void>> move(TopicIdPartition id, DiskIndex to);  // BROKER_NOT_AVAILABLE: the node stops
 

@@ -7,6 +7,7 @@
 
 #include "runtime/disk_shard.h"
 #include "storage/disks.h"
+#include "storage/disks/choice.h"
 #include "storage/disks/hang_watch.h"
 #include "storage/disks/table.h"
 #include "storage/log_directory_state.h"
@@ -27,11 +28,27 @@ struct DiskParts {
   bool isAttached = true;  // every shard knows it
   bool isLoaded = false;   // until then, a pool may be using `directory`
   bool isStale = false;    // it has missed a run of the node
+  bool isSlow = false;
+  bool isProbing = false;
+  bool hasSoughtReplacement = false;  // it is forgotten, and a disk that was waiting at its path is online
   Mount mount;
   std::deque<Instant> placements;  // of the last hour
+  uint64_t incomingBytes = 0;      // that copies from other nodes will still write
 
   const std::string& path() const { return directory->options.path; }
   bool isOnline() const { return state == DiskState::online; }
+  bool sharesSpaceWith(const DiskParts& other) const {
+    return this == &other || (mount.device != 0 && mount.device == other.mount.device);
+  }
+};
+
+void probeDirectory(FileSystem& files, const std::string& path);  // writes and syncs a byte; blocks
+
+enum class CopyState : uint8_t { none, running, paused };  // of a replica that is copied from another node
+
+struct Placed {
+  DiskIndex disk = 0;
+  CopyState copy = CopyState::none;
 };
 
 struct MoveProgress {
@@ -54,14 +71,17 @@ struct Disks::State {
   void takeOffline(DiskParts& disk, DiskState state, const std::string& reason);
   void wentOffline(DiskParts& disk);
   void checkDisksLeft();
-  Co<void> watchHangs();
   Co<void> watchMount(DiskParts& disk);
   Co<void> closeFiles(DiskParts& disk);
   Co<void> tellShards(DiskIndex disk);
   Co<Result<void>> forget(std::string path);
-  Co<Result<void>> retry(std::string path);
   Co<void> adopt(Uuid cluster);
   Co<void> close();
+
+  // --- probes.cc: disks that are slow or hung
+  Co<void> probe(DiskParts& disk);
+  Co<void> watchHangs();
+  Co<void> awaitReturn(DiskParts& hung);
 
   // --- opening.cc
   Co<void> open();
@@ -77,16 +97,39 @@ struct Disks::State {
 
   // --- placement.cc
   bool isCordoned(const DiskParts& disk) const;
-  bool takesReplicas(const DiskParts& disk) const;
-  DiskParts* choose(const TopicIdPartition& id, const TopicPartition& name);
-  bool reserveForRefill(const TopicIdPartition& id, uint64_t bytes);
+  // Of `moved`, a move in progress does not count.
+  DiskOffer offerOf(const DiskParts& disk, const TopicIdPartition& moved) const;
+  DiskParts* choose(const TopicIdPartition& id, const TopicPartition& name, uint64_t bytes);  // null: none is online
+  bool intend(const TopicIdPartition& id, DiskParts& disk);                                   // false: no change
+  Co<void> measureSpace(DiskParts& disk);
   // Where a log is to be opened. nullopt: in the home, and it must be placed before it gets files.
   Co<std::optional<DiskIndex>> locate(TopicPartition name, TopicId topic, uint32_t onShard, WasDeleted wasDeleted);
-  Co<Result<DiskIndex>> place(TopicPartition name, TopicId topic);
+  Co<Result<Placed>> place(TopicPartition name, TopicId topic);
   Co<void> erase(TopicIdPartition id);
   Co<std::vector<ReplicaOnDisk>> replicas();
 
+  // --- incoming.cc: replicas that are copied from other nodes
+  struct Incoming {
+    DiskIndex disk = 0;
+    uint64_t bytes = 0;      // of the leader's log, or an estimate
+    uint64_t heldBytes = 0;  // at the last review
+    bool isPaused = false;   // otherwise what is left counts in DiskParts::incomingBytes
+    Instant since;
+
+    uint64_t left() const { return bytes - std::min(bytes, heldBytes); }
+  };
+  CopyState copyStateOf(const TopicIdPartition& id) const;
+  uint64_t meanReplicaBytes() const;
+  void admit(const TopicIdPartition& id, Incoming copy);  // pauses it if its disk has no room
+  void uncount(const TopicIdPartition& id);
+  Co<ReservedRefills> reserveRefills(std::vector<WantedRefill> wanted, size_t countMax);
+  bool reserveRefill(const TopicIdPartition& id, uint64_t bytes);
+  Co<void> watchIncoming();
+  Co<void> reviewIncoming();
+  void relocate(const TopicIdPartition& id, const Incoming& copy);
+
   // --- moves.cc
+  Result<void> checkTarget(const DiskParts& disk, const TopicIdPartition& id, uint64_t bytes) const;
   Co<Result<void>> requestMove(TopicIdPartition id, std::string path);
   void startMoves();
   Co<void> runMove(TopicIdPartition id);
@@ -108,6 +151,7 @@ struct Disks::State {
   bool isOpening = false, isOpen = false, isAltered = false, isSettled = false, isClosing = false;
   std::optional<std::string> offline;
   kj::Own<kj::PromiseFulfiller<std::string>> offlineWaiter;
+  kj::PromiseFulfillerPair<std::string> diskReturned = kj::newPromiseAndFulfiller<std::string>();
 
   DiskTable table;
   std::vector<kj::Own<kj::PromiseFulfiller<void>>> tableWaiters;
@@ -118,15 +162,10 @@ struct Disks::State {
     uint32_t shard = 0;
   };
   std::map<TopicIdPartition, OpenLog> openLogs;
-  std::set<TopicIdPartition> placing;                    // their entries may still be taken back
-  std::set<TopicIdPartition> committing;                 // the same, at the end of a move
-  std::map<TopicIdPartition, DiskIndex> requestedDisks;  // for logs that have none yet
-  struct Refill {
-    DiskIndex disk = 0;
-    uint64_t bytes = 0;  // still to come; 0: unknown
-    Instant until;
-  };
-  std::map<TopicIdPartition, Refill> refills;
+  std::set<TopicIdPartition> placing;     // their entries may still be taken back
+  std::set<TopicIdPartition> committing;  // the same, at the end of a move
+  AskLeaders askLeaders;                  // null outside a cluster
+  std::map<TopicIdPartition, Incoming> incoming;
   std::map<TopicIdPartition, MoveStatus> queuedMoves, runningMoves, failedMoves;
   Waiters changes;  // the opening, a placement, a commit or a move has ended
   Tasks tasks;

@@ -48,7 +48,9 @@ bool DiskTable::apply(std::string_view line) {
   }
   const std::optional<Uuid> disk = takeId(line), target = takeId(line), spare = takeId(line);
   if (kind != "replica" || !disk || !target || !spare || !line.empty()) return false;
-  setReplica({*id, static_cast<int32_t>(*number)}, {*disk, *target, *spare});
+  const TopicIdPartition replica{*id, static_cast<int32_t>(*number)};
+  setReplica(replica, {*disk, *target, *spare});
+  if (disk->isZero() && !target->isZero()) setIntended(replica, *target);
   return disk->isZero() || disks_.contains(*disk);
 }
 
@@ -56,6 +58,7 @@ std::string DiskTable::encode() const {
   std::string text;
   for (const auto& [id, record] : disks_) text += diskLine(id, record);
   for (const auto& [id, record] : replicas_) text += replicaLine(id, record);
+  for (const auto& [id, disk] : intentions_) text += replicaLine(id, {.target = disk});
   return text + crcLine(text);
 }
 
@@ -72,8 +75,28 @@ size_t DiskTable::countOn(const Uuid& disk) const {
 }
 
 size_t DiskTable::countOn(const Uuid& disk, const TopicId& topic) const {
-  const auto at = counts_.find({disk, topic});
-  return at == counts_.end() ? 0 : at->second;
+  const auto placed = counts_.find({disk, topic}), intended = intendedCounts_.find({disk, topic});
+  return (placed == counts_.end() ? 0 : placed->second) + (intended == intendedCounts_.end() ? 0 : intended->second);
+}
+
+Uuid DiskTable::intended(const TopicIdPartition& id) const {
+  const auto at = intentions_.find(id);
+  return at == intentions_.end() ? Uuid() : at->second;
+}
+
+void DiskTable::setIntended(const TopicIdPartition& id, const Uuid& disk) {
+  if (intended(id) == disk) return;
+  dropIntention(id);
+  intentions_[id] = disk;
+  ++intendedCounts_[{disk, id.topic}];
+  pending_ += replicaLine(id, {.target = disk});
+}
+
+bool DiskTable::dropIntention(const TopicIdPartition& id) {
+  const auto dropped = intentions_.extract(id);
+  if (!dropped) return false;
+  if (--intendedCounts_[{dropped.mapped(), id.topic}] == 0) intendedCounts_.erase({dropped.mapped(), id.topic});
+  return true;
 }
 
 void DiskTable::setDisk(const Uuid& id, const DiskRecord& record) {
@@ -93,7 +116,7 @@ void DiskTable::eraseDisk(const Uuid& id) {
 
 void DiskTable::setReplica(const TopicIdPartition& id, const ReplicaRecord& record) {
   const ReplicaRecord before = replica(id);
-  if (before == record) return;
+  if (!dropIntention(id) && before == record) return;
   pending_ += replicaLine(id, record);
   if (!before.disk.isZero() && --counts_[{before.disk, id.topic}] == 0) counts_.erase({before.disk, id.topic});
   if (record.disk.isZero()) {
@@ -106,7 +129,8 @@ void DiskTable::setReplica(const TopicIdPartition& id, const ReplicaRecord& reco
 
 DiskTable::Write DiskTable::beginWrite() {
   Write write{fileBytes_, std::exchange(pending_, {})};
-  if (fileBytes_ == 0 || fileBytes_ > kTableBytesMin + replicas_.size() * kTableBytesPerReplica) {
+  if (fileBytes_ == 0 ||
+      fileBytes_ > kTableBytesMin + (replicas_.size() + intentions_.size()) * kTableBytesPerReplica) {
     write = {0, encode()};
   } else if (!write.text.empty()) {
     write.text += crcLine(write.text);

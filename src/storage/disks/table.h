@@ -5,6 +5,7 @@
 //
 //   disk ID FLAGS PATH                               FLAGS is a number: DiskRecord::Flag
 //   replica TOPIC_ID PARTITION DISK TARGET SPARE     as in ReplicaRecord; "-" is none, and no DISK removes the entry
+//   replica TOPIC_ID PARTITION - TARGET -            the replica has no files, and is intended for TARGET
 #pragma once
 #include <map>
 #include <string>
@@ -47,12 +48,15 @@ class DiskTable {
   const std::map<TopicIdPartition, ReplicaRecord>& replicas() const { return replicas_; }
   ReplicaRecord replica(const TopicIdPartition& id) const;  // all zero: there is no entry
   size_t countOn(const Uuid& disk) const;
-  size_t countOn(const Uuid& disk, const TopicId& topic) const;
+  size_t countOn(const Uuid& disk, const TopicId& topic) const;  // with those that are intended for it
+  const std::map<TopicIdPartition, Uuid>& intentions() const { return intentions_; }
+  Uuid intended(const TopicIdPartition& id) const;  // zero: none
 
   void setDisk(const Uuid& id, const DiskRecord& record);
   void setFlag(const Uuid& id, DiskRecord::Flag flag, bool isSet);
-  void eraseDisk(const Uuid& id);  // one without replicas
-  void setReplica(const TopicIdPartition& id, const ReplicaRecord& record);
+  void eraseDisk(const Uuid& id);                                            // one without replicas
+  void setReplica(const TopicIdPartition& id, const ReplicaRecord& record);  // ends its intention
+  void setIntended(const TopicIdPartition& id, const Uuid& disk);            // of a replica without an entry
 
   struct Write {
     uint64_t position = 0;  // 0: it replaces the file
@@ -65,10 +69,12 @@ class DiskTable {
 
  private:
   bool apply(std::string_view line);
+  bool dropIntention(const TopicIdPartition& id);  // false: there was none
 
   std::map<Uuid, DiskRecord> disks_;
   std::map<TopicIdPartition, ReplicaRecord> replicas_;
-  std::map<std::pair<Uuid, TopicId>, size_t> counts_;  // by disk and topic
+  std::map<TopicIdPartition, Uuid> intentions_;
+  std::map<std::pair<Uuid, TopicId>, size_t> counts_, intendedCounts_;  // by disk and topic
   std::string pending_;
   uint64_t fileBytes_ = 0;
 };

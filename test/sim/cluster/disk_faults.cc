@@ -5,6 +5,7 @@
 #include "answers.h"
 #include "disk_operator.h"
 #include "storage/disks.h"
+#include "storage/partition_directories.h"
 
 namespace mq::sim {
 namespace {
@@ -15,12 +16,78 @@ std::vector<DirectoryEntry> entriesAt(Broker& broker, const std::string& path) {
   return broker.node.disk().mount(std::make_shared<bool>(false), 0)->list(path);
 }
 
-std::optional<storage::DiskState> diskStateAt(const Broker& broker, const std::string& path) {
+DiskSpace spaceAt(Broker& broker, const std::string& path) {
+  return broker.node.disk().mount(std::make_shared<bool>(false), 0)->space(path);
+}
+
+std::optional<storage::DiskStatus> diskStatusAt(const Broker& broker, const std::string& path) {
   if (broker.disks() == nullptr) return std::nullopt;
   for (const storage::DiskStatus& disk : broker.disks()->status())
-    if (disk.path == path && disk.isConfigured) return disk.state;
+    if (disk.path == path && disk.isConfigured) return disk;
   return std::nullopt;
 }
+
+std::optional<storage::DiskState> diskStateAt(const Broker& broker, const std::string& path) {
+  return diskStatusAt(broker, path).transform([](const storage::DiskStatus& disk) { return disk.state; });
+}
+
+// The bytes of the segments of each replica, by the name of its directory.
+std::map<std::string, int64_t> replicaBytesAt(Broker& broker, const std::string& path) {
+  std::map<std::string, int64_t> sizes;
+  for (const DirectoryEntry& replica : entriesAt(broker, path)) {
+    if (!replica.isDirectory || !storage::looksLikePartition(replica.name)) continue;
+    int64_t& bytes = sizes[replica.name];
+    for (const DirectoryEntry& file : entriesAt(broker, fmt::format("{}/{}", path, replica.name)))
+      bytes += file.name.ends_with(".log") ? static_cast<int64_t>(file.size) : 0;
+  }
+  return sizes;
+}
+
+// What has been copied to one disk, against the most room that the rest of its files have left. A replica that arrives
+// counts with its size at that moment, and with what it gains until it is in sync.
+class CopiedBytes {
+ public:
+  CopiedBytes(Fleet& fleet, Broker& broker, std::string path)
+      : fleet_(fleet), broker_(broker), path_(std::move(path)), residents_(replicaBytesAt(broker, path_)) {}
+
+  void check(uint64_t floorBytes) {
+    constexpr int64_t kGrowthAtLeader = 20'000;  // between two reviews of a copy
+    const std::map<std::string, int64_t> sizes = replicaBytesAt(broker_, path_);
+    std::erase_if(residents_, [&](const auto& entry) { return !sizes.contains(entry.first); });
+    std::erase_if(arrivals_, [&](const auto& entry) { return !sizes.contains(entry.first); });
+    int64_t copied = 0;
+    for (const auto& [name, bytes] : sizes) {
+      if (residents_.contains(name)) continue;
+      Arrival& arrival = arrivals_[name];
+      arrival.bytes = arrival.isOver ? std::min(arrival.bytes, bytes) : bytes;
+      arrival.isOver |= isInSync(storage::partitionNamed(name));
+      copied += arrival.bytes;
+    }
+    const auto available = static_cast<int64_t>(spaceAt(broker_, path_).available);
+    roomMax_ = std::max(roomMax_, available + copied - static_cast<int64_t>(floorBytes));
+    if (copied > roomMax_ + kGrowthAtLeader)
+      violated("copies-fit: {} of node {} had room for {} bytes, and got {}", path_, broker_.id(), roomMax_, copied);
+  }
+
+ private:
+  struct Arrival {
+    int64_t bytes = 0;
+    bool isOver = false;
+  };
+
+  bool isInSync(const TopicPartition& name) const {
+    const metadata::TopicRef topic = fleet_.metadata.latest().topic(name.topic);
+    const metadata::Partition* partition = topic ? topic->partition(name.partition) : nullptr;
+    return partition == nullptr || std::ranges::count(partition->isr, broker_.id()) > 0;
+  }
+
+  Fleet& fleet_;
+  Broker& broker_;
+  const std::string path_;
+  std::map<std::string, int64_t> residents_;
+  std::map<std::string, Arrival> arrivals_;
+  int64_t roomMax_ = 0;
+};
 
 // Empty: none.
 std::string leftoverOn(Broker& broker) {
@@ -49,7 +116,14 @@ DiskFaults::DiskFaults(Fleet& fleet) : fleet_(fleet), random_(fleet.random.fork(
 
 void DiskFaults::addDisk(Broker& broker) {
   broker.logDirs.push_back(fmt::format("/disk{}", ++mounts_));
-  broker.node.disk().attach(broker.logDirs.back(), broker.node.disk().addDisk());
+  attachNewDisk(broker, broker.logDirs.back());
+}
+
+// Only a fault makes it small enough to fill.
+void DiskFaults::attachNewDisk(Broker& broker, const std::string& path) {
+  SimDisk& disk = broker.node.disk().addDisk();
+  disk.setCapacity(UINT64_MAX >> random_.below(3));
+  broker.node.disk().attach(path, disk);
 }
 
 // Not the home, which the common faults strike.
@@ -150,10 +224,53 @@ Co<void> DiskFaults::fill(Broker& broker) {
   const std::string path = anyMount(broker);
   fleet_.world.tell("{} of node {} fills", path, broker.id());
   SimDisk& disk = broker.node.disk().diskAt(path);
+  const uint64_t capacity = spaceAt(broker, path).total;
   disk.setCapacity(disk.used() + (random_.chance(1, 2) ? 0 : random_.below(100'000)));
   co_await fleet_.sleepMs(100, 4000);
-  disk.setCapacity(UINT64_MAX);
+  disk.setCapacity(capacity);
   ++fleet_.marks["disk-filled"];
+}
+
+// A disk has little room, while replicas are moved to it and those of a failed disk look for a place.
+Co<void> DiskFaults::squeeze(Broker& broker) {
+  const std::string path = anyMount(broker), other = anyMount(broker);
+  const std::optional<storage::DiskStatus> before = diskStatusAt(broker, path);
+  if (!before) co_return;
+  fleet_.world.tell("{} of node {} has little room", path, broker.id());
+  SimDisk &disk = broker.node.disk().diskAt(path), &failing = broker.node.disk().diskAt(other);
+  const uint64_t capacity = spaceAt(broker, path).total;
+  disk.setCapacity(disk.used() + before->floorBytes + random_.below(300'000));
+  co_await fleet_.world.sleep(2500ms);  // the node measures it
+  CopiedBytes copied(fleet_, broker, path);
+  if (other != path) failing.setFault([](DiskOperation, const std::string&) { return EIO; });
+  for (const Instant end = fleet_.world.now() + random_.between(2, 7) * 1s; fleet_.world.now() < end;) {
+    const std::optional<storage::DiskStatus> status = diskStatusAt(broker, path);
+    if (!status || status->state != storage::DiskState::online) break;
+    copied.check(status->floorBytes);
+    co_await fleet_.world.sleep(20ms);
+  }
+  failing.setFault(nullptr);
+  disk.setCapacity(capacity);
+  ++fleet_.marks["disk-squeezed"];
+  if (other != path) co_await endProcess(broker);
+}
+
+// Its jobs wait, and then all of them succeed.
+Co<void> DiskFaults::pause(Broker& broker) {
+  const std::string path = anyMount(broker);
+  const std::optional<storage::DiskStatus> paused = diskStatusAt(broker, path);
+  if (!paused) co_return;
+  fleet_.world.tell("{} of node {} pauses", path, broker.id());
+  for (const Instant end = fleet_.world.now() + random_.between(1, 10) * 1s; fleet_.world.now() < end;) {
+    const Duration left = end - fleet_.world.now();
+    broker.node.options().slowDisks[paused->index] = {left, left};
+    co_await fleet_.world.sleep(100ms);
+  }
+  broker.node.options().slowDisks.clear();
+  ++fleet_.marks["disk-paused"];
+  auto isSlow = [&] { return diskStatusAt(broker, path).value_or(storage::DiskStatus()).isSlow; };
+  fleet_.marks["disk-withdrawn"] += isSlow();
+  co_await waitUntil([&] { return !isSlow(); }, fmt::format("disk-recovers: {} of node {}", path, broker.id()));
 }
 
 Co<void> DiskFaults::slowDown(Broker& broker) {
@@ -219,7 +336,7 @@ Co<void> DiskFaults::replace(Broker& broker) {
   co_await fleet_.sleepMs(0, 2000);
   if (diskStateAt(broker, path) == online || random_.chance(1, 4)) co_await endProcess(broker);
   co_await waitUntil([&] { return broker.disks() != nullptr && !disk.isBusy(); }, "disk-released: " + name);
-  broker.node.disk().attach(path, broker.node.disk().addDisk());
+  attachNewDisk(broker, path);
   auto isReplaced = [&] {
     const auto state = diskStateAt(broker, path);
     if (state && state != online && state != forgotten)
@@ -252,13 +369,15 @@ Co<void> DiskFaults::restoreSnapshot(Broker& broker) {
 Co<void> DiskFaults::strike(Workload& workload) {
   Broker& broker = fleet_.anyBroker();
   co_await bringOnline(broker);
-  switch (random_.below(8)) {
+  switch (random_.below(10)) {
     case 0: co_await cutPower(broker); break;
     case 1: co_await fill(broker); break;
     case 2: co_await slowDown(broker); break;
     case 3: co_await startWithoutOne(broker); break;
     case 4: co_await swapMounts(broker); break;
     case 5: co_await drainAndRemove(broker, workload); break;
+    case 6: co_await squeeze(broker); break;
+    case 7: co_await pause(broker); break;
     default: co_await fail(broker);
   }
   co_await bringOnline(broker);

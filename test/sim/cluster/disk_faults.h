@@ -1,10 +1,12 @@
-// DiskFaults: gives each broker several disks. One at a time fails, fills, hangs, is absent, changes its mount point,
-// is drained and removed, is replaced, or is put back from a snapshot. Most faults wait until a move is about to
-// commit.
+// DiskFaults: gives each broker several disks of unequal size. One at a time fails, fills, pauses, hangs, is absent,
+// changes its mount point, is drained and removed, is replaced, or is put back from a snapshot. Most faults wait until
+// a move is about to commit.
 //
 //   absent-untouched   nothing is written to the mount point of an absent disk
 //   disk-released      a failed disk has no open file, so it can be unmounted
 //   disk-online        a disk that works again is online after a restart, and a replacement without one
+//   disk-recovers      a disk that has paused takes replicas again without a restart
+//   copies-fit         moves and refills take no more than the room that a healthy disk has above its floor
 //   one-copy           at the end no move is left, and each replica has files on one disk at most
 #pragma once
 #include "fleet.h"
@@ -24,6 +26,7 @@ class DiskFaults {
 
  private:
   void addDisk(Broker& broker);
+  void attachNewDisk(Broker& broker, const std::string& path);
   std::string anyMount(const Broker& broker);
   Co<void> waitUntil(std::function<bool()> isDone, std::string violation);
   Co<void> nearCommit(Broker& broker);
@@ -34,6 +37,8 @@ class DiskFaults {
   Co<void> cutPower(Broker& broker);
   Co<void> fail(Broker& broker);
   Co<void> fill(Broker& broker);
+  Co<void> squeeze(Broker& broker);
+  Co<void> pause(Broker& broker);
   Co<void> slowDown(Broker& broker);
   Co<void> startWithoutOne(Broker& broker);
   Co<void> swapMounts(Broker& broker);

@@ -65,8 +65,8 @@ inline constexpr FaultKindInfo kFaultKinds[] = {
      "disks",
      1,
      5,
-     {"move-accepted", "fault-near-commit", "disk-failed", "disk-filled", "disk-slowed", "disk-missing",
-      "disks-swapped", "disk-drained", "disk-replaced", "disk-rolled-back"}},
+     {"move-accepted", "fault-near-commit", "disk-failed", "disk-filled", "disk-slowed", "disk-squeezed", "disk-paused",
+      "disk-missing", "disks-swapped", "disk-drained", "disk-replaced", "disk-rolled-back"}},
     {FaultKind::caps, "caps", 1, 4, {"journal-left", "journal-rejoined"}},
 };
 

@@ -123,6 +123,7 @@ class Cluster {
       disks_.emplace(fleet_);
       draw("log.dir.failure.timeout.ms", 3000, 10'000);
       draw("log.dir.refill.delay.ms", 0, 5000);
+      if (!has(FaultKind::hang)) draw("node.stall.timeout.ms", 3000, 8000);
     }
     if (has(FaultKind::tls)) peerTls_.emplace(shape.fork(), fleet_);
     if (has(FaultKind::scarcity)) {

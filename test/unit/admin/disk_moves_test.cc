@@ -41,6 +41,17 @@ TEST_CASE_FIXTURE(PlannedDisks, "a balance evens the shares of unequal disks, an
   CHECK(balance().empty());
 }
 
+TEST_CASE_FIXTURE(PlannedDisks, "only a disk near its floor is relieved, by as few moves as it takes") {
+  add(1000, {100, 100, 100, 100, 100, 100, 100, 100});
+  add(1000);
+  CHECK(planDiskRelief(*this).empty());
+  disks[0].usage.availableBytes = 50;
+  CHECK(start(planDiskRelief(*this)) == "100>1 ");
+  CHECK(planDiskRelief(*this).empty());
+  moves[0].failure = Failure(Error::kafkaStorageError);
+  CHECK(planDiskRelief(*this).at(0).replica.id != moves[0].id);
+}
+
 TEST_CASE_FIXTURE(PlannedDisks, "a balance makes no move that gains nothing") {
   SUBCASE("one large replica") {
     add(1000, {900, 0});

@@ -245,16 +245,43 @@ TEST_CASE("move: it frees a full disk") {
   CHECK(requireOneCopy(site) == "/b");
 }
 
-TEST_CASE("move: a damaged batch is not copied") {
+TEST_CASE("move: damage is copied as it is") {
+  for (const uint64_t within : {9, 100}) {  // in the batch's length, which hides all later ones, or in its records
+    DiskSite site;
+    prepareLog(site);
+    const auto slice = site.log(0).read(Offset(14), 1, Offset(15), true);
+    const std::string source = slice->file->path();
+    REQUIRE(site.disk("/a").flipBit(source, slice->position + within, 0));
+    const std::string damaged = site.files().readFile(source, 1_MiB);
+    REQUIRE(site.move(0, "/b") == Error::none);
+    site.finishMoves();
+    CHECK(site.copiesOf(0) == "/b");
+    CHECK(site.files().readFile("/b" + source.substr(2), 1_MiB) == damaged);
+    CHECK(site.append(0));
+  }
+}
+
+TEST_CASE("move: a log that is offline for its damage leaves with all its files and offsets") {
   DiskSite site;
-  prepareLog(site);
-  const auto slice = site.log(0).read(Offset(14), 1, Offset(15), true);
-  REQUIRE(site.disk("/a").flipBit(slice->file->path(), slice->position + 100, 0));
+  site.start();
+  site.create(0, "/a", 3);
+  const std::string source = site.log(0).read(Offset(0), 1, Offset(1), true)->file->path();
+  site.stop();
+  site.start();
+  site.node.crash();
+  REQUIRE(site.disk("/a").flipBit(source, 100, 0));
+  site.verifiesAtStart = false;
+  site.start();
+  REQUIRE(site.log(0).offlineReason());
   REQUIRE(site.move(0, "/b") == Error::none);
   site.finishMoves();
-  CHECK(site.disks->moves().at(0).failure.has_value());
-  CHECK(site.copiesOf(0) == "/a");
-  CHECK(site.append(0));
+  CHECK(site.copiesOf(0) == "/b");
+  site.restart();
+  CHECK(site.log(0).offlineReason());  // so it has kept its recovery point
+  site.node.crash();
+  REQUIRE(site.disk("/b").flipBit("/b" + source.substr(2), 100, 0));
+  site.verifiesAtStart = true;
+  site.start();
 }
 
 TEST_CASE("move: a truncation") {

@@ -19,17 +19,17 @@ void startWithThreeLogs(DiskSite& site) {
   site.create(2, "/c", 6);
 }
 
-TEST_CASE("placement: partitions of a topic spread evenly, also when all begin at once") {
+TEST_CASE("placement: partitions of a topic spread by the size of the disks, also when all begin at once") {
   DiskSite site;
-  site.disk("/a").setCapacity(10'000_GiB);
+  site.disk("/a").setCapacity(400_GiB);
   site.start();
-  for (int partition = 0; partition < 9; ++partition) site.open(partition);
+  for (int partition = 0; partition < 6; ++partition) site.open(partition);
   CHECK(site.copiesOf(0) == "");
-  for (int partition = 0; partition < 9; ++partition) site.appendInBackground(partition, 1);
+  for (int partition = 0; partition < 6; ++partition) site.appendInBackground(partition, 1);
   site.endAppends();
   std::map<std::string, int> counts;
-  for (int partition = 0; partition < 9; ++partition) ++counts[site.copiesOf(partition)];
-  for (const std::string& path : site.options.paths) CHECK(counts[path] == 3);
+  for (int partition = 0; partition < 6; ++partition) ++counts[site.copiesOf(partition)];
+  CHECK(counts == std::map<std::string, int>{{"/a", 4}, {"/b", 1}, {"/c", 1}});
 }
 
 TEST_CASE("placement: topics spread by the size of the disks") {
@@ -65,6 +65,48 @@ TEST_CASE("placement: a request for a replica that has not arrived is remembered
     CHECK(site.move(partition, "/b") == Error::replicaNotAvailable);
     CHECK(placeNew(site, partition) == "/b");
   }
+}
+
+TEST_CASE("placement: a disk that was reported or accepted holds after a power cut, while it takes replicas") {
+  DiskSite site;
+  site.start();
+  for (int partition = 0; partition < 6; ++partition) site.open(partition);
+  std::map<int, std::string> reported;
+  std::map<std::string, int> counts;
+  site.wait(site.disks->replicas().then([&](std::vector<ReplicaOnDisk>&& replicas) {
+    for (const ReplicaOnDisk& replica : replicas)
+      ++counts[reported[replica.id.partition] = site.disks->directory(replica.disk).options().path];
+  }));
+  CHECK(counts == std::map<std::string, int>{{"/a", 2}, {"/b", 2}, {"/c", 2}});
+  site.restart();
+  reported[5] = reported[5] == "/a" ? "/b" : "/a";
+  REQUIRE(site.move(5, reported[5]) == Error::none);
+  site.restart();
+  for (int partition = 5; partition > 0; --partition) CHECK(placeNew(site, partition) == reported[partition]);
+  site.cordon({reported[0] + "/./"});
+  CHECK(placeNew(site, 0) != reported[0]);
+}
+
+TEST_CASE("placement: a copy takes a disk that has room for the leader's log, and pauses or moves when that changes") {
+  DiskSite site;
+  site.disk("/b").setCapacity(400_GiB);
+  site.start();
+  uint64_t leaderBytes = 50_GiB;
+  site.disks->setAskLeaders([&](const std::vector<TopicIdPartition>& ids) {
+    LeaderSizes sizes;
+    for (const TopicIdPartition& id : ids) sizes[id] = id.partition == 0 ? leaderBytes : 150_GiB;
+    return kj::Promise<LeaderSizes>(std::move(sizes));
+  });
+  site.create(0, "/a", 1);
+  site.create(1, "/c", 1);
+  CHECK(site.copiesOf(0) == "/a");
+  CHECK(site.copiesOf(1) == "/b");
+  leaderBytes = 300_GiB;  // /b has kept 150 of its 400 for the other copy
+  site.waitUntil([&] { return site.disks->pausedCopies().size() == 1; });
+  site.sleep(3s);
+  CHECK(site.copiesOf(0) == "/a");
+  leaderBytes = 200_GiB;
+  site.waitUntil([&] { return site.copiesOf(0) == "/b" && site.disks->pausedCopies().empty(); });
 }
 
 TEST_CASE("first write: what was acknowledged is never taken for a log without records") {

@@ -265,7 +265,11 @@ class ControllerSamples {
     return {idPartition(), LeaderEpoch(small()), LeaderEpoch(small()), Offset(1), Offset(2), Offset(3), Offset(4)};
   }
   controller::Vitals vitals() {
-    return {static_cast<controller::Pace>(random_.below(4)), text(), flag(), storage::DiskShortage::exhausted};
+    return {static_cast<controller::Pace>(random_.below(4)),
+            text(),
+            flag(),
+            storage::DiskShortage::exhausted,
+            {{controller::Pace::slow, storage::DiskShortage::severe, {idPartition()}}}};
   }
   std::string text() {
     std::string result(random_.below(20), '\0');

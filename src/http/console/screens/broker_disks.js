@@ -56,10 +56,6 @@ const Resume = (target) =>
   html`<${Action} ...${change("resume", target)} title="Resume ${target.path}?" verb="Resume" done="The disk takes replicas again." />`;
 
 /** @param {Target} target */
-const Retry = (target) =>
-  html`<${Action} ...${change("retry", target)} title="Retry ${target.path}?" verb="Retry" done="The broker's next start opens the disk." />`;
-
-/** @param {Target} target */
 const Balance = (target) =>
   html`<${Action} ...${change("balance", target)} title="Balance the disks?" verb="Balance" preview=${plannedMoves} done=${outcome} />`;
 
@@ -83,7 +79,7 @@ const Forget = (target) =>
 /** @param {Fields} disk Returns its dialogs by their labels. */
 function dialogsOf({ state, cordoned, replicas, leaving }) {
   if (state === "online") return { ...((!cordoned || replicas > leaving) && { Drain }), ...(cordoned && { Resume }) };
-  return { ...(state === "hung" && { Retry }), ...(state !== "forgotten" && { Forget }) };
+  return state === "forgotten" ? {} : { Forget };
 }
 
 /**

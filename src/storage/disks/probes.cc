@@ -1,0 +1,86 @@
+// Disks: the probes of a disk that is slow or has hung.
+#include "runtime/disk_scheduler.h"
+#include "storage/disks/state.h"
+
+namespace mq::storage {
+namespace {
+
+constexpr std::string_view kProbeFile = ".probe";
+constexpr Duration kHungProbedEvery = 1s;
+constexpr int kProbesToReturn = 3;  // in a row
+
+}  // namespace
+
+void probeDirectory(FileSystem& files, const std::string& path) try {
+  const FileRef file = files.open(fmt::format("{}/{}", path, kProbeFile), OpenMode::create);
+  file->write(0, asBytes("\n"));
+  file->sync();
+} catch (const kj::Exception& reason) {
+  if (!isNoSpace(reason)) throw;  // a full disk has responded too
+}
+
+Co<void> Disks::State::probe(DiskParts& disk) {
+  if (!disk.isOnline() || isClosing || std::exchange(disk.isProbing, true)) co_return;
+  KJ_DEFER(disk.isProbing = false);
+  const DiskTimer timer(disk.shard->scheduler(kHomeDisk), DiskWork::sync, {.bytes = kSyncOverheadBytes, .syncs = true});
+  auto job = [&files = *disk.files, file = disk.directory->identity, path = disk.path()] {
+    if (file->exists()) probeDirectory(files, path);  // otherwise the disk is unmounted
+  };
+  try {
+    co_await disk.directory->failureSignal.unlessRaised(disk.shard->run(Pool::sync, std::move(job)));
+  } catch (const kj::Exception& reason) {
+    if (!isNoSpace(reason)) disk.directory->fail("probing it", reason);
+  }
+}
+
+Co<void> Disks::State::watchHangs() {
+  for (std::set<DiskIndex> awaited;;) {
+    co_await shard.after(hangs->tick());
+    for (const auto& disk : disks) {
+      if (!disk->files->hasHung()) continue;
+      takeOffline(*disk, DiskState::hung, hangs->reason(disk->path()));
+      if (isOpen && disk->index != kHomeDisk && disk->isConfigured && awaited.insert(disk->index).second)
+        tasks.add(awaitReturn(*disk));
+    }
+  }
+}
+
+Co<void> Disks::State::awaitReturn(DiskParts& hung) {
+  // An operator may have mounted another disk at the path, or none.
+  auto probeOwn = [path = hung.path(), id = hung.id](FileSystem& files) {
+    const IdentityFile identity(files, path);
+    if (!identity.exists() || identity.read().directoryId != id) return false;
+    probeDirectory(files, path);
+    return true;
+  };
+  std::optional<std::string> error;
+  for (int passed = 0; passed < kProbesToReturn && !error;) {
+    co_await shard.after(kHungProbedEvery);
+    if (hung.state != DiskState::hung || isClosing) co_return;
+    if (hung.files->hasCalls()) continue;
+    if (hung.files->hasFailedSinceHang()) {
+      error = "a call has returned with an error";
+      break;
+    }
+    const Instant began = shard.now();
+    try {
+      const bool isThere =
+          co_await hung.shard->run(Pool::sync, [files = hung.files, probeOwn] { return files->runAnyway(probeOwn); });
+      passed = isThere && shard.now() - began < options.failureTimeout / 2 ? passed + 1 : 0;
+    } catch (const kj::Exception& reason) {
+      error = describe(reason);
+    }
+  }
+  if (hung.state != DiskState::hung) co_return;
+  if (error) {
+    hung.state = DiskState::failed;
+    hung.directory->offline = fmt::format("log directory {} has failed after it hung: {}", hung.path(), *error);
+    shard.log().error("directory-offline", "{}", *hung.directory->offline);
+  } else if (diskReturned.fulfiller->isWaiting()) {
+    diskReturned.fulfiller->fulfill(fmt::format(
+        "log directory {} responds again. Node {} stops, because only a start can open that disk; start it again",
+        hung.path(), owner.node));
+  }
+}
+
+}  // namespace mq::storage

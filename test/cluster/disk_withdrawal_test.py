@@ -1,0 +1,116 @@
+"""A replica whose disk cannot append gives way, with one directory as with several. No copy fills a disk."""
+import contextlib
+import os
+import shutil
+
+from disks import SYNCS, disk_cluster
+from records import Client, batch, produce, produced
+from tiered import WITHIN, send, settings
+from traffic import place
+from wire import eventually
+
+SMALL = settings(shards=1, disk_reserve_bytes=0, min_insync_replicas=1)
+BLOCK = batch([os.urandom(500_000)], 1000)
+
+
+def is_acknowledged(cluster, topic, partition=0):
+    """Tries one write at the leader."""
+    leader = cluster.describe(topic)[partition]["leader"]
+    with contextlib.suppress(OSError, KeyError), Client(cluster[leader].port, timeout=1) as client:
+        client.send(produce(topic, partition, batch([b"x"], 1000), -1, 1))
+        return produced(client.receive())[1] == 0
+    return False
+
+
+def create_on(cluster, topic, *replicas):
+    place(cluster.any(), topic, replicas, retention_ms=-1, compression_type="producer")
+    cluster.wait_in_sync(topic, WITHIN, replicas=len(replicas))
+
+
+def health(node):
+    return node.mq("cluster", "health", "-J", check=False).stdout
+
+
+def fill_up(disk):
+    """Leaves less than the floor, and enough for the metadata."""
+    (disk.files / ".ballast").write_bytes(bytes(shutil.disk_usage(disk.files).free - 1_000_000))
+
+
+def check_that_replicas_give_way(directories):
+    with disk_cluster(directories, *SMALL, *settings(node_stall_timeout_ms=3000), nodes=1, brokers=2, size="32m", start=False) as cluster:
+        for node in cluster.nodes.values():
+            if directories == 1:
+                node.data = node.disks[0].path
+                node.disks.configure()
+        node = cluster.start()[2]
+        for topic in "t", "beside":
+            create_on(cluster, topic, 2, 3)
+            assert eventually(lambda name=topic: is_acknowledged(cluster, name), WITHIN)
+        disk = node.disks.holding("t-0")
+        node.mq("config", "set", "--broker", "2", "cordoned.log.dirs=*")  # so that no move frees the full disk
+
+        def has_given_way():
+            return is_acknowledged(cluster, "t") and cluster.describe("t", cluster[3])[0]["isr"] == [3]
+
+        for name, strike in ("full", lambda: fill_up(disk)), ("slow", lambda: disk.slow(1.5)), ("hung", lambda: disk.hang(SYNCS)):
+            strike()
+            assert eventually(has_given_way, WITHIN, 0.2), (name, cluster.logs())
+            if directories > 1:
+                assert cluster.describe("beside")[0]["leader"] == 2 and is_acknowledged(cluster, "beside"), name
+                assert name == "full" or "disk-slow" in health(cluster[3])
+            disk.repair()
+            (disk.files / ".ballast").unlink(missing_ok=True)
+            cluster.wait_in_sync("t", WITHIN, replicas=2)
+            if name == "full":  # it meets the other faults as a leader and as a follower
+                cluster.mq("leader", "elect", "t", check=False)
+        assert node.running()
+
+
+def test_a_full_slow_or_hung_directory_gives_way():
+    check_that_replicas_give_way(1)
+
+
+def test_a_full_slow_or_hung_disk_of_three_gives_way():
+    check_that_replicas_give_way(3)
+
+
+def test_a_broker_without_a_disk_gives_way_and_gets_no_new_partitions():
+    with disk_cluster(1, *SMALL, *settings(node_stall_timeout_ms=3000), nodes=1, brokers=2) as cluster:
+        node = cluster[2]
+        assert node.stop() == 0
+        node.disks[0].unmount()
+        node.disks[0].mount()
+        node.start()
+        place(node, "t", [2, 3])
+        assert eventually(lambda: is_acknowledged(cluster, "t"), WITHIN, 0.2), cluster.logs()
+        cluster.create("single", partitions=4, replicas=1)
+        assert {row["leader"] for row in cluster.describe("single").values()} == {3}
+        node.mq("disk", "forget", "2", node.disks[0].path, "--yes")
+        cluster.wait_in_sync("t", WITHIN, replicas=2)
+
+
+def test_a_copy_that_does_not_fit_waits_for_a_disk():
+    with disk_cluster(2, *SMALL, *settings(log_dir_refill_delay_ms=0), nodes=1, brokers=2, size="16m") as cluster:
+        node = cluster[2]
+        for disk in cluster[3].disks:
+            disk.resize("64m")
+        for topic, replicas, blocks in ("lost", (3, 2), 16), ("own", (2,), 16), ("large", (3,), 20):
+            create_on(cluster, topic, *replicas)
+            for _ in range(blocks):
+                send(cluster[replicas[0]], topic, BLOCK)
+        lost, good = node.disks.holding("lost-0"), node.disks.holding("own-0")
+        assert node.stop() == 0
+        lost.unmount()
+        node.start()
+        assert eventually(lambda: "no disk has room" in node.log_path.read_text(), WITHIN)
+
+        plan = '{"partitions": [{"topic": "large", "partition": 0, "replicas": [3, 2]}]}'
+        cluster.mq("reassign", "apply", input=plan)
+        assert eventually(lambda: "disk-copy-paused" in health(node), WITHIN, 0.2), node.log()
+        assert good.replicas() == ["own-0"] and is_acknowledged(cluster, "own")
+
+        lost.mount(size="32m")
+        node.mq("disk", "forget", "2", lost.path, "--yes")
+        for topic in "lost", "large":
+            cluster.wait_in_sync(topic, WITHIN, replicas=2)
+        assert lost.replicas() == ["large-0", "lost-0"]
