@@ -93,7 +93,7 @@ python = find_program('python3')
 
 # custom_target(kwargs: joined, input: SOURCES) joins a target's sources into a few translation units (etc/unity.py).
 # Each spare unit costs a start of the compiler, so only the large targets take joined_many.
-foreach name, count : {'joined': 4, 'joined_many': 13}
+foreach name, count : {'joined': 4, 'joined_many': 15}
   units = []
   foreach number : range(count)
     units += 'unit@0@.cc'.format(number)

@@ -47,7 +47,7 @@ Co<std::vector<Result<void>>> createAcls(Context& context, const Principal& prin
     if (results.emplace_back(security::checkAcl(acl))) request.createAcls.push_back(acl);
 
   Result<controller::AlterSecurityResponse> stored;
-  if (!request.createAcls.empty()) stored = co_await context.controller().alterSecurity(std::move(request));
+  if (!request.createAcls.empty()) stored = co_await context.controllerFor(principal).alterSecurity(std::move(request));
   for (size_t i = 0; i < acls.size(); ++i) {
     if (results[i] && !stored) results[i] = stored.failure();
     if (!validateOnly) auditAcl(context, principal, "CreateAcls", acls[i], results[i].errorCode());
@@ -71,7 +71,7 @@ Co<std::vector<Result<std::vector<metadata::Acl>>>> deleteAcls(Context& context,
   }
   if (request.deleteAcls.empty()) co_return results;
 
-  auto stored = co_await context.controller().alterSecurity(std::move(request));
+  auto stored = co_await context.controllerFor(principal).alterSecurity(std::move(request));
   if (!stored && !validateOnly)
     context.audit().changed(principal, "DeleteAcls", security::Resource::cluster().toString(), stored.errorCode());
   size_t next = 0;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "admin/changes.h"
 #include "admin/lookup.h"
 #include "admin/metadata_version.h"
 #include "admin/preview.h"
@@ -95,12 +96,13 @@ Co<Result<void>> changeVoter(Context& context, const Principal& principal, std::
   Result<void> changed = co_await changeVoterIfNeeded(context, request, timeoutMs);
   auditClusterChange(context, principal, request.isVoter ? "AddRaftVoter" : "RemoveRaftVoter", changed.errorCode(),
                      fmt::format("node {}", request.id));
+  if (changed) recordVoterChange(context, principal, request.id, request.isVoter);
   co_return changed;
 }
 
 Co<Result<void>> unregisterBroker(Context& context, const Principal& principal, NodeId broker) {
   if (auto allowed = context.authorize(principal, security::onCluster(Operation::alter)); !allowed) co_return allowed;
-  const auto done = co_await context.controller().ask(controller::UnregisterBrokerRequest{broker});
+  const auto done = co_await context.controllerFor(principal).ask(controller::UnregisterBrokerRequest{broker});
   auditClusterChange(context, principal, "UnregisterBroker", done.errorCode(), fmt::format("broker {}", broker));
   if (!done) co_return done.failure();
   co_return Result<void>();
@@ -110,6 +112,11 @@ Co<Result<void>> unregisterController(Context& context, const Principal& princip
   if (auto allowed = context.authorize(principal, security::onCluster(Operation::alter)); !allowed) co_return allowed;
   Result<void> done = co_await forgetObserver(context, node);
   auditClusterChange(context, principal, "UnregisterController", done.errorCode(), fmt::format("node {}", node));
+  if (!done) co_return done;
+  recordChange(context, principal, "quorum-changed",
+               {.subject = fmt::format("broker:{}", node),
+                .summary = fmt::format("controller {} was removed from the cluster", node),
+                .note = "The node joins again when it is started."});
   co_return done;
 }
 
@@ -137,7 +144,7 @@ Co<Result<void>> updateFeatures(Context& context, const Principal& principal, co
       co_return failure(Error::invalidUpdateVersion, "{} cannot be lowered to 0. {}", name, unused.failure().message);
   }
   const bool validateOnly = request.validateOnly;
-  Result<void> updated = co_await context.controller().within(timeoutMs).updateFeatures(std::move(request));
+  Result<void> updated = co_await context.controllerFor(principal).within(timeoutMs).updateFeatures(std::move(request));
   if (!validateOnly) auditClusterChange(context, principal, "UpdateFeatures", updated.errorCode(), detail);
   co_return updated;
 }

@@ -42,6 +42,11 @@ namespace mq::admin {
 using security::Operation;
 using security::Principal;
 
+// A principal may have a name of 32 KiB.
+inline controller::Author authorOf(const Principal& principal) {
+  return {principal.name.substr(0, 500), principal.host};
+}
+
 enum class GroupUse : bool { join, commit };  // a commit without membership
 
 struct ContextOptions {
@@ -69,6 +74,8 @@ struct ContextOptions {
   // link::Sync::admit(). Called on the given shard. May be null.
   std::function<kj::Promise<Result<void>>(Shard&, const std::string& group, GroupUse)> admitGroup = nullptr;
   storage::Disks* disks = nullptr;
+  // Keeps the event of a change that the metadata does not show (changes.h). Called on the given shard. May be null.
+  std::function<void(Shard&, controller::Event)> record = nullptr;
 };
 
 class Context {
@@ -86,6 +93,7 @@ class Context {
   const metadata::Image& image() const { return *feed_.image(); }
   controller::MetadataFeed& feed() { return feed_; }
   controller::ControllerClient& controller() { return controller_; }
+  controller::ControllerClient controllerFor(const Principal& principal) { return controller_.by(authorOf(principal)); }
   const config::BrokerConfig& config() const { return config_; }  // with the dynamic values of the present image
   const config::BrokerConfig& startConfig() const { return options_.config; }
   const config::BrokerSettings& settings() const { return config_.settings(); }
@@ -97,6 +105,9 @@ class Context {
   const auto& highWatermarks() const { return options_.highWatermarks; }
   const auto& checkNoGroups() const { return options_.checkNoGroups; }
   security::AuditTrail& audit() { return audit_; }
+  void record(controller::Event event) {
+    if (options_.record) options_.record(shard_, std::move(event));
+  }
   kj::Promise<std::vector<metrics::Condition>> conditions();
 
   security::Authorizer& authorizer() { return authorizer_; }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "admin/changes.h"
 #include "admin/coordinators.h"
 #include "admin/group_members.h"
 #include "admin/group_partitions.h"
@@ -107,6 +108,7 @@ Co<Result<void>> removeMember(Context& context, const Principal& principal, std:
   context.audit().changed(principal, "LeaveGroup", security::Resource::group(group).toString(), error,
                           fmt::format("member {}", quoteShort(member.id)));
   if (error != Error::none) co_return error;
+  recordMemberRemoval(context, principal, group, member.id);
   co_return Result<void>();
 }
 

@@ -1,6 +1,7 @@
 #include "admin/group_types.h"
 
 #include "admin/coordinators.h"
+#include "admin/former_offsets.h"
 #include "admin/lookup.h"
 #include "coordinator/topology.h"
 
@@ -141,6 +142,7 @@ Co<wire::AlterShareGroupOffsetsResponse> alterShareOffsets(Context& context, con
     co_return withError(Response(), allowed.failure());
   Response response;
   coordinator::ShareStarts starts;
+  NewOffsets after;
   std::string detail = "topics:";
   for (const auto& named : request.topics) {
     const auto topic = findTopic(context, principal, Operation::read, named.topicName);
@@ -151,18 +153,25 @@ Co<wire::AlterShareGroupOffsetsResponse> alterShareOffsets(Context& context, con
       auto& row = response.responses.back().partitions.emplace_back();
       row = {partition.partitionIndex, located.error};
       if (located.error != Error::none) continue;
-      if (partition.startOffset < -1)
+      if (partition.startOffset < -1) {
         row = withError(row, {Error::invalidRequest, "The start offset must be -1 or more."});
-      else
-        starts[located.id] = Offset(partition.startOffset);
+        continue;
+      }
+      starts[located.id] = Offset(partition.startOffset);
+      after[{named.topicName, partition.partitionIndex}] =
+          partition.startOffset < 0 ? std::nullopt : std::optional(partition.startOffset);
     }
   }
+  const FormerPositions former = std::make_shared<GroupPositions>();
   const auto reset = co_await atCoordinator<coordinator::Left>(
-      context, id, [id, starts = std::move(starts)](auto& groups, const auto& now, auto answer, auto& effects) {
+      context, id, [id, starts = std::move(starts), former](auto& groups, const auto& now, auto answer, auto& effects) {
+        readFormerOffsets(groups, id, now, *former);
+        former->isShare = true;  // also if the group is new
         groups.resetShareStarts(id, starts, now, std::move(answer), effects);
       });
   context.audit().changed(principal, "AlterShareGroupOffsets", security::Resource::group(id).toString(),
                           reset.errorCode(), detail);
+  if (reset) recordOffsets(context, principal, id, *former, after);
   co_return reset ? std::move(response) : withError(Response(), reset.failure());
 }
 
@@ -180,13 +189,20 @@ Co<wire::DeleteShareGroupOffsetsResponse> deleteShareOffsets(Context& context, c
     response.responses.push_back({named.topicName, topic ? (*topic)->id : TopicId(), topic.errorCode()});
     if (topic && topics.insert((*topic)->id).second) detail += ' ' + named.topicName;
   }
+  const FormerPositions former = std::make_shared<GroupPositions>();
   const auto deleted = co_await atCoordinator<std::set<TopicId>>(
-      context, id, [id, topics = std::move(topics)](auto& groups, const auto&, auto answer, auto& effects) {
+      context, id, [id, topics = std::move(topics), former](auto& groups, const auto& now, auto answer, auto& effects) {
+        readFormerOffsets(groups, id, now, *former);
         groups.deleteShareStates(id, topics, std::move(answer), effects);
       });
   context.audit().changed(principal, "DeleteShareGroupOffsets", security::Resource::group(id).toString(),
                           deleted.errorCode(), detail);
   if (!deleted) co_return withError(Response(), deleted.failure());
+  NewOffsets gone;
+  for (const auto& entry : former->offsets)
+    if (const auto topic = context.image().topic(entry.first.topic); topic && deleted->contains(topic->id))
+      gone.try_emplace(entry.first);
+  recordOffsets(context, principal, id, *former, gone);
   for (auto& row : response.responses) {
     if (row.errorCode == Error::none && !deleted->contains(row.topicId))
       row = withError(row, {Error::unknownTopicOrPartition, "The group has no offsets in this topic."});

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "admin/coordinators.h"
+#include "admin/former_offsets.h"
 #include "admin/lookup.h"
 #include "admin/offset_split.h"
 
@@ -70,6 +71,43 @@ std::string topicNamesOf(const Request& request) {
   return text;
 }
 
+NewOffsets offsetsIn(const wire::OffsetCommitRequest& request) {
+  NewOffsets offsets;
+  for (const auto& topic : request.topics)
+    for (const auto& partition : topic.partitions)
+      offsets[{topic.name, partition.partitionIndex}] =
+          partition.committedOffset < 0 ? std::nullopt : std::optional(partition.committedOffset);
+  return offsets;
+}
+
+// A tool with its own client id sends the same request as a consumer that assigns its partitions itself. But such a
+// consumer moves forward, and its group has no members.
+bool looksLikeReset(const coordinator::Groups& groups, const wire::OffsetCommitRequest& request,
+                    CommitOptions options) {
+  if (options.isReset || (options.isFirstOfConnection && groups.hasHadMembers(request.groupId))) return true;
+  const coordinator::CommittedOffsets* offsets = groups.committedOffsets(request.groupId);
+  if (offsets == nullptr) return false;
+  for (const auto& topic : request.topics)
+    for (const auto& partition : topic.partitions)
+      if (const auto* entry = offsets->find(topic.name, partition.partitionIndex);
+          entry != nullptr && partition.committedOffset < entry->offset.value())
+        return true;
+  return false;
+}
+
+struct OffsetReset {
+  GroupPositions before;
+  NewOffsets after;
+};
+
+OffsetReset resetOf(const coordinator::Groups& groups, const wire::OffsetCommitRequest& request,
+                    const metadata::Image& image) {
+  OffsetReset reset{.after = offsetsIn(request)};
+  if (const coordinator::CommittedOffsets* offsets = groups.committedOffsets(request.groupId))
+    for (const auto& entry : reset.after) readFormerOffset(*offsets, image, entry.first, reset.before);
+  return reset;
+}
+
 }  // namespace
 
 Co<wire::ListGroupsResponse> listGroups(Context& context, const Principal& principal, wire::ListGroupsRequest filter) {
@@ -121,12 +159,15 @@ Co<Result<ConsumerGroupDescription>> describeConsumerGroup(Context& context, con
 Co<Result<void>> deleteGroup(Context& context, const Principal& principal, std::string id) {
   if (auto allowed = context.authorize(principal, security::onGroup(Operation::delete_, id)); !allowed)
     co_return allowed;
+  const FormerPositions former = std::make_shared<GroupPositions>();
   const auto deleted = co_await atCoordinator<coordinator::Left>(
-      context, id, [id](auto& groups, const auto&, auto answer, auto& effects) {
+      context, id, [id, former](auto& groups, const auto& now, auto answer, auto& effects) {
+        readFormerOffsets(groups, id, now, *former);
         groups.deleteGroup(id, std::move(answer), effects);
       });
   context.audit().changed(principal, "DeleteGroups", security::Resource::group(id).toString(), deleted.errorCode());
   if (!deleted) co_return deleted.failure();
+  recordGroupDeletion(context, principal, id, *former);
   co_return Result<void>();
 }
 
@@ -174,12 +215,19 @@ Co<wire::OffsetCommitResponse> commitOffsets(Context& context, const Principal& 
     }
   }
   const std::string detail = options.isReset ? topicNamesOf(parts.asked) : "";
-  auto committed =
-      co_await atCoordinator<Committed>(context, group,
-                                        [accepted = std::move(parts.asked), version = options.version](
-                                            auto& groups, const auto& now, auto answer, auto& effects) mutable {
-                                          groups.commit(std::move(accepted), version, now, std::move(answer), effects);
-                                        });
+  const auto reset = parts.asked.memberId.empty() ? std::make_shared<OffsetReset>() : nullptr;
+  auto commit = [accepted = std::move(parts.asked), options, reset](auto& groups, const auto& now, auto answer,
+                                                                    auto& effects) mutable {
+    if (reset && looksLikeReset(groups, accepted, options)) *reset = resetOf(groups, accepted, now.image);
+    groups.commit(std::move(accepted), options.version, now, std::move(answer), effects);
+  };
+  auto committed = co_await atCoordinator<Committed>(context, group, std::move(commit));
+  if (committed && reset && !reset->after.empty()) {
+    for (const auto& topic : committed->topics)
+      for (const auto& partition : topic.partitions)
+        if (partition.errorCode != Error::none) reset->after.erase({topic.name, partition.partitionIndex});
+    recordOffsets(context, principal, group, reset->before, reset->after);
+  }
   if (committed)
     parts.take(*committed);
   else
@@ -210,21 +258,26 @@ Co<wire::OffsetDeleteResponse> deleteOffsets(Context& context, const Principal& 
       if (error == Error::none) sent.partitions.push_back(partition);
     }
   }
+  const FormerPositions former = std::make_shared<GroupPositions>();
   auto deleted = co_await atCoordinator<Deleted>(
       context, request.groupId,
-      [accepted = std::move(accepted)](auto& groups, const auto& now, auto answer, auto& effects) {
+      [accepted = std::move(accepted), former](auto& groups, const auto& now, auto answer, auto& effects) {
+        readFormerOffsets(groups, accepted.groupId, now, *former);
         groups.deleteOffsets(accepted, now, std::move(answer), effects);
       });
   if (!deleted) {
     response.topics.clear();
     response.errorCode = deleted.failure().error;
   }
+  NewOffsets gone;
   for (size_t i = 0; i < response.topics.size(); ++i) {
     auto outcome = deleted->topics[i].partitions.begin();
     for (auto& partition : response.topics[i].partitions) {
       if (partition.errorCode == Error::none) partition.errorCode = (outcome++)->errorCode;
+      if (partition.errorCode == Error::none) gone.try_emplace({response.topics[i].name, partition.partitionIndex});
     }
   }
+  if (deleted) recordOffsets(context, principal, request.groupId, *former, gone);
   context.audit().changed(principal, "OffsetDelete", security::Resource::group(request.groupId).toString(),
                           deleted ? firstPartitionError(response) : deleted.errorCode(), topicNamesOf(request));
   co_return response;

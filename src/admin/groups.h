@@ -44,6 +44,7 @@ Co<GroupOffsets> fetchOffsets(Context& context, const Principal& principal, Offs
 struct CommitOptions {
   int16_t version = 9;   // of OffsetCommit, whose rules and error codes apply
   bool isReset = false;  // an administrator moves the offsets, so the change is audited
+  bool isFirstOfConnection = false;
 };
 // Needs Read on the group and on each topic.
 Co<wire::OffsetCommitResponse> commitOffsets(Context& context, const Principal& principal,

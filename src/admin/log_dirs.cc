@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <map>
 
+#include "admin/changes.h"
+
 namespace mq::admin {
 namespace {
 
@@ -49,6 +51,12 @@ Co<std::vector<Result<void>>> alterReplicaLogDirs(Context& context, const Princi
     else
       valid[{topic->id, moves[i].partition}].push_back(i);
   }
+  const LogDirs before = co_await context.shard().call(
+      0, [&disks](Shard& first) -> kj::Promise<LogDirs> { return readLogDirs(first, disks); });
+  std::map<TopicIdPartition, std::string> formerPaths;
+  for (const storage::ReplicaOnDisk& replica : before.replicas)
+    if (const auto disk = std::ranges::find(known, replica.disk, &storage::DiskStatus::index); disk != known.end())
+      formerPaths[replica.id] = disk->path;
   std::map<TopicIdPartition, kj::Promise<Result<void>>> pending;  // all at once, so that they share their syncs
   for (const auto& entry : valid) {
     auto request = [&disks, id = entry.first, path = std::string(moves[entry.second.back()].path)] {
@@ -62,6 +70,9 @@ Co<std::vector<Result<void>>> alterReplicaLogDirs(Context& context, const Princi
     const LogDirMove& last = moves[entry.second.back()];
     context.audit().changed(principal, "AlterReplicaLogDirs", security::Resource::cluster().toString(),
                             result.errorCode(), fmt::format("{}-{} to {}", last.topic, last.partition, last.path));
+    if (result)
+      recordDiskMove(context, principal, {std::string(last.topic), last.partition}, formerPaths[entry.first],
+                     std::string(last.path));
   }
   co_return results;
 }

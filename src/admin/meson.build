@@ -2,6 +2,7 @@ admin_uses = [base_dep, config_dep, metrics_dep, runtime_dep, plugin_dep, metada
 admin_lib = static_library('admin',
   custom_target(kwargs: joined, input: files(
     'acls.cc',
+    'changes.cc',
     'cluster.cc',
     'conditions.cc',
     'context.cc',

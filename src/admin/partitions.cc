@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "admin/changes.h"
 #include "admin/lookup.h"
 #include "base/saturating.h"
 
@@ -37,6 +38,11 @@ kj::Promise<Result<Offset>> deleteAtOwner(Context& context, const Located& locat
         if (partition == nullptr) return Result<Offset>(partitions.whyMissing(id));
         return partition->deleteRecords(before);
       });
+}
+
+Result<Offset> startIfReadable(replica::Partition& partition) {
+  if (!partition.isLeader() || partition.offlineReason()) return Error::notLeaderOrFollower;
+  return partition.logStart();
 }
 
 template <class T>
@@ -98,9 +104,11 @@ Co<std::vector<Result<Offset>>> deleteRecords(Context& context, const Principal&
   auto found = findTopic(context, principal, Operation::delete_, topic);
   const bool isDenied = found.errorCode() == Error::topicAuthorizationFailed;
   if (!found && !isDenied && isInternal(topic)) found = Error::invalidTopicException;
-  std::vector<kj::Promise<Result<Offset>>> pending;
+  std::vector<kj::Promise<Result<Offset>>> starts, pending;
   pending.reserve(deletions.size());
   for (const RecordDeletion& deletion : deletions) {
+    // The owner runs both calls in this order.
+    starts.push_back(atPartition<Offset>(context, found, deletion.partition, startIfReadable));
     auto deleted = deleteAtOwner(context, locate(found, deletion.partition), deletion.before, isInternal(topic));
     if (const metadata::Partition* partition = found ? (*found)->partition(deletion.partition) : nullptr) {
       const Duration limit = std::max(timeout, partition->isr.size() > 1 ? kReplicatedDeleteWithin : kOwnDeleteWithin);
@@ -109,12 +117,21 @@ Co<std::vector<Result<Offset>>> deleteRecords(Context& context, const Principal&
     pending.push_back(kj::mv(deleted));
   }
   auto results = co_await resultsInOrder(std::move(found), std::move(pending));
+  std::vector<controller::Change::Value> moved;
   for (size_t i = 0; i < results.size() && !isDenied; ++i) {
+    if (results[i]) {
+      const Result<Offset> start = co_await starts[i];
+      controller::Change::Value value{.name = fmt::format("{}:{}", topic, deletions[i].partition),
+                                      .to = fmt::to_string(results[i]->value())};
+      if (start) value.from = fmt::to_string(start->value());
+      if (value.from != value.to) moved.push_back(std::move(value));
+    }
     context.audit().changed(principal, "DeleteRecords", security::Resource::topic(topic).toString(),
                             results[i].errorCode(),
                             fmt::format("partition {}, before offset {}", deletions[i].partition,
                                         results[i].value_or(deletions[i].before)));
   }
+  recordRecordDeletion(context, principal, topic, std::move(moved));
   co_return results;
 }
 

@@ -90,7 +90,7 @@ Co<std::vector<Result<void>>> alterQuotas(Context& context, security::Principal 
     }
   }
   Result<controller::AlterSecurityResponse> done;
-  if (!request.quotas.empty()) done = co_await context.controller().alterSecurity(std::move(request));
+  if (!request.quotas.empty()) done = co_await context.controllerFor(principal).alterSecurity(std::move(request));
 
   for (size_t i = 0; i < changes.size(); ++i) {
     if (outcomes[i] && !done) outcomes[i] = done.failure();

@@ -14,7 +14,7 @@ Co<Result<controller::ElectLeadersResponse>> electLeaders(Context& context, cons
     co_return allowed.failure();
   const std::string_view kind = request.unclean ? "unclean" : "preferred";
   const bool isPreview = request.isPreview;
-  auto answered = co_await context.controller().within(timeoutMs).ask(std::move(request));
+  auto answered = co_await context.controllerFor(principal).within(timeoutMs).ask(std::move(request));
   if (!answered) {
     if (!isPreview)
       context.audit().changed(principal, "ElectLeaders", security::Resource::cluster().toString(), answered.errorCode(),
@@ -39,7 +39,7 @@ Co<Result<controller::AlterReassignmentsResponse>> alterReassignments(Context& c
   std::map<TopicPartition, std::string> targets;
   for (const auto& [partition, replicas] : request.partitions)
     targets[partition] = replicas ? fmt::format("to replicas {}", fmt::join(*replicas, ",")) : "cancelled";
-  auto answered = co_await context.controller().within(timeoutMs).ask(std::move(request));
+  auto answered = co_await context.controllerFor(principal).within(timeoutMs).ask(std::move(request));
   if (!answered) {
     context.audit().changed(principal, kAction, security::Resource::cluster().toString(), answered.errorCode());
     co_return answered.failure();

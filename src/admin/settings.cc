@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "admin/changes.h"
 #include "admin/enforced_configs.h"
 #include "admin/policy_trial.h"
 #include "base/escape.h"
@@ -228,7 +229,9 @@ Co<controller::AlterConfigsResponse> alterConfigs(Context& context, const Princi
       if (one.resource.type != ConfigType::brokerLogger || request.replaceAll) return false;
       result = alterRootLogger(context, one, /*validateOnly=*/true);
       audit(one.resource, result.errorCode());  // before a higher level can suppress this line
+      const std::string former = loggerEntries(context).front().value;
       if (result && !validateOnly) result = alterRootLogger(context, one, /*validateOnly=*/false);
+      recordLogLevel(context, principal, former, loggerEntries(context).front().value);
     }
     decided.push_back({one.resource, std::move(result)});
     return true;
@@ -252,7 +255,7 @@ Co<controller::AlterConfigsResponse> alterConfigs(Context& context, const Princi
   }
 
   controller::AlterConfigsResponse response;
-  if (!request.resources.empty()) response = co_await context.controller().alterConfigs(std::move(request));
+  if (!request.resources.empty()) response = co_await context.controllerFor(principal).alterConfigs(std::move(request));
   for (const auto& altered : response.resources) audit(altered.resource, altered.result.errorCode());
   std::ranges::move(decided, std::back_inserter(response.resources));
   co_return response;

@@ -1,5 +1,7 @@
 #include "admin/tier.h"
 
+#include "admin/changes.h"
+#include "base/escape.h"
 #include "tier/actions.h"
 #include "tier/garbage.h"
 #include "tier/inspect.h"
@@ -108,8 +110,12 @@ Co<TierResult> discardUploads(Context& context, const Principal& principal, tier
 
 kj::Promise<TierResult> dispatchTierAction(Context& context, const Principal& principal, tier::Tiering& tiering,
                                            const wire::TierRequest& request) {
-  const tier::RestoreContext restore{tiering.store(),      tiering.restoreSource(),          context.feed(),
-                                     context.controller(), context.startConfig().settings(), tiering.settings()};
+  const tier::RestoreContext restore{tiering.store(),
+                                     tiering.restoreSource(),
+                                     context.feed(),
+                                     context.controllerFor(principal),
+                                     context.startConfig().settings(),
+                                     tiering.settings()};
   switch (static_cast<tier::Action>(request.action)) {
     case tier::Action::status: return describeTiers(context, principal, request.topic);
     case tier::Action::list:
@@ -130,18 +136,25 @@ kj::Promise<TierResult> dispatchTierAction(Context& context, const Principal& pr
 void auditTierAction(Context& context, const Principal& principal, const wire::TierRequest& request, Error outcome) {
   if (request.validateOnly) return;
   const auto action = static_cast<tier::Action>(request.action);
-  const std::string cluster = security::Resource::cluster().toString();
   const std::string source = fmt::format("from cluster {}{}", request.sourceCluster, request.adopt ? ", adopted" : "");
-  if (action == tier::Action::collectGarbage) context.audit().changed(principal, "TierGc", cluster, outcome);
-  if (action == tier::Action::claim) context.audit().changed(principal, "TierClaim", cluster, outcome);
+  const auto report = [&](std::string_view name, const std::string& topic, std::string what, std::string_view detail) {
+    const security::Resource resource =
+        topic.empty() ? security::Resource::cluster() : security::Resource::topic(topic);
+    context.audit().changed(principal, name, resource.toString(), outcome, detail);
+    if (outcome != Error::none) return;
+    recordChange(context, principal, "tier-changed",
+                 {.subject = topic.empty() ? "cluster" : "topic:" + topic,
+                  .summary = escapeText(what),
+                  .note = "No command takes it back; see: mq help tiering",
+                  .topic = topic});
+  };
+  if (action == tier::Action::collectGarbage) report("TierGc", "", "unused objects of the store were deleted", "");
+  if (action == tier::Action::claim) report("TierClaim", "", "the store was claimed for this cluster", "");
   if (action == tier::Action::discard)
-    context.audit().changed(principal, "TierDiscard", security::Resource::topic(request.topic).toString(), outcome);
-  if (action == tier::Action::restoreSettings)
-    context.audit().changed(principal, "TierRestore", cluster, outcome, source);
-  if (action == tier::Action::restoreTopic) {
-    context.audit().changed(principal, "TierRestore", security::Resource::topic(request.topic).toString(), outcome,
-                            source);
-  }
+    report("TierDiscard", request.topic, fmt::format("uploads of topic {} were discarded", request.topic), "");
+  if (action == tier::Action::restoreSettings) report("TierRestore", "", "settings were restored " + source, source);
+  if (action == tier::Action::restoreTopic)
+    report("TierRestore", request.topic, fmt::format("topic {} was restored {}", request.topic, source), source);
 }
 
 }  // namespace

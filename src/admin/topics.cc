@@ -91,7 +91,7 @@ Co<controller::CreateTopicsResponse> createTopics(Context& context, const Princi
   }
   if (request.topics.empty()) co_return response;
 
-  auto created = co_await context.controller().within(options.timeoutMs).createTopics(std::move(request));
+  auto created = co_await context.controllerFor(principal).within(options.timeoutMs).createTopics(std::move(request));
   for (auto& topic : created.topics) {
     if (!validateOnly) {
       context.audit().changed(
@@ -116,7 +116,7 @@ Co<std::map<std::string, Failure>> autoCreateTopics(Context& context, const Prin
   });
   if (names.empty()) co_return failures;
 
-  const auto created = co_await context.controller().ensureTopics({.names = std::move(names)});
+  const auto created = co_await context.controllerFor(principal).ensureTopics({.names = std::move(names)});
   for (const auto& topic : created.topics) {
     context.audit().changed(principal, "CreateTopics", security::Resource::topic(topic.name).toString(),
                             topic.result.errorCode(), "auto.create.topics.enable");
@@ -137,7 +137,7 @@ Co<controller::DeleteTopicsResponse> deleteTopics(Context& context, const Princi
   });
   if (request.topics.empty()) co_return response;
 
-  auto deleted = co_await context.controller().within(options.timeoutMs).deleteTopics(std::move(request));
+  auto deleted = co_await context.controllerFor(principal).within(options.timeoutMs).deleteTopics(std::move(request));
   for (auto& topic : deleted.topics) {
     context.audit().changed(principal, "DeleteTopics",
                             security::Resource::topic(topic.name.value_or(topic.id.toString())).toString(),
@@ -169,7 +169,8 @@ Co<controller::CreatePartitionsResponse> createPartitions(Context& context, cons
   });
   if (request.topics.empty()) co_return response;
 
-  auto created = co_await context.controller().within(options.timeoutMs).createPartitions(std::move(request));
+  auto created =
+      co_await context.controllerFor(principal).within(options.timeoutMs).createPartitions(std::move(request));
   for (auto& topic : created.topics) {
     if (!validateOnly) {
       context.audit().changed(principal, "CreatePartitions", security::Resource::topic(topic.name).toString(),

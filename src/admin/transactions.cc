@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "admin/changes.h"
 #include "admin/coordinators.h"
 #include "admin/lookup.h"
 #include "admin/plans/hanging_transactions.h"
@@ -142,10 +143,12 @@ Co<Result<std::vector<TransactionView>>> transactionsOfProducers(Context& contex
 }
 
 Co<Result<void>> abortTransaction(Context& context, const Principal& principal, TransactionView transaction) {
-  const security::Access access = security::onTransaction(Operation::write, transaction.id);
+  const std::string id = transaction.id;
+  const security::Access access = security::onTransaction(Operation::write, id);
   if (auto allowed = context.authorize(principal, access); !allowed) co_return allowed;
   const Result<void> fenced = co_await fenceProducer(context, std::move(transaction));
   context.audit().changed(principal, "InitProducerId", access.resource.toString(), fenced.errorCode(), "abort");
+  if (fenced) recordAbort(context, principal, id);
   co_return fenced;
 }
 
@@ -177,6 +180,13 @@ Co<wire::WriteTxnMarkersResponse> writeMarkers(Context& context, const Principal
             principal, "WriteTxnMarkers", security::Resource::topic(topic.name).toString(), error,
             fmt::format("{} of producer {} in partition {}", marker.transactionResult ? "commit" : "abort",
                         marker.producerId, partition));
+        if (error != Error::none) continue;
+        recordChange(context, principal, "transaction-ended",
+                     {.subject = "topic:" + topic.name,
+                      .summary = fmt::format("the transaction of producer {} in {}:{} was {}", marker.producerId,
+                                             topic.name, partition, marker.transactionResult ? "committed" : "aborted"),
+                      .note = "The end of a transaction is final.",
+                      .topic = topic.name});
       }
     }
   }

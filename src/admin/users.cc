@@ -57,7 +57,8 @@ std::map<int8_t, int32_t> iterationsOfUser(Context& context, std::string_view na
 }
 
 // The changes are valid, and take effect together.
-Co<Result<void>> storeUserChanges(Context& context, const std::vector<UserChange>& changes, bool validateOnly) {
+Co<Result<void>> storeUserChanges(Context& context, const Principal& principal, const std::vector<UserChange>& changes,
+                                  bool validateOnly) {
   controller::AlterSecurityRequest request{.loginSecret = security::secretBytes(security::kLoginSecretBytes),
                                            .validateOnly = validateOnly};
   for (const UserChange& change : changes) {
@@ -66,7 +67,7 @@ Co<Result<void>> storeUserChanges(Context& context, const std::vector<UserChange
     const security::Digest digest = security::findScramMechanism(change.mechanism)->digest;
     request.users.back().credential = security::credentialOf(digest, *change.password);
   }
-  const auto stored = co_await context.controller().alterSecurity(std::move(request));
+  const auto stored = co_await context.controllerFor(principal).alterSecurity(std::move(request));
   co_return stored ? Result<void>() : Result<void>(stored.failure());
 }
 
@@ -83,7 +84,7 @@ Co<Result<void>> changeOneUser(Context& context, const Principal& principal, std
   Result<void> done;
   for (const UserChange& change : changes)
     if (done) done = checkUserChange(*context.image().security().users, change);
-  if (done) done = co_await storeUserChanges(context, changes, validateOnly);
+  if (done) done = co_await storeUserChanges(context, principal, changes, validateOnly);
   for (const UserChange& change : changes)
     if (!validateOnly) auditUserChange(context, principal, change, done.errorCode());
   co_return done;
@@ -132,7 +133,7 @@ Co<std::map<std::string, Result<void>>> alterUsers(Context& context, security::P
   std::ranges::copy_if(changes, std::back_inserter(valid),
                        [&](const UserChange& change) { return bool(outcomes[change.name]); });
   Result<void> done;
-  if (!valid.empty()) done = co_await storeUserChanges(context, valid, false);
+  if (!valid.empty()) done = co_await storeUserChanges(context, principal, valid, false);
 
   for (const UserChange& change : changes) {
     Result<void>& outcome = outcomes[change.name];

@@ -26,11 +26,14 @@ Reply Call::askBroker(NodeId broker, std::string_view route, Json routeArguments
   return service.callBroker(broker, route, principal, std::move(routeArguments), limit);
 }
 
-Co<std::vector<BrokerReply>> Call::askBrokers(std::string_view route, Json routeArguments, Duration limit) {
+Co<std::vector<BrokerReply>> Call::askBrokers(std::string_view route, Json routeArguments, Duration limit,
+                                              std::set<NodeId> silent) {
   std::vector<std::pair<NodeId, kj::Promise<Result<Json>>>> pending;
   for (const auto& [id, broker] : context.image().brokers()) {
     if (broker->fenced && id != context.node())
       pending.emplace_back(id, Result<Json>(failure(Error::brokerNotAvailable, "Broker {} is fenced.", id)));
+    else if (silent.contains(id) && id != context.node())
+      pending.emplace_back(id, Result<Json>(failure(Error::brokerNotAvailable, "Broker {} does not answer.", id)));
     else
       pending.emplace_back(id, askBroker(id, route, routeArguments, limit));
   }

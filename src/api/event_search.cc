@@ -2,9 +2,14 @@
 
 #include <map>
 
+#include "admin/context.h"
 #include "api/service.h"
 #include "api/typed_json.h"
+#include "monitor/history/changes.h"
+#include "monitor/history/event_kinds.h"
 #include "monitor/history/event_store.h"
+#include "monitor/history/reasons.h"
+#include "monitor/rules/recent_changes.h"
 
 namespace mq::api {
 namespace {
@@ -20,6 +25,7 @@ Json argumentsOfQuery(const EventQuery& query) {
           {"subject", orNull(query.subject)},
           {"topic", orNull(query.topic)},
           {"partition", orNull(query.partition)},
+          {"affected", orNull(query.affected)},
           {"since_ms", query.since.value()},
           {"until_ms", query.until.value()},
           {"limit", query.limit},
@@ -37,6 +43,7 @@ EventQuery eventQueryOf(const Call& call) {
   if (call.has("subject")) query.subject = call.text("subject");
   if (call.has("topic")) query.topic = call.text("topic");
   if (call.has("partition")) query.partition = call.integer32("partition");
+  if (call.has("affected")) query.affected = call.at("affected").get<std::vector<std::string>>();
   return query;
 }
 
@@ -50,8 +57,9 @@ std::vector<Event> eventsIn(EventsByPlace& places) {
 
 }  // namespace
 
-Co<FoundEvents> findEvents(Call& call, EventQuery query) {
-  const std::vector<BrokerReply> replies = co_await call.askBrokers("events.recorded", argumentsOfQuery(query));
+Co<FoundEvents> findEvents(Call& call, EventQuery query, std::set<NodeId> silent) {
+  const std::vector<BrokerReply> replies =
+      co_await call.askBrokers("events.recorded", argumentsOfQuery(query), kBrokerTimeout, std::move(silent));
   FoundEvents found;
   EventsByPlace changes;
   EventsByPlace others;
@@ -61,10 +69,34 @@ Co<FoundEvents> findEvents(Call& call, EventQuery query) {
     if (!event) continue;
     // A broker that was cut off has applied a change late, so the earliest time is the best.
     const auto [known, isNew] = (event->entry ? changes : others).try_emplace(event->place());
-    if (isNew || event->time < known->second.time) known->second = std::move(*event);
+    const WallMs time = isNew ? event->time : std::min(event->time, known->second.time);
+    // A broker of an older release records no changes.
+    if (isNew || (event->isAdministrative() && !known->second.isAdministrative())) known->second = std::move(*event);
+    known->second.time = time;
   }
   found.events = mergeByTime(eventsIn(changes), eventsIn(others), query.limit);
   co_return std::move(found);
+}
+
+Co<std::vector<Event>> findRecentChanges(Call& call, std::vector<std::string> subjects, std::set<NodeId> silent) {
+  // A broker of an older release ignores `affected`. The kinds keep its answer small.
+  EventQuery query{.kinds = monitor::kindsIn(monitor::kListedEventKinds),
+                   .affected = std::move(subjects),
+                   .since = call.context.shard().wallNow() - monitor::kRecentChangeMs};
+  std::erase_if(query.kinds, [](const std::string& kind) {
+    return kind.starts_with("isr-") || kind == "group-rebalanced" || kind == "group-member-left";
+  });
+  FoundEvents found = co_await findEvents(call, std::move(query), std::move(silent));
+  std::vector<Event> visible;
+  for (Event& event : found.events)
+    if (event.isAdministrative() && monitor::keepVisible(call.context, call.principal, event))
+      visible.push_back(std::move(event));
+  co_return std::move(visible);
+}
+
+Reply keepCopiedEvent(Call& call) {
+  if (std::optional<Event> event = monitor::eventOf(call.at("event"))) call.service.events().addCopy(std::move(*event));
+  co_return Json::object();
 }
 
 Co<monitor::GroupHistory> findGroupHistory(Call& call, const coordinator::GroupStatus& status) {

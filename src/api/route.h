@@ -1,5 +1,6 @@
 // Route: one row of the API's table. Call: one request, as its handler sees it.
 #pragma once
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -113,8 +114,10 @@ struct Call {
   // Each calls another route for the same principal. None is ever rejected.
   Reply ask(std::string_view route, Json routeArguments);  // at the route's place
   Reply askBroker(NodeId broker, std::string_view route, Json routeArguments, Duration limit = kBrokerTimeout);
-  // One reply for each registered broker, by id. A fenced broker is not asked, and has BROKER_NOT_AVAILABLE.
-  Co<std::vector<BrokerReply>> askBrokers(std::string_view route, Json routeArguments, Duration limit = kBrokerTimeout);
+  // One reply for each registered broker, by id. A fenced or `silent` broker is not asked, and has
+  // BROKER_NOT_AVAILABLE.
+  Co<std::vector<BrokerReply>> askBrokers(std::string_view route, Json routeArguments, Duration limit = kBrokerTimeout,
+                                          std::set<NodeId> silent = {});
 };
 
 }  // namespace mq::api

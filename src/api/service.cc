@@ -1,6 +1,7 @@
 #include "api/service.h"
 
 #include "admin/context.h"
+#include "api/event_search.h"
 #include "api/partition_offsets.h"
 #include "api/placement.h"
 #include "api/quota_charge.h"
@@ -18,6 +19,7 @@ namespace {
 constexpr Duration kFailoverWait = 3s;  // how long a call waits for a leader or coordinator
 constexpr Duration kRetryPause = 50ms;
 constexpr Duration kStreamTimeout = std::chrono::hours(24);
+constexpr size_t kCopiesInFlightMax = 64;  // to one broker
 constexpr size_t kTextBytesOnLoopMax = 64_KiB;
 
 Co<Result<Json>> parseOffLoop(Shard& shard, std::string text) {
@@ -69,6 +71,15 @@ void Service::countFindings() {
   if (isStopped_ || context_.shard().now() < nextCountAt_) return;
   nextCountAt_ = context_.shard().now() + kCallTimeout;
   changes_.add(callBroker(context_.node(), "explain.count", {}, Json::object(), kCallTimeout).ignoreResult());
+}
+
+void Service::copyToOtherBrokers(const monitor::Event& event) {
+  for (const auto& [id, broker] : context_.image().brokers()) {
+    if (id == context_.node() || broker->fenced || copiesInFlight_[id] >= kCopiesInFlightMax) continue;
+    ++copiesInFlight_[id];
+    kj::Promise<Result<Json>> sent = callBroker(id, kCopyEventRoute, {}, {{"event", jsonOf(event)}}, kBrokerTimeout);
+    changes_.add(sent.ignoreResult().then([this, to = id] { --copiesInFlight_[to]; }));
+  }
 }
 
 Reply Service::call(const Route& route, security::Principal principal, Json arguments, Receiver receiver) {

@@ -3,6 +3,7 @@
 // Every broker has one, also without http.listen, because the others need its part of their answers.
 #pragma once
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -15,6 +16,10 @@
 
 namespace mq::telemetry {
 struct ShardState;
+}
+
+namespace mq::monitor {
+struct Event;
 }
 
 namespace mq::link {
@@ -74,6 +79,8 @@ class Service {
   Co<Result<std::string>> answerPeer(peer::ApiCall call);
   // Renews the gauges mq_findings_* in the background, unless they are recent.
   void countFindings();
+  // In the background, so that an event outlives this broker. A broker that is down or overloaded gets no copy.
+  void copyToOtherBrokers(const monitor::Event& event);
   // Ends all calls with BROKER_NOT_AVAILABLE, and refuses new ones.
   void stop();
 
@@ -97,6 +104,7 @@ class Service {
   admin::Context& context_;
   const ServiceOptions options_;
   bool isStopped_ = false;
+  std::map<NodeId, size_t> copiesInFlight_;
   Instant nextCountAt_ = Instant::min();
   Budgets budgets_;
   kj::Canceler calls_;

@@ -76,6 +76,10 @@ class ApiModule final : public Module {
                                                     [this] { return !node_.directory().offlineReason(); });
     co_await events_->load();
     node_.controller->setEventLog(events_.get());
+    node_.recordEvent = [this](const controller::Event& change) {
+      const monitor::Event event = events_->record(change);
+      if (node_.api != nullptr) node_.api->copyToOtherBrokers(event);
+    };
   }
 
   Co<void> serve() override {
@@ -119,6 +123,7 @@ class ApiModule final : public Module {
     if (!events_) co_return;
     if (clients_ != nullptr) co_await clients_->close();
     node_.controller->setEventLog(nullptr);
+    node_.recordEvent = nullptr;
     co_await events_->close();
   }
 

@@ -142,7 +142,7 @@ class ApplyModule final : public Module {
         request.users.push_back({user.name, entry.first, std::move(credential)});
       }
     }
-    controller::ControllerClient controller(node_.first, *node_.controller);
+    controller::ControllerClient controller = asNode();
     const auto stored = co_await controller.alterSecurity(std::move(request));
     if (!stored) co_return cannotCreate(*changes.front(), stored.failure());
     outdatedUsers_.clear();
@@ -152,7 +152,7 @@ class ApplyModule final : public Module {
 
   Co<Result<void>> createTopics(std::span<const admin::TopicDifference> topics) {
     if (!topics.empty() && !std::exchange(hasAwaitedBrokers_, true)) co_await awaitBrokers();
-    controller::ControllerClient controller(node_.first, *node_.controller);
+    controller::ControllerClient controller = asNode();
     Result<void> outcome;
     while (!topics.empty()) {
       controller::CreateTopicsRequest request;
@@ -172,6 +172,10 @@ class ApplyModule final : public Module {
       }
     }
     co_return outcome;
+  }
+
+  controller::ControllerClient asNode() {
+    return controller::ControllerClient(node_.first, *node_.controller).by({fmt::format("Node:{}", node_.id)});
   }
 
   size_t expectedBrokers() const {

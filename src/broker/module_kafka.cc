@@ -70,6 +70,11 @@ class KafkaModule final : public Module {
           return Result<void>(failure(Error::brokerNotAvailable, "Broker {} is starting or stopping.", node_.id));
         });
       };
+      options.record = [this](Shard& from, controller::Event event) {
+        from.post(0, [this, event = std::move(event)] {
+          if (node_.recordEvent) node_.recordEvent(event);
+        });
+      };
       options.linkSync = &node_.linkSync;
       options.admitGroup = [this](Shard& from, const std::string& group, admin::GroupUse use) {
         return from.call(0, [this, group, use]() -> kj::Promise<Result<void>> {

@@ -46,7 +46,7 @@ void Neighbours::serve(kj::Own<Listener> socket, controller::Controller& control
   handlers.status = [&controller] { return controller.status(); };
   handlers.join = [&controller](const controller::JoinRequest& request) { controller.join(request); };
   handlers.ask = [&controller](NodeId, controller::Request request) { return controller.askHere(std::move(request)); };
-  handlers.askOnce = [&controller](controller::Request request, controller::Ticket ticket) {
+  handlers.askOnce = [&controller](controller::Request request, controller::SignedTicket ticket) {
     return controller.askHere(std::move(request), ticket);
   };
   server_ = std::make_unique<peer::Server>(first_, kj::mv(socket), self_, std::move(handlers), peer::ServerOptions());
@@ -111,7 +111,7 @@ kj::Promise<controller::NodeStatus> Neighbours::join(NodeId node, controller::Jo
 
 // The link to the active controller is always open.
 kj::Promise<Result<controller::Answered>> Neighbours::ask(NodeId node, const controller::Request& request,
-                                                          Duration limit, controller::Ticket ticket) {
+                                                          Duration limit, controller::SignedTicket ticket) {
   peer::Link* link = links_.control(node);
   if (link == nullptr)
     return Result<controller::Answered>(failure(Error::notController, "the address of node {} is unknown", node));

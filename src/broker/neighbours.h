@@ -36,7 +36,7 @@ class Neighbours final : public controller::Peers, public coordinator::RemoteCoo
   kj::Promise<controller::NodeStatus> status(NodeId node, Duration limit) override;
   kj::Promise<controller::NodeStatus> join(NodeId node, controller::JoinRequest request, Duration limit) override;
   kj::Promise<Result<controller::Answered>> ask(NodeId node, const controller::Request& request, Duration limit,
-                                                controller::Ticket ticket) override;
+                                                controller::SignedTicket ticket) override;
   Buffer encode(const Result<controller::Answered>& answer) const override;
   Result<controller::Answered> decode(Bytes answer) const override;
   std::optional<Uuid> directoryOf(NodeId node) const override;

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "cli/admin/group_restore.h"
 #include "cli/admin/share_locks.h"
 #include "cli/apply/apply_commands.h"
 #include "cli/link/link_commands.h"
@@ -25,7 +26,7 @@ const std::vector<Command>& allCommands() {
           quarantineCommands(), readyCommands(), clientCommands(),      diskAdminCommands()})
       all.insert(all.end(), group.begin(), group.end());
     all.push_back({.path = "share", .summary = "Work with the records of share groups"});
-    all.push_back(shareLocksCommand());
+    all.insert(all.end(), {shareLocksCommand(), groupRestoreCommand()});
     all.insert(all.end(), {applyCommand(), exportCommand()});
     for (const auto& group : {linkStatusCommands(), linkChangeCommands(), linkCutoverCommands()})
       all.insert(all.end(), group.begin(), group.end());

@@ -116,13 +116,13 @@ Co<void> ActiveController::whenRetired() {
 
 // --- decisions
 
-Result<void> ActiveController::mayDecide(Ticket ticket) const {
+Result<void> ActiveController::mayDecide(SignedTicket ticket) const {
   if (isLeading_ && (ticket.isEmpty() || ticket.term == leadsIn_)) return {};
   return failure(Error::notController, "node {} is not the active controller", options_.node);
 }
 
 template <class Decide>
-kj::Promise<Result<Answered>> ActiveController::decide(Decide decision, Ticket ticket) {
+kj::Promise<Result<Answered>> ActiveController::decide(Decide decision, SignedTicket ticket) {
   auto withAnswer = [decision = std::move(decision)](Now now) -> Plan<Result<Answered>> {
     auto made = decision(now);
     const int64_t offset = made.records.empty() ? now.image.offset() : now.index;
@@ -131,7 +131,8 @@ kj::Promise<Result<Answered>> ActiveController::decide(Decide decision, Ticket t
   return commit(std::move(withAnswer), ticket);
 }
 
-Co<Result<Answered>> ActiveController::commit(std::function<Plan<Result<Answered>>(Now)> decision, Ticket ticket) {
+Co<Result<Answered>> ActiveController::commit(std::function<Plan<Result<Answered>>(Now)> decision,
+                                              SignedTicket ticket) {
   kj::Own<Slots::Slot> turn;
   if (pacer_.mustWait()) {
     turn = co_await pacer_.wait(shard_);
@@ -151,6 +152,7 @@ Co<Result<Answered>> ActiveController::commit(std::function<Plan<Result<Answered
   pacer_.addWork(shard_.now() - began);
   if (!made.records.empty()) {
     if (!ticket.isEmpty()) addReceipt(made.records.front(), ticket, made.response, *peers_);
+    addAuthor(made.records.front(), ticket.author);
     const Result<raft::Position> done = co_await propose(std::move(made.records));
     if (done.errorCode() == Error::kafkaStorageError && !local_.isStopping()) {
       auto refusal = decision(Now{*local_.image(), shard_.random(), Space::none});
@@ -303,10 +305,10 @@ struct ActiveController::Dispatch {
   }
 
   ActiveController& self;
-  Ticket ticket;
+  SignedTicket ticket;
 };
 
-Co<Result<Answered>> ActiveController::perform(const Request& request, Ticket ticket) {
+Co<Result<Answered>> ActiveController::perform(const Request& request, SignedTicket ticket) {
   local_.checkOpen();
   if (auto allowed = mayDecide(ticket); !allowed) co_return allowed.failure();
   const std::shared_ptr<Performing> performing = performing_;
@@ -335,7 +337,7 @@ Co<Result<Answered>> ActiveController::describeQuorum() {
   co_return Answered{local_.image()->offset(), voters_.describe(local_.core(), shard_.now(), shard_.wallNow())};
 }
 
-Co<Result<Answered>> ActiveController::updateFeatures(UpdateFeaturesRequest request, Ticket ticket) {
+Co<Result<Answered>> ActiveController::updateFeatures(UpdateFeaturesRequest request, SignedTicket ticket) {
   std::vector<NodeSettings> nodes;
   for (const ConfirmedFeature& feature : kConfirmedFeatures) {
     auto wish = std::ranges::find(request.features, feature.name, &UpdateFeaturesRequest::Feature::name);
@@ -351,7 +353,7 @@ Co<Result<Answered>> ActiveController::updateFeatures(UpdateFeaturesRequest requ
 }
 
 // An unclean election waits until the live replicas have reported their logs, or are overdue.
-Co<Result<Answered>> ActiveController::electLeaders(ElectLeadersRequest request, Ticket ticket) {
+Co<Result<Answered>> ActiveController::electLeaders(ElectLeadersRequest request, SignedTicket ticket) {
   auto lacksReport = [&] {
     const auto made =
         planner_.electLeaders({.image = *decided_, .random = shard_.random(), .logs = &sessions_.logs()}, request);

@@ -30,7 +30,7 @@ class ActiveController final : private Members::Office {
   Co<void> whenRetired();            // after follows(): no task uses the driver any more
 
   // `request` outlives the promise.
-  Co<Result<Answered>> perform(const Request& request, Ticket ticket);
+  Co<Result<Answered>> perform(const Request& request, SignedTicket ticket);
   // The result of a committed entry, if this node has decided it.
   std::optional<metadata::Applied> takeDecided(const raft::Entry& entry);
   void wakeCommitted();
@@ -55,14 +55,14 @@ class ActiveController final : private Members::Office {
   Co<void> watch(int64_t term);
   int timeoutFactor() const;
   Duration balanceEvery() const;
-  Result<void> mayDecide(Ticket ticket) const;
+  Result<void> mayDecide(SignedTicket ticket) const;
   Co<Result<Answered>> changeVoter(const ChangeVoterRequest& request);
   Co<Result<Answered>> describeQuorum();
-  Co<Result<Answered>> updateFeatures(UpdateFeaturesRequest request, Ticket ticket);
-  Co<Result<Answered>> electLeaders(ElectLeadersRequest request, Ticket ticket);
+  Co<Result<Answered>> updateFeatures(UpdateFeaturesRequest request, SignedTicket ticket);
+  Co<Result<Answered>> electLeaders(ElectLeadersRequest request, SignedTicket ticket);
   template <class Decide>
-  kj::Promise<Result<Answered>> decide(Decide decision, Ticket ticket = {});
-  Co<Result<Answered>> commit(std::function<Plan<Result<Answered>>(Now)> decision, Ticket ticket);
+  kj::Promise<Result<Answered>> decide(Decide decision, SignedTicket ticket = {});
+  Co<Result<Answered>> commit(std::function<Plan<Result<Answered>>(Now)> decision, SignedTicket ticket);
   kj::Promise<bool> committedUpTo(int64_t offset);
 
   RaftDriver* activeDriver() override;

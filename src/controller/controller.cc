@@ -205,7 +205,9 @@ class Controller::Impl final : public StateMachine {
   const LocalReplica& local() const { return local_; }
   RequestRouter& router() { return router_; }
   bool isActive() const { return active_.isLeading(); }
-  Co<Result<Answered>> askHere(Request request, Ticket ticket) { co_return co_await active_.perform(request, ticket); }
+  Co<Result<Answered>> askHere(Request request, SignedTicket ticket) {
+    co_return co_await active_.perform(request, ticket);
+  }
   const RaftLog& log() const { return *log_; }
 
   // --- StateMachine
@@ -218,10 +220,11 @@ class Controller::Impl final : public StateMachine {
       for (const raft::Entry& entry : entries) {
         router_.applying(entry);
         std::optional<Applied> decided = active_.takeDecided(entry);
+        const std::vector<metadata::Record> records = local_.recordsOf(entry);
         updates.push_back(decided ? std::move(*decided)
-                                  : metadata::apply(local_.image(), local_.recordsOf(entry), entry.index, entry.term));
+                                  : metadata::apply(local_.image(), records, entry.index, entry.term));
         if (local_.isPublishing())
-          local_.publisher().remember(eventsOf(*local_.image(), updates.back(), shard_.wallNow()));
+          local_.publisher().remember(eventsOf(*local_.image(), updates.back(), authorOf(records), shard_.wallNow()));
         addresses_.follow(*local_.image(), *updates.back().image, *updates.back().delta);
         local_.setImage(updates.back().image);
       }
@@ -550,10 +553,10 @@ kj::Promise<void> Controller::start() { return impl_->start(); }
 kj::Promise<void> Controller::publish() { return impl_->local().publish(); }
 kj::Promise<void> Controller::stop() { return impl_->stop(); }
 kj::Promise<kj::Exception> Controller::failed() { return impl_->local().failed(); }
-kj::Promise<Result<Answered>> Controller::ask(Request request, Duration limit) {
-  return impl_->router().ask(std::move(request), limit);
+kj::Promise<Result<Answered>> Controller::ask(Request request, Duration limit, Author author) {
+  return impl_->router().ask(std::move(request), limit, std::move(author));
 }
-kj::Promise<Result<Answered>> Controller::askHere(Request request, Ticket ticket) {
+kj::Promise<Result<Answered>> Controller::askHere(Request request, SignedTicket ticket) {
   return impl_->askHere(std::move(request), ticket);
 }
 kj::Promise<void> Controller::whenLeadersAreCurrent() { return impl_->whenLeadersAreCurrent(); }

@@ -83,7 +83,7 @@ class Controller {
   kj::Promise<kj::Exception> failed();
 
   // Answered by whoever leads. Refused: requestTimedOut when none did within the limit, or when the outcome is open.
-  kj::Promise<Result<Answered>> ask(Request request, Duration limit = kAskWithin);
+  kj::Promise<Result<Answered>> ask(Request request, Duration limit = kAskWithin, Author author = {});
 
   // Resolves when every shard has an image that names no leader which another node may already have replaced, or after
   // at most two seconds (stale_leaders.h).
@@ -103,7 +103,7 @@ class Controller {
 
   // --- for peers
   // notController: this node does not lead, or not in the term of the ticket.
-  kj::Promise<Result<Answered>> askHere(Request request, Ticket ticket = {});
+  kj::Promise<Result<Answered>> askHere(Request request, SignedTicket ticket = {});
   NodeStatus status() const;
   NodeStatus join(const JoinRequest& request);
   void greeted(NodeId node, const Address& address);  // it has connected, and listens there itself
@@ -140,6 +140,7 @@ class ControllerClient {
 
   // The same with the timeoutMs of a client's request, held to what is sensible. 0 or less: the usual limit.
   ControllerClient within(int32_t timeoutMs) const;
+  ControllerClient by(Author author) const;  // the same, and the events of its changes name this author
 
   kj::Promise<Result<Answered>> ask(Request request);
 
@@ -167,6 +168,7 @@ class ControllerClient {
   Shard& shard_;
   Controller& controller_;
   Duration limit_ = kAskWithin;
+  Author author_;
 };
 
 }  // namespace mq::controller

@@ -31,10 +31,17 @@ ControllerClient ControllerClient::within(int32_t timeoutMs) const {
   return limited;
 }
 
+ControllerClient ControllerClient::by(Author author) const {
+  ControllerClient named = *this;
+  named.author_ = std::move(author);
+  return named;
+}
+
 kj::Promise<Result<Answered>> ControllerClient::ask(Request request) {
-  return shard_.call(0, [&there = controller_, request = std::move(request), limit = limit_]() mutable {
-    return there.ask(std::move(request), limit);
-  });
+  return shard_.call(0,
+                     [&there = controller_, request = std::move(request), limit = limit_, author = author_]() mutable {
+                       return there.ask(std::move(request), limit, std::move(author));
+                     });
 }
 
 kj::Promise<CreateTopicsResponse> ControllerClient::createTopics(CreateTopicsRequest request) {

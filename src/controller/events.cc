@@ -42,15 +42,22 @@ class Lines {
     if (!name.empty() && ++event.count <= kNamedMax) event.text += (isNew ? ": " : ", ") + name;
     return event;
   }
-  void addTopic(const Line& line, const std::string& topic) { add(line, topic).topics.try_emplace(topic); }
+  void addChanges(const Line& line, Changes changes, const std::string& name = "") {
+    if (!changes.empty() || !name.empty()) std::ranges::move(changes, std::back_inserter(add(line, name).changes));
+  }
+  void addTopic(const Line& line, const std::string& topic, Changes changes) {
+    addChanges(line, std::move(changes), topic);
+    add(line).topics.try_emplace(topic);
+  }
   void addPartition(const Line& line, const TopicPartition& name) {
     add(line, fmt::format("{}-{}", name.topic, name.partition)).topics[name.topic].push_back(name.partition);
   }
 
-  std::vector<Event> take(int64_t offset, WallMs now) && {
+  std::vector<Event> take(int64_t offset, const Author& author, WallMs now) && {
     for (Event& event : events_) {
       event.offset = offset;
       event.time = now;
+      event.author = author;
       if (event.count > kNamedMax) event.text += fmt::format(" and {} more", event.count - kNamedMax);
     }
     return std::move(events_);
@@ -65,7 +72,9 @@ void tell(Lines& lines, NodeId id, const Broker* was, const Broker* is) {
   auto say = [&](std::string_view kind, std::string_view what) {
     lines.add({kind, fmt::format("broker {} {}", id, what), id});
   };
-  if (!is) return say("broker-removed", "was removed from the cluster");
+  if (!is)
+    return lines.addChanges({"broker-removed", fmt::format("broker {} was removed from the cluster", id), id},
+                            {changeOfRemovedBroker(id)});
   if (!was) return say("broker-started", "registered for the first time");
   if (was->directories != is->directories) return say("broker-started", "restarted with a new or empty data directory");
   if (was->incarnation != is->incarnation) return say("broker-started", "restarted");
@@ -146,9 +155,39 @@ void tell(Lines& lines, const TopicPartition& name, const PartitionChange& chang
   }
 }
 
+// Of an event that names partitions.
+Changes changesOfPartitions(const Event& event, const metadata::Topic& before, const metadata::Topic& after,
+                            std::span<const int32_t> indexes) {
+  if (event.kind == "partitions-added") return changesOfPartitionCount(before, after);
+  if (event.kind.starts_with("reassignment-")) return changesOfReplicas(before, after, indexes);
+  const bool isUnclean = event.kind == kUncleanElection;
+  if (event.author.principal.empty() || (!isUnclean && event.kind != "leader-moved")) return {};
+  return changesOfLeaders(before, after, indexes, isUnclean);
+}
+
+// Readers join the events of all brokers by their position in the entry, and older brokers lack these. So they are
+// last.
+void tellOfAccessAndFeatures(Lines& lines, const metadata::Image& before, const metadata::Applied& entry) {
+  const metadata::Image& after = *entry.image;
+  for (const metadata::ConfigResource& resource : entry.delta->configs) {
+    if (resource.type == metadata::ResourceType::group)
+      lines.addChanges({"config-changed", "of a group"}, changesOfSettings(before, after, resource));
+    if (resource.type == metadata::ResourceType::clientMetrics)
+      lines.addChanges({"config-changed", "of a subscription"}, changesOfSettings(before, after, resource));
+  }
+  const metadata::SecurityState& was = before.security();
+  const metadata::SecurityState& is = after.security();
+  if (was.acls != is.acls) lines.addChanges({"acl-changed", "of ACLs"}, changesOfAcls(was, is));
+  if (was.quotas != is.quotas) lines.addChanges({"quota-changed", "of quotas"}, changesOfQuotas(was, is));
+  if (was.users != is.users) lines.addChanges({"user-changed", "of users"}, changesOfUsers(was, is));
+  if (entry.delta->features && !before.clusterId().isZero())
+    lines.addChanges({"feature-changed", "of feature levels"}, changesOfFeatures(before, after));
+}
+
 }  // namespace
 
-std::vector<Event> eventsOf(const metadata::Image& before, const metadata::Applied& entry, WallMs now) {
+std::vector<Event> eventsOf(const metadata::Image& before, const metadata::Applied& entry, const Author& author,
+                            WallMs now) {
   const metadata::Image& after = *entry.image;
   const metadata::Delta& delta = *entry.delta;
   Lines lines;
@@ -158,14 +197,17 @@ std::vector<Event> eventsOf(const metadata::Image& before, const metadata::Appli
     for (const metadata::Voter& voter : after.voters())
       lines.add({"voters-changed", "voters"}, fmt::to_string(voter.id));
   for (NodeId id : delta.brokers) tell(lines, id, before.broker(id), after.broker(id));
-  for (const auto& topic : delta.deleted) lines.addTopic({"topic-deleted", "deleted"}, topic->name);
-  for (const auto& topic : delta.created) lines.addTopic({"topic-created", "created"}, topic->name);
+  for (const auto& topic : delta.deleted)
+    lines.addTopic({"topic-deleted", "deleted"}, topic->name, changesOfDeletedTopic(before, *topic));
+  for (const auto& topic : delta.created)
+    lines.addTopic({"topic-created", "created"}, topic->name, changesOfNewTopic(after, *topic));
   for (const metadata::ConfigResource& resource : delta.configs) {
     using enum metadata::ResourceType;
     if (resource.type == topic && before.topic(resource.name) && after.topic(resource.name))
-      lines.addTopic({"config-changed", "of topic"}, resource.name);
+      lines.addTopic({"config-changed", "of topic"}, resource.name, changesOfSettings(before, after, resource));
     if (resource.type == broker)
-      lines.add({"config-changed", "of broker"}, resource.name.empty() ? "all" : resource.name);
+      lines.addChanges({"config-changed", "of broker"}, changesOfSettings(before, after, resource),
+                       resource.name.empty() ? "all" : resource.name);
   }
   // A line names only a few partitions, so users' topics come before the internal ones.
   std::vector<const metadata::Delta::ChangedTopic*> topics;
@@ -181,7 +223,14 @@ std::vector<Event> eventsOf(const metadata::Image& before, const metadata::Appli
         lines.addPartition({"partitions-added", "added"}, name);
     }
   }
-  return std::move(lines).take(after.offset(), now);
+  tellOfAccessAndFeatures(lines, before, entry);
+  std::vector<Event> events = std::move(lines).take(after.offset(), author, now);
+  for (Event& event : events)
+    for (const auto& [name, indexes] : event.topics)
+      if (const metadata::TopicRef was = before.topic(name); was != nullptr && !indexes.empty())
+        std::ranges::move(changesOfPartitions(event, *was, *after.topic(name), indexes),
+                          std::back_inserter(event.changes));
+  return events;
 }
 
 }  // namespace mq::controller

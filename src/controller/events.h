@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "controller/author.h"
+#include "controller/changes.h"
 #include "metadata/image.h"
 
 namespace mq::controller {
@@ -21,6 +23,10 @@ struct Event {
   NodeId previous = kNoNode;  // the leader before
   std::string reason = {};    // a fixed word: fenced, stopped, restarted, lagging, preferred, ...; may be empty
   std::map<std::string, std::vector<int32_t>> topics = {};  // all that it is about, with their partitions if it has any
+
+  // `text` has no values, and only names that Describe on the cluster shows.
+  Author author = {};
+  Changes changes = {};  // empty: the event is not administrative
 };
 
 // Where a node keeps its events. Used on shard 0.
@@ -33,6 +39,7 @@ class EventLog {
 
 inline constexpr std::string_view kUncleanElection = "unclean-election";
 
-std::vector<Event> eventsOf(const metadata::Image& before, const metadata::Applied& entry, WallMs now);
+std::vector<Event> eventsOf(const metadata::Image& before, const metadata::Applied& entry, const Author& author,
+                            WallMs now);
 
 }  // namespace mq::controller

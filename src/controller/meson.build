@@ -1,5 +1,5 @@
 controller_lib = static_library('controller',
-  custom_target(kwargs: joined_many, input: files('address_book.cc', 'broker_sessions.cc', 'commit_memory_file.cc', 'controller.cc',
+  custom_target(kwargs: joined_many, input: files('address_book.cc', 'author.cc', 'changes.cc', 'broker_sessions.cc', 'commit_memory_file.cc', 'controller.cc',
     'log_comparison.cc', 'log_reports.cc', 'metadata_position.cc', 'planner_security.cc', 'planner_tier.cc', 'planner_settings.cc', 'quorum_recovery.cc', 'safety_settings.cc', 'stale_leaders.cc',
     'linked_topic_change.cc', 'planner_link.cc',
     'active_controller.cc', 'local_replica.cc', 'receipts.cc', 'request_router.cc', 'live_majority.cc', 'members.cc', 'voter_watch.cc',

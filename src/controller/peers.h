@@ -6,6 +6,7 @@
 
 #include <kj/async.h>
 
+#include "controller/author.h"
 #include "controller/requests.h"
 #include "raft/messages.h"
 
@@ -24,7 +25,8 @@ class Peers {
   virtual kj::Promise<NodeStatus> join(NodeId node, JoinRequest request, Duration limit) = 0;
   // notController: it does not lead, or was not reached, so nothing was done; requestTimedOut: it may have been done.
   // unsupportedVersion: the node does not know tickets, and has done nothing.
-  virtual kj::Promise<Result<Answered>> ask(NodeId node, const Request& request, Duration limit, Ticket ticket) = 0;
+  virtual kj::Promise<Result<Answered>> ask(NodeId node, const Request& request, Duration limit,
+                                            SignedTicket ticket) = 0;
   // A response in the form in which it travels between nodes. Both may throw kj::Exception.
   virtual Buffer encode(const Result<Answered>& answer) const = 0;
   virtual Result<Answered> decode(Bytes answer) const = 0;

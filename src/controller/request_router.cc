@@ -36,20 +36,20 @@ Failure unknownOutcome() {
 
 }  // namespace
 
-Co<Result<Answered>> RequestRouter::ask(Request request, Duration limit) {
+Co<Result<Answered>> RequestRouter::ask(Request request, Duration limit, Author author) {
   const Instant end = shard_.now() + limit;
-  Result<Answered> answer = co_await askWithoutApplying(std::move(request), limit);
+  Result<Answered> answer = co_await askWithoutApplying(std::move(request), limit, std::move(author));
   if (answer && !co_await local_.isReached(answer->offset, end))
     co_return failure(Error::requestTimedOut, "the change is committed, but this node has not applied it yet");
   co_return answer;
 }
 
-Co<Result<Answered>> RequestRouter::askWithoutApplying(Request request, Duration limit) {
+Co<Result<Answered>> RequestRouter::askWithoutApplying(Request request, Duration limit, Author author) {
   const Instant end = shard_.now() + limit;
   while (true) {
     local_.checkOpen();
     kj::Promise<void> changed = local_.changed();  // a controller may take office during the attempt
-    Result<Answered> answer = co_await attempt(request, end);
+    Result<Answered> answer = co_await attempt(request, end, author);
     if (answer) answeredOffset_ = answer->offset;
     // Nothing was done in these two cases. The second one means that the office is being handed over.
     if (answer.errorCode() != Error::notController && answer.errorCode() != Error::leaderNotAvailable) co_return answer;
@@ -59,22 +59,22 @@ Co<Result<Answered>> RequestRouter::askWithoutApplying(Request request, Duration
   }
 }
 
-Co<Result<Answered>> RequestRouter::attempt(const Request& request, Instant end) {
+Co<Result<Answered>> RequestRouter::attempt(const Request& request, Instant end, const Author& author) {
   if (peers_ == nullptr || local_.leader() == kNoNode || isSettledBySender(request))
-    co_return co_await send(request, end, {});
+    co_return co_await send(request, end, {{}, author});
   if (isRepeatable(request)) {
     const int64_t term = local_.core().term();
     Result<Answered> answer = co_await send(request, end, {}).exclusiveJoin(whenTermIsOver(term));
     if (answer.errorCode() == Error::requestTimedOut) co_return Failure(Error::notController, answer.failure().message);
     co_return answer;
   }
-  Result<Answered> answer = co_await attemptOnce(request, end);
+  Result<Answered> answer = co_await attemptOnce(request, end, author);
   if (answer.errorCode() != Error::unsupportedVersion) co_return answer;
   co_return co_await send(request, end, {});  // the controller runs an older release
 }
 
-Co<Result<Answered>> RequestRouter::attemptOnce(const Request& request, Instant end) {
-  const Ticket ticket{shard_.random().next(), local_.core().term()};
+Co<Result<Answered>> RequestRouter::attemptOnce(const Request& request, Instant end, const Author& author) {
+  const SignedTicket ticket{{shard_.random().next(), local_.core().term()}, author};
   const auto outcomes = outcomes_;
   const Outcome& outcome = (*outcomes)[ticket.id];
   KJ_DEFER(outcomes->erase(ticket.id));
@@ -92,7 +92,7 @@ Co<Result<Answered>> RequestRouter::attemptOnce(const Request& request, Instant 
   co_return failure(Error::notController, "the active controller has changed");
 }
 
-kj::Promise<Result<Answered>> RequestRouter::send(const Request& request, Instant end, Ticket ticket) {
+kj::Promise<Result<Answered>> RequestRouter::send(const Request& request, Instant end, SignedTicket ticket) {
   const Duration limit = std::max<Duration>(end - shard_.now(), kRetryEvery);
   if (active_.isLeading()) {
     // A leader whose disk stands still stays one until it has found a successor.

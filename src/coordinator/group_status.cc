@@ -163,6 +163,11 @@ std::vector<GroupSize> Groups::sizes(const metadata::Image& image) const {
   return sizes;
 }
 
+bool Groups::hasHadMembers(const std::string& id) const {
+  const auto found = groups_.find(id);
+  return found != groups_.end() && (found->second.consumer || !found->second.classic->protocolType().empty());
+}
+
 Result<GroupStatus> Groups::status(const std::string& id, const Now& now) {
   Group* group = find(id);
   if (group == nullptr) return Error::groupIdNotFound;

@@ -123,6 +123,11 @@ class Groups final : public StateMachine {
 
   std::vector<GroupSize> sizes(const metadata::Image& image) const;
   Result<GroupStatus> status(const std::string& id, const Now& now);
+  // For the event of a change. Null: there is no such group. A share group has none: status() has its starts.
+  const CommittedOffsets* committedOffsets(const std::string& id) const {
+    return groups_.contains(id) ? &groups_.at(id).offsets : nullptr;
+  }
+  bool hasHadMembers(const std::string& id) const;
   const std::deque<Rebalance>* history(const std::string& group);  // null: no such group
   bool hasMembers(const std::string& id) const { return groups_.contains(id) && !groups_.at(id).isEmpty(); }
   size_t groupCount() const { return groups_.size(); }

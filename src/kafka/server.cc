@@ -38,7 +38,7 @@ Server::Server(Shard& shard, ServerOptions options, controller::MetadataFeed& fe
               {options.node, options.config, options.logDirectory, options.conditions, options.plugins,
                options.credentials, options.quotas, options.tiering, options.tlsPorts, options.tryKeyStores,
                options.shares, options.highWatermarks, options.checkNoGroups, options.copiers, options.linkSync,
-               options.admitGroup, options.disks},
+               options.admitGroup, options.disks, options.record},
               feed, controller, std::move(shards)),
       options_(std::move(options)),
       budgets_(options_.budgets ? options_.budgets : std::make_shared<ServerBudgets>(settings())),

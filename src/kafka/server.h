@@ -67,6 +67,7 @@ struct ServerOptions {
   decltype(admin::ContextOptions::admitGroup) admitGroup = nullptr;
   storage::Disks* disks = nullptr;
   std::shared_ptr<ServerBudgets> budgets = nullptr;  // null: the server makes its own
+  decltype(admin::ContextOptions::record) record = nullptr;
 };
 
 class Server : public admin::Context {

@@ -73,6 +73,7 @@ struct Session {
   SessionActivity activity = {};
   telemetry::Pacing pacing = {};
   std::shared_ptr<FetchList> fetchList = nullptr;  // of its last fetch without a session
+  bool hasCommitted = false;                       // it has sent an OffsetCommit
 
   Lz4Support lz4Support(const config::BrokerSettings& settings) const;
   // Whether the client is one of mq's commands or Kafka's admin client. They change groups and transactions with the

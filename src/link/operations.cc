@@ -2,6 +2,8 @@
 
 #include <fmt/ranges.h>
 
+#include "admin/changes.h"
+
 namespace mq::link {
 
 Co<Result<Plan>> createLink(admin::Context& context, const admin::Principal& principal, metadata::Link link,
@@ -32,12 +34,13 @@ Co<Result<void>> changeLink(admin::Context& context, const admin::Principal& pri
                             controller::AlterLinkRequest request) {
   if (auto allowed = context.authorize(principal, security::onCluster(admin::Operation::alter)); !allowed)
     co_return allowed.failure();
-  Result<void> changed = co_await context.controller().alterLink(request);
+  Result<void> changed = co_await context.controllerFor(principal).alterLink(request);
   if (request.validateOnly) co_return changed;
   std::vector<std::string> names = request.groups.empty() ? request.link.topics : request.groups;
   for (const auto& topic : request.topics) names.push_back(topic.name);
   context.audit().changed(principal, action, "Link:" + request.link.name, changed.errorCode(),
                           fmt::to_string(fmt::join(names, ", ")));
+  if (changed) admin::recordLinkChange(context, principal, action, request.link.name, names);
   co_return changed;
 }
 

@@ -34,6 +34,7 @@ class PlanApplier {
   void fail(std::string_view what, const Failure& cause) {
     if (outcome_) outcome_ = failure(cause.error, "cannot copy {}: {}", what, reasonOf(cause));
   }
+  controller::ControllerClient asLink() { return context_.controller().by({"Link:" + link_}); }
   void audit(std::string_view action, const security::Resource& resource, std::string_view detail) {
     context_.audit().changed({.name = "Link:" + link_}, action, resource.toString(), Error::none, detail);
   }
@@ -51,8 +52,8 @@ class PlanApplier {
                                            .link = {.name = link_},
                                            .items = plan.items,
                                            .access = std::move(access)};
-      stored = co_await context_.controller().alterLink(std::move(request));
-    } else if (const auto altered = co_await context_.controller().alterSecurity(std::move(access)); !altered) {
+      stored = co_await asLink().alterLink(std::move(request));
+    } else if (const auto altered = co_await asLink().alterSecurity(std::move(access)); !altered) {
       stored = altered.failure();
     }
     if (!stored) co_return fail("the ACLs and quotas", stored.failure());
@@ -77,7 +78,7 @@ class PlanApplier {
     auto& added = request.topics.back();
     for (const auto& setting : topic.settings) added.configs.push_back({setting.first, setting.second});
     for (int32_t index = 0; const LeaderEpoch epoch : topic.sourceEpochs) added.partitions.push_back({index++, epoch});
-    const Result<void> done = co_await context_.controller().alterLink(std::move(request));
+    const Result<void> done = co_await asLink().alterLink(std::move(request));
     if (!done) co_return fail("topic " + quoteShort(topic.name), done.failure());
     audit(topic.partitionsHere == 0 ? "CreateTopics" : "CreatePartitions", security::Resource::topic(topic.name),
           fmt::format("partitions={}", topic.sourceEpochs.size()));
@@ -91,7 +92,7 @@ class PlanApplier {
       request.resources.back().changes.push_back({.name = setting.first, .value = setting.second});
       changes.push_back(setting.first + "=" + setting.second);
     }
-    const auto response = co_await context_.controller().alterConfigs(std::move(request));
+    const auto response = co_await asLink().alterConfigs(std::move(request));
     const Result<void>& done = response.resources.at(0).result;
     if (!done) co_return fail("the settings of topic " + quoteShort(topic.name), done.failure());
     audit("AlterConfigs", security::Resource::topic(topic.name), fmt::format("{}", fmt::join(changes, ", ")));

@@ -52,6 +52,12 @@ struct Finding {
   std::vector<Subject> involves = {};              // where its cause lies, if that is not the subject (ranking.h)
   std::string symptomOf = {};                      // the cause of another finding that explains this one
 
+  // An administrative change that can lead to this finding, and the command that takes it back (recent_changes.h).
+  std::string change = {}, undo = {};
+  // These two only serve to find that change. No answer has them.
+  std::vector<std::string> resources = {};  // further subjects as KIND:NAME, and a client's error as error:NAME
+  std::string usualAdvice = {};             // a line of the evidence that is wrong if there is such a change
+
   bool isProblem() const { return severity == Severity::problem; }
   bool isConcern() const { return severity != Severity::info; }
 };

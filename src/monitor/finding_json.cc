@@ -43,6 +43,10 @@ formats::Json jsonOf(const std::vector<Finding>& findings) {
     if (finding.culprit) json["culprit"] = jsonOf(*finding.culprit);
     for (const Subject& subject : finding.involves) json["involves"].push_back(jsonOf(subject));
     if (!finding.symptomOf.empty()) json["symptom_of"] = finding.symptomOf;
+    if (!finding.change.empty()) json["change"] = finding.change;
+    if (!finding.undo.empty()) json["undo"] = finding.undo;
+    if (!finding.resources.empty()) json["resources"] = finding.resources;
+    if (!finding.usualAdvice.empty()) json["usual_advice"] = finding.usualAdvice;
   }
   return list;
 }
@@ -63,6 +67,10 @@ std::vector<Finding> findingsOf(const formats::Json& list) {
     if (json.contains("involves"))
       for (const formats::Json& subject : json.at("involves")) finding.involves.push_back(subjectOf(subject));
     if (json.contains("symptom_of")) finding.symptomOf = json.at("symptom_of").get<std::string>();
+    finding.change = json.value("change", "");
+    finding.undo = json.value("undo", "");
+    finding.resources = json.value("resources", std::vector<std::string>());
+    finding.usualAdvice = json.value("usual_advice", "");
   }
   return findings;
 }

@@ -34,6 +34,7 @@ constexpr std::pair<CauseId, CauseId> kSymptoms[] = {
     {"records-deleted", "offset-out-of-range"},
     {"resource-unusual", "request-refused"},
     {"offsets-rewound", "commits-overdue"},
+    {"offsets-rewound", "consumer-slow"},
     {"link-broken", "partitions-under-replicated"},
     {"link-broken", "leaders-not-preferred"},
     {"link-broken", "follower-slow"},

@@ -102,12 +102,14 @@ class Link::Impl {
   }
 
   kj::Promise<Result<controller::Answered>> ask(const controller::Request& request, Duration limit,
-                                                controller::Ticket ticket) {
+                                                controller::SignedTicket ticket) {
     if (!isUp()) return Result<controller::Answered>(failure(Error::notController, "{}", whyAway()));
     if (ticket.isEmpty()) return ask(up_->services.askRequest(), request, limit, Error::notController);
     auto call = up_->services.askOnceRequest();
     call.setTicket(ticket.id);
     call.setTerm(ticket.term);
+    call.setPrincipal(kj::arrayPtr(ticket.author.principal.data(), ticket.author.principal.size()).asBytes());
+    call.setAddress(kj::arrayPtr(ticket.author.address.data(), ticket.author.address.size()).asBytes());
     return ask(kj::mv(call), request, limit, Error::unsupportedVersion);
   }
 
@@ -369,7 +371,7 @@ kj::Promise<controller::NodeStatus> Link::join(const controller::JoinRequest& re
   return impl_->join(request, limit);
 }
 kj::Promise<Result<controller::Answered>> Link::ask(const controller::Request& request, Duration limit,
-                                                    controller::Ticket ticket) {
+                                                    controller::SignedTicket ticket) {
   return impl_->ask(request, limit, ticket);
 }
 kj::Promise<Result<void>> Link::send(const char* method, const CopyFields& parameters, CopyFields results,

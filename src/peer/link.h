@@ -13,6 +13,7 @@
 #include <optional>
 #include <string>
 
+#include "controller/author.h"
 #include "controller/requests.h"
 #include "peer/identity.h"
 #include "peer/methods.h"
@@ -90,7 +91,7 @@ class Link {
   // patience ended before the answer (what was asked may still come to be).
   // A node that does not know tickets refuses one with unsupportedVersion.
   kj::Promise<Result<controller::Answered>> ask(const controller::Request& request, Duration limit,
-                                                controller::Ticket ticket = {});
+                                                controller::SignedTicket ticket = {});
   // Never rejected: see Method::lost.
   template <class Request, class Response>
   kj::Promise<Result<Response>> call(const Method<Request, Response>& method, Request request, Duration limit) {

@@ -53,7 +53,9 @@ interface Services {
   # A route of the JSON API. `arguments` and `result` are JSON text.
   callApi @9 (route :Text, principal :Data, host :Text, arguments :Data, principalAlias :Data) -> (status :Controller.Status, result :Data);
   # As ask, with a controller::Ticket. It is a method of its own, because an older node would ignore new parameters.
-  askOnce @10 (request :Controller.Request, ticket :UInt64, term :Int64) -> (answer :Controller.Answer);
+  # An older node ignores the last two, the controller::Author, so its events name no principal.
+  askOnce @10 (request :Controller.Request, ticket :UInt64, term :Int64, principal :Data, address :Data)
+      -> (answer :Controller.Answer);
   appendLetters @11 (request :Coordinator.LettersRequest) -> (status :Controller.Status);
   shareStates @12 (calls :List(Coordinator.ShareStateCall)) -> (status :Controller.Status, results :List(Coordinator.ShareStateResult));
   # The bytes of each local log; -1 if the node does not serve it.

@@ -79,7 +79,10 @@ class ServicesOf final : public schema::Services::Server {
 
   kj::Promise<void> askOnce(AskOnceContext context) override {
     if (!handlers_.askOnce) return Server::askOnce(context);
-    const controller::Ticket ticket{context.getParams().getTicket(), context.getParams().getTerm()};
+    const auto given = context.getParams();
+    const auto copyOf = [](capnp::Data::Reader bytes) { return std::string(bytes.begin(), bytes.end()); };
+    const controller::SignedTicket ticket{{given.getTicket(), given.getTerm()},
+                                          {copyOf(given.getPrincipal()), copyOf(given.getAddress())}};
     return asked(context, [&](controller::Request request) { return handlers_.askOnce(std::move(request), ticket); });
   }
 

@@ -11,6 +11,7 @@
 
 #include <vector>
 
+#include "controller/author.h"
 #include "controller/requests.h"
 #include "peer/methods.h"
 #include "peer/replication_server.h"
@@ -34,7 +35,7 @@ struct Handlers {
   std::vector<ReplicationServer*> replication = {};  // by shard; they outlive the server. Empty: not served
   // Whether the quorum knows the caller's directory. If so, it displaces a connected one that is not known.
   std::function<bool(const Identity&)> isKnown = {};
-  std::function<kj::Promise<Result<controller::Answered>>(controller::Request, controller::Ticket)> askOnce =
+  std::function<kj::Promise<Result<controller::Answered>>(controller::Request, controller::SignedTicket)> askOnce =
       {};  // as ask
   // By name. Each reads its parameters at once, and resolves to the writer of its results.
   std::map<std::string_view, std::function<kj::Promise<CopyFields>(Fields&)>> methods = {};

@@ -15,6 +15,7 @@ struct Explanation {
   std::vector<std::string> gaps;           // other evidence that is missing, as sentences
   std::vector<std::string> unknown;        // what could not be checked, and is no reason for a warning
   size_t omitted = 0;                      // concerns that a broker has left out
+  std::vector<std::string> topics;         // of the subject; their changes are shown too
 
   void add(std::vector<Finding> more) { std::ranges::move(more, std::back_inserter(findings)); }
 };
@@ -36,6 +37,9 @@ inline constexpr Field kFindingFields[] = {
     optional("involves", listOf(object("Subject", kSubjectFields)),
              "Where the cause lies, if that is not the subject."),
     optional("symptom_of", text(), "The cause of another finding in the answer that explains this one."),
+    optional("change", text(),
+             "A recent administrative change that can lead to this finding, with its age and author."),
+    optional("undo", text(), "The command that takes that change back, in case it was a mistake."),
 };
 
 }  // namespace mq::api

@@ -17,13 +17,16 @@ struct GroupAnswer {
   std::vector<Finding> findings;
   std::vector<NodeId> unavailableBrokers;
   std::optional<std::string> type;
-  std::optional<std::set<std::string>> memberClients, memberTopics;
+  std::optional<std::set<std::string>> memberClients, memberTopics, topics;
 };
 template <>
-inline constexpr auto kMembers<GroupAnswer> = std::array{
-    member<&GroupAnswer::findings>("findings"), member<&GroupAnswer::unavailableBrokers>("unavailable_brokers"),
-    member<&GroupAnswer::type>("type"), member<&GroupAnswer::memberClients>("member_clients"),
-    member<&GroupAnswer::memberTopics>("member_topics")};
+inline constexpr auto kMembers<GroupAnswer> =
+    std::array{member<&GroupAnswer::findings>("findings"),
+               member<&GroupAnswer::unavailableBrokers>("unavailable_brokers"),
+               member<&GroupAnswer::type>("type"),
+               member<&GroupAnswer::memberClients>("member_clients"),
+               member<&GroupAnswer::memberTopics>("member_topics"),
+               member<&GroupAnswer::topics>("topics")};
 
 namespace {
 
@@ -52,8 +55,8 @@ Reply explainAtCoordinator(Call& call) {
   }
   std::vector<NodeId> unavailable = group.history.unavailableBrokers;
   std::ranges::copy(group.view.reading.unavailableBrokers, std::back_inserter(unavailable));
-  co_return encoded(
-      GroupAnswer{findingsOf(group), unavailable, std::string(kafkaName(group.status().type)), clients, topics});
+  co_return encoded(GroupAnswer{findingsOf(group), unavailable, std::string(kafkaName(group.status().type)), clients,
+                                topics, group.topics()});
 }
 
 constexpr Route kExplainGroupRoutes[] = {
@@ -82,6 +85,7 @@ Co<void> explainGroup(Call& call, std::string group, Explanation& into) {
     co_return;
   }
   into.add(answer->findings);
+  if (answer->topics) into.topics.assign(answer->topics->begin(), answer->topics->end());
   std::ranges::copy(answer->unavailableBrokers, std::back_inserter(into.unavailableBrokers));
   if (answer->type == kafkaName(GroupType::share)) co_await explainShares(call, group, into);
 }

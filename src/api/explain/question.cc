@@ -38,7 +38,7 @@ Result<Json> askedRouteArguments(const wire::ExplainRequest& question) {
 Co<Result<std::string>> answerQuestion(Service& service, security::Principal principal, wire::ExplainRequest question) {
   if (const Route* named = findRoute(question.subject);
       named != nullptr && !named->isInternal() &&
-      (named->name.starts_with("links.") || named->name.starts_with("disks."))) {
+      (named->name.starts_with("links.") || named->name.starts_with("disks.") || named->name == "monitoring.events")) {
     Result<Json> arguments = askedRouteArguments(question);
     if (!arguments) co_return arguments.failure();
     co_return co_await runAskedRoute(service, *named, std::move(principal), std::move(*arguments));

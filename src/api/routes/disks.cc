@@ -2,6 +2,7 @@
 #include <map>
 #include <set>
 
+#include "admin/changes.h"
 #include "admin/cluster.h"
 #include "admin/disk_layout.h"
 #include "api/body_access.h"
@@ -28,6 +29,16 @@ Co<Result<admin::DiskLayout>> authorizedLayout(Call& call, Operation operation) 
 
 void auditDiskChange(Call& call, std::string_view action, Error outcome, std::string_view detail) {
   call.context.audit().changed(call.principal, action, security::Resource::cluster().toString(), outcome, detail);
+}
+
+void reportDiskChange(Call& call, std::string_view action, Error outcome, const std::string& path,
+                      std::string_view what) {
+  auditDiskChange(call, action, outcome, path);
+  if (outcome != Error::none) return;
+  admin::recordChange(call.context, call.principal, "disk-changed",
+                      {.subject = fmt::format("broker:{}", call.context.node()),
+                       .summary = fmt::format("disk {} of broker {} {}", path, call.context.node(), what),
+                       .note = "No command takes it back."});
 }
 
 // --- reading
@@ -151,6 +162,9 @@ Reply requestDiskMoves(Call& call, const admin::DiskLayout& layout, DiskMoves pl
     if (!stored) rows[i]["refusal"] = stored.failure().message;
     auditDiskChange(call, "AlterReplicaLogDirs", stored.errorCode(),
                     fmt::format("{} to {}", plan[i].replica.name, layout.pathOf(plan[i].to)));
+    if (stored)
+      admin::recordDiskMove(call.context, call.principal, plan[i].replica.name, layout.pathOf(plan[i].replica.disk),
+                            layout.pathOf(plan[i].to));
   }
   co_return Json{{"moves", std::move(rows)}, {"dry_run", call.isDryRun()}};
 }
@@ -243,7 +257,7 @@ Reply postDiskForget(Call& call) {
   if (!call.isDryRun()) {
     Result<void> done = checkLossAccepted(call, lastCopies);
     if (done) done = co_await call.context.disks().forget(disk->path);
-    auditDiskChange(call, "ForgetDisk", done.errorCode(), disk->path);
+    reportDiskChange(call, "ForgetDisk", done.errorCode(), disk->path, "was given up");
     if (!done) co_return done.failure();
   }
   co_return Json{{"last_copies", lastCopies}, {"dry_run", call.isDryRun()}};

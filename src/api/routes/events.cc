@@ -3,18 +3,16 @@
 
 #include "admin/context.h"
 #include "api/common_fields.h"
-#include "api/event_search.h"
+#include "api/event_items.h"
 #include "api/routes/tables.h"
+#include "monitor/history/changes.h"
 #include "monitor/history/reasons.h"
 
 namespace mq::api {
 namespace {
 
-// The brokers record more kinds. Those of clients name principals, and have their own routes.
-constexpr std::string_view kListedEventKinds =
-    "controller-elected|voters-changed|broker-started|broker-ready|broker-stopping|broker-fenced|broker-removed|"
-    "topic-created|topic-deleted|partitions-added|config-changed|reassignment-began|reassignment-ended|leader-moved|"
-    "leader-lost|unclean-election|isr-shrunk|isr-expanded|group-rebalanced|group-member-left";
+using monitor::kListedEventKinds;
+
 constexpr std::string_view kGroupSubject = "group:";
 
 constexpr Field kEventTopicArgument = optional("topic", text(1, 249), "List only the events about this topic.");
@@ -23,7 +21,8 @@ constexpr Field kEventPartitionArgument =
 constexpr Field kEventSinceArgument = optional("since_ms", integer(0), "List only the events from this time on.");
 constexpr Field kEventUntilArgument = optional("until_ms", integer(0), "List only the events up to this time.");
 constexpr Field kEventSubjectArgument =
-    optional("subject", text(1, kNameBytesMax), "List only the events about this subject: broker:ID or group:NAME.");
+    optional("subject", text(1, kNameBytesMax),
+             "List only the events about this subject, such as broker:1, group:NAME or user:NAME.");
 
 constexpr Field kEventsArguments[] = {
     optional("kind", listOf(oneOf(kListedEventKinds), 1, 100), "List only these kinds."),
@@ -39,24 +38,6 @@ constexpr Field kTimelineArguments[] = {kEventSubjectArgument, kEventTopicArgume
                                         kEventSinceArgument,   kEventUntilArgument, kLimitArgument,
                                         kAfterArgument};
 
-constexpr Field kEventTopicFields[] = {
-    field("topic", text(), "The name of the topic."),
-    field("partitions", listOf(integer()), "Its partitions that the event is about. Empty for the whole topic."),
-};
-constexpr Field kEventTimeField = field("time_ms", integer(), "When the first broker recorded it.");
-constexpr Field kEventTopicsField =
-    field("topics", listOf(object("EventTopic", kEventTopicFields)),
-          "What it is about. With the argument `topic` only that topic; otherwise at most 100 partitions.");
-
-constexpr Field kEventFields[] = {
-    kEventTimeField,
-    field("kind", oneOf(kListedEventKinds), "What happened."),
-    field("subject", text().orNull(), "The broker or group that it is about, as broker:ID or group:NAME."),
-    field("summary", text(), "The event in one line."),
-    field("entry", integer().orNull(), "The entry of the metadata log. Its events belong to one decision."),
-    kEventTopicsField,
-    field("details", mapOf(anything()), "Further facts, by kind, such as `reason`."),
-};
 constexpr Field kTimelineFields[] = {
     kEventTimeField,
     field("kind", oneOf(monitor::kTimelineKinds), "What changed."),
@@ -111,28 +92,21 @@ Result<EventQuery> requestedEvents(const Call& call, std::string_view allKinds) 
   return query;
 }
 
-Json topicsOfEvent(const Event& event) {
-  Json topics = Json::array();
-  for (const auto& [topic, partitions] : event.topics) topics.push_back({{"topic", topic}, {"partitions", partitions}});
-  return topics;
-}
-
 // Null if the principal may not see it.
-Json eventItem(Call& call, const Event& event) {
+Json eventItem(Call& call, Event& event) {
   if (event.subject.starts_with(kGroupSubject)) {
     const std::string_view group = std::string_view(event.subject).substr(kGroupSubject.size());
     if (!call.context.allows(call.principal, security::onGroup(admin::Operation::describe, group))) return nullptr;
   }
-  return {{"time_ms", event.time.value()},
-          {"kind", event.kind},
-          {"subject", event.subject.empty() ? Json() : Json(event.subject)},
-          {"summary", event.summary},
-          {"entry", orNull(event.entry)},
-          {"topics", topicsOfEvent(event)},
-          {"details", event.details}};
+  return monitor::keepVisible(call.context, call.principal, event) ? itemOfEvent(event) : Json();
 }
 
-Json timelineItem(Call& call, const Event& event) {
+// The summary of another event may name other topics.
+Json ownEventItem(Call& call, Event& event) {
+  return event.isAdministrative() || event.subject.starts_with(kGroupSubject) ? eventItem(call, event) : Json();
+}
+
+Json timelineItem(Call& call, Event& event) {
   const std::string reason = reasonIn(event);
   const bool isOfOneTopic = call.has("topic") && !event.topics.empty();
   return {{"time_ms", event.time.value()},
@@ -145,8 +119,7 @@ Json timelineItem(Call& call, const Event& event) {
           {"topics", topicsOfEvent(event)}};
 }
 
-Reply pageOfEvents(Call& call, security::Access needed, std::string_view allKinds,
-                   Json (*itemOf)(Call&, const Event&)) {
+Reply pageOfEvents(Call& call, security::Access needed, std::string_view allKinds, Json (*itemOf)(Call&, Event&)) {
   if (auto allowed = call.context.authorize(call.principal, needed); !allowed) co_return allowed.failure();
   Result<EventQuery> query = requestedEvents(call, allKinds);
   if (!query) co_return query.failure();
@@ -155,7 +128,7 @@ Reply pageOfEvents(Call& call, security::Access needed, std::string_view allKind
   const bool hasMore = found.events.size() > limit;
   if (hasMore) found.events.pop_back();
   Json items = Json::array();
-  for (const Event& event : found.events) {
+  for (Event& event : found.events) {
     (event.entry ? query->changesBefore : query->othersBefore) = event.place();
     if (Json item = itemOf(call, event); !item.is_null()) items.push_back(std::move(item));
   }
@@ -165,7 +138,13 @@ Reply pageOfEvents(Call& call, security::Access needed, std::string_view allKind
 }
 
 Reply listClusterEvents(Call& call) {
-  return pageOfEvents(call, security::onCluster(admin::Operation::describe), kListedEventKinds, eventItem);
+  security::Access needed = security::onCluster(admin::Operation::describe);
+  if (call.context.allows(call.principal, needed)) return pageOfEvents(call, needed, kListedEventKinds, eventItem);
+  if (call.has("topic")) needed = security::onTopic(admin::Operation::describe, call.text("topic"));
+  if (call.has("subject") && call.text("subject").starts_with(kGroupSubject))
+    needed = security::onGroup(admin::Operation::describe,
+                               std::string_view(call.text("subject")).substr(kGroupSubject.size()));
+  return pageOfEvents(call, needed, kListedEventKinds, ownEventItem);
 }
 
 Reply listTimeline(Call& call) {
@@ -177,8 +156,8 @@ Reply listTimeline(Call& call) {
 constexpr Route kEventRoutes[] = {
     {.name = "monitoring.events",
      .path = "/events",
-     .summary = "List what has happened to brokers, topics, partitions and groups.",
-     .needs = "Describe on the cluster; Describe on a group for its events",
+     .summary = "List what has happened in the cluster, and who has changed what.",
+     .needs = "Describe on the cluster, or on the named topic or group; a change also needs what shows its subject",
      .arguments = kEventsArguments,
      .result = kEventsResult,
      .handle = listClusterEvents},
@@ -190,6 +169,7 @@ constexpr Route kEventRoutes[] = {
      .result = kTimelineResult,
      .handle = listTimeline},
     {.name = "events.recorded", .handle = recordedEvents},
+    {.name = kCopyEventRoute, .handle = keepCopiedEvent},
 };
 
 }  // namespace

@@ -5,6 +5,7 @@
 
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
+#include "api/event_items.h"
 #include "api/explain/migration.h"
 #include "api/explain/rules.h"
 #include "api/explain/silences.h"
@@ -13,7 +14,9 @@
 #include "api/service.h"
 #include "api/topic_lookup.h"
 #include "base/escape.h"
+#include "monitor/history/changes.h"
 #include "monitor/rules/cluster.h"
+#include "monitor/rules/recent_changes.h"
 #include "runtime/tasks.h"
 
 namespace mq::api {
@@ -39,6 +42,9 @@ constexpr Field kExplainClientArguments[] = {
 };
 constexpr Field kExplanationResult[] = {
     field("subject", text(), "What was explained, such as partition orders:3."),
+    field("changes", listOf(object("Event", kEventFields)),
+          "Administrative changes of the last day to the subject and its topics, newest first: up to five, or more if "
+          "findings name them."),
     field("findings", listOf(object("Finding", kFindingFields)),
           "The most severe and urgent first. The sweep of the cluster leaves out those with the severity info."),
     field("omitted", integer(0), "How many further problems and warnings there are."),
@@ -78,6 +84,18 @@ void respellPartition(const metadata::Image& image, std::string& line) {
   const admin::ConditionItem item = admin::parseConditionItem(std::string_view(line).substr(start));
   if (item.partition && image.topic(item.topic) && !image.topic(fmt::format("{}-{}", item.topic, *item.partition)))
     line[start + item.topic.size()] = ':';
+}
+
+// The subjects whose changes an explanation lists. Empty: all.
+std::vector<std::string> changedSubjectsOf(const Subject& subject, const std::deque<Explanation>& parts) {
+  if (subject.kind == Subject::Kind::cluster) return {};
+  std::vector<std::string> subjects = {fmt::format("{}:{}", subject.kindName(), subject.name)};
+  if (subject.kind == Subject::Kind::client)
+    subjects.insert(subjects.end(),
+                    {fmt::format("user:{}", security::withoutUserPrefix(subject.name)), "ip:" + subject.name});
+  for (const Explanation& part : parts)
+    for (const std::string& topic : part.topics) subjects.push_back("topic:" + topic);
+  return subjects;
 }
 
 // The rules that run for one subject. A rule that fails or takes too long keeps what it has found so far.
@@ -136,6 +154,7 @@ class Inquiry {
     monitor::markSymptoms(findings);
     if (subject.kind == Subject::Kind::cluster) omitted += rankConcerns(findings, kFindingsMax);
     monitor::sortByUrgency(findings);
+    Json changes = co_await relateChanges(subject, findings, unavailable);
     if (!isAllowedOnCluster(call_, admin::Operation::describe)) {
       cannotSee(
           "The errors of other users' clients, and the links and resources of brokers. They need Describe on the "
@@ -145,6 +164,7 @@ class Inquiry {
     unknown_.insert(unknown_.begin(), gaps_.begin(), gaps_.end());
 
     Json result = {{"subject", title.empty() ? subject.toString() : title},
+                   {"changes", std::move(changes)},
                    {"findings", monitor::jsonOf(findings)},
                    {"omitted", omitted},
                    {"silenced", monitor::jsonOf(silenced)},
@@ -155,6 +175,22 @@ class Inquiry {
   }
 
  private:
+  // The findings tell which users and topics matter, so this cannot run beside the rules.
+  Co<Json> relateChanges(const Subject& subject, std::vector<Finding>& findings, std::set<NodeId> silent) {
+    const std::vector<std::string> asked = changedSubjectsOf(subject, parts_);
+    std::vector<Event> events = co_await findRecentChanges(
+        call_, asked.empty() ? asked : monitor::subjectsToSearch(asked, findings), std::move(silent));
+    Json items = Json::array();
+    for (const Event& event :
+         monitor::relateChanges(std::move(events), asked, findings, call_.context.shard().wallNow()))
+      items.push_back(itemOfEvent(event));
+    for (Finding& finding : findings) {
+      finding.resources.clear();
+      finding.usualAdvice.clear();
+    }
+    co_return items;
+  }
+
   Co<void> watch(std::string_view matter, kj::Promise<void> rule) {
     Shard& shard = call_.context.shard();
     const Instant deadline = shard.now() + kRuleTimeout;
@@ -177,6 +213,18 @@ class Inquiry {
   std::vector<kj::Promise<void>> running_;  // last: the rules use the rest
 };
 
+// The failure of a question about something that does not exist, with the event of its deletion.
+Co<Failure> withDeletion(Call& call, Failure missing, std::string subject, std::string_view kind) {
+  const std::vector<Event> events = co_await findRecentChanges(call, {subject});
+  const auto deletion = std::ranges::find(events, kind, &Event::kind);
+  if (deletion == events.end()) co_return missing;
+  missing.message += (missing.message.ends_with('.') ? " " : ". ") +
+                     monitor::datedChangeOf(*deletion, call.context.shard().wallNow()) + ".";
+  if (const std::string undo = monitor::undoOf(*deletion); !undo.empty())
+    missing.message += " To take it back: " + undo;
+  co_return missing;
+}
+
 Reply answerAboutGroup(Call& call) {
   const std::string& group = call.text("group");
   const auto allowed = call.context.authorize(call.principal, security::onGroup(admin::Operation::describe, group));
@@ -196,7 +244,7 @@ Reply answerAboutGroup(Call& call) {
   };
   if (status.errorCode() == Error::groupIdNotFound && result->at("silenced").empty() &&
       std::ranges::none_of(monitor::findingsIn(*result), isRefusal))
-    co_return status.failure();
+    co_return co_await withDeletion(call, status.failure(), "group:" + group, "group-deleted");
   co_return std::move(result);
 }
 
@@ -217,8 +265,10 @@ Result<TopicScope> explainedScope(Call& call) {
 
 Reply answerAboutTopic(Call& call) {
   const Result<TopicScope> scope = explainedScope(call);
-  if (scope.errorCode() == Error::unknownTopicOrPartition && !call.context.image().topic(call.text("topic")))
-    co_return co_await explainMissingTopic(call, call.text("topic"), scope.failure());
+  if (scope.errorCode() == Error::unknownTopicOrPartition && !call.context.image().topic(call.text("topic"))) {
+    Failure missing = co_await withDeletion(call, scope.failure(), "topic:" + call.text("topic"), "topic-deleted");
+    co_return co_await explainMissingTopic(call, call.text("topic"), std::move(missing));
+  }
   if (!scope) co_return scope.failure();
   RecordQuery query;
   if (call.has("key")) query.key = call.text("key");

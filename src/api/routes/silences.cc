@@ -1,5 +1,6 @@
 // The routes that silence a finding for a subject until a time.
 #include "api/explain/silences.h"
+#include "admin/changes.h"
 
 #include "api/body_access.h"
 #include "api/cluster_access.h"
@@ -71,6 +72,11 @@ Reply postSilence(Call& call) {
   call.context.audit().changed(
       call.principal, "SilenceFinding", security::Resource::cluster().toString(), Error::none,
       fmt::format("{} of {} for {} ms", silence->cause, silence->subject.toString(), call.integer("for_ms")));
+  const auto endOf = [now = WallMs(silence->setMs)](const monitor::Silence* one) {
+    return one != nullptr && one->isInForce(now) ? std::optional(one->untilMs) : std::nullopt;
+  };
+  admin::recordSilence(call.context, call.principal, silence->cause, silence->subject.kindName(), silence->subject.name,
+                       endOf(known.find(silence->cause, silence->subject)), endOf(&*silence));
   result["unavailable_brokers"] = failedBrokers(replies);
   co_return std::move(result);
 }

@@ -135,6 +135,28 @@ std::string silenceText(const nlohmann::json& silence) {
                      isoTime(silence.at("until_ms").get<int64_t>()));
 }
 
+std::string shownUndo(const std::string& command, const ClientOptions& options) {
+  constexpr size_t kBytesMax = 1000;
+  if (command.size() > kBytesMax) return "the command is long; -J prints it";
+  return withConnectionFlags(command, options.flags());
+}
+
+void printChanges(Output& out, const nlohmann::json& changes, const ClientOptions& options) {
+  if (!changes.empty()) out.write("\nrecent changes\n");
+  for (const nlohmann::json& event : changes) {
+    const auto textOf = [&](const char* name) {
+      return event.at(name).is_null() ? "" : event.at(name).get<std::string>();
+    };
+    out.line("  {}  {}  {}", isoTime(event.at("time_ms").get<int64_t>()),
+             textOf("principal").empty() ? "-" : textOf("principal"), textOf("summary"));
+    // A creation is seldom a mistake, and the command that takes it back deletes records.
+    if (textOf("kind") == "topic-created") continue;
+    if (!textOf("undo").empty()) out.line("    undo: {}", shownUndo(textOf("undo"), options));
+    if (!textOf("undo_note").empty())
+      out.line("    {}: {}", textOf("undo").empty() ? "no undo" : "note", textOf("undo_note"));
+  }
+}
+
 void printFinding(Output& out, monitor::Finding finding, const std::vector<std::string>& symptoms, bool showsSubject,
                   const ClientOptions& options) {
   constexpr std::array<std::string_view, 3> kLabels = {"PROBLEM", "warning", "info"};
@@ -147,6 +169,8 @@ void printFinding(Output& out, monitor::Finding finding, const std::vector<std::
   out.line("{:<7}  {}", kLabels.at(static_cast<size_t>(finding.severity)), finding.summary);
   if (showsSubject && finding.subject) printLabeled(out, "subject", {finding.subject->toString()});
   printLabeled(out, "cause", {finding.cause});
+  if (!finding.change.empty()) printLabeled(out, "follows", {finding.change});
+  if (!finding.undo.empty()) printLabeled(out, "undo", {shownUndo(finding.undo, options)});
   printLabeled(out, "evidence", finding.evidence);
   printLabeled(out, "explains", symptoms);
   if (!finding.next.empty()) printLabeled(out, "next", {withConnectionFlags(finding.next, options.flags())});
@@ -176,6 +200,7 @@ void printExplanation(Output& out, const nlohmann::json& answer, const ClientOpt
                          : counted(concerns, "finding needs attention", "findings need attention"),
            omitted == 0 ? "" : fmt::format(" ({} not shown)", omitted),
            silenced.empty() ? "" : fmt::format(" ({} silenced)", silenced.size()));
+  printChanges(out, answer.value("changes", nlohmann::json::array()), options);
   for (const auto& [finding, symptoms] : shown)
     printFinding(out, *finding, symptoms,
                  subject == "cluster" || finding->subject.value_or(monitor::Subject()).toString() != subject, options);
@@ -252,7 +277,8 @@ std::vector<Command> explainCommands() {
       {.path = "explain",
        .summary = "Explain why something lags, fails or is slow",
        .details = "Without a subject, the command sweeps the cluster with its groups, transactions and clients, and "
-                  "ranks what it finds. Each finding has a cause, its evidence and the command to run next. The output "
+                  "ranks what it finds. The output begins with recent changes. Each finding has a cause, its evidence "
+                  "and the command to run next. The output "
                   "then says what was checked and what is unknown.\n\nThe questions change nothing. They exit with 10 "
                   "if there is a problem or a warning, and otherwise with 0. Missing evidence is a warning. 'mq help "
                   "explain' and mq-explain(7) list all causes.",

@@ -18,6 +18,7 @@ cli_admin_sources = custom_target(kwargs: joined_many, input: files(
   'features.cc',
   'group.cc',
   'group_change.cc',
+  'group_restore.cc',
   'leader.cc',
   'log.cc',
   'log_print.cc',

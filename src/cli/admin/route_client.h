@@ -1,4 +1,5 @@
-// Calls routes of the JSON API through a broker's Kafka port. Brokers allow that for the sections links and disks.
+// Calls routes of the JSON API through a broker's Kafka port. Brokers allow that for the sections links and disks,
+// and for the events.
 #pragma once
 #include "cli/client/client.h"
 #include "cli/json_output.h"

@@ -1,4 +1,4 @@
-// Explain: mq's own request, which `mq explain`, `mq disk` and `mq link` send.
+// Explain: mq's own request, which `mq explain`, `mq cluster events`, `mq disk` and `mq link` send.
 #include "kafka/handlers/handlers.h"
 #include "kafka/server.h"
 #include "wire/explain_request.h"
@@ -12,7 +12,8 @@ Result<void> authorizeQuestion(Request& request, const wire::ExplainRequest& ask
   const Needs& needs = request.api.needs;
   if (asked.subject == "cluster" || asked.subject == "client" || asked.subject == "clients")
     return {};  // they show what the principal may see
-  if (asked.subject.starts_with("links.") || asked.subject.starts_with("disks."))
+  if (asked.subject.starts_with("links.") || asked.subject.starts_with("disks.") ||
+      asked.subject == "monitoring.events")
     return {};  // each of these routes has its own permissions
   security::Access access = security::onCluster(needs.cluster);
   if (asked.subject == "group" || asked.subject == "locks") access = security::onGroup(needs.group, asked.name);

@@ -1,5 +1,6 @@
 // InitProducerId: ids for idempotent producers, of which each shard hands out of a block that the controller gave it;
 // for transactional ones the transaction's coordinator decides.
+#include "admin/changes.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/transaction.h"
 #include "wire/init_producer_id_request.h"
@@ -55,6 +56,7 @@ Co<wire::InitProducerIdResponse> initProducerId(Request& request, wire::InitProd
       request.server.audit().changed(request.session.principal, "InitProducerId",
                                      security::Resource::transaction(*asked.transactionalId).toString(),
                                      given.errorCode(), "abort");
+      if (given) admin::recordAbort(request.server, request.session.principal, *asked.transactionalId);
     }
     if (given) {
       response.producerId = given->producer.id.value();

@@ -1,3 +1,4 @@
+#include "admin/changes.h"
 #include "admin/group_members.h"
 #include "base/escape.h"
 #include "kafka/handlers/group.h"
@@ -42,6 +43,9 @@ Co<wire::LeaveGroupResponse> leaveGroup(Request& request, wire::LeaveGroupReques
     request.server.audit().changed(request.session.principal, "LeaveGroup", security::Resource::group(group).toString(),
                                    member.errorCode,
                                    "member " + quoteShort(member.groupInstanceId.value_or(member.memberId)));
+    if (member.errorCode == Error::none)
+      admin::recordMemberRemoval(request.server, request.session.principal, group,
+                                 member.groupInstanceId.value_or(member.memberId));
   }
   co_return response;
 }

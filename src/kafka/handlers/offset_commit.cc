@@ -10,7 +10,9 @@ Co<wire::OffsetCommitResponse> offsetCommit(Request& request, wire::OffsetCommit
   // A consumer that assigns its own partitions also commits without a member id.
   const bool isReset = asked.memberId.empty() && request.session.isAdminTool();
   return admin::commitOffsets(request.server, request.session.principal, std::move(asked),
-                              {.version = request.version, .isReset = isReset});
+                              {.version = request.version,
+                               .isReset = isReset,
+                               .isFirstOfConnection = !std::exchange(request.session.hasCommitted, true)});
 }
 
 }  // namespace mq::kafka

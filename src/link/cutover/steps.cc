@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "admin/changes.h"
 #include "admin/lookup.h"
 #include "base/escape.h"
 #include "base/wording.h"
@@ -131,12 +132,15 @@ LinkChange Cutover::change(LinkChange::Kind kind) const {
 
 StepResult Cutover::commit(LinkChange linkChange, std::string_view auditAction) {
   if (request.isDryRun || (linkChange.topics.empty() && linkChange.groups.empty())) co_return Result<void>();
-  const Result<void> committed = co_await context.controller().alterLink(linkChange);
+  const Result<void> committed = co_await context.controllerFor(principal).alterLink(linkChange);
   if (!auditAction.empty())
     for (const LinkChange::Topic& topic : linkChange.topics)
       context.audit().changed(principal, auditAction, security::Resource::topic(topic.name).toString(),
                               committed.errorCode(), linkChange.isForced ? "forced" : "");
   if (!committed) co_return committed;
+  std::vector<std::string> names = linkChange.groups;
+  for (const LinkChange::Topic& topic : linkChange.topics) names.push_back(topic.name);
+  if (!auditAction.empty()) admin::recordLinkChange(context, principal, auditAction, linkChange.link.name, names);
   for (CutoverTopic& topic : topics) {
     CutoverTopic now = cutoverTopic(context.image(), topic.name());
     if (!now.linked || now.topic->id != topic.topic->id || now.topic->partitionCount() != topic.topic->partitionCount())

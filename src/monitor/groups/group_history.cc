@@ -4,6 +4,7 @@
 #include <map>
 #include <ranges>
 
+#include "admin/changes.h"
 #include "base/escape.h"
 #include "base/saturating.h"
 #include "base/wording.h"
@@ -159,7 +160,8 @@ void recordSkippedRecords(EventStore& store, const std::string& group, const Ski
 }
 
 EventQuery historyQuery(const std::string& group) {
-  return {.kinds = {std::string(kRebalancedKind), std::string(kMemberLeftKind), std::string(kSkippedKind)},
+  return {.kinds = {std::string(kRebalancedKind), std::string(kMemberLeftKind), std::string(kSkippedKind),
+                    std::string(admin::kOffsetsChanged), std::string(admin::kGroupDeleted)},
           .subject = "group:" + group,
           .limit = kGroupEventsMax};
 }
@@ -171,6 +173,8 @@ GroupHistory historyOf(const coordinator::GroupStatus& status, FoundEvents found
   for (const Event& event : std::views::reverse(found.events)) {
     if (event.kind == kMemberLeftKind)
       history.departures.push_back(departureOf(event.details));
+    else if (event.isAdministrative())
+      history.resets.push_back(event);
     else if (event.kind == kSkippedKind)
       history.skips.push_back(skipOf(event));
     else if (const Rebalance rebalance = rebalanceOf(event.details); rebalance.ended < status.now)
@@ -183,6 +187,9 @@ GroupHistory historyOf(const coordinator::GroupStatus& status, FoundEvents found
   // `status` has only the topics that the principal may describe.
   std::erase_if(history.skips,
                 [&](const SkippedRecords& one) { return !status.offsets.contains(one.partition.topic); });
+  for (Event& reset : history.resets)
+    std::erase_if(reset.changes,
+                  [&](const Change& one) { return !one.topic.empty() && !status.offsets.contains(one.topic); });
   dropEarlierGroup(history, status.generation);
   history.unavailableBrokers = std::move(found.unavailableBrokers);
   return history;

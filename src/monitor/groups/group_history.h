@@ -21,6 +21,7 @@ struct GroupHistory {
   std::vector<coordinator::Rebalance> rebalances;
   std::vector<coordinator::Departure> departures;
   std::vector<SkippedRecords> skips;  // oldest first
+  std::vector<Event> resets;          // and deletions of offsets; also those of an earlier group
   std::vector<NodeId> unavailableBrokers;
 };
 EventQuery historyQuery(const std::string& group);

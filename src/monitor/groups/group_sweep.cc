@@ -15,7 +15,7 @@ std::map<std::string, FoundEvents> eventsBySubject(const EventStore& store, Wall
       store.find({.kinds = historyQuery("").kinds, .since = now - kSweptEventsMs, .limit = SIZE_MAX});
   std::map<std::string, FoundEvents> bySubject;
   for (Event& event : events) {
-    FoundEvents& found = bySubject[event.subject];
+    FoundEvents& found = bySubject[event.changes.empty() ? event.subject : event.changes.front().subject];
     found.events.push_back(std::move(event));
   }
   return bySubject;

@@ -6,14 +6,16 @@
 #include <utility>
 #include <vector>
 
+#include "controller/changes.h"
 #include "formats/json_tree.h"
 
 namespace mq::monitor {
 
+using controller::Change;
 using formats::Json;
 
 // Every broker records the changes of the metadata, so their events have a place that all brokers agree on. Any other
-// event is recorded by one broker.
+// event is recorded by one broker, which sends the others a copy if the event is administrative.
 struct EventPlace {
   int64_t order = 0;   // the entry of the metadata log, or the time
   int64_t broker = 0;  // that recorded it; 0 for a change of the metadata
@@ -35,6 +37,12 @@ struct Event {
   std::optional<int64_t> entry = std::nullopt;  // of the metadata log
   int64_t number = 0;
 
+  // Not in `summary` or `details`, which older brokers show without a check of each subject. See changes.h.
+  std::string principal = {}, address = {};
+  controller::Changes changes = {};
+  size_t omittedChanges = 0;
+
+  bool isAdministrative() const { return !changes.empty() || omittedChanges > 0; }
   EventPlace place() const {
     return entry ? EventPlace{*entry, 0, number} : EventPlace{time.value(), recorder.value(), number};
   }
@@ -47,6 +55,8 @@ struct EventQuery {
   // `topics` is cut at 100 partitions.
   std::optional<std::string> topic = std::nullopt;
   std::optional<int32_t> partition = std::nullopt;
+  // Only administrative events, with the changes that affect one of these subjects (empty: any) and their first values.
+  std::optional<std::vector<std::string>> affected = std::nullopt;
   WallMs since{0}, until{INT64_MAX};  // both inclusive
   size_t limit = 100;
   // For paging: only events before these places.
@@ -61,5 +71,7 @@ struct FoundEvents {
 // For the file and for other brokers. eventOf() is nullopt if the JSON is not an event.
 Json jsonOf(const Event& event);
 std::optional<Event> eventOf(Json json);
+Json jsonOfValues(const std::vector<Change::Value>& values);
+std::vector<Change::Value> valuesOfJson(const Json& json);  // throws if it has another form
 
 }  // namespace mq::monitor

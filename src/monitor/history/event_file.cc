@@ -35,17 +35,46 @@ PackedEvent::PackedEvent(Event whole)
     : event(std::move(whole)), details(formats::jsonText(std::exchange(event.details, {}))) {
   bytes = sizeof(PackedEvent) + event.kind.size() + event.subject.size() + event.summary.size() + details.size();
   for (const auto& row : event.topics) bytes += sizeof(row) + row.first.size() + row.second.size() * sizeof(int32_t);
+  controller::Changes changes = std::exchange(event.changes, {});
+  size_t changeBytes = 0;
+  for (Change& change : changes) {
+    std::string packed = formats::jsonText(jsonOfValues(std::exchange(change.values, {})));
+    size_t size = sizeof(Change) + packed.size() + change.subject.size() + change.summary.size() + change.undo.size() +
+                  change.note.size() + change.topic.size();
+    for (const std::string& pattern : change.affects) size += sizeof(pattern) + pattern.size();
+    if (size > kChangeBytesMax) {
+      size -= std::exchange(packed, "[]").size() + std::exchange(change.undo, "").size();
+      change.note = "The change is too large for an event to keep its former values.";
+    }
+    if (changeBytes + size > kChangeBytesMax) {
+      ++event.omittedChanges;
+      continue;
+    }
+    changeBytes += size;
+    values.push_back(std::move(packed));
+    event.changes.push_back(std::move(change));
+  }
+  bytes += changeBytes + event.principal.size() + event.address.size();
 }
 
-Event PackedEvent::withoutTopics() const {
-  return {.time = event.time,
-          .kind = event.kind,
-          .subject = event.subject,
-          .summary = event.summary,
-          .details = formats::parseJson(details).value_or(Json::object()),
-          .recorder = event.recorder,
-          .entry = event.entry,
-          .number = event.number};
+Event PackedEvent::withoutTopics(const std::function<bool(const Change&)>& wants) const {
+  Event whole{.time = event.time,
+              .kind = event.kind,
+              .subject = event.subject,
+              .summary = event.summary,
+              .details = formats::parseJson(details).value_or(Json::object()),
+              .recorder = event.recorder,
+              .entry = event.entry,
+              .number = event.number,
+              .principal = event.principal,
+              .address = event.address,
+              .omittedChanges = event.omittedChanges};
+  for (size_t i = 0; i < event.changes.size(); ++i) {
+    if (wants && !wants(event.changes[i])) continue;
+    whole.changes.push_back(event.changes[i]);
+    whole.changes.back().values = valuesOfJson(formats::parseJson(values[i]).value_or(Json::array()));
+  }
+  return whole;
 }
 
 EventFileState readEventFile(FileSystem& files, const std::string& path, const std::function<void(Event)>& take) {

@@ -10,14 +10,18 @@
 
 namespace mq::monitor {
 
-// An event at rest. Its details are text, which takes a fraction of the memory of a Json.
+// An event at rest. Its details and values are text, which takes a fraction of the memory of a Json.
 struct PackedEvent {
-  explicit PackedEvent(Event whole);
-  Event withoutTopics() const;  // which may be many
+  static constexpr size_t kChangeBytesMax = 512_KiB;  // further changes of an event are only counted
 
-  Event event;  // without details
+  explicit PackedEvent(Event whole);
+  // Without the topics, which may be many, and with the changes that `wants` accepts (null: all).
+  Event withoutTopics(const std::function<bool(const Change&)>& wants = nullptr) const;
+
+  Event event;  // without details, and without the values of its changes
   std::string details;
-  size_t bytes = 0;  // of memory, roughly
+  std::vector<std::string> values;  // of each change
+  size_t bytes = 0;                 // of memory, roughly
 };
 using PackedEventRef = std::shared_ptr<const PackedEvent>;
 

@@ -2,12 +2,15 @@
 
 #include <algorithm>
 
+#include "monitor/history/changes.h"
+
 namespace mq::monitor {
 namespace {
 
-constexpr size_t kKindsMax = 40;  // more than mq has; bounds what a foreign file can bring
+constexpr size_t kKindsMax = 56;  // more than mq has; bounds what a foreign file can bring
 constexpr size_t kLatestMax = 2000;
 constexpr size_t kPartitionsShownMax = 100;
+constexpr size_t kBriefChangesMax = 20, kBriefValuesMax = 20;  // with EventQuery::affected
 constexpr uint64_t kFileSlackBytes = 1_MiB;
 constexpr Duration kSavePause = 250ms;
 constexpr Duration kSaveRetryPause = 10s;
@@ -20,10 +23,22 @@ const std::vector<int32_t>* partitionsOfTopic(const Event& event, const std::str
   return found != event.topics.end() && found->first == topic ? &found->second : nullptr;
 }
 
+bool matchesChange(const Change& change, const EventQuery& query) {
+  if (query.topic && change.topic != *query.topic) return false;
+  return !query.affected || query.affected->empty() || affectsAny(change, *query.affected);
+}
+
+bool hasSubject(const Event& event, const std::string& subject) {
+  return event.subject == subject || std::ranges::count(event.changes, subject, &Change::subject) > 0;
+}
+
 bool matchesQuery(const Event& event, const EventQuery& query) {
   if (event.time < query.since || event.time > query.until) return false;
   if (event.place() >= (event.entry ? query.changesBefore : query.othersBefore)) return false;
-  if (query.subject && event.subject != *query.subject) return false;
+  if (query.subject && !hasSubject(event, *query.subject)) return false;
+  if (query.affected &&
+      std::ranges::none_of(event.changes, [&](const Change& change) { return matchesChange(change, query); }))
+    return false;
   if (!query.topic) return true;
   const std::vector<int32_t>* partitions = partitionsOfTopic(event, *query.topic);
   if (partitions == nullptr) return false;
@@ -48,11 +63,49 @@ TopicPartitions firstPartitions(const TopicPartitions& topics) {
   return first;
 }
 
+void shorten(Event& event) {
+  if (event.changes.size() > kBriefChangesMax) {
+    event.omittedChanges += event.changes.size() - kBriefChangesMax;
+    event.changes.resize(kBriefChangesMax);
+  }
+  for (Change& change : event.changes) change.values.resize(std::min(change.values.size(), kBriefValuesMax));
+}
+
+// A principal that changes one subject again and again must not push out what happened to the others. So it loses its
+// own oldest event once it holds more than half of the kind.
+size_t nextToExpire(const std::deque<PackedEventRef>& events, size_t bytes) {
+  const Event& newest = events.back()->event;
+  if (newest.changes.empty()) return 0;
+  size_t first = 0, count = 0, ownBytes = 0;
+  for (size_t i = events.size(); i-- > 0;) {
+    const Event& event = events[i]->event;
+    if (event.changes.empty() || event.changes.front().subject != newest.changes.front().subject) continue;
+    first = i;
+    ++count;
+    ownBytes += events[i]->bytes;
+  }
+  return count > 1 && (2 * count > events.size() || 2 * ownBytes > bytes) ? first : 0;
+}
+
+Event storedEventOf(const controller::Event& change, NodeId recorder) {
+  return {.time = change.time,
+          .kind = change.kind,
+          .subject = change.broker == kNoNode ? "" : fmt::format("broker:{}", change.broker),
+          .summary = change.text,
+          .topics = {change.topics.begin(), change.topics.end()},
+          .recorder = recorder,
+          .principal = change.author.principal,
+          .address = change.author.address,
+          .changes = change.changes};
+}
+
 std::vector<Event> newestOf(PackedEvents found, const EventQuery& query) {
   keepNewest(found, query.limit);
   std::vector<Event> events;
   for (const PackedEvent* packed : found) {
-    Event& event = events.emplace_back(packed->withoutTopics());
+    Event& event =
+        events.emplace_back(packed->withoutTopics([&](const Change& change) { return matchesChange(change, query); }));
+    if (query.affected) shorten(event);
     if (!query.topic) {
       event.topics = firstPartitions(packed->event.topics);
       continue;
@@ -82,8 +135,9 @@ void EventStore::keep(Kinds& kinds, PackedEventRef event) {
   kind.bytes += event->bytes;
   kind.events.push_back(std::move(event));
   while (kind.events.size() > kKindEventsMax || (kind.bytes > kKindBytesMax && kind.events.size() > 1)) {
-    kind.bytes -= kind.events.front()->bytes;
-    kind.events.pop_front();
+    const auto expired = kind.events.begin() + static_cast<ptrdiff_t>(nextToExpire(kind.events, kind.bytes));
+    kind.bytes -= (*expired)->bytes;
+    kind.events.erase(expired);
   }
 }
 
@@ -127,6 +181,17 @@ void EventStore::record(std::string kind, std::string subject, std::string summa
           .number = nextNumber_++});
 }
 
+Event EventStore::record(const controller::Event& change) {
+  Event event = storedEventOf(change, node_);
+  event.number = nextNumber_++;
+  const PackedEventRef packed = insert(std::move(event));
+  Event kept = packed->withoutTopics();
+  kept.topics = packed->event.topics;
+  return kept;
+}
+
+void EventStore::addCopy(Event event) { insert(std::move(event)); }
+
 void EventStore::add(const controller::Event& change) {
   lastChange_ = {.order = change.offset, .number = lastChange_.order == change.offset ? lastChange_.number + 1 : 0};
   // After a restart, the node may apply entries again that it had applied before.
@@ -137,14 +202,9 @@ void EventStore::add(const controller::Event& change) {
     const auto& events = kind->second.events;
     if (events.back()->event.place() >= lastChange_ && std::ranges::any_of(events, isSame)) return;
   }
-  Event event{.time = change.time,
-              .kind = change.kind,
-              .subject = change.broker == kNoNode ? "" : fmt::format("broker:{}", change.broker),
-              .summary = change.text,
-              .topics = {change.topics.begin(), change.topics.end()},
-              .recorder = node_,
-              .entry = change.offset,
-              .number = lastChange_.number};
+  Event event = storedEventOf(change, node_);
+  event.entry = change.offset;
+  event.number = lastChange_.number;
   if (change.count > 0) event.details["count"] = change.count;
   if (change.broker != kNoNode) event.details["broker"] = change.broker.value();
   if (change.previous != kNoNode) event.details["previous_leader"] = change.previous.value();
@@ -152,23 +212,26 @@ void EventStore::add(const controller::Event& change) {
   insert(std::move(event));
 }
 
-void EventStore::insert(Event event) {
+PackedEventRef EventStore::insert(Event event) {
   auto packed = std::make_shared<const PackedEvent>(std::move(event));
   keep(kinds_, packed);
-  if (isClosed_) return;
+  if (isClosed_) return packed;
   isChanged_ = true;
   unsavedBytes_ += packed->bytes;
-  unsaved_.push_back(std::move(packed));
+  unsaved_.push_back(packed);
   if (mustReplace_ || unsavedBytes_ > kFileSlackBytes) {
     mustReplace_ = true;
     unsaved_.clear();
   }
+  isUrgent_ = isUrgent_ || packed->event.isAdministrative();
+  if (isUrgent_ && !isFailing_ && hurry_) hurry_->fulfill();
   if (!std::exchange(isSaving_, true)) tasks_.add(saveWhileNeeded());
+  return packed;
 }
 
 Co<void> EventStore::saveWhileNeeded() {
   while (isChanged_ && mayWrite_()) {
-    if (!isClosed_) {
+    if (!isClosed_ && (!isUrgent_ || isFailing_)) {
       auto hurried = kj::newPromiseAndFulfiller<void>();
       hurry_ = kj::mv(hurried.fulfiller);
       co_await hurried.promise.exclusiveJoin(shard_.after(isFailing_ ? kSaveRetryPause : kSavePause));
@@ -183,7 +246,7 @@ Co<void> EventStore::save() {
   const bool replaces = std::exchange(mustReplace_, false) || fileBytes_ > 2 * neededFileBytes_ + kFileSlackBytes;
   std::vector<PackedEventRef> events = std::exchange(unsaved_, {});
   unsavedBytes_ = 0;
-  isChanged_ = false;
+  isChanged_ = isUrgent_ = false;
   if (replaces) {
     events.clear();
     for (const auto& [name, kind] : kinds_) events.insert(events.end(), kind.events.begin(), kind.events.end());

@@ -1,7 +1,8 @@
 // EventStore: the events that this broker has recorded. They survive a restart. Used on shard 0 only.
 //
 // Each kind has its own bound, so a flood of one kind does not push out the others. The file is written off the loop,
-// shortly after an event and never otherwise. A failure to read or write it is logged and has no other effect.
+// at once after an administrative event, shortly after others, and never otherwise. A failure to read or write it is
+// logged and has no other effect.
 #pragma once
 #include <deque>
 #include <functional>
@@ -30,6 +31,9 @@ class EventStore final : public controller::EventLog {
 
   // See Event. `details` is an object. The caller bounds the size of an event, and should fold repetitions into one.
   void record(std::string kind, std::string subject, std::string summary, Json details = Json::object());
+  // An administrative event that is not part of the metadata log. Returns it as it is kept.
+  Event record(const controller::Event& change);
+  void addCopy(Event event);  // of such an event of another broker
   // Newest first. findEvents() in event_search.h asks all brokers.
   std::vector<Event> find(const EventQuery& query) const;
   // The same as two lists of up to query.limit each: the changes of the metadata, and the other events.
@@ -46,7 +50,7 @@ class EventStore final : public controller::EventLog {
   using Kinds = std::map<std::string, Kind, std::less<>>;
 
   static void keep(Kinds& kinds, PackedEventRef event);
-  void insert(Event event);
+  PackedEventRef insert(Event event);
   Co<void> saveWhileNeeded();
   Co<void> save();
 
@@ -64,6 +68,7 @@ class EventStore final : public controller::EventLog {
   uint64_t neededFileBytes_ = 0;  // what the file took when it last had no expired events
   bool mustReplace_ = false;      // an append would not make the file right
   bool isChanged_ = false;        // memory has events that the file lacks
+  bool isUrgent_ = false;         // one of them is administrative
   bool isSaving_ = false, isFailing_ = false, isClosed_ = false;
   kj::Own<kj::PromiseFulfiller<void>> hurry_;
   Tasks tasks_;

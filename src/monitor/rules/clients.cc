@@ -26,6 +26,7 @@ struct ClientTrouble {
   Severity refusalSeverity;
   std::string remark;
   std::set<std::string> clientIds = {}, hosts = {}, brokers = {};
+  std::set<std::string> clients = {};  // the ids and hosts, as in Finding::resources
 };
 
 Subject subjectOfIncident(const Incident& incident) {
@@ -150,6 +151,22 @@ Finding describeThrottling(const ClientTrouble& trouble) {
   return {.cause = "throttled", .severity = Severity::warning, .summary = what + ".", .evidence = evidence};
 }
 
+std::vector<std::string> resourcesOfTrouble(const ClientTrouble& trouble) {
+  const Incident& incident = trouble.incident;
+  std::vector<std::string> resources(trouble.clients.begin(), trouble.clients.end());
+  resources.push_back("user:" + incident.principal.substr(incident.principal.find(':') + 1));
+  if (incident.error != Error::none) resources.push_back(fmt::format("error:{}", kafkaName(incident.error)));
+  for (const std::string& broker : trouble.brokers) resources.push_back("broker:" + broker);
+  for (const std::string& topic : trouble.tally.topics) resources.push_back("topic:" + topic);
+  const std::optional<security::Resource> resource = resourceOf(incident);
+  if (!resource || resource->type == security::ResourceType::cluster) return resources;
+  const std::string_view kind = resource->type == security::ResourceType::topic   ? "topic"
+                                : resource->type == security::ResourceType::group ? "group"
+                                                                                  : "transaction";
+  resources.push_back(fmt::format("{}:{}", kind, resource->name));
+  return resources;
+}
+
 Finding findingOfTrouble(const ClientTrouble& trouble, WallMs now) {
   const auto ago = [&](WallMs time) {
     return humanDuration(static_cast<uint64_t>(std::max<int64_t>(now - time, 0))) + " ago";
@@ -161,6 +178,7 @@ Finding findingOfTrouble(const ClientTrouble& trouble, WallMs now) {
                                                           : describeRefusal(trouble);
   const security::IncidentTally& tally = trouble.tally;
   finding.subject = trouble.subject;
+  finding.resources = resourcesOfTrouble(trouble);
   finding.weight = static_cast<int64_t>(tally.count);
   if (finding.isProblem() && now - tally.last >= security::quietAfter(ErrorWeight::always) / 1ms)
     finding.severity = Severity::warning;
@@ -244,6 +262,7 @@ std::vector<Finding> explainIncidents(std::vector<BrokerIncident> incidents, Wal
     if (!isNew) trouble.tally.add(tally);
     if (!clientId.empty()) trouble.clientIds.insert(quoteShort(clientId));
     trouble.hosts.insert(host);
+    trouble.clients.insert({"client:" + clientId, "ip:" + host});
     trouble.brokers.insert(fmt::to_string(broker));
   }
   std::vector<Finding> findings;

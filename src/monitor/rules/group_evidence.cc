@@ -1,6 +1,31 @@
 #include "monitor/rules/group_evidence.h"
 
 namespace mq::monitor {
+namespace {
+
+constexpr size_t kResourcesOfGroupMax = 200;
+
+std::vector<std::string> resourcesOfGroup(const GroupEvidence& group, const Finding& finding) {
+  std::set<std::string> resources;
+  if (std::ranges::count(finding.involves, Subject::Kind::topic, &Subject::kind) == 0)
+    for (const std::string& topic : group.topics())
+      if (resources.size() < kResourcesOfGroupMax) resources.insert("topic:" + topic);
+  for (const coordinator::MemberStatus& member : group.status().members)
+    if (resources.size() < kResourcesOfGroupMax) resources.insert("client:" + member.clientId);
+  return {resources.begin(), resources.end()};
+}
+
+}  // namespace
+
+std::set<std::string> GroupEvidence::topics() const {
+  std::set<std::string> names;
+  for (const auto& entry : status().offsets) names.insert(entry.first);
+  for (const coordinator::MemberStatus& member : status().members) {
+    names.insert(member.subscribed.begin(), member.subscribed.end());
+    for (const auto& entry : member.assigned) names.insert(entry.first);
+  }
+  return names;
+}
 
 std::vector<TopicPartition> GroupEvidence::uncommitted() const {
   std::vector<TopicPartition> partitions;
@@ -20,6 +45,7 @@ std::vector<Finding> findingsOf(const GroupEvidence& group) {
   for (Finding& finding : findings) {
     finding.subject = {Subject::Kind::group, group.status().id};
     finding.weight = admin::totalOf(group.view.lags()).records;
+    if (finding.isConcern()) finding.resources = resourcesOfGroup(group, finding);
   }
   return findings;
 }

@@ -26,6 +26,7 @@ struct GroupEvidence {
   std::string name() const { return quoteShort(status().id); }  // for a sentence
   int64_t ageOf(WallMs time) const { return status().now.value() - time.value(); }
   std::vector<TopicPartition> uncommitted() const;  // assigned partitions with records but no committed offset
+  std::set<std::string> topics() const;             // that it has offsets for or subscribes to
 };
 
 std::vector<Finding> findingsOf(const GroupEvidence& group);                     // of the two below

@@ -5,6 +5,7 @@
 #include "admin/group_members.h"
 #include "base/escape.h"
 #include "monitor/rules/group_evidence.h"
+#include "monitor/rules/group_replay.h"
 #include "security/incident_log.h"
 #include "share/view.h"
 
@@ -64,7 +65,8 @@ class LagRules {
         present_(LagPoint::of(group.view.lags(), group.view.reading.time)),
         rates_(group.curve.rates(present_)),
         patienceMs_(std::clamp(2 * group.curve.usualPauseMs(), kPatienceMinMs, kPatienceMaxMs)),
-        assignedMs_(assignedForMs()) {
+        assignedMs_(assignedForMs()),
+        replay_(replayOf(group)) {
     findReaders();
     findLagging();
   }
@@ -440,6 +442,7 @@ class LagRules {
 
   void explainRewind() {
     const std::optional<coordinator::Rewind>& last = status_.lastRewind;
+    if (replay_ && (!last || last->member.empty())) return into_.push_back(findingOfReplay(group_, *replay_));
     if (!last || !status_.offsets.contains(last->partition.topic)) return;  // the user may not see that topic
     const int64_t agoMs = group_.ageOf(last->at);
     const auto member = std::ranges::find(status_.members, last->member, &MemberStatus::id);
@@ -686,7 +689,11 @@ class LagRules {
     const bool isUneven = !isShare() && !rates_->catchUpMs(present_.records) &&
                           4 * lagging_.front().records > 3 * present_.records &&
                           loadAgainstPeers(group_.progress, worst) >= kUnevenLoad;
-    if (isShare()) {
+    // More members would only deliver the duplicates sooner.
+    const bool isReplay = replay_ && 2 * replay_->records >= present_.records;
+    if (isReplay) {
+      evidence.push_back(fmt::format("{} of the lag were consumed before the reset.", recordsText(replay_->records)));
+    } else if (isShare()) {
       evidence.emplace_back("More members share the work, as long as the partitions have free locks.");
     } else if (isUneven) {
       evidence.emplace_back(
@@ -700,6 +707,13 @@ class LagRules {
           status_.members.size() < partitions ? "more members would share the work" : "more members would not help"));
     }
     const std::optional<int64_t> catchUpMs = rates_->catchUpMs(present_.records);
+    if (isReplay) {
+      std::erase_if(into_, [](const Finding& one) { return one.cause == "offsets-rewound"; });
+      into_.push_back(findingOfReplay(group_, *replay_));
+      into_.back().severity = catchUpMs ? Severity::warning : Severity::problem;
+    }
+    const bool advisesMembers = !isReplay && !isUneven && (isShare() || lagging_.front().owner != nullptr);
+    std::string usualAdvice = advisesMembers ? evidence.back() : "";
     into_.push_back(
         {.cause = "consumer-slow",
          .severity = catchUpMs ? Severity::warning : Severity::problem,
@@ -709,8 +723,9 @@ class LagRules {
                         : fmt::format("Group {} consumes no faster than records are produced, so it does not catch up.",
                                       group_.name()),
          .evidence = std::move(evidence),
-         .next = describeCommand()});
-    if (!isUneven) return;
+         .next = describeCommand(),
+         .usualAdvice = std::move(usualAdvice)});
+    if (!isUneven || isReplay) return;
     into_.back().summary =
         fmt::format("Group {} does not catch up on {}, which gets far more records than the other partitions.",
                     group_.name(), laggingName(worst));
@@ -731,6 +746,7 @@ class LagRules {
   const std::optional<LagRates> rates_;
   const int64_t patienceMs_;  // for how long a record may stay uncommitted while no consumer fetches
   const int64_t assignedMs_;
+  const std::optional<Replay> replay_;
   std::map<const MemberStatus*, Reader> readers_;  // only for look-ups
   std::vector<Lagging> blocked_;                   // by an open transaction
   std::vector<Lagging> lagging_;                   // the most records first

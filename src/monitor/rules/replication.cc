@@ -5,6 +5,7 @@
 
 #include "base/wording.h"
 #include "controller/elections.h"
+#include "controller/events.h"
 #include "controller/outage.h"
 #include "metadata/reported_isr.h"
 #include "monitor/history/reasons.h"

@@ -29,7 +29,7 @@ class FakePeers final : public Peers {
     joins.push_back(request);
     return status(node, limit);
   }
-  kj::Promise<Result<Answered>> ask(NodeId, const Request&, Duration, Ticket) override {
+  kj::Promise<Result<Answered>> ask(NodeId, const Request&, Duration, SignedTicket) override {
     return Result<Answered>(Error::notController);
   }
   void setVoters(std::set<NodeId>) override {}

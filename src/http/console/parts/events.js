@@ -1,7 +1,7 @@
 // What has happened in the cluster.
 import { html } from "../lib/html.js";
 import { Status, Time } from "../ui/basics.js";
-import { Prose } from "../ui/prose.js";
+import { EventSummary } from "../ui/changes.js";
 import { column, List, minor } from "../ui/table.js";
 
 /** The tone of each kind of event. */
@@ -24,6 +24,21 @@ export const EVENT_KINDS = {
   "topic-deleted": "plain",
   "partitions-added": "plain",
   "config-changed": "plain",
+  "acl-changed": "plain",
+  "quota-changed": "plain",
+  "user-changed": "plain",
+  "feature-changed": "plain",
+  "quorum-changed": "plain",
+  "offsets-changed": "warn",
+  "group-deleted": "warn",
+  "member-removed": "plain",
+  "records-deleted": "warn",
+  "transaction-ended": "plain",
+  "replica-moved": "plain",
+  "disk-changed": "plain",
+  "tier-changed": "plain",
+  "link-changed": "plain",
+  "silence-changed": "plain",
   "group-rebalanced": "plain",
   "group-member-left": "plain",
 };
@@ -34,7 +49,7 @@ export const EventKind = ({ kind }) => html`<${Status} tone=${EVENT_KINDS[kind] 
 const COLUMNS = [
   column("Time", ({ time_ms }) => html`<${Time} ms=${time_ms} />`),
   minor(column("Event", ({ kind }) => html`<${EventKind} kind=${kind} />`)),
-  column("Summary", ({ summary }) => html`<${Prose} text=${summary} />`, "wide"),
+  column("Summary", (event) => html`<${EventSummary} key=${event.time_ms} event=${event} />`, "wide"),
 ];
 
 /** @param {{fields?: import("../lib/api.js").Fields, limit?: number}} props */

@@ -1,5 +1,5 @@
 // The answers of `mq explain`.
-import { BellOff, ChevronDown, CircleAlert, CircleCheck, CircleHelp, Info, ListChecks, TriangleAlert } from "lucide";
+import { BellOff, ChevronDown, CircleAlert, CircleCheck, CircleHelp, History, Info, ListChecks, TriangleAlert } from "lucide";
 import { useState } from "preact/hooks";
 import { isStale } from "../lib/api.js";
 import { withBroker } from "../lib/command.js";
@@ -8,6 +8,7 @@ import { html } from "../lib/html.js";
 import { useQuery } from "../lib/query.js";
 import { link } from "../lib/router.js";
 import { Badge, Button, Command, Icon, Muted, Time } from "./basics.js";
+import { EventSummary, Undo } from "./changes.js";
 import { Card } from "./layout.js";
 import { Prose } from "./prose.js";
 import { EndSilenceButton, SilenceButton, silenceText } from "./silences.js";
@@ -55,7 +56,7 @@ const withBrokerInAdvice = (fact) => fact.replace(/^(What to do: .*: )(mq .*)$/,
 
 /** @param {{finding: Fields, isSweep?: boolean, isOpen?: boolean}} props A sweep starts closed, so that all headlines show at once. */
 export function Finding({ finding, isSweep, isOpen = !isSweep && finding.severity !== "info" }) {
-  const { severity, summary, cause, evidence, next, subject, symptoms = [] } = finding;
+  const { severity, summary, cause, evidence, next, subject, change, undo, symptoms = [] } = finding;
   const [tone, icon] = LOOKS[severity];
   return html`<li class=${tone}>
     <${Icon} shape=${icon} />
@@ -68,6 +69,7 @@ export function Finding({ finding, isSweep, isOpen = !isSweep && finding.severit
         <${Icon} shape=${ChevronDown} />
       </summary>
       <ul class="evidence">
+        ${change && html`<li>It follows a change <${Prose} text=${change} />${undo && undo !== next && html`<${Undo} command=${undo} />`}</li>`}
         ${evidence.map((fact) => html`<li><${Prose} text=${withBrokerInAdvice(fact)} /></li>`)}
         ${symptoms.map((symptom) => html`<li>It explains ${symptom.cause}: <${Prose} text=${symptom.summary} /></li>`)}
       </ul>
@@ -89,6 +91,10 @@ const Coverage = ({ tone, icon, title, lines }) =>
     </details>
   </li>`;
 
+/** @param {Fields} event */
+const changeLine = (event) =>
+  html`<div class="change-line" key=${event.time_ms}><${Time} ms=${event.time_ms} /><div><${EventSummary} event=${event} /></div></div>`;
+
 /** @param {Fields} silence */
 const silenceLine = (silence) =>
   html`<div class="row">
@@ -103,13 +109,18 @@ function keysOf(findings) {
 
 /** @param {{result: Fields, isSweep?: boolean, isOld: boolean}} props */
 function FindingList({ result, isSweep, isOld }) {
-  const { checked = [], unknown = [], silenced = [], omitted = 0 } = result;
+  const { changes = [], checked = [], unknown = [], silenced = [], omitted = 0 } = result;
   const findings = withSymptomsFolded(result.findings);
   const [showsAll, setShowsAll] = useState(!isSweep);
   const shown = showsAll ? findings : findings.slice(0, SWEEP_SHOWN);
   const keys = keysOf(shown);
   const isClean = !isOld && !silenced.length && findings.every(({ severity }) => severity === "info");
   return html`<ul class="findings">
+      ${changes.length > 0 &&
+        html`<li class="info recent-changes">
+          <${Icon} shape=${History} />
+          <div><strong>Recent changes</strong>${changes.map(changeLine)}</div>
+        </li>`}
       ${shown.map((finding, at) => html`<${Finding} key=${keys[at]} finding=${finding} isSweep=${isSweep} />`)}
       ${silenced.length > 0 &&
         html`<${Coverage} tone="info" icon=${BellOff} title=${counted(silenced.length, "silenced finding")}

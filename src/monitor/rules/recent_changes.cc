@@ -1,0 +1,259 @@
+#include "monitor/rules/recent_changes.h"
+
+#include <algorithm>
+#include <charconv>
+#include <map>
+#include <set>
+
+#include "monitor/history/changes.h"
+#include "monitor/history/reasons.h"
+
+namespace mq::monitor {
+namespace {
+
+constexpr size_t kShownChangesMax = 5;
+constexpr size_t kSearchedSubjectsMax = 1000;
+
+enum class Direction : uint8_t { any, lowered, raised, added, removed, replaced };
+
+// A change of a value whose name contains `value` can lead to these causes, or to these errors of clients.
+struct KnownEffect {
+  std::string_view kind;
+  std::string_view value;
+  Direction direction;
+  std::string_view symptoms;
+};
+
+constexpr std::string_view kOfLostRecords =
+    "records-deleted|records-skipped|offset-out-of-range|share-records-lost|"
+    "OFFSET_OUT_OF_RANGE";
+constexpr std::string_view kOfUsedSpace = "disk-full|disk-filling|resource-growing";
+constexpr std::string_view kOfDenials = "access-denied|consumer-hung|commits-overdue|consumer-crash-loop";
+constexpr std::string_view kOfMoves = "reassignment-stuck|reassignment-slow|follower-slow|follower-catching-up";
+constexpr std::string_view kOfReassignments =
+    "reassignment-stuck|reassignment-slow|follower-catching-up|single-replica|min-isr-is-all|leaders-not-preferred|"
+    "under-min-isr|partitions-under-min-isr|NOT_ENOUGH_REPLICAS";
+
+constexpr KnownEffect kKnownEffects[] = {
+    {"acl-changed", "allow.", Direction::removed, kOfDenials},
+    {"acl-changed", "deny.", Direction::added, kOfDenials},
+    {"user-changed", "", Direction::replaced, "login-failed"},
+    {"quota-changed", "", Direction::lowered, "throttled|THROTTLING_QUOTA_EXCEEDED"},
+    {"quota-changed", "consumer_byte_rate", Direction::lowered, "consumer-slow|consumer-hung|commits-overdue"},
+    {"quota-changed", "request_percentage", Direction::lowered, "consumer-slow"},
+    {"topic-deleted", "", Direction::any, kOfLostRecords},
+    {"topic-deleted", "", Direction::any, "nothing-assigned|no-commits|UNKNOWN_TOPIC_OR_PARTITION|UNKNOWN_TOPIC_ID"},
+    {"records-deleted", "", Direction::any, kOfLostRecords},
+    {"partitions-added", "", Direction::any, "partitions-unassigned|no-commits|hot-partition|share-started-late"},
+    {"reassignment-began", "", Direction::any, kOfReassignments},
+    {"reassignment-ended", "", Direction::any, kOfReassignments},
+    {"unclean-election", "", Direction::any, "leader-unclean|offset-out-of-range|OFFSET_OUT_OF_RANGE"},
+    {"offsets-changed", "", Direction::any, "offset-out-of-range"},
+    {"offsets-changed", "", Direction::removed, "no-commits"},
+    {"group-deleted", "", Direction::removed, "no-commits"},
+    {"transaction-ended", "", Direction::any, "PRODUCER_FENCED|INVALID_PRODUCER_EPOCH"},
+    {"quorum-changed", "", Direction::any, "voters-even|voter-alone"},
+    {"config-changed", "retention.", Direction::lowered, kOfLostRecords},
+    {"config-changed", "retention.", Direction::raised, kOfUsedSpace},
+    {"config-changed", "cleanup.policy", Direction::any, kOfLostRecords},
+    {"config-changed", "cleanup.policy", Direction::any, "disk-filling|INVALID_RECORD|CORRUPT_MESSAGE"},
+    {"config-changed", "min.insync.replicas", Direction::raised,
+     "min-isr-is-all|under-min-isr|partitions-under-min-isr|NOT_ENOUGH_REPLICAS|NOT_ENOUGH_REPLICAS_AFTER_APPEND"},
+    {"config-changed", "max.message.bytes", Direction::lowered, "MESSAGE_TOO_LARGE"},
+    {"config-changed", "message.max.bytes", Direction::lowered, "MESSAGE_TOO_LARGE"},
+    {"config-changed", "segment.bytes", Direction::lowered, "RECORD_LIST_TOO_LARGE"},
+    {"config-changed", "message.timestamp.", Direction::lowered, "INVALID_TIMESTAMP"},
+    {"config-changed", "compression.type", Direction::any, "UNSUPPORTED_COMPRESSION_TYPE"},
+    {"config-changed", "replication.throttled.", Direction::lowered, kOfMoves},
+    {"config-changed", "max.connections", Direction::lowered, "connections-exhausted|connections-low|POLICY_VIOLATION"},
+    {"config-changed", "auto.create.topics", Direction::any, "UNKNOWN_TOPIC_OR_PARTITION"},
+    {"config-changed", "max.size", Direction::lowered, "GROUP_MAX_SIZE_REACHED"},
+    {"config-changed", "session.timeout.ms", Direction::any, "session-timed-out|INVALID_SESSION_TIMEOUT"},
+    {"config-changed", "share.record.lock", Direction::lowered, "share-locks-expire"},
+    {"config-changed", "max.record.locks", Direction::lowered, "share-locks-exhausted"},
+    {"config-changed", "delivery.count.limit", Direction::lowered, "share-records-given-up"},
+    {"config-changed", "deadletterqueue", Direction::any, "share-dead-letters-failing"},
+    {"config-changed", "broker.drained", Direction::any, "broker-drained"},
+    {"config-changed", "ssl.", Direction::any, "login-failed"},
+};
+
+// In a setting, a negative number means that there is no limit.
+std::optional<double> limitIn(const std::optional<std::string>& text) {
+  double number = 0;
+  if (!text || std::from_chars(text->data(), text->data() + text->size(), number).ec != std::errc()) return {};
+  return number < 0 ? std::numeric_limits<double>::infinity() : number;
+}
+
+// The default behind an unset value is not known here, so it may be either higher or lower.
+bool goesIn(Direction direction, const Change::Value& value) {
+  const std::optional<double> from = limitIn(value.from), to = limitIn(value.to);
+  switch (direction) {
+    case Direction::any: return true;
+    case Direction::lowered: return to != std::numeric_limits<double>::infinity() && (!from || !to || *to < *from);
+    case Direction::raised: return !from || !to || *to > *from;
+    case Direction::added: return !value.from;
+    case Direction::removed: return !value.to;
+    case Direction::replaced: return value.from.has_value();
+  }
+  return false;
+}
+
+std::string subjectKey(const Subject& subject) { return fmt::format("{}:{}", subject.kindName(), subject.name); }
+
+std::vector<std::string> subjectsOfFinding(const Finding& finding) {
+  std::vector<std::string> subjects = finding.resources;
+  std::vector<Subject> named = finding.involves;
+  if (finding.subject) named.push_back(*finding.subject);
+  if (finding.culprit) named.push_back(*finding.culprit);
+  for (const Subject& subject : named)
+    if (subject.kind != Subject::Kind::cluster) subjects.push_back(subjectKey(subject));
+  return subjects;
+}
+
+// A group knows only the client ids of its members. Their denials and delays also name their users.
+void addUsersOfMembers(const std::vector<Finding>& findings, std::vector<std::string>& subjects) {
+  for (const Finding& other : findings) {
+    if (!other.isConcern() || (other.cause != "throttled" && other.cause != "access-denied")) continue;
+    const bool isOfMember = std::ranges::any_of(other.resources, [&](const std::string& resource) {
+      return resource.starts_with("client:") && std::ranges::count(subjects, resource) > 0;
+    });
+    if (isOfMember)
+      std::ranges::copy_if(other.resources, std::back_inserter(subjects),
+                           [](const std::string& resource) { return resource.starts_with("user:"); });
+  }
+}
+
+// A change, with those of its values that no later change has replaced.
+struct StandingChange {
+  size_t event;
+  const Change* change;
+  std::vector<const Change::Value*> values = {};
+};
+
+std::vector<StandingChange> standingChanges(const std::vector<Event>& events) {
+  std::vector<StandingChange> standing;
+  std::set<std::string> seen;
+  for (size_t i = 0; i < events.size(); ++i) {
+    // A topic that is created again does not bring back what its deletion took.
+    const bool isFinal = events[i].kind == "topic-deleted";
+    const std::string_view family =
+        events[i].kind.starts_with("reassignment-") ? "reassignment-began" : std::string_view(events[i].kind);
+    for (const Change& change : events[i].changes) {
+      StandingChange one{i, &change};
+      std::string owner(family);
+      for (const std::string& pattern : affectedBy(change)) owner += '\n' + pattern;
+      for (const Change::Value& value : change.values)
+        if (seen.insert(owner + '\n' + value.name).second || isFinal) one.values.push_back(&value);
+      if (!one.values.empty() || change.values.empty()) standing.push_back(std::move(one));
+    }
+  }
+  return standing;
+}
+
+std::vector<const KnownEffect*> effectsThatLeadTo(const Finding& finding) {
+  std::vector<const KnownEffect*> effects;
+  for (const KnownEffect& effect : kKnownEffects) {
+    const bool isSymptom = std::ranges::any_of(kindsIn(effect.symptoms), [&](const std::string& symptom) {
+      return symptom == finding.cause || std::ranges::count(finding.resources, "error:" + symptom) > 0;
+    });
+    if (isSymptom) effects.push_back(&effect);
+  }
+  return effects;
+}
+
+bool hasEffect(const StandingChange& standing, const KnownEffect& effect) {
+  if (standing.values.empty()) return effect.value.empty() && effect.direction == Direction::any;
+  return std::ranges::any_of(standing.values, [&](const Change::Value* value) {
+    return value->name.contains(effect.value) && goesIn(effect.direction, *value);
+  });
+}
+
+// A finding about the whole cluster has no subjects.
+bool reaches(const Change& change, const std::vector<std::string>& subjects) {
+  return subjects.empty() || std::ranges::all_of(affectedBy(change), [&](const std::string& pattern) {
+           return std::ranges::any_of(subjects, [&](const std::string& one) { return coversSubject(pattern, one); });
+         });
+}
+
+// Returns the index of the event.
+std::optional<size_t> blameChange(Finding& finding, const std::vector<std::string>& subjects,
+                                  const std::vector<Event>& events, const std::vector<StandingChange>& standing,
+                                  WallMs now) {
+  const std::vector<const KnownEffect*> effects = effectsThatLeadTo(finding);
+  std::optional<size_t> found;
+  Event blamed;
+  for (const StandingChange& one : standing) {
+    if (found && *found != one.event) break;
+    const Event& event = events[one.event];
+    const auto applies = [&](const KnownEffect* effect) {
+      return effect->kind == event.kind && hasEffect(one, *effect);
+    };
+    if (std::ranges::none_of(effects, applies) || !reaches(*one.change, subjects)) continue;
+    if (!found) blamed = {.time = event.time, .principal = event.principal, .address = event.address};
+    found = one.event;
+    blamed.changes.push_back(*one.change);
+  }
+  if (!found) return found;
+  finding.change = datedChangeOf(blamed, now);
+  finding.undo = undoOf(blamed);
+  if (finding.undo.empty()) finding.change += ". " + undoNoteOf(blamed);
+  if (!finding.usualAdvice.empty()) std::erase(finding.evidence, finding.usualAdvice);
+  return found;
+}
+
+// One request can make several events, such as one for each new list of replicas.
+void joinEventsOfOneEntry(std::vector<Event>& events) {
+  std::vector<Event> joined;
+  for (Event& event : events) {
+    if (joined.empty() || !event.entry || joined.back().entry != event.entry || joined.back().kind != event.kind) {
+      joined.push_back(std::move(event));
+      continue;
+    }
+    std::ranges::move(event.changes, std::back_inserter(joined.back().changes));
+    joined.back().omittedChanges += event.omittedChanges;
+  }
+  events = std::move(joined);
+}
+
+}  // namespace
+
+std::string datedChangeOf(const Event& event, WallMs now) {
+  return fmt::format("{} ago, by {}: {}", spanText(now - event.time), authorText(event), summaryOfChanges(event));
+}
+
+std::vector<std::string> subjectsToSearch(std::vector<std::string> asked, const std::vector<Finding>& findings) {
+  for (const Finding& finding : findings)
+    if (finding.isConcern())
+      for (std::string& subject : subjectsOfFinding(finding))
+        if (asked.size() < kSearchedSubjectsMax && std::ranges::count(asked, subject) == 0)
+          asked.push_back(std::move(subject));
+  asked.resize(std::min(asked.size(), kSearchedSubjectsMax));
+  return asked;
+}
+
+std::vector<Event> relateChanges(std::vector<Event> events, const std::vector<std::string>& asked,
+                                 std::vector<Finding>& findings, WallMs now) {
+  joinEventsOfOneEntry(events);
+  std::set<size_t> shown;
+  const std::vector<StandingChange> standing = standingChanges(events);
+  for (Finding& finding : findings) {
+    if (!finding.isConcern() || !finding.change.empty() || standing.empty()) continue;
+    std::vector<std::string> subjects = subjectsOfFinding(finding);
+    if (finding.subject && finding.subject->kind == Subject::Kind::group) addUsersOfMembers(findings, subjects);
+    if (const auto event = blameChange(finding, subjects, events, standing, now)) shown.insert(*event);
+  }
+  // New topics are common and seldom do harm, so they get the places that are left.
+  for (const bool takesCreations : {false, true}) {
+    for (size_t i = 0; i < events.size() && shown.size() < kShownChangesMax; ++i) {
+      const auto isAsked = [&](const Change& change) { return asked.empty() || affectsAny(change, asked); };
+      if ((events[i].kind == "topic-created") == takesCreations && std::ranges::any_of(events[i].changes, isAsked))
+        shown.insert(i);
+    }
+  }
+  std::vector<Event> listed;
+  listed.reserve(shown.size());
+  for (const size_t index : shown) listed.push_back(std::move(events[index]));
+  return listed;
+}
+
+}  // namespace mq::monitor

@@ -1,0 +1,24 @@
+// The recent administrative changes of an explanation, and which findings they may have caused. Pure.
+#pragma once
+#include <string>
+#include <vector>
+
+#include "monitor/finding.h"
+#include "monitor/history/event.h"
+
+namespace mq::monitor {
+
+inline constexpr int64_t kRecentChangeMs = 86'400'000;
+
+// The subjects whose changes may matter to these findings, or to those that were asked about.
+std::vector<std::string> subjectsToSearch(std::vector<std::string> asked, const std::vector<Finding>& findings);
+
+// `events` are administrative, and the newest comes first. Each concern gets the latest change that is known to lead to
+// such a finding. Returns the events to show, newest first: those, and a few that affect `asked` (empty: anything).
+std::vector<Event> relateChanges(std::vector<Event> events, const std::vector<std::string>& asked,
+                                 std::vector<Finding>& findings, WallMs now);
+
+// "2 min ago, by User:alice at 10.0.0.7: topic orders: ..."
+std::string datedChangeOf(const Event& event, WallMs now);
+
+}  // namespace mq::monitor
