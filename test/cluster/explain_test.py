@@ -184,7 +184,7 @@ def test_the_guide_lists_every_cause_and_resource():
     assert {"consumer-hung", "disk-filling", "single-replica", "voters-even", "address-closed", "tier-failing"} <= causes
 
     page = guide("explain")
-    in_guide = set(re.findall(r"^- `([a-z-]+)` \(", page, re.M))
+    in_guide = {name for names in re.findall(r"^- `([a-z`, -]+)` \(", page, re.M) for name in names.split("`, `")}
     in_guide |= set(re.findall(r"`([a-z-]+)`", guide("explain", "Conditions")))
     assert causes == in_guide, causes ^ in_guide
     resources = found(r'\.name = "([a-z-]+)"', "monitor/resources/resource_table.cc")
