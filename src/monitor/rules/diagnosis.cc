@@ -329,8 +329,8 @@ class Doctor {
     if (items.empty()) return;
     warning("upgrade-not-finalized", "every broker supports feature levels that are not finalized", std::move(items),
             "once the dedicated controllers are upgraded too, and you will not roll back, finalize them: " +
-                suggest(fmt::format("cluster finalize{}", levels)))
-        .next = "mq cluster features";  // the command of the advice cannot be undone
+                suggest(fmt::format("cluster finalize{}", levels)));
+    warnings_.back().next = "mq cluster features";  // the command of the advice cannot be undone
   }
 
   static bool explainsOfflineDisk(const metrics::Condition& condition) {

@@ -57,7 +57,7 @@ const Layers = ({ setting: { layers, documentation } }) =>
 function Change({ owner, setting }) {
   const { key } = setting;
   const [{ value }, bind] = useForm({ value: withUnit(key, setting.value ?? "") });
-  const hint = isDuration(key) ? `A time with a unit, such as 30s or 7d. As a number: ${setting.allowed}` : setting.allowed;
+  const hint = isDuration(key) ? "A time with a unit, such as 30s or 7d" : setting.allowed;
   return html`<${Action} title="Change ${key}" verb="Change" guarded=${!setting.secret} route="PATCH ${owner.path}" done="Changed ${key}."
     fields=${{ ...owner.fields, settings: { [key]: value } }} mistake=${missingUnit({ [key]: value })}
     command=${mq("config set", [`${key}=${setting.secret ? "VALUE" : value}`], owner.options)}>
