@@ -16,7 +16,7 @@ CHANGES = [
     ({}, {"retention.ms": "7"}, "older than 7 ms instead of 2 d"),
     ({}, {"retention.ms": "3d"}, None),
     ({}, {"retention.ms": "-1"}, None),
-    ({}, {"retention.bytes": "1GB"}, "larger than 1.0 GB"),
+    ({}, {"retention.bytes": "1GiB"}, "larger than 1.1 GB"),
     ({"retention.ms": "30d"}, {"retention.ms": None}, "older than 2 d 0 h instead of 30 d"),
     ({"retention.ms": "1h"}, {"retention.ms": None}, None),
     ({}, {"retention.ms": None}, None),
@@ -120,6 +120,9 @@ def test_an_added_partition_belongs_to_the_groups_that_subscribe():
         for group, numbers in ("subscribes", [0, 1]), ("assigns", [0]):
             planned = node.api.post(f"/groups/{group}/reset", {"to": "earliest", "dry_run": True})["offsets"]
             assert partitions(f"reset {group} --to start --dry-run") == [row["partition"] for row in planned] == numbers
+        assert warnings(sh, "mq group seek subscribes t=end --dry-run") == ["group 'subscribes' will skip 7 offsets"]
+        for offset, count in (4, 1), (5, 0):
+            assert len(warnings(sh, f"echo t,0,{offset} | mq group import -g assigns")) == count
         planned = node.api.post("/groups/subscribes/reset", {"to": "shift", "shift": -1, "dry_run": True})["offsets"]
         assert partitions("reset subscribes --to stored-1 --dry-run") == [row["partition"] for row in planned] == [0]
         assert [len(sh(f"mq group list --topic {topic} --no-headers").splitlines()) for topic in ("t", "other")] == [2, 0]

@@ -67,6 +67,21 @@ std::vector<admin::Effect> effectsOfMoves(const std::string& group, const Stored
   return admin::effectsOf({.group = group, .offsetsBefore = bareOffsets(before), .offsets = bareOffsets(after)});
 }
 
+// In a topic that the group reads, a partition without a commit stands at its start, as in the lag.
+StoredOffsets withUncommitted(Client& client, const StoredOffsets& committed, const StoredOffsets& wanted) {
+  std::map<std::string, std::vector<int32_t>> uncommitted;
+  for (const auto& [at, offset] : wanted) {
+    const auto sibling = committed.lower_bound({at.topic, 0});
+    if (!committed.contains(at) && sibling != committed.end() && sibling->first.topic == at.topic)
+      uncommitted[at.topic].push_back(at.partition);
+  }
+  StoredOffsets all = committed;
+  for (const auto& [topic, partitions] : uncommitted)
+    for (const auto& [at, range] : logRanges(client, topic, partitions, OffsetPoint()))
+      if (range) all[at].offset = range->start;
+  return all;
+}
+
 int runSeek(const Arguments& arguments) {
   const auto& words = arguments.positionals();
   std::vector<std::pair<TopicSelection, OffsetPoint>> targets;
@@ -79,7 +94,7 @@ int runSeek(const Arguments& arguments) {
   StoredOffsets before = positionsOf(client, group), wanted;
   for (const auto& [selection, point] : targets) addResetOffsets(client, group, before, {selection}, point, wanted);
   checkOffsets(client, {{words[0], wanted}});
-  const std::vector<admin::Effect> effects = effectsOfMoves(words[0], before, wanted);
+  const std::vector<admin::Effect> effects = effectsOfMoves(words[0], withUncommitted(client, before, wanted), wanted);
   const bool asks = asksAbout(arguments, effects);
   if (asks) {
     printMoves(arguments, words[0], before, wanted);
@@ -117,7 +132,8 @@ int runReset(const Arguments& arguments) {
   addResetOffsets(client, group, before, selections, point, wanted);
   checkOffsets(client, {{name, wanted}});
   printMoves(arguments, name, before, wanted);
-  if (const auto effects = effectsOfMoves(name, before, wanted); asksAbout(arguments, effects)) warnOf(effects);
+  const auto effects = effectsOfMoves(name, withUncommitted(client, before, wanted), wanted);
+  if (asksAbout(arguments, effects)) warnOf(effects);
   if (arguments.has("dry-run")) return exitDone;
   confirm(arguments, fmt::format("reset {} of group {} as shown?", counted(wanted.size(), "offset"), quoteShort(name)));
   Outcome outcome;
@@ -274,8 +290,15 @@ int runImport(const Arguments& arguments) {
   checkOffsets(client, groups);
   fitToLogs(client, groups);
   std::vector<admin::Effect> effects;
-  for (const auto& [group, offsets] : groups)
-    std::ranges::move(effectsOfMoves(group, positionsOf(client, views[group]), offsets), std::back_inserter(effects));
+  for (const auto& [group, offsets] : groups) {
+    StoredOffsets before = positionsOf(client, views[group]);
+    // A script commits the records that it has processed in this way, so there a move forward skips nothing.
+    const auto isPassed = [&wanted = offsets](const auto& one) {
+      return wanted.contains(one.first) && wanted.at(one.first).offset > one.second.offset;
+    };
+    if (!canAsk()) std::erase_if(before, isPassed);
+    std::ranges::move(effectsOfMoves(group, before, offsets), std::back_inserter(effects));
+  }
   guard(arguments, effects);
   Outcome outcome;
   Output out;

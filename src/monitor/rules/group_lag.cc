@@ -238,15 +238,18 @@ class LagRules {
     return fmt::format("mq explain partition {}", operandWords({laggingName(partition)}));
   }
 
-  std::string seekToStart(const TopicPartition& partition) const {
-    return "mq group seek " + operandWords({status_.id, laggingName(partition) + "=start"});
+  std::string seekToStart(const std::map<std::string, std::vector<int32_t>>& partitions) const {
+    std::vector<std::string> words = {status_.id};
+    for (const auto& [topic, numbers] : partitions)
+      words.push_back(fmt::format("{}:{}=start", topic, fmt::join(numbers, ",")));
+    return "mq group seek " + operandWords(words);
   }
 
   void explainUnreadable() {
     std::vector<const TopicPartition*> unavailable;
     std::vector<std::string> outOfRange;
     std::set<Subject> unavailableTopics, outOfRangeTopics;
-    std::string remedy;
+    std::map<std::string, std::vector<int32_t>> deleted;  // beyond the end, only the user knows the right offset
     for (const auto& [partition, lag] : group_.view.lags()) {
       const std::optional<PartitionOffsets>& offsets = offsets_.at(partition);
       if (!offsets) {
@@ -258,7 +261,7 @@ class LagRules {
       // No deletion explains an offset beyond the end.
       outOfRangeTopics.insert(*lag.committed < offsets->start ? Subject{Subject::Kind::topic, partition.topic}
                                                               : Subject());
-      if (remedy.empty()) remedy = status_.members.empty() ? seekToStart(partition) : partitionCommand(partition);
+      if (*lag.committed < offsets->start) deleted[partition.topic].push_back(partition.partition);
       if (outOfRange.size() < kLaggingShown)
         outOfRange.push_back(
             fmt::format("The committed offset of {} is {}, but the partition starts at {} and ends at {}.",
@@ -280,7 +283,7 @@ class LagRules {
                                               isShare() ? "the group misses records"
                                                         : "auto.offset.reset decides where the group goes on"),
                        .evidence = std::move(outOfRange),
-                       .next = std::move(remedy),
+                       .next = deleted.empty() || !status_.members.empty() ? lagCommand(group_) : seekToStart(deleted),
                        .involves = {outOfRangeTopics.begin(), outOfRangeTopics.end()}});
   }
 
@@ -549,15 +552,16 @@ class LagRules {
                                            counted(partitions.size(), "partition")),
                     .evidence = evidenceFor(partitions),
                     .next = describeCommand()};
-    const auto added = std::ranges::find_if(
-        partitions, [&](const Lagging* one) { return !one->lag->committed && isPassedOver(*one->partition); });
-    if (added != partitions.end()) {
+    std::map<std::string, std::vector<int32_t>> added;  // also the empty ones, which may get records meanwhile
+    for (const auto& [partition, lag] : group_.view.lags())
+      if (!lag.committed && isPassedOver(partition)) added[partition.topic].push_back(partition.partition);
+    if (!added.empty()) {
       finding.evidence.emplace_back(
           "Consumers notice an added partition when they refresh their metadata, by default within 5 minutes.");
       finding.evidence.emplace_back(
-          "With auto.offset.reset=latest they then skip its records. To prevent that, stop the consumers, move each "
-          "such partition to its start, and start them again.");
-      finding.next = seekToStart(*(*added)->partition);
+          "With auto.offset.reset=latest they then skip its records. To prevent that, stop the consumers, move "
+          "these partitions to their start, and start them again.");
+      finding.next = seekToStart(added);
     }
     into_.push_back(std::move(finding));
   }
