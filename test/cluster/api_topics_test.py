@@ -122,7 +122,8 @@ def check_settings(cluster):
     assert row["documentation"] and row["allowed"] and [layer["source"] for layer in row["layers"]] == ["dynamic topic", "default"]
 
     change = {"settings": {"retention.ms": None, "retention.bytes": "1GiB", "flush.ms": None}}
-    assert api.patch("/topics/orders/settings", change, dry_run=True) == {"set": ["retention.bytes"], "unset": ["retention.ms"], "dry_run": True}
+    planned = api.patch("/topics/orders/settings", change, dry_run=True)
+    assert len(planned.pop("warnings")) == 2 and planned == {"set": ["retention.bytes"], "unset": ["retention.ms"], "dry_run": True}
     api.patch("/topics/orders/settings", {"settings": {"retention.ms": "5", "segment.ms": "soon"}}, status=400)
     assert setting(api, "/topics/orders", "retention.ms") == row
     api.patch("/cluster/settings", {"settings": {"log.retention.ms": "2d"}})

@@ -83,7 +83,7 @@ def test_guesses_from_other_tools():
                              "consume orders --print-key": "use -K", "consume orders --property print.key=true": "use -K",
                              "produce orders --key-separator :": "use -K", "topic describe --topic orders": "TOPIC without a flag",
                              "topic alter orders --replication-factor 3": "mq reassign plan TOPIC --replicas N",
-                             "config set orders retention.ms=1d": "mq config set -t orders retention.ms=1d",
+                             "config set orders retention.ms=1d": "mq config set -t orders 'retention.ms=1d'",
                              "topic list --consumer.config f": "--command-config"}.items():
             sh.refuses(f"mq {typed}", 2, meant)
         sh.follow("mq lag", 2)

@@ -327,7 +327,7 @@ const Positional kTopics = {.name = "TOPIC",
 
 constexpr std::string_view kLagDetails =
     "LAG is the end offset minus the committed offset. A partition without a commit counts from its start. A group has "
-    "all partitions of its topics, unless its consumers assign partitions themselves. "
+    "all partitions of its topics, unless its consumers assign partitions themselves and it has never had a member. "
     "LAG includes transaction markers and the records of open and "
     "aborted transactions.\n\nSECONDS is the age of the first record that the group has not committed: 0 if there is "
     "none, and - if it is unknown. With message.timestamp.type=LogAppendTime the age comes from the broker's clock. "

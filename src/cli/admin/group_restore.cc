@@ -4,6 +4,7 @@
 #include "cli/admin/offsets_check.h"
 #include "cli/admin/offsets_fit.h"
 #include "cli/admin/route_client.h"
+#include "cli/client/guard.h"
 #include "cli/client/share_starts.h"
 #include "cli/commands.h"
 #include "cli/flag_values.h"
@@ -101,6 +102,10 @@ int runRestoreOffsets(const Arguments& arguments) {
     printNote("nothing was changed (--dry-run){}", group.members.empty() ? "" : "; stop the group's members first");
     return exitDone;
   }
+  admin::Change change{.group = name};
+  for (const auto& [at, stored] : present) change.offsetsBefore[at] = stored.offset;
+  for (const auto& [at, stored] : wanted[name]) change.offsets[at] = stored.offset;
+  warnOf(admin::effectsOf(change));
   if (canAsk())
     confirm(arguments, fmt::format("restore {} of group {} as shown?", counted(former.offsets.size(), "offset"),
                                    quoteShort(name)));

@@ -245,6 +245,24 @@ class LagRules {
     return "mq group seek " + operandWords(words);
   }
 
+  // Its partitions that hold records, but have no committed offset.
+  std::map<std::string, std::vector<int32_t>> neverCommitted() const {
+    std::map<std::string, std::vector<int32_t>> partitions;
+    for (const auto& [partition, lag] : group_.view.lags())
+      if (!lag.committed && lag.records > 0) partitions[partition.topic].push_back(partition.partition);
+    return partitions;
+  }
+
+  // For a group without members.
+  void adviseOnNeverCommitted(Finding& finding) const {
+    const auto partitions = neverCommitted();
+    if (partitions.empty()) return;
+    finding.evidence.emplace_back(
+        "With auto.offset.reset=latest, consumers skip the records of a partition without a committed offset. To "
+        "read them, run the next command before the consumers start.");
+    finding.next = seekToStart(partitions);
+  }
+
   void explainUnreadable() {
     std::vector<const TopicPartition*> unavailable;
     std::vector<std::string> outOfRange;
@@ -404,6 +422,7 @@ class LagRules {
                                 counted(static_cast<uint64_t>(present_.records), "record waits", "records wait")),
          .evidence = std::move(evidence),
          .next = group_.history.departures.empty() ? lagCommand(group_) : historyCommand(group_)});
+    adviseOnNeverCommitted(into_.back());
   }
 
   // Such a group never has members, and its lag is the dead letters since the last redrive.
@@ -663,6 +682,14 @@ class LagRules {
                        .evidence = {lagText()},
                        .next = lagCommand(group_)});
     };
+    if (lagging_.empty() && status_.members.empty() && !neverCommitted().empty()) {
+      into_.push_back(
+          {.cause = "no-commits",
+           .severity = Severity::info,
+           .summary = fmt::format("Group {} has no committed offset for partitions that hold records.", group_.name()),
+           .evidence = {lagText()}});
+      return adviseOnNeverCommitted(into_.back());
+    }
     if (lagging_.empty()) return keepsUp(present_.records == 0 ? "has no lag" : "has no new record that it can read");
     if (!rates_ || rates_->consumed == 0) {
       into_.push_back(
