@@ -107,7 +107,7 @@ class EffectFinder {
 
   // "7 ms instead of 30 d"
   std::string limitText(Limit limit, std::string (*print)(uint64_t)) const {
-    const std::string now = print(static_cast<uint64_t>(after_.*limit));
+    std::string now = print(static_cast<uint64_t>(after_.*limit));
     const bool hadLimit = before_.*limit >= 0 && before_.*limit != config::TopicSettings::kUnlimited;
     if (!hadLimit || !isLowered(limit)) return now;
     return fmt::format("{} instead of {}", now, print(static_cast<uint64_t>(before_.*limit)));
