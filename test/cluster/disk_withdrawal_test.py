@@ -15,8 +15,8 @@ BLOCK = batch([os.urandom(500_000)], 1000)
 
 def is_acknowledged(cluster, topic, partition=0):
     """Tries one write at the leader."""
-    leader = cluster.describe(topic)[partition]["leader"]
-    with contextlib.suppress(OSError, KeyError), Client(cluster[leader].port, timeout=1) as client:
+    leader = cluster.describe(topic, cluster[3])[partition]["leader"]
+    with contextlib.suppress(OSError, KeyError, TypeError), Client(cluster[leader].port, timeout=1) as client:
         client.send(produce(topic, partition, batch([b"x"], 1000), -1, 1))
         return produced(client.receive())[1] == 0
     return False
@@ -37,7 +37,7 @@ def fill_up(disk):
 
 
 def check_that_replicas_give_way(directories):
-    with disk_cluster(directories, *SMALL, *settings(node_stall_timeout_ms=3000), nodes=1, brokers=2, size="32m", start=False) as cluster:
+    with disk_cluster(directories, *SMALL, *settings(node_stall_timeout_ms=4500), nodes=1, brokers=2, size="32m", start=False) as cluster:
         for node in cluster.nodes.values():
             if directories == 1:
                 node.data = node.disks[0].path
@@ -49,10 +49,13 @@ def check_that_replicas_give_way(directories):
         disk = node.disks.holding("t-0")
         node.mq("config", "set", "--broker", "2", "cordoned.log.dirs=*")  # so that no move frees the full disk
 
-        def has_given_way():
-            return is_acknowledged(cluster, "t") and cluster.describe("t", cluster[3])[0]["isr"] == [3]
+        def in_sync():
+            return cluster.describe("t", cluster[3])[0]["isr"]  # a stalled broker serves no metadata
 
-        for name, strike in ("full", lambda: fill_up(disk)), ("slow", lambda: disk.slow(1.5)), ("hung", lambda: disk.hang(SYNCS)):
+        def has_given_way():
+            return is_acknowledged(cluster, "t") and in_sync() == [3]
+
+        for name, strike in ("full", lambda: fill_up(disk)), ("slow", lambda: disk.slow(2)), ("hung", lambda: disk.hang(SYNCS)):
             strike()
             assert eventually(has_given_way, WITHIN, 0.2), (name, cluster.logs())
             if directories > 1:
@@ -60,9 +63,9 @@ def check_that_replicas_give_way(directories):
                 assert name == "full" or "disk-slow" in health(cluster[3])
             disk.repair()
             (disk.files / ".ballast").unlink(missing_ok=True)
-            cluster.wait_in_sync("t", WITHIN, replicas=2)
+            assert eventually(lambda: sorted(in_sync()) == [2, 3], WITHIN, 0.2), (name, cluster.logs())
             if name == "full":  # it meets the other faults as a leader and as a follower
-                cluster.mq("leader", "elect", "t", check=False)
+                cluster[3].mq("leader", "elect", "t", check=False)
         assert node.running()
 
 
