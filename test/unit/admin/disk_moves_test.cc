@@ -72,7 +72,7 @@ TEST_CASE_FIXTURE(PlannedDisks, "a balance makes no move that gains nothing") {
 TEST_CASE_FIXTURE(PlannedDisks, "a drain spreads a topic, but not onto a crowded disk") {
   add(1000, {100, 90, 80, 70});
   add(1000);
-  add(120);
+  add(1000).usage.availableBytes = 295;
   CHECK(drain(0) == "100>1 90>2 80>1 70>1 ");
   CHECK(drain(0).empty());
   moves.front().failure = Failure(Error::kafkaStorageError);

@@ -268,8 +268,9 @@ TEST_CASE("move: a log that is offline for its damage leaves with all its files 
   const std::string source = site.log(0).read(Offset(0), 1, Offset(1), true)->file->path();
   site.stop();
   site.start();
+  const std::string whole = site.files().readFile(source, 1_MiB);
+  site.files().replaceFile(source, whole.substr(0, 100));
   site.node.crash();
-  REQUIRE(site.disk("/a").flipBit(source, 100, 0));
   site.verifiesAtStart = false;
   site.start();
   REQUIRE(site.log(0).offlineReason());
@@ -278,8 +279,9 @@ TEST_CASE("move: a log that is offline for its damage leaves with all its files 
   CHECK(site.copiesOf(0) == "/b");
   site.restart();
   CHECK(site.log(0).offlineReason());  // so it has kept its recovery point
+  CHECK(site.files().readFile("/b" + source.substr(2), 1_MiB) == whole.substr(0, 100));
+  site.files().replaceFile("/b" + source.substr(2), whole);
   site.node.crash();
-  REQUIRE(site.disk("/b").flipBit("/b" + source.substr(2), 100, 0));
   site.verifiesAtStart = true;
   site.start();
 }
