@@ -39,7 +39,8 @@ Co<void> DerivedFiles::work(LogLock lock) {
     bool moved = !sealed.empty();
     // A clean stop trusts none of these blindly, so it need not sync them: what a power cut takes is rebuilt.
     // But a transaction index that it leaves empty would say that nothing was aborted.
-    bool sync = !stopping_;
+    // Only the snapshot of a roll knows the producers of earlier segments once these are deleted.
+    bool sync = !stopping_ || sealed.size() > 1;
     std::optional<kj::Exception> failed;
     try {
       co_await log_.home->runRetrying(

@@ -421,8 +421,25 @@ class Recovery {
              settings_.mark);
         return setAside(bases, i);
       }
+      if (i > first && base > settings_.mark) restoreSnapshot(base);
       if (!scanOne(base, i + 1 == bases.size())) return log_.damage ? void() : setAside(bases, i + 1);
     }
+  }
+
+  // A crash may have come before the snapshot of a roll was durable. Once the segments before it are deleted, only that
+  // snapshot knows their producers.
+  void restoreSnapshot(Offset base) {
+    const std::string path = pathOf(base, kSnapshotSuffix);
+    const bool isSound = files_.exists(path) && ProducerState().decodeSnapshot(asBytes(readSnapshotFile(files_, path)));
+    unlessFull([&] {
+      const FileRef file = files_.open(path, OpenMode::create);
+      if (!isSound) {
+        file->truncate(0);
+        file->write(0, Bytes(log_.producers.encodeSnapshot()));
+      }
+      file->sync();
+    });
+    changedNames_ = true;
   }
 
   // Compaction may have removed an epoch, or its first batches, from the gap before this batch. The checkpoint may be
