@@ -334,7 +334,7 @@ Changes changesOfReplicas(const metadata::Topic& before, const metadata::Topic& 
     const std::string from = targetReplicas(*before.partition(index));
     const std::string to = targetReplicas(*after.partition(index));
     if (from == to) continue;  // the reassignment has ended by itself
-    change.values.push_back({fmt::format("{}:{}", after.name, index), from, to});
+    change.values.push_back({fmt::format("{}-{}", after.name, index), from, to});
     plan.push_back(fmt::format(R"({{"topic":"{}","partition":{},"replicas":[{}]}})", after.name, index, from));
   }
   if (plan.empty()) return {};
@@ -345,7 +345,8 @@ Changes changesOfReplicas(const metadata::Topic& before, const metadata::Topic& 
 
 Changes changesOfLeaders(const metadata::Topic& before, const metadata::Topic& after, std::span<const int32_t> indexes,
                          bool isUnclean) {
-  Change change = changeOfTopic(after.name, isUnclean ? " had an unclean election" : " got other leaders", {});
+  Change change = changeOfTopic(
+      after.name, isUnclean ? " had an unclean election, and may lack acknowledged records" : " got other leaders", {});
   NodeId previous = kNoNode;  // an event has only one
   std::vector<int32_t> elected;
   for (const int32_t index : indexes) {
@@ -354,7 +355,7 @@ Changes changesOfLeaders(const metadata::Topic& before, const metadata::Topic& a
     if (was.replicas != is.replicas) continue;  // the event of the reassignment has it
     previous = was.leader;
     elected.push_back(index);
-    change.values.push_back({fmt::format("{}:{}", after.name, index),
+    change.values.push_back({fmt::format("{}-{}", after.name, index),
                              valueText(previous == kNoNode ? nullptr : &previous), fmt::to_string(is.leader)});
   }
   if (elected.empty()) return {};
