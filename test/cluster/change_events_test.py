@@ -72,7 +72,7 @@ class Stage:
             assert re.search(rf"\b{name}", self.sh.run(f"{line} -v")[1]), f"{line} sends no {name}"
         return self.event_of(name, kind, run)
 
-    def route(self, name, kind, *operands, **fields):
+    def route(self, name, kind, /, *operands, **fields):
         method, path = self.routes[name]
         path = re.sub(r"\{\w+\}", "{}", path).format(*(quoted(str(operand)) for operand in operands))
         body, query = (None, fields) if method == "DELETE" else (fields, {})
@@ -142,7 +142,7 @@ def test_topics_settings_and_access():
         assert stage.route("users.delete", "user-changed", "bob")["undo"] is None
         with stage.restoring("mq cluster features --format csv | cut -d, -f1-4") as events:
             events.append(stage.request("UpdateFeatures", "feature-changed", "mq cluster finalize streams.version=0 --downgrade --yes"))
-            events.append(stage.route("cluster.finalize", "feature-changed", levels={"transaction.version": 1}, downgrade=True))
+            events.append(stage.route("cluster.finalize", "feature-changed", levels={"transaction.version": 1}, downgrade="safe"))
             for event in events:
                 event["undo"] += " --yes"
         with stage.restoring("mq explain silence") as events:
@@ -167,7 +167,7 @@ def test_groups_and_transactions():
         stage.route("groups.set-offsets", "offsets-changed", "g", offsets=[{"topic": "t", "partition": 0, "offset": 7, "metadata": "a b", "leader_epoch": 0},
                                                                            {"topic": "t", "partition": 1, "offset": 8}])
         for change in (lambda: stage.request("OffsetCommit", "offsets-changed", "mq group reset g -t t --to start --yes"),
-                       lambda: stage.route("groups.reset", "offsets-changed", "g", to="end"),
+                       lambda: stage.route("groups.reset", "offsets-changed", "g", to="latest"),
                        lambda: stage.request("OffsetDelete", "offsets-changed", "mq group delete-offsets g t:0 --yes"),
                        lambda: stage.route("groups.delete-offsets", "offsets-changed", "g", topic="t"),
                        lambda: stage.request("DeleteGroups", "group-deleted", "mq group delete g --yes"),
@@ -202,7 +202,7 @@ def test_groups_and_transactions():
         begin()
         stage.route("transactions.abort", "transaction-ended", "x")
         stage.route("transactions.abort-producer", "transaction-ended", "t", 0, begin(), force=True)
-        stage.request("WriteTxnMarkers", "transaction-ended", f"mq txn abort -t t -p 0 --producer {begin()} --force --yes")
+        stage.request("WriteTxnMarkers", "transaction-ended", f"mq txn abort --topic t --partition 0 --producer {begin()} --force --yes")
         assert_no_api_fault(node)
 
 
@@ -240,7 +240,7 @@ def test_replicas_and_nodes_and_a_failover():
                                (5, lambda: stage.request("UnregisterBroker", "broker-removed", "mq broker unregister 5 --yes"))):
             assert cluster.add(number).stop() == 0
             if number == 4:
-                cluster[1].api.post("/reassignments", {"partitions": [{**first, "replicas": [*replicas()[0], 4]}]})
+                cluster.mq("reassign", "move", "t:0", "--to", "1,4")  # it cannot end
                 stage.route("reassignments.cancel", "reassignment-ended", all=True)
             remove()
 
@@ -282,7 +282,7 @@ def test_disks():
 def test_tiers():
     with Store() as store, with_api(1, Node(*store.arguments, start=False)).start() as node, Stage(node) as stage:
         tiered_topic(node, store)
-        stage.request("Tier", "tier-changed", "mq tier gc --yes")
+        stage.request("Tier", "tier-changed", "mq tier claim --yes")
         stage.route("tiers.gc", "tier-changed")
         stage.route("tiers.claim", "tier-changed")
         stage.route("tiers.recall", "config-changed", "t")
@@ -292,7 +292,7 @@ def test_links():
     with Node() as source, target_node(source) as target, Stage(target) as stage:
         source.mq("topic", "create", "t")
         stage.route("links.create", "link-changed", link=LINK, topics=["t"], groups=["g"])
-        wait_topic(target, "t", state="copying")
+        wait_topic(target, "t", state="following")
         assert target.api.items("/events", topic="t", kind="topic-created")[0]["principal"] == f"Link:{LINK}"
         stage.undo(stage.route("links.pause", "link-changed", LINK, topics=["t"]))
         target.mq("link", "pause", "t")

@@ -24,16 +24,18 @@ def test_a_denial_and_a_refusal_name_the_change_that_led_to_them():
         node = cluster[1]
         sh("mq topic create t other && mq acl add --allow-principal app --producer -t t")
 
-        def produce():
-            return node.mq("produce", "t", "-z", "none", "-X", "client.id=shop", *login_of(node, "app"), input="x" * 5000 + "\n", check=False).returncode
+        def produce(*more):
+            return node.mq("produce", "t", *more, "-z", "none", "-X", "client.id=shop", *login_of(node, "app"), input="x" * 5000 + "\n", check=False).returncode
         for change, unrelated, cause, words in (
                 ("acl remove --principal app --operation Write --yes", "acl add --deny-principal bob --operation Write -t t", "access-denied", "ACL removed"),
                 ("config set -t t max.message.bytes=1000", "config set -t other max.message.bytes=900", "request-refused", "from unset to 1000")):
             sh(f"mq {change} && mq {unrelated}")
-            assert produce() != 0
+            # An idempotent producer is denied on the cluster before it names the topic.
+            assert produce() != 0 and words in concern(node, "/client/shop", cause).get("change", "")
+            assert produce("-X", "enable.idempotence=false") != 0
             for subject in ("", "/topic/t", "/client/shop"):
                 finding = concern(node, subject, cause)
-                assert words in finding["change"] and "User:ANONYMOUS" in finding["change"], finding
+                assert words in finding.get("change", "") and "User:ANONYMOUS" in finding["change"], finding
             text = sh("mq explain topic t", 10)
             assert text.index("recent changes") < text.index(words) < text.index(cause) and "topic other" not in text, text
             sh(finding["undo"])
@@ -58,7 +60,7 @@ def test_a_replay_is_not_called_a_lack_of_members_and_a_new_topic_is_named():
             sh.refuses(finding["undo"], 6)
             member.leave()
         sh(finding["undo"])
-        assert "offsets-rewound" not in node.api.causes("group/g")
+        assert not [finding for finding in node.api.causes("group/g").values() if "change" in finding]
 
         with ClassicMember(node, "g", "t").join() as member:
             sh("mq topic delete t --yes && mq topic create t")

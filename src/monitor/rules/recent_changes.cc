@@ -171,7 +171,9 @@ bool hasEffect(const StandingChange& standing, const KnownEffect& effect) {
 // A finding about the whole cluster has no subjects.
 bool reaches(const Change& change, const std::vector<std::string>& subjects) {
   return subjects.empty() || std::ranges::all_of(affectedBy(change), [&](const std::string& pattern) {
-           return std::ranges::any_of(subjects, [&](const std::string& one) { return coversSubject(pattern, one); });
+           return std::ranges::any_of(subjects, [&](const std::string& one) {
+             return coversSubject(pattern, one) || coversSubject(one, pattern);
+           });
          });
 }
 
