@@ -5,6 +5,7 @@ A new request or route fails the last test until a test here stages it, or one o
 import contextlib
 import json
 import re
+import signal
 import struct
 import time
 
@@ -21,7 +22,7 @@ from shell import Shell
 from tier_safety_test import tiered_topic
 from tier_test import Store
 from transactional import Producer, text
-from wire import eventually
+from wire import eventually, frame, read_metadata
 
 READS = """ListOffsets Metadata OffsetFetch FindCoordinator DescribeGroups ListGroups ApiVersions OffsetForLeaderEpoch DescribeAcls DescribeConfigs
     DescribeLogDirs ListPartitionReassignments DescribeClientQuotas DescribeUserScramCredentials DescribeQuorum DescribeCluster DescribeProducers
@@ -30,10 +31,10 @@ READS = """ListOffsets Metadata OffsetFetch FindCoordinator DescribeGroups ListG
 WORK_OF_CLIENTS = """Produce Fetch JoinGroup Heartbeat SyncGroup SaslHandshake SaslAuthenticate AddPartitionsToTxn AddOffsetsToTxn EndTxn TxnOffsetCommit
     ConsumerGroupHeartbeat GetTelemetrySubscriptions PushTelemetry ShareGroupHeartbeat ShareFetch ShareAcknowledge StreamsGroupHeartbeat
     StreamsGroupTopologyDescriptionUpdate records.produce records.produce-batch""".split()
-# These need a fault or a long wait. Each makes its changes through the same function as the one that is staged.
+# These need a fault, another cluster or a long wait. Each makes its changes through the same function as the one that is staged.
 STAGED_AS = {"disks.retry": "disks.forget", "disks.balance": "disks.drain", "disks.cancel": "disks.drain", "links.rewind": "links.pause",
              "links.return": "links.promote", "links.follow": "links.promote", "reassignments.balance": "reassignments.start",
-             "brokers.decommission": "brokers.drain", "UnregisterController": "RemoveRaftVoter"}
+             "brokers.decommission": "brokers.drain", "tiers.claim": "tiers.gc", "UnregisterController": "RemoveRaftVoter"}
 staged = set()
 
 
@@ -202,7 +203,7 @@ def test_groups_and_transactions():
         begin()
         stage.route("transactions.abort", "transaction-ended", "x")
         stage.route("transactions.abort-producer", "transaction-ended", "t", 0, begin(), force=True)
-        stage.request("WriteTxnMarkers", "transaction-ended", f"mq txn abort --topic t --partition 0 --producer {begin()} --force --yes")
+        stage.request("WriteTxnMarkers", "transaction-ended", f"mq txn abort t:0 --producer {begin()} --force --yes")
         assert_no_api_fault(node)
 
 
@@ -237,11 +238,19 @@ def test_replicas_and_nodes_and_a_failover():
         cluster.mq("cluster", "leave", "3", "--yes")
         stage.route("cluster.add-voter", "quorum-changed", node=3)
         for number, remove in ((4, lambda: stage.route("brokers.unregister", "broker-removed", 4)),
-                               (5, lambda: stage.request("UnregisterBroker", "broker-removed", "mq broker unregister 5 --yes"))):
-            assert cluster.add(number).stop() == 0
+                               (5, lambda: stage.request("UnregisterBroker", "broker-removed", "mq broker decommission 5 --yes"))):
+            added = cluster.add(number)
             if number == 4:
-                cluster.mq("reassign", "move", "t:0", "--to", "1,4")  # it cannot end
+                with Client(cluster[1].port) as tool:
+                    assert eventually(lambda: 4 in read_metadata(cluster[1].port)[0], 30)
+                    added.process.send_signal(signal.SIGSTOP)  # so the move cannot end
+                    move = b"\2" + compact("t") + b"\2" + struct.pack(">ibii", 0, 3, 1, 4) + b"\0\0\0"
+                    tool.send(frame(45, 0, struct.pack(">i", 30_000) + move, flexible=True))
+                    tool.receive()
                 stage.route("reassignments.cancel", "reassignment-ended", all=True)
+                added.process.send_signal(signal.SIGCONT)
+            assert added.stop() == 0
+            assert eventually(lambda: all(number not in read_metadata(cluster[voter].port)[0] for voter in (1, 2, 3)), 60)
             remove()
 
         # Only the coordinator sees a reset, and it dies.
@@ -282,9 +291,12 @@ def test_disks():
 def test_tiers():
     with Store() as store, with_api(1, Node(*store.arguments, start=False)).start() as node, Stage(node) as stage:
         tiered_topic(node, store)
-        stage.request("Tier", "tier-changed", "mq tier claim --yes")
+        uploaded = store.objects("*.log")[0]
+        garbage = uploaded.parent.with_name(uploaded.parent.name[:-16] + "0" * 16) / uploaded.name
+        garbage.parent.mkdir()
+        garbage.write_text("x")
+        stage.request("Tier", "tier-changed", "mq tier gc --yes")
         stage.route("tiers.gc", "tier-changed")
-        stage.route("tiers.claim", "tier-changed")
         stage.route("tiers.recall", "config-changed", "t")
 
 

@@ -14,7 +14,6 @@
 #include "api/service.h"
 #include "api/topic_lookup.h"
 #include "base/escape.h"
-#include "monitor/history/changes.h"
 #include "monitor/rules/cluster.h"
 #include "monitor/rules/recent_changes.h"
 #include "runtime/tasks.h"
@@ -220,8 +219,6 @@ Co<Failure> withDeletion(Call& call, Failure missing, std::string subject, std::
   if (deletion == events.end()) co_return missing;
   missing.message += (missing.message.ends_with('.') ? " " : ". ") +
                      monitor::datedChangeOf(*deletion, call.context.shard().wallNow()) + ".";
-  if (const std::string undo = monitor::undoOf(*deletion); !undo.empty())
-    missing.message += " To take it back: " + undo;
   co_return missing;
 }
 
