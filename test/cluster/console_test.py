@@ -839,3 +839,17 @@ def test_an_avro_record_is_found_by_a_field():
             assert console.download(console.card("Value").get_by_label("Download the exact bytes")) == writers.avro("Bob")
             console.go("topics", "orders", "messages", stored="true")
             expect(console.records()).to_have_text([re.compile("binary")] * 3)
+
+
+def test_a_change_shows_its_author_and_the_way_back():
+    with api_node() as node, chromium() as browser, open_console(browser, node) as console, Shell() as sh:
+        node.api.post("/topics", {"name": "orders", "retention_ms": 3_888_000_000})
+        node.api.patch("/topics/orders/settings", {"settings": {"retention.ms": "5000000000"}})
+        for place in (("topics", "orders", "explain"), ("events",)):
+            console.go(*place)
+            change = console.main.locator("details.change").filter(has_text="from 3888000000")
+            expect(change).to_contain_text("by User:ANONYMOUS")
+            change.locator("summary").click()
+            expect(change.locator("code")).to_be_visible()
+        sh(change.locator("code").inner_text())
+        assert node.mq("config", "get", "-t", "orders", "retention.ms").stdout.strip() == "3888000000"
