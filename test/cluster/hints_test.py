@@ -121,9 +121,9 @@ def test_what_is_not_there():
         at = f"-b {node.address}"
         sh(f"mq topic create t {at} && mq group seek 'my group' t=0 {at}")
         for code, lines in {
-            2: ["txn abort --producer 1", "cluster finalize a=b"],
+            2: ["txn abort --producer 1", "cluster finalize a=b", "group restore g"],
             5: ["produce new1", "consume new2", "consume -r no", "topic offsets new3", "topic describe no", "topic delete no", "topic empty no",
-                "topic trim t --before 9", "group describe no", "group kick 'my group' no", "txn describe no", "txn abort no",
+                "topic trim t --before 9", "group describe no", "group restore g --event 5", "group kick 'my group' no", "txn describe no", "txn abort no",
                 "broker describe 9", "broker drain 9", "broker decommission 9", "cluster join 9", "reassign plan --to 9",
                 "reassign move t --to 1,9", "reassign move t:9 --to 1", "config get -t t no", "config get --broker 1 no"],
             6: ["group clone 'my group' 'my group'"],
