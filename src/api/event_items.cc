@@ -27,6 +27,8 @@ Json topicsOfEvent(const Event& event) {
 Json itemOfEvent(const Event& event) {
   Json changes = Json::array();
   for (const monitor::Change& change : event.changes) changes.push_back(itemOfChange(change));
+  Json details = event.details;
+  if (event.omittedChanges > 0) details["omitted_changes"] = event.omittedChanges;
   const auto isOfFirst = [&](const monitor::Change& change) { return change.subject == event.changes.front().subject; };
   const bool hasOneSubject = !event.changes.empty() && std::ranges::all_of(event.changes, isOfFirst);
   return {
@@ -36,7 +38,7 @@ Json itemOfEvent(const Event& event) {
       {"summary", event.isAdministrative() ? monitor::summaryOfChanges(event) : event.summary},
       {"entry", orNull(event.entry)},
       {"topics", topicsOfEvent(event)},
-      {"details", event.details},
+      {"details", std::move(details)},
       {"principal", nullIfEmpty(event.principal)},
       {"address", nullIfEmpty(event.address)},
       {"changes", std::move(changes)},

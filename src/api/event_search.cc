@@ -86,7 +86,14 @@ Co<std::vector<Event>> findRecentChanges(Call& call, std::vector<std::string> su
   std::erase_if(query.kinds, [](const std::string& kind) {
     return kind.starts_with("isr-") || kind == "group-rebalanced" || kind == "group-member-left";
   });
+  // Programs make many of these, which must not hide the others.
+  EventQuery ofFrequent = query;
+  ofFrequent.kinds = {"topic-created", "offsets-changed"};
+  std::erase_if(query.kinds, [&](const std::string& kind) { return std::ranges::count(ofFrequent.kinds, kind) > 0; });
+  Co<FoundEvents> findingFrequent = findEvents(call, std::move(ofFrequent), silent);
   FoundEvents found = co_await findEvents(call, std::move(query), std::move(silent));
+  FoundEvents frequent = co_await findingFrequent;
+  found.events = mergeByTime(std::move(found.events), std::move(frequent.events), SIZE_MAX);
   std::vector<Event> visible;
   for (Event& event : found.events)
     if (event.isAdministrative() && monitor::keepVisible(call.context, call.principal, event))

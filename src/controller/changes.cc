@@ -107,13 +107,15 @@ Change settingsBetween(const ConfigResource& resource, const metadata::Configs& 
   change.isSetting = true;
   if (resource.type == metadata::ResourceType::topic) change.topic = resource.name;
   std::string words;
-  bool losesSecret = false;
+  bool losesSecret = false, mayDelete = false;
   forEachDifference(before, after, [&](const std::string& name, const std::string* was, const std::string* is) {
     change.values.push_back({name, shownSetting(resource.type, name, was), shownSetting(resource.type, name, is)});
     losesSecret = losesSecret || change.values.back().from != valueText(was);
+    mayDelete = mayDelete || name.contains("retention.") || name.ends_with("cleanup.policy");
     words += was != nullptr ? fmt::format(" {}={}", shellWord(name), shellWord(*was)) : " -d " + shellWord(name);
   });
   change.summary = summaryOfValues(change.summary, change.values);
+  if (mayDelete) change.note = "If the former value keeps fewer records, setting it deletes the others.";
   // A key store and its password work only together.
   if (losesSecret)
     change.note = "Events do not keep secrets, so the former value must be set by hand.";
@@ -143,13 +145,14 @@ Changes changesOfExistence(const metadata::Image& image, const metadata::Topic& 
                                        counted(topic.partitions.size(), "partition"), counted(replicas, "replica"));
   Changes changes = {changeOfTopic(topic.name, what, std::move(values))};
   if (isNew) changes.front().undo = fmt::format("mq topic delete {}", lastOperand(topic.name));
-  changes.front().note = isNew ? "That also deletes the records that were written since."
+  changes.front().note = isNew ? "That deletes the topic that has this name now, with its records."
                                : "The records of a deleted topic, and the offsets of its groups, are gone.";
   const ConfigResource resource{metadata::ResourceType::topic, topic.name};
   const metadata::ConfigsRef settings = image.configs(resource);
   if (settings->empty()) return changes;
   changes.push_back(isNew ? settingsBetween(resource, {}, *settings) : settingsBetween(resource, *settings, {}));
   changes.back().undo.clear();
+  changes.back().note.clear();
   return changes;
 }
 

@@ -331,6 +331,20 @@ def test_a_reset_of_1000_partitions_is_taken_back_after_a_restart_and_a_flood():
         sh.refuses("mq group restore g --event 5", 5, "no broker has an event")
 
 
+def test_a_restore_has_many_topics_and_leaves_out_those_that_were_deleted():
+    with with_api(1, Node(*flags(PATIENT), start=False)).start() as node, Stage(node) as stage:
+        topics = [f"{number:03}".ljust(249, "x") for number in range(600)]
+        node.mq("topic", "create", *topics)
+        node.mq("group", "import", input="".join(f"g,{topic},0,7\n" for topic in topics))
+        first = stage.request("OffsetCommit", "offsets-changed", "mq group reset g --to start --yes")
+        node.mq("group", "import", input="".join(f"g,{topic},0,1\n" for topic in topics))
+        node.mq("topic", "delete", *topics[:2], "--yes")
+        node.mq("topic", "create", topics[0])
+        assert stage.sh.run(first["undo"])[1].count("was deleted after the event") == 2
+        rows = map(json.loads, node.mq("group", "export", "g").stdout.splitlines())
+        assert {row["topic"]: row["offset"] for row in rows} == dict.fromkeys(topics[2:], 7)
+
+
 def test_a_change_is_shown_to_those_who_may_describe_its_subject():
     with cluster_with_users(1, "app") as cluster:
         node, app = cluster[1], api_of(cluster[1], "app")

@@ -50,6 +50,7 @@ def test_a_replay_is_not_called_a_lack_of_members_and_a_new_topic_is_named():
         for partition in (0, 1):
             append(node, "t", partition, 20_000, int(time.time() * 1000) - 3_600_000)
         sh("mq group seek g t=end && mq group reset g --to start --yes")
+        assert "restore" in concern(node, "", "consumer-absent")["undo"]
         with ClassicMember(node, "g", "t").join((0, 1)) as member:
             offsets = iter(range(1, 20_000))
             finding = concern(node, "", "offsets-rewound", lambda: member.commit(dict.fromkeys((0, 1), next(offsets))))

@@ -77,7 +77,8 @@ std::vector<OutputJson> recordedEvents(Client& client, const Arguments& argument
   for (bool hasMore = !kinds.empty(); hasMore && items.size() < last;) {
     Result<OutputJson> page = tryRoute(client, "monitoring.events", query);
     const bool isOlder = page.errorCode() == Error::unsupportedVersion || page.errorCode() == Error::invalidRequest;
-    if (isOlder && !arguments.has("topic") && !arguments.has("group")) return eventsOfOlderBrokers(client, word);
+    if (isOlder && !arguments.has("topic") && !arguments.has("group") && !arguments.has("changes"))
+      return eventsOfOlderBrokers(client, word);
     if (!page) failOnError("cannot list events", page.errorCode(), page.failure().message);
     for (OutputJson& item : page->at("items"))
       if (!arguments.has("changes") || !item.at("changes").empty()) items.push_back(std::move(item));

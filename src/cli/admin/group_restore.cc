@@ -1,5 +1,7 @@
 #include "cli/admin/group_restore.h"
 
+#include <set>
+
 #include "base/group_kinds.h"
 #include "cli/admin/offsets_check.h"
 #include "cli/admin/offsets_fit.h"
@@ -20,6 +22,7 @@ constexpr int64_t kHadNoOffset = -1;
 struct FormerOffsets {
   StoredOffsets offsets;  // with kHadNoOffset where the group had none
   bool isShare = false;
+  uint64_t omittedTopics = 0;
 };
 
 // admin/changes.h describes the values.
@@ -46,13 +49,32 @@ FormerOffsets formerOffsets(Client& client, const std::string& group, int64_t ti
   if (!page) failRoute(page.failure());
   FormerOffsets former;
   // The newest event comes first, so the oldest of that millisecond decides.
-  for (const OutputJson& event : page->at("items"))
+  for (const OutputJson& event : page->at("items")) {
+    former.omittedTopics += event.at("details").value("omitted_changes", uint64_t{0});
     for (const OutputJson& change : event.at("changes"))
       for (const OutputJson& value : change.at("values")) addFormerOffset(value, former);
+  }
   if (former.offsets.empty())
     fail(exitNotFound, "no broker{} has an event at {} with offsets of group {}; see: mq help cluster events",
          page->at("unavailable_brokers").empty() ? "" : " that answered", timeMs, quoteShort(group));
   return former;
+}
+
+// Their offsets belong to records that are gone, also if the name is in use again.
+void dropDeletedTopics(Client& client, int64_t sinceMs, StoredOffsets& offsets) {
+  OutputJson query = {{"kind", OutputJson::array({"topic-deleted"})}, {"since_ms", sinceMs}, {"limit", 1}};
+  const Result<OutputJson> ofAll = tryRoute(client, "monitoring.events", query);
+  if (ofAll && ofAll->at("items").empty() && ofAll->at("next").is_null()) return;
+  std::set<std::string> topics;
+  for (const auto& entry : offsets) topics.insert(entry.first.topic);
+  for (const std::string& topic : topics) {
+    query["topic"] = topic;
+    const Result<OutputJson> page = tryRoute(client, "monitoring.events", query);
+    if (!page) failRoute(page.failure());
+    if (page->at("items").empty()) continue;
+    printNote("warning: topic {} was deleted after the event, so its offsets are not restored", topic);
+    std::erase_if(offsets, [&](const auto& entry) { return entry.first.topic == topic; });
+  }
 }
 
 void deleteAddedOffsets(Client& client, const std::string& group, const StoredOffsets& added, Outcome& outcome) {
@@ -74,7 +96,13 @@ int runRestoreOffsets(const Arguments& arguments) {
   const std::optional<int64_t> timeMs = arguments.number("event", 0, INT64_MAX);
   if (!timeMs) fail(exitUsage, "--event is required; see: mq help group restore");
   Client client(clientOptions(arguments));
-  const FormerOffsets former = formerOffsets(client, name, *timeMs);
+  FormerOffsets former = formerOffsets(client, name, *timeMs);
+  dropDeletedTopics(client, *timeMs, former.offsets);
+  if (former.offsets.empty()) fail(exitNothing, "no offset is left to restore");
+  if (former.omittedTopics > 0)
+    printNote("the offsets of {} are not restored: the event is too large for them, or you may not describe them",
+              counted(former.omittedTopics, "topic"));
+  const int exitIfStored = former.omittedTopics > 0 ? exitFailed : exitDone;
   const GroupView group =
       findGroup(client, name)
           .value_or(GroupView{.name = name, .type = former.isShare ? std::string(kafkaName(GroupType::share)) : ""});
@@ -100,7 +128,7 @@ int runRestoreOffsets(const Arguments& arguments) {
   printTable(table, arguments);
   if (arguments.has("dry-run")) {
     printNote("nothing was changed (--dry-run){}", group.members.empty() ? "" : "; stop the group's members first");
-    return exitDone;
+    return exitIfStored;
   }
   admin::Change change{.group = name};
   for (const auto& [at, stored] : present) change.offsetsBefore[at] = stored.offset;
@@ -113,7 +141,7 @@ int runRestoreOffsets(const Arguments& arguments) {
   Outcome outcome;
   storePositions(client, group, wanted[name], outcome);
   deleteAddedOffsets(client, name, added, outcome);
-  return outcome.exitCode();
+  return outcome.exitCode() == exitDone ? exitIfStored : outcome.exitCode();
 }
 
 }  // namespace
@@ -123,7 +151,8 @@ Command groupRestoreCommand() {
           .summary = "Take back a reset or a deletion of a group's offsets",
           .details =
               "Each partition that the event changed gets its former offset, leader epoch and metadata. An offset that "
-              "the event added is deleted. 'mq cluster events --group GROUP' shows the events, each with this "
+              "the event added is deleted, and a topic that was deleted since is left out. 'mq cluster events --group "
+              "GROUP' shows the events, each with this "
               "command.\n\nThe group must have no active members. On a terminal, the command shows its effect and asks "
               "first. Elsewhere it does not ask.",
           .positionals = {{.name = "GROUP", .help = "the group id"}},

@@ -1,6 +1,7 @@
 #include "monitor/groups/group_sweep.h"
 
 #include "admin/group_status.h"
+#include "monitor/history/changes.h"
 #include "monitor/history/event_store.h"
 #include "monitor/rules/group_evidence.h"
 #include "runtime/pace.h"
@@ -9,10 +10,15 @@ namespace mq::monitor {
 namespace {
 
 constexpr int64_t kSweptEventsMs = int64_t{8} * 86'400'000;  // several runs of a daily job
+constexpr size_t kSweptResetsMax = 200;                      // each may be large
 
 std::map<std::string, FoundEvents> eventsBySubject(const EventStore& store, WallMs now) {
-  std::vector<Event> events =
-      store.find({.kinds = historyQuery("").kinds, .since = now - kSweptEventsMs, .limit = SIZE_MAX});
+  EventQuery query{.kinds = historyQuery("").kinds, .since = now - kSweptEventsMs, .limit = SIZE_MAX};
+  EventQuery ofResets{.since = query.since, .limit = kSweptResetsMax};
+  std::ranges::copy_if(query.kinds, std::back_inserter(ofResets.kinds), hasFormerOffsets);
+  std::erase_if(query.kinds, hasFormerOffsets);
+  std::vector<Event> events = store.find(query);
+  std::ranges::move(store.find(ofResets), std::back_inserter(events));
   std::map<std::string, FoundEvents> bySubject;
   for (Event& event : events) {
     FoundEvents& found = bySubject[event.changes.empty() ? event.subject : event.changes.front().subject];

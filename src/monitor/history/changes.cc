@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "admin/changes.h"
 #include "admin/context.h"
 #include "base/escape.h"
 #include "base/wording.h"
@@ -30,6 +31,8 @@ std::string joinedOnce(const Event& event, std::string Change::* field, std::str
 
 }  // namespace
 
+bool hasFormerOffsets(std::string_view kind) { return kind == admin::kOffsetsChanged || kind == admin::kGroupDeleted; }
+
 bool coversSubject(std::string_view pattern, std::string_view subject) {
   return pattern.ends_with('*') ? subject.starts_with(pattern.substr(0, pattern.size() - 1)) : subject == pattern;
 }
@@ -54,7 +57,10 @@ bool keepVisible(admin::Context& context, const security::Principal& principal, 
     const security::Resource guard = guardOfSubject(change.subject);
     if (!context.allows(principal, {change.isSetting ? Operation::describeConfigs : Operation::describe, guard}))
       return true;
-    return !change.topic.empty() && guard.type != security::ResourceType::topic && isHiddenTopic(change.topic);
+    if (change.topic.empty() || guard.type == security::ResourceType::topic || !isHiddenTopic(change.topic))
+      return false;
+    ++event.omittedChanges;  // an undo of the rest would be incomplete
+    return true;
   });
   std::erase_if(event.topics, [&](const auto& row) { return isHiddenTopic(row.first); });
   return !event.changes.empty();

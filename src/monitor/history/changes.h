@@ -15,6 +15,8 @@ struct Principal;
 
 namespace mq::monitor {
 
+bool hasFormerOffsets(std::string_view kind);
+
 // Whether a pattern of Change::affects covers a subject.
 bool coversSubject(std::string_view pattern, std::string_view subject);
 std::span<const std::string> affectedBy(const Change& change);

@@ -2,12 +2,16 @@
 
 #include <algorithm>
 
+#include "monitor/history/changes.h"
+
 namespace mq::monitor {
 namespace {
 
 constexpr size_t kChunkBytes = 64_KiB;
 constexpr size_t kLineBytesMax = 4_MiB;
-constexpr uint64_t kReadBytesMax = 64_MiB;
+constexpr uint64_t kReadBytesMax = 128_MiB;
+// Only the event has the former offsets. This is enough for 1,000 topics with the longest names.
+constexpr size_t kOffsetChangeBytesMax = 2_MiB;
 
 uint64_t writeLines(File& file, uint64_t position, const std::vector<PackedEventRef>& events) {
   std::string chunk;
@@ -36,17 +40,19 @@ PackedEvent::PackedEvent(Event whole)
   bytes = sizeof(PackedEvent) + event.kind.size() + event.subject.size() + event.summary.size() + details.size();
   for (const auto& row : event.topics) bytes += sizeof(row) + row.first.size() + row.second.size() * sizeof(int32_t);
   controller::Changes changes = std::exchange(event.changes, {});
+  const size_t bytesMax = hasFormerOffsets(event.kind) ? kOffsetChangeBytesMax : kChangeBytesMax;
   size_t changeBytes = 0;
   for (Change& change : changes) {
     std::string packed = formats::jsonText(jsonOfValues(std::exchange(change.values, {})));
     size_t size = sizeof(Change) + packed.size() + change.subject.size() + change.summary.size() + change.undo.size() +
                   change.note.size() + change.topic.size();
     for (const std::string& pattern : change.affects) size += sizeof(pattern) + pattern.size();
-    if (size > kChangeBytesMax) {
+    if (size > bytesMax) {
+      ++event.omittedChanges;
       size -= std::exchange(packed, "[]").size() + std::exchange(change.undo, "").size();
       change.note = "The change is too large for an event to keep its former values.";
     }
-    if (changeBytes + size > kChangeBytesMax) {
+    if (changeBytes + size > bytesMax) {
       ++event.omittedChanges;
       continue;
     }

@@ -7,7 +7,8 @@
 namespace mq::monitor {
 namespace {
 
-constexpr size_t kKindsMax = 56;  // more than mq has; bounds what a foreign file can bring
+constexpr size_t kKindsMax = 56;               // more than mq has; bounds what a foreign file can bring
+constexpr size_t kOffsetKindBytesMax = 6_MiB;  // a mistaken reset, a second one, and their restore
 constexpr size_t kLatestMax = 2000;
 constexpr size_t kPartitionsShownMax = 100;
 constexpr size_t kBriefChangesMax = 20, kBriefValuesMax = 20;  // with EventQuery::affected
@@ -134,7 +135,8 @@ void EventStore::keep(Kinds& kinds, PackedEventRef event) {
   Kind& kind = kinds[event->event.kind];
   kind.bytes += event->bytes;
   kind.events.push_back(std::move(event));
-  while (kind.events.size() > kKindEventsMax || (kind.bytes > kKindBytesMax && kind.events.size() > 1)) {
+  const size_t bytesMax = hasFormerOffsets(kind.events.back()->event.kind) ? kOffsetKindBytesMax : kKindBytesMax;
+  while (kind.events.size() > kKindEventsMax || (kind.bytes > bytesMax && kind.events.size() > 1)) {
     const auto expired = kind.events.begin() + static_cast<ptrdiff_t>(nextToExpire(kind.events, kind.bytes));
     kind.bytes -= (*expired)->bytes;
     kind.events.erase(expired);

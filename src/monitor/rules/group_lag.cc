@@ -412,7 +412,7 @@ class LagRules {
     }
     addPartitions(allLagging(), evidence);
     evidence.push_back(lagText());
-    if (severity != Severity::info)
+    if (severity != Severity::info && !replay_)
       evidence.emplace_back("Start its consumers. If nobody needs the group any more, delete it.");
     into_.push_back(
         {.cause = "consumer-absent",
@@ -423,6 +423,17 @@ class LagRules {
          .evidence = std::move(evidence),
          .next = group_.history.departures.empty() ? lagCommand(group_) : historyCommand(group_)});
     adviseOnNeverCommitted(into_.back());
+    if (!replay_) return;
+    // A reset needs a stopped group, so this is the moment to take it back.
+    const Finding replay = findingOfReplay(group_, *replay_);
+    Finding& absent = into_.back();
+    absent.evidence.push_back(
+        fmt::format("Its consumers will read {} again. If the reset was a mistake, restore the former offsets before "
+                    "you start them.",
+                    recordsText(replay_->records)));
+    absent.change = replay.change;
+    absent.undo = replay.undo;
+    absent.next = replay.next;
   }
 
   // Such a group never has members, and its lag is the dead letters since the last redrive.

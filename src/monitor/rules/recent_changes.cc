@@ -31,7 +31,7 @@ constexpr std::string_view kOfUsedSpace = "disk-full|disk-filling|resource-growi
 constexpr std::string_view kOfDenials = "access-denied|consumer-hung|commits-overdue|consumer-crash-loop";
 constexpr std::string_view kOfMoves = "reassignment-stuck|reassignment-slow|follower-slow|follower-catching-up";
 constexpr std::string_view kOfReassignments =
-    "reassignment-stuck|reassignment-slow|follower-catching-up|single-replica|min-isr-is-all|leaders-not-preferred|"
+    "reassignment-stuck|reassignment-slow|follower-catching-up|"
     "under-min-isr|partitions-under-min-isr|NOT_ENOUGH_REPLICAS";
 
 constexpr KnownEffect kKnownEffects[] = {
@@ -191,16 +191,30 @@ std::optional<size_t> blameChange(Finding& finding, const std::vector<std::strin
       return effect->kind == event.kind && hasEffect(one, *effect);
     };
     if (std::ranges::none_of(effects, applies) || !reaches(*one.change, subjects)) continue;
-    if (!found) blamed = {.time = event.time, .principal = event.principal, .address = event.address};
+    if (!found)
+      blamed = {.time = event.time,
+                .principal = event.principal,
+                .address = event.address,
+                .omittedChanges = event.omittedChanges};
     found = one.event;
     blamed.changes.push_back(*one.change);
   }
   if (!found) return found;
   finding.change = datedChangeOf(blamed, now);
   finding.undo = undoOf(blamed);
-  if (finding.undo.empty()) finding.change += ". " + undoNoteOf(blamed);
+  if (const std::string note = undoNoteOf(blamed); !note.empty())
+    finding.change += (finding.undo.empty() ? ". " : ". About the undo: ") + note;
   if (!finding.usualAdvice.empty()) std::erase(finding.evidence, finding.usualAdvice);
   return found;
+}
+
+// Programs create topics and move offsets forward as part of their work.
+bool isRoutine(const Event& event) {
+  if (event.kind != "offsets-changed") return event.kind == "topic-created";
+  return std::ranges::all_of(event.changes, [](const Change& change) {
+    return std::ranges::all_of(change.values,
+                               [](const Change::Value& value) { return value.to && goesIn(Direction::raised, value); });
+  });
 }
 
 // One request can make several events, such as one for each new list of replicas.
@@ -244,12 +258,13 @@ std::vector<Event> relateChanges(std::vector<Event> events, const std::vector<st
     if (finding.subject && finding.subject->kind == Subject::Kind::group) addUsersOfMembers(findings, subjects);
     if (const auto event = blameChange(finding, subjects, events, standing, now)) shown.insert(*event);
   }
-  // New topics are common and seldom do harm, so they get the places that are left.
-  for (const bool takesCreations : {false, true}) {
+  // Routine changes get the places that are left, one for each subject.
+  std::set<std::string_view> routineSubjects;
+  const auto isAsked = [&](const Change& change) { return asked.empty() || affectsAny(change, asked); };
+  for (const bool takesRoutine : {false, true}) {
     for (size_t i = 0; i < events.size() && shown.size() < kShownChangesMax; ++i) {
-      const auto isAsked = [&](const Change& change) { return asked.empty() || affectsAny(change, asked); };
-      if ((events[i].kind == "topic-created") == takesCreations && std::ranges::any_of(events[i].changes, isAsked))
-        shown.insert(i);
+      if (isRoutine(events[i]) != takesRoutine || std::ranges::none_of(events[i].changes, isAsked)) continue;
+      if (!takesRoutine || routineSubjects.insert(events[i].changes.front().subject).second) shown.insert(i);
     }
   }
   std::vector<Event> listed;

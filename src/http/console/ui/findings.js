@@ -91,9 +91,11 @@ const Coverage = ({ tone, icon, title, lines }) =>
     </details>
   </li>`;
 
-/** @param {Fields} event */
-const changeLine = (event) =>
-  html`<div class="change-line" key=${event.time_ms}><${Time} ms=${event.time_ms} /><div><${EventSummary} event=${event} /></div></div>`;
+/** @param {Fields} event A creation is seldom a mistake, and the command that takes it back deletes records. */
+function changeLine(event) {
+  const shown = event.kind === "topic-created" ? { ...event, undo: null, undo_note: null } : event;
+  return html`<div class="change-line" key=${event.time_ms}><${Time} ms=${event.time_ms} /><div><${EventSummary} event=${shown} /></div></div>`;
+}
 
 /** @param {Fields} silence */
 const silenceLine = (silence) =>
