@@ -784,7 +784,7 @@ def check_symptoms(console):
     with answering(console, "/explain", {"findings": [finding("crash", "problem", "audit"), *symptoms]}):
         console.go("overview")
         expect(console.card("Findings").locator(".badge")).to_have_text(["crash", "churn"])
-        expect(console.card("Findings").locator("details").first).to_contain_text("It explains churn")
+        expect(console.card("Findings").locator("details:not(.change)").first).to_contain_text("It explains churn")
         expect(console.main.locator(".page-head .badge")).to_have_text(["1 problem", "1 warning"])
 
 
