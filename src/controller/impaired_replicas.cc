@@ -33,6 +33,8 @@ Result<metadata::Partition> givingWay(const Now& now, const metadata::Partition&
   if (mayLeave) Elections::doubt(next, impaired, true);
   if (!Elections::elect(next, mayTakeOver, rules))
     return failure(Error::eligibleLeadersNotAvailable, "no other in-sync replica with more disk space can lead");
+  // The new leader may have died unnoticed.
+  if (now.image.level(metadata::kClusterVersion) >= 1) Elections::keepSecondCandidate(next, present.isr);
   Elections::setLeader(next, next.leader);
   return next;
 }
