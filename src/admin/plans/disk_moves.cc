@@ -234,14 +234,18 @@ uint64_t bytesTooNearFloor(const storage::DiskStatus& disk) {
 
 std::vector<DiskMove> planDiskRelief(DiskLayout layout) {
   std::set<TopicIdPartition> failed;
+  std::set<DiskIndex> relieved;
   for (const storage::MoveStatus& move : layout.moves) {
-    if (!move.failure) return {};
-    failed.insert(move.id);
+    if (move.failure)
+      failed.insert(move.id);
+    else
+      relieved.insert(move.from);
   }
   std::erase_if(layout.replicas, [&](const storage::ReplicaOnDisk& replica) { return failed.contains(replica.id); });
   const std::vector<DiskMove> balance = planDiskBalance(layout);
   std::vector<DiskMove> plan;
   for (const auto& group : byFileSystem(layout.disks)) {
+    if (std::ranges::any_of(group, [&](const auto& disk) { return relieved.contains(disk.index); })) continue;
     const uint64_t excess = bytesTooNearFloor(group.front());
     const auto least = static_cast<uint64_t>(kReliefShareMin * static_cast<double>(group.front().usage.totalBytes));
     std::vector<DiskMove> own;

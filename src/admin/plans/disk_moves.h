@@ -35,7 +35,7 @@ Result<std::vector<DiskMove>> planDiskDrain(const DiskLayout& layout, const stor
 std::vector<DiskMove> planDiskBalance(const DiskLayout& layout);
 // What a disk lacks of having a tenth of its size free above its floor.
 uint64_t bytesTooNearFloor(const storage::DiskStatus& disk);
-// The first moves of a balance that give such disks this room again. There are none while any move is in progress, and
+// The first moves of a balance that give such disks this room again. A disk that a move is leaving gets none yet, and
 // a move that has failed is not repeated.
 std::vector<DiskMove> planDiskRelief(DiskLayout layout);
 

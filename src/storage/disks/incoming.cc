@@ -10,6 +10,7 @@ namespace {
 
 constexpr Duration kIncomingReviewedEvery = 1s;
 constexpr Duration kRefillReservedFor = 10s;  // until the old copy is given up
+constexpr int kRoundsBetweenSearches = 3;
 constexpr size_t kRefillsAskedAtOnce = 64;
 
 }  // namespace
@@ -84,12 +85,19 @@ bool Disks::State::reserveRefill(const TopicIdPartition& id, uint64_t bytes) {
   return true;
 }
 
-// Any replica may have been a copy in progress when the last run ended.
+// A replica that has fallen out of sync is a copy too, as is one that was in progress when the last run ended.
 Co<void> Disks::State::watchIncoming() {
-  for (const auto& [id, record] : table.replicas())
-    if (const DiskParts* disk = find(record.disk); askLeaders && disk->isOnline())
-      incoming.try_emplace(id, Incoming{disk->index});
-  while (!isClosing) {
+  for (int round = 0; !isClosing; ++round) {
+    if (askLeaders && round % kRoundsBetweenSearches == 0) {
+      std::vector<TopicIdPartition> others;
+      for (const auto& [id, record] : table.replicas())
+        if (!incoming.contains(id) && find(record.disk)->isOnline()) others.push_back(id);
+      const LeaderSizes behind = co_await askLeaders(std::move(others));
+      for (const auto& [id, bytes] : behind) {
+        const DiskParts* disk = find(table.replica(id).disk);
+        if (disk != nullptr && disk->isOnline()) incoming.try_emplace(id, Incoming{disk->index});
+      }
+    }
     if (askLeaders && !incoming.empty()) co_await reviewIncoming();
     co_await shard.after(kIncomingReviewedEvery);
   }
@@ -116,7 +124,11 @@ Co<void> Disks::State::reviewIncoming() {
 
   for (const auto& disk : disks) disk->incomingBytes = 0;
   std::vector<std::map<TopicIdPartition, CopyState>> states(members.size());
-  for (auto& [id, copy] : std::exchange(incoming, {})) {
+  std::vector<std::pair<TopicIdPartition, Incoming>> copies(incoming.begin(), incoming.end());
+  std::ranges::stable_partition(copies,
+                                [](const auto& entry) { return !entry.second.isPaused; });  // they keep their room
+  incoming.clear();
+  for (auto& [id, copy] : copies) {
     const DiskParts* present = find(table.replica(id).disk);
     const bool isAway = present != nullptr && !present->isOnline();
     const bool isReviewed = copy.since < began && !placing.contains(id);

@@ -126,9 +126,9 @@ Co<Result<Placed>> Disks::State::place(TopicPartition name, TopicId topic) {
   if (askLeaders) sizes = co_await askLeaders(std::vector(1, id));
   const bool isCopy = sizes.contains(id);
   uint64_t bytes = isCopy ? sizes[id].value_or(0) : 0;
-  if (isCopy && bytes == 0) bytes = incoming.contains(id) ? incoming.at(id).bytes : meanReplicaBytes();
+  if (isCopy && bytes == 0 && incoming.contains(id)) bytes = incoming.at(id).bytes;
   uncount(id);
-  DiskParts* disk = choose(id, name, bytes);
+  DiskParts* disk = choose(id, name, isCopy && bytes == 0 ? meanReplicaBytes() : bytes);  // a guess pauses no copy
   incoming.erase(id);
   if (disk == nullptr) co_return failure(Error::kafkaStorageError, "no disk can take {} now", name);
   if (isCopy) admit(id, {.disk = disk->index, .bytes = bytes, .since = shard.now()});

@@ -1,6 +1,9 @@
 // Disks: the probes of a disk that is slow or has hung.
+#include <algorithm>
+
 #include "runtime/disk_scheduler.h"
 #include "storage/disks/state.h"
+#include "storage/text_lines.h"
 
 namespace mq::storage {
 namespace {
@@ -8,6 +11,28 @@ namespace {
 constexpr std::string_view kProbeFile = ".probe";
 constexpr Duration kHungProbedEvery = 1s;
 constexpr int kProbesToReturn = 3;  // in a row
+
+// The stops for a disk that has returned, as "COUNT TIME" in the home. A disk that passes its probes and hangs again
+// under load must not keep the node restarting.
+struct ReturnStops {
+  static constexpr std::string_view kFile = "disk-returns";
+  static constexpr int64_t kFree = 2, kDoublingsMax = 8, kFirstPauseMs = 60'000, kForgottenAfterMs = 86'400'000;
+
+  static ReturnStops read(FileSystem& files, const std::string& path, WallMs now) {
+    const std::string text = files.exists(path) ? files.readFile(path, 64_KiB) : "";
+    std::string_view rest = text;
+    const std::optional<int64_t> count = parseNumber(takeWord(rest), INT32_MAX);
+    const std::optional<int64_t> last = parseNumber(takeWord(rest), INT64_MAX);
+    if (!count || !last || std::abs(now.value() - *last) > kForgottenAfterMs) return {};
+    return {*count, std::min(*last, now.value())};
+  }
+  bool allowsNext(WallMs now) const {
+    return count < kFree || now.value() - lastMs >= kFirstPauseMs << std::min(count - kFree, kDoublingsMax);
+  }
+
+  int64_t count = 0;
+  int64_t lastMs = 0;
+};
 
 }  // namespace
 
@@ -54,7 +79,18 @@ Co<void> Disks::State::awaitReturn(DiskParts& hung) {
     return true;
   };
   std::optional<std::string> error;
-  for (int passed = 0; passed < kProbesToReturn && !error;) {
+  FileSystem& homeFiles = home().shard.files();
+  const std::string stopsPath = home().path(ReturnStops::kFile);
+  const ReturnStops stops = co_await home().runRetrying(Pool::read, [&homeFiles, stopsPath, now = shard.wallNow()] {
+    return ReturnStops::read(homeFiles, stopsPath, now);
+  });
+  // A start would also try a disk that has failed, and only an operator may decide that.
+  auto mayStop = [&] {
+    return stops.allowsNext(shard.wallNow()) && std::ranges::none_of(disks, [](const auto& disk) {
+             return disk->isConfigured && disk->state == DiskState::failed;
+           });
+  };
+  for (int passed = 0; (passed < kProbesToReturn || !mayStop()) && !error;) {
     co_await shard.after(kHungProbedEvery);
     if (hung.state != DiskState::hung || isClosing) co_return;
     if (hung.files->hasCalls()) continue;
@@ -66,7 +102,7 @@ Co<void> Disks::State::awaitReturn(DiskParts& hung) {
     try {
       const bool isThere =
           co_await hung.shard->run(Pool::sync, [files = hung.files, probeOwn] { return files->runAnyway(probeOwn); });
-      passed = isThere && shard.now() - began < options.failureTimeout / 2 ? passed + 1 : 0;
+      passed = isThere && shard.now() - began < options.failureTimeout / 2 ? std::min(passed + 1, kProbesToReturn) : 0;
     } catch (const kj::Exception& reason) {
       error = describe(reason);
     }
@@ -77,6 +113,14 @@ Co<void> Disks::State::awaitReturn(DiskParts& hung) {
     hung.directory->offline = fmt::format("log directory {} has failed after it hung: {}", hung.path(), *error);
     shard.log().error("directory-offline", "{}", *hung.directory->offline);
   } else if (diskReturned.fulfiller->isWaiting()) {
+    auto count = [&homeFiles, stopsPath, text = fmt::format("{} {}", stops.count + 1, shard.wallNow().value())] {
+      homeFiles.replaceFile(stopsPath, text);
+    };
+    try {
+      co_await home().runRetrying(Pool::sync, std::move(count));
+    } catch (const kj::Exception& reason) {
+      if (!isNoSpace(reason)) home().fail("writing " + stopsPath, reason);
+    }
     diskReturned.fulfiller->fulfill(fmt::format(
         "log directory {} responds again. Node {} stops, because only a start can open that disk; start it again",
         hung.path(), owner.node));
