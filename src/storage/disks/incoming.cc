@@ -125,8 +125,7 @@ Co<void> Disks::State::reviewIncoming() {
   for (const auto& disk : disks) disk->incomingBytes = 0;
   std::vector<std::map<TopicIdPartition, CopyState>> states(members.size());
   std::vector<std::pair<TopicIdPartition, Incoming>> copies(incoming.begin(), incoming.end());
-  std::ranges::stable_partition(copies,
-                                [](const auto& entry) { return !entry.second.isPaused; });  // they keep their room
+  std::ranges::partition(copies, [](const auto& entry) { return !entry.second.isPaused; });  // they keep their room
   incoming.clear();
   for (auto& [id, copy] : copies) {
     const DiskParts* present = find(table.replica(id).disk);
