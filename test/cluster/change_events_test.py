@@ -13,7 +13,7 @@ from api import assert_no_api_fault, quoted, with_api
 from api_users import api_of, cluster_with_users
 from disks import disk_node
 from group_members import PATIENT, ClassicMember, Outsider, append, compact
-from links import LINK, target_node, wait_topic
+from links import LINK, linked_topic, target_node, wait_topic
 from logins import flags
 from node import Node
 from quorum import Quorum
@@ -312,7 +312,12 @@ def test_links():
         target.mq("link", "pause", "t")
         stage.route("links.resume", "link-changed", LINK, topics=["t"])
         stage.route("links.release", "link-changed", LINK, groups=["g"])
-        stage.route("links.promote", "link-changed", topics=["t"], force=True, unfenced=True)
+
+        def promote():
+            """The route reports its progress, and is called until the topic has moved."""
+            target.api.request("POST", "/cutover/promote", {"topics": ["t"], "force": True, "unfenced": True})
+            return linked_topic(target, "t")["promoted_at_ms"]
+        stage.event_of("links.promote", "link-changed", lambda: eventually(promote, 60, 0.2))
         stage.route("links.delete", "link-changed", LINK, force=True)
 
 

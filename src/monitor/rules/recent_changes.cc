@@ -84,13 +84,15 @@ std::optional<double> limitIn(const std::optional<std::string>& text) {
   return number < 0 ? std::numeric_limits<double>::infinity() : number;
 }
 
-// The default behind an unset value is not known here, so it may be either higher or lower.
+// The default behind an unset value is not known here. A new value may be on either side of it. A return to the default
+// is usually the remedy, so it counts only if it brings a limit back.
 bool goesIn(Direction direction, const Change::Value& value) {
+  constexpr double kNoLimit = std::numeric_limits<double>::infinity();
   const std::optional<double> from = limitIn(value.from), to = limitIn(value.to);
   switch (direction) {
     case Direction::any: return true;
-    case Direction::lowered: return to != std::numeric_limits<double>::infinity() && (!from || !to || *to < *from);
-    case Direction::raised: return !from || !to || *to > *from;
+    case Direction::lowered: return to ? *to < from.value_or(kNoLimit) : from == kNoLimit;
+    case Direction::raised: return to && (!from || *to > *from);
     case Direction::added: return !value.from;
     case Direction::removed: return !value.to;
     case Direction::replaced: return value.from.has_value();
@@ -213,7 +215,7 @@ bool isRoutine(const Event& event) {
   if (event.kind != "offsets-changed") return event.kind == "topic-created";
   return std::ranges::all_of(event.changes, [](const Change& change) {
     return std::ranges::all_of(change.values,
-                               [](const Change::Value& value) { return value.to && goesIn(Direction::raised, value); });
+                               [](const Change::Value& value) { return goesIn(Direction::raised, value); });
   });
 }
 
