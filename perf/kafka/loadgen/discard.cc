@@ -7,7 +7,7 @@
 #include <mutex>
 #include <thread>
 
-#include "client.h"
+#include "measure.h"
 #include "modes.h"
 #include "wire/api_versions_response.h"
 #include "wire/create_topics_request.h"

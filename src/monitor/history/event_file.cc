@@ -46,7 +46,7 @@ PackedEvent::PackedEvent(Event whole)
     std::string packed = formats::jsonText(jsonOfValues(std::exchange(change.values, {})));
     size_t size = sizeof(Change) + packed.size() + change.subject.size() + change.summary.size() + change.undo.size() +
                   change.note.size() + change.topic.size();
-    for (const std::string& pattern : change.affects) size += sizeof(pattern) + pattern.size();
+    for (const std::string& pattern : change.affects) size += sizeof(std::string) + pattern.size();
     if (size > bytesMax) {
       ++event.omittedChanges;
       size -= std::exchange(packed, "[]").size() + std::exchange(change.undo, "").size();

@@ -107,6 +107,7 @@ Co<void> Disks::State::watchIncoming() {
 Co<void> Disks::State::reviewIncoming() {
   const Instant began = shard.now();
   std::vector<TopicIdPartition> ids;
+  ids.reserve(incoming.size());
   for (const auto& [id, copy] : incoming) ids.push_back(id);
   const LeaderSizes sizes = co_await askLeaders(ids);
   std::map<TopicIdPartition, uint64_t> held;

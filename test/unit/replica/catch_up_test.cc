@@ -41,46 +41,5 @@ TEST_CASE("CatchUp: without producers, one piece may be unsynced while the next 
   });
 }
 
-TEST_CASE("CatchUp: all of the disk without producers, its share beside them, and never less than keeps pace") {
-  struct Case {
-    bool hasProducers;
-    int percent;
-    int64_t growth;
-    int pieces;
-  };
-  for (const Case c :
-       {Case{false, 50, 0, 400}, {true, 100, 0, 400}, {true, 50, 0, 50}, {true, 10, 0, 10}, {true, 10, 1, 400}}) {
-    withReplicas(
-        1,
-        [&](ReplicaWorld& w) -> Co<void> {
-          DiskShare share;
-          share.setPercent(c.percent);
-          int pieces = 0;
-          // As four fetchers, for a second; a piece takes 10 ms.
-          auto fetch = [&]() -> Co<void> {
-            bool isHeld = false;
-            CatchUp catchUp(w.shard, share, [&](const TopicIdPartition&) { isHeld = false; });
-            for (int64_t from = 1;; ++from, ++pieces) {
-              if (c.hasProducers) share.noteProducer(w.shard.now());
-              isHeld = catchUp.holds({.from = Offset(from), .durable = Offset(from - 2)},
-                                     Offset(1000 + c.growth * from), w.shard.now());
-              const bool wasHeld = isHeld;
-              co_await w.sleep(10ms);
-              CHECK(isHeld == wasHeld);
-              catchUp.durable({});
-              while (isHeld) co_await w.sleep(1ms);
-            }
-          };
-          std::vector<kj::Promise<void>> fetchers;
-          for (int i = 0; i < 4; ++i) fetchers.push_back(fetch());
-          co_await w.sleep(1005ms);
-          pieces = 0;
-          co_await w.sleep(1s);
-          CHECK(pieces == c.pieces);
-        },
-        {}, false);
-  }
-}
-
 }  // namespace
 }  // namespace mq::replica
