@@ -83,27 +83,28 @@ Co<void> onDisk(Shard& shard, std::string directory) {
     options.directory = directory;
     controller::Controller controller(shard, options, {&feed});
     co_await controller.start();
+    controller::ControllerClient client(shard, controller);
     controller::BrokerRegistration registration;
     registration.id = NodeId(1);
     registration.incarnation = shard.random().uuid();
     registration.listeners = {{"PLAINTEXT", "", 9092, 0}};
-    (void)co_await controller.registerBroker(registration);
+    (void)co_await client.registerBroker(registration);
     fmt::print("{} start and registration              {:9.3f} ms\n", life == 0 ? "first " : "second", now() - start);
     if (life == 1) break;
     for (int round = 0; round < 3; ++round) {
       start = now();
-      (void)co_await controller.createTopics(topics(fmt::format("wide{}", round), 1, 1000));
+      (void)co_await client.createTopics(topics(fmt::format("wide{}", round), 1, 1000));
       fmt::print("a topic of 1,000 partitions created         {:9.3f} ms\n", now() - start);
       start = now();
-      (void)co_await controller.createTopics(topics(fmt::format("many{}", round), 1000, 1));
+      (void)co_await client.createTopics(topics(fmt::format("many{}", round), 1000, 1));
       fmt::print("1,000 topics created by one request         {:9.3f} ms\n", now() - start);
     }
     start = now();
-    for (int i = 0; i < 100; ++i) (void)co_await controller.allocateProducerIds();
+    for (int i = 0; i < 100; ++i) (void)co_await client.allocateProducerIds();
     fmt::print("one change at a time, each                  {:9.3f} ms\n", (now() - start) / 100);
     start = now();
     std::vector<kj::Promise<Result<controller::ProducerIdBlock>>> answers;
-    for (int i = 0; i < 1000; ++i) answers.push_back(controller.allocateProducerIds());
+    for (int i = 0; i < 1000; ++i) answers.push_back(client.allocateProducerIds());
     for (auto& answer : answers) (void)co_await answer;
     fmt::print("1,000 changes at once, each                 {:9.3f} ms\n", (now() - start) / 1000);
     co_await controller.stop();
