@@ -41,8 +41,8 @@ from collections.abc import Callable, Iterator
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent / "kafka"))
 import topics
-from brokers import BenchError, Target, kafka_jars
-from load import LOADGEN, Figures
+from brokers import LOADGEN, BenchError, Target, kafka_jars
+from load import Figures
 from report import number
 from volumes import FORMAT_OPTIONS, Model, Volume, require_support
 
