@@ -200,10 +200,10 @@ storage::Removed FollowerRole::fateOf(Offset from) {
   // The high watermark of a replica may lag. Only a leader with all committed records proves the rest uncommitted.
   const Offset committedEnd = replica_.isDiverged_ ? log().end() : replica_.highWatermark_;
   if (from >= committedEnd) return storage::Removed::discard;
-  shard_.log().error(
-      "committed-records-lost",
-      "{}: leader {} lacks the committed offsets [{}, {}). This replica keeps them aside and truncates its log",
-      replica_.name_, replica_.leader_, from, committedEnd);
+  shard_.log().error("committed-records-lost",
+                     "{}: leader {} lacks the {} offsets [{}, {}). This replica keeps them aside and truncates its log",
+                     replica_.name_, replica_.leader_,
+                     from < replica_.highWatermark_ ? "committed" : "possibly committed", from, committedEnd);
   return storage::Removed::setAside;
 }
 
