@@ -20,8 +20,13 @@ namespace {
 // Reports on their way: beyond, what is reported waits and is merged. Enough that none waits for another's answer.
 constexpr size_t kReportsMax = 16 + kHeldResultsMax;
 
-// A session asks for little at first, and for more while its responses are full and the node has the memory.
-constexpr uint64_t kWindowMin = 1_MiB, kWindowGrowth = 4;
+// A session asks for little at first, and for more while its responses are full and the node has the memory. New
+// records of its other partitions wait for the response, so that may take only a moment, or a few round trips of a long
+// link.
+constexpr uint64_t kWindowMin = 1_MiB;
+constexpr double kWindowGrowth = 4;
+constexpr Duration kResponseTime = 100ms;
+constexpr int kResponseRoundTrips = 4;
 
 // The low bits of a question's id are its method, so a Return needs no table. Ids from 2^31 on are reserved.
 constexpr uint32_t kQuestionStep = 16, kBootstrapQuestion = 15, kQuestionsEnd = 1u << 31;
@@ -35,11 +40,12 @@ kj::Exception disconnected(std::string why) {
 class ReplicationLinks::Session final : public replica::LeaderSession {
  public:
   Session(Shard& shard, kj::Own<Stream> stream, const ReplicationOptions& options, std::string name, NodeId leader,
-          std::function<void()> onBroken)
+          Duration openedIn, std::function<void()> onBroken)
       : state_(std::make_shared<State>(shard, kj::mv(stream), options, std::move(name))) {
     state_->up->borrowWith(
         [&shard, memory = options.memory, leader](size_t bytes) { return memory->borrow(shard, leader, bytes); });
     state_->onBroken = std::move(onBroken);
+    state_->roundTrip = openedIn;
   }
   ~Session() override { state_->end("the follower closed it"); }
   KJ_DISALLOW_COPY(Session);
@@ -131,6 +137,16 @@ class ReplicationLinks::Session final : public replica::LeaderSession {
       }
     }
 
+    void resizeWindow(uint64_t bytes, Duration took) {
+      roundTrip = std::min(roundTrip, took);
+      const Duration allowed = std::max(kResponseTime, kResponseRoundTrips * roundTrip);
+      const double growth =
+          std::min(static_cast<double>(allowed.count()) / static_cast<double>(took.count() + 1), kWindowGrowth);
+      const auto fitting = static_cast<uint64_t>(growth * static_cast<double>(bytes));
+      // A small response may have waited for records.
+      window = std::max(fitting, growth < 1 && bytes > kWindowMin ? kWindowMin : window);
+    }
+
     void sendReports() {
       if (reporting >= kReportsMax || waiting.empty() || !up) return;
       std::vector<replica::DurableReport> reports;
@@ -149,6 +165,7 @@ class ReplicationLinks::Session final : public replica::LeaderSession {
     std::string why;                // it has ended, or its connection has failed
     uint32_t lastQuestion = 0;
     uint64_t window = kWindowMin;
+    Duration roundTrip{0};                                            // at most: the quickest exchange so far
     kj::Own<kj::PromiseFulfiller<replica::FollowResponse>> answered;  // null: no fetch waits
     Instant sentAt = shard.now();                                     // of the last fetch or ping
     std::function<void()> onBroken;
@@ -183,7 +200,8 @@ class ReplicationLinks::Session final : public replica::LeaderSession {
     request.bytesMax = static_cast<uint32_t>(std::min<uint64_t>({request.bytesMax, state->window, affordable}));
     state->call<schema::Replication::FollowParams>(ReplicationMethod::follow,
                                                    [&](auto params) { write(params.initRequest(), request); });
-    state->sentAt = state->shard.now();
+    const Instant began = state->shard.now();
+    state->sentAt = began;
     const Duration patience = state->options.answerTimeout;
     const auto late = rejectWhenLate(*state, std::max(request.atMost + patience, request.idleAtMost + patience / 2));
     try {
@@ -191,7 +209,7 @@ class ReplicationLinks::Session final : public replica::LeaderSession {
       isDone = true;
       uint64_t bytes = 0;
       for (const replica::Followed& news : response.partitions) bytes += news.bytes.size();
-      state->window = std::max(state->window, bytes * kWindowGrowth);
+      state->resizeWindow(bytes, state->shard.now() - began);
       co_return response;
     } catch (...) {
       if (state->up) state->onBroken();
@@ -242,6 +260,7 @@ Co<uint32_t> ReplicationLinks::askShards(NodeId node) {
 }
 
 Co<kj::Own<replica::LeaderSession>> ReplicationLinks::openSession(NodeId node, uint32_t shard) {
+  const Instant began = shard_.now();
   Opened opened = co_await connect(node, static_cast<int32_t>(shard));
   auto known = shards_.find(node);
   bool isNews = known != shards_.end() && known->second != opened.shards;
@@ -252,8 +271,9 @@ Co<kj::Own<replica::LeaderSession>> ReplicationLinks::openSession(NodeId node, u
   auto onBroken = [call = onBroken_, &here = shard_, node] {
     if (call) call(here, node);
   };
-  kj::Own<replica::LeaderSession> session = kj::heap<Session>(shard_, kj::mv(opened.stream), options_,
-                                                              fmt::format("node {}", node), node, std::move(onBroken));
+  kj::Own<replica::LeaderSession> session =
+      kj::heap<Session>(shard_, kj::mv(opened.stream), options_, fmt::format("node {}", node), node,
+                        shard_.now() - began, std::move(onBroken));
   co_return kj::mv(session);
 }
 

@@ -1,11 +1,22 @@
 #include "replica/catch_up.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace mq::replica {
+namespace {
+
+constexpr uint32_t kPieceBytesMin = 1_MiB, kPieceBytesMax = 64_MiB;
+constexpr Duration kPieceTime = 40ms;  // for so long a producer may wait behind a piece
+
+}  // namespace
 
 CatchUp::CatchUp(Shard& shard, DiskShare& share, Release release)
-    : shard_(shard), share_(share), release_(std::move(release)), tasks_(shard.log(), "catch-up-failed") {}
+    : shard_(shard),
+      share_(share),
+      release_(std::move(release)),
+      pieceBytes_(kPieceBytesMin),
+      tasks_(shard.log(), "catch-up-failed") {}
 
 bool CatchUp::holds(const FollowPlace& place, Offset leaderHighWatermark, Instant came) {
   const int64_t lag = leaderHighWatermark - place.from;
@@ -13,20 +24,30 @@ bool CatchUp::holds(const FollowPlace& place, Offset leaderHighWatermark, Instan
     forget(place.id);
     return false;
   }
+  if (behind_.empty()) pieceBytes_ = kPieceBytesMin;
   Behind& behind = behind_[place.id];
   const bool keepsUp = place.durable >= std::exchange(behind.end, place.from);
-  if (lag >= behind.lag) return false;
+  behind.losesGround = lag >= behind.lag;
+  if (behind.losesGround) return false;
   behind.lag = lag;
-  if (keepsUp && !share_.isShared(shard_.now())) return false;
+  if (keepsUp && !share_.hasProducers(shard_.now())) return false;
   behind.came = came;
   if (place.durable >= place.from) durable(place.id);
   return true;
+}
+
+uint32_t CatchUp::pieceBytesMax(const TopicIdPartition& id) const {
+  const auto found = behind_.find(id);
+  const bool isLimited = found != behind_.end() && !found->second.losesGround && share_.hasProducers(shard_.now());
+  return isLimited ? pieceBytes_ : UINT32_MAX;
 }
 
 void CatchUp::durable(const TopicIdPartition& id) {
   auto found = behind_.find(id);
   if (found == behind_.end() || !found->second.came) return;
   cost_ = shard_.now() - *std::exchange(found->second.came, std::nullopt);
+  if (cost_ > kPieceTime) pieceBytes_ = std::max(pieceBytes_ / 2, kPieceBytesMin);
+  if (cost_ < kPieceTime / 2) pieceBytes_ = std::min(pieceBytes_ * 2, kPieceBytesMax);
   queue_.push_back(id);
   if (queue_.size() == 1) tasks_.add(giveTurns());
 }

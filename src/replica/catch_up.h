@@ -4,7 +4,8 @@
 //   a piece is written ──▶ durable ──▶ its turn (DiskShare) ──▶ release
 //
 // Without producers, a replica asks for the next piece while the last one is synced, which keeps a long link busy.
-// One that loses ground so is not held until it has won that back. On the fetcher's shard.
+// With producers, the pieces are as large as the disk writes in a moment. A replica that loses ground so is neither
+// held nor limited until it has won that back. On the fetcher's shard.
 #pragma once
 #include <deque>
 #include <functional>
@@ -27,6 +28,7 @@ class CatchUp {
 
   // An answer that came at `came` has brought a replica to `place`. True: it waits for its release.
   bool holds(const FollowPlace& place, Offset leaderHighWatermark, Instant came);
+  uint32_t pieceBytesMax(const TopicIdPartition& id) const;
   void durable(const TopicIdPartition& id);
   void forget(const TopicIdPartition& id) { behind_.erase(id); }
 
@@ -35,6 +37,7 @@ class CatchUp {
     int64_t lag = INT64_MAX;      // the least so far, in offsets
     Offset end{0};                // of the last piece
     std::optional<Instant> came;  // of the piece that is not durable yet
+    bool losesGround = false;
   };
   Co<void> giveTurns();
 
@@ -44,6 +47,7 @@ class CatchUp {
   std::map<TopicIdPartition, Behind> behind_;
   std::deque<TopicIdPartition> queue_;  // for a turn
   Duration cost_{0};                    // of the last piece
+  uint32_t pieceBytes_;
   Tasks tasks_;
 };
 

@@ -208,6 +208,7 @@ FollowRequest Fetcher::requestOf(Line& line) {
       const uint64_t burst = std::max(options_.throttle.burst(), kThrottledResponseBytesMin);
       request.bytesMax = static_cast<uint32_t>(std::min<uint64_t>(request.bytesMax, burst));
     }
+    request.bytesMax = std::min(request.bytesMax, catchUp_.pieceBytesMax(id));
     if (auto place = partition->asFollower().followPlace()) request.places.push_back(*place);
   }
   for (const TopicIdPartition& id : std::exchange(line.dropped, {})) request.dropped.push_back(id);

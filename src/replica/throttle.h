@@ -66,11 +66,13 @@ class DiskShare {
   void noteProducer(Instant now) {
     std::lock_guard lock(mutex_);
     sharedUntil_ = now + kSharedFor;
+    expectedUntil_ = now + kProducersExpectedFor;
   }
 
-  bool isShared(Instant now) {
+  // Also between their records: one that waits behind a copy sends nothing meanwhile.
+  bool hasProducers(Instant now) {
     std::lock_guard lock(mutex_);
-    return now < sharedUntil_ && percent_ < 100;
+    return now < expectedUntil_ && percent_ < 100;
   }
 
   // Books the next free turn for a write that will take about `cost`: how long it is until then.
@@ -84,10 +86,11 @@ class DiskShare {
 
  private:
   static constexpr Duration kSharedFor = 250ms;  // also the longest turn: a stall is not paid for twice
+  static constexpr Duration kProducersExpectedFor = 5s;
 
   std::mutex mutex_;
   int32_t percent_ = 100;
-  Instant sharedUntil_, freeAt_;
+  Instant sharedUntil_, expectedUntil_, freeAt_;
 };
 
 struct Throttles {

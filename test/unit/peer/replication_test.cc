@@ -233,6 +233,31 @@ TEST_CASE("Replication: a large response waits for the node's memory, however lo
   });
 }
 
+TEST_CASE("Replication: a session asks for more while responses are quick, and for less once they are slow") {
+  Site site;
+  Duration delay = 0s;
+  site.led[0].answer = [&](const replica::FollowRequest& request) {
+    replica::Followed one{.id = kFirst, .length = request.bytesMax};
+    one.file = site.first.shard(0).files().open("/f", OpenMode::create);
+    one.file->write(0, pattern(one.length));
+    return site.first.shard(0).after(delay).then(
+        [one] { return replica::FollowResponse{.partitions = {one}, .buffer = {}}; });
+  };
+  site.run(1, [&](Shard& shard) -> Co<void> {
+    ReplicationLinks links(shard, identityOf(2), {});
+    links.setPeers(site.peers);
+    auto session = co_await links.open(NodeId(1), 0);
+    replica::FollowRequest request = places({kFirst});
+    request.bytesMax = 3 << 20;
+    for (int i = 0; i < 3; ++i) co_await session->follow(request);
+    CHECK(site.led[0].requests.front().bytesMax == 1 << 20);
+    CHECK(site.led[0].requests.back().bytesMax > 1 << 20);
+    delay = 1s;
+    for (int i = 0; i < 2; ++i) co_await session->follow(request);
+    CHECK(site.led[0].requests.back().bytesMax == 1 << 20);
+  });
+}
+
 TEST_CASE("Replication: bytes of the leader's files arrive as they are, from memory or from the disk") {
   for (uint64_t seed = 1; seed <= 10; ++seed) {
     Site site(seed);

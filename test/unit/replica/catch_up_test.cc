@@ -37,7 +37,37 @@ TEST_CASE("CatchUp: without producers, one piece may be unsynced while the next 
     CHECK(holds(30, 10));
     share.noteProducer(w.shard.now());
     CHECK(holds(40, 30));
-    co_return;
+    co_await w.sleep(1s);  // the producer waits behind a piece
+    CHECK(holds(50, 40));
+    co_await w.sleep(10s);
+    CHECK_FALSE(holds(60, 50));
+  });
+}
+
+TEST_CASE("CatchUp: beside producers, a piece is as large as the disk writes in a moment") {
+  withReplicas(1, [](ReplicaWorld& w) -> Co<void> {
+    DiskShare share;
+    share.setPercent(50);
+    CatchUp catchUp(w.shard, share, [](const TopicIdPartition&) {});
+    int64_t end = 0;
+    const auto copy = [&](Duration took) {
+      share.noteProducer(w.shard.now());
+      end += 10;
+      catchUp.holds({.from = Offset(end), .durable = Offset(end)}, Offset(1000), w.shard.now() - took);
+      return catchUp.pieceBytesMax({});
+    };
+    co_await w.sleep(1s);
+    CHECK(copy(200ms) == 1_MiB);
+    CHECK(copy(5ms) == 2_MiB);
+    CHECK(copy(5ms) == 4_MiB);
+    CHECK(copy(30ms) == 4_MiB);
+    CHECK(copy(100ms) == 2_MiB);
+    end -= 20;  // it loses ground
+    CHECK(copy(100ms) == UINT32_MAX);
+    end += 20;
+    CHECK(copy(100ms) == 1_MiB);
+    co_await w.sleep(10s);
+    CHECK(catchUp.pieceBytesMax({}) == UINT32_MAX);
   });
 }
 
