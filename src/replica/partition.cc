@@ -303,11 +303,15 @@ bool Partition::isStillActive() {
 
 void Partition::setHighWatermark(Offset next, NodeId reporter) {
   MQ_CHECK(highWatermark_ < next && next <= log_->end(), name_, highWatermark_, next, log_->end());
+  const Offset stable = lastStableOffset();
+  const bool isHeldBack = stable < highWatermark_;
   highWatermark_ = next;
   log_->setHighWatermark(next);
   if (waits_.isWaiting()) waits_.committed(next, reporter, shard_.now());
   uint64_t bytes = log_->sizeBytes();
   uint64_t more = bytes > readableBytes_ ? bytes - readableBytes_ : 1;
+  // The end of a transaction may release any amount to a consumer of committed records.
+  if (isHeldBack && lastStableOffset() > stable) more = std::max(more, bytes);
   readableBytes_ = bytes;
   watcher_.readable(*this, more);
 }

@@ -4,15 +4,17 @@ import pathlib
 import random
 import socket
 import struct
+import time
 
 import tiered
 from many_shards import Consumer, append, create_with_records, wake_ups, wake_ups_per_record
 from node import Node, free_port
 from quorum import Quorum
-from records import Client, batch, produce, produced
+from records import Client, batch, produce, produced, string
 from share_test import Worker
 from tiered import metric, settings
-from wire import eventually
+from transactional import Producer
+from wire import eventually, frame
 
 SMALL = batch([b"x"], 1000)
 
@@ -67,6 +69,17 @@ def test_any_limits_give_every_record_once_and_no_empty_response():
                         assert list(found) == list(consumer.offsets) and list(served)[:1] == unread[:1], (turn, found)
                         consumer.offsets = dict(chance.sample(list(consumer.offsets.items()), len(partitions)))
                 assert consumer.offsets == ends
+
+
+def test_a_commit_ends_a_fetch_that_waits_for_the_bytes_of_its_transaction():
+    with Node(*settings(shards=4, transaction_state_log_num_partitions=1)) as node, Client(node.port, 60) as client:
+        assert client.create_topic("t", 1, compression_type="producer") == 0
+        producer = Producer(node, "x").init()
+        assert producer.add("t", [0]) == 0 and producer.write("t", 0, [os.urandom(200_000)]) == 0
+        client.send(frame(1, 4, struct.pack(">iiiibi", -1, 600_000, 100_000, 1 << 20, 1, 1) + string("t") + struct.pack(">iiqi", 1, 0, 0, 1 << 20)))
+        time.sleep(0.3)  # so that the fetch waits already
+        assert producer.end(True) == 0
+        assert len(client.receive()) > 200_000
 
 
 def test_a_small_fetch_of_a_backlog_asks_few_shards_and_starves_none():
