@@ -322,7 +322,7 @@ constexpr Setting kCleaner[] = {
      .change = Change::live,
      .sim = {1, 2},
      .doc = "Number of partitions that are compacted in parallel, at most one per shard. 0: compaction is off. Values "
-            "above 64 count as 64."},
+            "above 64 count as 64. As many are compacted in tiered storage, by the value at the broker's start."},
     {.name = "log.cleaner.dedupe.buffer.size",
      .field = &kField<&B::cleanerDedupeBytes>,
      .min = 1048576,

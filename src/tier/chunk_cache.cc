@@ -106,7 +106,6 @@ Result<std::optional<ChunkFile>> ChunkCache::find(const ObjectEntry& object, con
 
 bool ChunkCache::prefetch(const ObjectEntry& object, const Chunk& chunk) {
   if (entries_.contains({ObjectId(object), chunk.position})) return true;
-  while (!ahead_.empty() && shard_.now() - ahead_.front()->requested > kChunkAbandoned) endAhead(*ahead_.front());
   const uint64_t bytes = chargeOfChunk(chunk);
   if (!isPrepared_ || !queue_.empty()) return false;
   Loan slot = downloads_.tryBorrow(1);
@@ -116,6 +115,10 @@ bool ChunkCache::prefetch(const ObjectEntry& object, const Chunk& chunk) {
   ahead_.push_back(&entry);
   aheadBytes_.resize(aheadBytes_.amount() + bytes);
   tasks_.add(download(entry, std::move(slot)));
+  // The budget is the node's, so it must come back even if this shard has no reader any more.
+  tasks_.add(shard_.after(kChunkAbandoned).then([this] {
+    while (!ahead_.empty() && shard_.now() - ahead_.front()->requested >= kChunkAbandoned) endAhead(*ahead_.front());
+  }));
   return true;
 }
 

@@ -199,7 +199,7 @@ bool TieredPartition::needsTrim() const {
 
 std::optional<Offset> TieredPartition::compactionEnd() const {
   if (!isLeading() || !manifest_ || !hasManifest() || needsTrim() || settings().remoteRecall ||
-      !context_.settings.cleanerEnable)
+      !context_.settings.cleanerEnable || context_.settings.cleanerThreads == 0)
     return std::nullopt;
   return dueForCompaction(*manifest_, settings(), context_.wall.now());
 }
