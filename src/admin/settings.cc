@@ -149,9 +149,11 @@ Result<void> checkCordonedPaths(const Context& context, const config::Alteration
   const bool adds = change.op == config::AlterOp::set || change.op == config::AlterOp::append;
   const config::BrokerSettings& settings = context.settings();
   if (change.name != "cordoned.log.dirs" || !adds || !change.value) return {};
+  const std::vector<std::string> paths =
+      settings.logDirs.items.empty() ? std::vector{context.logDirectory()} : settings.logDirs.items;
   for (const std::string& item : config::listItems(*change.value)) {
     if (std::ranges::count(settings.cordonedLogDirs.items, item) > 0) continue;
-    if (Result<void> known = storage::checkCordon(item, settings.logDirs.items); !known) return known;
+    if (Result<void> known = storage::checkCordon(item, paths); !known) return known;
   }
   return {};
 }

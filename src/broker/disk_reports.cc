@@ -17,6 +17,8 @@ std::string offlineText(const std::string& path, const std::string& reason) {
 void addDiskConditions(const storage::Disks& disks, ConditionReport& report) {
   if (const auto& reason = disks.offlineReason())
     report.add(ConditionId::directoryFailed, "{}: {}", disks.home().options().path, *reason);
+  for (const TopicPartition& name : disks.pausedCopies())
+    report.add(ConditionId::diskCopyPaused, name, "its copy would take the disk below disk.free.min.bytes");
   if (!disks.isSeveral()) return;
   for (const storage::DiskStatus& disk : disks.status()) {
     if (disk.isHome || isReplaced(disk)) continue;
@@ -37,8 +39,6 @@ void addDiskConditions(const storage::Disks& disks, ConditionReport& report) {
       case storage::DiskState::forgotten: report.add(ConditionId::diskForgotten, "{}", disk.path); break;
     }
   }
-  for (const TopicPartition& name : disks.pausedCopies())
-    report.add(ConditionId::diskCopyPaused, name, "its copy would take the disk below disk.free.min.bytes");
   for (const storage::MoveStatus& move : disks.moves())
     if (move.failure && !disks.directory(move.from).offlineReason())
       report.add(ConditionId::diskMoveFailed, move.name, move.failure->message);

@@ -10,13 +10,47 @@ namespace {
 
 constexpr Duration kLogSizesWithin = 2s;
 constexpr Duration kReliefPause = 1s, kReliefPauseMax = 8s;
+constexpr Duration kFailedMovesRetriedEvery = 60s;
 
+struct LocalLog {
+  Offset end{0};
+  uint64_t bytes = 0;
+  uint64_t bytesFrom = 0;  // the offset that was asked for
+};
+using LocalLogs = std::map<TopicIdPartition, LocalLog>;
+
+// Without those that this node does not serve.
+Co<LocalLogs> measureLogs(NodeParts& node, std::vector<replica::CopyRequest> asked) {
+  LocalLogs logs;
+  std::map<uint32_t, std::vector<replica::CopyRequest>> byShard;
+  for (const replica::CopyRequest& log : asked) byShard[node.partitions[0]->shardOf(log.id)].push_back(log);
+  for (const auto& entry : byShard) {
+    auto measure = [partitions = node.partitions[entry.first], own = entry.second] {
+      LocalLogs found;
+      for (const auto& [id, from] : own)
+        if (replica::Partition* partition = partitions->find(id); partition != nullptr && !partition->offlineReason())
+          found[id] = {partition->logEnd(), partition->sizeBytes(), partition->bytesFrom(from)};
+      return found;
+    };
+    LocalLogs found = co_await node.first.call(entry.first, std::move(measure));
+    logs.merge(found);
+  }
+  co_return logs;
+}
+
+// The leader's whole size would mislead: compaction and retention may have left much less here than there.
 Co<void> askOneLeader(NodeParts& node, NodeId leader, std::vector<TopicIdPartition> ids, storage::LeaderSizes& into) {
-  const Result<std::vector<int64_t>> sizes =
-      co_await node.neighbours->call(peer::kLogSizes, leader, ids, kLogSizesWithin);
+  std::vector<replica::CopyRequest> asked;
+  asked.reserve(ids.size());
+  for (const TopicIdPartition& id : ids) asked.push_back({id, Offset(INT64_MAX)});
+  LocalLogs own = co_await measureLogs(node, asked);
+  for (replica::CopyRequest& log : asked) log.from = own[log.id].end;
+  const Result<std::vector<int64_t>> lacking =
+      co_await node.neighbours->call(peer::kLogSizes, leader, std::move(asked), kLogSizesWithin);
   for (size_t i = 0; i < ids.size(); ++i) {
-    if (sizes.errorCode() == Error::unsupportedVersion) into[ids[i]] = 0;
-    if (sizes && i < sizes->size() && (*sizes)[i] >= 0) into[ids[i]] = std::max<uint64_t>((*sizes)[i], 1);
+    if (lacking.errorCode() == Error::unsupportedVersion) into[ids[i]] = 0;
+    if (lacking && i < lacking->size() && (*lacking)[i] >= 0)
+      into[ids[i]] = std::max<uint64_t>(own[ids[i]].bytes + static_cast<uint64_t>((*lacking)[i]), 1);
   }
 }
 
@@ -41,27 +75,18 @@ Co<storage::LeaderSizes> askLeadersForSizes(NodeParts& node, std::vector<TopicId
   co_return sizes;
 }
 
-Co<Result<std::vector<int64_t>>> localLogSizes(NodeParts& node, std::vector<TopicIdPartition> ids) {
-  std::vector<int64_t> sizes(ids.size(), -1);
-  std::map<uint32_t, std::map<size_t, TopicIdPartition>> byShard;
-  for (size_t i = 0; i < ids.size(); ++i) byShard[node.partitions[0]->shardOf(ids[i])].emplace(i, ids[i]);
-  for (const auto& entry : byShard) {
-    auto measure = [partitions = node.partitions[entry.first], own = entry.second] {
-      std::map<size_t, uint64_t> found;
-      for (const auto& [index, id] : own)
-        if (const replica::Partition* partition = partitions->find(id);
-            partition != nullptr && !partition->offlineReason())
-          found[index] = partition->sizeBytes();
-      return found;
-    };
-    const std::map<size_t, uint64_t> found = co_await node.first.call(entry.first, std::move(measure));
-    for (const auto& [index, bytes] : found) sizes[index] = static_cast<int64_t>(bytes);
-  }
+Co<Result<std::vector<int64_t>>> localLogSizes(NodeParts& node, std::vector<replica::CopyRequest> logs) {
+  const LocalLogs own = co_await measureLogs(node, logs);
+  std::vector<int64_t> sizes;
+  sizes.reserve(logs.size());
+  for (const replica::CopyRequest& log : logs)
+    sizes.push_back(own.contains(log.id) ? static_cast<int64_t>(own.at(log.id).bytesFrom) : -1);
   co_return sizes;
 }
 
 Co<void> relieveFullDisks(NodeParts& node) {
   storage::Disks& disks = *node.disks;
+  Instant retriedAt = node.first.now();
   for (Duration pause = kReliefPause;;) {
     co_await node.first.after(pause);
     if (std::ranges::none_of(disks.status(), [](const auto& disk) { return admin::bytesTooNearFloor(disk) > 0; })) {
@@ -70,6 +95,10 @@ Co<void> relieveFullDisks(NodeParts& node) {
     }
     admin::DiskLayout layout;
     layout.moves = disks.moves();
+    if (node.first.now() - retriedAt >= kFailedMovesRetriedEvery) {
+      std::erase_if(layout.moves, [](const storage::MoveStatus& move) { return move.failure.has_value(); });
+      retriedAt = node.first.now();
+    }
     layout.replicas = co_await disks.replicas();
     layout.disks = disks.status();
     const std::vector<admin::DiskMove> plan = admin::planDiskRelief(layout);

@@ -93,8 +93,9 @@ class ReplicationModule final : public Module {
       return node_.first.call(owner, [shard = shards_[owner], request] { return shard->partitions.copy(request); });
     });
     node_.peerHandlers.on(
-        peer::kLogSizes, [this](const std::vector<TopicIdPartition>& ids) -> kj::Promise<Result<std::vector<int64_t>>> {
-          return localLogSizes(node_, ids);
+        peer::kLogSizes,
+        [this](const std::vector<replica::CopyRequest>& logs) -> kj::Promise<Result<std::vector<int64_t>>> {
+          return localLogSizes(node_, logs);
         });
   }
 

@@ -65,6 +65,7 @@ std::vector<config::Given> resolveLogDirectories(const config::BrokerConfig& con
   const config::BrokerSettings& settings = config.settings();
   std::vector<std::string> disks, cordoned;
   for (const std::string& entry : settings.logDirs.items) disks.push_back(absolutePath(entry));
+  if (disks.empty()) disks.push_back(absolutePath(settings.dataDir));
   for (const std::string& entry : settings.cordonedLogDirs.items) {
     cordoned.push_back(entry == "*" ? entry : absolutePath(entry));
     if (const Result<void> known = storage::checkCordon(cordoned.back(), disks); !known)

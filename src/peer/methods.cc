@@ -41,7 +41,19 @@ void copyResults(Fields& field, Result<Buffer>& batches) {
   if (batches && field.isPresent("batches", !batches->empty())) field("batches", *batches);
 }
 
-void logSizesParameters(Fields& field, std::vector<TopicIdPartition>& ids) { field("partitions", ids); }
+void logSizesParameters(Fields& field, std::vector<replica::CopyRequest>& logs) {
+  std::vector<TopicIdPartition> ids;
+  std::vector<int64_t> offsets;
+  for (const replica::CopyRequest& log : logs) {
+    ids.push_back(log.id);
+    offsets.push_back(log.from.value());
+  }
+  field("partitions", ids);
+  field("from", offsets);
+  if (!field.isReading()) return;
+  offsets.resize(ids.size());
+  for (size_t i = 0; i < ids.size(); ++i) logs.push_back({ids[i], Offset(std::max<int64_t>(offsets[i], 0))});
+}
 void logSizesResults(Fields& field, Result<std::vector<int64_t>>& sizes) {
   copyFailure(field, "status", sizes);
   if (sizes) field("sizes", *sizes);
@@ -73,7 +85,7 @@ const Method<coordinator::ShareStateCalls, coordinator::ShareStateResults> kShar
     "shareStates", Channel::control, Error::coordinatorNotAvailable, shareStatesParameters, shareStatesResults};
 const Method<replica::CopyRequest, Buffer> kCopy = {"copy", Channel::bulk, Error::networkException, copyParameters,
                                                     copyResults};
-const Method<std::vector<TopicIdPartition>, std::vector<int64_t>> kLogSizes = {
+const Method<std::vector<replica::CopyRequest>, std::vector<int64_t>> kLogSizes = {
     "logSizes", Channel::control, std::nullopt, logSizesParameters, logSizesResults};
 const Method<ApiCall, std::string> kCallApi = {"callApi", Channel::bulk, std::nullopt, apiParameters, apiResults};
 

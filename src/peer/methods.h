@@ -30,7 +30,8 @@ extern const Method<coordinator::LettersRequest, void> kAppendLetters;
 extern const Method<coordinator::GroupOffsetsRequest, coordinator::GroupOffsets> kGroupOffsets;
 extern const Method<coordinator::ShareStateCalls, coordinator::ShareStateResults> kShareStates;
 extern const Method<replica::CopyRequest, Buffer> kCopy;
-extern const Method<std::vector<TopicIdPartition>, std::vector<int64_t>> kLogSizes;  // -1: the node does not serve it
+// About how many bytes each log has from that offset on; -1 if the node does not serve it.
+extern const Method<std::vector<replica::CopyRequest>, std::vector<int64_t>> kLogSizes;
 extern const Method<ApiCall, std::string> kCallApi;
 
 }  // namespace mq::peer

@@ -58,6 +58,7 @@ interface Services {
       -> (answer :Controller.Answer);
   appendLetters @11 (request :Coordinator.LettersRequest) -> (status :Controller.Status);
   shareStates @12 (calls :List(Coordinator.ShareStateCall)) -> (status :Controller.Status, results :List(Coordinator.ShareStateResult));
-  # The bytes of each local log; -1 if the node does not serve it.
-  logSizes @13 (partitions :List(Controller.TopicIdPartition)) -> (status :Controller.Status, sizes :List(Int64));
+  # About how many bytes each local log has from that offset on; -1 if the node does not serve it.
+  logSizes @13 (partitions :List(Controller.TopicIdPartition), from :List(Int64))
+      -> (status :Controller.Status, sizes :List(Int64));
 }

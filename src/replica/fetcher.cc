@@ -5,7 +5,8 @@
 namespace mq::replica {
 namespace {
 
-constexpr Duration kFirstPause = 20ms;  // acknowledgements wait for us
+constexpr uint32_t kRetryBytesMax = 1_MiB;  // a disk without room would discard more every second
+constexpr Duration kFirstPause = 20ms;      // acknowledgements wait for us
 constexpr size_t kSmallResponseBytesMax = 64_KiB;
 constexpr uint64_t kThrottledResponseBytesMin = 1_MiB;
 constexpr Duration kSyncAwaitedFor = 3ms;
@@ -74,7 +75,10 @@ void Fetcher::nameLater(const TopicIdPartition& id) {
   tasks_.add(shard_.after(options_.backoff).then([this, id, number = followed_[id]] {
     auto found = followed_.find(id);
     if (found == followed_.end() || found->second != number) return;
-    if (Line* line = lineOf(id)) name(*line, id);
+    Line* line = lineOf(id);
+    if (line == nullptr) return;
+    line->isRetrying = true;
+    name(*line, id);
   }));
 }
 
@@ -200,6 +204,7 @@ bool Fetcher::awaitsSync(const Line& line) const {
 FollowRequest Fetcher::requestOf(Line& line) {
   FollowRequest request{.places = {}, .dropped = {}, .bytesMax = options_.bytesMax, .atMost = options_.waitMax};
   request.isRotated = leaderMap_.isRotated;
+  if (std::exchange(line.isRetrying, false)) request.bytesMax = std::min(request.bytesMax, kRetryBytesMax);
   for (const TopicIdPartition& id : std::exchange(line.toName, {})) {
     line.durable.erase(id);
     Partition* partition = find_(id);

@@ -51,6 +51,7 @@ class Fetcher {
     uint32_t shard = 0;
     kj::Own<LeaderSession> session;  // null: not open
     bool isAsking = false;
+    bool isRetrying = false;            // the next request names a replica that could not take its last response
     std::set<TopicIdPartition> places;  // that are followed over this line
     std::set<TopicIdPartition> toName;
     std::set<TopicIdPartition> dropped;

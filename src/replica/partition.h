@@ -207,6 +207,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   Offset highWatermark() const { return highWatermark_; }
   Offset lastStableOffset() const { return log_ ? log_->lastStableOffset(highWatermark_) : Offset{-1}; }
   uint64_t sizeBytes() const { return log_ ? log_->sizeBytes() : 0; }
+  uint64_t bytesFrom(Offset from) { return log_ ? log_->bytesFrom(from) : 0; }
   const Rate& bytesIn() const { return traffic_.bytesIn(); }    // from producers, as sent
   const Rate& bytesOut() const { return traffic_.bytesOut(); }  // to consumers, as stored
   // Whether it has had traffic or waiting producers lately. After false, the next activity calls Watcher::active().

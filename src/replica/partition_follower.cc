@@ -137,6 +137,12 @@ kj::Promise<FollowerRole::Next> FollowerRole::replicate(Followed news, std::shar
   // A backlog must not push out of memory what consumers read.
   const bool isBacklog = log().end() < news.highWatermark;
   const bool isCold = isBacklog && news.bytes.size() >= kBacklogBytes;
+  // A replica that groups, transactions or the minimum of the ISR need may fill its disk: see toleratedShortage().
+  const bool isNeeded = metadata::isInternal(replica_.name_.topic) || replica_.inSyncCount_ < replica_.inSyncNeeded();
+  const storage::DiskShortage tolerated = toleratedShortage(news.bytes);
+  storage::Copy copy = isNeeded ? storage::Copy::none : storage::Copy::catchUp;
+  if (std::ranges::count(replica_.adding_, replica_.self_) > 0) copy = storage::Copy::newReplica;
+  if (!isBacklog || tolerated != storage::DiskShortage::none) copy = storage::Copy::none;
   // The shard keeps the bytes until they are written, whoever waits for that.
   auto writing = Partition::orStorageError(log().append({.bytes = news.bytes,
                                                          .origin = storage::Origin::replica,
@@ -144,7 +150,8 @@ kj::Promise<FollowerRole::Next> FollowerRole::replicate(Followed news, std::shar
                                                          .isCold = isCold,
                                                          .isBacklog = isBacklog,
                                                          .isLinked = replica_.asLink_.isCopy(),
-                                                         .tolerates = toleratedShortage(news.bytes)}));
+                                                         .tolerates = tolerated,
+                                                         .copy = copy}));
   auto tell = [done, to = kj::mv(outcome.fulfiller)](Appended&& got) mutable { to->fulfill(done(got)); };
   shard_.spawn(writing.then(kj::mv(tell)).attach(std::move(buffer)));
   return kj::mv(outcome.promise);

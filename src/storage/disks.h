@@ -1,7 +1,7 @@
 // Disks: the log directories of a node, and which replica is on which. README.md in disks/ has the design.
 //
-// It lives on shard 0, and only that shard may call it. It outlives the LogShards. With one directory it adds no file,
-// thread or request to what LogDirectory does.
+// It lives on shard 0, and only that shard may call it. It outlives the LogShards. With one directory it adds no file
+// or thread to what LogDirectory does.
 #pragma once
 #include <functional>
 #include <map>
@@ -69,14 +69,14 @@ struct MoveStatus {
   std::optional<Failure> failure;  // it is over; this stays until the next request for the replica
 };
 
-// Those of the given replicas that are out of sync, each with the size of its leader's log. The size is unset if the
-// leader has not responded, and 0 if it is too old to tell.
+// Those of the given replicas that are out of sync, each with the size that it will have once it has caught up. The
+// size is unset if the leader has not responded, and 0 if the leader is too old to tell.
 using LeaderSizes = std::map<TopicIdPartition, std::optional<uint64_t>>;
 using AskLeaders = std::function<kj::Promise<LeaderSizes>(std::vector<TopicIdPartition>)>;
 
 // Whether an item of cordoned.log.dirs is this absolute and normal path, however it is spelled.
 bool namesDisk(std::string_view item, std::string_view path);
-// A mistyped path would cordon nothing. `paths` is log.dirs; without any, every item passes.
+// A mistyped path would cordon nothing. `paths` is log.dirs, or else data.dir.
 Result<void> checkCordon(std::string_view item, const std::vector<std::string>& paths);
 
 class Disks {

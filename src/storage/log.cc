@@ -46,6 +46,7 @@ Offset Log::compactedEverywhere() const { return parts_->offsets.compactedEveryw
 void Log::setCompactedEverywhere(Offset offset) { parts_->offsets.setCompactedEverywhere(offset); }
 
 uint64_t Log::sizeBytes() const { return parts_->segments.bytes(); }
+uint64_t Log::bytesFrom(Offset from) { return parts_->reads.bytesFrom(from); }
 size_t Log::segmentCount() const { return parts_->segments.size(); }
 std::vector<SegmentInfo> Log::segments() const { return agedSegments(*parts_); }
 Offset Log::sealedEnd() const { return parts_->segments.empty() ? end() : parts_->segments.active().segment->base(); }

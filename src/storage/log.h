@@ -52,6 +52,13 @@ enum class Origin : uint8_t {
   replica,      // copied from the leader: one or more whole batches that carry their offsets and epochs
 };
 
+// Of committed records that a follower lacks. The broker limits those to the room of their disk (copy_room.h).
+enum class Copy : uint8_t {
+  none,
+  catchUp,     // with retention.disk.trim, the broker makes room for it
+  newReplica,  // of a reassignment
+};
+
 struct AppendRequest {
   MutableBytes bytes;  // one batch (replica: one or more); see append() for how long they must live
   Origin origin = Origin::client;
@@ -67,6 +74,7 @@ struct AppendRequest {
   bool isLinked = false;              // replica: from another cluster, so its producers expire by these timestamps
   bool awaitsDurability = true;       // false: acks=0, so a kill of the process must not lose it once it is written
   DiskShortage tolerates = DiskShortage::none;
+  Copy copy = Copy::none;
 };
 
 struct Appended {
@@ -184,6 +192,7 @@ class Log final {
   Offset end() const;  // written
   Offset durableEnd() const;
   uint64_t sizeBytes() const;
+  uint64_t bytesFrom(Offset from);  // at least; it reads no disk, and leaves out a segment for which it would have to
   size_t segmentCount() const;
   std::vector<SegmentInfo> segments() const;  // oldest first
   Offset sealedEnd() const;                   // the base of the active segment; without one, end()

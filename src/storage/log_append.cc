@@ -99,6 +99,14 @@ std::optional<ProducerBatch> producerBatch(const record::BatchView& batch, WallM
   return data;
 }
 
+bool admitsCopy(LogParts& log, const AppendRequest& request) {
+  if (request.copy == Copy::none || (request.copy == Copy::catchUp && log.home->tuning.trim)) return true;
+  if (log.copy == CopyState::paused) return false;
+  const bool isAdmitted = log.home->copyRoom().take(request.bytes.size());
+  if (log.copy == CopyState::none || !isAdmitted) log.home->noteCopy(log, isAdmitted ? 0 : request.bytes.size());
+  return isAdmitted;
+}
+
 }  // namespace
 
 Result<void> checkClientBatch(MutableBytes batch, const config::TopicSettings& settings, WallMs now) {
@@ -279,9 +287,8 @@ void LogAppender::sequence(std::unique_ptr<Pending> pending) {
                   Failure(Error::kafkaStorageError,
                           "the disk is full: free space is below the configured minimum (disk.free.min.bytes)"));
   }
-  if (log_.isCopyPaused && pending->request.origin == Origin::replica &&
-      pending->request.tolerates == DiskShortage::none)
-    return refuse(std::move(pending), Failure(Error::kafkaStorageError, "no disk has room for the leader's log"));
+  if (!admitsCopy(log_, pending->request))
+    return refuse(std::move(pending), Failure(Error::kafkaStorageError, "the disk has no room for this copy now"));
   if (!std::exchange(endsTurn_, true)) log_.home->flushAtEndOfTurn(log_);
   if (pending->request.origin != Origin::replica) {
     MutableBytes batch = pending->stored;

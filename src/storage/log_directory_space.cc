@@ -17,6 +17,7 @@ uint64_t LogDirectory::State::reserveBytes(const DiskSpace& now) const {
 
 void LogDirectory::State::judgeSpace() {
   const uint64_t floor = floorBytes(space);
+  copyRoom.measured(space.available - std::min(space.available, floor));
   const bool wasBelow = shortage != DiskShortage::none;
   // Back a little above the floor, so that the state does not flicker around it.
   const bool isBelow = space.available < (wasBelow ? floor + floor / 8 : floor);

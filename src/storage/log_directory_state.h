@@ -11,6 +11,7 @@
 
 #include "runtime/tasks.h"
 #include "storage/catalog.h"
+#include "storage/copy_room.h"
 #include "storage/disks/failure_signal.h"
 #include "storage/identity_file.h"
 #include "storage/journal/journal.h"
@@ -179,6 +180,7 @@ struct LogDirectory::State {
   uint64_t severeBelow = 0;  // half of what was free when the space fell below the floor
   bool reserved = false;
   DiskSpace space;
+  CopyRoom copyRoom;
   Tasks tasks;
 };
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "runtime/tasks.h"
+#include "storage/copy_room.h"
 #include "storage/derived_files.h"
 #include "storage/journal/log_journal.h"
 #include "storage/last_runs.h"
@@ -65,8 +66,8 @@ class LogParts {
   LastRuns lastRuns;
   bool isTouched = false;  // see ShardLogs::touch()
 
-  bool isPlaced = true;       // false: it has no files, and needs a disk before it makes one
-  bool isCopyPaused = false;  // its disk has no room for the rest of the leader's log
+  bool isPlaced = true;  // false: it has no files, and needs a disk before it makes one
+  CopyState copy = CopyState::none;
 
   LogLocks locks;
   SegmentList segments;

@@ -80,6 +80,20 @@ void LogReads::startIndexCheck(Segment& segment) {
       });
 }
 
+uint64_t LogReads::bytesFrom(Offset from) {
+  from = std::max(from, log_.start.offset());
+  if (from >= log_.appender.end() || log_.segments.empty()) return 0;
+  auto at = log_.segments.holding(from);
+  uint64_t bytes = 0;
+  if (const Segment& first = *at->second.segment; first.base() < from) {
+    const Result<LogSlice> slice = read(from, 1, first.end(), true, Disk::avoid);
+    if (slice && slice->file) bytes = first.size() - std::min(first.size(), slice->position);
+    ++at;
+  }
+  for (; at != log_.segments.end(); ++at) bytes += at->second.segment->size();
+  return bytes;
+}
+
 Result<LogSlice> LogReads::read(Offset from, uint32_t bytesMax, Offset upTo, bool atLeastOne, Disk disk) {
   if (auto failure = log_.unusable(); failure && !log_.isClosing()) return std::move(*failure);
   if (from < log_.start.offset() || from > log_.appender.end()) {

@@ -15,6 +15,7 @@ class LogReads {
 
   // As in Log.
   Result<LogSlice> read(Offset from, uint32_t bytesMax, Offset upTo, bool atLeastOne, Disk disk);
+  uint64_t bytesFrom(Offset from);
   Result<std::vector<AbortedTransaction>> abortedTransactions(Offset first, Offset end);
   kj::Promise<Result<TimestampedOffset>> offsetForTime(int64_t timestamp);
   kj::Promise<Result<Buffer>> producerSnapshotAt(Offset end);

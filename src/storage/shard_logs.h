@@ -104,6 +104,7 @@ class ShardLogs {
   kj::Promise<bool> takeClean();
   void giveClean(bool cleaned);
   std::atomic<Instant>& scrubPaidAt() { return directory_.scrubPaidAt; }
+  CopyRoom& copyRoom() { return directory_.copyRoom; }
   void tellDirty(uint32_t percent);  // the dirty part of the dirtiest log
 
   void suspect(const TopicPartition& name, Offset offset);
@@ -133,7 +134,9 @@ class ShardLogs {
   FailureSignal failureSignal;
   bool isForgotten = false;
   std::function<void(LogParts&)> place;  // begins to find a disk for the log
-  Waiters endedJobs;                     // of `unlinking`, or a removal
+  // The log has begun to catch up with its leader, or an append of that many bytes has found no room.
+  std::function<void(LogParts&, uint64_t refusedBytes)> noteCopy;
+  Waiters endedJobs;  // of `unlinking`, or a removal
   std::map<TopicPartition, std::unique_ptr<Log>> logs;
   // Subsets of `logs`, so that periodic work does not visit every idle log.
   std::set<TopicPartition> compactedLogs;  // with cleanup.policy=compact

@@ -225,6 +225,37 @@ def test_a_hung_disk_whose_call_fails_stays_out():
         assert not eventually(lambda: not node.running(), 4)
 
 
+def hang_for_a_while(node, partition):
+    disk = node.disks.holding(f"t-{partition}")
+    disk.hang(SYNCS)
+    node.mq("produce", "t", "-p", str(partition), "--timeout", "1s", input="x\n", check=False)
+    node.disks.wait(disk, state="hung")
+    disk.repair()
+
+
+def test_a_hung_disk_does_not_bring_a_failed_one_back():
+    with disk_node(3, "--set=log.dir.failure.timeout.ms=3000") as node:
+        fill(node)
+        failed = node.disks.holding("t-0")
+        failed.fail(SYNCS)
+        node.mq("produce", "t", "-p", "0", "--timeout", "1s", input="x\n", check=False)
+        node.disks.wait(failed, state="failed")
+        failed.repair()
+        hang_for_a_while(node, 1)
+        assert not eventually(lambda: not node.running(), 6), node.log()
+
+
+def test_a_disk_that_hangs_again_and_again_stops_its_node_ever_more_seldom():
+    with disk_node(2, "--set=log.dir.failure.timeout.ms=3000") as node:
+        fill(node, partitions=2)
+        for _ in range(2):
+            hang_for_a_while(node, 0)
+            assert node.process.wait(60) == 1
+            node.start()
+        hang_for_a_while(node, 0)
+        assert not eventually(lambda: not node.running(), 6), node.log()
+
+
 def test_a_node_whose_disks_have_all_hung_can_start_again():
     with disk_node(1, "--set=log.dir.failure.timeout.ms=3000") as node:
         fill(node, partitions=1)
@@ -247,6 +278,17 @@ def test_a_cordon_is_checked_at_the_start_and_a_directory_on_the_home_s_disk_is_
         assert absent.replicas() == [] and f"{absent.path} and data.dir" in node.log_path.read_text()
         health = node.mq("cluster", "health", "-J").stdout
         assert "disk-shared" in health and absent.path in health and mounted.path not in health
+
+
+def test_a_cordon_is_checked_with_one_directory_too():
+    with Node() as node:
+        refused = node.mq("config", "set", "--broker", "1", f"cordoned.log.dirs={node.data}x", check=False)
+        assert refused.returncode != 0 and "is not a log directory" in refused.stderr, refused.stderr
+        node.mq("config", "set", "--broker", "1", f"cordoned.log.dirs={node.data}/")
+        assert node.stop() == 0
+        node.arguments = [*node.arguments, f"--set=cordoned.log.dirs={node.data}x"]
+        refused = subprocess.run(node.command(), capture_output=True, text=True, timeout=60)
+        assert refused.returncode != 0 and "is not a log directory" in refused.stderr, refused.stderr
 
 
 def test_a_refused_or_interrupted_start_keeps_the_stop_clean():

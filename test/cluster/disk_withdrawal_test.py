@@ -1,16 +1,25 @@
-"""A replica whose disk cannot append gives way, with one directory as with several. No copy fills a disk."""
+"""A replica whose disk cannot append gives way, with one directory as with several."""
 import contextlib
-import os
 import shutil
 
 from disks import SYNCS, disk_cluster
 from records import Client, batch, produce, produced
-from tiered import WITHIN, send, settings
+from tiered import WITHIN, settings
 from traffic import place
 from wire import eventually
 
 SMALL = settings(shards=1, disk_reserve_bytes=0, min_insync_replicas=1)
-BLOCK = batch([os.urandom(500_000)], 1000)
+
+
+@contextlib.contextmanager
+def two_brokers(directories, *arguments, size="32m"):
+    """The brokers are the nodes 2 and 3. A single directory is data.dir."""
+    with disk_cluster(directories, *SMALL, *arguments, nodes=1, brokers=2, size=size, start=False) as cluster:
+        for node in cluster.nodes.values():
+            if directories == 1:
+                node.data = node.disks[0].path
+                node.disks.configure()
+        yield cluster.start()
 
 
 def is_acknowledged(cluster, topic, partition=0):
@@ -37,12 +46,8 @@ def fill_up(disk):
 
 
 def check_that_replicas_give_way(directories):
-    with disk_cluster(directories, *SMALL, *settings(node_stall_timeout_ms=4500), nodes=1, brokers=2, size="32m", start=False) as cluster:
-        for node in cluster.nodes.values():
-            if directories == 1:
-                node.data = node.disks[0].path
-                node.disks.configure()
-        node = cluster.start()[2]
+    with two_brokers(directories, *settings(node_stall_timeout_ms=4500)) as cluster:
+        node = cluster[2]
         for topic in "t", "beside":
             create_on(cluster, topic, 2, 3)
             assert eventually(lambda name=topic: is_acknowledged(cluster, name), WITHIN)
@@ -90,30 +95,3 @@ def test_a_broker_without_a_disk_gives_way_and_gets_no_new_partitions():
         assert {row["leader"] for row in cluster.describe("single").values()} == {3}
         node.mq("disk", "forget", "2", node.disks[0].path, "--yes")
         cluster.wait_in_sync("t", WITHIN, replicas=2)
-
-
-def test_a_copy_that_does_not_fit_waits_for_a_disk():
-    with disk_cluster(2, *SMALL, *settings(log_dir_refill_delay_ms=0), nodes=1, brokers=2, size="16m") as cluster:
-        node = cluster[2]
-        for disk in cluster[3].disks:
-            disk.resize("64m")
-        for topic, replicas, blocks in ("lost", (3, 2), 16), ("own", (2,), 16), ("large", (3,), 20):
-            create_on(cluster, topic, *replicas)
-            for _ in range(blocks):
-                send(cluster[replicas[0]], topic, BLOCK)
-        lost, good = node.disks.holding("lost-0"), node.disks.holding("own-0")
-        assert node.stop() == 0
-        lost.unmount()
-        node.start()
-        assert eventually(lambda: "no disk has room" in node.log_path.read_text(), WITHIN)
-
-        plan = '{"partitions": [{"topic": "large", "partition": 0, "replicas": [3, 2]}]}'
-        cluster.mq("reassign", "apply", input=plan)
-        assert eventually(lambda: "disk-copy-paused" in health(node), WITHIN, 0.2), node.log()
-        assert good.replicas() == ["own-0"] and is_acknowledged(cluster, "own")
-
-        lost.mount(size="32m")
-        node.mq("disk", "forget", "2", lost.path, "--yes")
-        for topic in "lost", "large":
-            cluster.wait_in_sync(topic, WITHIN, replicas=2)
-        assert lost.replicas() == ["large-0", "lost-0"]

@@ -123,7 +123,6 @@ Co<void> Disks::State::settleUnknown(RemovalOf removalOf) {
     if (!openLogs.contains(id)) table.setReplica(id, {});
   tasks.add(stored());
   isSettled = true;
-  tasks.add(watchIncoming());
   for (size_t i = 0, count = disks.size(); i < count; ++i)
     if (disks[i]->state == DiskState::forgotten) tasks.add(awaitReplacement(*disks[i]));
   startMoves();

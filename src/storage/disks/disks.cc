@@ -92,6 +92,10 @@ Result<DiskParts*> Disks::State::find(const std::string& path) const {
   return failure(Error::logDirNotFound, "{} is not a log directory of node {}", quoteShort(path, 500), owner.node);
 }
 
+DiskParts* Disks::State::diskOf(const TopicIdPartition& id) const {
+  return isSeveral ? find(table.replica(id).disk) : disks[kHomeDisk].get();
+}
+
 bool Disks::State::isShown(const DiskParts& disk) const {
   return disk.isAttached && (disk.isConfigured || table.countOn(disk.id) > 0);
 }
@@ -252,9 +256,12 @@ Co<void> Disks::State::adopt(Uuid cluster) {
 }
 
 Co<void> Disks::State::close() {
-  if (!hangs) co_return co_await home().close();
-  KJ_DEFER(hangs->noteStopped());
   isClosing = true;
+  if (!hangs) {
+    tasks.cancelAll();
+    co_return co_await home().close();
+  }
+  KJ_DEFER(hangs->noteStopped());
   // Loading takes a disk's proof of a clean stop, so a start that is refused or interrupted closes its disks too.
   while (isOpening || !runningMoves.empty()) co_await changes.wait();
   std::vector<kj::Promise<void>> closing;
@@ -304,7 +311,9 @@ kj::Promise<std::string> Disks::whenOffline() {
 }
 
 kj::Promise<std::string> Disks::whenDiskReturns() { return kj::mv(state_->diskReturned.promise); }
-void Disks::setAskLeaders(AskLeaders ask) { state_->askLeaders = std::move(ask); }
+void Disks::setAskLeaders(AskLeaders ask) {
+  if (!std::exchange(state_->askLeaders, std::move(ask))) state_->tasks.add(state_->watchIncoming());
+}
 void Disks::setSlow(DiskIndex disk, bool isSlow) { state_->disks.at(disk)->isSlow = isSlow; }
 void Disks::probe(DiskIndex disk) { state_->tasks.add(state_->probe(*state_->disks.at(disk))); }
 std::optional<int64_t> Disks::sampledCall(DiskIndex disk) const { return state_->shard.scheduler(disk).sampledCall(); }
@@ -371,7 +380,7 @@ std::vector<TopicIdPartition> Disks::withoutDisk() const {
 std::vector<TopicPartition> Disks::pausedCopies() const {
   std::vector<TopicPartition> names;
   for (const auto& [id, copy] : state_->incoming)
-    if (copy.isPaused && state_->openLogs.contains(id)) names.push_back(state_->openLogs.at(id).name);
+    if (copy.isPaused && copy.name) names.push_back(*copy.name);
   return names;
 }
 

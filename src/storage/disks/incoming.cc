@@ -10,7 +10,7 @@ namespace {
 
 constexpr Duration kIncomingReviewedEvery = 1s;
 constexpr Duration kRefillReservedFor = 10s;  // until the old copy is given up
-constexpr int kRoundsBetweenSearches = 3;
+constexpr Duration kFailedMoveRetriedAfter = 60s;
 constexpr size_t kRefillsAskedAtOnce = 64;
 
 }  // namespace
@@ -36,9 +36,14 @@ uint64_t Disks::State::meanReplicaBytes() const {
 
 void Disks::State::admit(const TopicIdPartition& id, Incoming copy) {
   DiskParts& disk = *disks[copy.disk];
-  copy.isPaused = copy.left() > 0 && offerOf(disk, id).room < static_cast<double>(copy.left());
-  if (!copy.isPaused) disk.incomingBytes += copy.left();
-  incoming.insert_or_assign(id, copy);
+  const uint64_t needed = std::max(copy.left(), copy.refusedBytes);
+  copy.isPaused = needed > 0 && offerOf(disk, id).room < static_cast<double>(needed);
+  if (!copy.isPaused) {
+    disk.incomingBytes += copy.left();
+    copy.refusedBytes = 0;
+  }
+  incoming.insert_or_assign(id, std::move(copy));
+  arrivals.notify();
 }
 
 void Disks::State::uncount(const TopicIdPartition& id) {
@@ -85,20 +90,20 @@ bool Disks::State::reserveRefill(const TopicIdPartition& id, uint64_t bytes) {
   return true;
 }
 
-// A replica that has fallen out of sync is a copy too, as is one that was in progress when the last run ended.
+// A replica that has fallen behind is a copy too, as is one that was in progress when the last run ended.
+void Disks::State::noteCopy(const TopicIdPartition& id, uint64_t refusedBytes) {
+  if (const DiskParts* disk = diskOf(id); disk != nullptr && askLeaders && !incoming.contains(id))
+    admit(id, {.disk = disk->index});
+  if (const auto at = incoming.find(id); at != incoming.end()) at->second.refusedBytes = refusedBytes;
+}
+
 Co<void> Disks::State::watchIncoming() {
-  for (int round = 0; !isClosing; ++round) {
-    if (askLeaders && round % kRoundsBetweenSearches == 0) {
-      std::vector<TopicIdPartition> others;
-      for (const auto& [id, record] : table.replicas())
-        if (!incoming.contains(id) && find(record.disk)->isOnline()) others.push_back(id);
-      const LeaderSizes behind = co_await askLeaders(std::move(others));
-      for (const auto& [id, bytes] : behind) {
-        const DiskParts* disk = find(table.replica(id).disk);
-        if (disk != nullptr && disk->isOnline()) incoming.try_emplace(id, Incoming{disk->index});
-      }
+  while (!isClosing) {
+    if (incoming.empty()) {
+      co_await arrivals.wait();
+      continue;
     }
-    if (askLeaders && !incoming.empty()) co_await reviewIncoming();
+    co_await reviewIncoming();
     co_await shard.after(kIncomingReviewedEvery);
   }
 }
@@ -110,13 +115,16 @@ Co<void> Disks::State::reviewIncoming() {
   ids.reserve(incoming.size());
   for (const auto& [id, copy] : incoming) ids.push_back(id);
   const LeaderSizes sizes = co_await askLeaders(ids);
-  std::map<TopicIdPartition, uint64_t> held;
+  struct Found {
+    uint32_t shard = 0;
+    ReplicaOnDisk replica;
+  };
+  std::map<TopicIdPartition, Found> found;
   for (uint32_t i = 0; i < members.size(); ++i) {
     if (members[i] == nullptr) continue;
-    const std::vector<ReplicaOnDisk> open =
-        co_await shard.call(i, [member = members[i]] { return member->replicas(); });
-    for (const ReplicaOnDisk& replica : open)
-      if (sizes.contains(replica.id) && disks[replica.disk]->isOnline()) held[replica.id] = replica.bytes;
+    std::vector<ReplicaOnDisk> open = co_await shard.call(i, [member = members[i]] { return member->replicas(); });
+    for (ReplicaOnDisk& replica : open)
+      if (const TopicIdPartition id = replica.id; incoming.contains(id)) found[id] = {i, std::move(replica)};
   }
   std::vector<kj::Promise<void>> measuring;
   for (const auto& disk : disks)
@@ -129,37 +137,45 @@ Co<void> Disks::State::reviewIncoming() {
   std::ranges::partition(copies, [](const auto& entry) { return !entry.second.isPaused; });  // they keep their room
   incoming.clear();
   for (auto& [id, copy] : copies) {
-    const DiskParts* present = find(table.replica(id).disk);
+    const DiskParts* present = diskOf(id);
     const bool isAway = present != nullptr && !present->isOnline();
-    const bool isReviewed = copy.since < began && !placing.contains(id);
-    if (present != nullptr && !isAway) copy.disk = present->index;
+    const bool isHere = present != nullptr && !isAway && found.contains(id);
+    const bool isReviewed = std::ranges::binary_search(ids, id) && copy.since < began && !placing.contains(id);
+    if (isHere) {
+      copy.disk = present->index;
+      copy.name = found[id].replica.name;
+    }
     if (isReviewed && sizes.contains(id)) {
       if (sizes.at(id).value_or(0) > 0) copy.bytes = *sizes.at(id);
-      copy.heldBytes = held[id];
+      copy.heldBytes = isHere ? found[id].replica.bytes : 0;
     }
     const bool isOver = isReviewed && (!sizes.contains(id) || (isAway && began - copy.since > kRefillReservedFor));
     if (!isOver) admit(id, copy);
-    if (present == nullptr || isAway || !openLogs.contains(id)) continue;
-    states[openLogs.at(id).shard].emplace(id, copyStateOf(id));
+    if (!isHere) continue;
+    states[found[id].shard].emplace(id, copyStateOf(id));
     if (copyStateOf(id) == CopyState::paused && !copy.isPaused)
       shard.log().warning("disk-full", "{} stops copying {}: it has no room for {} more bytes", present->path(),
-                          openLogs.at(id).name, copy.left());
+                          found[id].replica.name, std::max(copy.left(), copy.refusedBytes));
   }
   for (uint32_t i = 0; i < members.size(); ++i) {
     if (members[i] == nullptr || states[i].empty()) continue;
     for (const auto& [id, state] : states[i])
-      if (state == CopyState::paused && !placing.contains(id)) relocate(id, incoming.at(id));
+      if (state == CopyState::paused && openLogs.contains(id) && !placing.contains(id)) relocate(id, incoming.at(id));
     shard.post(i, [member = members[i], own = std::move(states[i])] { member->setCopyStates(own); });
   }
 }
 
-void Disks::State::relocate(const TopicIdPartition& id, const Incoming& copy) {
+void Disks::State::relocate(const TopicIdPartition& id, Incoming& copy) {
   DiskParts* target = find(table.replica(id).target);
   if (target == nullptr) {
-    if (failedMoves.contains(id) || runningMoves.contains(id)) return;
-    target = choose(id, openLogs.at(id).name, copy.bytes);
-    if (target == nullptr || target->index == copy.disk || !offerOf(*target, id).takes(static_cast<double>(copy.bytes)))
+    const bool hasJustFailed =
+        failedMoves.contains(id) && copy.relocatedAt && shard.now() - *copy.relocatedAt < kFailedMoveRetriedAfter;
+    if (hasJustFailed || runningMoves.contains(id)) return;
+    const uint64_t bytes = std::max(copy.bytes, copy.heldBytes + copy.refusedBytes);
+    target = choose(id, openLogs.at(id).name, bytes);
+    if (target == nullptr || target->index == copy.disk || !offerOf(*target, id).takes(static_cast<double>(bytes)))
       return;
+    copy.relocatedAt = shard.now();
     tasks.add(requestMove(id, target->path()).ignoreResult());  // the next review repeats a refused one
   }
   target->incomingBytes += copy.left();

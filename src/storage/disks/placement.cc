@@ -25,9 +25,7 @@ bool namesDisk(std::string_view item, std::string_view path) {
 }
 
 Result<void> checkCordon(std::string_view item, const std::vector<std::string>& paths) {
-  if (item == "*" || paths.empty() ||
-      std::ranges::any_of(paths, [&](const auto& path) { return namesDisk(item, path); }))
-    return {};
+  if (item == "*" || std::ranges::any_of(paths, [&](const auto& path) { return namesDisk(item, path); })) return {};
   return failure(Error::invalidConfig, "cordoned.log.dirs: {} is not a log directory of this broker; it has {}",
                  quoteShort(item, 500), fmt::join(paths, ", "));
 }
@@ -84,9 +82,10 @@ bool Disks::State::intend(const TopicIdPartition& id, DiskParts& disk) {
 
 // The periodic measurement may not show the last copy yet.
 Co<void> Disks::State::measureSpace(DiskParts& disk) {
-  auto job = [&files = *disk.files, path = disk.path()] { return files.space(path); };
+  Shard& own = disk.directory->shard;
+  auto job = [&files = own.files(), path = disk.path()] { return files.space(path); };
   try {
-    disk.directory->space = co_await shard.within(kSlowDiskAwaitedFor, disk.shard->run(Pool::read, std::move(job)));
+    disk.directory->space = co_await shard.within(kSlowDiskAwaitedFor, own.run(Pool::read, std::move(job)));
   } catch (const kj::Exception& reason) {  // the periodic one reports it
     shard.log().debug("disk-space", "{}", describe(reason));
   }

@@ -8,7 +8,7 @@ namespace mq::storage {
 namespace {
 
 void setCopyState(LogParts& log, CopyState state) {
-  log.isCopyPaused = state == CopyState::paused;
+  log.copy = state;
   log.segments.context().reservesAhead = state == CopyState::none;  // the disk keeps room only for the leader's bytes
 }
 
@@ -45,6 +45,11 @@ void ShardDisks::attach(const DiskParts& disk, bool isForgotten) {
 void ShardDisks::add(Shard& shard, LogDirectory::State& directory, DiskIndex disk) {
   // The ages of segments stay comparable when a log moves.
   auto logs = std::make_unique<ShardLogs>(shard, directory, disk, disk == kHomeDisk ? AgeClock(shard_) : home().wall);
+  logs->noteCopy = [this](LogParts& log, uint64_t refusedBytes) {
+    setCopyState(log, CopyState::running);
+    const TopicIdPartition id{log.topic, log.name.partition};
+    shard_.post(0, [disks = disks_, id, refusedBytes] { disks->noteCopy(id, refusedBytes); });
+  };
   all_.push_back(logs.get());
   logs_[disk] = std::move(logs);
 }
@@ -208,8 +213,11 @@ kj::Promise<ReservedRefills> ShardDisks::reserveRefills(std::vector<WantedRefill
 }
 
 void ShardDisks::setCopyStates(const std::map<TopicIdPartition, CopyState>& states) {
-  for (const auto& [id, state] : states)
-    if (LogParts* log = find(id)) setCopyState(*log, state);
+  for (const ShardLogs* logs : all_) {
+    for (const auto& [name, log] : logs->logs)
+      if (const auto at = states.find({log->topic(), name.partition}); at != states.end())
+        setCopyState(log->parts(), at->second);
+  }
 }
 
 std::vector<ReplicaOnDisk> ShardDisks::replicas() const {

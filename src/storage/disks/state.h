@@ -44,8 +44,6 @@ struct DiskParts {
 
 void probeDirectory(FileSystem& files, const std::string& path);  // writes and syncs a byte; blocks
 
-enum class CopyState : uint8_t { none, running, paused };  // of a replica that is copied from another node
-
 struct Placed {
   DiskIndex disk = 0;
   CopyState copy = CopyState::none;
@@ -64,6 +62,7 @@ struct Disks::State {
   LogDirectory::State& home() const { return *disks[kHomeDisk]->directory; }
   DiskParts* find(const Uuid& id) const;
   Result<DiskParts*> find(const std::string& path) const;
+  DiskParts* diskOf(const TopicIdPartition& id) const;  // null: the replica is not placed
   bool isShown(const DiskParts& disk) const;
   Co<void> stored();          // resolves when the table's changes so far are durable. They stay pending if it rejects
   Co<void> storedOrFailed();  // the same, but it rejects only once the home is offline
@@ -111,10 +110,13 @@ struct Disks::State {
   // --- incoming.cc: replicas that are copied from other nodes
   struct Incoming {
     DiskIndex disk = 0;
-    uint64_t bytes = 0;      // of the leader's log, or an estimate
-    uint64_t heldBytes = 0;  // at the last review
-    bool isPaused = false;   // otherwise what is left counts in DiskParts::incomingBytes
+    uint64_t bytes = 0;         // once it has caught up; 0: unknown
+    uint64_t heldBytes = 0;     // at the last review
+    uint64_t refusedBytes = 0;  // of an append that found no room; it knows better than an estimate
+    bool isPaused = false;      // otherwise what is left counts in DiskParts::incomingBytes
     Instant since;
+    std::optional<Instant> relocatedAt;
+    std::optional<TopicPartition> name;  // once a review has found its log
 
     uint64_t left() const { return bytes - std::min(bytes, heldBytes); }
   };
@@ -124,9 +126,10 @@ struct Disks::State {
   void uncount(const TopicIdPartition& id);
   Co<ReservedRefills> reserveRefills(std::vector<WantedRefill> wanted, size_t countMax);
   bool reserveRefill(const TopicIdPartition& id, uint64_t bytes);
+  void noteCopy(const TopicIdPartition& id, uint64_t refusedBytes);
   Co<void> watchIncoming();
   Co<void> reviewIncoming();
-  void relocate(const TopicIdPartition& id, const Incoming& copy);
+  void relocate(const TopicIdPartition& id, Incoming& copy);
 
   // --- moves.cc
   Result<void> checkTarget(const DiskParts& disk, const TopicIdPartition& id, uint64_t bytes) const;
@@ -166,6 +169,7 @@ struct Disks::State {
   std::set<TopicIdPartition> committing;  // the same, at the end of a move
   AskLeaders askLeaders;                  // null outside a cluster
   std::map<TopicIdPartition, Incoming> incoming;
+  Waiters arrivals;  // in `incoming`
   std::map<TopicIdPartition, MoveStatus> queuedMoves, runningMoves, failedMoves;
   Waiters changes;  // the opening, a placement, a commit or a move has ended
   Tasks tasks;

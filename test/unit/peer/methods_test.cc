@@ -46,7 +46,7 @@ TEST_CASE("methods: parameters and results arrive in their fields") {
   CHECK(parametersText(kCopy, {id, Offset(4)}) == "(request = (topicHigh = 1, topicLow = 2, partition = 3, from = 4))");
   CHECK(resultsText(kCopy, Buffer{'a'}) == R"((batches = "a"))");
   CHECK(resultsText(kCopy, Buffer()) == "()");
-  CHECK(parametersText(kLogSizes, {id}).ends_with("partition = 3)])"));
+  CHECK(parametersText(kLogSizes, {{id, Offset(4)}}).ends_with("partition = 3)], from = [4])"));
   CHECK(resultsText(kLogSizes, std::vector<int64_t>{7, -1}) == "(sizes = [7, -1])");
   CHECK(parametersText(kCallApi, {"r", "p", "h", "a", "b"}) ==
         R"((route = "r", principal = "p", host = "h", arguments = "a", principalAlias = "b"))");
