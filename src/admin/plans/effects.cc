@@ -166,13 +166,23 @@ class EffectFinder {
                                     change_.partitions, change_.partitionsBefore, subject())});
   }
 
+  // In a topic that the group reads, a partition without a commit stands at its start, as in the lag.
+  std::optional<int64_t> positionBefore(const TopicPartition& partition) const {
+    if (const auto at = change_.offsetsBefore.find(partition); at != change_.offsetsBefore.end()) return at->second;
+    const auto sibling = change_.offsetsBefore.lower_bound({partition.topic, 0});
+    const auto range = change_.ranges.find(partition);
+    const bool isRead = sibling != change_.offsetsBefore.end() && sibling->first.topic == partition.topic;
+    if (!isRead || range == change_.ranges.end() || !range->second) return std::nullopt;
+    return range->second->start;
+  }
+
   void findGroupMoves() {
     int64_t skipped = 0, repeated = 0;
     for (const auto& [partition, offset] : change_.offsets) {
-      const auto before = change_.offsetsBefore.find(partition);
-      if (before == change_.offsetsBefore.end()) continue;
-      int64_t& sum = offset > before->second ? skipped : repeated;
-      sum = saturatingAdd(sum, std::abs(offset - before->second));
+      const std::optional<int64_t> before = positionBefore(partition);
+      if (!before) continue;
+      int64_t& sum = offset > *before ? skipped : repeated;
+      sum = saturatingAdd(sum, std::abs(offset - *before));
     }
     const std::string group = quoteShort(change_.group);
     if (skipped > 0)

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "admin/plans/offsets.h"
 #include "base/types.h"
 #include "config/setting.h"
 
@@ -46,6 +47,7 @@ struct Change {
 
   std::string group = {};
   std::map<TopicPartition, int64_t> offsetsBefore = {}, offsets = {};
+  LogRanges ranges = {};  // of the partitions without an offset before
 };
 
 std::vector<Effect> effectsOf(const Change& change);

@@ -8,6 +8,7 @@
 #include "admin/group_types.h"
 #include "admin/groups.h"
 #include "admin/lookup.h"
+#include "admin/plans/effects.h"
 #include "admin/plans/offset_changes.h"
 #include "api/body_access.h"
 #include "api/common_fields.h"
@@ -109,7 +110,9 @@ constexpr Field kOffsetMove[] = {
 constexpr Field kOffsetMovesResult[] = {
     kChangedGroup,
     field("offsets", listOf(object("OffsetMove", kOffsetMove)), "The changed offsets."),
-    kInputWarningsResult,
+    optional(
+        "warnings", listOf(text()),
+        "Present if the group will skip records or read them again, or if an offset is probably not what was meant."),
     kDryRunResult,
 };
 
@@ -177,8 +180,8 @@ Co<Result<void>> commitAsShareStarts(Call& call, wire::OffsetCommitRequest commi
 }
 
 Reply commitGroupOffsets(Call& call, const GroupStatus& group, std::map<TopicPartition, OffsetToCommit> wanted,
-                         std::vector<std::string> warnings) {
-  const CommittedOffsets before = offsetsOf(group);
+                         admin::LogRanges ranges, std::vector<std::string> warnings) {
+  admin::Change change{.group = call.text("group"), .offsetsBefore = offsetsOf(group), .ranges = std::move(ranges)};
   wire::OffsetCommitRequest request;
   request.groupId = call.text("group");
   Json moves = Json::array();
@@ -187,8 +190,10 @@ Reply commitGroupOffsets(Call& call, const GroupStatus& group, std::map<TopicPar
     added.committedOffset = stored.offset;
     added.committedLeaderEpoch = stored.leaderEpoch;
     added.committedMetadata = stored.metadata;
-    moves.push_back(offsetMoveJson(partition, before, stored.offset));
+    moves.push_back(offsetMoveJson(partition, change.offsetsBefore, stored.offset));
+    change.offsets[partition] = stored.offset;
   }
+  std::ranges::move(admin::textsOf(admin::effectsOf(change)), std::back_inserter(warnings));
   if (!call.isDryRun() && group.type == GroupType::share) {
     if (auto done = co_await commitAsShareStarts(call, std::move(request)); !done) co_return done.failure();
   } else if (!call.isDryRun()) {
@@ -206,11 +211,8 @@ Reply commitGroupOffsets(Call& call, const GroupStatus& group, std::map<TopicPar
 }
 
 // Removes the leader epochs that do not fit the logs, and returns warnings about offsets outside them.
-Co<std::vector<std::string>> fitToLogs(Call& call, std::map<TopicPartition, OffsetToCommit>& wanted) {
-  std::vector<TopicPartition> names;
-  names.reserve(wanted.size());
-  for (const auto& entry : wanted) names.push_back(entry.first);
-  const admin::LogRanges ranges = co_await gatherRanges(call, std::move(names), admin::OffsetPoint());
+Co<std::vector<std::string>> fitToLogs(Call& call, std::map<TopicPartition, OffsetToCommit>& wanted,
+                                       const admin::LogRanges& ranges) {
   std::map<TopicPartition, int32_t> epochs;
   for (const auto& [name, stored] : wanted)
     if (stored.leaderEpoch >= 0 && ranges.at(name)) epochs[name] = stored.leaderEpoch;
@@ -243,8 +245,12 @@ Reply setGroupOffsets(Call& call) {
                                 call.context.settings().offsetMetadataBytesMax);
     if (!valid) co_return valid.failure();
   }
-  std::vector<std::string> warnings = co_await fitToLogs(call, wanted);
-  co_return co_await commitGroupOffsets(call, *group, std::move(wanted), std::move(warnings));
+  std::vector<TopicPartition> names;
+  names.reserve(wanted.size());
+  for (const auto& entry : wanted) names.push_back(entry.first);
+  const admin::LogRanges ranges = co_await gatherRanges(call, std::move(names), admin::OffsetPoint());
+  std::vector<std::string> warnings = co_await fitToLogs(call, wanted, ranges);
+  co_return co_await commitGroupOffsets(call, *group, std::move(wanted), ranges, std::move(warnings));
 }
 
 Result<admin::OffsetPoint> askedResetPoint(const Call& call) {
@@ -284,7 +290,7 @@ Reply resetGroupOffsets(Call& call) {
   if (!plan) co_return plan.failure();
   std::map<TopicPartition, OffsetToCommit> wanted;
   for (const auto& [name, offset] : plan->offsets) wanted[name].offset = offset;
-  co_return co_await commitGroupOffsets(call, *status, std::move(wanted), plan->warnings);
+  co_return co_await commitGroupOffsets(call, *status, std::move(wanted), ranges, plan->warnings);
 }
 
 constexpr Field kSetOffsetsArguments[] = {

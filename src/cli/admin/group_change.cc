@@ -62,24 +62,15 @@ void printMoves(const Arguments& arguments, const std::string& group, const Stor
   printTable(table, arguments);
 }
 
-std::vector<admin::Effect> effectsOfMoves(const std::string& group, const StoredOffsets& before,
+std::vector<admin::Effect> effectsOfMoves(Client& client, const std::string& group, const StoredOffsets& before,
                                           const StoredOffsets& after) {
-  return admin::effectsOf({.group = group, .offsetsBefore = bareOffsets(before), .offsets = bareOffsets(after)});
-}
-
-// In a topic that the group reads, a partition without a commit stands at its start, as in the lag.
-StoredOffsets withUncommitted(Client& client, const StoredOffsets& committed, const StoredOffsets& wanted) {
+  admin::Change change{.group = group, .offsetsBefore = bareOffsets(before), .offsets = bareOffsets(after)};
   std::map<std::string, std::vector<int32_t>> uncommitted;
-  for (const auto& [at, offset] : wanted) {
-    const auto sibling = committed.lower_bound({at.topic, 0});
-    if (!committed.contains(at) && sibling != committed.end() && sibling->first.topic == at.topic)
-      uncommitted[at.topic].push_back(at.partition);
-  }
-  StoredOffsets all = committed;
+  for (const auto& [at, offset] : after)
+    if (!before.empty() && !before.contains(at)) uncommitted[at.topic].push_back(at.partition);
   for (const auto& [topic, partitions] : uncommitted)
-    for (const auto& [at, range] : logRanges(client, topic, partitions, OffsetPoint()))
-      if (range) all[at].offset = range->start;
-  return all;
+    change.ranges.merge(logRanges(client, topic, partitions, OffsetPoint()));
+  return admin::effectsOf(change);
 }
 
 int runSeek(const Arguments& arguments) {
@@ -94,7 +85,7 @@ int runSeek(const Arguments& arguments) {
   StoredOffsets before = positionsOf(client, group), wanted;
   for (const auto& [selection, point] : targets) addResetOffsets(client, group, before, {selection}, point, wanted);
   checkOffsets(client, {{words[0], wanted}});
-  const std::vector<admin::Effect> effects = effectsOfMoves(words[0], withUncommitted(client, before, wanted), wanted);
+  const std::vector<admin::Effect> effects = effectsOfMoves(client, words[0], before, wanted);
   const bool asks = asksAbout(arguments, effects);
   if (asks) {
     printMoves(arguments, words[0], before, wanted);
@@ -132,7 +123,7 @@ int runReset(const Arguments& arguments) {
   addResetOffsets(client, group, before, selections, point, wanted);
   checkOffsets(client, {{name, wanted}});
   printMoves(arguments, name, before, wanted);
-  const auto effects = effectsOfMoves(name, withUncommitted(client, before, wanted), wanted);
+  const auto effects = effectsOfMoves(client, name, before, wanted);
   if (asksAbout(arguments, effects)) warnOf(effects);
   if (arguments.has("dry-run")) return exitDone;
   confirm(arguments, fmt::format("reset {} of group {} as shown?", counted(wanted.size(), "offset"), quoteShort(name)));
@@ -297,7 +288,8 @@ int runImport(const Arguments& arguments) {
       return wanted.contains(one.first) && wanted.at(one.first).offset > one.second.offset;
     };
     if (!canAsk()) std::erase_if(before, isPassed);
-    std::ranges::move(effectsOfMoves(group, before, offsets), std::back_inserter(effects));
+    const admin::Change change{.group = group, .offsetsBefore = bareOffsets(before), .offsets = bareOffsets(offsets)};
+    std::ranges::move(admin::effectsOf(change), std::back_inserter(effects));
   }
   guard(arguments, effects);
   Outcome outcome;

@@ -134,6 +134,9 @@ int runRestoreOffsets(const Arguments& arguments) {
   for (const auto& [at, stored] : present) change.offsetsBefore[at] = stored.offset;
   for (const auto& [at, stored] : wanted[name]) change.offsets[at] = stored.offset;
   warnOf(admin::effectsOf(change));
+  if (!added.empty())
+    printNote("warning: {} of group {} will have no offset, so its consumers' reset policy decides where they go on",
+              counted(added.size(), "partition"), quoteShort(name));
   if (canAsk())
     confirm(arguments, fmt::format("restore {} of group {} as shown?", counted(former.offsets.size(), "offset"),
                                    quoteShort(name)));

@@ -42,7 +42,7 @@ export function ResetGroup({ group: { group, topics } }) {
   }[form.to];
   const partitions = form.topic && form.partition ? [Number(form.partition)] : undefined;
   const selection = partitions ? `${form.topic}:${partitions[0]}` : form.topic;
-  return html`<${Action} destructive title="Reset the offsets of ${group}?" verb="Reset" route="POST /groups/{group}/reset"
+  return html`<${Action} destructive guarded title="Reset the offsets of ${group}?" verb="Reset" route="POST /groups/{group}/reset"
     preview=${showMoves}
     fields=${point ? { group, topic: form.topic || undefined, partitions, to: form.to, ...position } : null}
     command=${mq("group reset", [group], { "--topic": selection, "--to": point || "POINT", "--execute": true })}
