@@ -116,13 +116,24 @@ Co<std::vector<Result<Offset>>> deleteRecords(Context& context, const Principal&
     }
     pending.push_back(kj::mv(deleted));
   }
-  auto results = co_await resultsInOrder(std::move(found), std::move(pending));
+  auto results = co_await resultsInOrder(found, std::move(pending));
+  std::vector<kj::Promise<Result<Offset>>> startsAfter;
+  startsAfter.reserve(results.size());
+  for (size_t i = 0; i < results.size(); ++i) {
+    // The leader may have deleted them, and only a follower has not yet.
+    startsAfter.push_back(
+        results[i].errorCode() != Error::requestTimedOut
+            ? kj::Promise<Result<Offset>>(results[i])
+            : timingOut(context, kReplicatedDeleteWithin,
+                        atPartition<Offset>(context, found, deletions[i].partition, startIfReadable)));
+  }
   std::vector<controller::Change::Value> moved;
   for (size_t i = 0; i < results.size() && !isDenied; ++i) {
-    if (results[i]) {
+    const Result<Offset> after = co_await startsAfter[i];
+    if (after) {
       const Result<Offset> start = co_await starts[i];
       controller::Change::Value value{.name = fmt::format("{}:{}", topic, deletions[i].partition),
-                                      .to = fmt::to_string(results[i]->value())};
+                                      .to = fmt::to_string(after->value())};
       if (start) value.from = fmt::to_string(start->value());
       if (value.from != value.to) moved.push_back(std::move(value));
     }

@@ -21,6 +21,7 @@ from records import Client
 from shell import Shell
 from tier_safety_test import tiered_topic
 from tier_test import Store
+from traffic import place
 from transactional import Producer, text
 from wire import eventually, frame, read_metadata
 
@@ -263,6 +264,24 @@ def test_replicas_and_nodes_and_a_failover():
         coordinator.kill()
         assert eventually(lambda: survivor.mq(*reset["undo"].split()[1:], check=False).returncode == 0, 60, 0.5)
         assert json.loads(survivor.mq("group", "export", "g").stdout)["offset"] == 7
+
+
+def test_a_deletion_of_records_that_times_out_is_an_event():
+    with Quorum(1, "--set", "broker.session.timeout.ms=60000", brokers=2, prepare=with_api) as cluster, Stage(cluster[2]) as stage:
+        place(cluster[2], "t", [2, 3])
+        cluster.wait_in_sync("t", replicas=2)
+        append(cluster[2], "t", 0, 10, now_ms())
+
+        def delete():
+            with Client(cluster[2].port) as tool:
+                response = tool.ask(21, 0, struct.pack(">ih1siiqi", 1, 1, b"t", 1, 0, 3, 100))
+            assert response.endswith(struct.pack(">h", 7)), response  # REQUEST_TIMED_OUT
+        cluster[3].process.send_signal(signal.SIGSTOP)
+        try:
+            event = stage.event_of("DeleteRecords", "records-deleted", delete)
+        finally:
+            cluster[3].process.send_signal(signal.SIGCONT)
+        assert values_of(event) == {"t:0": ("0", "3")}
 
 
 def test_disks():
