@@ -115,7 +115,9 @@ Change settingsBetween(const ConfigResource& resource, const metadata::Configs& 
     words += was != nullptr ? fmt::format(" {}={}", shellWord(name), shellWord(*was)) : " -d " + shellWord(name);
   });
   change.summary = summaryOfValues(change.summary, change.values);
-  if (mayDelete) change.note = "If the former value keeps fewer records, setting it deletes the others.";
+  if (mayDelete)
+    change.note =
+        "Records that were deleted do not come back. If the former value keeps fewer records, setting it deletes more.";
   // A key store and its password work only together.
   if (losesSecret)
     change.note = "Events do not keep secrets, so the former value must be set by hand.";
@@ -229,18 +231,26 @@ Change changeOfQuotas(const metadata::QuotaEntity& entity, const metadata::Quota
 
 Change changeOfUser(const std::string& user, const metadata::ScramCredentials* before,
                     const metadata::ScramCredentials* after) {
-  const std::string_view what = before == nullptr  ? "was added"
-                                : after == nullptr ? "was deleted"
-                                                   : "got other credentials";
-  Change change{.subject = "user:" + user, .summary = fmt::format("user {} {}", summarizedName(user), what)};
+  Change change{.subject = "user:" + user};
   const auto hidden = [](const metadata::ScramCredential* one) {
     return valueText(one != nullptr ? &kSecretValue : nullptr);
   };
   forEachDifference(orEmpty(before), orEmpty(after), [&](int8_t mechanism, const auto* was, const auto* is) {
     change.values.push_back({mechanism == 1 ? "SCRAM-SHA-256" : "SCRAM-SHA-512", hidden(was), hidden(is)});
   });
+  // A request changes a user's credential for one mechanism only.
+  const bool isGain = std::ranges::none_of(change.values, [](const auto& value) { return value.from.has_value(); });
+  const bool isLoss = std::ranges::none_of(change.values, [](const auto& value) { return value.to.has_value(); });
+  const std::string_view what = before == nullptr  ? "was added"
+                                : after == nullptr ? "was deleted"
+                                : isGain           ? "got a credential for another mechanism"
+                                : isLoss           ? "lost the credential of a mechanism"
+                                                   : "got other credentials";
+  change.summary = fmt::format("user {} {}", summarizedName(user), what);
   if (before == nullptr)
     change.undo = fmt::format("mq user delete {}", lastOperand(user));
+  else if (isGain)
+    change.note = "The credentials of the other mechanisms have not changed.";
   else
     change.note = "Events do not keep passwords, so the former one must be set by hand.";
   return change;

@@ -3,6 +3,7 @@
 #include <deque>
 #include <set>
 
+#include "admin/changes.h"
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
 #include "api/event_items.h"
@@ -14,6 +15,7 @@
 #include "api/service.h"
 #include "api/topic_lookup.h"
 #include "base/escape.h"
+#include "monitor/history/changes.h"
 #include "monitor/rules/cluster.h"
 #include "monitor/rules/recent_changes.h"
 #include "runtime/tasks.h"
@@ -180,8 +182,11 @@ class Inquiry {
     std::vector<Event> events = co_await findRecentChanges(
         call_, asked.empty() ? asked : monitor::subjectsToSearch(asked, findings), std::move(silent));
     Json items = Json::array();
+    admin::Context& context = call_.context;
+    const monitor::SettingsInForce settings{context.image(), context.settings().topicDefaults,
+                                            context.startConfig().settings().topicDefaults};
     for (const Event& event :
-         monitor::relateChanges(std::move(events), asked, findings, call_.context.shard().wallNow()))
+         monitor::relateChanges(std::move(events), asked, findings, settings, context.shard().wallNow()))
       items.push_back(itemOfEvent(event));
     for (Finding& finding : findings) {
       finding.resources.clear();
@@ -212,13 +217,20 @@ class Inquiry {
   std::vector<kj::Promise<void>> running_;  // last: the rules use the rest
 };
 
-// The failure of a question about something that does not exist, with the event of its deletion.
+// The failure of a question about something that does not exist, with the event of its deletion. A group also goes with
+// its last offsets.
 Co<Failure> withDeletion(Call& call, Failure missing, std::string subject, std::string_view kind) {
   const std::vector<Event> events = co_await findRecentChanges(call, {subject});
-  const auto deletion = std::ranges::find(events, kind, &Event::kind);
+  const auto deletion = std::ranges::find_if(events, [&](const Event& event) {
+    const auto& values = event.changes.front().values;
+    return event.kind == kind || (kind == admin::kGroupDeleted && event.kind == admin::kOffsetsChanged &&
+                                  !values.empty() && !values.front().to);
+  });
   if (deletion == events.end()) co_return missing;
   missing.message += (missing.message.ends_with('.') ? " " : ". ") +
                      monitor::datedChangeOf(*deletion, call.context.shard().wallNow()) + ".";
+  if (!monitor::undoOf(*deletion).empty())
+    missing.message += " Its event shows the way back; see: mq help cluster events";
   co_return missing;
 }
 
@@ -241,7 +253,7 @@ Reply answerAboutGroup(Call& call) {
   };
   if (status.errorCode() == Error::groupIdNotFound && result->at("silenced").empty() &&
       std::ranges::none_of(monitor::findingsIn(*result), isRefusal))
-    co_return co_await withDeletion(call, status.failure(), "group:" + group, "group-deleted");
+    co_return co_await withDeletion(call, status.failure(), "group:" + group, admin::kGroupDeleted);
   co_return std::move(result);
 }
 

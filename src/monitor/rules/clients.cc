@@ -158,6 +158,7 @@ std::vector<std::string> resourcesOfTrouble(const ClientTrouble& trouble) {
   if (incident.error != Error::none) resources.push_back(fmt::format("error:{}", kafkaName(incident.error)));
   for (const std::string& broker : trouble.brokers) resources.push_back("broker:" + broker);
   for (const std::string& topic : trouble.tally.topics) resources.push_back("topic:" + topic);
+  if (incident.kind == Incident::Kind::denied) resources.push_back("operation:" + incident.action);
   if (incident.action == "IdempotentWrite") resources.emplace_back("topic:*");  // Write on any topic allows that
   const std::optional<security::Resource> resource = resourceOf(incident);
   if (!resource || resource->type == security::ResourceType::cluster) return resources;

@@ -7,6 +7,7 @@
 
 #include "monitor/history/changes.h"
 #include "monitor/history/reasons.h"
+#include "security/access.h"
 
 namespace mq::monitor {
 namespace {
@@ -14,7 +15,7 @@ namespace {
 constexpr size_t kShownChangesMax = 5;
 constexpr size_t kSearchedSubjectsMax = 1000;
 
-enum class Direction : uint8_t { any, lowered, raised, added, removed, replaced };
+enum class Direction : uint8_t { any, lowered, raised, added, removed, replaced, toDeletion };
 
 // A change of a value whose name contains `value` can lead to these causes, or to these errors of clients.
 struct KnownEffect {
@@ -55,7 +56,7 @@ constexpr KnownEffect kKnownEffects[] = {
     {"quorum-changed", "", Direction::any, "voters-even|voter-alone"},
     {"config-changed", "retention.", Direction::lowered, kOfLostRecords},
     {"config-changed", "retention.", Direction::raised, kOfUsedSpace},
-    {"config-changed", "cleanup.policy", Direction::any, kOfLostRecords},
+    {"config-changed", "cleanup.policy", Direction::toDeletion, kOfLostRecords},
     {"config-changed", "cleanup.policy", Direction::any, "disk-filling|INVALID_RECORD|CORRUPT_MESSAGE"},
     {"config-changed", "min.insync.replicas", Direction::raised,
      "min-isr-is-all|under-min-isr|partitions-under-min-isr|NOT_ENOUGH_REPLICAS|NOT_ENOUGH_REPLICAS_AFTER_APPEND"},
@@ -84,11 +85,30 @@ std::optional<double> limitIn(const std::optional<std::string>& text) {
   return number < 0 ? std::numeric_limits<double>::infinity() : number;
 }
 
-// The default behind an unset value is not known here. A new value may be on either side of it. A return to the default
+// The row of a topic setting, by its own name or by that of its default.
+const config::Setting* topicRowOf(const Change& change, std::string_view name) {
+  if (!change.isSetting || change.subject.starts_with("group:")) return nullptr;
+  for (const config::Section& section : config::topicTable())
+    for (const config::Setting& row : section.rows)
+      if ((change.topic.empty() ? row.broker : row.name) == name) return &row;
+  return nullptr;
+}
+
+std::optional<std::string> fallbackOf(const Change& change, std::string_view name, const SettingsInForce& settings) {
+  const config::Setting* row = topicRowOf(change, name);
+  if (row == nullptr) return std::nullopt;
+  const metadata::ConfigsRef ofCluster = settings.image.configs({metadata::ResourceType::broker, ""});
+  if (const auto at = ofCluster->find(name); at != ofCluster->end() && change.subject.starts_with("broker:"))
+    return at->second;
+  return row->field->print(change.topic.empty() ? &settings.ofBrokers : &settings.ofTopics);
+}
+
+// If the default behind an unset value is unknown, a new value may be on either side of it. A return to such a default
 // is usually the remedy, so it counts only if it brings a limit back.
-bool goesIn(Direction direction, const Change::Value& value) {
+bool goesIn(Direction direction, const Change::Value& value, const std::optional<std::string>& fallback = {}) {
   constexpr double kNoLimit = std::numeric_limits<double>::infinity();
-  const std::optional<double> from = limitIn(value.from), to = limitIn(value.to);
+  const std::optional<double> from = limitIn(value.from ? value.from : fallback);
+  const std::optional<double> to = limitIn(value.to ? value.to : fallback);
   switch (direction) {
     case Direction::any: return true;
     case Direction::lowered: return to ? *to < from.value_or(kNoLimit) : from == kNoLimit;
@@ -96,6 +116,9 @@ bool goesIn(Direction direction, const Change::Value& value) {
     case Direction::added: return !value.from;
     case Direction::removed: return !value.to;
     case Direction::replaced: return value.from.has_value();
+    case Direction::toDeletion:
+      return (value.to ? value.to : fallback).value_or("delete").contains("delete") &&
+             !(value.from ? value.from : fallback).value_or("").contains("delete");
   }
   return false;
 }
@@ -125,36 +148,47 @@ void addUsersOfMembers(const std::vector<Finding>& findings, std::vector<std::st
   }
 }
 
-// A change, with those of its values that no later change has replaced.
-struct StandingChange {
+struct PastChange {
   size_t event;
   const Change* change;
-  std::vector<const Change::Value*> values = {};
+  std::set<const Change::Value*> replaced = {};  // by a later change
 };
 
-std::vector<StandingChange> standingChanges(const std::vector<Event>& events) {
-  std::vector<StandingChange> standing;
-  std::set<std::string> seen;
+// Also takes the undo from changes where it would do more than take them back. The changes of a topic end with it.
+std::vector<PastChange> reviewChanges(std::vector<Event>& events) {
+  std::vector<PastChange> past;
+  std::set<std::string> seen, deletedTopics;
   for (size_t i = 0; i < events.size(); ++i) {
-    // A topic that is created again does not bring back what its deletion took.
-    const bool isFinal = events[i].kind == "topic-deleted";
     const std::string_view family =
         events[i].kind.starts_with("reassignment-") ? "reassignment-began" : std::string_view(events[i].kind);
-    for (const Change& change : events[i].changes) {
-      StandingChange one{i, &change};
+    for (Change& change : events[i].changes) {
+      if (deletedTopics.contains(change.topic)) {
+        if (!std::exchange(change.undo, "").empty()) change.note = "The topic was deleted later.";
+        continue;
+      }
+      PastChange& one = past.emplace_back(PastChange{i, &change});
       std::string owner(family);
       for (const std::string& pattern : affectedBy(change)) owner += '\n' + pattern;
       for (const Change::Value& value : change.values)
-        if (seen.insert(owner + '\n' + value.name).second || isFinal) one.values.push_back(&value);
-      if (!one.values.empty() || change.values.empty()) standing.push_back(std::move(one));
+        if (!seen.insert(owner + '\n' + value.name).second) one.replaced.insert(&value);
+      if (change.isSetting && !one.replaced.empty()) {
+        change.undo.clear();
+        change.note = "A later change has replaced at least one of these values.";
+      }
     }
+    if (events[i].kind != "topic-deleted") continue;
+    for (const Change& change : events[i].changes) deletedTopics.insert(change.topic);
   }
-  return standing;
+  return past;
 }
 
 std::vector<const KnownEffect*> effectsThatLeadTo(const Finding& finding) {
+  // Such a finding involves no topic if the offset is beyond the end, which deleted records do not explain.
+  const bool isBeyondEnd = finding.cause == "offset-out-of-range" &&
+                           std::ranges::count(finding.involves, Subject::Kind::topic, &Subject::kind) == 0;
   std::vector<const KnownEffect*> effects;
   for (const KnownEffect& effect : kKnownEffects) {
+    if (isBeyondEnd && effect.symptoms == kOfLostRecords && effect.kind != "topic-deleted") continue;
     const bool isSymptom = std::ranges::any_of(kindsIn(effect.symptoms), [&](const std::string& symptom) {
       return symptom == finding.cause || std::ranges::count(finding.resources, "error:" + symptom) > 0;
     });
@@ -163,10 +197,57 @@ std::vector<const KnownEffect*> effectsThatLeadTo(const Finding& finding) {
   return effects;
 }
 
-bool hasEffect(const StandingChange& standing, const KnownEffect& effect) {
-  if (standing.values.empty()) return effect.value.empty() && effect.direction == Direction::any;
-  return std::ranges::any_of(standing.values, [&](const Change::Value* value) {
-    return value->name.contains(effect.value) && goesIn(effect.direction, *value);
+// The value of an ACL is named as in "allow.Read@*". A finding that names no operation is about consumers.
+bool governsDenial(std::string_view name, const Finding& finding) {
+  using security::Operation;
+  const auto operationOf = [](std::string_view text) {
+    auto number = std::to_underlying(Operation::twoPhaseCommit);
+    while (number > std::to_underlying(Operation::any) && nameOf(static_cast<Operation>(number)) != text) --number;
+    return static_cast<Operation>(number);
+  };
+  const size_t dot = name.find('.');
+  const security::Operations governed = security::operationsGovernedBy(
+      {.operation = operationOf(name.substr(dot + 1, name.find('@') - dot - 1)),
+       .permission = name.starts_with("allow") ? metadata::AclPermission::allow : metadata::AclPermission::deny});
+  Operation denied = Operation::read;
+  for (const std::string_view resource : finding.resources)
+    if (resource.starts_with("operation:")) denied = operationOf(resource.substr(resource.find(':') + 1));
+  const bool isLikeWrite = denied == Operation::idempotentWrite && (governed & security::bitOf(Operation::write)) != 0;
+  return isLikeWrite || (governed & security::bitOf(denied)) != 0;
+}
+
+// Whether the subjects name topics, and each has its own value in place of this default.
+bool isOverridden(const Change& change, std::string_view name, const std::vector<std::string>& subjects,
+                  const metadata::Image& image) {
+  const config::Setting* row = change.topic.empty() ? topicRowOf(change, name) : nullptr;
+  bool hasTopic = false;
+  for (const std::string& subject : subjects) {
+    if (row == nullptr || !subject.starts_with("topic:")) continue;
+    hasTopic = true;
+    const metadata::ConfigsRef own =
+        image.configs({metadata::ResourceType::topic, subject.substr(subject.find(':') + 1)});
+    if (!own->contains(row->name)) return false;
+  }
+  return hasTopic;
+}
+
+struct Question {
+  const Finding& finding;
+  const std::vector<std::string>& subjects;
+  const SettingsInForce& settings;
+};
+
+// Records stay lost when the change that deleted them is taken back.
+bool hasEffect(const PastChange& past, const KnownEffect& effect, const Question& question) {
+  const Change& change = *past.change;
+  if (change.values.empty()) return effect.value.empty() && effect.direction == Direction::any;
+  return std::ranges::any_of(change.values, [&](const Change::Value& value) {
+    const bool lasts = effect.symptoms == kOfLostRecords ||
+                       (!past.replaced.contains(&value) &&
+                        !isOverridden(change, value.name, question.subjects, question.settings.image));
+    return lasts && value.name.contains(effect.value) &&
+           goesIn(effect.direction, value, fallbackOf(change, value.name, question.settings)) &&
+           (effect.kind != "acl-changed" || governsDenial(value.name, question.finding));
   });
 }
 
@@ -181,16 +262,16 @@ bool reaches(const Change& change, const std::vector<std::string>& subjects) {
 
 // Returns the index of the event.
 std::optional<size_t> blameChange(Finding& finding, const std::vector<std::string>& subjects,
-                                  const std::vector<Event>& events, const std::vector<StandingChange>& standing,
-                                  WallMs now) {
+                                  const std::vector<Event>& events, const std::vector<PastChange>& past,
+                                  const SettingsInForce& settings, WallMs now) {
   const std::vector<const KnownEffect*> effects = effectsThatLeadTo(finding);
   std::optional<size_t> found;
   Event blamed;
-  for (const StandingChange& one : standing) {
+  for (const PastChange& one : past) {
     if (found && *found != one.event) break;
     const Event& event = events[one.event];
     const auto applies = [&](const KnownEffect* effect) {
-      return effect->kind == event.kind && hasEffect(one, *effect);
+      return effect->kind == event.kind && hasEffect(one, *effect, {finding, subjects, settings});
     };
     if (std::ranges::none_of(effects, applies) || !reaches(*one.change, subjects)) continue;
     if (!found)
@@ -250,15 +331,15 @@ std::vector<std::string> subjectsToSearch(std::vector<std::string> asked, const 
 }
 
 std::vector<Event> relateChanges(std::vector<Event> events, const std::vector<std::string>& asked,
-                                 std::vector<Finding>& findings, WallMs now) {
+                                 std::vector<Finding>& findings, const SettingsInForce& settings, WallMs now) {
   joinEventsOfOneEntry(events);
   std::set<size_t> shown;
-  const std::vector<StandingChange> standing = standingChanges(events);
+  const std::vector<PastChange> past = reviewChanges(events);
   for (Finding& finding : findings) {
-    if (!finding.isConcern() || !finding.change.empty() || standing.empty()) continue;
+    if (!finding.isConcern() || !finding.change.empty() || past.empty()) continue;
     std::vector<std::string> subjects = subjectsOfFinding(finding);
     if (finding.subject && finding.subject->kind == Subject::Kind::group) addUsersOfMembers(findings, subjects);
-    if (const auto event = blameChange(finding, subjects, events, standing, now)) shown.insert(*event);
+    if (const auto event = blameChange(finding, subjects, events, past, settings, now)) shown.insert(*event);
   }
   // Routine changes get the places that are left, one for each subject.
   std::set<std::string_view> routineSubjects;

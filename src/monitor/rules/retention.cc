@@ -171,7 +171,9 @@ void addLastDeletion(const std::string& topic, const Retentions& partitions, con
   if (run->storedMs)
     finding.evidence.push_back(
         fmt::format("The newest of them had been written {} before its deletion.", spanText(*run->storedMs)));
-  if (early && run->timestampMs) {
+  if (run->reason == Reason::time && run->ageMs && (settings.retentionMs < 0 || *run->ageMs < settings.retentionMs)) {
+    finding.evidence.emplace_back("The present retention.ms would have kept them.");
+  } else if (early && run->timestampMs) {
     finding.evidence.push_back(
         fmt::format("Its timestamp was {}. Retention counts from that, in milliseconds since 1970, and allows {}.",
                     *run->timestampMs, spanText(settings.retentionMs)));
