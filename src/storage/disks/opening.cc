@@ -345,10 +345,12 @@ Co<void> Disks::State::load(DiskParts& disk) {
 // In place, so that it needs no space. Without it, the next start counts as unclean.
 Co<void> Disks::State::stamp(DiskParts& disk) {
   LogDirectory::State& directory = *disk.directory;
-  auto job = [&files = *disk.files, path = directory.path(kStampFile), text = runStamp] {
+  auto job = [&files = *disk.files, folder = disk.path(), path = directory.path(kStampFile), text = runStamp] {
+    const bool isNew = !files.exists(path);
     const FileRef file = files.open(path, OpenMode::create);
     file->write(0, asBytes(text));
     file->sync();
+    if (isNew) files.syncDirectory(folder);
   };
   try {
     co_await directory.failureSignal.unlessRaised(directory.runRetrying(Pool::sync, std::move(job)));

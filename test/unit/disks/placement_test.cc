@@ -137,6 +137,16 @@ TEST_CASE("first write: what was acknowledged is never taken for a log without r
   }
 }
 
+TEST_CASE("start: a loss of power in the first run does not look like a disk from a snapshot") {
+  for (int seed = 1; seed <= 20; ++seed) {
+    DiskSite site(seed);
+    site.start();
+    site.create(0, "/a", 1);
+    site.restart();
+    CHECK_FALSE(site.disks->wasAltered());
+  }
+}
+
 TEST_CASE("start: added, reordered and swapped disks keep their replicas") {
   DiskSite site;
   site.options.paths = {"/data"};
