@@ -57,6 +57,10 @@ Co<std::vector<Result<void>>> alterReplicaLogDirs(Context& context, const Princi
   for (const storage::ReplicaOnDisk& replica : before.replicas)
     if (const auto disk = std::ranges::find(known, replica.disk, &storage::DiskStatus::index); disk != known.end())
       formerPaths[replica.id] = disk->path;
+  for (const storage::MoveStatus& move : before.moves)  // so that a cancellation is a change too
+    if (const auto disk = std::ranges::find(known, move.to, &storage::DiskStatus::index);
+        disk != known.end() && !move.failure)
+      formerPaths[move.id] = disk->path;
   std::map<TopicIdPartition, kj::Promise<Result<void>>> pending;  // all at once, so that they share their syncs
   for (const auto& entry : valid) {
     auto request = [&disks, id = entry.first, path = std::string(moves[entry.second.back()].path)] {

@@ -4,6 +4,7 @@ A new request or route fails the last test until a test here stages it, or one o
 """
 import contextlib
 import json
+import os
 import re
 import signal
 import struct
@@ -17,10 +18,11 @@ from links import LINK, linked_topic, target_node, wait_topic
 from logins import flags
 from node import Node
 from quorum import Quorum
-from records import Client
+from records import Client, batch
 from shell import Shell
 from tier_safety_test import tiered_topic
 from tier_test import Store
+from tiered import send
 from traffic import place
 from transactional import Producer, text
 from wire import eventually, frame, read_metadata
@@ -28,14 +30,13 @@ from wire import eventually, frame, read_metadata
 READS = """ListOffsets Metadata OffsetFetch FindCoordinator DescribeGroups ListGroups ApiVersions OffsetForLeaderEpoch DescribeAcls DescribeConfigs
     DescribeLogDirs ListPartitionReassignments DescribeClientQuotas DescribeUserScramCredentials DescribeQuorum DescribeCluster DescribeProducers
     DescribeTransactions ListTransactions ConsumerGroupDescribe ListConfigResources DescribeTopicPartitions ShareGroupDescribe StreamsGroupDescribe
-    DescribeShareGroupOffsets links.verify""".split()
+    DescribeShareGroupOffsets links.verify disks.retry""".split()
 WORK_OF_CLIENTS = """Produce Fetch JoinGroup Heartbeat SyncGroup SaslHandshake SaslAuthenticate AddPartitionsToTxn AddOffsetsToTxn EndTxn TxnOffsetCommit
     ConsumerGroupHeartbeat GetTelemetrySubscriptions PushTelemetry ShareGroupHeartbeat ShareFetch ShareAcknowledge StreamsGroupHeartbeat
     StreamsGroupTopologyDescriptionUpdate records.produce records.produce-batch""".split()
 # These need a fault, another cluster or a long wait. Each makes its changes through the same function as the one that is staged.
-STAGED_AS = {"disks.retry": "disks.forget", "disks.balance": "disks.drain", "disks.cancel": "disks.drain", "links.rewind": "links.pause",
-             "links.return": "links.promote", "links.follow": "links.promote", "reassignments.balance": "reassignments.start",
-             "brokers.decommission": "brokers.drain", "tiers.claim": "tiers.gc", "UnregisterController": "RemoveRaftVoter"}
+STAGED_AS = {"links.rewind": "links.pause", "links.return": "links.promote", "links.follow": "links.promote", "tiers.claim": "tiers.gc",
+             "UnregisterController": "RemoveRaftVoter"}
 staged = set()
 
 
@@ -284,6 +285,15 @@ def test_a_deletion_of_records_that_times_out_is_an_event():
         assert values_of(event) == {"t:0": ("0", "3")}
 
 
+def test_a_balance_and_a_decommission():
+    with Quorum(1, brokers=2, prepare=with_api) as cluster, Stage(cluster[2]) as stage:
+        place(cluster[2], "t", *[[2]] * 4)
+        assert eventually(lambda: len(read_metadata(cluster[2].port)[0]) == 2, 30)
+        stage.route("reassignments.balance", "reassignment-began")
+        assert eventually(lambda: not cluster[2].api.items("/reassignments"), 60)
+        stage.route("brokers.decommission", "config-changed", 3)
+
+
 def test_disks():
     with disk_node(2) as node, Stage(node) as stage:
         node.mq("topic", "create", "t")
@@ -300,7 +310,15 @@ def test_disks():
         settle_on(home)
         stage.route("disks.drain", "replica-moved", 1, path=home.path)
         settle_on(other)
+        node.mq("topic", "create", "large", "-p", "2")
+        for partition in 0, 1:
+            for _ in range(20):
+                send(node, "large", batch([os.urandom(500_000)], now_ms()), partition)
         stage.route("disks.resume", "config-changed", 1, path=home.path)
+        node.mq("config", "set", "--broker", "1", "replica.alter.log.dirs.io.max.bytes.per.second=1")
+        assert eventually(lambda: node.disks.row(other)["free"] < node.disks.row(home)["free"] - 19_000_000, 30, 0.2)
+        stage.route("disks.balance", "replica-moved", 1)
+        stage.route("disks.cancel", "replica-moved", 1)
         assert node.stop() == 0
         home.unmount()
         node.start()

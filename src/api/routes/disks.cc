@@ -157,13 +157,17 @@ Reply requestDiskMoves(Call& call, const admin::DiskLayout& layout, DiskMoves pl
     rows.back()["refusal"] = nullptr;
     if (!call.isDryRun()) requests.push_back(call.context.disks().move(move.replica.id, layout.pathOf(move.to)));
   }
+  std::map<TopicIdPartition, DiskIndex> underWay;  // so that a cancellation is a change too
+  for (const storage::MoveStatus& move : layout.moves)
+    if (!move.failure) underWay[move.id] = move.to;
   for (size_t i = 0; i < requests.size(); ++i) {
     const Result<void> stored = co_await requests[i];
+    const DiskIndex former = underWay.try_emplace(plan[i].replica.id, plan[i].replica.disk).first->second;
     if (!stored) rows[i]["refusal"] = stored.failure().message;
     auditDiskChange(call, "AlterReplicaLogDirs", stored.errorCode(),
                     fmt::format("{} to {}", plan[i].replica.name, layout.pathOf(plan[i].to)));
     if (stored)
-      admin::recordDiskMove(call.context, call.principal, plan[i].replica.name, layout.pathOf(plan[i].replica.disk),
+      admin::recordDiskMove(call.context, call.principal, plan[i].replica.name, layout.pathOf(former),
                             layout.pathOf(plan[i].to));
   }
   co_return Json{{"moves", std::move(rows)}, {"dry_run", call.isDryRun()}};
