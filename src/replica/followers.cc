@@ -5,6 +5,12 @@
 #include "base/check.h"
 
 namespace mq::replica {
+namespace {
+
+// The controller may refuse the replica, and producers must not wait for it all the time.
+constexpr Duration kAwaitedEvery = 10s;
+
+}  // namespace
 
 void Followers::begin(const std::vector<NodeId>& replicas, const std::vector<NodeId>& isr, int32_t partitionEpoch,
                       Offset end, Instant now) {
@@ -22,6 +28,8 @@ void Followers::commit(const std::vector<NodeId>& replicas, const std::vector<No
   for (NodeId node : isr) {  // who comes in may have been behind for long
     if (auto found = others_.find(node); found != others_.end() && !isInSync(node)) found->second.caughtUp = now;
   }
+  for (auto& [node, other] : others_)  // who leaves has withdrawn, or lags
+    if (isInSync(node)) other.isAwaited = false;
   isr_ = isr;
   if (partitionEpoch <= partitionEpoch_) return;
   partitionEpoch_ = partitionEpoch;
@@ -86,6 +94,7 @@ void Followers::noteProgress(Other& other, Instant now) {
     other.nextEnd = end_;
   } else if (other.durable >= other.nextEnd) {
     other.caughtUp = std::max(other.caughtUp, other.nextAt);
+    other.hasKeptUp = true;
     other.nextEnd = end_;
     other.nextAt = now;
   }
@@ -124,6 +133,8 @@ void Followers::forThoseThatCount(Look look) const {
 Offset Followers::durableEnd(Offset own) const {
   Offset least = own;
   forThoseThatCount([&](const Other& other) { least = std::min(least, other.durable); });
+  for (const auto& [node, other] : others_)
+    if (other.isAwaited && other.isLive) least = std::min(least, other.durable);
   return least;
 }
 
@@ -167,6 +178,20 @@ bool Followers::beginAt(Offset start) const {
 
 bool Followers::someoneMayEnter(OffsetRange log) const {
   return std::ranges::any_of(others_, [&](const auto& entry) { return enters(entry.first, entry.second, log); });
+}
+
+bool Followers::beginsAwaiting(NodeId node, Offset highWatermark, Instant now) {
+  Other& other = others_.at(node);
+  if (other.durable >= highWatermark || !other.hasKeptUp || now - other.caughtUp > kAwaitedFor || counts(node) ||
+      (other.awaitedAt && now - *other.awaitedAt < kAwaitedEvery))
+    return false;
+  other.isAwaited = true;
+  other.awaitedAt = now;
+  return true;
+}
+
+void Followers::stopAwaiting(Instant now) {
+  for (auto& [node, other] : others_) other.isAwaited = other.isAwaited && now - *other.awaitedAt < kAwaitedFor;
 }
 
 bool Followers::someoneLags() const {

@@ -86,6 +86,11 @@ class Followers {
     return list;
   }
   bool someoneMayEnter(OffsetRange log) const;
+  // A distant replica that keeps up with a steady producer is always a few records short of the high watermark, and
+  // could never enter. So durableEnd() waits for it now and then. True: call stopAwaiting() after kAwaitedFor.
+  static constexpr Duration kAwaitedFor = 1s;
+  bool beginsAwaiting(NodeId node, Offset highWatermark, Instant now);
+  void stopAwaiting(Instant now);
   // Somebody in the ISR is behind: time may put it out.
   bool someoneLags() const;
 
@@ -122,6 +127,9 @@ class Followers {
     // Of this moment it will, once it is durable up to here.
     Offset nextEnd{0};
     Instant nextAt;
+    bool hasKeptUp = false;  // `caughtUp` comes from its progress
+    bool isAwaited = false;
+    std::optional<Instant> awaitedAt;
   };
   bool isCurrent(const Other& other) const { return other.isLive && other.durable >= end_; }
   bool lags(const Other& other, Instant now, Duration lagMax) const {

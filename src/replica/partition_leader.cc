@@ -168,6 +168,15 @@ void LeaderRole::heardFrom(NodeId node, Offset compacted) {
   followers_.setCompacted(node, compacted);
   replica_.alignStartsAfterDiscard();
   advanceCompacted();
+  if (followers_.beginsAwaiting(node, replica_.highWatermark_, shard_.now())) {
+    auto giveUp = [weak = replica_.weak_from_this(), end = shard_.now() + Followers::kAwaitedFor] {
+      const std::shared_ptr<Partition> self = weak.lock();
+      if (self == nullptr) return;
+      self->asLeader_.followers_.stopAwaiting(end);  // a timer may fire a little before the clock says so
+      self->asLeader_.advanceHighWatermark();
+    };
+    shard_.spawn(shard_.after(Followers::kAwaitedFor).then(std::move(giveUp)));
+  }
   advanceHighWatermark(node);
   releaseDeletions();
   lookAtFollowers(true);

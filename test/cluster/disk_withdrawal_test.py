@@ -1,6 +1,7 @@
 """A replica whose disk cannot append gives way, with one directory as with several."""
 import contextlib
 import shutil
+import threading
 
 from disks import SYNCS, disk_cluster
 from records import Client, batch, produce, produced
@@ -95,3 +96,23 @@ def test_a_broker_without_a_disk_gives_way_and_gets_no_new_partitions():
         assert {row["leader"] for row in cluster.describe("single").values()} == {3}
         node.mq("disk", "forget", "2", node.disks[0].path, "--yes")
         cluster.wait_in_sync("t", WITHIN, replicas=2)
+
+
+def test_a_replica_with_slower_syncs_enters_the_isr_beside_a_steady_producer():
+    with two_brokers(1) as cluster, Client(cluster[3].port, timeout=60) as client:
+        create_on(cluster, "t", 3)
+        cluster[2].disks[0].slow(0.1)
+        is_over = threading.Event()
+
+        def write():
+            while not is_over.wait(0.005):
+                client.send(produce("t", 0, batch([b"x"], 1000), 1, 1))
+                client.receive()
+        writer = threading.Thread(target=write)
+        writer.start()
+        try:
+            cluster.mq("reassign", "apply", input='{"partitions": [{"topic": "t", "partition": 0, "replicas": [3, 2]}]}')
+            cluster.wait_in_sync("t", WITHIN, replicas=2)
+        finally:
+            is_over.set()
+            writer.join()

@@ -101,6 +101,30 @@ TEST_CASE("Followers: who is outside comes in once it holds all that it must, if
   CHECK_FALSE(w.followers.someoneMayEnter({Offset(0), Offset(100)}));
 }
 
+TEST_CASE(
+    "Followers: the high watermark waits for a moment for one outside that keeps up, and not for one far behind") {
+  World w;
+  w.followers.begin(nodes({1, 2, 3}), nodes({1}), 2, Offset(100), at(0));
+  w.followers.grown(Offset(110), at(0));
+  w.followers.placed(follower(3), Offset(20), {Offset(0), Offset(20)}, at(0));
+  CHECK_FALSE(w.followers.beginsAwaiting(NodeId(3), Offset(110), at(0)));
+  w.followers.placed(follower(2), Offset(105), {Offset(0), Offset(105)}, at(0));
+  CHECK(w.followers.beginsAwaiting(NodeId(2), Offset(110), at(0)));
+  CHECK(w.followers.durableEnd(Offset(120)) == Offset(105));
+  w.followers.stopAwaiting(at(1));
+  CHECK(w.followers.durableEnd(Offset(120)) == Offset(120));
+
+  const auto keepUp = [&](int second) {
+    w.followers.grown(Offset(110 + second), at(second));
+    w.followers.placed(follower(2), Offset(109 + second), {Offset(0), Offset(109 + second)}, at(second));
+    return w.followers.beginsAwaiting(NodeId(2), Offset(110 + second), at(second));
+  };
+  for (int second = 1; second < 10; ++second) CHECK_FALSE(keepUp(second));
+  CHECK(keepUp(10));
+  w.followers.gone(follower(2), at(10));
+  CHECK(w.followers.durableEnd(Offset(120)) == Offset(120));
+}
+
 TEST_CASE("Followers: who still holds what was deleted does not come in, and a deletion waits for all that count") {
   World w;
   w.followers.commit(nodes({1, 2, 3}), nodes({1, 2}), 2, at(0));
