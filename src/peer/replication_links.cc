@@ -21,10 +21,9 @@ namespace {
 constexpr size_t kReportsMax = 16 + kHeldResultsMax;
 
 // A session asks for little at first, and for more while its responses are full and the node has the memory. New
-// records of its other partitions wait for the response, so that may take only a moment, or a few round trips of a long
-// link.
-constexpr uint64_t kWindowMin = 1_MiB;
-constexpr double kWindowGrowth = 4;
+// records of its other partitions wait behind a catch-up, so such a response may take only a moment, or a few round
+// trips.
+constexpr uint64_t kWindowMin = 1_MiB, kWindowGrowth = 4;
 constexpr Duration kResponseTime = 100ms;
 constexpr int kResponseRoundTrips = 4;
 
@@ -137,14 +136,15 @@ class ReplicationLinks::Session final : public replica::LeaderSession {
       }
     }
 
-    void resizeWindow(uint64_t bytes, Duration took) {
+    void resizeWindows(uint64_t bytes, Duration took) {
       roundTrip = std::min(roundTrip, took);
       const Duration allowed = std::max(kResponseTime, kResponseRoundTrips * roundTrip);
       const double growth =
-          std::min(static_cast<double>(allowed.count()) / static_cast<double>(took.count() + 1), kWindowGrowth);
+          std::min<double>(static_cast<double>(allowed.count()) / static_cast<double>(took.count() + 1), kWindowGrowth);
       const auto fitting = static_cast<uint64_t>(growth * static_cast<double>(bytes));
       // A small response may have waited for records.
-      window = std::max(fitting, growth < 1 && bytes > kWindowMin ? kWindowMin : window);
+      catchUpWindow = std::max(fitting, growth < 1 && bytes > kWindowMin ? kWindowMin : catchUpWindow);
+      window = std::max(window, bytes * kWindowGrowth);
     }
 
     void sendReports() {
@@ -164,7 +164,7 @@ class ReplicationLinks::Session final : public replica::LeaderSession {
     std::unique_ptr<RpcStream> up;  // null: the session has ended
     std::string why;                // it has ended, or its connection has failed
     uint32_t lastQuestion = 0;
-    uint64_t window = kWindowMin;
+    uint64_t window = kWindowMin, catchUpWindow = kWindowMin;
     Duration roundTrip{0};                                            // at most: the quickest exchange so far
     kj::Own<kj::PromiseFulfiller<replica::FollowResponse>> answered;  // null: no fetch waits
     Instant sentAt = shard.now();                                     // of the last fetch or ping
@@ -197,7 +197,8 @@ class ReplicationLinks::Session final : public replica::LeaderSession {
     });
     request.atMost = std::min(request.atMost, kFollowMax);
     const uint64_t affordable = std::max(state->options.memory->room() / 8, kWindowMin);
-    request.bytesMax = static_cast<uint32_t>(std::min<uint64_t>({request.bytesMax, state->window, affordable}));
+    const uint64_t window = request.catchesUp ? state->catchUpWindow : state->window;
+    request.bytesMax = static_cast<uint32_t>(std::min<uint64_t>({request.bytesMax, window, affordable}));
     state->call<schema::Replication::FollowParams>(ReplicationMethod::follow,
                                                    [&](auto params) { write(params.initRequest(), request); });
     const Instant began = state->shard.now();
@@ -209,7 +210,7 @@ class ReplicationLinks::Session final : public replica::LeaderSession {
       isDone = true;
       uint64_t bytes = 0;
       for (const replica::Followed& news : response.partitions) bytes += news.bytes.size();
-      state->resizeWindow(bytes, state->shard.now() - began);
+      state->resizeWindows(bytes, state->shard.now() - began);
       co_return response;
     } catch (...) {
       if (state->up) state->onBroken();

@@ -12,11 +12,7 @@ constexpr Duration kPieceTime = 40ms;  // for so long a producer may wait behind
 }  // namespace
 
 CatchUp::CatchUp(Shard& shard, DiskShare& share, Release release)
-    : shard_(shard),
-      share_(share),
-      release_(std::move(release)),
-      pieceBytes_(kPieceBytesMin),
-      tasks_(shard.log(), "catch-up-failed") {}
+    : shard_(shard), share_(share), release_(std::move(release)), tasks_(shard.log(), "catch-up-failed") {}
 
 bool CatchUp::holds(const FollowPlace& place, Offset leaderHighWatermark, Instant came) {
   const int64_t lag = leaderHighWatermark - place.from;
@@ -24,7 +20,10 @@ bool CatchUp::holds(const FollowPlace& place, Offset leaderHighWatermark, Instan
     forget(place.id);
     return false;
   }
-  if (behind_.empty()) pieceBytes_ = kPieceBytesMin;
+  if (behind_.empty()) {
+    pieceBytes_ = kPieceBytesMin;
+    leastCost_ = Duration::max();
+  }
   Behind& behind = behind_[place.id];
   const bool keepsUp = place.durable >= std::exchange(behind.end, place.from);
   behind.losesGround = lag >= behind.lag;
@@ -36,18 +35,20 @@ bool CatchUp::holds(const FollowPlace& place, Offset leaderHighWatermark, Instan
   return true;
 }
 
-uint32_t CatchUp::pieceBytesMax(const TopicIdPartition& id) const {
+bool CatchUp::gainsGround(const TopicIdPartition& id) const {
   const auto found = behind_.find(id);
-  const bool isLimited = found != behind_.end() && !found->second.losesGround && share_.hasProducers(shard_.now());
-  return isLimited ? pieceBytes_ : UINT32_MAX;
+  return found != behind_.end() && !found->second.losesGround;
 }
+
+uint32_t CatchUp::pieceBytesMax() const { return share_.hasProducers(shard_.now()) ? pieceBytes_ : UINT32_MAX; }
 
 void CatchUp::durable(const TopicIdPartition& id) {
   auto found = behind_.find(id);
   if (found == behind_.end() || !found->second.came) return;
   cost_ = shard_.now() - *std::exchange(found->second.came, std::nullopt);
-  if (cost_ > kPieceTime) pieceBytes_ = std::max(pieceBytes_ / 2, kPieceBytesMin);
-  if (cost_ < kPieceTime / 2) pieceBytes_ = std::min(pieceBytes_ * 2, kPieceBytesMax);
+  leastCost_ = std::min(leastCost_, cost_);
+  if (cost_ - leastCost_ > kPieceTime) pieceBytes_ = std::max(pieceBytes_ / 2, kPieceBytesMin);
+  if (cost_ - leastCost_ < kPieceTime / 2) pieceBytes_ = std::min(pieceBytes_ * 2, kPieceBytesMax);
   queue_.push_back(id);
   if (queue_.size() == 1) tasks_.add(giveTurns());
 }

@@ -28,7 +28,8 @@ class CatchUp {
 
   // An answer that came at `came` has brought a replica to `place`. True: it waits for its release.
   bool holds(const FollowPlace& place, Offset leaderHighWatermark, Instant came);
-  uint32_t pieceBytesMax(const TopicIdPartition& id) const;
+  bool gainsGround(const TopicIdPartition& id) const;
+  uint32_t pieceBytesMax() const;  // of one that does
   void durable(const TopicIdPartition& id);
   void forget(const TopicIdPartition& id) { behind_.erase(id); }
 
@@ -47,7 +48,8 @@ class CatchUp {
   std::map<TopicIdPartition, Behind> behind_;
   std::deque<TopicIdPartition> queue_;  // for a turn
   Duration cost_{0};                    // of the last piece
-  uint32_t pieceBytes_;
+  Duration leastCost_{0};               // of these catch-ups: a sync, which no smaller piece makes shorter
+  uint32_t pieceBytes_ = 0;
   Tasks tasks_;
 };
 

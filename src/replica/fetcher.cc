@@ -213,9 +213,10 @@ FollowRequest Fetcher::requestOf(Line& line) {
       const uint64_t burst = std::max(options_.throttle.burst(), kThrottledResponseBytesMin);
       request.bytesMax = static_cast<uint32_t>(std::min<uint64_t>(request.bytesMax, burst));
     }
-    request.bytesMax = std::min(request.bytesMax, catchUp_.pieceBytesMax(id));
+    request.catchesUp |= catchUp_.gainsGround(id);
     if (auto place = partition->asFollower().followPlace()) request.places.push_back(*place);
   }
+  if (request.catchesUp) request.bytesMax = std::min(request.bytesMax, catchUp_.pieceBytesMax());
   for (const TopicIdPartition& id : std::exchange(line.dropped, {})) request.dropped.push_back(id);
   if (request.places.empty()) request.idleAtMost = std::min(kIdleWaitMax, options_.lagMax);
   return request;

@@ -47,6 +47,7 @@ struct FollowRequest {
   Duration idleAtMost{0};  // to go on waiting while the answer would be empty; an older leader ignores it
   // The follower's guess of the leader's ShardMap. None: it is of a release that knows no rotated map.
   std::optional<bool> isRotated = true;
+  bool catchesUp = false;  // not sent: it names a replica that can wait, so the others must not wait long for it
 };
 
 // Of a partition, how far it is durable at the follower, and from where. `durable` -1: nothing to say of it, but the

@@ -233,7 +233,7 @@ TEST_CASE("Replication: a large response waits for the node's memory, however lo
   });
 }
 
-TEST_CASE("Replication: a session asks for more while responses are quick, and for less once they are slow") {
+TEST_CASE("Replication: a catch-up asks for more while responses are quick, and for less once they are slow") {
   Site site;
   Duration delay = 0s;
   site.led[0].answer = [&](const replica::FollowRequest& request) {
@@ -249,12 +249,16 @@ TEST_CASE("Replication: a session asks for more while responses are quick, and f
     auto session = co_await links.open(NodeId(1), 0);
     replica::FollowRequest request = places({kFirst});
     request.bytesMax = 3 << 20;
+    request.catchesUp = true;
     for (int i = 0; i < 3; ++i) co_await session->follow(request);
     CHECK(site.led[0].requests.front().bytesMax == 1 << 20);
     CHECK(site.led[0].requests.back().bytesMax > 1 << 20);
     delay = 1s;
     for (int i = 0; i < 2; ++i) co_await session->follow(request);
     CHECK(site.led[0].requests.back().bytesMax == 1 << 20);
+    request.catchesUp = false;  // replicas in sync need the whole link
+    co_await session->follow(request);
+    CHECK(site.led[0].requests.back().bytesMax == 3 << 20);
   });
 }
 

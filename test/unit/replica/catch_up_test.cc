@@ -54,20 +54,19 @@ TEST_CASE("CatchUp: beside producers, a piece is as large as the disk writes in 
       share.noteProducer(w.shard.now());
       end += 10;
       catchUp.holds({.from = Offset(end), .durable = Offset(end)}, Offset(1000), w.shard.now() - took);
-      return catchUp.pieceBytesMax({});
+      return catchUp.pieceBytesMax();
     };
     co_await w.sleep(1s);
-    CHECK(copy(200ms) == 1_MiB);
-    CHECK(copy(5ms) == 2_MiB);
-    CHECK(copy(5ms) == 4_MiB);
-    CHECK(copy(30ms) == 4_MiB);
-    CHECK(copy(100ms) == 2_MiB);
-    end -= 20;  // it loses ground
-    CHECK(copy(100ms) == UINT32_MAX);
-    end += 20;
-    CHECK(copy(100ms) == 1_MiB);
+    CHECK(copy(100ms) == 2_MiB);  // the sync may take that long
+    CHECK(copy(105ms) == 4_MiB);
+    CHECK(copy(130ms) == 4_MiB);
+    CHECK(copy(200ms) == 2_MiB);
+    CHECK(catchUp.gainsGround({}));
+    end -= 20;
+    copy(200ms);
+    CHECK_FALSE(catchUp.gainsGround({}));
     co_await w.sleep(10s);
-    CHECK(catchUp.pieceBytesMax({}) == UINT32_MAX);
+    CHECK(catchUp.pieceBytesMax() == UINT32_MAX);
   });
 }
 
