@@ -29,7 +29,7 @@ Partition::Partition(Shard& shard, TopicIdPartition id, TopicPartition name, Nod
   durableStart_ = log.start();
   highWatermark_ = std::max(log.start(), log.highWatermark());
   log.setCompactedEverywhere(log.compactedEverywhere());  // from now on the other replicas limit what expires
-  readableBytes_ = log.sizeBytes();
+  readableBytes_ = stableBytes_ = log.sizeBytes();
   log.setHighWatermark(highWatermark_);
   log.observe(this);
 }
@@ -304,14 +304,13 @@ bool Partition::isStillActive() {
 void Partition::setHighWatermark(Offset next, NodeId reporter) {
   MQ_CHECK(highWatermark_ < next && next <= log_->end(), name_, highWatermark_, next, log_->end());
   const Offset stable = lastStableOffset();
-  const bool isHeldBack = stable < highWatermark_;
   highWatermark_ = next;
   log_->setHighWatermark(next);
   if (waits_.isWaiting()) waits_.committed(next, reporter, shard_.now());
   uint64_t bytes = log_->sizeBytes();
   uint64_t more = bytes > readableBytes_ ? bytes - readableBytes_ : 1;
-  // The end of a transaction may release any amount to a consumer of committed records.
-  if (isHeldBack && lastStableOffset() > stable) more = std::max(more, bytes);
+  // The end of a transaction releases its bytes to the consumers of committed records.
+  if (lastStableOffset() > stable) more = std::max(more, bytes - std::min(bytes, std::exchange(stableBytes_, bytes)));
   readableBytes_ = bytes;
   watcher_.readable(*this, more);
 }

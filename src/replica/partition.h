@@ -426,6 +426,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
 
   Offset highWatermark_{0};
   uint64_t readableBytes_ = 0;  // of the log when the high watermark last moved
+  uint64_t stableBytes_ = 0;    // the same, for the last stable offset
   CommitWaits waits_;
   std::vector<kj::Own<kj::PromiseFulfiller<void>>> readyWaits_;
   ColdReads coldReads_{shard_, [this] { noteLoaded(); }};
