@@ -82,7 +82,7 @@ def check_resets(node, began):
         reset(404, to="latest", **body)
     assert api.post("/groups/g/reset", {"to": "latest", "dry_run": True})["warnings"] == ["group 'g' will skip 13 offsets"]
     assert set_offsets(api, "g", "t", {0: 8})["warnings"] == ["group 'g' will read 2 offsets again"]
-    set_offsets(api, "g", "t", {0: 10})
+    assert "warnings" not in set_offsets(api, "g", "t", {0: 10})
     api.post("/groups/none/reset", {"to": "latest", "topic": "t"}, status=404)
     assert moves(api.post("/groups/g/reset", {"to": "earliest"})) == [("t", 0, 10, 0), ("t", 1, 5, 0)]
     assert committed(api, "g") == {("t", 0): 0, ("t", 1): 0}

@@ -104,7 +104,7 @@ def watch_lag_grow(console, api):
 
 def reset_the_group(console, api):
     console.open_dialog("Reset offsets")
-    expect(console.card("Preview")).to_contain_text("would read 290 records again")
+    expect(console.dialog).to_contain_text("will read 290 offsets again")
     assert api.items("/groups/billing/offsets")[0]["offset"] == 290
     console.confirm("Reset")
     expect(console.figure("Lag")).to_have_text("390")
@@ -113,11 +113,11 @@ def reset_the_group(console, api):
     console.choose("Topic", "orders")
     console.choose("Move to", "Skip or go back")
     console.fill({"Partition": "0"})
-    expect(console.card("Preview")).to_contain_text("0 records again and skip 1.")
+    expect(console.dialog).to_contain_text("will skip 1 offset.")
     assert "--topic orders:0 --to stored+1 " in console.command()
     console.choose("Topic", "All")
     console.choose("Move to", "The end")
-    expect(console.card("Preview")).to_contain_text("skip 390")
+    expect(console.dialog).to_contain_text("will skip 390 offsets")
     paste(console)
     console.confirm("Cancel")
     expect(console.figure("Lag")).to_have_text("0")

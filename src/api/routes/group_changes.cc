@@ -180,7 +180,7 @@ Co<Result<void>> commitAsShareStarts(Call& call, wire::OffsetCommitRequest commi
 }
 
 Reply commitGroupOffsets(Call& call, const GroupStatus& group, std::map<TopicPartition, OffsetToCommit> wanted,
-                         admin::LogRanges ranges, std::vector<std::string> warnings) {
+                         admin::LogRanges ranges, std::vector<std::string> warnings, bool isReset) {
   admin::Change change{.group = call.text("group"), .offsetsBefore = offsetsOf(group), .ranges = std::move(ranges)};
   wire::OffsetCommitRequest request;
   request.groupId = call.text("group");
@@ -191,7 +191,10 @@ Reply commitGroupOffsets(Call& call, const GroupStatus& group, std::map<TopicPar
     added.committedLeaderEpoch = stored.leaderEpoch;
     added.committedMetadata = stored.metadata;
     moves.push_back(offsetMoveJson(partition, change.offsetsBefore, stored.offset));
-    change.offsets[partition] = stored.offset;
+    // A program that commits its progress this way skips nothing.
+    const auto before = change.offsetsBefore.find(partition);
+    if (isReset || call.isDryRun() || (before != change.offsetsBefore.end() && stored.offset < before->second))
+      change.offsets[partition] = stored.offset;
   }
   std::ranges::move(admin::textsOf(admin::effectsOf(change)), std::back_inserter(warnings));
   if (!call.isDryRun() && group.type == GroupType::share) {
@@ -250,7 +253,8 @@ Reply setGroupOffsets(Call& call) {
   for (const auto& entry : wanted) names.push_back(entry.first);
   const admin::LogRanges ranges = co_await gatherRanges(call, std::move(names), admin::OffsetPoint());
   std::vector<std::string> warnings = co_await fitToLogs(call, wanted, ranges);
-  co_return co_await commitGroupOffsets(call, *group, std::move(wanted), ranges, std::move(warnings));
+  co_return co_await commitGroupOffsets(call, *group, std::move(wanted), ranges, std::move(warnings),
+                                        /*isReset=*/false);
 }
 
 Result<admin::OffsetPoint> askedResetPoint(const Call& call) {
@@ -290,7 +294,7 @@ Reply resetGroupOffsets(Call& call) {
   if (!plan) co_return plan.failure();
   std::map<TopicPartition, OffsetToCommit> wanted;
   for (const auto& [name, offset] : plan->offsets) wanted[name].offset = offset;
-  co_return co_await commitGroupOffsets(call, *status, std::move(wanted), ranges, plan->warnings);
+  co_return co_await commitGroupOffsets(call, *status, std::move(wanted), ranges, plan->warnings, /*isReset=*/true);
 }
 
 constexpr Field kSetOffsetsArguments[] = {

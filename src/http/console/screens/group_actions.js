@@ -1,6 +1,6 @@
 // The dialogs that change a group.
 import { mq } from "../lib/command.js";
-import { count, counted, sum } from "../lib/format.js";
+import { count, counted } from "../lib/format.js";
 import { html } from "../lib/html.js";
 import { go, link } from "../lib/router.js";
 import { pointOf, PositionInputs } from "../parts/position.js";
@@ -13,20 +13,18 @@ import { column, figure, Table } from "../ui/table.js";
 const POSITIONS = { earliest: "The oldest record", latest: "The end", time: "A time", offset: "An offset", shift: "Skip or go back" };
 
 /** @param {Fields} move */
-const shiftOf = ({ from, to }) => (from === null ? 0 : to - from);
+const changeOf = ({ from, to }) => (from === null ? "new" : (to > from ? "+" : "") + count(to - from));
 
 const MOVE_COLUMNS = [
   column("Partition", ({ topic, partition }) => `${topic}:${partition}`, "wide"),
   figure("Committed now", "from"),
   figure("Afterwards", "to"),
-  column("Change", (move) => (shiftOf(move) > 0 ? "+" : "") + count(shiftOf(move)), "number"),
+  column("Change", changeOf, "number"),
 ];
 
 /** @param {Fields} result */
 function showMoves({ offsets }) {
-  const shifts = offsets.map(shiftOf);
-  const [repeated, skipped] = [sum(shifts.map((shift) => Math.max(-shift, 0))), sum(shifts.map((shift) => Math.max(shift, 0)))];
-  return html`<p><b>The group would read ${counted(repeated, "record")} again and skip ${count(skipped)}.</b> Nothing has changed yet.</p>
+  return html`<p>Nothing has changed yet.</p>
     <${Table} columns=${MOVE_COLUMNS} rows=${offsets.slice(0, 200)} />`;
 }
 
