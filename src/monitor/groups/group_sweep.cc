@@ -10,21 +10,25 @@ namespace mq::monitor {
 namespace {
 
 constexpr int64_t kSweptEventsMs = int64_t{8} * 86'400'000;  // several runs of a daily job
-constexpr size_t kSweptResetsMax = 200;                      // each may be large
+constexpr size_t kSweptResetsMax = 20;                       // of a group
 
 std::map<std::string, FoundEvents> eventsBySubject(const EventStore& store, WallMs now) {
   EventQuery query{.kinds = historyQuery("").kinds, .since = now - kSweptEventsMs, .limit = SIZE_MAX};
-  EventQuery ofResets{.since = query.since, .limit = kSweptResetsMax};
-  std::ranges::copy_if(query.kinds, std::back_inserter(ofResets.kinds), hasFormerOffsets);
   std::erase_if(query.kinds, hasFormerOffsets);
-  std::vector<Event> events = store.find(query);
-  std::ranges::move(store.find(ofResets), std::back_inserter(events));
   std::map<std::string, FoundEvents> bySubject;
-  for (Event& event : events) {
-    FoundEvents& found = bySubject[event.changes.empty() ? event.subject : event.changes.front().subject];
-    found.events.push_back(std::move(event));
-  }
+  for (Event& event : store.find(query)) bySubject[event.subject].events.push_back(std::move(event));
   return bySubject;
+}
+
+// Each may be large, so they are unpacked for one group at a time, and only if it has records to read again.
+void addResets(const EventStore& store, const std::string& group, const admin::Lags& lags, WallMs now,
+               FoundEvents& found) {
+  if (std::ranges::none_of(lags, [](const auto& entry) { return entry.second.records > 0; })) return;
+  EventQuery query = historyQuery(group);
+  std::erase_if(query.kinds, std::not_fn(hasFormerOffsets));
+  query.since = now - kSweptEventsMs;
+  query.limit = kSweptResetsMax;
+  std::ranges::move(store.find(query), std::back_inserter(found.events));
 }
 
 }  // namespace
@@ -48,7 +52,9 @@ Co<GroupSweep> sweepGroups(admin::Context& context, GroupWatch& watch, const Eve
     LagReading reading = co_await watch.measure(std::move(lags));
     for (size_t i = 0; i < statuses.size(); ++i) {
       const std::string id = statuses[i].id;
-      GroupEvidence group{.history = historyOf(statuses[i], std::move(found["group:" + id])),
+      FoundEvents ofGroup = std::move(found["group:" + id]);
+      addResets(events, id, reading.groups[i].lags, context.shard().wallNow(), ofGroup);
+      GroupEvidence group{.history = historyOf(statuses[i], std::move(ofGroup)),
                           .curve = watch.curveOf(id),
                           .progress = watch.progressOf(id),
                           .activity = activity};
