@@ -2,5 +2,7 @@
 powerloss_library = shared_module('powerloss', 'preload.cc', name_prefix: '', dependencies: thread_dep)
 configure_file(input: 'powerloss', output: 'powerloss', copy: true)
 powerloss_dir = meson.current_build_dir()
-test('powerloss', python, args: files('../cluster/run.py', 'powerloss_test.py'), suite: 'unit', env: {'MQ_POWERLOSS': powerloss_dir},
-  depends: powerloss_library, timeout: 120)
+if not meson.is_cross_build()  # it loads the library into this machine's Python
+  test('powerloss', python, args: files('../cluster/run.py', 'powerloss_test.py'), suite: 'unit', env: {'MQ_POWERLOSS': powerloss_dir},
+    depends: powerloss_library, timeout: 120)
+endif
