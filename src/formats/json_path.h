@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace mq {
 
@@ -12,13 +13,17 @@ namespace mq {
 class JsonPath {
  public:
   explicit JsonPath(std::string_view path);
+  explicit JsonPath(const std::vector<std::string>& steps);  // names and indexes
   // A string without its quotes, anything else as compact JSON. Nullopt: the text is not JSON, or lacks the field.
   std::optional<std::string> in(std::string_view json) const;
+  // Compact JSON, as jq gives it: a missing field is null. Nullopt: the text is not JSON, or a step does not fit the
+  // type of its value.
+  std::optional<std::string> jsonIn(std::string_view json) const;
 
  private:
   struct Parser;
   std::shared_ptr<Parser> parser_;
-  std::string pointer_;  // RFC 6901
+  std::vector<std::string> pointers_;  // RFC 6901, one for each step
 };
 
 }  // namespace mq

@@ -6,7 +6,7 @@
 #include <memory>
 
 #include "base/escape.h"
-#include "formats/json_path.h"
+#include "formats/field_filter.h"
 
 namespace mq {
 namespace {
@@ -91,15 +91,9 @@ Result<void> RecordMatcher::addValue(const std::string& expression) {
 }
 
 Result<void> RecordMatcher::addField(const std::string& text) {
-  const size_t equals = text.find('=');
-  if (equals == 0 || equals == text.npos)
-    return failure(Error::invalidRequest, "expected PATH=VALUE, found {}", quoteShort(text));
-  const std::string wanted = text.substr(equals + 1);
-  const std::string asJson = JsonPath(".").in(wanted).value_or(wanted);  // 1.50 is 1.5, "a" is a
-  add([path = JsonPath(text.substr(0, equals)), wanted, asJson](const PrintedRecord& record) {
-    const std::optional<std::string> found = path.in(asText(record.value.value_or(Bytes())));
-    return found == wanted || found == asJson;
-  });
+  const Result<FieldFilter> parsed = parseFieldFilter(text);
+  if (!parsed) return parsed.failure();
+  add([filter = *parsed](const PrintedRecord& record) { return filter(asText(record.value.value_or(Bytes()))); });
   return {};
 }
 

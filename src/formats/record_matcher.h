@@ -16,7 +16,7 @@ class RecordMatcher {
   Result<void> addKey(const std::string& glob);          // GLOB, or re:EXPRESSION
   Result<void> addHeader(const std::string& text);       // NAME, NAME=GLOB or NAME=re:EXPRESSION
   Result<void> addValue(const std::string& expression);  // the value contains a match
-  Result<void> addField(const std::string& text);  // PATH=VALUE: the value is JSON, and has VALUE at that JsonPath
+  Result<void> addField(const std::string& text);        // the value is JSON, and passes this FieldFilter
   void add(Test test) { tests_.push_back(std::move(test)); }
 
   bool isEmpty() const { return tests_.empty(); }

@@ -13,7 +13,8 @@ inline constexpr Field kGrepFilterArgument =
     optional("grep", kPatternType, "The value contains a match of this RE2 expression.");
 inline constexpr Field kFieldFilterArgument =
     optional("field", listOf(kPatternType, 0, 4),
-             "The value is JSON and has each of these fields: PATH=VALUE, as .items[0].id=7.");
+             "The value is JSON and has each of these fields: PATH=VALUE, as .items[0].id=7. The comparisons == != < "
+             "<= > >= with a JSON value work as in jq.");
 inline constexpr Field kNotFilterArgument =
     optional("not", boolean(), "Find the records that do not pass all of key, header, grep and field.", "false");
 

@@ -31,7 +31,8 @@ std::vector<Flag> withFilterFlags(std::vector<Flag> own) {
                   .repeats = true},
                  {.name = "jq-lite",
                   .value = "PATH=VALUE",
-                  .help = "only records whose JSON value has VALUE at PATH: .items[0].id=7",
+                  .help = "only records whose JSON value has VALUE at PATH: .items[0].id=7; or that pass one "
+                          "comparison with a JSON value, as in jq: == != < <= > >=",
                   .repeats = true},
                  {.name = "not", .help = "invert the filters: only records that do not pass all of them"},
              });

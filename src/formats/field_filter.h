@@ -1,0 +1,19 @@
+// One comparison of a JSON field with a constant.
+//
+//   .status=paid       the field has this text, whatever its type
+//   .total >= 10       as in jq, with == != < <= > >= and a JSON value
+#pragma once
+#include <functional>
+#include <string>
+
+#include "base/error.h"
+
+namespace mq {
+
+using FieldFilter = std::function<bool(std::string_view json)>;
+
+// Any other expression fails with INVALID_REQUEST, because a filter that matches nothing lets a group skip every
+// record.
+Result<FieldFilter> parseFieldFilter(const std::string& text);
+
+}  // namespace mq

@@ -1,0 +1,42 @@
+"""--jq-lite and the API's `field`: a comparison selects what jq selects, and any other expression is refused."""
+import itertools
+import json
+import subprocess
+
+from api import with_api
+from node import Node
+
+CONSTANTS = [None, False, True, -1, 7, 7.5, 10, "", "7", "paid", "a==b and .c", "é"]
+VALUES = [*({"a": {"b": value}} for value in [*CONSTANTS, 7.0, [1, 2], {"x": 1, "y": 2}]), {}, {"a": None}, {"a": 3}, {"a b": [5], "c=d": 1}, [4], 8]
+LINES = "".join(json.dumps(value) + "\n" for value in VALUES)
+
+
+def test_a_comparison_selects_what_jq_selects():
+    filters = [f".a.b{sign}{json.dumps(value)}" for sign, value in itertools.product(["==", " != ", "<", "<= ", " >", ">="], CONSTANTS)]
+    filters += ['.a.b == {"y": 2, "x": 1}', ".a.b != [1, 2]", '."a b"[0] == 5', '.["c=d"] == 1', ".[0] == 4", ". > 7"]
+    with Node() as node:
+        node.mq("produce", "t", "--create", input=LINES + "no JSON\n")
+        for text in filters:
+            wanted = subprocess.check_output(["jq", "-c", f"select({text})?"], input=LINES, text=True)
+            found = node.mq("consume", "t", "-e", "--jq-lite", text, check=False)
+            assert found.returncode == (0 if wanted else 3), found
+            assert [*map(json.loads, found.stdout.splitlines())] == [*map(json.loads, wanted.splitlines())], (text, found, wanted)
+
+
+def test_one_equals_sign_compares_text():
+    with Node() as node:
+        node.mq("produce", "t", "--create", input=LINES + '{"x/y": "<b>tea and milk, a=b"}\n')
+        for text in "a.b=paid", '.a.b="paid"', ".a.b = paid", ".a.b=7.50", ".a.b=", ".a b.0=5", "[0]=4", ".=8", ".x/y=<b>tea and milk, a=b":
+            assert node.mq("consume", "t", "-e", "--jq-lite", text).stdout.count("\n") == 1, text
+
+
+def test_other_expressions_are_refused_before_a_group_commits():
+    with with_api(1, Node(start=False)).start() as node:
+        node.mq("produce", "t", "--create", input=LINES)
+        for text in (".a", "=1", ".a==paid", ".a==.b", ".a===1", ".a<>1", ".a=>1", ".a=~x", ".a~=x", ".a='x'", ".a>[1]", "length>1", ".a|length>1",
+                     ".a|.b=1", ".a[]==1", ".a[].b=1", ".a[-1]=1", ".a[1:2]=1", ".a?=1", "..a=1", ".a+1==2", "select(.a==1)", "select(.a=1)",
+                     ".a==1 and .b==2", ".a=x or .a=y", '.a="x" && .b=2', ".a=1,.b=2", ".a=1 | not"):
+            refused = node.mq("consume", "t", "-e", "-g", "g", "--jq-lite", text, check=False)
+            assert refused.returncode == 2 and "--jq-lite" in refused.stderr, (text, refused)
+            assert node.api.request("GET", "/topics/t/records", field=text).status == 400, text
+        assert node.mq("consume", "t", "-e", "-g", "g").stdout == LINES
