@@ -92,6 +92,15 @@ def test_a_terminal_is_asked():
         assert Terminal(sh, "mq config set -t t retention.ms=7").agree() == 0 and sh("mq config get -t t retention.ms") == "7\n"
 
 
+def test_a_script_on_a_terminal_is_only_warned():
+    with Node() as node, Shell(node.address) as sh:
+        sh("mq topic create t -p 1; seq 3 | mq produce t; mq group seek g t=end; mq group export g > offsets; mq group seek g t=0")
+        (sh.home / "t.toml").write_text('[[topic]]\nname = "t"\npartitions = 4\n')
+        lines = ["group seek g t=1", "group import offsets", "config set -t t retention.ms=1d", "topic alter t -p 2", "topic partitions add t 1", "apply t.toml"]
+        terminal = Terminal(sh, "".join(f"mq {line} && " for line in lines) + "true")
+        assert not terminal.shows(r"\[y/N\]") and terminal.end() == 0 and terminal.text.count("warning: ") == 5, terminal.text
+
+
 def test_a_variable_that_overrides_a_profile_is_reported():
     with Shell("a:1") as sh:
         sh("mq profile add same -b a:1 && mq profile add other -b b:1")

@@ -124,8 +124,8 @@ int runReset(const Arguments& arguments) {
   checkOffsets(client, {{name, wanted}});
   printMoves(arguments, name, before, wanted);
   const auto effects = effectsOfMoves(client, name, before, wanted);
-  if (asksAbout(arguments, effects)) warnOf(effects);
   if (arguments.has("dry-run")) return exitDone;
+  if (canAsk() && !arguments.has("yes")) warnOf(effects);
   confirm(arguments, fmt::format("reset {} of group {} as shown?", counted(wanted.size(), "offset"), quoteShort(name)));
   Outcome outcome;
   storePositions(client, group, wanted, outcome);
@@ -287,7 +287,7 @@ int runImport(const Arguments& arguments) {
     const auto isPassed = [&wanted = offsets](const auto& one) {
       return wanted.contains(one.first) && wanted.at(one.first).offset > one.second.offset;
     };
-    if (!canAsk()) std::erase_if(before, isPassed);
+    if (!isTypedAtTerminal()) std::erase_if(before, isPassed);
     const admin::Change change{.group = group, .offsetsBefore = bareOffsets(before), .offsets = bareOffsets(offsets)};
     std::ranges::move(admin::effectsOf(change), std::back_inserter(effects));
   }
@@ -369,7 +369,7 @@ constexpr std::string_view kPoints =
 std::vector<Command> groupChangeCommands() {
   static const std::string seekDetails = fmt::format(
       "Commits an offset for each partition of TOPIC, or for the listed partitions. On a terminal, a seek that moves a "
-      "committed offset shows its effect and asks first. Elsewhere it warns.\n\n{}",
+      "committed offset shows its effect and asks first. In a script it only warns.\n\n{}",
       kPoints);
   static const std::string resetDetails = fmt::format(
       "Prints the current and the new offset of each partition, then asks for confirmation. In a script, pass "

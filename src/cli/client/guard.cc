@@ -1,5 +1,7 @@
 #include "cli/client/guard.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 
 #include "cli/output.h"
@@ -60,8 +62,10 @@ void warnOf(const std::vector<admin::Effect>& effects) {
   for (const admin::Effect& effect : effects) printNote("warning: {}", effect.text);
 }
 
+bool isTypedAtTerminal() { return canAsk() && ::getpgrp() == ::getpid(); }
+
 bool asksAbout(const Arguments& arguments, const std::vector<admin::Effect>& effects) {
-  return !effects.empty() && canAsk() && !arguments.has("yes") && !arguments.has("dry-run");
+  return !effects.empty() && isTypedAtTerminal() && !arguments.has("yes") && !arguments.has("dry-run");
 }
 
 void guard(const Arguments& arguments, const std::vector<admin::Effect>& effects) {

@@ -15,7 +15,9 @@ config::Entry entryOf(const wire::DescribeConfigsResponse::DescribeConfigsResour
 std::vector<admin::Effect> effectsOfSettings(Client& client, const Resource& resource, const SettingChanges& changes);
 
 void warnOf(const std::vector<admin::Effect>& effects);
-// Whether guard() will ask: on a terminal, without --yes and --dry-run.
+// An interactive shell makes each command the leader of a process group, and a script does not.
+bool isTypedAtTerminal();
+// Whether guard() will ask: in a typed command, without --yes and --dry-run.
 bool asksAbout(const Arguments& arguments, const std::vector<admin::Effect>& effects);
 // Warns of each effect, and ends the command if it asks and the answer is no. So a script keeps its exit code.
 void guard(const Arguments& arguments, const std::vector<admin::Effect>& effects);
