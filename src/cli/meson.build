@@ -49,6 +49,7 @@ cli_sources = files(
   'client/group_lag.cc',
   'client/guard.cc',
   'client/kafka_client.cc',
+  'client/known_offsets.cc',
   'client/offset_range.cc',
   'client/partition_admin.cc',
   'client/partition_sizes.cc',

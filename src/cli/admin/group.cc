@@ -86,7 +86,12 @@ Moment look(Client& client, const std::string& name, const std::vector<std::stri
     for (const int32_t number : numbers)
       if (isWanted(topic)) partitions.insert({topic, number});
   std::erase_if(stored, [&](const auto& entry) { return !isWanted(entry.first.topic); });
-  moment.lags = retryDuringFailover(client, [&] { return lagsOf(client, stored, partitions, wallClockMs()); });
+  try {
+    moment.lags = retryDuringFailover(client, [&] { return lagsOf(client, stored, partitions, wallClockMs()); });
+  } catch (const TransientError&) {
+    if (Interrupts::any()) throw;
+    moment.lags = lagsOf(client, stored, partitions, wallClockMs(), /*skipsLostLeaders=*/true);
+  }
   for (auto& [at, lag] : moment.lags)
     if (lag.records && unfinished.contains(at)) lag.records = std::min(*lag.records, unfinished[at]);
   return moment;

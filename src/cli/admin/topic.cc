@@ -5,6 +5,7 @@
 #include "cli/client/config_admin.h"
 #include "cli/client/failover.h"
 #include "cli/client/guard.h"
+#include "cli/client/known_offsets.h"
 #include "cli/client/offset_range.h"
 #include "cli/client/partition_sizes.h"
 #include "cli/client/topic_deletion.h"
@@ -90,6 +91,16 @@ bool isUsable(const Client& client, const wire::MetadataResponse::MetadataRespon
   return topic.errorCode == Error::none;
 }
 
+std::string knownOffsetCell(const std::map<int32_t, int64_t>& offsets, int32_t partition) {
+  return offsets.contains(partition) ? std::to_string(offsets.at(partition)) : "-";
+}
+
+std::string recordCountCell(const std::map<int32_t, int64_t>& starts, const std::map<int32_t, int64_t>& ends,
+                            int32_t partition) {
+  const bool isKnown = starts.contains(partition) && ends.contains(partition);
+  return isKnown ? std::to_string(ends.at(partition) - starts.at(partition)) : "-";
+}
+
 int runDescribe(const Arguments& arguments) {
   if (!isForPeople(arguments) && arguments.positionals().size() > 1)
     fail(exitUsage, "-J, --format and --no-headers take one topic at a time");
@@ -99,6 +110,7 @@ int runDescribe(const Arguments& arguments) {
   auto metadata = client.metadata(&arguments.positionals());
   const PartitionSizes sizes(client, arguments, metadata);
   Outcome outcome;
+  KnownOffsets known(client);
   bool first = true;
   for (auto& topic : metadata.topics) {
     std::string name = topic.name.value_or("");
@@ -109,8 +121,8 @@ int runDescribe(const Arguments& arguments) {
     for (const auto& partition : topic.partitions) {
       if (partition.leaderId >= 0) led.push_back(partition.partitionIndex);
     }
-    auto starts = listOffsets(client, name, led, -2, Read::uncommitted);
-    auto ends = listOffsets(client, name, led, -1, Read::uncommitted);
+    auto starts = known.list(name, led, -2, Read::uncommitted);
+    auto ends = known.list(name, led, -1, Read::uncommitted);
     if (!first) out.write("\n");
     first = false;
     if (isForPeople(arguments)) {
@@ -129,13 +141,11 @@ int runDescribe(const Arguments& arguments) {
     Table table({"PARTITION", "LEADER", "EPOCH", "REPLICAS", "IN SYNC", "START", "END", "RECORDS", "BYTES"},
                 {true, true, true, false, false, true, true, true, true});
     for (const auto& partition : topic.partitions) {
-      bool has = starts.contains(partition.partitionIndex);
-      int64_t start = has ? starts[partition.partitionIndex] : -1, end = has ? ends[partition.partitionIndex] : -1;
       table.row({std::to_string(partition.partitionIndex),
                  partition.leaderId < 0 ? "none" : std::to_string(partition.leaderId),
                  std::to_string(partition.leaderEpoch), joined(partition.replicaNodes), joined(partition.isrNodes),
-                 has ? std::to_string(start) : "?", has ? std::to_string(end) : "?",
-                 has ? std::to_string(end - start) : "?",
+                 knownOffsetCell(starts, partition.partitionIndex), knownOffsetCell(ends, partition.partitionIndex),
+                 recordCountCell(starts, ends, partition.partitionIndex),
                  bytesCell(arguments, sizes.of({name, partition.partitionIndex}))});
     }
     table.print(out, arguments);
@@ -240,22 +250,28 @@ int runOffsets(const Arguments& arguments) {
   const std::string& topic = checkedTopicName(arguments.positionals()[0]);
   auto partitions = partitionsOf(client, topic);
   Read read = arguments.has("read-uncommitted") ? Read::uncommitted : Read::committed;
-  auto start = listOffsets(client, topic, partitions, -2, Read::uncommitted);
-  auto end = listOffsets(client, topic, partitions, -1, read);
+  KnownOffsets known(client);
+  auto start = known.list(topic, partitions, -2, Read::uncommitted);
+  auto end = known.list(topic, partitions, -1, read);
   std::vector<std::string> head = {"PARTITION", "START", "END", "RECORDS"};
-  std::map<int32_t, PartitionBounds> at;
+  std::map<int32_t, int64_t> at;
   if (auto point = arguments.text("at")) {
-    at = resolveBounds(client, topic, partitions, {.from = pointOf(*point, "--at")}, false, read);
+    std::vector<int32_t> answered = partitions;
+    std::erase_if(answered, [&](int32_t index) { return !start.contains(index) || !end.contains(index); });
+    for (const auto& [index, bounds] :
+         resolveBounds(client, topic, answered, {.from = pointOf(*point, "--at")}, false, read))
+      at[index] = bounds.from;
     head.push_back("AT");
   }
   Table table(head, {true, true, true, true, true});
   for (int32_t partition : partitions) {
-    std::vector<std::string> row = {std::to_string(partition), std::to_string(start[partition]),
-                                    std::to_string(end[partition]), std::to_string(end[partition] - start[partition])};
-    if (!at.empty()) row.push_back(std::to_string(at[partition].from));
+    std::vector<std::string> row = {std::to_string(partition), knownOffsetCell(start, partition),
+                                    knownOffsetCell(end, partition), recordCountCell(start, end, partition)};
+    if (arguments.has("at")) row.push_back(knownOffsetCell(at, partition));
     table.row(row);
   }
-  return printTable(table, arguments);
+  printTable(table, arguments);
+  return known.exitCode();
 }
 
 const Positional kTopic = {.name = "TOPIC", .help = "the topic name"};

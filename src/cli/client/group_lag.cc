@@ -81,7 +81,8 @@ std::vector<Wanted> fetchTimes(Client& client, int32_t leader, const std::vector
 
 }  // namespace
 
-Lags lagsOf(Client& client, const StoredOffsets& stored, const std::set<TopicPartition>& also, int64_t nowMs) {
+Lags lagsOf(Client& client, const StoredOffsets& stored, const std::set<TopicPartition>& also, int64_t nowMs,
+            bool skipsLostLeaders) {
   Lags lags;
   for (const TopicPartition& at : also) lags[at];
   for (const auto& [at, offset] : stored) lags[at].committed = offset.offset;
@@ -108,9 +109,18 @@ Lags lagsOf(Client& client, const StoredOffsets& stored, const std::set<TopicPar
   for (auto& [leader, partitions] : leaders) std::sort(partitions.begin(), partitions.end());
 
   std::map<TopicPartition, int64_t> starts;
-  listOffsetsOf(client, leaders, kEarliest, [&](TopicPartition at, Error error, int64_t offset) {
-    if (error == Error::none) starts[at] = offset;
-  });
+  for (auto led = leaders.begin(); led != leaders.end();) {
+    try {
+      listOffsetsOf(client, ByLeader{*led}, kEarliest, [&](TopicPartition at, Error error, int64_t offset) {
+        if (error == Error::none) starts[at] = offset;
+      });
+      ++led;
+    } catch (const TransientError&) {
+      if (!skipsLostLeaders) throw;
+      for (const TopicPartition& at : led->second) lags[at].problem = "the leader does not answer";
+      led = leaders.erase(led);
+    }
+  }
   listOffsetsOf(client, leaders, kLatest, [&](TopicPartition at, Error error, int64_t offset) {
     auto found = lags.find(at);
     if (found == lags.end()) return;

@@ -12,7 +12,8 @@ using admin::PartitionLag;
 using admin::TotalLag;
 
 // Of all partitions that are committed or in `also` (nothing is committed yet).
-Lags lagsOf(Client& client, const StoredOffsets& stored, const std::set<TopicPartition>& also, int64_t nowMs);
+Lags lagsOf(Client& client, const StoredOffsets& stored, const std::set<TopicPartition>& also, int64_t nowMs,
+            bool skipsLostLeaders = false);
 
 std::string secondsText(std::optional<int64_t> ms);  // "1.234"; "-" for none
 

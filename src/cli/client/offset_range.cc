@@ -266,11 +266,39 @@ admin::LogRanges logRanges(Client& client, const std::string& topic, const std::
   return ranges;
 }
 
+namespace {
+
+bool dependsOnLogEnd(const OffsetPoint& point) {
+  using Kind = OffsetPoint::Kind;
+  return point.kind == Kind::end || point.kind == Kind::fromEnd || point.kind == Kind::time;
+}
+
+// A new leader serves records before it can tell the end. The start then stands in for the end, so that a group commits
+// no offset that may lie beyond it.
+admin::LogRanges rangesWithOptionalEnds(Client& client, const std::string& topic,
+                                        const std::vector<int32_t>& partitions, Read read) {
+  const auto starts = listOffsets(client, topic, partitions, -2, Read::uncommitted);
+  std::map<int32_t, int64_t> ends;
+  try {
+    ends = listOffsetsOnce(client, topic, partitions, -1, read);
+  } catch (const TransientError&) {
+    ends = starts;
+  }
+  admin::LogRanges ranges;
+  for (const int32_t index : partitions)
+    ranges[{topic, index}] = admin::LogRange{starts.at(index), ends[index], ends[index]};
+  return ranges;
+}
+
+}  // namespace
+
 std::map<int32_t, PartitionBounds> resolveBounds(Client& client, const std::string& topic,
                                                  const std::vector<int32_t>& partitions, const OffsetRange& range,
                                                  bool untilEnd, Read read) {
   using Kind = OffsetPoint::Kind;
-  const admin::LogRanges logs = logRanges(client, topic, partitions, range.from, read);
+  const bool needsEnds = untilEnd || dependsOnLogEnd(range.from) || (range.to && dependsOnLogEnd(*range.to));
+  const admin::LogRanges logs = needsEnds ? logRanges(client, topic, partitions, range.from, read)
+                                          : rangesWithOptionalEnds(client, topic, partitions, read);
   std::map<int32_t, int64_t> endTimes;
   if (range.to && range.to->kind == OffsetPoint::Kind::time)
     endTimes = listOffsets(client, topic, partitions, range.to->value, read);
