@@ -542,6 +542,21 @@ def test_a_return_that_the_source_would_refuse_does_not_begin():
         assert linked_topic(target, "t")["state"] == "promoted"
 
 
+def test_a_dry_run_of_a_return_names_the_rights_that_are_missing_or_unchecked():
+    with Node(*FENCEABLE) as source, target_node(source) as target:
+        source.mq("topic", "create", "fenced", "closed", "open")
+        source.mq("acl", "add", "--allow", "ANONYMOUS", "--op", "Read", "--op", "DescribeConfigs", "-t", "closed")
+        target.mq("link", "create", "old", "--topics", ".*", "--no-acls")
+        wait_copied(source, target, "fenced", "closed", "open")
+        target.mq("link", "promote", "fenced")
+        target.mq("link", "promote", "closed", "open", "--unfenced")
+        refused(target, "return open --as-producer --dry-run", 0, "the checks passed")
+        target.mq("group", "seek", "g", "open=0")
+        for topic, saying in {"fenced": "needs Write on fenced", "closed": "lacks Write on closed", "open": "needs Read on 1 group"}.items():
+            said = target.mq("link", "return", topic, "--as-producer", "--dry-run").stderr
+            assert saying in said and "passed" not in said, said
+
+
 def test_topics_return_one_by_one_with_new_partitions():
     with Node(*FENCEABLE, start=False) as source, Interceptor(source) as proxy, target_node(proxy, *SMALL) as target:
         source.mq("topic", "create", "t", "u", "stays", "-p", "1")

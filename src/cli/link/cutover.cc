@@ -145,7 +145,9 @@ void printCutover(const Arguments& arguments, const OutputJson& report, std::vec
     table.row(std::move(cells), jsonLine(partition));
   }
   printTable(table, arguments);
-  if (report.at("dry_run").get<bool>()) complain("the checks passed, and nothing was changed");
+  if (report.at("dry_run").get<bool>())
+    complain(report.at("warnings").empty() ? "the checks passed, and nothing was changed"
+                                           : "nothing was changed; read the warnings before you go on");
 }
 
 int runLinkVerify(const Arguments& arguments) {

@@ -8,6 +8,7 @@
 #include "base/wording.h"
 #include "link/cutover/follow.h"
 #include "link/cutover/undo.h"
+#include "link/source_access.h"
 #include "link/source_groups.h"
 
 namespace mq::link {
@@ -87,7 +88,36 @@ StepResult requireNoTransactions(Cutover& cutover) {
 
 StepResult checkMayUnfence(Cutover& cutover) {
   if (cutover.fences().empty()) return Result<void>();
-  return checkMayFence(*cutover.source, "The return has to lift it.");
+  return checkMayFence(*cutover.source,
+                       cutover.request.cancels ? "--force cancels without it." : "The return has to lift it.");
+}
+
+// The source reports no Write on a fenced topic, whatever its other ACLs allow. A return that lacks a right is undone.
+StepResult warnOfRights(Cutover& cutover) {
+  if (cutover.leaders.empty()) co_return Result<void>();
+  SourceAccess access;
+  const Result<void> listed = co_await readSourceAcls(*cutover.source, cutover.leaders.begin()->second.broker, access);
+  if (listed && !access.hasAuthorizer) co_return Result<void>();
+  std::vector<std::string>& warnings = cutover.report.warnings;
+  if (auto read = co_await readGroups(cutover, cutover.names()); !read) co_return read;
+  if (!cutover.groups.empty())
+    warnings.push_back(fmt::format("Not checked: the link's user needs Read on {} at the source, such as {}.",
+                                   counted(cutover.groups.size(), "group"), quoteShort(cutover.groups.front().group)));
+  if (!cutover.request.asProducer) co_return Result<void>();
+  const auto rights = co_await mayWriteAtSource(*cutover.source, cutover.leaders);
+  if (!rights) co_return rights.failure();
+  const Fences fences = cutover.fences();
+  for (const std::string& name : cutover.names()) {
+    const bool isReported = rights->contains(name);
+    if (isReported && rights->at(name)) continue;
+    warnings.push_back(
+        isReported && !fences.contains(name)
+            ? fmt::format("The link's user lacks Write on {} at the source, so it cannot send records back.", name)
+            : fmt::format(
+                  "Not checked: the link's user needs Write on {} at the source, but {}. Look at its ACLs there.", name,
+                  isReported ? "the fence hides that right" : "the source reports no rights"));
+  }
+  co_return Result<void>();
 }
 
 // Compaction may have removed a tombstone here whose key the source still has.
@@ -320,11 +350,23 @@ constexpr CutoverStep kEndSteps[] = {{"switch", forgetFences},
                                      {"switch", locateAtSource},
                                      {"switch", becomeStandby}};
 
+constexpr LinkedState kSendingStates[] = {LinkedState::promoted, LinkedState::returning};
+constexpr CutoverStep kFenceRightSteps[] = {{"check", checkMayUnfence}};
+constexpr CutoverStep kSendRightSteps[] = {{"check", chooseMethod}, {"check", locateAtSource}, {"check", warnOfRights}};
+
+StepResult previewRights(Cutover& cutover) {
+  if (cutover.request.cancels && cutover.request.isForced) co_return Result<void>();
+  if (cutover.request.cancels) co_return co_await cutover.run(kOnlyReturning, kFenceRightSteps);
+  if (auto allowed = co_await cutover.run(kEveryState, kFenceRightSteps); !allowed) co_return allowed;
+  co_return co_await cutover.run(kSendingStates, kSendRightSteps);
+}
+
 StepResult runReturn(Cutover& cutover) {
   const CutoverRequest& request = cutover.request;
   Result<void> outcome = co_await cutover.run(kEveryState, kRowSteps);
   if (outcome && !request.cancels) outcome = co_await cutover.run(kOnlyPromoted, kBeginSteps);
-  if (!outcome || request.isDryRun) co_return outcome;
+  if (!outcome) co_return outcome;
+  if (request.isDryRun) co_return co_await previewRights(cutover);
   if (request.cancels) co_return co_await cutover.run(kOnlyReturning, kCancelSteps);
   outcome = co_await unfenceCopies(cutover);
   if (!outcome) co_return outcome;
