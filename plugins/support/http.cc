@@ -171,6 +171,7 @@ class HttpClient::Connection {
     // A cancelled transfer does not wait for its name look-up. An older library rejects the option, and waits.
     curl().easy_setopt(easy_.get(), CURLOPT_QUICK_EXIT, 1L);
 #endif
+    trustSystemCas(easy_.get());
     if (!caFile.empty()) {
       set(CURLOPT_CAINFO, caFile.c_str());
       // The file replaces the system's folder of certificates. A TLS library without such a folder rejects the option.

@@ -52,6 +52,7 @@ Result<std::string> perform(const HttpRequest& request) {
   curl.easy_setopt(handle, CURLOPT_XFERINFODATA, &transfer);
   curl.easy_setopt(handle, CURLOPT_NOPROGRESS, 0L);
   if (request.isProbe) curl.easy_setopt(handle, CURLOPT_PROXY, "");
+  trustSystemCas(handle);
   if (!request.caFile.empty()) {
     curl.easy_setopt(handle, CURLOPT_CAINFO, request.caFile.c_str());
     curl.easy_setopt(handle, CURLOPT_CAPATH, nullptr);

@@ -1,8 +1,10 @@
 // libcurl, loaded at its first use, because it brings some thirty libraries that most brokers do not need. This header
-// uses nothing else of mq, so that the shipped plugins can include it.
+// needs no library of mq, so that the shipped plugins can include it.
 #pragma once
 #include <curl/curl.h>
 #include <dlfcn.h>
+
+#include "runtime/system_ca_file.h"
 
 namespace mq {
 
@@ -35,6 +37,13 @@ inline constexpr const char* kNoLibcurl = "cannot load libcurl.so.4; install lib
 inline const Libcurl& libcurl() {
   static const Libcurl functions;
   return functions;
+}
+
+inline void trustSystemCas(CURL* handle) {
+  const char* file = systemCaFile();
+  if (file == nullptr) return;
+  libcurl().easy_setopt(handle, CURLOPT_CAINFO, file);
+  libcurl().easy_setopt(handle, CURLOPT_PROXY_CAINFO, file);
 }
 
 }  // namespace mq

@@ -55,16 +55,19 @@ std::string tls12SuitesOf(SSL_CTX* native) {
 
 void configureLibraryTls(const Security& security, rd_kafka_conf_t* conf) {
   if (!security.usesTls()) return;
+  auto set = [&](const char* key, const char* value) {
+    if (char error[512]; rd_kafka_conf_set(conf, key, value, error, sizeof error) != RD_KAFKA_CONF_OK)
+      refuseSecurityProperty(error);
+  };
+  const bool namesCas = !security::propertyValue(security.tls, "ssl.ca.location").empty() ||
+                        !security::propertyValue(security.tls, "ssl.ca.pem").empty();
+  if (const char* file = security::caFileUnknownToOpenSsl(); file != nullptr && !namesCas) set("ssl.ca.location", file);
   if (const std::string other = libraryOnlyTlsProperty(security); !other.empty()) {
     for (const auto& [key, value] : security.tls)
       if (isOwnTlsProperty(key))
         refuseSecurityProperty(fmt::format("{} cannot be used with {}", key, quoteShort(other)));
     return;
   }
-  auto set = [&](const char* key, const char* value) {
-    if (char error[512]; rd_kafka_conf_set(conf, key, value, error, sizeof error) != RD_KAFKA_CONF_OK)
-      refuseSecurityProperty(error);
-  };
   const std::shared_ptr<TlsContext> context = clientTlsOf(security).context;
   const TlsCertificates& certificates = context->certificates();
   if (!certificates.chain.empty()) {

@@ -9,6 +9,7 @@
 #include "config/java_security_keys.h"
 #include "config/text.h"
 #include "runtime/certificates.h"
+#include "runtime/system_ca_file.h"
 
 namespace mq::security {
 namespace {
@@ -47,6 +48,9 @@ class ClientTlsBuilder {
 
     SSL_CTX* native = (*made)->native();
     if (trustsSystem) SSL_CTX_set_default_verify_paths(native);
+    if (const char* file = caFileUnknownToOpenSsl();
+        trustsSystem && file != nullptr && SSL_CTX_load_verify_file(native, file) != 1)
+      refuse(fmt::format("cannot load the CA certificates of {} ({}); set ssl.ca.location", file, takeOpenSslError()));
     if (isDirectory) apply("ssl.ca.location", [&](const char* path) { return SSL_CTX_load_verify_dir(native, path); });
     if (!hasIanaSuites(given_))
       apply("ssl.cipher.suites", [&](const char* list) { return SSL_CTX_set_cipher_list(native, list); });
@@ -130,6 +134,12 @@ bool isClientTlsProperty(std::string_view key) { return std::ranges::count(kClie
 bool hasAuthorityDirectory(const PropertyMap& properties) {
   std::error_code ignored;
   return std::filesystem::is_directory(propertyValue(properties, "ssl.ca.location"), ignored);
+}
+
+const char* caFileUnknownToOpenSsl() {
+  const bool isChosen = std::getenv(X509_get_default_cert_file_env()) != nullptr ||
+                        std::getenv(X509_get_default_cert_dir_env()) != nullptr;
+  return isChosen || ::access(X509_get_default_cert_file(), R_OK) == 0 ? nullptr : systemCaFile();
 }
 
 bool hasIanaSuites(const PropertyMap& properties) {

@@ -16,4 +16,7 @@ bool hasIanaSuites(const PropertyMap& properties);  // Java lists IANA's names, 
 
 Result<ClientTls> makeClientTls(const PropertyMap& properties, const ReadFile& read);
 
+// The system's CA certificates, or null if OpenSSL's own path or its variables apply.
+const char* caFileUnknownToOpenSsl();
+
 }  // namespace mq::security
