@@ -18,6 +18,8 @@
 #include <chrono>
 #include <utility>
 
+#include "runtime/uv/recent_ranges.h"
+
 namespace mq {
 
 namespace {
@@ -67,17 +69,11 @@ class RealFile final : public File {
   int descriptor() const override { return descriptor_.get(); }
 
   size_t read(uint64_t offset, MutableBytes into) const override {
-    size_t done = 0;
-    while (done < into.size()) {
-      ssize_t count =
-          ::pread(descriptor_.get(), into.data() + done, into.size() - done, static_cast<off_t>(offset + done));
-      if (count == 0) break;
-      if (count > 0) {
-        done += static_cast<size_t>(count);
-      } else if (errno != EINTR) {
-        throw ioError("read", path_, errno);
-      }
-    }
+    const size_t done = readFully(offset, into);
+    if (done == 0) return 0;
+    // A byte that was just read is in memory. mincore() denies that on ZFS, and a sandbox may refuse the call.
+    if (hasMissed_.load() && hasMissed_.exchange(false)) isCacheHidden_ = residentBytes(offset + done - 1, 1) == 0;
+    if (isCacheHidden_) recent_.add(offset, offset + done);
     return done;
   }
 
@@ -86,9 +82,11 @@ class RealFile final : public File {
     // The kernel's read-ahead would pass the disk's scheduler.
     if (!isReadAheadOff_.exchange(true, kRelaxed)) ::posix_fadvise(descriptor_.get(), 0, 0, POSIX_FADV_RANDOM);
     if (const int left = carefulReads_.load(kRelaxed); left > 0) {
-      const size_t resident = residentBytes(offset, into.size());
+      const size_t resident = isCacheHidden_ ? std::min<uint64_t>(recent_.bytesFrom(offset), into.size())
+                                             : residentBytes(offset, into.size());
+      if (resident < into.size()) hasMissed_ = true;
       carefulReads_.store(resident < into.size() ? kCarefulReads : left - 1, kRelaxed);
-      return read(offset, into.first(resident));
+      return readFully(offset, into.first(resident));
     }
     size_t done = 0;
     while (done < into.size()) {
@@ -100,6 +98,7 @@ class RealFile final : public File {
         break;
       } else if (errno == EAGAIN || errno == EOPNOTSUPP) {
         carefulReads_.store(kCarefulReads, kRelaxed);
+        if (errno == EAGAIN) hasMissed_ = true;
         return errno == EAGAIN ? done : readCached(offset, into);
       } else if (errno != EINTR) {
         return read(offset, into);  // tells the error
@@ -128,6 +127,7 @@ class RealFile final : public File {
         throw ioError("write", path_, errno);
       }
       if (wrote == 0) throw ioError("write", path_, EIO);
+      if (isCacheHidden_) recent_.add(offset, offset + static_cast<uint64_t>(wrote));
       offset += static_cast<uint64_t>(wrote);
       for (auto left = static_cast<size_t>(wrote); piece < pieces.size();) {
         size_t step = std::min(left, pieces[piece].size() - within);
@@ -188,6 +188,7 @@ class RealFile final : public File {
     if (first >= end) return;
     constexpr uint64_t kLargestFolioBytes = 2_MiB;  // one that lies only in part in the range would stay
     first -= first % kLargestFolioBytes;
+    if (isCacheHidden_) recent_.remove(first, end);
     ::posix_fadvise(descriptor_.get(), static_cast<off_t>(first), static_cast<off_t>(end - first), POSIX_FADV_DONTNEED);
   }
 
@@ -210,18 +211,33 @@ class RealFile final : public File {
   }
 
  private:
-  // How many of these bytes, from the first on, are in the page cache. All of them if the system does not tell.
+  size_t readFully(uint64_t offset, MutableBytes into) const {
+    size_t done = 0;
+    while (done < into.size()) {
+      ssize_t count =
+          ::pread(descriptor_.get(), into.data() + done, into.size() - done, static_cast<off_t>(offset + done));
+      if (count == 0) break;
+      if (count > 0) {
+        done += static_cast<size_t>(count);
+      } else if (errno != EINTR) {
+        throw ioError("read", path_, errno);
+      }
+    }
+    return done;
+  }
+
+  // How many of these bytes, from the first on, are in the page cache. None if the system does not tell.
   size_t residentBytes(uint64_t offset, size_t length) const {
     const auto page = static_cast<size_t>(::getpagesize());
     const size_t before = offset % page, span = before + length;
     void* mapping =
         ::mmap(nullptr, span, PROT_READ, MAP_SHARED, descriptor_.get(), static_cast<off_t>(offset - before));
-    if (mapping == MAP_FAILED) return length;
+    if (mapping == MAP_FAILED) return 0;
     std::vector<unsigned char> pages(span / 4096 + 1);  // qemu answers in its host's pages, which may be smaller
     const bool isTold = ::mincore(mapping, span, pages.data()) == 0;
     pages.resize((span + page - 1) / page);
     ::munmap(mapping, span);
-    if (!isTold) return length;
+    if (!isTold) return 0;
     const auto missing = std::ranges::find_if(pages, [](unsigned char state) { return (state & 1) == 0; });
     return std::clamp(static_cast<size_t>(missing - pages.begin()) * page, before, span) - before;
   }
@@ -231,6 +247,8 @@ class RealFile final : public File {
   const bool isDirect_;
   mutable std::atomic<bool> isReadAheadOff_ = false;
   mutable std::atomic<int> carefulReads_ = 0;
+  mutable std::atomic<bool> hasMissed_ = false, isCacheHidden_ = false;
+  mutable RecentRanges recent_;  // only while the cache is hidden
 };
 
 class RealLock final : public FileLock {
