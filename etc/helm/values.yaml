@@ -35,7 +35,8 @@ hookResources:  # of the pods of `helm test` and of the check before brokers are
   requests: {cpu: 100m, memory: 64Mi}
   limits: {cpu: 500m, memory: 256Mi}
 
-# Settings of mq.toml(5) for all nodes, such as `num.partitions: 6`. Pass secret ones in `env`.
+# Settings of mq.toml(5) for all nodes, such as `num.partitions: 6`. If one is a password, key or token, the chart keeps
+# them all in the Secret NAME-settings. To keep a secret out of the values too, pass it in `env`.
 config: {}
 
 # A broker creates what is missing when it starts. The entries have the fields of mq-declarations(7).

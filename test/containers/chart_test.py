@@ -1,4 +1,5 @@
 """What the chart renders and refuses, and what a real API server admits. No pod runs."""
+import base64
 import functools
 import json
 import pathlib
@@ -61,7 +62,6 @@ def test_wrong_values_are_refused_by_name():
     acl = "declare.acls[0].principal=a,declare.acls[0].operations[0]=Read"
     for value, name in {"broker.replicas=1": "broker", "controllers.storage.sise=1Gi": "sise", "controllers.replicas=2": "replicas",
                         "image=": "image is not set", "config.node.id=7": "config.node.id", "outside.type=LoadBalancer": "outside.host",
-                        "config.link.old.sasl.password=a": "config.link.old.sasl.password",
                         "controllers.broker=false": "brokers.replicas", "upgrade.roll=other": "upgrade.roll",
                         "podUser=0": "podUser", "network.from=all": "from", "fullnameOverride=A.b": "fullnameOverride",
                         "declare.users[0].name=a,declare.users[0].password=b": "passwordSecret",
@@ -73,6 +73,17 @@ def test_wrong_values_are_refused_by_name():
                         "security.peer.secret=a,security.server.secret=a": "must differ",
                         "security.peer.issuerRef.name=a,security.server.issuerRef.name=a": "must differ"}.items():
         refused(f"{RENDER} --set {value}", name)
+
+
+def test_no_secret_is_in_a_config_map():
+    assert ("Secret", "mq-settings") not in rendered("")
+    for setting in ("config.link.old.sasl.password=hunter2", "config.link.old.ssl.key.pem=hunter2", "config.plugins.own.apiKey=hunter2",
+                    "tieredStorage.url=s3://a,tieredStorage.settings.secret.access.key=hunter2",
+                    "config.plugins.schema-decoder.registry.url=https://ann:hunter2@registry"):
+        objects = rendered(f"--set {setting}")
+        settings = tomllib.loads(base64.b64decode(objects["Secret", "mq-settings"]["data"]["mq.toml"]).decode())
+        assert "hunter2" in str(settings) and "controllers" in settings and "hunter2" not in str(objects), setting
+        assert {"secret": {"name": "mq-settings", "optional": True}} in pod_of(objects)["spec"]["volumes"][0]["projected"]["sources"]
 
 
 def test_a_node_takes_the_settings_without_security():

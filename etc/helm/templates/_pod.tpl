@@ -21,7 +21,12 @@ securityContext:
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
 volumes:
-  - {name: config, configMap: {name: {{ include "mq.name" . }}}}
+  {{- /* One of the two has mq.toml. A pod mounts both, so that it can restart after an upgrade has moved the file. */}}
+  - name: config
+    projected:
+      sources:
+        - configMap: {name: {{ include "mq.name" . }}}
+        - secret: {name: {{ include "mq.name" . }}-settings, optional: true}
   - {name: tmp, emptyDir: {}}
   {{- if .Values.security.enabled }}
   - name: security

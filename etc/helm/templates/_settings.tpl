@@ -57,16 +57,20 @@ http.api.allow.insecure: {{ .Values.console }}
   {{- range splitList " " "node.id roles data.dir log.dirs broker.rack shards controllers listeners advertised.listeners peer.listen peer.advertise http.listen" }}
     {{- if hasKey $settings . }}{{ fail (printf "config.%s: the chart sets this for each pod; remove it" .) }}{{ end }}
   {{- end }}
-  {{- range $name, $value := $settings }}
-    {{- if and $value (not (hasPrefix "plugins." $name)) (regexMatch `(?i)(password|secret|\.token|\.key\.pem|keystore\.key|jaas\.config)$` $name) }}
-      {{- fail (printf "config.%s: a ConfigMap must not hold a secret; pass it in env, from a Secret" $name) }}
-    {{- end }}
-  {{- end }}
   {{- $voters := list }}
   {{- range until (int .Values.controllers.replicas) }}
     {{- $voters = append $voters (printf "%d@%s-%d.%s:9093" . (include "mq.name" $) . (include "mq.podDomain" $)) }}
   {{- end }}
   {{- range $name, $value := set $settings "controllers" $voters }}
 {{ toJson $name }} = {{ toRawJson $value }}
+  {{- end }}
+{{- end }}
+
+{{/* Not empty if the text of an mq.toml may hold a secret: by the name of a setting, or as a login in a URL. */}}
+{{- define "mq.holdsSecret" }}
+  {{- range splitList "\n" . }}
+    {{- $isNamedSo := regexMatch `(?i)^"[^"]*(passw|passphrase|secret|token|credential|jaas|authorization|oauthbearer.config|key)` . }}
+    {{- $isHarmless := regexMatch `^"[^"]*(\.(location|file|type|ms)" = |" = (""|true|false)$)` . }}
+    {{- if or (and $isNamedSo (not $isHarmless)) (regexMatch `://[^/"]*@` .) }}true{{ end }}
   {{- end }}
 {{- end }}

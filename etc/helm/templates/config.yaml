@@ -1,10 +1,24 @@
+{{- $toml := include "mq.toml" . | trim }}
+{{- $isSecret := include "mq.holdsSecret" $toml }}
+{{- if $isSecret }}
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ include "mq.name" . }}-settings
+  labels: {{- include "mq.labels" . | nindent 4 }}
+data:
+  mq.toml: {{ b64enc $toml }}
+---
+{{- end }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "mq.name" . }}
   labels: {{- include "mq.labels" . | nindent 4 }}
 data:
-  mq.toml: | {{- include "mq.toml" . | trim | nindent 4 }}
+  {{- if not $isSecret }}
+  mq.toml: | {{- $toml | nindent 4 }}
+  {{- end }}
   # For commands that run in the pods.
   profiles.toml: |
     [cluster]
