@@ -43,7 +43,7 @@ def test_the_packages():
     assert run("dpkg-deb", "--field", packages.deb, "Architecture") == "arm64\n"
     assert "librdkafka1 (>= " in run("dpkg-deb", "--field", packages.deb, "Depends")
     with zipfile.ZipFile(packages.wheel) as wheel:
-        assert wheel.read(f"mq-{VERSION}.data/scripts/mq") == (scratch / "mq/bin/mq").read_bytes()
+        assert wheel.read(f"mq_bin/{VERSION}/bin/mq") == (scratch / "mq/bin/mq").read_bytes()
 
 
 def test_the_demo():

@@ -190,10 +190,16 @@ def test_the_wheel():
     venv = scratch / "venv"
     run(sys.executable, "-m", "venv", venv)
     run(venv / "bin/pip", "install", "--no-index", packages.wheel)
-    said = run("mq", "serve", "--dev", "--", "sh", "-ec", "echo wheel | mq produce t --create; mq consume t -e; mq plugin list; mq version",
-               cwd=scratch, env={"PATH": f"{venv}/bin:/usr/bin:/bin"})
-    assert all(part in said for part in ("\nwheel\n", "retention-consumed", "schema-decoder", "tiered-storage", f"mq {VERSION} ")), said
-    assert f"librdkafka.so.1 => {venv}/" in run("ldd", venv / "bin/mq")
+    run(venv / "bin/pip", "install", "--no-index", "--target", scratch / "a target", packages.wheel)
+    for root in venv, scratch / "a target":
+        said = run("mq", "serve", "--dev", "--", "sh", "-ec", "echo wheel | mq produce t --create; mq consume t -e; mq plugin list; mq version",
+                   cwd=scratch, env={"PATH": f"{root}/bin:/usr/bin:/bin"})
+        assert all(part in said for part in ("\nwheel\n", "retention-consumed", "schema-decoder", "tiered-storage", f"mq {VERSION} ")), said
+        tree = next(root.rglob("mq_bin")) / VERSION
+        assert f"librdkafka.so.1 => {tree}/" in run("ldd", tree / "bin/mq")
+        assert "Apache Avro" in next(tree.glob("share/doc/mq/licences/libavro*.NOTICE")).read_text()
+    (scratch / "linked").symlink_to(venv / "bin/mq")  # as pipx does
+    assert f"mq {VERSION} " in run(scratch / "linked", "version")
     run(venv / "bin/pip", "uninstall", "--yes", "mq")
     assert not [path for path in venv.rglob("*") if path.is_file() and "mq" in path.relative_to(venv).parts]
 
