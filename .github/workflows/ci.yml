@@ -14,5 +14,5 @@ jobs:
       image: debian:12
       options: --privileged --init  # the tests mount file systems, make namespaces and boot a Debian
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
       - run: .ci/run

@@ -8,24 +8,25 @@ permissions:
   contents: read
 jobs:
   packages:
-    runs-on: ubuntu-24.04
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 240
     strategy:
+      fail-fast: false
       matrix:
         include:
-          - {arch: amd64, suite: package, folder: build/packages}
-          - {arch: arm64, suite: arm64, folder: build-arm64/packages}
+          - {arch: amd64, runner: ubuntu-24.04}
+          - {arch: arm64, runner: ubuntu-24.04-arm}
     container:
       image: debian:12  # a later one would make packages that need a later glibc
       options: --privileged --init  # the tests mount file systems, make namespaces and boot a Debian
     env:
-      MQ_PACKAGES: ${{ matrix.folder }}
+      MQ_PACKAGES: build/packages
     steps:
-      - uses: actions/checkout@v4
-      - run: ./dev package --arch ${{ matrix.arch }} --tag "$GITHUB_REF_NAME"
-      - run: ./dev test ${{ matrix.suite }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/checkout@v6
+      - run: ./dev package --tag "$GITHUB_REF_NAME"
+      - run: ./dev test unit package
+      - uses: actions/upload-artifact@v7
         with:
           name: packages-${{ matrix.arch }}
-          path: ${{ matrix.folder }}
+          path: build/packages
           if-no-files-found: error
