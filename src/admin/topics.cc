@@ -5,6 +5,7 @@
 #include "admin/lookup.h"
 #include "admin/policy_trial.h"
 #include "admin/settings.h"
+#include "admin/topic_defaults.h"
 #include "base/wording.h"
 
 namespace mq::admin {
@@ -81,6 +82,7 @@ Co<controller::CreateTopicsResponse> createTopics(Context& context, const Princi
   PolicyTrial trial(context);
   std::vector<controller::NewTopic> topics = std::exchange(request.topics, {});
   for (controller::NewTopic& topic : topics) {
+    takeBrokerDefaults(context.config(), topic);
     Result<void> checked = checkTopicCreation(context, principal, topic, options.admit);
     if (checked && !topic.configs.empty()) checked = co_await trial.check(topic.name, topic.configs);
     if (checked) {

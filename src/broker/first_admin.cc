@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "admin/plans/apply.h"
 #include "base/escape.h"
 #include "base/text_file.h"
 #include "security/login/user_directory.h"
@@ -39,7 +38,7 @@ FirstAdmin::FirstAdmin(NodeParts& node)
                        });
   }
   // The users of a JAAS setting are the first ones.
-  if (node.options.declared && node.options.declared->setsPasswordsAtStart()) wantsPasswords_ = false;
+  if (!node.options.givenUsers.isEmpty()) wantsPasswords_ = false;
 }
 
 bool FirstAdmin::isPermitted() const {

@@ -42,7 +42,7 @@ struct ModuleRow {
 };
 
 // The modules of a node with these settings, in the order of their construction.
-std::vector<ModuleRow> modulesFor(const config::BrokerSettings& settings, bool declaresUsers);
+std::vector<ModuleRow> modulesFor(const config::BrokerSettings& settings);
 
 bool needsTlsModule(const config::BrokerSettings& settings);
 std::unique_ptr<Module> makeTlsModule(NodeParts& node);

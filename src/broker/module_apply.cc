@@ -1,9 +1,9 @@
-// The module "apply": creates what apply.files, apply.topics and JAAS settings declare, before the node is ready. Every
-// broker does that by itself. If two create the same topic, the controller refuses the second, which then finds it in
-// its metadata.
+// The module "apply": creates what apply.files and apply.topics declare, before the node is ready. Every broker does
+// that by itself. If two create the same topic, the controller refuses the second, which then finds it in its metadata.
 #include <algorithm>
 
 #include "admin/plans/apply.h"
+#include "admin/topic_defaults.h"
 #include "base/escape.h"
 #include "broker/module.h"
 #include "kafka/server.h"
@@ -56,40 +56,12 @@ class ApplyModule final : public Module {
 
   admin::ApplyPlan currentPlan() const {
     const admin::Declarations& declared = *node_.options.declared;
-    admin::ClusterContents contents = declaredContents(*node_.controller->image(), declared);
-    for (auto& [name, user] : contents.users) user.needsPassword = outdatedUsers_.contains(name);
-    return admin::planApply(declared, contents, {.onlyCreates = true});
-  }
-
-  // Kafka takes the users of its JAAS settings anew at each start, so an old password must stop working. A user that
-  // they lack may have been added by a command, and is only named.
-  Co<void> compareGivenUsers() {
-    const std::map<std::string, admin::DeclaredUser>& declared = node_.options.declared->users;
-    if (!node_.options.declared->setsPasswordsAtStart()) co_return;
-    const metadata::SecurityState stored = node_.controller->image()->security();
-    std::vector<std::string> others;
-    for (const auto& [name, credentials] : *stored.users) {
-      const auto wanted = declared.find(name);
-      if (wanted == declared.end() && name != stored.firstAdmin) others.push_back(quoteShort(name));
-      if (wanted == declared.end() || !wanted->second.setsPasswordAtStart) continue;
-      auto isCurrent = [all = credentials, password = wanted->second.password] {
-        return std::ranges::all_of(all, [&](const auto& entry) {
-          return security::matchesPassword(security::findScramMechanism(entry.first)->digest, entry.second, password);
-        });
-      };
-      if (!co_await node_.first.run(Pool::login, std::move(isCurrent))) outdatedUsers_.insert(name);
-    }
-    if (others.empty()) co_return;
-    node_.first.log().warning(
-        "apply-differs",
-        "the settings do not list these users, who can log in until they are deleted: {}; see: mq help user delete",
-        fmt::join(others, ", "));
+    return admin::planApply(declared, declaredContents(*node_.controller->image(), declared), {.onlyCreates = true});
   }
 
   Co<void> createMissing() {
     const Instant deadline = node_.first.now() + (hadPartitions_ ? kGoesOnAfter : kGivesUpAfter);
     node_.applying = "creating what is declared";
-    co_await compareGivenUsers();
     admin::ApplyPlan plan = currentPlan();
     for (Duration pause = kPause; !plan.differences().empty(); pause = std::min<Duration>(pause * 2, 2s)) {
       Result<void> done = co_await createAccess(plan);
@@ -110,10 +82,9 @@ class ApplyModule final : public Module {
     for (const std::string& warning : plan.warnings) node_.first.log().warning("apply-differs", "{}", warning);
   }
 
-  // A declaration must not take records offline, and the cure may need a running broker. But a password that
-  // was replaced must not go on working.
+  // A declaration must not take records offline, and the cure may need a running broker.
   void giveUp(const std::string& reason) {
-    if (!hadPartitions_ || !outdatedUsers_.empty())
+    if (!hadPartitions_)
       throw kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__, kj::heapString(reason.c_str()));
     node_.first.log().error("apply-failed", "{}; the broker serves without it", reason);
   }
@@ -145,7 +116,6 @@ class ApplyModule final : public Module {
     controller::ControllerClient controller = asNode();
     const auto stored = co_await controller.alterSecurity(std::move(request));
     if (!stored) co_return cannotCreate(*changes.front(), stored.failure());
-    outdatedUsers_.clear();
     for (const admin::Difference* change : changes) logCreated(*change);
     co_return Result<void>();
   }
@@ -161,6 +131,7 @@ class ApplyModule final : public Module {
         const admin::TopicDifference& topic = topics.front();
         byName[topic.name] = &topic;
         request.topics.push_back({topic.name, topic.partitions, topic.replicas});
+        admin::takeBrokerDefaults(node_.options.config, request.topics.back());
         for (const auto& [key, value] : topic.settings) request.topics.back().configs.push_back({key, value});
       }
       const auto response = co_await controller.createTopics(std::move(request));
@@ -202,7 +173,6 @@ class ApplyModule final : public Module {
   }
 
   security::AuditTrail audit_{node_.first};
-  std::set<std::string> outdatedUsers_;
   bool hadPartitions_ = false;
   bool hasAwaitedBrokers_ = false;
 };

@@ -1,4 +1,8 @@
 // The module "logins": what all listeners of a node share to check credentials and to count quotas.
+#include <fmt/ranges.h>
+
+#include "admin/plans/apply.h"
+#include "base/escape.h"
 #include "base/saturating.h"
 #include "broker/first_admin.h"
 #include "broker/module.h"
@@ -23,7 +27,8 @@ class LoginsModule final : public Module {
   Co<void> build() override {
     security::CredentialChecker::Options options{.image = [this] { return node_.controller->image(); },
                                                  .plugins = node_.options.plugins,
-                                                 .pluginTimeout = durationOfMs(node_.settings.pluginCallTimeoutMs)};
+                                                 .pluginTimeout = durationOfMs(node_.settings.pluginCallTimeoutMs),
+                                                 .givenUsers = node_.options.givenUsers};
     auto checker =
         std::make_unique<security::CredentialChecker>(node_.first, std::move(options), node_.shards[0]->metrics.shard);
     for (const config::ListenerSecurity& listener : listeners_) checker->prepare(listener.sasl);
@@ -35,6 +40,11 @@ class LoginsModule final : public Module {
 
   Co<void> recover() override { return firstAdmin_.start(); }
 
+  Co<void> serve() override {
+    if (!node_.options.givenUsers.plain.empty()) warnOfStoredUsers();
+    co_return;
+  }
+
   Co<void> interrupt() override {
     firstAdmin_.stop();
     if (node_.credentials != nullptr) node_.credentials->stop();
@@ -42,6 +52,24 @@ class LoginsModule final : public Module {
   }
 
  private:
+  // Nothing tells a user that release 0.5.0 took from JAAS settings from one that a command has added.
+  void warnOfStoredUsers() const {
+    constexpr size_t kNamesMax = 20;
+    const metadata::ImageRef image = node_.controller->image();
+    std::vector<std::string> names;
+    for (const auto& [name, credentials] : *image->security().users) {
+      const bool isDeclared = node_.options.declared && node_.options.declared->users.contains(name);
+      if (!isDeclared && names.size() <= kNamesMax)
+        names.push_back(names.size() < kNamesMax ? quoteShort(name) : "...");
+    }
+    if (names.empty()) return;
+    node_.first.log().warning(
+        "apply-differs",
+        "the cluster stores users that can log in without an entry in the JAAS settings: {}. Release 0.5.0 stored its "
+        "JAAS users too; find them with 'mq user list', and remove them with 'mq user delete NAME'",
+        fmt::join(names, ", "));
+  }
+
   void checkPlugin(const config::ListenerSecurity& listener) const {
     const config::SaslSettings& sasl = listener.sasl;
     if (sasl.plugin.empty()) return;

@@ -1,4 +1,5 @@
 // The module "share": the leader side of share groups.
+#include "admin/topic_defaults.h"
 #include "broker/module.h"
 #include "share/dead_letters.h"
 #include "share/service.h"
@@ -38,6 +39,7 @@ class ShareModule final : public Module {
 
  private:
   kj::Promise<Result<void>> createTopic(Shard& from, controller::NewTopic topic) {
+    admin::takeBrokerDefaults(node_.options.config, topic);
     auto client = kj::heap<controller::ControllerClient>(from, *node_.controller);
     auto creating = client->createTopics({.topics = {std::move(topic)}});
     return creating.attach(kj::mv(client)).then([](const controller::CreateTopicsResponse& response) {

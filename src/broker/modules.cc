@@ -5,7 +5,7 @@
 
 namespace mq::broker {
 
-std::vector<ModuleRow> modulesFor(const config::BrokerSettings& settings, bool declaresUsers) {
+std::vector<ModuleRow> modulesFor(const config::BrokerSettings& settings) {
   using Settings = const config::BrokerSettings&;
   constexpr auto broker = [](Settings s) { return s.roles.broker; };
   constexpr auto controller = [](Settings s) { return s.roles.controller; };
@@ -34,9 +34,7 @@ std::vector<ModuleRow> modulesFor(const config::BrokerSettings& settings, bool d
       {"link-sync", broker, {"api"}, makeLinkSyncModule},
       // Last, because it may wait for other brokers.
       {"apply",
-       declaresUsers
-           ? +broker
-           : [](Settings s) { return s.roles.broker && !(s.applyFiles.items.empty() && s.createTopics.empty()); },
+       [](Settings s) { return s.roles.broker && !(s.applyFiles.items.empty() && s.createTopics.empty()); },
        {"kafka"},
        makeApplyModule},
   };

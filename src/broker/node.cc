@@ -34,8 +34,7 @@ Co<std::vector<metrics::Condition>> NodeParts::conditionTexts(Shard& from) {
 class Node::Impl {
  public:
   Impl(Shard& first, NodeOptions options) : node_(first, std::move(options)) {
-    const bool declaresUsers = node_.options.declared && !node_.options.declared->users.empty();
-    for (const ModuleRow& row : modulesFor(node_.settings, declaresUsers)) {
+    for (const ModuleRow& row : modulesFor(node_.settings)) {
       names_.emplace_back(row.name);
       modules_.all.push_back(row.make(node_));
     }

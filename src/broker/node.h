@@ -11,6 +11,7 @@
 #include "controller/metadata_feed.h"
 #include "plugin/plugin_set.h"
 #include "runtime/shard.h"
+#include "security/login/given_users.h"
 
 namespace mq::admin {
 struct Declarations;
@@ -32,6 +33,7 @@ struct NodeOptions {
   std::pair<uint64_t, uint64_t> (*inodeUse)(const std::string& path) = nullptr;
   // What apply.files and apply.topics declare. A broker that has one of these settings needs it.
   std::shared_ptr<const admin::Declarations> declared = nullptr;
+  security::GivenUsers givenUsers = {};
 };
 
 // What a person wants to know once it serves.

@@ -7,17 +7,23 @@
 #include <map>
 
 #include "base/escape.h"
+#include "base/text_file.h"
 #include "cli/command.h"
 #include "cli/jaas.h"
 #include "cli/small_files.h"
 #include "config/kafka_security.h"
 #include "config/security_names.h"
 #include "config/text.h"
+#include "security/login/user_directory.h"
+#include "security/principal.h"
 
 namespace mq::cli {
 namespace {
 
 constexpr std::string_view kPlainModuleEnd = ".PlainLoginModule";
+constexpr std::string_view kJaasKey = "sasl.jaas.config", kServerSection = "KafkaServer";
+constexpr const char* kBitnamiUsers = "client.users";
+using Passwords = security::GivenUsers::Passwords;
 using KafkaKeys = std::map<std::string, config::KafkaVariable>;
 
 KafkaKeys kafkaKeysInUse(const config::StartInput& input) {
@@ -29,92 +35,159 @@ KafkaKeys kafkaKeysInUse(const config::StartInput& input) {
   for (config::KafkaVariable& variable : config::kafkaVariables(input)) {
     // Kafka's images write the value into a properties file, whose reader drops these backslashes.
     if (variable.value.contains(R"(=\")")) RE2::GlobalReplace(&variable.value, R"(\\")", "\"");
-    if (!variable.value.empty()) keys[variable.key] = variable;
+    if (variable.value.empty()) continue;
+    std::erase_if(keys, [&](const auto& entry) { return config::isSameListener(entry.first, variable.key); });
+    keys[variable.key] = variable;
   }
   return keys;
 }
 
-void addPlainUsers(const std::string& origin, const JaasLogin& login, std::vector<GivenUser>& users) {
-  constexpr std::string_view kOptionPrefix = "user_";
-  for (const auto& [option, password] : login.options)
-    if (option.starts_with(kOptionPrefix)) users.push_back({origin, option.substr(kOptionPrefix.size()), password});
-}
+// Lists of users, each under the key of its setting or the name of its section.
+class UserLists {
+ public:
+  explicit UserLists(std::vector<std::string>& notices) : notices_(notices) {}
 
-// Users of any other listener, such as the controllers', must not become clients.
-void addUsersOfSettings(const KafkaKeys& keys, const std::vector<std::string>& loginListeners,
-                        std::vector<GivenUser>& users, std::vector<std::string>& notices) {
-  for (const auto& entry : keys) {
-    const auto& [origin, key, value] = entry.second;
-    if (!key.ends_with("sasl.jaas.config") || !value.contains(kPlainModuleEnd)) continue;
-    const auto isOfListener = [&](const std::string& name) { return config::isJaasKeyOf(entry.first, name); };
-    if (key != "sasl.jaas.config" && std::ranges::none_of(loginListeners, isOfListener)) {
-      notices.push_back(escapeText(origin) +
-                        ": its users are not created, because it names no mechanism of a SASL listener for clients");
-      continue;
+  void readFile(const std::string& path) {
+    const auto logins = parseJaasFile(readTextFile(path));
+    if (!logins)
+      fail(exitUsage, R"({}: expected KafkaServer {{ MODULE required user_NAME="PASSWORD" ...; }};)", escapeText(path));
+    for (const JaasLogin& login : *logins) {
+      const std::string origin = fmt::format("{}, section {}", escapeText(path), quoteShort(login.section));
+      const bool isOfBroker = login.section.ends_with(kServerSection);
+      if (isOfBroker) lists_[login.section].origin = origin;
+      if (isOfBroker && login.module.ends_with(kPlainModuleEnd))
+        addLogin(lists_[login.section], login);
+      else
+        notices_.push_back(fmt::format("{}: {} has no effect", origin, quoteShort(login.module)));
     }
-    const std::optional<JaasLogin> login = parseJaasSetting(value);
-    if (!login) fail(exitUsage, R"({}: expected MODULE required user_NAME="PASSWORD" ...;)", escapeText(origin));
-    addPlainUsers(escapeText(origin), *login, users);
   }
-}
 
-void addBitnamiUsers(KafkaKeys& keys, std::vector<GivenUser>& users) {
-  const config::KafkaVariable& given = keys["client.users"];
-  const std::vector<std::string> names = config::listItems(given.value);
-  const std::vector<std::string> passwords = config::listItems(keys["client.passwords"].value);
-  if (!names.empty() && names.size() != passwords.size())
-    fail(exitUsage, "{}: KAFKA_CLIENT_PASSWORDS must list one password for each of these users",
-         escapeText(given.name));
-  for (size_t i = 0; i < names.size(); ++i) users.push_back({escapeText(given.name), names[i], passwords[i]});
-}
+  void readSettings(const KafkaKeys& keys) {
+    for (const auto& [key, setting] : keys) {
+      if (!key.ends_with(kJaasKey) || !setting.value.contains(kPlainModuleEnd)) continue;
+      List& list = lists_[key] = {escapeText(setting.name)};
+      if (const std::optional<JaasLogin> login = parseJaasSetting(setting.value))
+        addLogin(list, *login);
+      else
+        list.refusal = R"(expected MODULE required user_NAME="PASSWORD" ...;)";
+      for (const auto& [user, password] : list.passwords)
+        if (password.empty()) list.refusal = fmt::format("user {} has an empty password", quoteShort(user));
+    }
+  }
 
-void addUsersOfFile(const std::string& path, const std::vector<std::string>& loginListeners,
-                    std::vector<GivenUser>& users, std::vector<std::string>& notices) {
-  const auto logins = parseJaasFile(readTextFile(path));
-  if (!logins)
-    fail(exitUsage, R"({}: expected KafkaServer {{ MODULE required user_NAME="PASSWORD" ...; }};)", escapeText(path));
-  for (const JaasLogin& login : *logins) {
-    const auto isOfListener = [&](const std::string& name) {
-      return config::isSameListener(login.section, name + ".KafkaServer");
+  void readBitnami(const config::KafkaVariable& users, const std::string& passwordList) {
+    const std::vector<std::string> names = config::listItems(users.value), passwords = config::listItems(passwordList);
+    if (names.empty()) return;
+    if (names.size() != passwords.size()) {
+      notices_.push_back(escapeText(users.name) +
+                         ": these users cannot log in until KAFKA_CLIENT_PASSWORDS lists one password for each");
+      return;
+    }
+    List& list = lists_[kBitnamiUsers] = {escapeText(users.name)};
+    for (size_t i = 0; i < names.size(); ++i) addUser(list, names[i], passwords[i]);
+  }
+
+  bool isEmpty() const { return lists_.empty(); }
+  bool hasUsers() const {
+    return std::ranges::any_of(lists_, [](const auto& entry) { return !entry.second.passwords.empty(); });
+  }
+
+  // As in Kafka, the most specific list hides the others.
+  Passwords takeForPlain(const std::string& listener) {
+    return takeFirst({fmt::format("{}{}.plain.{}", config::kListenerPrefix, listener, kJaasKey), kBitnamiUsers,
+                      fmt::format("{}.{}", listener, kServerSection), std::string(kServerSection),
+                      std::string(kJaasKey)});
+  }
+  Passwords takeForScram() { return takeFirst({kBitnamiUsers}); }
+
+  void nameUnused() {
+    for (const auto& [name, list] : lists_)
+      if (!list.isTaken && !(list.passwords.empty() && list.refusal.empty()))
+        notices_.push_back(list.origin +
+                           ": its users cannot log in, because no listener for clients takes its PLAIN "
+                           "users from there; see: mq help testing");
+  }
+
+ private:
+  struct List {
+    std::string origin;
+    Passwords passwords = {};
+    std::string refusal = {};  // it stops the start if a listener takes the list
+    bool isTaken = false;
+  };
+
+  // Of a repeated user, Kafka takes the last option of the first module.
+  void addLogin(List& list, const JaasLogin& login) {
+    constexpr std::string_view kOptionPrefix = "user_";
+    for (auto option = login.options.rbegin(); option != login.options.rend(); ++option)
+      if (option->first.starts_with(kOptionPrefix))
+        addUser(list, option->first.substr(kOptionPrefix.size()), option->second);
+  }
+
+  void addUser(List& list, const std::string& name, const std::string& password) {
+    const auto notice = [&](std::string_view text) {
+      notices_.push_back(fmt::format("{}: user {} {}", list.origin, quoteShort(name), text));
     };
-    // Without a SASL listener, the caller refuses the users of any listener.
-    const bool isForClients = loginListeners.empty()
-                                  ? login.section.ends_with("KafkaServer")
-                                  : login.section == "KafkaServer" || std::ranges::any_of(loginListeners, isOfListener);
-    if (isForClients && login.module.ends_with(kPlainModuleEnd))
-      addPlainUsers(escapeText(path), login, users);
-    else
-      notices.push_back(fmt::format("{}: {} in the section {} has no effect", escapeText(path),
-                                    quoteShort(login.module), quoteShort(login.section)));
+    if (!security::checkUserName(name) || name == "*" || name == security::Principal().user())
+      return notice("cannot log in, because that name is invalid or stands for other clients in ACLs");
+    if (password.empty()) notice("has an empty password, and cannot log in");
+    if (const std::string edge = invisibleEdge(password); !edge.empty()) notice("has a password that " + edge);
+    list.passwords.emplace(name, password);
   }
-}
+
+  Passwords takeFirst(std::initializer_list<std::string> names) {
+    for (const std::string& wanted : names) {
+      for (auto& [name, list] : lists_) {
+        if (!config::isSameListener(name, wanted)) continue;
+        if (!list.refusal.empty()) fail(exitUsage, "{}: {}", list.origin, list.refusal);
+        list.isTaken = true;
+        return list.passwords;
+      }
+    }
+    return {};
+  }
+
+  std::vector<std::string>& notices_;
+  std::map<std::string, List> lists_;
+};
 
 }  // namespace
 
-std::vector<GivenUser> usersOfKafkaSettings(const config::StartInput& input, const std::string& jaasFile,
-                                            const config::BrokerSettings& settings, std::vector<std::string>& notices) {
-  std::vector<GivenUser> users;
-  if (!settings.roles.broker) return users;
-  std::vector<std::string> loginListeners;
-  for (const config::Endpoint& listener : settings.listeners)
-    if (settings.security.listener(listener.listenerName()).usesSasl())
-      loginListeners.emplace_back(listener.listenerName());
-  if (loginListeners.empty() ? ::access(jaasFile.c_str(), F_OK) == 0 : !jaasFile.empty())
-    addUsersOfFile(jaasFile, loginListeners, users, notices);
-  else if (!jaasFile.empty())
-    notices.push_back(fmt::format("KAFKA_OPTS names {}, which does not exist", quoteShort(jaasFile)));
-  if (loginListeners.empty() && !users.empty()) {
+security::GivenUsers usersOfKafkaSettings(const config::StartInput& input, const std::string& jaasFile,
+                                          const config::BrokerSettings& settings, std::vector<std::string>& notices) {
+  if (!settings.roles.broker) return {};
+  std::vector<config::ListenerSecurity> listeners;
+  for (const config::Endpoint& endpoint : settings.listeners)
+    if (auto listener = settings.security.listener(endpoint.listenerName()); listener.usesSasl())
+      listeners.push_back(std::move(listener));
+  UserLists lists(notices);
+  try {
+    if (::access(jaasFile.c_str(), F_OK) == 0)
+      lists.readFile(jaasFile);
+    else if (!jaasFile.empty())
+      notices.push_back(fmt::format("KAFKA_OPTS names {}, which does not exist", quoteShort(jaasFile)));
+  } catch (const CommandError& error) {
+    if (listeners.empty()) throw;  // the file may ask for logins
+    notices.push_back("the users of the JAAS file cannot log in: " + error.message);
+  }
+  if (listeners.empty() && lists.hasUsers()) {
     fail(exitUsage,
          "{} has users, but no listener uses SASL; remove the file from KAFKA_OPTS, or secure the listener in "
          "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP",
          escapeText(jaasFile));
   }
   KafkaKeys keys = kafkaKeysInUse(input);
-  addUsersOfSettings(keys, loginListeners, users, notices);
-  addBitnamiUsers(keys, users);
-  if (loginListeners.size() > 1 && !users.empty())
-    notices.push_back(users.front().origin +
-                      ": users belong to the cluster, so each can log in at every SASL listener");
+  lists.readSettings(keys);
+  lists.readBitnami(keys[kBitnamiUsers], keys["client.passwords"].value);
+  if (lists.isEmpty()) return {};
+  security::GivenUsers users;
+  for (const config::ListenerSecurity& listener : listeners) {
+    using enum config::SaslMechanism;
+    users.plain[listener.name] = listener.sasl.enables(plain) ? lists.takeForPlain(listener.name) : Passwords();
+    if (listener.sasl.enables(scramSha256) || listener.sasl.enables(scramSha512)) users.scram = lists.takeForScram();
+  }
+  std::erase_if(users.scram, [](const auto& entry) { return entry.second.empty(); });
+  lists.nameUnused();
   return users;
 }
 

@@ -60,7 +60,8 @@ std::vector<config::Given> resolveDisks(const config::BrokerConfig& config) {
 
 }  // namespace
 
-std::vector<config::Given> resolveLogDirectories(const config::BrokerConfig& config) {
+std::vector<config::Given> resolveLogDirectories(const config::BrokerConfig& config,
+                                                 std::vector<std::string>& notices) {
   std::vector<config::Given> given = resolveDisks(config);
   const config::BrokerSettings& settings = config.settings();
   std::vector<std::string> disks, cordoned;
@@ -69,7 +70,7 @@ std::vector<config::Given> resolveLogDirectories(const config::BrokerConfig& con
   for (const std::string& entry : settings.cordonedLogDirs.items) {
     cordoned.push_back(entry == "*" ? entry : absolutePath(entry));
     if (const Result<void> known = storage::checkCordon(cordoned.back(), disks); !known)
-      fail(exitUsage, "{}", known.failure().message);
+      notices.push_back(known.failure().message + "; correct or remove the entry");
   }
   if (cordoned != settings.cordonedLogDirs.items)
     given.push_back({"cordoned.log.dirs", fmt::format("{}", fmt::join(cordoned, ",")), "cordoned.log.dirs"});

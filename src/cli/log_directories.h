@@ -8,7 +8,7 @@ namespace mq::cli {
 
 // The settings that make log.dirs absolute, and data.dir the entry with the metadata if it is not set. Throws a
 // CommandError for a list that cannot work.
-std::vector<config::Given> resolveLogDirectories(const config::BrokerConfig& config);
+std::vector<config::Given> resolveLogDirectories(const config::BrokerConfig& config, std::vector<std::string>& notices);
 
 // For --dev: a file or a variable may name the data of a real node, so only `flags` choose directories. If they name
 // any, all of the node's directories are kept; otherwise all are in `temporary`.

@@ -173,7 +173,7 @@ struct ServeConfig {
   std::vector<config::Given> lowered;
   std::optional<config::BrokerConfig> ifPortTaken;  // --dev: the same with any free port for HTTP
   std::vector<std::string> notices;
-  std::vector<GivenUser> users;
+  security::GivenUsers users;
 };
 
 std::optional<std::string> configPath(const Arguments& arguments) {
@@ -183,6 +183,18 @@ std::optional<std::string> configPath(const Arguments& arguments) {
   struct stat status{};
   if (::lstat(fallback, &status) != 0 && errno == ENOENT) return std::nullopt;
   return fallback;
+}
+
+void nameControllerSettings(const config::BrokerConfig& config, std::vector<std::string>& notices) {
+  if (config.settings().roles.controller) return;
+  for (const char* name : {"auto.leader.rebalance.enable", "leader.imbalance.check.interval.seconds",
+                           "leader.hot.bytes.per.second", "max.partitions"})
+    if (config.isSet(name))
+      notices.push_back(fmt::format("{} takes effect only on controllers; make sure that they have it", name));
+  for (const char* name : {"num.partitions", "default.replication.factor"})
+    if (config.isSet(name))
+      notices.push_back(
+          fmt::format("{} applies only to requests that reach this broker; make sure that all nodes have it", name));
 }
 
 ServeConfig loadConfig(const Arguments& arguments, const std::string& temporary) {
@@ -223,13 +235,14 @@ ServeConfig loadConfig(const Arguments& arguments, const std::string& temporary)
   ServeConfig loaded{.config = loadOrComplain(input)};
   loaded.lowered = budgetsWithinLimits(loaded.config);
   input.flags.insert(input.flags.end(), loaded.lowered.begin(), loaded.lowered.end());
-  const std::vector<config::Given> paths = resolveLogDirectories(loaded.config);
+  const std::vector<config::Given> paths = resolveLogDirectories(loaded.config, loaded.notices);
   input.flags.insert(input.flags.end(), paths.begin(), paths.end());
   const std::vector<config::Given> peer = ownPeerAddress(loaded.config, loaded.notices);
   input.flags.insert(input.flags.end(), peer.begin(), peer.end());
   if (!loaded.lowered.empty() || !paths.empty() || !peer.empty()) loaded.config = loadOrComplain(input);
   loaded.notices.insert(loaded.notices.begin(), loaded.config.notices().begin(), loaded.config.notices().end());
   nameUnusedKafkaPaths(loaded.config, input.tomlPath, jaasFile, loaded.notices);
+  nameControllerSettings(loaded.config, loaded.notices);
   loaded.users = usersOfKafkaSettings(input, jaasFile, loaded.config.settings(), loaded.notices);
   if (arguments.has("dev")) {
     loaded.ifPortTaken = withDevApi(input, loaded.config, "127.0.0.1:0");
@@ -452,8 +465,8 @@ int runServe(const Arguments& arguments) {
     fail(exitUsage, "{}", ports.failure().message);
   if (const auto links = link::checkLinkTables(loaded, *realFileSystem()); !links)
     fail(exitUsage, "{}", links.failure().message);
-  const LoadedDeclarations declarations = loadStartDeclarations(
-      settings, start.users, arguments.has("dev") && settings.controllers.empty() ? 1 : INT32_MAX);
+  const LoadedDeclarations declarations =
+      loadStartDeclarations(settings, arguments.has("dev") && settings.controllers.empty() ? 1 : INT32_MAX);
   if (arguments.has("check-config")) {
     std::ranges::for_each(declarations.notices, complain);
     fmt::print("the configuration is good\n");
@@ -489,9 +502,10 @@ int runServe(const Arguments& arguments) {
     std::string stopped;        // why it ends, when it is not a signal
     KJ_DEFER(plugins->stop());  // also after a stop that timed out: the pools end only when their calls have
     kj::Promise<int> signalled = world.signal();  // before the data directory is opened
-    broker::Node node = buildNode(
-        first, {loaded, directory, MQ_VERSION, processUsage, plugins, usableMemory(), inodeUse, declarations.declared},
-        start.ifPortTaken);
+    broker::Node node = buildNode(first,
+                                  {loaded, directory, MQ_VERSION, processUsage, plugins, usableMemory(), inodeUse,
+                                   declarations.declared, start.users},
+                                  start.ifPortTaken);
     first.spawn(systemd::feedWatchdog(first));
     systemd::notify(settings.controllers.empty() ? "STATUS=starting" : "STATUS=waiting for a quorum of controllers");
     kj::Promise<void> extending = extendStartTimeout(first).eagerlyEvaluate(nullptr);

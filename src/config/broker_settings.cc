@@ -198,13 +198,15 @@ constexpr Setting kTopics[] = {
     {.name = "num.partitions",
      .field = &kField<&B::partitionsDefault>,
      .min = 1,
-     .doc = "Number of partitions of a topic that is created without a partition count."},
+     .doc = "Number of partitions of a topic that is created without a partition count. The broker that takes the "
+            "request applies its value if that is set, and otherwise the controller does."},
     {.name = "default.replication.factor",
      .field = &kField<&B::replicationFactorDefault>,
      .min = 1,
      .max = 32767,
      .doc = "Replication factor of a topic that is created without one. If this is not set, the factor is the number "
-            "of registered brokers, at most 3."},
+            "of registered brokers, at most 3. The broker that takes the request applies its value if that is set, and "
+            "otherwise the controller does. A link's topics get the controller's value."},
     {.name = "max.partitions",
      .field = &kField<&B::partitionsMax>,
      .min = 1,

@@ -103,6 +103,13 @@ std::vector<ListenerSecurity> clientListenersOf(const BrokerSettings& settings) 
 
 bool isSecureListener(const ListenerSecurity& listener) { return listener.protocol != SecurityProtocol::plaintext; }
 
+bool isJaasKeyOf(std::string_view key, std::string_view listener) {
+  using enum SaslMechanism;
+  return std::ranges::any_of(std::array{plain, scramSha256, scramSha512, oauthBearer}, [&](SaslMechanism mechanism) {
+    return isSameListener(key, fmt::format("{}{}.{}.sasl.jaas.config", kListenerPrefix, listener, nameOf(mechanism)));
+  });
+}
+
 // The rest of the sentence that refuses the demand; empty if it is met.
 std::string whyUnmet(const SecurityDemand& demand, const BrokerSettings& settings) {
   if (demand.needs == SecurityDemand::Needs::securePeers && !settings.controllers.empty()) {
@@ -122,6 +129,20 @@ std::string whyUnmet(const SecurityDemand& demand, const BrokerSettings& setting
   return std::ranges::any_of(listeners, &ListenerSecurity::usesSasl) ? "" : lacks("no listener uses SASL");
 }
 
+// Whether a JAAS setting has "user_" outside the values of its options.
+bool listsUsers(std::string_view jaas) {
+  constexpr std::string_view kBlanks = " \t\r\n";
+  for (size_t at = 0; at < jaas.size(); ++at) {
+    if (jaas.substr(at).starts_with("user_")) return true;
+    if (jaas[at] != '=') continue;
+    const size_t value = jaas.find_first_not_of(kBlanks, at + 1);
+    if (value == jaas.npos) break;
+    const std::string_view ends = jaas[value] == '"' || jaas[value] == '\'' ? jaas.substr(value, 1) : kBlanks;
+    for (at = value + 1; at < jaas.size() && !ends.contains(jaas[at]);) at += jaas[at] == '\\' ? 2 : 1;
+  }
+  return false;
+}
+
 // `key` is in the usual spelling.
 bool asksBrokerForLogins(std::string_view key, std::string_view value) {
   if (key == "listeners" || key == "advertised.listeners") {
@@ -129,7 +150,7 @@ bool asksBrokerForLogins(std::string_view key, std::string_view value) {
                                [](std::string_view item) { return isSecureProtocol(item.substr(0, item.find(':'))); });
   }
   if (key.ends_with("sasl.jaas.config"))
-    return !value.empty() && (key.starts_with(kListenerPrefix) || value.contains("user_"));
+    return !value.empty() && (key.starts_with(kListenerPrefix) || listsUsers(value));
   if (key == "sasl.enabled.mechanisms" && value == "GSSAPI") return false;  // Kafka's default
   return asksForSecurity(key, value) && (key.starts_with(kListenerPrefix) || key == "security.inter.broker.protocol" ||
                                          key == kBitnamiUsersKey || std::ranges::count(kKeysThatCloseABroker, key) > 0);
@@ -180,13 +201,6 @@ std::optional<SecurityDemand::Needs> needsOfKey(std::string_view key, std::strin
   if (key == kBitnamiUsersKey) return login;
   if (key == "security.inter.broker.protocol") return securePeers;
   return std::ranges::count(kClientLoginKeys, key) > 0 ? std::optional(secureListener) : std::nullopt;
-}
-
-bool isJaasKeyOf(std::string_view key, std::string_view listener) {
-  using enum SaslMechanism;
-  return std::ranges::any_of(std::array{plain, scramSha256, scramSha512, oauthBearer}, [&](SaslMechanism mechanism) {
-    return isSameListener(key, fmt::format("{}{}.{}.sasl.jaas.config", kListenerPrefix, listener, nameOf(mechanism)));
-  });
 }
 
 std::vector<Problem> unmetDemands(std::span<const SecurityDemand> demands, const BrokerSettings& settings) {

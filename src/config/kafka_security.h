@@ -13,7 +13,6 @@ bool asksForSecurity(std::string_view key, std::string_view value);
 bool securesAnotherName(std::string_view name, std::string_view protocol);
 // None if the key asks for nothing, or for something that no setting of mq gives.
 std::optional<SecurityDemand::Needs> needsOfKey(std::string_view key, std::string_view value);
-bool isJaasKeyOf(std::string_view key, std::string_view listener);  // listener.name.NAME.MECHANISM.sasl.jaas.config
 
 std::vector<Problem> unmetDemands(std::span<const SecurityDemand> demands, const BrokerSettings& settings);
 // Whether clients have a secure listener, and the peer port would be a way around it.

@@ -106,7 +106,7 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
   port, it uses its client port plus 1000. The other listeners are for clients.
 - With voters, a listener without an advertised host advertises that of the node's voter, or else the machine's name.
 - The only voter opens no peer port if it has a secure listener and no certificates for peers.
-- The PLAIN users of a sasl.jaas.config are created at the start; see [mq-testing(7)](../mq-testing.7.md).
+- The PLAIN users of a sasl.jaas.config log in at its listener; see [mq-testing(7)](../mq-testing.7.md).
 - Keys that have no meaning in mq are ignored and listed once at the start.
 - A controller listener with SSL means peer.tls=require, and its TLS settings apply to peer.listen.
 - A key that configures security or an access policy that mq does not have stops the start. Keys and certificates must

@@ -61,7 +61,7 @@ Co<security::Verdict> verify(admin::Context& context, const Claim& claim, const 
     const Result<TlsName> admitted = co_await admitCertificate(context, std::vector(1, claim.listener->name), client);
     if (!admitted) co_return std::unexpected(security::Refusal{admitted.failure().message});
   }
-  security::LoginOrigin origin{claim.listener->name, host, claim.listener->sasl};
+  security::LoginOrigin origin{claim.listener->name, host, claim.listener->sasl, /*isHttp=*/true};
   if (!claim.user)
     co_return co_await context.credentials()->checkToken(context.shard(), std::move(origin), claim.secret);
   co_return co_await context.credentials()->checkPassword(context.shard(), std::move(origin), *claim.user,

@@ -211,6 +211,11 @@ def test_what_a_strimzi_object_no_longer_declares_is_drift():
         assert "not that of the Secret" in node.run(f"apply {node.base}/pay.yaml").stderr
         node.mq("topic", "list", "-b", f"127.0.0.1:{node.sasl_port}", "-X", "security.protocol=sasl_plaintext", "-X", "sasl.mechanism=SCRAM-SHA-512",
                 "-X", "sasl.username=pay")
+        (node.base / "pay.yaml").write_text((node.base / "pay.yaml").read_text().replace("stringData", "data").replace("CHANGE_ME", "ENC[a]"))
+        assert "it is not used" in node.run(f"apply {node.base}/pay.yaml").stderr
+        (node.base / "login/password").unlink()
+        refused = node.run(f"apply {node.base}/pay.yaml", check=False)
+        assert refused.returncode == 2 and "needs the key" in refused.stderr, refused
 
         node.add_users("ci")
         node.run("acl add --allow-principal ci --operation Describe --topic t")

@@ -271,8 +271,7 @@ def test_a_cordon_is_checked_at_the_start_and_a_directory_on_the_home_s_disk_is_
         absent.unmount()
         arguments = node.arguments
         node.arguments = [*arguments, f"--set=cordoned.log.dirs={mounted.path}x"]
-        refused = subprocess.run(node.command(), capture_output=True, text=True, timeout=60)
-        assert refused.returncode != 0 and "is not a log directory" in refused.stderr, refused.stderr
+        assert "is not a log directory" in node.start().log() and node.stop() == 0, node.log()
         node.arguments = [*arguments, f"--set=cordoned.log.dirs={os.path.relpath(absent.path)}/"]
         fill(node.start(), partitions=2)
         assert absent.replicas() == [] and f"{absent.path} and data.dir" in node.log_path.read_text()
@@ -287,8 +286,7 @@ def test_a_cordon_is_checked_with_one_directory_too():
         node.mq("config", "set", "--broker", "1", f"cordoned.log.dirs={node.data}/")
         assert node.stop() == 0
         node.arguments = [*node.arguments, f"--set=cordoned.log.dirs={node.data}x"]
-        refused = subprocess.run(node.command(), capture_output=True, text=True, timeout=60)
-        assert refused.returncode != 0 and "is not a log directory" in refused.stderr, refused.stderr
+        assert "is not a log directory" in node.start().log() and node.stop() == 0, node.log()
 
 
 def test_a_refused_or_interrupted_start_keeps_the_stop_clean():

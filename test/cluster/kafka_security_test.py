@@ -102,7 +102,7 @@ def test_a_security_setting_from_any_source_closes_the_node_or_stops_it():
 def test_a_clients_variables_do_not_stop_the_start():
     with Shell() as sh:
         sh(f"""KAFKA_SECURITY_PROTOCOL=SASL_SSL KAFKA_SASL_MECHANISM=PLAIN KAFKA_SSL_KEYSTORE_LOCATION=a.p12 \
-               KAFKA_SASL_JAAS_CONFIG='{PLAIN} username="a" password="b";' mq serve --check-config""")
+               KAFKA_SASL_JAAS_CONFIG='{PLAIN} username="user_a" password="b user_c=d";' mq serve --check-config""")
 
 
 def one_node(address, **more):
@@ -132,16 +132,47 @@ def test_a_sole_voter_takes_its_users_from_jaas_and_opens_no_peer_port():
         (sh.home / "jaas.conf").write_text(f'// users\r\nKafkaServer {{\r\n {PLAIN} /* one */\r\n user_admin="new";\r\n}};\r\nClient {{ a.B required; }};'
                                            f'controller.KafkaServer {{ {PLAIN} user_quorum="q"; }}; in.KafkaServer {{ {PLAIN} user_di="d"; }};')
         with start(KAFKA_OPTS="-Djava.security.auth.login.config=jaas.conf", KAFKA_LISTENER_NAME_GONE_PLAIN_SASL_JAAS_CONFIG=f'{PLAIN} user_gone="g";') as node:
-            assert node.creates("admin", "new") and not node.creates("admin", "one; two")
+            assert not node.creates("admin", "new") and not node.creates("admin", "one; two") and not node.creates("ann", "hunter2")
             assert node.creates("di", "d") and not node.creates("quorum", "q") and not node.creates("gone", "g")
-            assert "controller.KafkaServer" in node.log() and "NAME_GONE" in node.log(), node.log()
-            assert re.search(r"do not list these users.*'ann'", node.log()), node.log()
+            assert all(unused in node.log() for unused in ("'KafkaServer'", "controller.KafkaServer", "NAME_GONE")), node.log()
         with start(KAFKA_CLIENT_USERS="bo,cy", KAFKA_CLIENT_PASSWORDS="b,c", KAFKA_SASL_ENABLED_MECHANISMS="") as node:
             assert node.creates("cy", "c"), node.log()
-        for more, saying in [({setting: f'{PLAIN} user_a="hunter2'}, setting), ({"KAFKA_CLIENT_USERS": "a"}, "KAFKA_CLIENT_PASSWORDS"),
-                             ({setting: f'{PLAIN} user_admin="hunter2";', "KAFKA_OPTS": "-Djava.security.auth.login.config=jaas.conf"}, "another password")]:
-            said = sh.run(f"env {assignments(one_node(address, **more))} mq serve --kafka-env --check-config", 2)[1]
+        for more, saying, code in [({setting: f'{PLAIN} user_a="hunter2'}, setting, 2), ({setting: f'{PLAIN} user_a="";'}, "empty password", 2),
+                                   ({"KAFKA_CLIENT_USERS": "a"}, "KAFKA_CLIENT_PASSWORDS", 0),
+                                   ({"KAFKA_OPTS": "-Djava.security.auth.login.config=absent"}, "does not exist", 0),
+                                   ({"KAFKA_OPTS": "-Djava.security.auth.login.config=log"}, "expected KafkaServer", 0),
+                                   ({setting: f'{PLAIN} user_di="hunter2";', "KAFKA_OPTS": "-Djava.security.auth.login.config=jaas.conf"}, "in.KafkaServer", 0)]:
+            said = sh.run(f"env {assignments(one_node(address, **more))} mq serve --kafka-env --check-config", code)[1]
             assert saying in said and "hunter2" not in said, said
+
+
+def test_jaas_users_are_for_plain_on_their_listener_and_leave_stored_users_alone():
+    inner, outer, http = (f"127.0.0.1:{free_port()}" for _ in range(3))
+    with Shell() as sh:
+        def start(**more):
+            variables = one_node(inner, KAFKA_LISTENERS=f"IN://{inner},OUT://{outer},CONTROLLER://localhost:9093", **more,
+                                 KAFKA_LISTENER_SECURITY_PROTOCOL_MAP="IN:SASL_PLAINTEXT,OUT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
+                                 KAFKA_SASL_ENABLED_MECHANISMS="PLAIN,SCRAM-SHA-256", MQ_CFG_HTTP_LISTEN=http, MQ_CFG_HTTP_API_ENABLE="true")
+            return Served(sh, f"env {assignments(variables)} {ENTRYPOINT}", inner)
+
+        def ways_in(user, password):
+            login = f"mq topic list -X security.protocol=sasl_plaintext -X sasl.username={user} -X sasl.password={password} -X sasl.mechanism"
+            ways = {"inner": f"{login}=PLAIN -b {inner}", "outer": f"{login}=PLAIN -b {outer}", "scram": f"{login}=SCRAM-SHA-256 -b {inner}",
+                    "http": f"curl -fsu {user}:{password} http://{http}/topics"}
+            return " ".join(name for name, line in ways.items() if sh.start(line).wait(60) == 0)
+
+        sh("""echo stored > password; printf '[[user]]\\nname = "ann"\\npassword_file = "password"' > users.toml""")
+        (sh.home / "jaas.conf").write_text(f'KafkaServer {{ {PLAIN} user_ann="a" user_bo="out"; }};')
+        jaas = {"KAFKA_OPTS": "-Djava.security.auth.login.config=jaas.conf",
+                "KAFKA_LISTENER_NAME_IN_PLAIN_SASL_JAAS_CONFIG": f'{PLAIN} user_ann="a" user_bo="in" user_ANONYMOUS="x";'}
+        for declared in {"MQ_CFG_APPLY_FILES": "users.toml"}, {}:
+            with start(**jaas, **declared) as node:
+                assert (ways_in("ann", "a"), ways_in("ann", "stored")) == ("inner outer http", "scram"), node.log()
+                assert (ways_in("bo", "in"), ways_in("bo", "out"), ways_in("ANONYMOUS", "x")) == ("inner", "outer", "")
+                assert bool(re.search("'ann'.*mq user delete", node.log())) != bool(declared), node.log()
+        with start(KAFKA_CLIENT_USERS="cy", KAFKA_CLIENT_PASSWORDS="c"):
+            assert ways_in("cy", "c") == ways_in("ann", "stored") == "inner outer scram http"
+            assert ways_in("bo", "in") == ways_in("cy", "wrong") == ""
 
 
 def test_following_the_advice_for_a_cluster_starts_it():

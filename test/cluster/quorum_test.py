@@ -411,3 +411,18 @@ def test_without_a_quorum_a_command_hears_why_before_its_own_time_is_over():
         cluster[2].kill()
         cluster[3].kill()
         assert eventually(lambda: "no controller has answered" in cluster[1].mq("topic", "create", "t", "--request-timeout", "3000", check=False).stderr)
+
+
+def test_a_broker_applies_its_topic_defaults_and_names_the_settings_of_controllers():
+    with Quorum(1, "--set=num.partitions=2", brokers=1) as cluster:
+        file = cluster[2].base / "topics.toml"
+        file.write_text('[[topic]]\nname = "declared"\n')
+        own = cluster.add(3, "--set=num.partitions=6", "--set=default.replication.factor=1", f"--set=apply.files={file}",
+                          "--set=auto.leader.rebalance.enable=false")
+        assert "(2 partitions, 2 replicas)" in own.mq("topic", "create", "through-2").stdout  # clients ask the first broker
+        assert "num.partitions applies only to requests that reach this broker" in own.log_path.read_text()
+        cluster[2].stop()
+        assert eventually(lambda: "(6 partitions" in own.mq("topic", "create", "t", "--dry-run", check=False).stdout, 60)
+        assert "(6 partitions, 1 replica)" in own.mq("topic", "create", "t").stdout
+        assert len(cluster.describe("declared", own)) == 6
+        assert "auto.leader.rebalance.enable takes effect only on controllers" in own.log_path.read_text()

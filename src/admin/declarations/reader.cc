@@ -148,7 +148,7 @@ void Reader::skipObject(const std::string& origin, const std::string& kind) {
   notice(origin, fmt::format("the kind {} has no effect", quoteShort(kind)));
 }
 
-void Reader::readSecrets() {
+void Reader::readSecrets(bool (*hasFile)(const std::string& path)) {
   std::set<std::string> used;
   for (auto& [name, user] : declared_.users) {
     if (!secretsOfUsers_.contains(name)) continue;
@@ -156,15 +156,21 @@ void Reader::readSecrets() {
     for (auto [found, end] = secrets_.equal_range(secret); found != end; ++found) {
       const std::string password = valueOfSecret(found->second, key).value_or("");
       if (password.empty() && user.passwordFile.empty()) continue;  // only its name is that of the user
-      if (password.empty()) {
-        refuse(found->second.origin, fmt::format("the Secret {} needs the key {}, in stringData or as base64 in data",
-                                                 quoteShort(secret), quoteShort(key)));
-      } else if (!user.password.empty() && user.password != password) {
-        refuse(found->second.origin,
-               fmt::format("the Secret {} is given twice, with different values", quoteShort(secret)));
-      }
-      user.password = password;
       used.insert(secret);
+      if (!password.empty() && (user.password.empty() || user.password == password)) {
+        user.password = password;
+        continue;
+      }
+      const std::string problem =
+          password.empty() ? fmt::format("the Secret {} needs the key {}, in stringData or as base64 in data",
+                                         quoteShort(secret), quoteShort(key))
+                           : fmt::format("the Secret {} is given twice, with different values", quoteShort(secret));
+      if (user.passwordFile.empty() || (hasFile != nullptr && hasFile(user.passwordFile)))
+        notice(found->second.origin, problem + "; it is not used");
+      else
+        refuse(found->second.origin, problem);
+      user.password.clear();
+      break;
     }
   }
   for (const auto& [name, secret] : secrets_)

@@ -14,7 +14,8 @@ class Reader {
   // NAME:PARTITIONS:REPLICAS[:CLEANUP.POLICY],...
   void readTopicList(const std::string& origin, std::string_view text);
   // After the last file: gives each KafkaUser the password of its Secret, if one of the files has that.
-  void readSecrets();
+  // `hasFile` tells whether a password file exists, which then overrides its Secret.
+  void readSecrets(bool (*hasFile)(const std::string& path) = nullptr);
 
   size_t items() const { return declared_.size() + declared_.wholeUsers.size() + secrets_.size(); }
   size_t skippedObjects() const { return skippedObjects_; }               // of other kinds of Kubernetes

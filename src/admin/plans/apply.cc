@@ -123,7 +123,7 @@ class ApplyPlanner {
   void planUser(const std::string& name, const DeclaredUser& wanted) {
     const bool isNew = !cluster_.users.contains(name);
     ClusterContents::User user = isNew ? ClusterContents::User() : cluster_.users.at(name);
-    if (!isNew && options_.onlyCreates && !user.needsPassword) return;
+    if (!isNew && options_.onlyCreates) return;
     UserDifference change{{isNew ? Action::create : Action::change, "user", name, wanted.origin}};
     const bool lacksCredential =
         isNew || std::ranges::any_of(wanted.mechanisms, [&](int8_t id) { return !user.iterations.contains(id); });
@@ -258,10 +258,6 @@ class ApplyPlanner {
 };
 
 }  // namespace
-
-bool Declarations::setsPasswordsAtStart() const {
-  return std::ranges::any_of(users, [](const auto& entry) { return entry.second.setsPasswordAtStart; });
-}
 
 bool allowsChangingAcls(const metadata::Acl& acl) {
   return acl.resource == metadata::AclResource::cluster && acl.permission == metadata::AclPermission::allow &&

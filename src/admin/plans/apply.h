@@ -31,8 +31,7 @@ struct DeclaredUser {
   std::string origin;
   std::set<int8_t> mechanisms = {};  // empty: both for a new user, and any later
   std::string passwordFile = {}, passwordVariable = {};
-  std::string password = {};         // the caller reads it from one of those; empty: there is none
-  bool setsPasswordAtStart = false;  // as Kafka does with the users of a JAAS setting
+  std::string password = {};  // the caller reads it from one of those; empty: there is none
 };
 
 struct Declarations {
@@ -44,7 +43,6 @@ struct Declarations {
   std::map<std::string, std::string> wholeUsers;
 
   size_t size() const { return topics.size() + users.size() + acls.size() + quotas.size(); }
-  bool setsPasswordsAtStart() const;  // of any user
 };
 
 // It must have what exists of the declared items, and of those that may be pruned. It has no internal topics.

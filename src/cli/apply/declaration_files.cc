@@ -76,33 +76,17 @@ std::string readDeclarationFiles(const std::vector<std::string>& paths, admin::d
       if (count() == before) emptyFile = path;
     }
   }
-  reader.readSecrets();
+  reader.readSecrets(isPresent);
   return emptyFile;
-}
-
-// Each listener has a JAAS setting of its own, and they often repeat a user.
-void addGivenUsers(const std::vector<GivenUser>& users, admin::declarations::Reader& reader) {
-  for (const auto& [origin, name, password] : users) {
-    const auto earlier = reader.declared().users.find(name);
-    if (password.empty()) {
-      reader.refuse(origin, fmt::format("user {} has an empty password", quoteShort(name)));
-    } else if (earlier == reader.declared().users.end() || !earlier->second.setsPasswordAtStart) {
-      reader.addUser(name, {.origin = origin, .password = password, .setsPasswordAtStart = true});
-    } else if (earlier->second.password != password) {
-      reader.refuse(origin, fmt::format("user {} has another password in {}; give it the same one in both",
-                                        quoteShort(name), earlier->second.origin));
-    }
-  }
 }
 
 }  // namespace
 
 LoadedDeclarations loadDeclarations(const std::vector<std::string>& paths, int32_t replicasMax,
-                                    const std::string& topicList, const std::vector<GivenUser>& users) {
+                                    const std::string& topicList) {
   admin::declarations::Reader reader;
   const std::string emptyFile = readDeclarationFiles(paths, reader);
   reader.readTopicList("apply.topics", topicList);
-  addGivenUsers(users, reader);
   for (auto& [name, topic] : reader.declared().topics) {
     if (topic.replicas.value_or(1) <= replicasMax) continue;
     topic.replicas = replicasMax;
@@ -125,10 +109,9 @@ LoadedDeclarations loadDeclarations(const std::vector<std::string>& paths, int32
   return {std::make_shared<const admin::Declarations>(std::move(reader.declared())), reader.notices(), emptyFile};
 }
 
-LoadedDeclarations loadStartDeclarations(const config::BrokerSettings& settings, const std::vector<GivenUser>& users,
-                                         int32_t replicasMax) {
+LoadedDeclarations loadStartDeclarations(const config::BrokerSettings& settings, int32_t replicasMax) {
   if (!settings.roles.broker) return {};
-  LoadedDeclarations loaded = loadDeclarations(settings.applyFiles.items, replicasMax, settings.createTopics, users);
+  LoadedDeclarations loaded = loadDeclarations(settings.applyFiles.items, replicasMax, settings.createTopics);
   std::vector<std::string> problems =
       admin::planApply(*loaded.declared, {.hasAuthorizer = settings.security.hasAuthorizer()}, {}).refusals;
   for (const auto& [name, topic] : loaded.declared->topics)

@@ -23,7 +23,11 @@ Verdict overloadedLogin(std::string detail) {
 }  // namespace
 
 CredentialChecker::CredentialChecker(Shard& home, Options options, metrics::ShardMetrics& metrics)
-    : home_(home), options_(std::move(options)), metrics_(metrics) {}
+    : home_(home), options_(std::move(options)), metrics_(metrics) {
+  for (const auto& [user, password] : options_.givenUsers.scram)
+    for (const auto& [id, name, digest] : kScramMechanisms)
+      givenCredentials_[user][id] = credentialOf(digest, saltPassword(digest, password));
+}
 
 CredentialChecker::~CredentialChecker() noexcept(false) { stop(); }
 
@@ -37,7 +41,15 @@ void CredentialChecker::stop() {
 
 bool CredentialChecker::isRevoked(const Identity& identity) {
   return !identity.storedKey.empty() &&
-         users_.find(options_.image()->security(), identity.user, nullptr).credential.storedKey != identity.storedKey;
+         findCredential(identity.user, nullptr).credential.storedKey != identity.storedKey;
+}
+
+StoredCredential CredentialChecker::findCredential(const std::string& user, const ScramMechanism* mechanism) {
+  const metadata::ImageRef image = options_.image();
+  const auto given = givenCredentials_.find(user);
+  if (mechanism != nullptr && given != givenCredentials_.end() && image->security().users->find(user) == nullptr)
+    return {*mechanism, given->second.at(mechanism->id)};
+  return users_.find(image->security(), user, mechanism);
 }
 
 JwksCache& CredentialChecker::jwksOf(const config::SaslSettings& settings) {
@@ -58,9 +70,8 @@ kj::Promise<Verdict> CredentialChecker::checkToken(Shard& here, LoginOrigin orig
 
 kj::Promise<StoredCredential> CredentialChecker::scramCredential(Shard& here, std::string user,
                                                                  ScramMechanism mechanism) {
-  return here.call(home_.index(), [this, user = std::move(user), mechanism] {
-    return users_.find(options_.image()->security(), user, &mechanism);
-  });
+  return here.call(home_.index(),
+                   [this, user = std::move(user), mechanism] { return findCredential(user, &mechanism); });
 }
 
 kj::Promise<Verdict> CredentialChecker::submit(Shard& here, LoginOrigin origin, plugin::Login login) {
@@ -68,10 +79,12 @@ kj::Promise<Verdict> CredentialChecker::submit(Shard& here, LoginOrigin origin, 
   if (login.user.contains('\0') || login.secret.contains('\0') || login.secret.empty()) {
     return refusedLogin(kInvalidCredentials, "the credentials are empty or contain a NUL");
   }
+  const std::string* given = origin.isHttp ? options_.givenUsers.commonPassword(login.user)
+                                           : options_.givenUsers.plainPassword(origin.listener, login.user);
   login.clientAddress = std::move(origin.host);
   login.listener = std::move(origin.listener);
   auto isWithdrawn = std::make_shared<std::atomic<bool>>(false);
-  Check check{std::move(origin.settings), std::move(login), isWithdrawn};
+  Check check{std::move(origin.settings), std::move(login), isWithdrawn, given};
   return here.call(home_.index(), [this, check = std::move(check)]() mutable { return run(std::move(check)); })
       .attach(kj::defer([isWithdrawn] { isWithdrawn->store(true); }));
 }
@@ -119,16 +132,21 @@ Co<std::optional<Verdict>> CredentialChecker::askPlugin(const Check& check) {
 
 Co<Verdict> CredentialChecker::verifyPassword(const Check& check) {
   const std::string& user = check.login.user;
-  const StoredCredential stored = users_.find(options_.image()->security(), user, nullptr);
+  const StoredCredential stored = findCredential(user, nullptr);
+  const std::string* given = check.givenPassword;
+  if (given != nullptr && equalInConstantTime(hash(Digest::sha256, *given), hash(Digest::sha256, check.login.secret)))
+    co_return Identity{user};
   const std::string fingerprint = hmac(Digest::sha256, acceptedKey_, stored.credential.storedKey + check.login.secret);
   if (const auto found = accepted_.find(user);
-      found != accepted_.end() && equalInConstantTime(found->second, fingerprint)) {
+      given == nullptr && found != accepted_.end() && equalInConstantTime(found->second, fingerprint)) {
     co_return Identity{.user = user, .storedKey = stored.credential.storedKey};
   }
   const bool matches =
       co_await home_.run(Pool::login, [stored, password = check.login.secret, isWithdrawn = check.isWithdrawn] {
         return !isWithdrawn->load() && matchesPassword(stored.mechanism.digest, stored.credential, password);
       });
+  // Only now, so that the refusal takes as long as that of an unknown user.
+  if (given != nullptr) co_return refusedLogin(kInvalidCredentials, "the password is not that of the JAAS settings");
   if (!matches) co_return refusedLogin(kInvalidCredentials, stored.mismatch());
   if (accepted_.size() >= kAcceptedUsersMax) accepted_.clear();
   accepted_[user] = fingerprint;

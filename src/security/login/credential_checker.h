@@ -16,6 +16,7 @@
 #include "runtime/shard.h"
 #include "runtime/slots.h"
 #include "security/identity.h"
+#include "security/login/given_users.h"
 #include "security/login/user_directory.h"
 
 namespace mq::security {
@@ -26,6 +27,7 @@ struct LoginOrigin {
   std::string listener;
   std::string host;  // of the client
   config::SaslSettings settings;
+  bool isHttp = false;  // the HTTP port borrows the listener's rules, but not the users of that listener alone
 };
 
 class CredentialChecker {
@@ -35,6 +37,7 @@ class CredentialChecker {
     std::shared_ptr<plugin::PluginSet> plugins;
     Duration pluginTimeout = 10s;
     size_t waitingBytesMax = 16_MiB;  // beyond it a check is refused as overloaded; each counts at least 4 KiB
+    GivenUsers givenUsers = {};
   };
 
   CredentialChecker(Shard& home, Options options, metrics::ShardMetrics& metrics);
@@ -47,7 +50,7 @@ class CredentialChecker {
   bool isRevoked(const Identity& identity);  // since the login, its user was deleted or got another password
 
   // A plugin that the origin names is asked first. mq checks what the plugin does not know: a password against the
-  // user's SCRAM credential, and a token against the JWKS.
+  // given one or else the user's SCRAM credential, and a token against the JWKS.
   kj::Promise<Verdict> checkPassword(Shard& here, LoginOrigin origin, std::string user, std::string password);
   kj::Promise<Verdict> checkToken(Shard& here, LoginOrigin origin, std::string token, std::string authorizationId = {});
 
@@ -58,18 +61,21 @@ class CredentialChecker {
     config::SaslSettings settings;
     plugin::Login login;
     plugin::CancelFlag isWithdrawn;
+    const std::string* givenPassword = nullptr;
   };
   kj::Promise<Verdict> submit(Shard& here, LoginOrigin origin, plugin::Login login);
   Co<Verdict> run(Check check);
   Co<std::optional<Verdict>> askPlugin(const Check& check);
   Co<Verdict> verifyPassword(const Check& check);
   Co<Verdict> verifyToken(const Check& check);
+  StoredCredential findCredential(const std::string& user, const ScramMechanism* mechanism);
   JwksCache& jwksOf(const config::SaslSettings& settings);
 
   Shard& home_;
   const Options options_;
   metrics::ShardMetrics& metrics_;
   UserDirectory users_;
+  std::map<std::string, metadata::ScramCredentials> givenCredentials_;  // of GivenUsers::scram
   size_t waitingBytes_ = 0;
   std::map<std::string, Slots> pluginCalls_;  // by plugin
   // A keyed hash of each user's last accepted password and credential. It saves PBKDF2 when a client reconnects, or
