@@ -182,7 +182,9 @@ void recordLinkChange(Context& context, const Principal& principal, std::string_
   if (names.size() > kNamedMax) change.summary += fmt::format(" and {} more", names.size() - kNamedMax);
   if (action == "CreateLink") {
     change.undo = fmt::format("mq link delete{}", finalOperands(std::array{link}));
-    change.note = "The topics that it has copied stay.";
+    change.note = "The topics that it has copied stay, but take writes and are no longer copied.";
+  } else if (action == "AlterLink") {
+    change.note = "Events do not keep the former options of a link.";
   } else if (action == "PauseLinkedTopics") {
     change.undo = fmt::format("mq link resume{}", finalOperands(names));
   } else if (action == "ResumeLinkedTopics") {

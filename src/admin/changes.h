@@ -41,7 +41,7 @@ void recordDiskMove(Context& context, const Principal& principal, const TopicPar
                     const std::string& from, const std::string& to);
 void recordSilence(Context& context, const Principal& principal, std::string_view cause, std::string_view kind,
                    const std::string& name, std::optional<int64_t> formerUntilMs, std::optional<int64_t> untilMs);
-// `action` is that of the audit trail, and `names` are topics or groups.
+// `action` is that of the audit trail, or AlterLink for a repeated creation. `names` are topics or groups.
 void recordLinkChange(Context& context, const Principal& principal, std::string_view action, const std::string& link,
                       std::span<const std::string> names);
 

@@ -10,6 +10,7 @@
 #include "base/url_secrets.h"
 #include "base/wording.h"
 #include "config/security_names.h"
+#include "metadata/fence_acl.h"
 
 namespace mq::controller {
 namespace {
@@ -284,9 +285,16 @@ Changes changesOfSettings(const metadata::Image& before, const metadata::Image& 
 
 Changes changesOfAcls(const metadata::SecurityState& before, const metadata::SecurityState& after) {
   Changes changes;
+  bool hasFence = false;
   forEachDifference(*before.acls, *after.acls, [&](const metadata::Acl& acl, const auto* was, const auto* /*is*/) {
     changes.push_back(changeOfAcl(acl, was == nullptr));
+    hasFence = hasFence || mayBeFence(acl);
   });
+  if (!hasFence) return changes;
+  for (Change& change : changes) {  // a fence can include an Allow
+    change.undo.clear();
+    change.note = fmt::format("The Deny for all users {}.", metadata::kFenceWarning);
+  }
   return changes;
 }
 

@@ -6,9 +6,10 @@
 
 namespace mq::link {
 
+constexpr std::string_view kCreateAction = "CreateLink";
+
 Co<Result<Plan>> createLink(admin::Context& context, const admin::Principal& principal, metadata::Link link,
                             bool isDryRun) {
-  constexpr std::string_view kAction = "CreateLink";
   if (auto allowed = context.authorize(principal, security::onCluster(admin::Operation::alter)); !allowed)
     co_return allowed.failure();
   Result<Plan> plan = co_await previewLink(context, link);
@@ -17,7 +18,7 @@ Co<Result<Plan>> createLink(admin::Context& context, const admin::Principal& pri
     plan = Result<Plan>(failure(Error::policyViolation, "{}", fmt::join(plan->refusals, "; ")));
   }
   if (!plan) {
-    if (!isDryRun) context.audit().changed(principal, kAction, "Link:" + link.name, plan.errorCode());
+    if (!isDryRun) context.audit().changed(principal, kCreateAction, "Link:" + link.name, plan.errorCode());
     // That error would tell an HTTP client that its own login has failed.
     if (plan.errorCode() == Error::saslAuthenticationFailed)
       co_return Failure(Error::invalidConfig, plan.failure().message);
@@ -25,7 +26,7 @@ Co<Result<Plan>> createLink(admin::Context& context, const admin::Principal& pri
   }
   link.sourceCluster = plan->sourceCluster;
   controller::AlterLinkRequest request{.link = std::move(link), .validateOnly = isDryRun};
-  const Result<void> created = co_await changeLink(context, principal, kAction, std::move(request));
+  const Result<void> created = co_await changeLink(context, principal, kCreateAction, std::move(request));
   if (!created) co_return created.failure();
   co_return std::move(plan);
 }
@@ -34,13 +35,14 @@ Co<Result<void>> changeLink(admin::Context& context, const admin::Principal& pri
                             controller::AlterLinkRequest request) {
   if (auto allowed = context.authorize(principal, security::onCluster(admin::Operation::alter)); !allowed)
     co_return allowed.failure();
+  const bool isAltered = action == kCreateAction && context.image().links().byName.find(request.link.name) != nullptr;
   Result<void> changed = co_await context.controllerFor(principal).alterLink(request);
   if (request.validateOnly) co_return changed;
   std::vector<std::string> names = request.groups.empty() ? request.link.topics : request.groups;
   for (const auto& topic : request.topics) names.push_back(topic.name);
   context.audit().changed(principal, action, "Link:" + request.link.name, changed.errorCode(),
                           fmt::to_string(fmt::join(names, ", ")));
-  if (changed) admin::recordLinkChange(context, principal, action, request.link.name, names);
+  if (changed) admin::recordLinkChange(context, principal, isAltered ? "AlterLink" : action, request.link.name, names);
   co_return changed;
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/wording.h"
 #include "config/security_settings.h"
+#include "metadata/fence_acl.h"
 #include "security/acl/host_range.h"
 
 namespace mq::security {
@@ -125,6 +126,7 @@ std::string Decision::toString() const {
     case Reason::allowRule:
     case Reason::denyRule: break;
   }
+  if (rule && mayBeFence(*rule)) return fmt::format("ACL: {}, which {}", rule->toString(), metadata::kFenceWarning);
   return rule ? "ACL: " + rule->toString() : "ACL";
 }
 

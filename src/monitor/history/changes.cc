@@ -53,6 +53,14 @@ bool keepVisible(admin::Context& context, const security::Principal& principal, 
   const auto isHiddenTopic = [&](const std::string& topic) {
     return !context.allows(principal, security::onTopic(Operation::describe, topic));
   };
+  for (Change& change : event.changes)
+    if (event.kind == "config-changed" &&
+        !context.allows(principal, {Operation::describeConfigs, guardOfSubject(change.subject)}))
+      change = {.subject = change.subject,
+                .summary = fmt::format("settings of {} changed", escapeText(change.subject)),
+                .note = "The values need DescribeConfigs.",
+                .topic = change.topic,
+                .affects = change.affects};
   std::erase_if(event.changes, [&](const Change& change) {
     const security::Resource guard = guardOfSubject(change.subject);
     if (!context.allows(principal, {change.isSetting ? Operation::describeConfigs : Operation::describe, guard}))

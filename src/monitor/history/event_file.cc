@@ -80,6 +80,11 @@ Event PackedEvent::withoutTopics(const std::function<bool(const Change&)>& wants
     whole.changes.push_back(event.changes[i]);
     whole.changes.back().values = valuesOfJson(formats::parseJson(values[i]).value_or(Json::array()));
   }
+  if (!hasFormerOffsets(event.kind) || whole.changes.size() == event.changes.size()) return whole;
+  for (Change& change : whole.changes) {  // one command restores all of them
+    change.undo.clear();
+    change.note = "The event changed more than this topic. The events of the group show all of it, and the way back.";
+  }
   return whole;
 }
 

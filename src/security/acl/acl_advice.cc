@@ -5,6 +5,7 @@
 #include "base/escape.h"
 #include "base/wording.h"
 #include "config/text.h"
+#include "metadata/fence_acl.h"
 #include "security/acl/acl_checks.h"
 #include "security/acl/host_range.h"
 
@@ -152,7 +153,7 @@ std::vector<std::string> commandsThatAllow(const AccessPolicy& policy, metadata:
     if (decision.isAllowed()) return commands;
     if (!decision.rule) break;
     const metadata::Acl& deny = *decision.rule;
-    if (policy.allowEveryoneIfNoAcl && !isOneName(deny)) return {};
+    if (mayBeFence(deny) || (policy.allowEveryoneIfNoAcl && !isOneName(deny))) return {};
     for (const auto& [other, nothing] : acls)
       if (holdsBackMore(deny, other, allow, principal)) return {};
     commands.push_back("acl remove " + aclFlagsText(deny) + " --yes");

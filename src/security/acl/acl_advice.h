@@ -35,7 +35,7 @@ Decision decideWithAlternatives(const AccessPolicy& policy, const metadata::Acls
 
 // The commands after which decide() allows the access, without the word "mq". They remove each Deny, and add an Allow
 // if there is none. Empty if that would allow more than this access: a name is the wildcard, or a Deny also holds back
-// other access.
+// other access. Also empty if a Deny may be the fence of a promotion.
 std::vector<std::string> commandsThatAllow(const AccessPolicy& policy, metadata::Acls acls, const Principal& principal,
                                            const Access& access);
 
