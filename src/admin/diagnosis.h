@@ -38,6 +38,9 @@ struct NodeFacts {
   std::vector<metrics::Condition> conditions;   // as the broker reports them; other kinds of brokers report none
   std::map<std::string, std::string> settings;  // those of kSettingsToCompare that the broker shows
   std::string version = {};                     // of mq; empty: not told
+  // Only a broker knows these two.
+  bool isShutDown = false;
+  bool losesAllReplicas = false;  // to reassignments that are running
 };
 
 struct PartitionFacts {

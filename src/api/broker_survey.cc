@@ -184,6 +184,7 @@ admin::NodeFacts registeredFacts(Call& call, const metadata::Broker& broker) {
   facts.address = isAllowedOnCluster(call, admin::Operation::describe) ? broker.peer.toString() : "its peer port";
   facts.isDrained =
       controller::isDrained(image, broker.id) && isAllowedOnCluster(call, admin::Operation::describeConfigs);
+  facts.isShutDown = broker.fenced && broker.stopping;
   if (broker.fenced && broker.id != call.context.node())
     facts.unreachable = broker.whyFenced.empty() ? "it has not sent a heartbeat yet" : broker.whyFenced;
   return facts;

@@ -49,6 +49,14 @@ admin::TopicFacts factsOfTopic(const metadata::Topic& topic, int32_t minInSync) 
   return facts;
 }
 
+bool losesAllReplicas(const metadata::Image& image, NodeId broker) {
+  for (const auto& [name, topic] : image.topics())
+    for (const auto& partition : topic->partitions)
+      if (std::ranges::count(partition->replicas, broker) > std::ranges::count(partition->removing, broker))
+        return false;
+  return true;
+}
+
 }  // namespace
 
 Co<ClusterFacts> gatherClusterFacts(Call& call, SurveyParts parts) {
@@ -58,6 +66,8 @@ Co<ClusterFacts> gatherClusterFacts(Call& call, SurveyParts parts) {
   facts.gatheredBy = call.context.node().value();
   for (SurveyedBroker& broker : brokers) {
     if (!broker.hasAnswered) gathered.unavailableBrokers.emplace_back(broker.facts.id);
+    broker.facts.losesAllReplicas =
+        broker.facts.isDrained && losesAllReplicas(call.context.image(), NodeId(broker.facts.id));
     facts.nodes.push_back(std::move(broker.facts));
   }
   if (isAllowedOnCluster(call, admin::Operation::describe)) co_await addQuorumFacts(call, facts);

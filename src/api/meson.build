@@ -20,6 +20,7 @@ api_sources = files(
   'explain/record.cc',
   'explain/shares.cc',
   'explain/sweep.cc',
+  'explain/throttles.cc',
   'explain/topic.cc',
   'group_survey.cc',
   'joined_page.cc',

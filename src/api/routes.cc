@@ -68,6 +68,7 @@ std::span<const Route* const> routes() {
         brokerRuleRoutes(),
         leaderReportRoutes(),
         linkRoutes(),
+        throttleRoutes(),
     };
     std::vector<const Route*> all;
     for (std::span<const Route> table : tables)

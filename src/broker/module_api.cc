@@ -32,15 +32,21 @@ monitor::PortUse portUseOf(kafka::Server& server) {
   monitor::PortUse use{.connections = server.connectionCount(),
                        .requestBytes = server.pool().used(),
                        .fetchSessions = server.fetchSessions().size()};
+  const auto add = [](monitor::HolderTally& tally, const std::string& id, const std::string& host, uint64_t amount) {
+    tally.add(id.empty() ? host : id, amount, id.empty() ? "" : host);
+  };
+  const Instant now = server.shard().now();
   const std::vector<const kafka::Session*> sessions = server.sessions();
   for (const kafka::Session* session : sessions) {
     const security::Principal& client = session->principal;
-    if (client.clientId.empty())
-      use.clients.add(client.host, 1);
-    else
-      use.clients.add(client.clientId, 1, client.host);
+    add(use.clients, client.clientId, client.host, 1);
+    const auto time = static_cast<uint64_t>(1e6 * session->activity.requestTime.share(now));
+    if (time > 0) add(use.busyClients, client.clientId, client.host, time);
+    use.requestTime += time;
     ++use.byAddress[client.host];
   }
+  for (const auto& [client, count] : std::exchange(server.newProducers(), {}))
+    add(use.newProducers, client.first, client.second, count);
   return use;
 }
 

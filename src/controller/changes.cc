@@ -119,6 +119,9 @@ Change settingsBetween(const ConfigResource& resource, const metadata::Configs& 
   if (mayDelete)
     change.note =
         "Records that were deleted do not come back. If the former value keeps fewer records, setting it deletes more.";
+  if (std::ranges::count(change.values, "min.insync.replicas", &Change::Value::name) > 0)
+    change.note += fmt::format("{}With a lower min.insync.replicas, acknowledged records have fewer copies.",
+                               mayDelete ? " " : "");
   // A key store and its password work only together.
   if (losesSecret)
     change.note = "Events do not keep secrets, so the former value must be set by hand.";

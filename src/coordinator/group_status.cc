@@ -61,6 +61,11 @@ void ClassicGroup::fillStatus(const Now& now, GroupStatus& status) const {
     if (const auto assignment = readAssignment(member.assignment.view(), now.image))
       addAssigned(*assignment, now.image, shown);
   }
+  if (state_ != State::preparingRebalance) return;
+  for (const auto& [id, until] : pending_) {
+    status.pending.emplace_back().id = id;
+    setAwaited(status.pending.back(), Awaited::join, stateBegan, std::min(until, joinEnd_), now);
+  }
 }
 
 MemberProfile ConsumerGroup::profileOf(const std::string& id, const metadata::Image& image) {

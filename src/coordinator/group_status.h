@@ -88,6 +88,7 @@ struct GroupStatus : GroupSummary {
     std::vector<std::string> topics;  // that the reason may name
   } notReady = {};
   std::optional<Rewind> lastRewind = std::nullopt;
+  std::vector<MemberStatus> pending = {};  // member ids that the rebalance waits for, but that have never joined
 };
 
 }  // namespace mq::coordinator

@@ -140,11 +140,11 @@ Co<void> Connection::whenUnthrottled() {
 // Counts the time of work(), up to its first wait, against request_percentage.
 template <class Work>
 auto Connection::chargingTime(Work work) {
-  if (!quotas_.limitsRequestTime()) return work();
   const Instant began = server_.shard().now();
   auto promise = work();
   const Instant now = server_.shard().now();
-  quotas_.chargeRequestTime(now - began, now);
+  session_.activity.requestTime.add(now - began, now);
+  if (quotas_.limitsRequestTime()) quotas_.chargeRequestTime(now - began, now);
   return promise;
 }
 

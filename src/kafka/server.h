@@ -99,6 +99,8 @@ class Server : public admin::Context {
   const ServerOptions& options() const { return options_; }
   BufferPool& pool() { return pool_; }
   FetchSessions& fetchSessions() { return fetchSessions_; }
+  // The requests for a producer id, by client id and host, since the resource table last took them.
+  auto& newProducers() { return newProducers_; }
   metrics::ShardMetrics& metrics() { return metrics_; }
   metrics::ApiMetrics& metrics(const Api& api) { return apiMetrics_[indexOf(api)]; }
   telemetry::ShardState& clientMetrics() { return *clientMetrics_; }
@@ -138,6 +140,7 @@ class Server : public admin::Context {
   std::map<TopicIdPartition, Fetched> fetched_;
   BufferPool pool_;
   FetchSessions fetchSessions_;
+  std::map<std::pair<std::string, std::string>, uint64_t> newProducers_;
   int64_t nextProducerId_ = 0;
   int64_t producerIdEnd_ = 0;
   kj::Maybe<kj::ForkedPromise<void>> producerIdBlock_;  // being fetched

@@ -11,6 +11,7 @@
 #include "config/broker_settings.h"
 #include "config/security_settings.h"
 #include "kafka/batches_in_flight.h"
+#include "kafka/recent_time.h"
 #include "runtime/socket.h"
 #include "security/principal.h"
 #include "telemetry/pacing.h"
@@ -41,6 +42,7 @@ struct SessionActivity {
   std::optional<Instant> producedAt;     // in a transaction
   std::optional<Instant> fetchingUntil;  // when the wait of the last Fetch ends
   std::set<TopicId> fetchedTopics;
+  RecentTime requestTime;  // as request_percentage counts it
 
   void setGroup(std::string_view id);
   void setTransactionalId(std::string_view id);

@@ -24,6 +24,15 @@ std::string Subject::explainCommand() const {
   return fmt::format("mq explain {} {}", kindName(), operandWords({name}));
 }
 
+std::vector<std::string> Finding::keys() const {
+  std::vector<std::string> all = resources;
+  std::vector<Subject> named = involves;
+  named.insert(named.end(), {subject.value_or(Subject()), culprit.value_or(Subject())});
+  for (const Subject& one : named)
+    if (one.kind != Subject::Kind::cluster) all.push_back(one.key());
+  return all;
+}
+
 void cutEvidence(std::vector<std::string>& evidence, size_t linesMax) {
   if (evidence.size() <= linesMax + 1) return;
   const size_t more = evidence.size() - linesMax;

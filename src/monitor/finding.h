@@ -30,13 +30,14 @@ struct Subject {
   static Subject broker(NodeId id);
   static std::optional<Kind> kindNamed(std::string_view name);
   std::string_view kindName() const { return kKindNames.at(static_cast<size_t>(kind)); }
-  std::string toString() const;  // "group billing"
+  std::string toString() const;                                             // "group billing"
+  std::string key() const { return std::string(kindName()) + ":" + name; }  // as events name it
   std::string explainCommand() const;
   friend auto operator<=>(const Subject&, const Subject&) = default;
 };
 
 struct Finding {
-  std::string cause;  // an id that scripts may rely on, such as "consumer-hung"; mq-explain(7) lists all
+  std::string cause;  // an id that scripts may rely on, such as "consumer-hung"; causes.def lists all
   Severity severity = Severity::problem;
   std::string summary;                            // one sentence
   std::vector<std::string> evidence;              // what was observed, with its figures; one fact each
@@ -44,7 +45,7 @@ struct Finding {
   std::optional<Subject> subject = std::nullopt;  // nullopt: that of the question
   int64_t weight = 0;  // the records or requests that are affected; ranks findings that are otherwise equal
   // What to do, in words. The findings of `mq doctor` have it; their summary is a clause, and their evidence is uncut.
-  std::string advice = {};
+  std::string advice = {}, adviceCommand = {};
   bool failsHealth = false;    // a node or a replica is not doing its work now, so no other node may stop
   std::string condition = {};  // its name in `mq cluster health`; empty: it is not listed there
   std::optional<int64_t> harmInMs = std::nullopt;  // how long it takes until a limit is reached
@@ -52,12 +53,19 @@ struct Finding {
   std::vector<Subject> involves = {};              // where its cause lies, if that is not the subject (ranking.h)
   std::string symptomOf = {};                      // the cause of another finding that explains this one
 
-  // An administrative change that can lead to this finding, and the command that takes it back (recent_changes.h).
-  std::string change = {}, undo = {};
-  // These two only serve to find that change. No answer has them.
-  std::vector<std::string> resources = {};  // further subjects as KIND:NAME, and a client's error as error:NAME
-  std::string usualAdvice = {};             // a line of the evidence that is wrong if there is such a change
+  std::string like = {};  // what it has in common with several others: "group cache-*"
+  size_t similar = 0;     // findings like it that were left out
 
+  // The administrative change of its basis, and the command that takes it back (recent_changes.h).
+  std::string change = {}, undo = {};
+  // These three relate it to changes and to other findings. No answer has them.
+  std::vector<std::string> resources = {};  // further subjects as KIND:NAME, and a client's error as error:NAME
+  std::vector<std::string> affects = {};    // in that form; a symptom has one of each kind that is listed here
+  // What the broker was seen to act on: a setting, NAME=VALUE, the operation of ACLs, or the kind of an event.
+  std::vector<std::string> basis = {};
+
+  std::vector<std::string> keys() const;  // of all of its subjects and resources
+  std::string todo() const { return adviceCommand.empty() ? advice : advice + ": " + adviceCommand; }
   bool isProblem() const { return severity == Severity::problem; }
   bool isConcern() const { return severity != Severity::info; }
 };

@@ -8,6 +8,16 @@ namespace {
 
 constexpr size_t kDiagnosedItemsShown = 5;
 
+// The members that the JSON has only if they are not empty.
+constexpr std::pair<const char*, std::string Finding::*> kOptionalTexts[] = {
+    {"symptom_of", &Finding::symptomOf},
+    {"change", &Finding::change},
+    {"undo", &Finding::undo},
+    {"like", &Finding::like},
+    {"advice_command", &Finding::adviceCommand}};
+constexpr std::pair<const char*, std::vector<std::string> Finding::*> kOptionalLists[] = {
+    {"resources", &Finding::resources}, {"affects", &Finding::affects}, {"basis", &Finding::basis}};
+
 Severity severityNamed(const formats::Json& name) {
   const auto* const found = std::ranges::find(kSeverityNames, name.get<std::string>());
   return found == kSeverityNames.end() ? Severity::warning : static_cast<Severity>(found - kSeverityNames.begin());
@@ -29,7 +39,7 @@ formats::Json jsonOf(const std::vector<Finding>& findings) {
       finding.summary += '.';
       finding.summary[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(finding.summary[0])));
       cutEvidence(finding.evidence, kDiagnosedItemsShown);
-      finding.evidence.push_back(kAdviceLabel + finding.advice);
+      finding.evidence.push_back(kAdviceLabel + finding.todo());
     }
     list.push_back({{"cause", finding.cause},
                     {"severity", kSeverityNames.at(static_cast<size_t>(finding.severity))},
@@ -42,11 +52,11 @@ formats::Json jsonOf(const std::vector<Finding>& findings) {
     if (finding.harmInMs) json["harm_in_ms"] = *finding.harmInMs;
     if (finding.culprit) json["culprit"] = jsonOf(*finding.culprit);
     for (const Subject& subject : finding.involves) json["involves"].push_back(jsonOf(subject));
-    if (!finding.symptomOf.empty()) json["symptom_of"] = finding.symptomOf;
-    if (!finding.change.empty()) json["change"] = finding.change;
-    if (!finding.undo.empty()) json["undo"] = finding.undo;
-    if (!finding.resources.empty()) json["resources"] = finding.resources;
-    if (!finding.usualAdvice.empty()) json["usual_advice"] = finding.usualAdvice;
+    if (finding.similar > 0) json["similar"] = finding.similar;
+    for (const auto& [name, text] : kOptionalTexts)
+      if (!(finding.*text).empty()) json[name] = finding.*text;
+    for (const auto& [name, texts] : kOptionalLists)
+      if (!(finding.*texts).empty()) json[name] = finding.*texts;
   }
   return list;
 }
@@ -66,11 +76,9 @@ std::vector<Finding> findingsOf(const formats::Json& list) {
     if (json.contains("culprit")) finding.culprit = subjectOf(json.at("culprit"));
     if (json.contains("involves"))
       for (const formats::Json& subject : json.at("involves")) finding.involves.push_back(subjectOf(subject));
-    if (json.contains("symptom_of")) finding.symptomOf = json.at("symptom_of").get<std::string>();
-    finding.change = json.value("change", "");
-    finding.undo = json.value("undo", "");
-    finding.resources = json.value("resources", std::vector<std::string>());
-    finding.usualAdvice = json.value("usual_advice", "");
+    finding.similar = json.value("similar", size_t{0});
+    for (const auto& [name, text] : kOptionalTexts) finding.*text = json.value(name, "");
+    for (const auto& [name, texts] : kOptionalLists) finding.*texts = json.value(name, std::vector<std::string>());
   }
   return findings;
 }

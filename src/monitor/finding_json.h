@@ -5,7 +5,7 @@
 
 namespace mq::monitor {
 
-// Begins the line of evidence that has the advice. A command at its end follows a colon.
+// Begins the line of evidence that has the advice.
 inline constexpr char kAdviceLabel[] = "What to do: ";
 
 formats::Json jsonOf(const Subject& subject);

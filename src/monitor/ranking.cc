@@ -4,51 +4,13 @@
 #include <map>
 #include <tuple>
 
+#include "monitor/causes.h"
+#include "monitor/resources/holders.h"
+
 namespace mq::monitor {
 namespace {
 
-using CauseId = std::string_view;
-
-// These do no harm until something else fails.
-constexpr CauseId kStandingRisks[] = {"single-replica",        "internal-replicas", "min-isr-is-all",
-                                      "voter-alone",           "voters-even",       "leaders-not-preferred",
-                                      "upgrade-not-finalized", "versions-mixed",    "broker-drained"};
-
-// These cannot see the harm that they do, so they take the severity of their symptoms.
-constexpr CauseId kJudgedBySymptoms[] = {"records-deleted", "resource-unusual"};
-
-// A cause and one of its symptoms. No symptom is a cause in another row.
-constexpr std::pair<CauseId, CauseId> kSymptoms[] = {
-    {"broker-fenced", "partitions-under-replicated"},
-    {"broker-fenced", "leaders-not-preferred"},
-    {"disk-full", "partitions-under-replicated"},
-    {"disk-full", "writes-refused"},
-    {"disk-failed", "partitions-under-replicated"},
-    {"disk-hung", "partitions-under-replicated"},
-    {"disk-missing", "partitions-under-replicated"},
-    {"disk-slow", "partitions-under-replicated"},
-    {"disk-copy-paused", "partitions-under-replicated"},
-    {"partitions-offline", "partitions-unavailable"},
-    {"records-deleted", "records-skipped"},
-    {"records-deleted", "request-refused"},
-    {"records-deleted", "offset-out-of-range"},
-    {"resource-unusual", "request-refused"},
-    {"offsets-rewound", "commits-overdue"},
-    {"offsets-rewound", "consumer-slow"},
-    {"link-broken", "partitions-under-replicated"},
-    {"link-broken", "leaders-not-preferred"},
-    {"link-broken", "follower-slow"},
-    {"link-broken", "follower-catching-up"},
-    {"link-broken", "follower-restarted"},
-    {"link-broken", "broker-out-of-sync"},
-    {"link-broken", "broker-unreachable"},
-    {"link-broken", "produce-stalled"},
-    {"connections-exhausted", "broker-unreachable"},
-    {"connections-exhausted", "request-refused"},
-    {"connections-low", "request-refused"},
-    {"consumer-crash-loop", "members-come-and-go"},
-    {"consumer-crash-loop", "session-timed-out"},
-};
+constexpr size_t kAlikeMin = 3, kAlikeKeptMax = 10;
 
 std::vector<Subject> involvedIn(const Finding& finding) {
   return finding.involves.empty() ? std::vector{finding.subject.value_or(Subject())} : finding.involves;
@@ -68,19 +30,55 @@ void dropRepeatedDiskLevels(std::vector<Finding>& findings) {
   });
 }
 
-bool mayExplain(const Finding& cause, const Finding& symptom) {
-  const bool mayRise = cause.isConcern() && std::ranges::count(kJudgedBySymptoms, CauseId(cause.cause)) > 0;
-  return (mayRise || cause.severity <= symptom.severity) && !isDiskLevel(cause) &&
-         std::ranges::count(kSymptoms, std::pair<CauseId, CauseId>(cause.cause, symptom.cause)) > 0;
+std::string errorOf(const Finding& finding) {
+  for (const std::string& key : finding.resources)
+    if (key.starts_with("error:")) return key.substr(key.find(':') + 1);
+  return "";
 }
 
 bool isInvolved(const Finding& finding, const Subject& subject) {
   return std::ranges::count(involvedIn(finding), subject) > 0;
 }
 
+bool isAffectedBy(const Finding& cause, const std::vector<std::string>& keys) {
+  std::map<std::string_view, bool> byKind;
+  for (const std::string_view key : cause.affects)
+    byKind[key.substr(0, key.find(':'))] |= std::ranges::count(keys, key) > 0;
+  return std::ranges::all_of(byKind, [](const auto& kind) { return kind.second; });
+}
+
+// Null if one of its subjects has no known cause.
+Finding* findCause(const Finding& symptom, const std::vector<std::pair<Finding*, Cause>>& causes) {
+  const std::string name = errorOf(symptom).empty() ? symptom.cause : errorOf(symptom);
+  const std::vector<std::string> keys = symptom.keys();
+  Finding* found = nullptr;
+  for (const Subject& subject : involvedIn(symptom)) {
+    const auto cause = std::ranges::find_if(causes, [&](const auto& entry) {
+      const auto& [one, row] = entry;
+      return hasWord(row.explains, name) && (row.role == Cause::Role::hidden || one->severity <= symptom.severity) &&
+             (one->affects.empty() ? isInvolved(*one, subject) : isAffectedBy(*one, keys));
+    });
+    if (cause == causes.end()) return nullptr;
+    found = cause->first;
+  }
+  return found;
+}
+
+// Sets `like` where at least `least` findings differ only in names of one pattern.
+void markAlike(std::vector<Finding>& findings, size_t least, std::string (*patternOf)(std::string_view)) {
+  std::map<std::pair<std::string, std::string>, std::vector<Finding*>> alike;
+  for (Finding& one : findings) {
+    if (!one.like.empty() || !one.subject || one.subject->kind < Subject::Kind::topic) continue;
+    const std::string pattern = Subject{one.subject->kind, patternOf(one.subject->name)}.toString();
+    alike[{one.cause, errorOf(one).empty() ? pattern : pattern + " with " + errorOf(one)}].push_back(&one);
+  }
+  for (const auto& [key, members] : alike)
+    for (Finding* one : members) one->like = members.size() >= least ? key.second : "";
+}
+
 // A problem does harm already, so its subject counts first. Of the warnings, those with a deadline come first.
 auto rankOf(const Finding& finding) {
-  const bool isRisk = std::ranges::count(kStandingRisks, CauseId(finding.cause)) > 0;
+  const bool isRisk = causeNamed(finding.cause).role == Cause::Role::risk;
   const int64_t deadline = finding.isProblem() ? 0 : finding.harmInMs.value_or(INT64_MAX);
   const Subject::Kind kind = finding.subject ? finding.subject->kind : Subject::Kind::cluster;
   return std::tuple(finding.severity, !finding.symptomOf.empty(), isRisk, deadline, kind, finding.harmInMs.value_or(0),
@@ -91,23 +89,21 @@ auto rankOf(const Finding& finding) {
 
 void markSymptoms(std::vector<Finding>& findings) {
   dropRepeatedDiskLevels(findings);
-  std::vector<Finding*> causes;
+  std::vector<std::pair<Finding*, Cause>> causes;
   for (Finding& finding : findings)
-    if (std::ranges::count(kSymptoms, CauseId(finding.cause), &std::pair<CauseId, CauseId>::first) > 0)
-      causes.push_back(&finding);
+    if (const Cause row = causeNamed(finding.cause);
+        finding.isConcern() && !row.explains.empty() && !isDiskLevel(finding))
+      causes.emplace_back(&finding, row);
+  std::map<const Finding*, Finding*> causeOf;  // only for look-ups
+  for (const Finding& finding : findings)
+    causeOf[&finding] = finding.isConcern() ? findCause(finding, causes) : nullptr;
   for (Finding& symptom : findings) {
-    if (!symptom.isConcern()) continue;
-    // If one of its subjects has no known cause, the finding stands on its own.
-    Finding* found = nullptr;
-    const std::vector<Subject> subjects = involvedIn(symptom);
-    for (const Subject& subject : subjects) {
-      const auto cause = std::ranges::find_if(
-          causes, [&](const Finding* one) { return mayExplain(*one, symptom) && isInvolved(*one, subject); });
-      found = cause == causes.end() ? nullptr : *cause;
-      if (found == nullptr) break;
-    }
-    symptom.symptomOf = found != nullptr ? found->cause : "";
-    if (found != nullptr) found->severity = std::min(found->severity, symptom.severity);
+    Finding* root = causeOf[&symptom];
+    for (size_t steps = 0; causeOf[root] != nullptr && steps < causes.size(); ++steps) root = causeOf[root];
+    symptom.symptomOf = root != nullptr ? root->cause : "";
+    if (root == nullptr) continue;
+    root->severity = std::min(root->severity, symptom.severity);
+    if (!isSymptomOf(symptom, *root)) symptom.involves.push_back(involvedIn(*root).front());
   }
 }
 
@@ -117,25 +113,45 @@ bool isSymptomOf(const Finding& symptom, const Finding& cause) {
 }
 
 void sortByUrgency(std::vector<Finding>& findings) {
-  std::ranges::stable_sort(findings,
-                           [](const Finding& a, const Finding& b) { return a.isConcern() && rankOf(a) < rankOf(b); });
+  using Rank = decltype(rankOf(Finding()));
+  std::multimap<Rank, Finding> ranked;
+  for (Finding& one : findings) {
+    const Rank rank = one.isConcern() ? rankOf(one) : rankOf({.severity = Severity::info});
+    ranked.emplace(rank, std::move(one));
+  }
+  findings.clear();
+  for (auto& entry : ranked) findings.push_back(std::move(entry.second));
 }
 
 size_t rankConcerns(std::vector<Finding>& findings, size_t limit) {
   std::erase_if(findings, [](const Finding& finding) { return !finding.isConcern(); });
   sortByUrgency(findings);
-  std::map<std::string, size_t> byCause;
-  for (const Finding& finding : findings) ++byCause[finding.cause];
-  const size_t dropped = findings.size() - std::min(findings.size(), limit);
-  for (size_t i = 0; i < dropped; ++i)
-    --std::ranges::max_element(byCause, {}, [](const auto& row) { return row.second; })->second;
-  std::vector<Finding> kept;
-  for (Finding& finding : findings) {
-    size_t& left = byCause[finding.cause];
-    if (left == 0) continue;
-    --left;
-    kept.push_back(std::move(finding));
+  markAlike(findings, kAlikeMin, namePattern);
+  markAlike(findings, kAlikeKeptMax,
+            [](std::string_view name) { return std::string(name.substr(0, name.find_first_of("-_.", 1))) + "*"; });
+  using Key = std::tuple<std::string, std::string, Severity>;
+  std::map<Key, size_t> places, first;
+  size_t wanted = 0;
+  for (const Finding& one : findings) {
+    size_t& count = places[{one.cause, one.like, one.severity}];
+    if (!one.like.empty() && count == kAlikeKeptMax) continue;
+    ++count;
+    ++wanted;
   }
+  for (; wanted > limit; --wanted)
+    --std::ranges::max_element(places, {}, [](const auto& row) { return row.second; })->second;
+  std::vector<Finding> kept;
+  for (Finding& one : findings) {
+    const Key key{one.cause, one.like, one.severity};
+    if (places[key] > 0) {
+      --places[key];
+      first.try_emplace(key, kept.size());
+      kept.push_back(std::move(one));
+    } else if (!one.like.empty() && first.contains(key)) {
+      kept[first[key]].similar += 1 + one.similar;
+    }
+  }
+  const size_t dropped = findings.size() - kept.size();
   findings = std::move(kept);
   return dropped;
 }

@@ -4,7 +4,7 @@
 
 namespace mq::monitor {
 
-// Sets `symptomOf` of each finding that another one explains. Removes a disk level that the table reports too.
+// Sets `symptomOf` of each finding to the first cause of its chain. Removes a disk level that the table reports too.
 void markSymptoms(std::vector<Finding>& findings);
 bool isSymptomOf(const Finding& symptom, const Finding& cause);
 
@@ -12,7 +12,7 @@ bool isSymptomOf(const Finding& symptom, const Finding& cause);
 void sortByUrgency(std::vector<Finding>& findings);
 
 // Keeps the `limit` most urgent concerns, in that order. One frequent cause does not hide the others. Returns how
-// many concerns it has dropped.
+// many concerns it has dropped. Sets `like` and `similar`.
 size_t rankConcerns(std::vector<Finding>& findings, size_t limit);
 
 }  // namespace mq::monitor

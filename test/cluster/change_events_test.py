@@ -343,6 +343,7 @@ def test_links():
         stage.route("links.create", "link-changed", link=LINK, topics=["t"], groups=["g"])
         wait_topic(target, "t", state="following")
         assert target.api.items("/events", topic="t", kind="topic-created")[0]["principal"] == f"Link:{LINK}"
+        assert stage.route("links.create", "link-changed", link=LINK, topics=["t"], groups=["g", "h"])["undo"] is None
         stage.undo(stage.route("links.pause", "link-changed", LINK, topics=["t"]))
         target.mq("link", "pause", "t")
         stage.route("links.copy-anew", "link-changed", LINK, topics=["t"])
@@ -405,6 +406,9 @@ def test_a_change_is_shown_to_those_who_may_describe_its_subject():
         app.get("/events", topic="secret", status=403)
         allow("Describe", "--cluster")
         assert seen("/events", "/explain/group/mine") == {"open", "mine"}
+        node.mq("config", "set", "-t", "open", "retention.ms=223456789")
+        assert seen("/events", kind="config-changed") == {"open"}
+        assert [event["undo"] for event in node.api.items("/events", topic="open", subject="group:mine")] == [None]
         allow("DescribeConfigs", "--topic", "open", "--cluster")
         assert seen("/events") == {"open", "mine", "payroll", "123456789"}
 

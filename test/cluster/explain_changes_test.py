@@ -39,7 +39,8 @@ def test_a_denial_and_a_refusal_name_the_change_that_led_to_them():
                 finding = concern(node, subject, cause)
                 assert words in finding.get("change", "") and "User:ANONYMOUS" in finding["change"], finding
             text = sh("mq explain topic t", 10)
-            assert text.index("recent changes") < text.index(words) < text.index(cause) and "topic other" not in text, text
+            assert text.index(cause) < text.index(words) < text.index("recent changes") and "topic other" not in text, text
+            assert "undo" not in text[text.index("recent changes"):], text
             sh(finding["undo"])
             assert send() == 0
         # The limit is gone again, so nothing is left to take back.

@@ -7,7 +7,7 @@ import struct
 from api import quoted
 from api_users import api_of, can_log_in, cluster_with_users, connect, login_of
 from logins import Client, flags, string
-from manual import guide
+from manual import REFERENCE, guide
 from node import ROOT, Node
 from shell import Shell
 from wire import eventually, frame
@@ -183,9 +183,9 @@ def test_the_guide_lists_every_cause_and_resource():
     causes |= found(r'\.name = "([a-z-]+)"', "admin/conditions.cc")
     assert {"consumer-hung", "disk-filling", "single-replica", "voters-even", "address-closed", "tier-failing"} <= causes
 
-    page = guide("explain")
+    page = (REFERENCE / "mq-causes.7.md").read_text()
     in_guide = {name for names in re.findall(r"^- `([a-z`, -]+)` \(", page, re.M) for name in names.split("`, `")}
-    in_guide |= set(re.findall(r"`([a-z-]+)`", guide("explain", "Conditions")))
     assert causes == in_guide, causes ^ in_guide
+    assert set(re.findall(r"`([a-z-]+)`", " ".join(re.findall("It can explain .*", page)))) <= causes
     resources = found(r'\.name = "([a-z-]+)"', "monitor/resources/resource_table.cc")
-    assert len(resources) > 10 and not [name for name in resources if f"`{name}`" not in guide("explain", "Causes of resources")]
+    assert len(resources) > 10 and not [name for name in resources if f"`{name}`" not in guide("explain", "Resources")]

@@ -283,6 +283,7 @@ def test_a_voter_goes():
         assert eventually(lambda: "cluster join" not in advice(cluster[1], "voters-even"), 60)
         sh.paste(advice(cluster[1], "voters-even"))
         cluster[3].start()
+        cluster.mq("broker", "resume", "3")  # a drained broker is not proposed
         assert eventually(lambda: "cluster join 3" in advice(cluster[1], "voters-even"), 60)
         assert eventually(lambda: cluster.mq("cluster", "join", "3", "--dry-run", check=False).returncode == 0, 60)
         sh.paste(advice(cluster[1], "voters-even"))

@@ -45,6 +45,7 @@ int main(int argc, char** argv) {
   auto pages = mq::cli::manualPages();
   pages["mq.toml.5.md"] = mq::config::manualMarkdown();
   pages["mq-api-routes.7.md"] = mq::cli::apiRoutesPage();
+  pages["mq-causes.7.md"] = mq::cli::causesPage();
   for (const auto& [name, content] : pages) good = fresh(root + "/man/reference/" + name, content) && good;
   for (const auto& entry : std::filesystem::directory_iterator(root + "/man/reference")) {
     if (pages.contains(entry.path().filename())) continue;

@@ -66,6 +66,7 @@ Co<ClientEvidence> gatherIncidents(Call& call, monitor::IncidentFilter filter, E
       if (!filter.matches(incident, tally)) continue;
       incidents.push_back({broker, std::move(incident), std::move(tally)});
       if (!json.at("cure").is_null()) incidents.back().cure = json.at("cure").get<std::string>();
+      incidents.back().quota = json.value("quota", "");
       incidents.back().remark = remarkOnMissingTopic(call, incidents.back().incident);
     }
   }

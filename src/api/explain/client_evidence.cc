@@ -71,7 +71,8 @@ Cure cureOfDenial(Call& call, const Incident& incident) {
 }
 
 // The command doubles the quota. It names the client in place of a default, so that other clients keep their limit.
-Cure cureOfThrottling(Call& call, const Incident& incident, const IncidentTally& tally) {
+// Sets `inForce` to KEY=VALUE.
+Cure cureOfThrottling(Call& call, const Incident& incident, const IncidentTally& tally, std::string& inForce) {
   const security::Principal client = clientOf(incident);
   if (mayBeCut(client.name) || mayBeCut(client.clientId) || mayBeCut(tally.reason)) return "mq quota list";
   metadata::QuotaEntity names = {{security::kIpEntity, client.host}};
@@ -79,6 +80,7 @@ Cure cureOfThrottling(Call& call, const Incident& incident, const IncidentTally&
     names = {{security::kUserEntity, std::string(client.user())}, {security::kClientIdEntity, client.clientId}};
   for (const auto& [key, quota] : security::quotasOf(*call.context.image().security().quotas, names)) {
     if (key != incident.action || quota.toString() != tally.reason) continue;
+    inForce = fmt::format("{}={}", key, quota.value);
     std::string command = "mq quota set";
     for (const auto& [type, stored] : quota.entity) {
       const std::string name = names.at(type).value_or("");
@@ -130,13 +132,15 @@ Cure cureOfRefusal(Call& call, const Incident& incident) {
 Json evidenceOf(Call& call, const Incident& incident, const IncidentTally& tally,
                 const std::vector<ClientConnection>& connections) {
   Json json = monitor::jsonOf(incident, tally);
+  std::string quota;
   switch (incident.kind) {
     case Incident::Kind::refused:
     case Incident::Kind::retried: json["cure"] = orNull(cureOfRefusal(call, incident)); break;
     case Incident::Kind::denied: json["cure"] = orNull(cureOfDenial(call, incident)); break;
     case Incident::Kind::loginFailed: json["cure"] = orNull(cureOfFailedLogin(incident, tally, connections)); break;
-    case Incident::Kind::throttled: json["cure"] = orNull(cureOfThrottling(call, incident, tally)); break;
+    case Incident::Kind::throttled: json["cure"] = orNull(cureOfThrottling(call, incident, tally, quota)); break;
   }
+  if (!quota.empty()) json["quota"] = quota;
   // The reason can quote an ACL.
   if (incident.kind == Incident::Kind::denied && !seesAllClients(call)) json["reason"] = "the ACLs do not allow it";
   return json;

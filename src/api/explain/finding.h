@@ -25,7 +25,7 @@ inline constexpr Field kSubjectFields[] = {
     field("name", text(), "Its name or id; empty for the cluster."),
 };
 inline constexpr Field kFindingFields[] = {
-    field("cause", text(), "The id of the cause. mq-explain(7) lists all."),
+    field("cause", text(), "The id of the cause. mq-causes(7) lists all."),
     field("severity", oneOf("problem|warning|info"), "Whether something fails, works badly, or is as it should be."),
     field("summary", text(), "The finding in one sentence."),
     field("evidence", listOf(text()), "What was observed."),
@@ -37,8 +37,11 @@ inline constexpr Field kFindingFields[] = {
     optional("involves", listOf(object("Subject", kSubjectFields)),
              "Where the cause lies, if that is not the subject."),
     optional("symptom_of", text(), "The cause of another finding in the answer that explains this one."),
+    optional("like", text(), "What it shares with several findings of its cause, such as a pattern of names."),
+    optional("similar", integer(1), "How many findings like it are among the omitted ones."),
+    optional("advice_command", text(), "The command at the end of the advice in the evidence."),
     optional("change", text(),
-             "A recent administrative change that can lead to this finding, with its age and author."),
+             "A recent change of the setting or rule that the broker has acted on, with its age and author."),
     optional("undo", text(), "The command that takes that change back, in case it was a mistake."),
 };
 

@@ -8,6 +8,8 @@
 #include "api/service.h"
 #include "base/escape.h"
 #include "base/group_kinds.h"
+#include "coordinator/group_coordinator.h"
+#include "coordinator/group_offsets.h"
 #include "monitor/groups/group_watch.h"
 #include "monitor/rules/group_evidence.h"
 
@@ -59,6 +61,24 @@ Reply explainAtCoordinator(Call& call) {
                                 topics, group.topics()});
 }
 
+// The coordinator stores no commit while its partition of the offsets topic refuses writes.
+Co<void> explainOffsetsLog(Call& call, std::string group, Explanation& into) {
+  const TopicScope scope{std::string(coordinator::kOffsetsTopic),
+                         coordinator::coordinatorPartitionOf(call.context.image(), group)};
+  if (!scope.partition ||
+      !call.context.allows(call.principal, security::onTopic(admin::Operation::describe, scope.topic)))
+    co_return;
+  const metadata::TopicRef topic = call.context.image().topic(scope.topic);
+  if (monitor::outsideIsr(*topic, scope).empty()) co_return;
+  Explanation log;
+  co_await explainReplication(call, scope, log);
+  if (std::ranges::none_of(log.findings, &Finding::isProblem)) co_return;
+  for (Finding& finding : log.findings) {
+    if (!finding.subject) finding.subject = Subject{Subject::Kind::topic, scope.topic};
+    if (finding.isConcern()) into.findings.push_back(std::move(finding));
+  }
+}
+
 constexpr Route kExplainGroupRoutes[] = {
     {.name = kExplainGroupRoute, .place = Place::group, .handle = explainAtCoordinator}};
 
@@ -73,6 +93,7 @@ Co<void> explainGroup(Call& call, std::string group, Explanation& into) {
   if (answer && answer->memberTopics) filter.memberTopics = *answer->memberTopics;
   co_await explainClientErrors(call, std::move(filter), into);
   if (answer.errorCode() == Error::groupIdNotFound) co_return;
+  co_await explainOffsetsLog(call, group, into);
   if (!answer) {
     const Failure& why = answer.failure();
     const bool isDown = isRetriable(why.error);
@@ -81,7 +102,8 @@ Co<void> explainGroup(Call& call, std::string group, Explanation& into) {
          .severity = isDown ? Severity::problem : Severity::warning,
          .summary = fmt::format("The coordinator of group {} did not show its state.", quoteShort(group)),
          .evidence = {why.message.empty() ? std::string(meaningOf(why.error)) : why.message},
-         .next = "mq cluster health"});
+         .next = "mq cluster health",
+         .resources = {fmt::format("topic:{}", coordinator::kOffsetsTopic)}});
     co_return;
   }
   into.add(answer->findings);

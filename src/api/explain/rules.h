@@ -26,14 +26,17 @@ Co<void> explainGroup(Call& call, std::string group, Explanation& into);    // l
 Co<void> explainClient(Call& call, std::string client, Explanation& into);  // denied, throttled
 Co<void> explainClientMetrics(Call& call, std::string client, Explanation& into);
 Co<void> explainBroker(Call& call, NodeId broker, Explanation& into);  // down, slow produce, disk full
-// For these two the caller checks Describe on the cluster.
-Co<void> explainLinks(Call& call, Subject subject, Explanation& into);  // of the cluster, a broker or a topic
+// For these three the caller checks Describe on the cluster.
+Co<void> explainLinks(Call& call, Subject subject, Explanation& into);      // of the cluster, a broker or a topic
+Co<void> explainThrottles(Call& call, Subject subject, Explanation& into);  // of the same
 Co<void> explainResourcesHeld(Call& call, Subject holder, Explanation& into);
 
 Co<void> explainReplication(Call& call, TopicScope scope, Explanation& into);  // the leader, the ISR, slow produce
 Co<void> explainStableOffset(Call& call, TopicScope scope, Explanation& into);
 Co<void> explainHotKeys(Call& call, TopicScope scope, Explanation& into);
 Co<void> explainRetention(Call& call, TopicScope scope, Explanation& into);
+// Asks the leaders why they deleted the records that these findings miss.
+Co<void> addReasonsOfLosses(Call& call, std::vector<Finding>& findings);
 
 // `partitions` are sorted. Returns those whose oldest open transaction is a concern.
 Co<std::set<TopicPartition>> explainTransactions(Call& call, std::vector<TopicPartition> partitions, Explanation& into);

@@ -8,6 +8,8 @@
 #include "api/lag_memory.h"
 #include "api/service.h"
 #include "api/topic_lookup.h"
+#include "base/escape.h"
+#include "base/text_file.h"
 #include "monitor/groups/group_sweep.h"
 #include "monitor/history/client_history.h"
 #include "monitor/history/event_store.h"
@@ -16,6 +18,7 @@
 #include "monitor/rules/shares.h"
 #include "monitor/rules/slow_produce.h"
 #include "monitor/silences.h"
+#include "plugin/names.h"
 
 namespace mq::api {
 
@@ -28,6 +31,30 @@ inline constexpr auto kMembers<GroupSweep> =
 namespace {
 
 constexpr Duration kOwnSweepTimeout = 8s;  // the broker itself may wait twice for a silent one
+
+// A leader reports that as a condition. Any other broker would show it only after a failover or a reassignment.
+void addMissingPolicies(Call& call, const security::Principal* principal, std::vector<Finding>& into) {
+  admin::Context& context = call.context;
+  std::map<std::string, std::set<std::string>> topicsByPolicy;
+  for (const auto& [name, topic] : context.image().topics()) {
+    const metadata::ConfigsRef own = context.image().topicConfigs(name);
+    const auto setting = own->find("retention.policy");
+    if (setting == own->end()) continue;
+    const std::string policy = plugin::parsePolicyChoice(trimBlanks(setting->second)).name;
+    if (policy.empty() || context.plugins().retentionPolicy(policy) != nullptr) continue;
+    if (principal == nullptr || context.allows(*principal, security::onTopic(admin::Operation::describeConfigs, name)))
+      topicsByPolicy[policy].insert(name);
+  }
+  for (const auto& [policy, topics] : topicsByPolicy)
+    into.push_back(
+        {.cause = "plugin-missing",
+         .severity = Severity::warning,
+         .summary =
+             fmt::format("Broker {} has no plugin for the retention policy {}.", context.node(), quoteShort(policy)),
+         .evidence = {fmt::format("Where it leads {}, retention deletes nothing.", monitor::someNames(topics)),
+                      "Put the plugin into its plugin.dir, and restart it."},
+         .next = "mq help plugin"});
+}
 
 // A null principal sees everything.
 Co<monitor::GroupSweep> ownConcerns(Call& call, const security::Principal* principal) {
@@ -44,6 +71,7 @@ Co<monitor::GroupSweep> ownConcerns(Call& call, const security::Principal* princ
   std::vector<Finding> findings = co_await explainOwnProduce(call.context, service.sampler(), std::nullopt);
   const std::vector<Finding> ofResources = co_await service.resources().findings();
   findings.insert(findings.end(), ofResources.begin(), ofResources.end());
+  addMissingPolicies(call, principal, findings);
   for (const auto& [topic, concerns] : service.resources().concernsOfLogs())
     if (principal == nullptr ||
         call.context.allows(*principal, security::onTopic(admin::Operation::describeConfigs, topic)))

@@ -10,6 +10,7 @@
 #include "api/topic_lookup.h"
 #include "api/transactions/open_transactions.h"
 #include "base/escape.h"
+#include "monitor/causes.h"
 #include "monitor/history/reasons.h"
 
 namespace mq::api {
@@ -141,6 +142,25 @@ Co<void> explainRetention(Call& call, TopicScope scope, Explanation& into) {
   if (!std::ranges::all_of(partitions, [](const PartitionRetention& one) { return one.lastRuns.has_value(); }))
     into.unknown.emplace_back("What retention and compaction last did on leaders that run an older version.");
   into.add(judgeRetention(scope.topic, partitions, settings));
+}
+
+Co<void> addReasonsOfLosses(Call& call, std::vector<Finding>& findings) {
+  constexpr size_t kTopicsMax = 5;
+  std::map<std::string, Explanation> byTopic;
+  for (Finding& loss : findings) {
+    const bool isLoss = monitor::hasWord("records-skipped offset-out-of-range share-records-lost", loss.cause) ||
+                        std::ranges::count(loss.resources, "error:OFFSET_OUT_OF_RANGE") > 0;
+    const auto topic = std::ranges::find(loss.involves, Subject::Kind::topic, &Subject::kind);
+    if (!isLoss || !loss.isConcern() || topic == loss.involves.end()) continue;
+    const TopicScope scope{.topic = topic->name};
+    if (!byTopic.contains(scope.topic) && byTopic.size() < kTopicsMax)
+      co_await explainRetention(call, scope, byTopic[scope.topic]);
+    for (const Finding& deletion : byTopic[scope.topic].findings) {
+      if (deletion.cause != "records-deleted") continue;
+      loss.evidence.push_back(deletion.summary);
+      loss.basis.insert(loss.basis.end(), deletion.basis.begin(), deletion.basis.end());
+    }
+  }
 }
 
 Co<void> explainStableOffset(Call& call, TopicScope scope, Explanation& into) {

@@ -15,6 +15,7 @@
 #include "api/service.h"
 #include "api/topic_lookup.h"
 #include "base/escape.h"
+#include "monitor/causes.h"
 #include "monitor/history/changes.h"
 #include "monitor/rules/cluster.h"
 #include "monitor/rules/recent_changes.h"
@@ -26,6 +27,7 @@ namespace {
 constexpr Duration kRuleTimeout = 15s;
 constexpr std::string_view kErrorsMatter = "the errors and quotas of clients";
 constexpr std::string_view kLinksMatter = "the links to replicas that are out of sync";
+constexpr std::string_view kThrottlesMatter = "replication throttles";
 constexpr std::string_view kHeldMatter = "what it uses up in the brokers";
 
 constexpr Field kExplainKeyArgument =
@@ -79,18 +81,10 @@ bool isStaleWithoutQuorum(const Finding& finding) {
   return !finding.isConcern() && std::ranges::count(kCauses, finding.cause) > 0;
 }
 
-// The items of health begin with orders-0, which scripts rely on. An explanation writes orders:0, as commands do.
-void respellPartition(const metadata::Image& image, std::string& line) {
-  const size_t start = line.starts_with("broker ") && line.contains(": ") ? line.find(": ") + 2 : 0;
-  const admin::ConditionItem item = admin::parseConditionItem(std::string_view(line).substr(start));
-  if (item.partition && image.topic(item.topic) && !image.topic(fmt::format("{}-{}", item.topic, *item.partition)))
-    line[start + item.topic.size()] = ':';
-}
-
 // The subjects whose changes an explanation lists. Empty: all.
 std::vector<std::string> changedSubjectsOf(const Subject& subject, const std::deque<Explanation>& parts) {
   if (subject.kind == Subject::Kind::cluster) return {};
-  std::vector<std::string> subjects = {fmt::format("{}:{}", subject.kindName(), subject.name)};
+  std::vector<std::string> subjects = {subject.key()};
   if (subject.kind == Subject::Kind::client)
     subjects.insert(subjects.end(),
                     {fmt::format("user:{}", security::withoutUserPrefix(subject.name)), "ip:" + subject.name});
@@ -137,24 +131,29 @@ class Inquiry {
       omitted += part.omitted;
       unavailable.insert(part.unavailableBrokers.begin(), part.unavailableBrokers.end());
     }
+    co_await watch("deleted records", addReasonsOfLosses(call_, findings));
+    std::vector<Subject> silent;
+    if (gaps_.empty()) std::ranges::transform(unavailable, std::back_inserter(silent), Subject::broker);
     for (const NodeId broker : unavailable) gaps_.push_back(fmt::format("Broker {} did not answer.", broker));
     if (!gaps_.empty())
       findings.push_back({.cause = "evidence-missing",
                           .severity = Severity::warning,
                           .summary = "Some evidence is missing, so there may be other causes.",
                           .evidence = gaps_,
-                          .next = "mq doctor"});
+                          .next = "mq doctor",
+                          .involves = std::move(silent)});
     if (std::ranges::count(findings, "metadata-stale", &Finding::cause) > 0)
       std::erase_if(findings, isStaleWithoutQuorum);
-    for (Finding& finding : findings) {
+    for (Finding& finding : findings)
       if (!finding.subject) finding.subject = subject;
-      for (std::string& line : finding.evidence) respellPartition(call_.context.image(), line);
-    }
     const monitor::Silences silences = co_await silences_;
     std::vector<monitor::Silence> silenced = silences.apply(findings, call_.context.shard().wallNow());
     monitor::markSymptoms(findings);
     if (subject.kind == Subject::Kind::cluster) omitted += rankConcerns(findings, kFindingsMax);
     monitor::sortByUrgency(findings);
+    for (Finding& finding : findings)
+      if (finding.symptomOf.empty() && monitor::causeNamed(finding.cause).role == monitor::Cause::Role::effect)
+        finding.evidence.emplace_back("These are only measurements: the checks found no cause in the brokers.");
     Json changes = co_await relateChanges(subject, findings, unavailable);
     if (!isAllowedOnCluster(call_, admin::Operation::describe)) {
       cannotSee(
@@ -190,7 +189,8 @@ class Inquiry {
       items.push_back(itemOfEvent(event));
     for (Finding& finding : findings) {
       finding.resources.clear();
-      finding.usualAdvice.clear();
+      finding.affects.clear();
+      finding.basis.clear();
     }
     co_return items;
   }
@@ -291,6 +291,7 @@ Reply answerAboutTopic(Call& call) {
     inquiry.start("the quorum", explainStaleMetadata);
     inquiry.start("replication", explainReplication, *scope);
     inquiry.startIfAllowed(kLinksMatter, explainLinks, {Subject::Kind::topic, scope->topic});
+    inquiry.startIfAllowed(kThrottlesMatter, explainThrottles, {Subject::Kind::topic, scope->topic});
     inquiry.startIfAllowed(kHeldMatter, explainResourcesHeld, {Subject::Kind::topic, scope->topic});
     inquiry.start("reassignments", explainReassignments, *scope);
     inquiry.start(kErrorsMatter, explainClientErrors, monitor::IncidentFilter{.topic = scope->topic});
@@ -313,6 +314,7 @@ Reply answerAboutBroker(Call& call) {
   inquiry.start("the quorum", explainStaleMetadata);
   inquiry.start("its state, resources and writes", explainBroker, *broker);
   inquiry.start(kLinksMatter, explainLinks, Subject::broker(*broker));
+  inquiry.start(kThrottlesMatter, explainThrottles, Subject::broker(*broker));
   inquiry.start(kErrorsMatter, explainClientErrors, monitor::IncidentFilter{.broker = *broker});
   co_return co_await inquiry.finish(Subject::broker(*broker));
 }
@@ -336,6 +338,7 @@ Reply answerAboutCluster(Call& call) {
   inquiry.start("the quorum, brokers, partitions and settings", sweepDiagnosis);
   inquiry.start("groups, writes and resources", sweepBrokers);
   inquiry.startIfAllowed(kLinksMatter, explainLinks, {});
+  inquiry.startIfAllowed(kThrottlesMatter, explainThrottles, {});
   inquiry.start("transactions", sweepTransactions);
   inquiry.startIfLinked(explainLinkedGroups, std::nullopt);
   inquiry.start("reassignments", explainReassignments, std::nullopt);

@@ -60,7 +60,7 @@ Json doctorFindings(const admin::Facts& facts, const std::vector<Finding>& sweep
     row["level"] = finding.isProblem() ? "problem" : "warning";
     row["check"] = finding.cause;
     row["what"] = finding.summary;
-    row["todo"] = finding.advice;
+    row["todo"] = finding.todo();
     addShortList(finding.evidence, row);
   }
   return result;

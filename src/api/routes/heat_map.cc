@@ -41,6 +41,7 @@ constexpr Field kHeatMapResult[] = {
     field("times_ms", listOf(integer()), "The start of each column, oldest first. The last one has not ended."),
     field("items", listOf(object("HeatRow", kHeatRowFields)),
           "The partitions with the most bytes first. A broker keeps its 500 busiest partitions of each column."),
+    field("complete_since_ms", integer(), "The latest start of a broker. The traffic that it had before is unknown."),
     kUnavailableResult,
 };
 
@@ -95,7 +96,8 @@ Reply ownHeat(Call& call) {
       cells.insert(cells.end(), {static_cast<uint64_t>(column.startMs), bytesIn, recordsIn, bytesOut});
     }
   }
-  co_return Json{{"rows", encoded(rows)}};
+  const WallMs started = call.context.shard().wallNow() - call.service.sampler().uptime() / 1ms;
+  co_return Json{{"rows", encoded(rows)}, {"started_ms", started.value()}};
 }
 
 struct HeatColumns {
@@ -168,6 +170,10 @@ Reply showHeatMap(Call& call) {
   rows.resize(std::min(rows.size(), static_cast<size_t>(call.integer("limit"))));
 
   Json result = {{"step_ms", columns.stepMs}, {"items", Json::array()}, {"unavailable_brokers", nodeList(unavailable)}};
+  int64_t completeSinceMs = 0;
+  for (const BrokerReply& reply : replies)
+    if (reply.result) completeSinceMs = std::max(completeSinceMs, reply.result->value("started_ms", int64_t{0}));
+  result["complete_since_ms"] = completeSinceMs;
   for (size_t column = 0; column < columns.count(); ++column) result["times_ms"].push_back(columns.startMs(column));
   for (const HeatRow* row : rows) result["items"].push_back(jsonOfHeatRow(*row, columns));
   co_return std::move(result);

@@ -69,7 +69,9 @@ Reply forecastDeletions(Call& call) {
     addRetention(item, *map);
     item["compacted_end"] = map->compactedEnd.value();
     item["tier_problem"] = map->tierProblem;
-    item["last_runs"] = encoded(monitor::runsOf(id.partition, map->lastRuns, call.context.shard().wallNow()));
+    item["last_runs"] =
+        encoded(monitor::runsOf(id.partition, map->lastRuns, monitor::whyCleanerIsOff(call.context.settings()),
+                                call.context.shard().wallNow()));
   }
   co_return std::move(result);
 }

@@ -82,7 +82,7 @@ Reply postSilence(Call& call) {
 }
 
 constexpr Field kSilenceArguments[] = {
-    field("cause", text(1, 64), "The id of the cause. mq-explain(7) lists all."),
+    field("cause", text(1, 64), "The id of the cause. mq-causes(7) lists all."),
     optional("kind", oneOf("cluster|broker|topic|group|client"), "The kind of the finding's subject.", R"("cluster")"),
     optional("name", text(0, 1024), "Its name or id; none for the cluster."),
     field("for_ms", integer(0, monitor::kSilenceMaxMs), "For how long. 0 ends an earlier silence."),

@@ -59,6 +59,7 @@ std::span<const Route> heatMapRoutes();
 std::span<const Route> brokerRuleRoutes();
 std::span<const Route> leaderReportRoutes();
 std::span<const Route> linkRoutes();
+std::span<const Route> throttleRoutes();
 std::span<const Route> explainRoutes();
 std::span<const Route> silenceRoutes();
 std::span<const Route> resourceRoutes();

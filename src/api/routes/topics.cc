@@ -51,6 +51,7 @@ void addTopicState(Call& call, const metadata::Topic& topic, const config::Topic
   row["cleanup_policy"] = mayShow ? Json(policy) : Json();
   row["retention_ms"] = mayShow ? Json(settings.retentionMs) : Json();
   row["min_insync_replicas"] = mayShow ? Json(config::inSyncNeeded(settings, factor)) : Json();
+  if (mayShow && !settings.retentionPolicy.empty()) row["retention_policy"] = settings.retentionPolicy;
   row["tiered"] = mayShow ? Json(settings.remoteStorage) : Json();
 }
 
@@ -291,6 +292,7 @@ constexpr Field kTopicDescription[] = {
     field("retention_ms", integer().orNull(), "The setting retention.ms; -1 is forever."),
     field("min_insync_replicas", integer(1).orNull(), "How many replicas must be in sync for acks=all."),
     field("tiered", boolean().orNull(), "The setting remote.storage.enable."),
+    optional("retention_policy", text(), "The setting retention.policy, if it is set. It needs DescribeConfigs too."),
     kUnavailableResult,
 };
 constexpr auto kTopicRow = std::span<const Field>(kTopicDescription).first(std::size(kTopicDescription) - 1);

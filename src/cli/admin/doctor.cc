@@ -20,7 +20,7 @@ using monitor::Finding;
 void printFinding(Output& out, const Finding& finding) {
   out.line("{}  {}", finding.isProblem() ? "PROBLEM" : "warning", finding.summary);
   out.write(shortList(finding.evidence, 9));
-  out.line("         -> {}", finding.advice);
+  out.line("         -> {}", finding.todo());
 }
 
 void printFindingJson(Output& out, const Finding& finding) {
@@ -28,7 +28,7 @@ void printFindingJson(Output& out, const Finding& finding) {
                       {"check", finding.cause},
                       {"what", finding.summary},
                       {"items", finding.evidence},
-                      {"todo", finding.advice}}));
+                      {"todo", finding.todo()}}));
 }
 
 // Nullopt: the broker is Apache Kafka or an older mq, or did not answer.

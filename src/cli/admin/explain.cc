@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/address.h"
-#include "cli/admin/next_command.h"
+#include "cli/admin/explanation_text.h"
 #include "cli/admin/survey.h"
 #include "cli/client/admin.h"
 #include "cli/commands.h"
@@ -114,8 +114,12 @@ void tryAdvertisedAddresses(const ClientOptions& options, const wire::ExplainReq
   std::vector<monitor::Finding> found = monitor::diagnose(facts).findings;
   std::erase_if(found, [](const monitor::Finding& finding) { return !finding.failsHealth; });
   if (!found.empty()) {
-    std::ranges::move(monitor::findingsIn(answer), std::back_inserter(found));
+    std::vector<monitor::Finding> others;  // than those that can explain an address
+    for (monitor::Finding& one : monitor::findingsIn(answer))
+      (one.symptomOf.empty() && (one.subject && one.subject->kind == monitor::Subject::Kind::broker) ? found : others)
+          .push_back(std::move(one));
     monitor::markSymptoms(found);
+    std::ranges::move(others, std::back_inserter(found));
     monitor::sortByUrgency(found);
     answer["findings"] = monitor::jsonOf(found);
   }
@@ -123,91 +127,6 @@ void tryAdvertisedAddresses(const ClientOptions& options, const wire::ExplainReq
   answer["checked"].push_back("the advertised addresses, from this machine");
 } catch (const CommandError& error) {
   printNote("the advertised addresses were not tried: {}", error.message);
-}
-
-void printLabeled(Output& out, std::string_view label, const std::vector<std::string>& lines) {
-  for (const std::string& line : lines) out.line("  {:<8}  {}", std::exchange(label, ""), line);
-}
-
-std::string silenceText(const nlohmann::json& silence) {
-  return fmt::format("{} of {} until {}", silence.at("cause").get<std::string>(),
-                     monitor::subjectOf(silence.at("subject")).toString(),
-                     isoTime(silence.at("until_ms").get<int64_t>()));
-}
-
-std::string shownUndo(const std::string& command, const ClientOptions& options) {
-  constexpr size_t kBytesMax = 1000;
-  if (command.size() > kBytesMax) return "the command is long; -J prints it";
-  return withConnectionFlags(command, options.flags());
-}
-
-void printChanges(Output& out, const nlohmann::json& changes, const ClientOptions& options) {
-  if (!changes.empty()) out.write("\nrecent changes\n");
-  for (const nlohmann::json& event : changes) {
-    const auto textOf = [&](const char* name) {
-      return event.at(name).is_null() ? "" : event.at(name).get<std::string>();
-    };
-    out.line("  {}  {}  {}", isoTime(event.at("time_ms").get<int64_t>()),
-             textOf("principal").empty() ? "-" : textOf("principal"), textOf("summary"));
-    // A creation is seldom a mistake, and the command that takes it back deletes records.
-    if (textOf("kind") == "topic-created") continue;
-    if (!textOf("undo").empty()) out.line("    undo: {}", shownUndo(textOf("undo"), options));
-    if (!textOf("undo_note").empty())
-      out.line("    {}: {}", textOf("undo").empty() ? "no undo" : "note", textOf("undo_note"));
-  }
-}
-
-void printFinding(Output& out, monitor::Finding finding, const std::vector<std::string>& symptoms, bool showsSubject,
-                  const ClientOptions& options) {
-  constexpr std::array<std::string_view, 3> kLabels = {"PROBLEM", "warning", "info"};
-  for (std::string& line : finding.evidence) {
-    const size_t colon = line.starts_with(monitor::kAdviceLabel) ? line.rfind(": mq") : line.npos;
-    if (colon != line.npos)
-      line = line.substr(0, colon + 2) + withConnectionFlags(line.substr(colon + 2), options.flags());
-  }
-  out.write("\n");
-  out.line("{:<7}  {}", kLabels.at(static_cast<size_t>(finding.severity)), finding.summary);
-  if (showsSubject && finding.subject) printLabeled(out, "subject", {finding.subject->toString()});
-  printLabeled(out, "cause", {finding.cause});
-  if (!finding.change.empty()) printLabeled(out, "follows", {finding.change});
-  if (!finding.undo.empty()) printLabeled(out, "undo", {shownUndo(finding.undo, options)});
-  printLabeled(out, "evidence", finding.evidence);
-  printLabeled(out, "explains", symptoms);
-  if (!finding.next.empty()) printLabeled(out, "next", {withConnectionFlags(finding.next, options.flags())});
-}
-
-// A symptom is one line below the first finding that explains it.
-void printExplanation(Output& out, const nlohmann::json& answer, const ClientOptions& options) {
-  const auto subject = answer.at("subject").get<std::string>();
-  const std::vector<monitor::Finding> findings = monitor::findingsIn(answer);
-  std::vector<std::pair<const monitor::Finding*, std::vector<std::string>>> shown;
-  const auto omitted = answer.value("omitted", uint64_t{0});
-  uint64_t concerns = omitted;
-  for (const monitor::Finding& finding : findings) {
-    const auto cause = std::ranges::find_if(shown, [&](const auto& one) { return isSymptomOf(finding, *one.first); });
-    if (cause != shown.end()) {
-      cause->second.push_back(fmt::format("{}: {}", finding.cause, finding.summary));
-      continue;
-    }
-    shown.emplace_back(&finding, std::vector<std::string>());
-    if (finding.isConcern()) ++concerns;
-  }
-  std::vector<std::string> silenced;
-  for (const nlohmann::json& silence : answer.value("silenced", nlohmann::json::array()))
-    silenced.push_back(silenceText(silence));
-  out.line("{}: {}{}{}", subject,
-           concerns == 0 ? "the checks raised no warning"
-                         : counted(concerns, "finding needs attention", "findings need attention"),
-           omitted == 0 ? "" : fmt::format(" ({} not shown)", omitted),
-           silenced.empty() ? "" : fmt::format(" ({} silenced)", silenced.size()));
-  printChanges(out, answer.value("changes", nlohmann::json::array()), options);
-  for (const auto& [finding, symptoms] : shown)
-    printFinding(out, *finding, symptoms,
-                 subject == "cluster" || finding->subject.value_or(monitor::Subject()).toString() != subject, options);
-  out.write("\n");
-  printLabeled(out, "silenced", silenced);
-  printLabeled(out, "checked", answer.value("checked", std::vector<std::string>()));
-  printLabeled(out, "unknown", answer.value("unknown", std::vector<std::string>()));
 }
 
 int runExplain(const Arguments& arguments) try {
@@ -219,7 +138,8 @@ int runExplain(const Arguments& arguments) try {
   if (arguments.has("json"))
     out.write(answer.dump(-1, ' ', /*ensure_ascii=*/true) + '\n');
   else
-    printExplanation(out, answer, options);
+    for (const std::string& line : explanationLines(answer, options.flags(), arguments.has("all")))
+      out.line("{}", line);
   out.flush();
   return std::ranges::any_of(monitor::findingsIn(answer), &monitor::Finding::isConcern) ? exitUnhealthy : exitDone;
 } catch (const nlohmann::json::exception& error) {
@@ -267,6 +187,7 @@ int runSilence(const Arguments& arguments) try {
   fail(exitFailed, "the broker's answer is not valid: {}", quoteShort(error.what(), 200));
 }
 
+constexpr Flag kExplainAll = {.name = "all", .help = "show each finding in full, instead of at most 40 lines"};
 constexpr Flag kExplainKey = {.name = "key", .value = "TEXT", .help = "find the record with this key instead"};
 constexpr Flag kExplainOffset = {.name = "offset", .value = "N", .help = "find the record at this offset instead"};
 
@@ -276,19 +197,19 @@ std::vector<Command> explainCommands() {
   return {
       {.path = "explain",
        .summary = "Explain why something lags, fails or is slow",
-       .details = "Without a subject, the command sweeps the cluster with its groups, transactions and clients, and "
-                  "ranks what it finds. The output begins with recent changes. Each finding has a cause, its evidence "
-                  "and the command to run next. The output "
-                  "then says what was checked and what is unknown.\n\nThe questions change nothing. They exit with 10 "
-                  "if there is a problem or a warning, and otherwise with 0. Missing evidence is a warning. 'mq help "
-                  "explain' and mq-explain(7) list all causes.",
-       .flags = withBrokerFlags({kJson}),
+       .details =
+           "Without a subject, the command sweeps the cluster with its groups, transactions and clients, and "
+           "ranks what it finds. Each finding has a cause, its evidence and the command to run next. Recent changes "
+           "follow, and then what was checked and what is unknown.\n\nThe questions change nothing. They exit with 10 "
+           "if there is a problem or a warning, and otherwise with 0. Missing evidence is a warning. 'mq help "
+           "causes' and mq-causes(7) list all causes.",
+       .flags = withBrokerFlags({kExplainAll, kJson}),
        .examples = {{"mq explain", "find what needs attention"}},
        .run = runExplain},
       {.path = "explain group",
        .summary = "Explain why a group lags, rebalances or is stuck",
        .positionals = {{.name = "GROUP", .help = "the id of the group"}},
-       .flags = withBrokerFlags({kJson}),
+       .flags = withBrokerFlags({kExplainAll, kJson}),
        .examples = {{"mq explain group billing", "find out why billing falls behind"}},
        .run = runExplain},
       {.path = "explain topic",
@@ -296,7 +217,7 @@ std::vector<Command> explainCommands() {
        .details = "The findings also say what holds back read_committed consumers, and which clients are refused or "
                   "throttled.",
        .positionals = {{.name = "TOPIC", .help = "the name of the topic"}},
-       .flags = withBrokerFlags({kExplainKey, kExplainOffset, kJson}),
+       .flags = withBrokerFlags({kExplainKey, kExplainOffset, kExplainAll, kJson}),
        .examples = {{"mq explain topic orders", "check all partitions"},
                     {"mq explain topic orders --key cust-7", "find where a record is"}},
        .run = runExplain},
@@ -304,14 +225,14 @@ std::vector<Command> explainCommands() {
        .summary = "Explain who leads a partition, and why its ISR changed",
        .details = "The findings are those of 'mq explain topic', for one partition.",
        .positionals = {{.name = "TOPIC:N", .help = "the topic and the number of the partition"}},
-       .flags = withBrokerFlags({kExplainKey, kExplainOffset, kJson}),
+       .flags = withBrokerFlags({kExplainKey, kExplainOffset, kExplainAll, kJson}),
        .examples = {{"mq explain partition orders:0", "show the leader and what retention deletes next"},
                     {"mq explain partition orders:0 --offset 42", "find the segment that holds a record"}},
        .run = runExplain},
       {.path = "explain broker",
        .summary = "Explain why a broker is down or slow, and what it runs out of",
        .positionals = {{.name = "ID", .help = "the node id of the broker"}},
-       .flags = withBrokerFlags({kJson}),
+       .flags = withBrokerFlags({kExplainAll, kJson}),
        .examples = {{"mq explain broker 1 -J", "print the findings as the HTTP API returns them"}},
        .run = runExplain},
       {.path = "explain client",
@@ -319,7 +240,7 @@ std::vector<Command> explainCommands() {
        .details = "A user without Describe on the cluster sees only the requests of its own principal, and neither the "
                   "deciding ACLs nor failed logins.",
        .positionals = {{.name = "CLIENT", .help = "a client id, a user, or an IP address"}},
-       .flags = withBrokerFlags({kJson}),
+       .flags = withBrokerFlags({kExplainAll, kJson}),
        .examples = {{"mq explain client billing-app", "ask about a client id"},
                     {"mq explain client User:alice", "ask about all clients of a user"}},
        .run = runExplain},

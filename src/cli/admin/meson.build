@@ -15,6 +15,7 @@ cli_admin_sources = custom_target(kwargs: joined_many, input: files(
   'disk_admin.cc',
   'doctor.cc',
   'explain.cc',
+  'explanation_text.cc',
   'features.cc',
   'group.cc',
   'group_change.cc',

@@ -9,5 +9,6 @@ namespace mq::cli {
 std::map<std::string, std::string> manualPages();
 
 std::string apiRoutesPage();  // mq-api-routes(7)
+std::string causesPage();     // mq-causes(7)
 
 }  // namespace mq::cli

@@ -88,7 +88,7 @@ def help_lines(block: ElementTree.Element, indent: str = "") -> Iterator[str]:
 
 
 def embed(lowdown: str, sources: pathlib.Path, output: pathlib.Path, depfile: pathlib.Path) -> None:
-    pages = [*sources.glob("mq-*.7.md"), sources / "reference/mq-api-routes.7.md"]
+    pages = [*sources.glob("mq-*.7.md"), sources / "reference/mq-api-routes.7.md", sources / "reference/mq-causes.7.md"]
     rows = []
     for name, page in sorted((page.name.removeprefix("mq-").removesuffix(".7.md"), page) for page in pages):
         summary = split_page(page)[0]

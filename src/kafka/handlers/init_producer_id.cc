@@ -48,6 +48,9 @@ Co<wire::InitProducerIdResponse> initProducerId(Request& request, wire::InitProd
     response.errorCode = Error::invalidRequest;
     co_return response;
   }
+  constexpr size_t kCountedClientsMax = 2000;
+  if (auto& counts = request.server.newProducers(); counts.size() < kCountedClientsMax)
+    ++counts[{request.session.principal.clientId, request.session.principal.host}];
   if (asked.transactionalId) {
     Transactions::Init init{.id = *asked.transactionalId, .timeoutMs = asked.transactionTimeoutMs};
     if (asked.producerId >= 0) init.expected = {ProducerId(asked.producerId), asked.producerEpoch};

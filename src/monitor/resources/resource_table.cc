@@ -8,8 +8,6 @@ namespace {
 constexpr int64_t kHarmSoonMs = 900'000;
 constexpr std::chrono::minutes kLeakObserved{10};
 
-constexpr std::string_view kConnectionAdvice = "A client that holds far more than the others probably leaks them.";
-
 // In the order of Resource.
 constexpr ResourceRow kResourceRows[] = {
     {.name = "disk",
@@ -30,7 +28,8 @@ constexpr ResourceRow kResourceRows[] = {
     {.name = "connections",
      .noun = "connections",
      .atLimit = "it refuses new clients",
-     .advice = kConnectionAdvice,
+     .advice = "A client that holds far more than the others probably leaks them.",
+     .setting = "max.connections",
      .next = "mq client list",
      .reachedCause = "connections-exhausted",
      .nearCause = "connections-low"},
@@ -38,6 +37,7 @@ constexpr ResourceRow kResourceRows[] = {
      .noun = "connections for one address",
      .atLimit = "it refuses new clients from there",
      .advice = "The limit is max.connections.per.ip.",
+     .setting = "max.connections.per.ip",
      .next = "mq client list",
      .reachedCause = "connections-exhausted",
      .nearCause = "connections-low"},
@@ -57,9 +57,19 @@ constexpr ResourceRow kResourceRows[] = {
     {.name = "pauses",
      .noun = "pauses of 2 s or more in the last 2 minutes",
      .unusualFrom = 3,
-     .advice = "It answers no client and no broker meanwhile. Look for swapping, a CPU limit or a paused machine.",
+     .advice = "It answers nothing meanwhile. It cannot tell a burst of requests from swapping or a CPU limit.",
      .next = "mq broker list"},
     {.name = "request-memory", .noun = "memory for requests", .isBytes = true},
+    {.name = "request-time",
+     .noun = "busiest shard for requests",
+     .unit = " ms per second",
+     .atLimit = "all clients of that shard wait",
+     .warnsAtPercent = 40,  // a request counts only up to its first wait
+     .forecastsFromPercent = 100,
+     .advice =
+         "The quota request_percentage limits a client. A consumer with fetch.max.wait.ms=0 polls without a pause.",
+     .next = "mq client list",
+     .nearCause = "shard-busy"},
     {.name = "replicas",
      .noun = "replicas",
      .atLimit = "it gets no new partitions",
@@ -116,7 +126,7 @@ bool hasCulprit(const ResourceUse& use) {
 }
 
 std::string amountText(const ResourceUse& use, uint64_t amount) {
-  return rowOf(use.resource).isBytes ? humanBytes(amount) : std::to_string(amount);
+  return rowOf(use.resource).isBytes ? humanBytes(amount) : fmt::format("{}{}", amount, rowOf(use.resource).unit);
 }
 
 std::string useText(const ResourceUse& use) {
@@ -158,6 +168,8 @@ Finding pressureFinding(NodeId broker, const ResourceUse& use) {
     finding.evidence.clear();
     finding.involves = {Subject()};  // other brokers wait for this one
   }
+  if (use.limit && !row.setting.empty()) finding.basis = {fmt::format("{}={}", row.setting, *use.limit)};
+  if (use.resource == Resource::requestTime) finding.affects = {Subject::broker(broker).key()};
   if (pressure == Pressure::near) finding.evidence.back() += fmt::format(" At the limit, {}.", row.atLimit);
   if (use.growth) {
     finding.evidence.push_back(fmt::format("That grew by {} per minute in the last {}.",

@@ -14,6 +14,7 @@ enum class Resource : uint8_t {
   memory,
   pauses,
   requestMemory,
+  requestTime,
   replicas,
   fetchSessions,
   shareSessions,
@@ -28,12 +29,13 @@ struct ResourceRow {
   std::string_view name;  // in the API and the metrics
   std::string_view noun;  // completes "runs out of"
   bool isBytes = false;
+  std::string_view unit = {};
   std::string_view atLimit = {};  // what happens there; empty: nothing fails, and the row raises no warning
   int warnsAtPercent = 80;
   int forecastsFromPercent = 0;
-  uint64_t leakFrom = 0;     // without a limit: so much in one holder is suspicious; 0: nothing is
-  uint64_t unusualFrom = 0;  // without a limit: so much is a warning; 0: nothing is
-  std::string_view advice = {};
+  uint64_t leakFrom = 0;                       // without a limit: so much in one holder is suspicious; 0: nothing is
+  uint64_t unusualFrom = 0;                    // without a limit: so much is a warning; 0: nothing is
+  std::string_view advice = {}, setting = {};  // the latter can be its limit
   std::string_view next = "mq doctor";
   std::string_view reachedCause = "limit-reached", nearCause = "limit-near";
 };

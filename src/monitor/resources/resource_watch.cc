@@ -47,7 +47,7 @@ struct LogSample {
 };
 
 std::vector<LogSample> sampleLogs(replica::Partitions& partitions, const std::vector<TopicIdPartition>& ids,
-                                  WallMs now) {
+                                  std::string_view cleanerOff, WallMs now) {
   std::vector<LogSample> samples;
   for (const TopicIdPartition& id : ids) {
     LogSample& sample = samples.emplace_back();
@@ -57,8 +57,9 @@ std::vector<LogSample> sampleLogs(replica::Partitions& partitions, const std::ve
     sample.producers = log->producers().size();
     sample.segments = log->segmentCount();
     if (partition->isLeader())
-      sample.concerns = lastRunConcerns(partition->name().topic, runsOf(id.partition, storage::lastRunsOf(*log), now),
-                                        partition->settings());
+      sample.concerns =
+          lastRunConcerns(partition->name().topic, runsOf(id.partition, storage::lastRunsOf(*log), cleanerOff, now),
+                          partition->settings());
   }
   return samples;
 }
@@ -105,6 +106,7 @@ Co<std::vector<Holder>> transactionalIdHolders(admin::Context& context) {
 
 struct ResourceWatch::Counts {
   PortUse port;
+  ResourceUse requestTime{Resource::requestTime, 0, 1000};  // of the busiest shard
   uint64_t replicas = 0, producerIds = 0;
   uint64_t groups = 0, offsets = 0, transactionalIds = 0;
   HolderTally replicaHolders{"topic", Subject::Kind::topic};
@@ -165,8 +167,8 @@ Co<void> ResourceWatch::countReplicas(uint32_t shard, Counts& counts) {
     if (first > 0) co_await context_.shard().after(0ms);  // lets the loop read its sockets
     std::vector<TopicIdPartition> ids;
     for (size_t i = first; i < std::min(first + kLogsPerTurn, replicas.size()); ++i) ids.push_back(replicas[i].id);
-    auto count = [partitions, ids = std::move(ids)](Shard& there) {
-      return sampleLogs(*partitions, ids, there.wallNow());
+    auto count = [partitions, ids = std::move(ids), cleanerOff = whyCleanerIsOff(context_.settings())](Shard& there) {
+      return sampleLogs(*partitions, ids, cleanerOff, there.wallNow());
     };
     const std::vector<LogSample> logs = co_await context_.shard().call(shard, std::move(count));
     for (size_t i = 0; i < logs.size(); ++i) {
@@ -309,6 +311,11 @@ Co<void> ResourceWatch::measure() {
     for (const auto& [address, count] : port.byAddress) counts.port.byAddress[address] += count;
     counts.port.requestBytes += port.requestBytes;
     counts.port.fetchSessions += port.fetchSessions;
+    newProducers_.merge(port.newProducers);
+    if (port.requestTime / 1000 > counts.requestTime.used) {
+      counts.requestTime.used = std::min<uint64_t>(port.requestTime / 1000, 999);
+      counts.requestTime.holders = port.busyClients.largest();
+    }
     counts.groups += groups.groups;
     counts.offsets += groups.offsets;
     counts.transactionalIds += transactions.ids;
@@ -331,6 +338,13 @@ Co<void> ResourceWatch::measure() {
       {Resource::shareSessions, context_.sharesOf(shard.index()).sessionCount(), settings.shareSessionsMax});
   table.insert(table.end(), ofCoordinators.begin(), ofCoordinators.end());
   table.push_back({Resource::producerIds, counts.producerIds, std::nullopt, counts.producerHolders});
+  for (const Holder& client : newProducers_.largest())
+    if (client.amount >= kNamedFrom)
+      table.back().notes.push_back(
+          fmt::format("Since the broker started, {} has asked for {} ids.", client.label, client.amount));
+  for (Holder& client : counts.requestTime.holders) client.amount /= 1000;
+  keepLargest(counts.requestTime.holders);
+  table.push_back(counts.requestTime);
   table.push_back(pauseRow());
   if (inodes.path.empty()) inodes.holders = counts.fileHolders.largest();
   if (inodes.limit) table.push_back(inodes);
@@ -361,12 +375,15 @@ Co<std::vector<Finding>> ResourceWatch::findings() {
     if (severityOf(table_.front()) == Severity::info)
       findings.push_back(diskSpaceFinding(broker, disks_.front().forecast));
   }
-  if (isStale()) {
+  const Duration age = context_.shard().now() - measuredAt_;
+  for (Finding& finding : findings)
+    if (age > 2 * kTableAwaitedFor) finding.evidence.push_back(fmt::format("These figures are {} old.", spanText(age)));
+  if (isStale() || age > kMeasureEvery + kTableStaleAfter) {
     findings.push_back(
         {.cause = "evidence-missing",
          .severity = Severity::warning,
          .summary = fmt::format("Broker {} cannot measure its disk, connections and memory now.", broker),
-         .evidence = {"One of its shards or thread pools does not respond."},
+         .evidence = {"The measurement has not ended. Ask again; if this stays, a shard or a thread pool hangs."},
          .next = "mq doctor",
          .subject = Subject::broker(broker)});
   }

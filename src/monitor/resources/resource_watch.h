@@ -18,6 +18,8 @@ struct PortUse {
   HolderTally clients{"client", Subject::Kind::client};
   std::map<std::string, uint64_t> byAddress = {};
   uint64_t requestBytes = 0, fetchSessions = 0;
+  uint64_t requestTime = 0;  // in microseconds per second, as the amounts of `busyClients`
+  HolderTally busyClients{"client", Subject::Kind::client}, newProducers{"client"};
 };
 
 struct ResourceProbes {
@@ -66,6 +68,7 @@ class ResourceWatch {
   int64_t coordinatorEpochs_ = 0;
   bool wasTakingOver_ = false;
   LogConcerns logConcerns_;
+  HolderTally newProducers_{"client"};
   DiskWatch diskWatch_{context_, sampler_};
   std::vector<ResourceUse> table_;
   std::vector<DiskWatch::Row> disks_;  // the table has only the first

@@ -31,7 +31,7 @@ BrokerRoles rolesOfBroker(const metadata::Image& image, NodeId broker) {
       roles.offline += partition.leader == kNoNode ? 1 : 0;
       if (std::ranges::count(reportedIsr(partition), broker) + std::ranges::count(partition.adding, broker) > 0)
         continue;
-      if (roles.outOfSync++ == 0) roles.outOfSyncExample = fmt::format("{}:{}", name, index);
+      if (roles.outOfSync++ == 0) roles.outOfSyncExample = name;
     }
   }
   return roles;
@@ -67,7 +67,7 @@ Finding stateFinding(const metadata::Broker& broker, const BrokerRoles& roles, b
     return {.cause = "broker-out-of-sync",
             .severity = Severity::warning,
             .summary = say("is online, but outside the ISR of " + counted(roles.outOfSync, "partition")),
-            .next = fmt::format("mq explain partition {}", operandWords({roles.outOfSyncExample}))};
+            .next = fmt::format("mq topic describe {}", operandWords({roles.outOfSyncExample}))};
   }
   return {.cause = "broker-online",
           .severity = Severity::info,

@@ -5,6 +5,7 @@
 
 #include "base/escape.h"
 #include "base/wording.h"
+#include "monitor/causes.h"
 #include "security/acl/acl_checks.h"
 #include "security/refusal.h"
 
@@ -24,7 +25,7 @@ struct ClientTrouble {
   security::IncidentTally tally;
   Subject subject;
   Severity refusalSeverity;
-  std::string remark;
+  std::string remark, quota;
   std::set<std::string> clientIds = {}, hosts = {}, brokers = {};
   std::set<std::string> clients = {};  // the ids and hosts, as in Finding::resources
 };
@@ -36,28 +37,30 @@ Subject subjectOfIncident(const Incident& incident) {
 // The user of a command or of the console has seen the error already.
 bool isOwnTool(std::string_view clientId) { return clientId == "mq" || clientId == "mq-api"; }
 
-// Where to look, if the error's own text does not say it.
-std::string_view adviceForError(Error error) {
-  switch (error) {
-    case Error::messageTooLarge: return "Send smaller batches, or raise max.message.bytes of the topic.";
-    case Error::invalidTimestamp: return "Check the producer's clock, and the topic's limits for timestamps.";
-    case Error::inconsistentGroupProtocol:
-      return "All members need a common assignor in partition.assignment.strategy.";
-    case Error::invalidSessionTimeout:
-      return "The limits are group.min.session.timeout.ms and group.max.session.timeout.ms.";
-    case Error::invalidTransactionTimeout: return "The limit is transaction.max.timeout.ms.";
-    case Error::fencedInstanceId:
-    case Error::unreleasedInstanceId: return "Look for two consumers with the same group.instance.id.";
-    case Error::producerFenced:
-    case Error::invalidProducerEpoch:
-      return "Two producers have the same transactional.id, or a transaction has timed out.";
-    case Error::offsetOutOfRange:
-      return "auto.offset.reset decides where the consumer goes on, so it may skip records.";
-    case Error::notLeaderOrFollower:
-      return "If this lasts, check that each advertised address leads to its own broker.";
-    default: return "";
-  }
-}
+struct ErrorRow {
+  Error error;
+  std::string_view basis;        // see Finding::basis
+  std::string_view advice = {};  // where to look, if the error's own text does not say it
+};
+constexpr std::string_view kSameInstance = "Look for two consumers with the same group.instance.id.";
+constexpr std::string_view kSameProducer =
+    "Two producers have the same transactional.id, or a transaction has timed out.";
+constexpr ErrorRow kErrorRows[] = {
+    {Error::messageTooLarge, "max.message.bytes", "Send smaller batches, or raise max.message.bytes of the topic."},
+    {Error::recordListTooLarge, "segment.bytes"},
+    {Error::notEnoughReplicas, "min.insync.replicas"},
+    {Error::unknownTopicOrPartition, "topic-deleted"},
+    {Error::invalidTimestamp, "", "Check the producer's clock, and the topic's limits for timestamps."},
+    {Error::inconsistentGroupProtocol, "", "All members need a common assignor in partition.assignment.strategy."},
+    {Error::invalidSessionTimeout, "", "The limits are group.min.session.timeout.ms and group.max.session.timeout.ms."},
+    {Error::invalidTransactionTimeout, "transaction.max.timeout.ms", "The limit is transaction.max.timeout.ms."},
+    {Error::fencedInstanceId, "", kSameInstance},
+    {Error::unreleasedInstanceId, "", kSameInstance},
+    {Error::producerFenced, "transaction-ended", kSameProducer},
+    {Error::invalidProducerEpoch, "transaction-ended", kSameProducer},
+    {Error::offsetOutOfRange, "", "auto.offset.reset decides where the consumer goes on, so it may skip records."},
+    {Error::notLeaderOrFollower, "", "If this lasts, check that each advertised address leads to its own broker."},
+};
 
 Finding describeRefusal(const ClientTrouble& trouble) {
   const Incident& incident = trouble.incident;
@@ -74,12 +77,15 @@ Finding describeRefusal(const ClientTrouble& trouble) {
     finding.evidence.push_back(fmt::format("The reason was: {}{}", reason, reason.ends_with('.') ? "" : "."));
   if (!trouble.cure) finding.evidence.emplace_back("The topic exists now.");
   if (!trouble.remark.empty()) finding.evidence.push_back(trouble.remark);
-  if (const std::string_view advice = adviceForError(incident.error); !advice.empty())
-    finding.evidence.emplace_back(advice);
+  if (const auto* row = std::ranges::find(kErrorRows, incident.error, &ErrorRow::error); row != std::end(kErrorRows)) {
+    if (!row->advice.empty()) finding.evidence.emplace_back(row->advice);
+    if (!row->basis.empty()) finding.basis.emplace_back(row->basis);
+  }
   if (incident.error == Error::requestTimedOut) finding.involves = {Subject()};  // any broker may be the slow one
   if (const auto resource = resourceOf(incident); resource && incident.error == Error::offsetOutOfRange)
     finding.involves = {{Subject::Kind::topic, std::string(resource->name)}};
-  if (incident.action == security::kConnectionRequest && incident.error == Error::policyViolation) {
+  if ((incident.action == security::kConnectionRequest && incident.error == Error::policyViolation) ||
+      incident.error == Error::kafkaStorageError) {
     for (const std::string& broker : trouble.brokers) finding.involves.push_back({Subject::Kind::broker, broker});
   } else if (incident.kind == Incident::Kind::retried && !finding.isConcern()) {
     finding.evidence.emplace_back("Healthy clients get this error at times too.");
@@ -97,7 +103,10 @@ Finding describeDenial(const ClientTrouble& trouble) {
             .summary = what + ", and is allowed now.",
             .evidence = {reason},
             .next = "mq acl list"};
-  Finding finding{.cause = "access-denied", .summary = what + ".", .evidence = {reason}};
+  Finding finding{.cause = "access-denied", .summary = what + ".", .evidence = {reason}, .basis = {incident.action}};
+  if (incident.action == "IdempotentWrite") finding.basis.emplace_back("Write");
+  finding.evidence.emplace_back(
+      "The denial may be meant. Change the ACLs only if this principal should have that access.");
   const auto resource = resourceOf(incident);
   if (incident.action == "Describe" && resource && resource->type != security::ResourceType::cluster)
     finding.evidence.emplace_back(
@@ -148,7 +157,12 @@ Finding describeThrottling(const ClientTrouble& trouble) {
             .summary = what + ", which has changed since.",
             .evidence = evidence,
             .next = "mq quota list"};
-  return {.cause = "throttled", .severity = Severity::warning, .summary = what + ".", .evidence = evidence};
+  evidence.emplace_back("The quota may be meant. A higher one leaves less of the broker to other clients.");
+  return {.cause = "throttled",
+          .severity = Severity::warning,
+          .summary = what + ".",
+          .evidence = evidence,
+          .basis = {trouble.quota}};
 }
 
 std::vector<std::string> resourcesOfTrouble(const ClientTrouble& trouble) {
@@ -158,7 +172,10 @@ std::vector<std::string> resourcesOfTrouble(const ClientTrouble& trouble) {
   if (incident.error != Error::none) resources.push_back(fmt::format("error:{}", kafkaName(incident.error)));
   for (const std::string& broker : trouble.brokers) resources.push_back("broker:" + broker);
   for (const std::string& topic : trouble.tally.topics) resources.push_back("topic:" + topic);
-  if (incident.kind == Incident::Kind::denied) resources.push_back("operation:" + incident.action);
+  if (incident.kind == Incident::Kind::retried && !incident.resource.starts_with("Topic")) {  // a coordinator's log
+    if (!incident.resource.starts_with("TransactionalId:")) resources.emplace_back("topic:__consumer_offsets");
+    if (!incident.resource.starts_with("Group:")) resources.emplace_back("topic:__transaction_state");
+  }
   if (incident.action == "IdempotentWrite") resources.emplace_back("topic:*");  // Write on any topic allows that
   const std::optional<security::Resource> resource = resourceOf(incident);
   if (!resource || resource->type == security::ResourceType::cluster) return resources;
@@ -167,6 +184,19 @@ std::vector<std::string> resourcesOfTrouble(const ClientTrouble& trouble) {
                                                                                   : "transaction";
   resources.push_back(fmt::format("{}:{}", kind, resource->name));
   return resources;
+}
+
+// The group or the consumers that cannot fetch or commit because of it.
+std::vector<std::string> consumersHeldBy(const Incident& incident, std::vector<std::string> keys) {
+  const bool isOfGroup = incident.resource.starts_with("Group:");
+  const bool isEvicted = hasWord(causeNamed("session-timed-out").explains, kafkaName(incident.error));
+  if (isEvicted ||
+      !hasWord("Read Fetch OffsetCommit TxnOffsetCommit consumer_byte_rate request_percentage", incident.action))
+    return {};
+  std::erase_if(keys, [&](const std::string& key) {
+    return isOfGroup ? !key.starts_with("group:") : !key.starts_with("client:") && !key.starts_with("topic:");
+  });
+  return keys;
 }
 
 Finding findingOfTrouble(const ClientTrouble& trouble, WallMs now) {
@@ -181,6 +211,8 @@ Finding findingOfTrouble(const ClientTrouble& trouble, WallMs now) {
   const security::IncidentTally& tally = trouble.tally;
   finding.subject = trouble.subject;
   finding.resources = resourcesOfTrouble(trouble);
+  if (now - tally.last < kErrorLastingMs + tally.longestDelay / 1ms)
+    finding.affects = consumersHeldBy(trouble.incident, finding.resources);
   finding.weight = static_cast<int64_t>(tally.count);
   if (finding.isProblem() && now - tally.last >= security::quietAfter(ErrorWeight::always) / 1ms)
     finding.severity = Severity::warning;
@@ -252,14 +284,14 @@ std::vector<Finding> explainIncidents(std::vector<BrokerIncident> incidents, Wal
   std::ranges::stable_sort(incidents, std::greater(), [](const BrokerIncident& one) { return one.tally.last; });
   std::vector<ClientTrouble> troubles;
   std::map<std::tuple<Incident, std::optional<std::string>, Severity>, size_t> indexes;
-  for (auto& [broker, incident, tally, cure, remark] : incidents) {
+  for (auto& [broker, incident, tally, cure, remark, quota] : incidents) {
     // Each client is judged alone: one error for each of many clients is no repetition.
     const Severity severity = incident.error == Error::none ? Severity::info : severityOfRefusal(incident, tally, now);
     Subject subject = subjectOfIncident(incident);
     const std::string clientId = std::exchange(incident.clientId, "");
     const std::string host = std::exchange(incident.host, "");
     const auto [known, isNew] = indexes.try_emplace({incident, cure, severity}, troubles.size());
-    if (isNew) troubles.push_back({incident, cure, tally, std::move(subject), severity, remark});
+    if (isNew) troubles.push_back({incident, cure, tally, std::move(subject), severity, remark, quota});
     ClientTrouble& trouble = troubles[known->second];
     if (!isNew) trouble.tally.add(tally);
     if (!clientId.empty()) trouble.clientIds.insert(quoteShort(clientId));

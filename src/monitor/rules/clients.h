@@ -27,6 +27,7 @@ struct BrokerIncident {
   security::IncidentTally tally;
   std::optional<std::string> cure = std::nullopt;  // the next command; nullopt: the cause has ended
   std::string remark = {};                         // a further line of evidence
+  std::string quota = {};                          // KEY=VALUE of the one that throttles
 };
 
 // Joins the incidents that have the same cause and the same cure. The latest comes first.

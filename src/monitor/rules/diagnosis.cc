@@ -77,15 +77,21 @@ std::map<TopicPartition, std::string> leaderlessReasons(const Facts& facts) {
   return reasons;
 }
 
+struct Advice {
+  std::string words, command = {};
+};
+
 class Doctor {
  public:
   explicit Doctor(const Facts& facts) : facts_(facts), conditions_(mergedConditions(facts)) {
-    for (const NodeFacts& node : facts.nodes)
+    for (const NodeFacts& node : facts.nodes) {
       if (!node.isFenced) live_.insert(node.id);
+      if (node.isDrained) drained_.insert(node.id);
+    }
     for (const TopicFacts& topic : facts.topics)
       for (const PartitionFacts& partition : topic.partitions)
-        for (int32_t node : partition.replicas)
-          if (!live_.contains(node)) result_.brokersDown.insert(node);
+        withReplicas_.insert(partition.replicas.begin(), partition.replicas.end());
+    std::ranges::set_difference(withReplicas_, live_, std::inserter(result_.brokersDown, result_.brokersDown.end()));
   }
 
   Diagnosis examine() {
@@ -105,23 +111,18 @@ class Doctor {
   }
 
  private:
-  // Advice that suggests a command ends with it.
-  static std::string commandOfAdvice(const std::string& advice) {
-    const size_t colon = advice.rfind(": mq");
-    return colon == std::string::npos ? "mq doctor" : advice.substr(colon + 2);
-  }
-
-  Finding& add(Severity severity, std::string check, std::string what, std::vector<std::string>&& items,
-               std::string todo) {
+  Finding& add(Severity severity, std::string check, std::string what, std::vector<std::string>&& items, Advice todo) {
     auto& into = severity == Severity::problem ? problems_ : warnings_;
-    into.push_back({std::move(check), severity, std::move(what), std::move(items), commandOfAdvice(todo), Subject()});
-    into.back().advice = std::move(todo);
+    into.push_back({std::move(check), severity, std::move(what), std::move(items), todo.command, Subject()});
+    if (todo.command.empty()) into.back().next = "mq doctor";
+    into.back().advice = std::move(todo.words);
+    into.back().adviceCommand = std::move(todo.command);
     return into.back();
   }
-  Finding& problem(std::string check, std::string what, std::vector<std::string>&& items, std::string todo) {
+  Finding& problem(std::string check, std::string what, std::vector<std::string>&& items, Advice todo) {
     return add(Severity::problem, std::move(check), std::move(what), std::move(items), std::move(todo));
   }
-  Finding& warning(std::string check, std::string what, std::vector<std::string>&& items, std::string todo) {
+  Finding& warning(std::string check, std::string what, std::vector<std::string>&& items, Advice todo) {
     return add(Severity::warning, std::move(check), std::move(what), std::move(items), std::move(todo));
   }
   static void listAs(std::string_view condition, Finding& finding, bool failsHealth = true) {
@@ -140,14 +141,16 @@ class Doctor {
       Finding& lost = problem(
           "quorum-lost", "the cluster has no controller quorum",
           told == conditions_.end() ? std::vector{*facts_.noQuorum} : told->items,
-          "start a majority of the controllers; until then no topic can be created and no leader elected. If a "
-          "majority is lost for good, run mq cluster recover offline on a surviving controller; see: mq help recovery");
+          {"start a majority of the controllers; until then no topic can be created and no leader elected. If a "
+           "majority is lost for good, run mq cluster recover offline on a surviving controller; see: mq help "
+           "recovery"});
       listAs(admin::rowOf(ConditionId::noQuorum).name, lost);
     }
     if (!facts_.quorum) return;
     const QuorumFacts& quorum = *facts_.quorum;
     std::vector<std::string> away;
-    std::string leave;
+    std::set<int32_t> awayIds;
+    Advice leave;
     for (const QuorumFacts::Voter& voter : quorum.voters) {
       if (voter.id == quorum.leader) continue;
       if (quorum.leaderNow >= 0 && quorum.isSilent(voter)) {
@@ -156,15 +159,17 @@ class Doctor {
             voter.heardAt < 0 ? ""
                               : fmt::format(" (silent for {})",
                                             humanDuration(static_cast<uint64_t>(quorum.leaderNow - voter.heardAt)));
-        leave = fmt::format("start them; if node {}{} is permanently lost, remove it from the voters: {}", voter.id,
-                            silence, suggest(fmt::format("cluster leave {}", voter.id)));
+        leave = {
+            fmt::format("start them; if node {}{} is permanently lost, remove it from the voters", voter.id, silence),
+            suggest(fmt::format("cluster leave {}", voter.id))};
+        awayIds.insert(voter.id);
         away.push_back(fmt::format("node {}: has {} the active controller, node {}", voter.id,
                                    voter.heardAt < 0 ? "never contacted" : "lost contact with", quorum.leader));
       } else if (quorum.highWatermark - voter.logEnd > kLagEntries) {
         warning("voter-behind",
                 fmt::format("voter {} is {} entries behind in the metadata log", voter.id,
                             quorum.highWatermark - voter.logEnd),
-                {}, "the voter is catching up or its disk is slow; check its lag: " + suggest("cluster quorum"));
+                {}, {"the voter is catching up or its disk is slow; check its lag", suggest("cluster quorum")});
       }
     }
     const size_t voters = quorum.voters.size(), needed = voters / 2 + 1, present = voters - away.size();
@@ -175,20 +180,22 @@ class Doctor {
       const Severity severity = present <= needed ? Severity::problem : Severity::warning;
       Finding& finding = add(severity, "voters-away", what, std::move(away), leave);
       listAs(admin::rowOf(ConditionId::voterUnavailable).name, finding);
+      finding.involves = brokerSubjects(awayIds);
       finding.next = "mq cluster quorum";  // the command of the advice is only for a node that is lost
     }
     if (voters == 1 && facts_.nodes.size() > 1) {
       warning("voter-alone",
               fmt::format("node {} is the only voter: while it is down, no topic can be created and no leader elected",
                           quorum.leader),
-              {}, "add two more voters; see: mq help cluster join");
+              {}, {"add two more voters; see: mq help cluster join"});
     } else if (voters > 1 && voters % 2 == 0) {
-      const auto spare = std::ranges::find_if(
-          live_, [&](int32_t node) { return std::ranges::count(quorum.voters, node, &QuorumFacts::Voter::id) == 0; });
-      std::string todo = "add or remove a voter to get an odd number; see: mq help cluster";
+      const auto spare = std::ranges::find_if(live_, [&](int32_t node) {
+        return !drained_.contains(node) && std::ranges::count(quorum.voters, node, &QuorumFacts::Voter::id) == 0;
+      });
+      Advice todo = {"add or remove a voter to get an odd number; see: mq help cluster"};
       if (spare != live_.end())
-        todo = fmt::format("if node {} has the controller role, make it a voter: {}", *spare,
-                           suggest(fmt::format("cluster join {}", *spare)));
+        todo = {fmt::format("if node {} has the controller role, make it a voter", *spare),
+                suggest(fmt::format("cluster join {}", *spare))};
       // A cluster of two nodes has no third that could vote.
       add(voters == 2 && spare != live_.end() ? Severity::problem : Severity::warning, "voters-even",
           voters == 2 ? "two voters cannot tolerate a failure"
@@ -200,14 +207,23 @@ class Doctor {
                       : quorum.leaderNow > quorum.answered ? quorum.leaderNow - quorum.answered
                                                            : 0;
       if (apart > kClockApartMs)
-        warning(
-            "clocks-apart",
-            fmt::format("the clock of node {} is {} {} the clock of this machine", quorum.leader,
-                        humanDuration(static_cast<uint64_t>(apart)),
-                        quorum.leaderNow < quorum.asked ? "behind" : "ahead of"),
-            {},
-            "record timestamps and lookups by time are off by the same amount; synchronize both clocks (timedatectl)");
+        warning("clocks-apart",
+                fmt::format("the clock of node {} is {} {} the clock of this machine", quorum.leader,
+                            humanDuration(static_cast<uint64_t>(apart)),
+                            quorum.leaderNow < quorum.asked ? "behind" : "ahead of"),
+                {},
+                {"record timestamps and lookups by time are off by the same amount; synchronize both clocks "
+                 "(timedatectl)"});
     }
+  }
+
+  std::vector<Subject> fencedVoters() const {
+    std::set<int32_t> ids;
+    for (const NodeFacts& node : facts_.nodes)
+      if (node.isFenced && facts_.quorum &&
+          std::ranges::count(facts_.quorum->voters, node.id, &QuorumFacts::Voter::id) > 0)
+        ids.insert(node.id);
+    return brokerSubjects(ids);
   }
 
   // --- what the brokers report
@@ -222,11 +238,15 @@ class Doctor {
         if (away->evidence.size() == condition.items.size()) away->evidence = condition.items;  // they say why
         continue;
       }
-      std::string todo = fmt::format("{}; see: mq help health", admin::rowOf(id).advice);
+      Advice todo = {fmt::format("{}; see: mq help health", admin::rowOf(id).advice)};
       Finding& finding = add(condition.isProblem ? Severity::problem : Severity::warning, condition.name,
                              std::move(condition.summary), std::move(condition.items), std::move(todo));
       listAs(condition.name, finding, condition.isProblem);
-      if (const std::string_view next = admin::rowOf(id).next; !next.empty()) finding.next = next;
+      finding.next = admin::rowOf(id).next.empty() ? "mq help health" : admin::rowOf(id).next;
+      if (id == ConditionId::coordinatorNotLoaded)
+        finding.resources = {"topic:__consumer_offsets", "topic:__transaction_state"};
+      if (id == ConditionId::voterUnavailable && fencedVoters().size() >= finding.evidence.size())
+        finding.involves = fencedVoters();
       for (const NodeFacts& node : facts_.nodes)
         if (!admin::rowOf(id).isClusterWide && std::ranges::count(node.conditions, id, conditionIdOf) > 0)
           finding.involves.push_back(Subject::broker(NodeId(node.id)));
@@ -235,30 +255,49 @@ class Doctor {
 
   // --- nodes
 
+  // A decommission drains a broker and moves all of its replicas. A client cannot see the drain of a stopped broker.
+  bool isLeaving(const NodeFacts& node) const {
+    const bool isEmptied = !withReplicas_.empty() && (node.losesAllReplicas || !withReplicas_.contains(node.id));
+    return isEmptied && (node.isDrained || (node.isFenced && node.unreachable && !facts_.gatheredBy));
+  }
+
+  std::string fencedText(const NodeFacts& node) const {
+    if (node.isShutDown) return fmt::format("broker {} was shut down", node.id);
+    const std::string lead = fmt::format("broker {} ({}) is fenced: ", node.id, node.address);
+    if (!node.unreachable)
+      return lead +
+             "it responds to this machine but has no session with the controller; it is starting or cannot reach the "
+             "controller";
+    return lead +
+           (facts_.gatheredBy ? *node.unreachable : fmt::format("it is down or unreachable ({})", *node.unreachable));
+  }
+
   void nodes() {
     for (const NodeFacts& node : facts_.nodes) {
+      const auto about = [&](Finding& finding) {
+        finding.involves = brokerSubjects({node.id});
+        finding.next = finding.involves.front().explainCommand();
+        if (!isLeaving(node)) return;
+        finding.advice = "it keeps no replicas; if it is being removed, finish that; see: mq help broker decommission";
+        finding.adviceCommand.clear();
+      };
       if (node.isFenced) {
-        problem("broker-fenced",
-                fmt::format("broker {} ({}) is fenced: {}", node.id, node.address,
-                            node.unreachable ? fmt::format("it is down or unreachable ({})", *node.unreachable)
-                                             : "it responds to this machine but has no session with the controller; it "
-                                               "is starting or cannot reach the controller"),
-                {},
-                node.unreachable ? "start the broker, or check its log"
-                                 : "check its log for the events peer-unreachable and not-registered-yet");
-        problems_.back().next = Subject::broker(NodeId(node.id)).explainCommand();
-        problems_.back().involves = brokerSubjects({node.id});
+        about(problem("broker-fenced", fencedText(node), {},
+                      {node.isShutDown    ? "start the broker when its maintenance is finished"
+                       : node.unreachable ? "start the broker, or check its log"
+                                          : "check its log for the events peer-unreachable and not-registered-yet"}));
         problems_.back().failsHealth = result_.brokersDown.contains(node.id);
       }
       if (node.isDrained)
-        warning("broker-drained",
-                fmt::format("broker {} is drained: it leads a partition only if no other replica can", node.id), {},
-                "when its maintenance is finished, resume it: " + suggest(fmt::format("broker resume {}", node.id)));
+        about(warning(
+            "broker-drained",
+            fmt::format("broker {} is drained: it leads a partition only if no other replica can", node.id), {},
+            {"when its maintenance is finished, resume it", suggest(fmt::format("broker resume {}", node.id))}));
     }
     for (const int32_t id : result_.brokersDown) {
       if (std::ranges::count(facts_.nodes, id, &NodeFacts::id) > 0) continue;
       problem("broker-missing", fmt::format("broker {} has replicas, but clients get no address for it", id), {},
-              "start the broker; if it runs, give it a listener with the same name as on the other brokers");
+              {"start the broker; if it runs, give it a listener with the same name as on the other brokers"});
       problems_.back().failsHealth = true;
       problems_.back().next = Subject::broker(NodeId(id)).explainCommand();
     }
@@ -277,8 +316,8 @@ class Doctor {
     const std::string who = ids.size() == 1 ? "broker " + list(ids) + " does" : "brokers " + list(ids) + " do";
     Finding& finding =
         problem("broker-unreachable", who + " not answer at the advertised address", std::move(items),
-                "check that the broker is running, that its advertised.listeners is correct, and that no firewall "
-                "blocks the address");
+                {"check that the broker is running, that its advertised.listeners is correct, and that no firewall "
+                 "blocks the address"});
     listAs(finding.cause, finding);
     finding.involves = brokerSubjects({ids.begin(), ids.end()});
     if (!facts_.gatheredBy) return;
@@ -302,7 +341,7 @@ class Doctor {
     }
     if (!items.empty())
       warning("versions-mixed", "brokers run different versions of mq", std::move(items),
-              "finish the upgrade; compare the supported levels: " + suggest("cluster features"));
+              {"finish the upgrade; compare the supported levels", suggest("cluster features")});
   }
 
   // Only an operator's own choice leaves the other features below their highest level.
@@ -328,8 +367,8 @@ class Doctor {
     }
     if (items.empty()) return;
     warning("upgrade-not-finalized", "every broker supports feature levels that are not finalized", std::move(items),
-            "once the dedicated controllers are upgraded too, and you will not roll back, finalize them: " +
-                suggest(fmt::format("cluster finalize{}", levels)));
+            {"once the dedicated controllers are upgraded too, and you will not roll back, finalize them",
+             suggest(fmt::format("cluster finalize{}", levels))});
     warnings_.back().next = "mq cluster features";  // the command of the advice cannot be undone
   }
 
@@ -337,16 +376,16 @@ class Doctor {
     return admin::rowOf(conditionIdOf(condition)).isOfOfflineDisk;
   }
 
-  std::string offlineAdvice(const std::set<int32_t>& wanted, const std::string& partition) {
+  Advice offlineAdvice(const std::set<int32_t>& wanted, const std::string& partition) {
     const auto lacksDisk = [](const NodeFacts& node) {
       return std::ranges::any_of(node.conditions, explainsOfflineDisk);
     };
     const std::string start = wanted.empty() ? "" : fmt::format("start broker {}; ", fmt::join(wanted, " or "));
     if (std::ranges::any_of(facts_.nodes, lacksDisk))
-      return start + "repair or replace the disks that are offline; see: mq help disks";
-    return start + (wanted.empty() ? "" : "if it is permanently lost, ") +
-           "run an unclean election, which loses the records that the new leader lacks: " +
-           suggest(fmt::format("leader elect {} --unclean", partition));
+      return {start + "repair or replace the disks that are offline; see: mq help disks"};
+    return {start + (wanted.empty() ? "" : "if it is permanently lost, ") +
+                "run an unclean election, which loses the records that the new leader lacks",
+            suggest(fmt::format("leader elect {} --unclean", partition))};
   }
 
   void directories() {
@@ -355,16 +394,16 @@ class Doctor {
         if (directory.error != Error::none) {
           if (std::ranges::any_of(node.conditions, explainsOfflineDisk)) continue;
           problem("directory-offline", fmt::format("broker {}: log directory {} is offline", node.id, directory.path),
-                  {}, "check the broker's log and its disk, then restart it");
+                  {}, {"check the broker's log and its disk, then restart it"});
         } else if (directory.totalBytes > 0 && directory.usableBytes >= 0 &&
                    directory.usableBytes < directory.totalBytes / 100 * kNearFullPercent) {
           bool isFull = directory.usableBytes < directory.totalBytes / 100 * kFullPercent;
           std::string what = fmt::format("broker {}: {} has only {} of {} free", node.id, directory.path,
                                          humanBytes(static_cast<uint64_t>(directory.usableBytes)),
                                          humanBytes(static_cast<uint64_t>(directory.totalBytes)));
-          std::string todo = "add disk space, reassign partitions, or lower retention.ms; see: mq help topic alter";
+          Advice todo = {"add disk space, reassign partitions, or lower retention.ms; see: mq help topic alter"};
           if (node.directories.size() > 1)
-            todo = "move replicas to the broker's other disks: " + suggest(fmt::format("disk balance {}", node.id));
+            todo = {"move replicas to the broker's other disks", suggest(fmt::format("disk balance {}", node.id))};
           add(isFull ? Severity::problem : Severity::warning, "disk-full", std::move(what), {}, std::move(todo))
               .involves = brokerSubjects({node.id});
         }
@@ -386,14 +425,16 @@ class Doctor {
   }
 
   Finding& addPartitions(Severity severity, std::string check, std::string what,
-                         const std::vector<admin::ConditionItem>& items, std::string todo) {
+                         const std::vector<admin::ConditionItem>& items, const std::set<int32_t>& brokers,
+                         Advice todo) {
     Finding& finding = add(severity, std::move(check), std::move(what), {}, std::move(todo));
-    std::set<Subject> topics;
+    std::set<std::string> topics;
     for (const admin::ConditionItem& item : items) {
       finding.evidence.push_back(item.toString());
-      if (topics.size() < kInvolvedTopicsMax) topics.insert({Subject::Kind::topic, item.topic});
+      if (topics.size() < kInvolvedTopicsMax) topics.insert("topic:" + item.topic);
     }
-    finding.involves.assign(topics.begin(), topics.end());
+    finding.resources = finding.affects = {topics.begin(), topics.end()};
+    finding.involves = brokerSubjects(brokers);
     finding.failsHealth = true;
     finding.next = Subject{Subject::Kind::topic, items.front().topic}.explainCommand();
     return finding;
@@ -403,7 +444,7 @@ class Doctor {
     std::vector<admin::ConditionItem> offline, refusing, lacking;
     std::vector<std::string> away;
     std::set<int32_t> wanted;  // brokers that offline partitions wait for
-    std::set<int32_t> outOfSync, notLeading;
+    std::set<int32_t> outOfSync, missed, notLeading;
     std::string anyOffline;
     bool isReplicaDown = false, canBalance = false;
     const auto reasons = leaderlessReasons(facts_);
@@ -435,15 +476,16 @@ class Doctor {
         if (replicas == 0) continue;
         isReplicaDown = isReplicaDown || !deadOf(partition.replicas).empty();
         canBalance = canBalance || (partition.leader != partition.replicas.front() &&
-                                    has(partition.inSync, partition.replicas.front()));
+                                    has(partition.inSync, partition.replicas.front()) &&
+                                    !drained_.contains(partition.replicas.front()));
+        std::vector<int32_t> out = partition.replicas;
+        std::erase_if(out, [&](int32_t node) { return has(partition.inSync, node); });
         if (inSync < needed(topic, replicas)) {
+          missed.insert(out.begin(), out.end());
           refusing.push_back({fmt::format("{} of {} replicas are in sync ({}), {} needed", inSync, replicas,
                                           list(partition.inSync), needed(topic, replicas)),
                               topic.name, partition.index});
         } else if (inSync < replicas) {
-          std::vector<int32_t> out;
-          for (int32_t node : partition.replicas)
-            if (!has(partition.inSync, node)) out.push_back(node);
           outOfSync.insert(out.begin(), out.end());
           std::vector<int32_t> dead = deadOf(out);
           lacking.push_back({fmt::format("out of sync: {} ({})", list(out),
@@ -461,7 +503,7 @@ class Doctor {
       addPartitions(Severity::problem, "partitions-offline",
                     fmt::format("{} no leader and cannot be read or written",
                                 counted(offline.size(), "partition has", "partitions have")),
-                    offline, offlineAdvice(wanted, anyOffline));
+                    offline, wanted, offlineAdvice(wanted, anyOffline));
     const std::string repair =
         isReplicaDown ? "start the brokers that are down"
                       : "all brokers of these partitions run, so check their disks, their network and any reassignment";
@@ -469,21 +511,20 @@ class Doctor {
       addPartitions(Severity::problem, "partitions-under-min-isr",
                     fmt::format("{} acks=all because fewer than min.insync.replicas replicas are in sync",
                                 counted(refusing.size(), "partition rejects", "partitions reject")),
-                    refusing, repair + ", then wait for the replicas: " + suggest("cluster health --wait 60"));
+                    refusing, missed, {repair + ", then wait for the replicas", suggest("cluster health --wait 60")});
     if (!lacking.empty())
       addPartitions(
           Severity::warning, "partitions-under-replicated",
           fmt::format("{} under-replicated", counted(lacking.size(), "partition is", "partitions are")), lacking,
-          repair + "; a replica catches up once it can fetch and write: " + suggest("cluster health --wait 60"))
-          .involves = brokerSubjects(outOfSync);
+          outOfSync,
+          {repair + "; a replica catches up once it can fetch and write", suggest("cluster health --wait 60")});
     if (!away.empty())
       warning(
           "leaders-not-preferred",
           fmt::format("{} not led by the preferred replica", counted(away.size(), "partition is", "partitions are")),
           std::move(away),
-          !canBalance
-              ? "leadership can return when the preferred replicas are in sync again"
-              : "the controller rebalances leaders every few minutes; to do it now: " + suggest("leader balance"))
+          !canBalance ? Advice{"leadership can return when the preferred replicas are in sync and not drained"}
+                      : Advice{"the controller moves leaders back by itself; to do it now", suggest("leader balance")})
           .involves = brokerSubjects(notLeading);
   }
 
@@ -504,15 +545,16 @@ class Doctor {
     if (!items.empty())
       problem("settings-differ",
               "brokers differ in settings that decide who has access, or where tiered records are stored",
-              std::move(items), std::string(admin::rowOf(ConditionId::settingsDisagree).advice));
+              std::move(items), {std::string(admin::rowOf(ConditionId::settingsDisagree).advice)});
   }
 
   // --- topics
 
   void topics() {
-    std::vector<std::string> single, strict, internal;
+    std::vector<std::string> single, strict, strictTopics, internal;
     std::string internalNames, loosen;
-    const size_t brokers = facts_.nodes.size();
+    const auto brokers =
+        static_cast<size_t>(std::ranges::count_if(facts_.nodes, [&](const auto& node) { return !isLeaving(node); }));
     for (const TopicFacts& topic : facts_.topics) {
       if (topic.partitions.empty()) continue;
       size_t replicas = SIZE_MAX;  // a reassignment can give each partition another number
@@ -529,6 +571,7 @@ class Doctor {
         single.push_back(topic.name);
       } else if (replicas > 1 && needed(topic, replicas) == replicas) {
         if (strict.empty()) loosen = fmt::format("topic alter {} -c min.insync.replicas={}", topic.name, replicas - 1);
+        strictTopics.push_back(topic.name);
         strict.push_back(
             fmt::format("{}: min.insync.replicas is {} with {} replicas", topic.name, topic.minInSync, replicas));
       }
@@ -540,24 +583,28 @@ class Doctor {
     if (!internal.empty())
       warning("internal-replicas",
               "internal topics have too few replicas: losing a broker can block or lose groups and transactions",
-              std::move(internal), "raise their replication factor: " + widen(internalNames));
+              std::move(internal), {"raise their replication factor", widen(internalNames)});
     if (!single.empty())
       warning("single-replica",
               fmt::format("{} partitions with only one replica, so a failed disk loses data",
                           counted(single.size(), "topic has", "topics have")),
               std::vector(single),
-              "raise their replication factor, starting with the first: " + widen(" " + single.front()));
-    if (!strict.empty())
-      warning("min-isr-is-all",
-              fmt::format("{} acks=all as soon as one broker is down",
-                          counted(strict.size(), "topic rejects", "topics reject")),
-              std::move(strict),
-              "set min.insync.replicas below the replication factor, starting with the first: " + suggest(loosen));
+              {"raise their replication factor, starting with the first", widen(" " + single.front())});
+    if (strict.empty()) return;
+    warning("min-isr-is-all",
+            fmt::format("{} acks=all as soon as one broker is down",
+                        counted(strict.size(), "topic rejects", "topics reject")),
+            std::move(strict),
+            {"if acknowledged records may have one copy less, lower min.insync.replicas, starting with the first",
+             suggest(loosen)});
+    warnings_.back().next = Subject{Subject::Kind::topic, strictTopics.front()}.explainCommand();
+    for (const std::string& topic : strictTopics | std::views::take(kInvolvedTopicsMax))
+      warnings_.back().resources.push_back("topic:" + topic);
   }
 
   const Facts& facts_;
   std::vector<metrics::Condition> conditions_;
-  std::set<int32_t> live_;
+  std::set<int32_t> live_, drained_, withReplicas_;
   Diagnosis result_;
   std::vector<Finding> problems_, warnings_;
 };

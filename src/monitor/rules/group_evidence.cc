@@ -1,5 +1,8 @@
 #include "monitor/rules/group_evidence.h"
 
+#include "monitor/rules/group_backlog.h"
+#include "share/view.h"
+
 namespace mq::monitor {
 namespace {
 
@@ -13,6 +16,36 @@ std::vector<std::string> resourcesOfGroup(const GroupEvidence& group, const Find
   for (const coordinator::MemberStatus& member : group.status().members)
     if (resources.size() < kResourcesOfGroupMax) resources.insert("client:" + member.clientId);
   return {resources.begin(), resources.end()};
+}
+
+// Such a group never has members, and its lag is the dead letters since the last redrive.
+void explainRedrive(const Backlog& backlog, std::vector<Finding>& into) {
+  const std::string group = backlog.status.id.substr(0, backlog.status.id.size() - share::kRedriveSuffix.size());
+  into.push_back({.cause = "share-redrive-progress",
+                  .severity = Severity::info,
+                  .summary = fmt::format("Group {} keeps the progress of redrives for group {}. Its lag is the "
+                                         "dead letters since the last one.",
+                                         backlog.group.name(), quoteShort(group)),
+                  .evidence = {backlog.lagText()},
+                  .next = "mq share redrive --dry-run " + operandWords({group})});
+}
+
+void explainLag(const GroupEvidence& group, std::vector<Finding>& into) {
+  Backlog backlog(group);
+  const bool hasMembers = !backlog.status.members.empty();
+  if (backlog.isShare() && !hasMembers && backlog.status.id.ends_with(share::kRedriveSuffix))
+    return explainRedrive(backlog, into);
+  const size_t before = into.size();
+  explainOffsets(backlog, into);
+  if (explainAbsence(backlog, into)) return;
+  explainStalls(backlog, into);
+  const bool isExplained = std::ranges::any_of(into | std::views::drop(before), [](const Finding& one) {
+    return one.isProblem() || (one.isConcern() && one.cause == "no-commits");
+  });
+  // Partitions without an owner say nothing about the speed of the members.
+  if (!backlog.isShare() && hasMembers && backlog.status.isSettled())
+    std::erase_if(backlog.lagging, [](const Lagging& one) { return one.owner == nullptr; });
+  if (!isExplained && backlog.present.partitions > 0) explainPace(backlog, into);
 }
 
 }  // namespace
@@ -44,6 +77,7 @@ std::vector<Finding> findingsOf(const GroupEvidence& group) {
   explainLag(group, findings);
   for (Finding& finding : findings) {
     finding.subject = {Subject::Kind::group, group.status().id};
+    finding.affects = {finding.subject->key()};
     finding.weight = admin::totalOf(group.view.lags()).records;
     if (finding.isConcern()) finding.resources = resourcesOfGroup(group, finding);
   }

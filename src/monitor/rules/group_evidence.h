@@ -29,9 +29,9 @@ struct GroupEvidence {
   std::set<std::string> topics() const;             // that it has offsets for or subscribes to
 };
 
-std::vector<Finding> findingsOf(const GroupEvidence& group);                     // of the two below
-void explainLag(const GroupEvidence& group, std::vector<Finding>& into);         // group_lag.cc
+std::vector<Finding> findingsOf(const GroupEvidence& group);
 void explainRebalances(const GroupEvidence& group, std::vector<Finding>& into);  // group_rebalances.cc
+bool isPollTimeout(const coordinator::Departure& departure);                     // reported or inferred
 
 // Commands that several findings suggest.
 std::string lagCommand(const GroupEvidence& group);

@@ -70,6 +70,17 @@ void explainRunningRebalance(const GroupEvidence& group, std::vector<Finding>& i
                                    escapeText(status.history.back().reason)));
   for (const MemberStatus* member : awaited | std::views::take(kEventsShown)) addAwaitedEvidence(*member, evidence);
   const Duration stuckAfter = status.type == GroupType::classic ? kClassicStuckAfter : kConsumerStuckAfter;
+  if (awaited.empty() && !status.pending.empty() && status.pending.front().awaitedFor >= stuckAfter) {
+    const MemberStatus& last = *std::ranges::max_element(status.pending, {}, &MemberStatus::removedIn);
+    evidence.push_back(fmt::format("The id begins with its client's id. The group goes on without it in {}.",
+                                   spanText(last.removedIn)));
+    return into.push_back(
+        {.cause = "rebalance-stuck",
+         .summary = fmt::format("The rebalance of group {} waits for the member id {}, which has never joined.",
+                                group.name(), quoteShort(last.id)),
+         .evidence = std::move(evidence),
+         .next = historyCommand(group)});
+  }
   if (awaited.empty() || awaited.front()->awaitedFor < stuckAfter) {
     into.push_back({.cause = "rebalance-running",
                     .severity = Severity::info,
@@ -240,6 +251,10 @@ std::vector<std::string> rebalanceEvidence(const GroupEvidence& group,
 }
 
 }  // namespace
+
+bool isPollTimeout(const Departure& departure) {
+  return isSurePollTimeout(departure) || isLikelyPollTimeout(departure);
+}
 
 void explainRebalances(const GroupEvidence& group, std::vector<Finding>& into) {
   explainRunningRebalance(group, into);

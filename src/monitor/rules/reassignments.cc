@@ -46,6 +46,7 @@ Finding copyFinding(const std::string& topic, NodeId target, const PendingCopy& 
     finding.summary =
         fmt::format("{} cannot end, because {}.", what, obstacle.empty() ? "no leader serves the records" : obstacle);
     if (!obstacle.empty()) finding.next = Subject::broker(target).explainCommand();
+    if (!obstacle.empty()) finding.involves = {Subject::broker(target)};
   } else if (copy.rate != INT64_MAX) {
     const int64_t seconds = copy.bytes / copy.rate;
     finding.evidence.push_back(fmt::format("The throttle is {}/s, so the whole copy of {} takes at least {}.",
@@ -54,6 +55,7 @@ Finding copyFinding(const std::string& topic, NodeId target, const PendingCopy& 
                                            humanDuration(static_cast<uint64_t>(seconds) * 1000)));
     if (seconds <= (copy.rate < kUsualThrottleMin ? kLowThrottleSecondsMax : kThrottleSecondsMax)) return finding;
     finding.cause = "reassignment-slow";
+    finding.resources = {Subject::broker(target).key()};
     finding.severity = Severity::warning;
     finding.summary = what + " is held back by its throttle.";
     finding.evidence.emplace_back("Raise leader.replication.throttled.rate and follower.replication.throttled.rate.");

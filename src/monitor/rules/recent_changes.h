@@ -1,4 +1,4 @@
-// The recent administrative changes of an explanation, and which findings they may have caused. Pure.
+// The recent administrative changes of an explanation, and which findings rest on them. Pure.
 #pragma once
 #include <string>
 #include <vector>
@@ -22,8 +22,8 @@ struct SettingsInForce {
   const config::TopicSettings& ofBrokers;  // below the dynamic settings of brokers
 };
 
-// `events` are administrative, and the newest comes first. Each concern gets the latest change that is known to lead to
-// such a finding. Returns the events to show, newest first: those, and a few that affect `asked` (empty: anything).
+// `events` are administrative, and the newest comes first. Each concern gets the latest change that made its basis
+// stricter. Returns the events to show, newest first: those, and a few that affect `asked` (empty: anything).
 std::vector<Event> relateChanges(std::vector<Event> events, const std::vector<std::string>& asked,
                                  std::vector<Finding>& findings, const SettingsInForce& settings, WallMs now);
 

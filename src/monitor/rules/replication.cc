@@ -85,7 +85,8 @@ class ReplicationRules {
       Finding finding{.cause = "partition-offline",
                       .summary = fmt::format("No broker leads {}: {}.", names(offline), why),
                       .evidence = {replicasOf(offline.front())},
-                      .next = nextForMissing(at(offline.front()))};
+                      .next = nextForMissing(at(offline.front())),
+                      .affects = {"topic:" + topic_->name}};
       if (const Event* lost = latestAbout(elections, offline.front()))
         finding.evidence.push_back(datedSentenceOf(*lost, now_));
       findings_.push_back(std::move(finding));
@@ -107,7 +108,10 @@ class ReplicationRules {
          .summary = fmt::format("Produce with acks=all is refused for {}: too few replicas are in sync.", names(under)),
          .evidence = {replicasOf(under.front()),
                       fmt::format("min.insync.replicas asks for {}.", needed[first.replicationFactor()])},
-         .next = nextForMissing(first)});
+         .next = nextForMissing(first),
+         .affects = {"topic:" + topic_->name}});
+    for (const auto& entry : outsideIsr(*topic_, {topic_->name, under.front()}))
+      findings_.back().involves.push_back(Subject::broker(entry.first));
   }
 
   void findFollowers(const TopicScope& scope, const std::vector<Event>& shrinks, const FollowerEvidence& fromLeaders,

@@ -88,7 +88,7 @@ void addLastCompactions(const std::string& topic, const Retentions& partitions, 
   for (const PartitionRetention& partition : partitions) {
     const PartitionRuns runs = partition.lastRuns.value_or(PartitionRuns());
     if (!runs.compactionFailure.empty())
-      failures.push_back(fmt::format("It failed in {}:{}: {}.", topic, runs.partition, runs.compactionFailure));
+      failures.push_back(fmt::format("It does not run in {}:{}: {}.", topic, runs.partition, runs.compactionFailure));
     if (!runs.compaction) continue;
     read += runs.compaction->read;
     removed += runs.compaction->removed;
@@ -180,15 +180,22 @@ void addLastDeletion(const std::string& topic, const Retentions& partitions, con
     finding.evidence.emplace_back(
         "Check the unit and the clock of the producer, or set message.timestamp.type=LogAppendTime.");
   }
-  if (run->reason == Reason::request)
-    finding.evidence.emplace_back("The event audit-change in the leader's log names the user of a request.");
+  if (run->reason == Reason::request) finding.basis = {"records-deleted"};
+  if (run->reason == Reason::time) finding.basis = {"retention.ms", "cleanup.policy"};
+  if (run->reason == Reason::size) finding.basis = {"retention.bytes", "cleanup.policy"};
   into.push_back(std::move(finding));
 }
 
 }  // namespace
 
-PartitionRuns runsOf(int32_t partition, const storage::LastRuns& runs, WallMs now) {
+std::string_view whyCleanerIsOff(const config::BrokerSettings& settings) {
+  if (!settings.cleanerEnable) return "its leader has log.cleaner.enable=false";
+  return settings.cleanerThreads == 0 ? "its leader has log.cleaner.threads=0" : "";
+}
+
+PartitionRuns runsOf(int32_t partition, const storage::LastRuns& runs, std::string_view cleanerOff, WallMs now) {
   PartitionRuns result{.partition = partition, .compactionFailure = runs.compactionFailure};
+  if (!cleanerOff.empty()) result.compactionFailure = cleanerOff;
   if (const auto& run = runs.deletion) {
     result.deletion = LastDeletion{now - run->at, run->reason, run->first.value(), run->end.value()};
     if (run->lastAppend != kNoTimestamp) result.deletion->storedMs = run->at - run->lastAppend;

@@ -184,7 +184,8 @@ class ShareRules {
                      .evidence = {fmt::format("{} ago, the group skipped {}.", spanText(ageOf(failed)),
                                               nameOf(failed.partition, failed.event.offsets))},
                      .next = "mq explain partition " + operandWords({nameOf(failed.partition)}),
-                     .weight = share::sizeOf(failed.event.offsets)});
+                     .weight = share::sizeOf(failed.event.offsets),
+                     .involves = {{Subject::Kind::topic, share_.topics.at(failed.partition.topic)}}});
   }
 
   // It is a surprise only if nobody chose the start, and members wait in vain or have read a topic of that name before.

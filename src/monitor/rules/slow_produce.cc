@@ -147,8 +147,6 @@ void addSlowStages(admin::Context& context, const ActivityByPartition& recent, c
          .summary = fmt::format("Produce is slow because batches wait before broker {} writes them.", context.node()),
          .evidence = slowEvidence(context.image(), slow, slow.sum.queue),
          .next = "mq leader hot"});
-    findings.back().evidence.emplace_back(
-        "The queue is long when a shard is busy, when writes block, or when a transaction coordinator is slow.");
   }
 }
 

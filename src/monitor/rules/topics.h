@@ -82,7 +82,8 @@ struct PartitionRuns {
   std::optional<LastCompaction> compaction = std::nullopt;
   std::string compactionFailure = {};
 };
-PartitionRuns runsOf(int32_t partition, const storage::LastRuns& runs, WallMs now);
+std::string_view whyCleanerIsOff(const config::BrokerSettings& settings);  // a literal; empty: it is on
+PartitionRuns runsOf(int32_t partition, const storage::LastRuns& runs, std::string_view cleanerOff, WallMs now);
 std::vector<Finding> lastRunConcerns(const std::string& topic, const PartitionRuns& runs,
                                      const config::TopicSettings& settings);
 

@@ -48,7 +48,8 @@ Finding hangingFinding(const OpenTransaction& open, const std::string& who) {
           .severity = Severity::problem,
           .summary = fmt::format("A hanging transaction of {} blocks the last stable offset of {}.", who,
                                  blockedName(open.partition)),
-          .evidence = {"No coordinator tracks the transaction on this partition, so it never times out."},
+          .evidence = {"No coordinator tracks the transaction on this partition, so it never times out.",
+                       "The abort discards its records in this partition."},
           .next = fmt::format("mq txn abort --producer {} {}", open.producer.id,
                               operandWords({blockedName(open.partition)}))};
 }

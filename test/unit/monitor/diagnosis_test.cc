@@ -76,7 +76,7 @@ TEST_CASE("diagnosis: a dead broker and what it takes with it") {
         Names{"!voters-away", "!broker-fenced", "partitions-under-replicated", "leaders-not-preferred"});
   CHECK(has(findingsOf(facts)[2].evidence[0], "t-0: out of sync: 3 (down)"));
   CHECK(findingsOf(facts)[2].next == "mq explain topic t");
-  CHECK_FALSE(has(findingsOf(facts)[3].advice, "leader balance"));
+  CHECK_FALSE(has(findingsOf(facts)[3].todo(), "leader balance"));
 
   facts.topics[0].minInSync = 3;
   CHECK(checks(facts) == Names{"!voters-away", "!broker-fenced", "!partitions-under-min-isr",
@@ -86,10 +86,10 @@ TEST_CASE("diagnosis: a dead broker and what it takes with it") {
 TEST_CASE("diagnosis: the advice fits brokers that run") {
   Facts facts = healthy();
   facts.topics[0].partitions[0].leader = 2;
-  CHECK(has(only(facts).advice, "mq leader balance -b 127.0.0.1:9091"));
+  CHECK(has(only(facts).todo(), "mq leader balance -b 127.0.0.1:9091"));
   facts = healthy();
   facts.topics[0].partitions[0].inSync = {1, 2};
-  CHECK_FALSE(has(only(facts).advice, "down"));
+  CHECK_FALSE(has(only(facts).todo(), "down"));
 }
 
 TEST_CASE("diagnosis: of five voters one may be away, two are a problem") {
@@ -113,7 +113,7 @@ TEST_CASE("diagnosis: a quorum that is lost, alone or even") {
   facts = healthy();
   facts.quorum->voters.resize(2);
   CHECK(checks(facts) == Names{"!voters-even"});
-  CHECK(has(only(facts).advice, "mq cluster join 3"));
+  CHECK(has(only(facts).todo(), "mq cluster join 3"));
   facts.nodes.pop_back();
   facts.topics.clear();
   CHECK(checks(facts) == Names{"voters-even"});
@@ -141,19 +141,19 @@ TEST_CASE("diagnosis: where offline partitions have their records") {
   Finding found = findingsOf(facts)[1];
   CHECK(found.cause == "partitions-offline");
   CHECK(has(found.evidence[0], "t-0: all acknowledged records are on broker 3 only"));
-  CHECK(has(found.advice, "start broker 3;"));
-  CHECK(has(found.advice, "mq leader elect t:0 --unclean -b 127.0.0.1:9091"));
+  CHECK(has(found.todo(), "start broker 3;"));
+  CHECK(has(found.todo(), "mq leader elect t:0 --unclean -b 127.0.0.1:9091"));
   facts.topics[0].partitions[0].inSync = {};
   found = findingsOf(facts)[1];
   CHECK(has(found.evidence[0], "no replica is known to hold"));
-  CHECK_FALSE(has(found.advice, "start broker"));
+  CHECK_FALSE(has(found.todo(), "start broker"));
 }
 
 TEST_CASE("diagnosis: nodes that clients cannot follow, drained ones, other versions, disks") {
   Facts facts = healthy();
   facts.nodes[1].unreachable = "Connection refused";
   CHECK(checks(facts) == Names{"!broker-unreachable"});
-  CHECK(has(only(facts).advice, "advertised.listeners"));
+  CHECK(has(only(facts).todo(), "advertised.listeners"));
   facts = healthy();
   facts.nodes[1].isDrained = true;
   CHECK(checks(facts) == Names{"broker-drained"});
@@ -209,7 +209,7 @@ TEST_CASE("diagnosis: a silent peer port is not blamed on the advertised address
   facts.gatheredBy = 1;
   facts.nodes[1].unreachable = "no answer";
   CHECK(only(facts).summary == "broker 2 does not answer broker 1");
-  CHECK(has(only(facts).advice, "peer port"));
+  CHECK(has(only(facts).todo(), "peer port"));
 }
 
 TEST_CASE("diagnosis: one command finalizes the features that all brokers of mq support") {
@@ -218,7 +218,7 @@ TEST_CASE("diagnosis: one command finalizes the features that all brokers of mq 
   CHECK(checks(facts).empty());
   for (NodeFacts& one : facts.nodes) one.features["cluster.version"] = {0, 2};
   facts.nodes[1].finalized = {{"cluster.version", 2}, {"share.version", 1}};
-  CHECK(has(only(facts).advice, "mq cluster finalize share.version=2 streams.version=1 -b"));
+  CHECK(has(only(facts).todo(), "mq cluster finalize share.version=2 streams.version=1 -b"));
   facts.nodes[2].features = {{"cluster.version", {0, 2}}};
   CHECK(checks(facts) == Names{"versions-mixed"});
 }

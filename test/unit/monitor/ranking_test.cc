@@ -77,11 +77,44 @@ TEST_CASE("ranking: a full disk is one finding, and a level alone explains nothi
 TEST_CASE("ranking: a warning that explains a problem takes its place, and an info does not") {
   const Subject topic{Subject::Kind::topic, "t"};
   for (const Severity severity : {Severity::warning, Severity::info}) {
-    std::vector<Finding> findings = {{.cause = "request-refused", .involves = {topic}},
-                                     {.cause = "records-deleted", .severity = severity, .subject = topic}};
+    std::vector<Finding> findings = {
+        {.cause = "request-refused", .involves = {topic}, .resources = {"error:OFFSET_OUT_OF_RANGE"}},
+        {.cause = "records-deleted", .severity = severity, .subject = topic}};
     markSymptoms(findings);
     sortByUrgency(findings);
     CHECK(findings[0].isProblem());
     CHECK((findings[0].cause == "records-deleted") == (severity == Severity::warning));
   }
+}
+
+TEST_CASE("ranking: a chain leads to its first cause, and leaves other errors and groups alone") {
+  const Subject broker = Subject::broker(NodeId(2));
+  std::vector<Finding> findings = {
+      {.cause = "broker-fenced", .involves = {broker}},
+      {.cause = "commits-overdue", .subject = Subject{Subject::Kind::group, "g"}},
+      {.cause = "request-refused", .resources = {"error:COORDINATOR_NOT_AVAILABLE", "topic:o"}, .affects = {"group:g"}},
+      {.cause = "partitions-under-min-isr", .involves = {broker}, .affects = {"topic:o"}},
+      {.cause = "request-refused", .resources = {"error:MESSAGE_TOO_LARGE", "topic:o"}},
+      {.cause = "commits-overdue", .subject = Subject{Subject::Kind::group, "other"}}};
+  markSymptoms(findings);
+  for (const size_t i : {1, 2, 3}) CHECK(isSymptomOf(findings[i], findings[0]));
+  for (const size_t i : {0, 4, 5}) CHECK(findings[i].symptomOf.empty());
+}
+
+TEST_CASE("ranking: like subjects are counted, also across brokers, and leave room for another") {
+  std::vector<Finding> all;
+  for (int broker = 0; broker < 3; ++broker) {
+    std::vector<Finding> own;
+    own.reserve(501);
+    for (int i = 0; i <= 500; ++i)
+      own.push_back({.cause = "consumer-absent",
+                     .subject = Subject{Subject::Kind::group,
+                                        i == 500 ? std::string(1 + broker, 'x') : "cache-" + std::to_string(i)}});
+    rankConcerns(own, 100);
+    all.insert(all.end(), own.begin(), own.end());
+  }
+  rankConcerns(all, 100);
+  CHECK(all.size() == 13);
+  CHECK(all[0].like == "group cache-*");
+  CHECK(all[0].similar == 1490);
 }

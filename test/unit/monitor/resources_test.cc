@@ -28,7 +28,7 @@ Finding judgedAfter(int64_t seconds, Resource resource, std::optional<uint64_t> 
 
 std::vector<Finding> afterRuns(const storage::LastRuns& runs, const config::TopicSettings& settings, WallMs now) {
   const Deletion nothing{.state = "never", .rule = "compaction"};
-  return judgeRetention("t", {{.total = nothing, .lastRuns = runsOf(0, runs, now)}}, settings);
+  return judgeRetention("t", {{.total = nothing, .lastRuns = runsOf(0, runs, "", now)}}, settings);
 }
 
 }  // namespace

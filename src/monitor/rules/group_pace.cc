@@ -1,0 +1,109 @@
+// Whether a group that commits keeps up with its producers.
+#include "monitor/rules/group_backlog.h"
+
+namespace mq::monitor {
+namespace {
+
+constexpr int64_t kLatestRatesMs = 5000;
+constexpr double kUnevenLoad = 3;
+
+void explainSlow(const Backlog& backlog, std::vector<Finding>& into) {
+  std::vector<std::string> evidence = backlog.paceEvidence();
+  addPartitions(backlog.allLagging(), evidence);
+  const TopicPartition& worst = *backlog.lagging.front().partition;
+  const bool isUneven = !backlog.isShare() && !backlog.rates->catchUpMs(backlog.present.records) &&
+                        4 * backlog.lagging.front().records > 3 * backlog.present.records &&
+                        loadAgainstPeers(backlog.group.progress, worst) >= kUnevenLoad;
+  // More members would only deliver the duplicates sooner.
+  const bool isReplay = backlog.replay && 2 * backlog.replay->records >= backlog.present.records;
+  if (isReplay) {
+    evidence.push_back(
+        fmt::format("{} of the lag were consumed before the reset.", recordsText(backlog.replay->records)));
+  } else if (backlog.isShare()) {
+    evidence.emplace_back("More members share the work, as long as the partitions have free locks.");
+  } else if (isUneven) {
+    evidence.emplace_back("Only one member can read a partition. Check the keys and the partitioner of the producers.");
+  } else if (const MemberStatus* owner = backlog.lagging.front().owner) {
+    evidence.push_back(fmt::format("Member {} owns the partition with the most lag.", shortNameOf(*owner)));
+    const size_t partitions = backlog.owners.size();
+    evidence.push_back(fmt::format("The group has {} for {}, so {}.", counted(backlog.status.members.size(), "member"),
+                                   counted(partitions, "partition"),
+                                   backlog.status.members.size() < partitions ? "more members would share the work"
+                                                                              : "more members would not help"));
+  }
+  const std::optional<int64_t> catchUpMs = backlog.rates->catchUpMs(backlog.present.records);
+  if (isReplay) {
+    std::erase_if(into, [](const Finding& one) { return one.cause == "offsets-rewound"; });
+    into.push_back(findingOfReplay(backlog.group, *backlog.replay));
+    into.back().severity = catchUpMs ? Severity::warning : Severity::problem;
+  }
+  into.push_back(
+      {.cause = "consumer-slow",
+       .severity = catchUpMs ? Severity::warning : Severity::problem,
+       .summary = catchUpMs
+                      ? fmt::format("Group {} is {} behind and needs {} to catch up.", backlog.group.name(),
+                                    recordsText(backlog.present.records), spanText(*catchUpMs))
+                      : fmt::format("Group {} consumes no faster than records are produced, so it does not catch up.",
+                                    backlog.group.name()),
+       .evidence = std::move(evidence),
+       .next = backlog.describeCommand()});
+  if (!isUneven || isReplay) return;
+  into.back().summary =
+      fmt::format("Group {} does not catch up on {}, which gets far more records than the other partitions.",
+                  backlog.group.name(), laggingName(worst));
+  into.back().next = partitionCommand(worst);
+}
+
+}  // namespace
+
+void explainPace(const Backlog& backlog, std::vector<Finding>& into) {
+  int64_t records = 0, waitingMs = 0, patienceMs = 0, pausedMs = kPatienceMaxMs;
+  for (const Lagging& one : backlog.lagging) {
+    records += one.records;
+    waitingMs = std::max(waitingMs, one.waitingMs);
+    // The lag that builds up while nobody fetches says nothing about the consumer's speed.
+    pausedMs = std::min(pausedMs, backlog.readers.at(one.owner).isFetching || backlog.isShare() ? 0 : one.stalledMs);
+    patienceMs = std::max(patienceMs, backlog.patienceMsOf(one.owner));
+  }
+  const auto keepsUp = [&](std::string_view predicate) {
+    if (std::ranges::count(into, "partitions-unassigned", &Finding::cause) > 0) return;
+    into.push_back({.cause = "group-keeps-up",
+                    .severity = Severity::info,
+                    .summary = fmt::format("Group {} {}.", backlog.group.name(), predicate),
+                    .evidence = {backlog.lagText()},
+                    .next = lagCommand(backlog.group)});
+  };
+  if (backlog.lagging.empty() && backlog.status.members.empty() && !backlog.neverCommitted().empty()) {
+    into.push_back({.cause = "no-commits",
+                    .severity = Severity::info,
+                    .summary = fmt::format("Group {} has no committed offset for partitions that hold records.",
+                                           backlog.group.name()),
+                    .evidence = {backlog.lagText()}});
+    return backlog.adviseOnNeverCommitted(into.back());
+  }
+  if (backlog.lagging.empty())
+    return keepsUp(backlog.present.records == 0 ? "has no lag" : "has no new record that it can read");
+  if (!backlog.rates || backlog.rates->consumed == 0) {
+    into.push_back(
+        {.cause = "too-little-evidence",
+         .severity = Severity::info,
+         .summary = fmt::format("It is too early to tell whether group {} keeps up. Ask again after its next commit.",
+                                backlog.group.name()),
+         .evidence = {backlog.lagText(),
+                      fmt::format("A verdict needs 5 s of samples with commits, or {} without a commit.",
+                                  spanText(patienceMs))},
+         .next = lagCommand(backlog.group)});
+    return;
+  }
+  // The second test keeps old timestamps alone from making a group slow.
+  if (waitingMs < patienceMs ||
+      1000.0 * static_cast<double>(records) / backlog.rates->consumed < static_cast<double>(patienceMs + pausedMs))
+    return keepsUp(fmt::format("is less than {} behind", spanText(patienceMs)));
+  LagRates latest = backlog.group.curve.rates(backlog.present, kLatestRatesMs).value_or(*backlog.rates);
+  latest.consumed = std::max(latest.consumed, backlog.rates->consumed);
+  if (const auto leftMs = latest.catchUpMs(records); leftMs && std::max(*leftMs, waitingMs) < kBurstMs)
+    return keepsUp(fmt::format("works off a burst, and needs about {} more", spanText(*leftMs)));
+  explainSlow(backlog, into);
+}
+
+}  // namespace mq::monitor

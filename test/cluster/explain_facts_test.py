@@ -1,0 +1,153 @@
+"""`mq explain` blames only what a broker has seen, tells one cause once, and gives no advice that does harm."""
+import itertools
+import os
+import struct
+import time
+import uuid
+
+from api import api_node
+from api_users import cluster_with_users, login_of
+from explanations import concerns, screen, wait_for
+from group_members import LONG_MS, PATIENT, ClassicMember, Outsider, append, blob
+from logins import Client, flags
+from quorum import Quorum
+from shell import Shell
+from traffic import place, send
+from transactional import text
+from wire import eventually
+
+
+def test_only_the_quota_that_throttles_is_blamed():
+    with api_node(*flags(PATIENT)) as node, Shell(node.address) as sh:
+        sh("mq topic create t && mq quota set --client-id reader consumer_byte_rate=1000")
+        sh("mq quota set --default-client-id consumer_byte_rate=100M")
+        append(node, "t", 0, 20_000, int(time.time() * 1000) - 3_600_000)
+        with Client(node.port, "reader") as reader:
+            assert reader.fetch("t", 0)[0] > 0
+        assert "--client-id reader" in wait_for(node, "client reader", "throttled")["undo"]
+        with ClassicMember(node, "g", "t").join() as member:
+            offsets = itertools.count(1)
+            slow = wait_for(node, "group g", "consumer-slow", meanwhile=lambda: member.commit({0: next(offsets)}))
+        assert "change" not in slow and "found no cause" in slow["evidence"][-1], slow
+
+
+def test_a_slow_poll_is_no_reason_to_skip_a_record():
+    with api_node(*flags(PATIENT)) as node:
+        node.mq("topic", "create", "t")
+        append(node, "t", 0, 100, int(time.time() * 1000))
+        with ClassicMember(node, "slow", "t") as slow, ClassicMember(node, "dying", "t") as dying:
+            def live():
+                slow.join().commit({0: 7}).leave("consumer poll timeout has expired.")
+                dying.join().commit({0: 7}).leave()
+            wait_for(node, "group dying", "consumer-crash-loop", meanwhile=live)
+        found = concerns(node, "group slow")
+        assert [one["cause"] for one in found if "symptom_of" not in one] == ["poll-interval-exceeded"] and "seek" not in str(found), found
+
+
+def test_a_leftover_throttle_is_named_and_its_command_ends_it():
+    with Quorum(1, "--set", "shards=1") as cluster, Shell(cluster[1].address) as sh:
+        one, two = cluster[1], cluster.add(2)
+        for side in "leader", "follower":
+            place(one, side, [1, 2])
+            sh(f"mq config set --all-brokers {side}.replication.throttled.rate=1000")
+            sh(f"mq config set -t {side} '{side}.replication.throttled.replicas=*'")
+            two.stop()
+            for _ in range(20):
+                assert eventually(lambda: send(one, side, value=os.urandom(500_000), acks=1), 60)
+            two.start()
+            for subject in "", "broker 2", f"topic {side}":
+                finding = wait_for(one, subject, "follower-throttled", f"{side}.replication.throttled.rate of 1.0 kB/s")
+            sh(finding["next"])
+            cluster.wait_in_sync(side, replicas=2)
+
+
+def test_a_stopped_broker_is_one_finding():
+    with Quorum(3, *flags({**PATIENT, "shards": 1})) as cluster:
+        one = cluster[1]
+        place(one, "strict", [1, 2, 3])
+        place(one, "plain", [3, 1, 2])
+        one.mq("group", "seek", "g", "strict=0")
+        for topic in "strict", "__consumer_offsets":
+            one.mq("config", "set", "-t", topic, "min.insync.replicas=3")
+        cluster[3].stop()
+        wait_for(one, "", "request-refused", "NOT_ENOUGH_REPLICAS", meanwhile=lambda: send(one, "strict"))
+        for cause in "request-refused", "voters-away", "partitions-under-min-isr", "partitions-under-replicated", "evidence-missing":
+            assert wait_for(one, "", cause).get("symptom_of") == "broker-fenced", concerns(one)
+        shown = screen(one)
+        assert "PROBLEM  Broker 3 was shut down.\n" in shown and "min.insync.replicas from unset to 3" in shown, shown
+        assert wait_for(one, "", "min-isr-is-all")["next"] == "mq explain topic strict"
+        wait_for(one, "group g", "follower-stopped", "__consumer_offsets")
+
+
+def test_no_advice_works_against_a_drain_a_restart_or_a_decommission():
+    with Quorum(3, "--set", "shards=1") as cluster:
+        one = cluster[1]
+        place(one, "t", [3, 1], [1, 3], [3, 2])
+
+        def assert_none_of(cause, *words):
+            finding = wait_for(one, "", cause)
+            shown = one.mq("explain", "--all", check=False).stdout
+            assert finding["next"] == "mq explain broker 3" and not [word for word in words if word in shown], shown
+        one.mq("broker", "drain", "3", "--wait", "60")
+        assert_none_of("broker-drained", "leader balance")
+        cluster[3].stop()
+        assert_none_of("broker-fenced", "leader balance", "cluster leave")
+        cluster[3].start()
+        one.mq("broker", "decommission", "3", "--yes")
+        one.mq("cluster", "leave", "3", "--yes")
+        assert_none_of("broker-drained", "broker resume", "cluster join")
+        cluster[3].stop()
+        assert_none_of("broker-fenced", "broker resume", "start the broker")
+        assert "start the broker" not in one.mq("doctor", check=False).stdout
+
+
+def test_many_findings_fit_on_a_screen():
+    with api_node(*flags(PATIENT)) as node:
+        node.mq("topic", "create", "t")
+        append(node, "t", 0, 100, 0)
+        with Outsider(node, "shipping", "t") as outsider:
+            def abandon(offset, groups):
+                for outsider.group in groups:
+                    outsider.commit({0: offset})
+            abandon(90, ["shipping"])
+            abandon(0, [f"cache-{uuid.uuid4()}" for _ in range(150)])
+            assert eventually(lambda: "Likewise 149 more: group cache-*." in screen(node), 60), screen(node)
+            assert "Group 'shipping'" in screen(node)
+            abandon(0, ["x" * length for length in range(1, 50)])
+        assert "more findings" in screen(node) and node.mq("explain", "--all", check=False).stdout.count("consumer-absent") == 60
+
+
+def test_an_unused_member_id_a_cleaner_that_is_off_and_a_busy_client_are_named():
+    with api_node(*flags({**PATIENT, "log.cleaner.enable": "false"})) as node:
+        node.mq("topic", "create", "t", "-p", "100", "-c", "cleanup.policy=compact")
+        with ClassicMember(node, "g", "t").join() as member, Client(node.port, "vanished") as lost:
+            lost.call(11, 4, text("g") + struct.pack(">ii", LONG_MS, LONG_MS) + text("") + text("consumer") + b"\0\0\0\1" + text("range") + blob(b""))
+            member.begin_join()
+            wait_for(node, "group g", "rebalance-stuck", "vanished-")
+        wait_for(node, "topic t", "compaction-stopped", "log.cleaner.enable")
+        with Client(node.port, "restless") as busy:
+            def is_named():
+                for _ in range(1000):
+                    busy.call(3, 3, b"\xff" * 4)
+                return any("ms per second" in line and "restless" in line for line in node.mq("explain", "broker", "1", "--all", check=False).stdout.splitlines())
+            assert eventually(is_named, 90, 0)
+
+
+def test_a_broker_without_a_plugin_is_named():
+    with Quorum(1, "--set", "shards=1") as cluster:
+        cluster[1].mq("topic", "create", "t", "-c", "retention.policy=consumed:g")
+        (empty := cluster[1].data.parent / "no-plugins").mkdir()
+        cluster.add(2, "--set", f"plugin.dir={empty}")
+        wait_for(cluster[1], "", "plugin-missing", "Broker 2", "consumed")
+
+
+def test_no_command_is_offered_that_lifts_a_fence():
+    with cluster_with_users(1, "app") as cluster:
+        node = cluster[1]
+        node.mq("topic", "create", "t")
+        node.mq("acl", "add", "--allow-principal", "app", "--producer", "-t", "t")
+        node.mq("acl", "add", "--deny-principal", "User:*", "--operation", "Write", "-t", "t")
+        assert node.mq("produce", "t", "-X", "enable.idempotence=false", *login_of(node, "app"), input="x\n", check=False).returncode != 0
+        for words in "explain topic t", "acl check --as app --op Write -t t", "cluster events --changes":
+            said = node.mq(*words.split(), check=False).stdout
+            assert "fence of a promotion" in said and "remove --deny" not in said, said
