@@ -4,7 +4,7 @@ import re
 
 from api import api_node
 from browser import chromium, expect, open_console
-from console_test import MARKUP, expect_to_fit
+from console_test import MARKUP, answering, expect_to_fit
 from logins import Client
 from shell import Shell
 
@@ -67,3 +67,31 @@ def test_a_leak_is_shown_with_its_holder_and_silenced():
             expect_to_fit(console.main, "Use")
         silence_the_leak(console)
         silence_in_advance(console)
+
+
+def test_samples_that_a_restart_has_lost_are_drawn_as_unknown():
+    with api_node() as node, chromium() as browser, open_console(browser, node) as console:
+        node.mq("topic", "create", "t", "-c", "retention.policy=consumed:g")
+        node.mq("produce", "t", input="x\n" * 100)
+        for group in "g", "job-1", "job-2", "job-3":
+            node.mq("group", "seek", group, "t=0")
+        console.go("heat")
+        expect(console.main.locator(".cells rect").first).to_have_class("level-unknown")
+        console.photograph("heat-unknown")
+        console.go("topics")
+        expect(console.main).to_contain_text("by policy")
+        console.go("overview")
+        expect(console.card("Findings")).to_contain_text("Likewise 2 more: group job-*")
+        console.photograph("alike")
+
+        curve = {"points": []}
+        with answering(console, "/groups/g/curve", curve):
+            console.go("groups", "g")
+            chart = console.card("Lag in records")
+            expect(chart).to_contain_text("after two samples")
+            expect(chart.locator("canvas")).to_have_count(0)
+            for lags in (11, 12, 13), (17,):  # the second is that of a new coordinator
+                curve["points"] = [{"time_ms": 5000 * lag, "lag": lag, "lag_seconds": None} for lag in lags]
+                expect(chart.locator(".legend")).to_contain_text(str(lags[-1]))
+                expect(chart.locator("canvas")).to_have_count(1)
+            console.photograph("curve-gap")

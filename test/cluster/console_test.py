@@ -448,6 +448,7 @@ def check_keyboard_and_theme(console):
     expect(console.dialog.get_by_label("Delete", exact=True)).to_be_focused()
     keyboard.press("Escape")
     expect(trim).to_be_focused()
+    expect(console.dialog).to_have_count(0)
 
     console.click("Use the dark theme")
     console.page.reload()
@@ -845,11 +846,14 @@ def test_a_change_shows_its_author_and_the_way_back():
     with api_node() as node, chromium() as browser, open_console(browser, node) as console, Shell() as sh:
         node.api.post("/topics", {"name": "orders", "retention_ms": 3_888_000_000})
         node.api.patch("/topics/orders/settings", {"settings": {"retention.ms": "5000000000"}})
-        for place in (("topics", "orders", "explain"), ("events",)):
-            console.go(*place)
-            change = console.main.locator("details.change").filter(has_text="from 3888000000")
-            expect(change).to_contain_text("by User:ANONYMOUS")
-            change.locator("summary").click()
-            expect(change.locator("code")).to_be_visible()
+        console.go("topics", "orders", "explain")
+        console.main.get_by_text("2 recent changes").click()
+        expect(console.main.locator(".change-line").filter(has_text="from 3888000000")).to_contain_text("by User:ANONYMOUS")
+        expect(console.main.locator(".undo")).to_have_count(0)
+        console.go("events")
+        change = console.main.locator("details.change").filter(has_text="from 3888000000")
+        expect(change).to_contain_text("by User:ANONYMOUS")
+        change.locator("summary").click()
+        expect(change.locator("code")).to_be_visible()
         sh(change.locator("code").inner_text())
         assert node.mq("config", "get", "-t", "orders", "retention.ms").stdout.strip() == "3888000000"

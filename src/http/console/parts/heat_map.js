@@ -40,27 +40,29 @@ function usualRate(rows) {
 
 /**
  * The scale is a square root, so that small rates show.
- * @param {{values: number[], most: number, describe: (index: number) => string}} props
+ * @param {{values: (number | null)[], most: number, describe: (index: number) => string}} props
  */
 function Cells({ values, most, describe }) {
+  const levelOf = (/** @type {number | null} */ value) => (value === null ? "unknown" : Math.ceil(Math.sqrt(value / most) * LEVELS));
   const point = ({ currentTarget, offsetX }) => {
     currentTarget.title = describe(Math.min(Math.floor((offsetX / currentTarget.clientWidth) * values.length), values.length - 1));
   };
   return html`<span class="cells" onMouseMove=${point}>
     <svg viewBox="0 0 ${values.length} 1" preserveAspectRatio="none" aria-hidden="true">
-      ${values.map((value, x) => html`<rect x=${x} width="0.9" height="1" class="level-${Math.ceil(Math.sqrt(value / most) * LEVELS)}" />`)}
+      ${values.map((value, x) => html`<rect x=${x} width="0.9" height="1" class="level-${levelOf(value)}" />`)}
     </svg>
   </span>`;
 }
 
 /** @param {{map: Fields, measure: (typeof MEASURES)["in"], chosen: string}} props */
-function Grid({ map: { items, times_ms, step_ms }, measure: { field, format, hot }, chosen }) {
+function Grid({ map: { items, times_ms, step_ms, complete_since_ms, unavailable_brokers }, measure: { field, format, hot }, chosen }) {
   useStore(zone);
   const rates = items.map((row) => row[field]);
   const most = Math.max(hot, HOT_FACTOR * usualRate(rates), ...rates.flat());
+  const isComplete = (/** @type {number} */ ms) => ms >= complete_since_ms && !unavailable_brokers.length;
   return html`<div class="heat">
     ${items.map((row) => {
-      const values = row[field];
+      const values = row[field].map((value, at) => value || (isComplete(times_ms[at]) ? 0 : null));
       const now = format(values.at(-2) ?? values.at(-1));
       return html`<button type="button" class="lane" aria-label="${nameOf(row)}, ${now}" aria-pressed=${nameOf(row) === chosen}
         onClick=${() => setQuery({ partition: nameOf(row) })}>
@@ -70,7 +72,10 @@ function Grid({ map: { items, times_ms, step_ms }, measure: { field, format, hot
       </button>`;
     })}
     <${TimeAxis} from=${times_ms[0]} to=${times_ms.at(-1) + step_ms} />
-    <div class="scale muted">0 ${Array.from({ length: LEVELS + 1 }, (_, level) => html`<i class="level-${level}" />`)} ${format(most)}</div>
+    <div class="scale muted">
+      unknown <i class="level-unknown" />
+      0 ${Array.from({ length: LEVELS + 1 }, (_, level) => html`<i class="level-${level}" />`)} ${format(most)}
+    </div>
   </div>`;
 }
 
@@ -120,7 +125,7 @@ export function HeatMap({ topic }) {
     onChange=${(measure) => setQuery({ measure })} />
     <${WindowSwitch} choices=${SAMPLE_WINDOWS} />`;
   const draw = (data) => html`<${Grid} map=${{ ...data, items: rows }} measure=${MEASURES[measure]} chosen=${chosen} />`;
-  const idle = html`<${Empty} icon=${Flame} title="No traffic in this time">
+  const idle = html`<${Empty} icon=${Flame} title="No traffic on record">
     <${Muted}>Partitions appear here while clients write or read them.<//>
   <//>`;
   return html`

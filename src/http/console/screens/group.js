@@ -1,5 +1,6 @@
 // One consumer group: its lag, the findings about it, its members and its rebalances.
 import { RotateCcw, Trash2, UserRoundX } from "lucide";
+import { useRef } from "preact/hooks";
 import { mq } from "../lib/command.js";
 import { compact, count, counted, rate, seconds, UNKNOWN } from "../lib/format.js";
 import { html } from "../lib/html.js";
@@ -23,6 +24,7 @@ import { partitionColumn } from "./partition.js";
 
 const STEADY_WORK_SECONDS = 10; // two commits of a consumer with default settings
 const STEADY_RATE_SHARE = 0.1;
+const CURVE_MS = 3600000;
 
 const PARTITION_COLUMNS = [
   partitionColumn,
@@ -52,12 +54,29 @@ const SHARE_COLUMNS = PARTITION_COLUMNS.filter(({ title }) => !["Member", "Last 
   each.sort === "committed" ? { ...each, title: "First unfinished" } : each,
 );
 
+/**
+ * A new coordinator has no earlier samples. Those that the screen has shown stay, and a gap follows them.
+ * @param {string} group
+ * @param {Props["group"][]} [points]
+ */
+function useKeptPoints(group, points = []) {
+  const kept = useRef({ group, points });
+  const known = kept.current.group === group ? kept.current.points : [];
+  if (!points.length) return known;
+  const first = points[0].time_ms;
+  const earlier = known.filter(({ time_ms }) => time_ms < first && time_ms > points[points.length - 1].time_ms - CURVE_MS);
+  const gap = earlier.length && earlier.at(-1) === known.at(-1) ? [{ time_ms: first - 1, lag: null, lag_seconds: null }] : [];
+  kept.current = { group, points: [...earlier, ...gap, ...points] };
+  return kept.current.points;
+}
+
 /** @param {{group: string}} props */
 function Curves({ group }) {
   const query = useQuery("GET /groups/{group}/curve", { group });
+  const points = useKeptPoints(group, query.data?.points);
   const card = (title, curves, format) =>
     html`<${Card} title=${title}>
-      <${Loaded} query=${query}>${({ points }) => html`<${Chart} points=${points} curves=${curves} format=${format} />`}<//>
+      <${Loaded} query=${query}>${() => html`<${Chart} points=${points} curves=${curves} format=${format} />`}<//>
     <//>`;
   return html`<${Columns}>
     ${card("Lag in records", { Lag: "lag" }, compact)}${card("Lag in time", { "Oldest unread record": "lag_seconds" }, seconds)}

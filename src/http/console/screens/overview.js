@@ -9,7 +9,7 @@ import { Disks, timeLeft, urgency, useDiskForecast } from "../parts/disks.js";
 import { EventList } from "../parts/events.js";
 import { SAMPLE_WINDOWS, Traffic, useSamples } from "../parts/traffic.js";
 import { Badge } from "../ui/basics.js";
-import { FindingsCard, useFindings, withSymptomsFolded } from "../ui/findings.js";
+import { FindingsCard, unlisted, useFindings, withSymptomsFolded } from "../ui/findings.js";
 import { Card, Page, Stat, Stats } from "../ui/layout.js";
 import { WindowSwitch } from "../ui/window.js";
 import { stateOf } from "./broker.js";
@@ -22,7 +22,7 @@ function Verdict({ sweep: { data, problem } }) {
   if (!data) return null;
   const badges = Object.entries({ problem: "bad", warning: "warn" }).flatMap(([severity, tone]) => {
     const found = withSymptomsFolded(data.findings).filter((finding) => finding.severity === severity).length;
-    return found ? [html`<${Badge} tone=${tone}>${data.omitted > 0 && "At least "}${counted(found, severity)}<//>`] : [];
+    return found ? [html`<${Badge} tone=${tone}>${unlisted(data) > 0 && "At least "}${counted(found, severity)}<//>`] : [];
   });
   if (data.silenced.length) badges.push(html`<${Badge}>${data.silenced.length} silenced<//>`);
   if (badges.length) return badges;

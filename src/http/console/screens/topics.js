@@ -54,8 +54,11 @@ export const TopicBadges = ({ topic }) =>
     .map(([name]) => html`<${Badge}>${name}<//>`);
 
 /** @param {Fields} topic */
-export const retentionOf = (topic) =>
-  topic.cleanup_policy === "compact" ? "by key" : topic.retention_ms < 0 ? "forever" : duration(topic.retention_ms);
+export function retentionOf({ cleanup_policy, retention_policy, retention_ms }) {
+  if (cleanup_policy === "compact") return "by key";
+  if (retention_policy) return "by policy";
+  return retention_ms < 0 ? "forever" : duration(retention_ms);
+}
 
 /** @param {Fields} topic */
 const tieredSizeOf = ({ tiered, tiered_bytes }) => (tiered || tiered_bytes !== 0 ? bytes(tiered_bytes) : html`<${Muted}>off<//>`);

@@ -78,15 +78,19 @@ function optionsOf(series, format, width, onCursor) {
 export function Chart({ points, curves, format }) {
   const times = points.map((point) => point.time_ms);
   const series = Object.entries(curves).map(([label, field]) => ({ label, values: points.map((point) => point[field]) }));
+  const hasCurve = times.length >= 2 && series.some(({ values }) => values.some((value) => value != null));
   const { element, width } = useWidth();
   const plot = useRef(/** @type {uPlot | null} */ (null));
   const [cursor, setCursor] = useState(/** @type {number | null} */ (null));
   const data = /** @type {uPlot.AlignedData} */ ([times, ...series.map(({ values }) => values)]);
   useLayoutEffect(() => {
-    if (!width || !element.current) return;
+    if (!width || !element.current || !hasCurve) return;
     plot.current = new uPlot(optionsOf(series, format, width, setCursor), data, element.current);
-    return () => plot.current?.destroy();
-  }, [width, format, useStore(theme), useStore(zone)]);
+    return () => {
+      plot.current?.destroy();
+      plot.current = null;
+    };
+  }, [width, hasCurve, format, useStore(theme), useStore(zone)]);
   useLayoutEffect(() => plot.current?.setData(data), [points]);
 
   const index = cursor !== null && cursor < times.length ? cursor : times.length - 1;
@@ -98,6 +102,7 @@ export function Chart({ points, curves, format }) {
       <span class="muted">${index >= 0 && clock(times[index])} ${zoneName()}</span>
     </figcaption>
     <div class="plot" ref=${element} />
-    ${times.length < 2 && html`<p class="muted waiting">The curve appears after two samples.</p>`}
+    ${!hasCurve &&
+      html`<p class="muted waiting">${times.length < 2 ? "The curve appears after two samples." : "No values in this time."}</p>`}
   </figure>`;
 }

@@ -3,7 +3,7 @@ import { BellOff, ChevronDown, CircleAlert, CircleCheck, CircleHelp, History, In
 import { useState } from "preact/hooks";
 import { isStale } from "../lib/api.js";
 import { withBroker } from "../lib/command.js";
-import { counted } from "../lib/format.js";
+import { counted, sum } from "../lib/format.js";
 import { html } from "../lib/html.js";
 import { useQuery } from "../lib/query.js";
 import { link } from "../lib/router.js";
@@ -29,16 +29,27 @@ export const concernsOf = (findings) => ["problem", "warning"].flatMap((rank) =>
 /** @param {Fields} finding */
 const involvedIn = ({ involves, subject }) => (involves ?? [subject]).map(({ kind, name }) => `${kind} ${name}`);
 
-/** @param {Fields[]} findings As in `mq explain`, a symptom moves into `symptoms` of the first finding that explains it. */
+/** @param {Fields[]} findings As in `mq explain`, a symptom moves into `symptoms` of its cause, and `alike` counts like findings. */
 export function withSymptomsFolded(findings) {
   const shown = /** @type {Fields[]} */ ([]);
   for (const finding of findings) {
-    const cause = shown.find((one) => one.cause === finding.symptom_of && involvedIn(one).some((it) => involvedIn(finding).includes(it)));
-    if (cause) cause.symptoms.push(finding);
-    else shown.push({ ...finding, symptoms: [] });
+    const involved = involvedIn(finding);
+    const cause = shown.find((one) => one.cause === finding.symptom_of && involved.some((it) => one.involved.includes(it)));
+    const first = finding.like && shown.find((one) => ["like", "cause", "severity"].every((key) => one[key] === finding[key]));
+    if (cause) {
+      cause.symptoms.push(finding);
+    } else if (first) {
+      first.alike += 1 + (finding.similar ?? 0);
+      first.involved.push(...involved);
+    } else {
+      shown.push({ ...finding, involved, symptoms: [], alike: finding.similar ?? 0 });
+    }
   }
   return shown;
 }
+
+/** @param {Fields} result Returns how many omitted findings no other one stands for. */
+export const unlisted = ({ omitted = 0, findings }) => omitted - sum(findings.map(({ similar = 0 }) => similar));
 
 /** @type {(kind: string, name: string, text: string) => import("../lib/html.js").Content} */
 const findingsLink = (kind, name, text) =>
@@ -51,8 +62,13 @@ function subjectLink(subject, next) {
   return kind && findingsLink(kind, name, `See ${kind} ${name}`);
 }
 
-/** @param {string} fact */
-const withBrokerInAdvice = (fact) => fact.replace(/^(What to do: .*: )(mq .*)$/, (_, advice, command) => advice + withBroker(command));
+/** @type {(fact: string, command?: string) => string} */
+const withBrokerInAdvice = (fact, command) =>
+  command && fact.endsWith(command) ? fact.slice(0, -command.length) + withBroker(command) : fact;
+
+/** @param {Fields} symptom */
+const symptomLine = ({ cause, summary, change }) =>
+  html`<li>It explains ${cause}: <${Prose} text=${change ? `${summary} That follows a change ${change}` : summary} /></li>`;
 
 /** @param {{finding: Fields, isSweep?: boolean, isOpen?: boolean}} props A sweep starts closed, so that all headlines show at once. */
 export function Finding({ finding, isSweep, isOpen = !isSweep && finding.severity !== "info" }) {
@@ -64,14 +80,15 @@ export function Finding({ finding, isSweep, isOpen = !isSweep && finding.severit
       <summary>
         <span>
           <span class="headline"><${Prose} text=${summary} /></span>${" "}
+          ${finding.alike > 0 && `Likewise ${finding.alike} more: ${finding.like}. `}
           <${Badge} tone=${tone} title=${severity}>${cause}<//> ${isSweep && subjectLink(subject, next)}
         </span>
         <${Icon} shape=${ChevronDown} />
       </summary>
       <ul class="evidence">
         ${change && html`<li>It follows a change <${Prose} text=${change} />${undo && undo !== next && html`<${Undo} command=${undo} />`}</li>`}
-        ${evidence.map((fact) => html`<li><${Prose} text=${withBrokerInAdvice(fact)} /></li>`)}
-        ${symptoms.map((symptom) => html`<li>It explains ${symptom.cause}: <${Prose} text=${symptom.summary} /></li>`)}
+        ${evidence.map((fact) => html`<li><${Prose} text=${withBrokerInAdvice(fact, finding.advice_command)} /></li>`)}
+        ${symptoms.map(symptomLine)}
       </ul>
       <div class="row next-steps">
         ${next && html`<${Command} text=${withBroker(next)} />`}
@@ -91,9 +108,9 @@ const Coverage = ({ tone, icon, title, lines }) =>
     </details>
   </li>`;
 
-/** @param {Fields} event A creation is seldom a mistake, and the command that takes it back deletes records. */
+/** @param {Fields} event The screen of events has the way back. */
 function changeLine(event) {
-  const shown = event.kind === "topic-created" ? { ...event, undo: null, undo_note: null } : event;
+  const shown = { ...event, undo: null, undo_note: null };
   return html`<div class="change-line" key=${event.time_ms}><${Time} ms=${event.time_ms} /><div><${EventSummary} event=${shown} /></div></div>`;
 }
 
@@ -111,19 +128,17 @@ function keysOf(findings) {
 
 /** @param {{result: Fields, isSweep?: boolean, isOld: boolean}} props */
 function FindingList({ result, isSweep, isOld }) {
-  const { changes = [], checked = [], unknown = [], silenced = [], omitted = 0 } = result;
+  const { changes = [], checked = [], unknown = [], silenced = [] } = result;
+  const omitted = unlisted(result);
   const findings = withSymptomsFolded(result.findings);
   const [showsAll, setShowsAll] = useState(!isSweep);
   const shown = showsAll ? findings : findings.slice(0, SWEEP_SHOWN);
   const keys = keysOf(shown);
   const isClean = !isOld && !silenced.length && findings.every(({ severity }) => severity === "info");
   return html`<ul class="findings">
-      ${changes.length > 0 &&
-        html`<li class="info recent-changes">
-          <${Icon} shape=${History} />
-          <div><strong>Recent changes</strong>${changes.map(changeLine)}</div>
-        </li>`}
       ${shown.map((finding, at) => html`<${Finding} key=${keys[at]} finding=${finding} isSweep=${isSweep} />`)}
+      ${changes.length > 0 &&
+        html`<${Coverage} tone="info" icon=${History} title=${counted(changes.length, "recent change")} lines=${changes.map(changeLine)} />`}
       ${silenced.length > 0 &&
         html`<${Coverage} tone="info" icon=${BellOff} title=${counted(silenced.length, "silenced finding")}
           lines=${silenced.map(silenceLine)} />`}
