@@ -99,7 +99,6 @@ Co<Result<uint64_t>> TransactionGate::admit(Asked asked) {
       partition->dropGuard(producer, guard);
       Failure why = allowed.failure();
       if (why.error == Error::producerFenced) why.error = Error::invalidProducerEpoch;
-      if (why.error == Error::transactionAbortable && !asked.knowsAbortable) why.error = Error::invalidTxnState;
       co_return why;
     }
     // Not if the end of the transaction before this one came in between: then it is asked again.

@@ -30,8 +30,7 @@ class TransactionGate {
     std::string topic;
     std::string transactionalId;
     ProducerEpoch producer;
-    bool adds = false;            // the partition; else it must have been added
-    bool knowsAbortable = false;  // the client knows TRANSACTION_ABORTABLE
+    bool adds = false;  // the partition; else it must have been added
   };
 
   // Partition::append for a batch of a transaction. The bytes live until it has resolved. Where the coordinator cannot

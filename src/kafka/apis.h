@@ -5,6 +5,7 @@
 #include <span>
 #include <string_view>
 
+#include "kafka/api_errors.h"
 #include "kafka/request.h"
 #include "security/access.h"
 
@@ -31,6 +32,7 @@ struct Api {
   int16_t listedFrom;           // what ApiVersions says instead of versions.first
   const wire::Message& request;
   Needs needs;
+  const ApiErrors& errors;
   Serve serve;
 };
 

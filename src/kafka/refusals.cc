@@ -48,8 +48,9 @@ class ErrorCounter {
   void walk(const ResponsePart& part) {
     for (const wire::Field& field : part.structure.fields) {
       if (isErrorField(field)) {
-        if (const Error error = *static_cast<const Error*>(part.valueOf(field)); error != Error::none)
-          count(part, error);
+        // The descriptors have only const accessors.
+        Error& error = *static_cast<Error*>(const_cast<void*>(part.valueOf(field)));
+        if (error != Error::none) error = settle(part, error);
       } else if (field.type == wire::Type::structure && field.array != nullptr) {
         const void* array = part.valueOf(field);
         if (array == nullptr) continue;
@@ -61,6 +62,20 @@ class ErrorCounter {
   }
 
  private:
+  Error settle(const ResponsePart& part, Error error) {
+    const ApiErrors& errors = request_.api.errors;
+    error = errors.forCoordinator(error);
+    count(part, error);
+    error = errors.forVersion(error, request_.version);
+    if (errors.allows(error, request_.version) || std::exchange(hasUnlisted_, true)) return error;
+    request_.server.metrics().unlistedErrors.add();
+    request_.server.shard().log().error(
+        "unlisted-error",
+        "mq answered {} version {} with {}, which clients do not expect there. Please report this bug",
+        request_.api.name, request_.version, error);
+    return error;
+  }
+
   // The partitions of one topic that have the same error count once.
   void count(const ResponsePart& part, Error error) {
     if (counted_.size() == kRefusalsPerResponseMax) return;
@@ -105,11 +120,12 @@ class ErrorCounter {
 
   const Request& request_;
   std::vector<std::pair<Error, std::string>> counted_;
+  bool hasUnlisted_ = false;
 };
 
 }  // namespace
 
-void countErrors(const Request& request, const wire::Message& descriptor, const void* response) {
+void settleErrors(const Request& request, const wire::Message& descriptor, void* response) {
   ErrorCounter counter(request);
   counter.walk({descriptor.body, response, nullptr});
   if (counter.hasFound()) request.server.metrics(request.api).errors.add();

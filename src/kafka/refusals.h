@@ -1,4 +1,5 @@
-// Finds the errors in a response of any API, and counts them for the metrics and for `mq explain`.
+// Finds the errors in a response of any API. It translates them for the client, checks them against the list of the API
+// (api_errors.h), and counts them for the metrics and for `mq explain`.
 #pragma once
 #include "kafka/request.h"
 
@@ -17,12 +18,12 @@ void noteSubject(Session& session, const M& message) {
     session.activity.setTransactionalId(message.transactionalId.value_or(""));
 }
 
-void countErrors(const Request& request, const wire::Message& descriptor, const void* response);
+void settleErrors(const Request& request, const wire::Message& descriptor, void* response);
 
 // It walks the whole response, so Produce and Fetch call it only if they have set an error.
 template <class M>
-void countErrors(const Request& request, const M& response) {
-  countErrors(request, M::kDescriptor, &response);
+void settleErrors(const Request& request, M& response) {
+  settleErrors(request, M::kDescriptor, &response);
 }
 
 }  // namespace mq::kafka

@@ -144,8 +144,11 @@ class Node:
                 self.process.wait(10)
             except subprocess.TimeoutExpired:
                 self.kill()
+        lines = self.log_path.read_bytes().splitlines() if self.log_path.exists() else []
+        unlisted = [line for line in lines if b"unlisted-error" in line]
         if not self.keep:
             shutil.rmtree(self.base, ignore_errors=True)
+        assert not unlisted, unlisted[:5]
 
     def __enter__(self):
         return self

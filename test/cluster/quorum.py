@@ -7,6 +7,8 @@
 
 Quorum(3, brokers=2): nodes 1 to 3 are controllers only, 4 and 5 brokers without a vote.
 """
+import contextlib
+
 from node import Node
 from wire import eventually, read_metadata
 
@@ -112,8 +114,9 @@ class Quorum:
         for node in self.nodes.values():
             if node.running():
                 node.process.terminate()
-        for node in self.nodes.values():
-            node.close()
+        with contextlib.ExitStack() as closing:
+            for node in self.nodes.values():
+                closing.callback(node.close)
 
     def __enter__(self):
         return self

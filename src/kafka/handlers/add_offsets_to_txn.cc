@@ -7,12 +7,6 @@
 
 namespace mq::kafka {
 
-namespace {
-
-constexpr int16_t kFencedFrom = 2;
-
-}  // namespace
-
 Co<wire::AddOffsetsToTxnResponse> addOffsetsToTxn(Request& request, wire::AddOffsetsToTxnRequest asked) {
   wire::AddOffsetsToTxnResponse response;
   response.errorCode = authorizeTransaction(request, asked.transactionalId).errorCode();
@@ -36,7 +30,7 @@ Co<wire::AddOffsetsToTxnResponse> addOffsetsToTxn(Request& request, wire::AddOff
       [add = std::move(add)](auto& transactions, const auto& now, auto answer, auto& effects) mutable {
         transactions.add(std::move(add), now, std::move(answer), effects);
       });
-  response.errorCode = knownFence(added.errorCode(), request.version, kFencedFrom);
+  response.errorCode = added.errorCode();
   co_return response;
 }
 

@@ -9,7 +9,6 @@ namespace mq::kafka {
 
 namespace {
 
-constexpr int16_t kFencedFrom = 2;
 constexpr int16_t kManyFrom = 4;
 
 using Asked = wire::AddPartitionsToTxnRequest;
@@ -63,7 +62,7 @@ Co<Errors> addTo(Request& request, coordinator::Transactions::Add add, bool veri
         });
     all = added.errorCode();
   }
-  co_return Errors(count, knownFence(all, request.version, kFencedFrom));
+  co_return Errors(count, all);
 }
 
 template <class Topics>

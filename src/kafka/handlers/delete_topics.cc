@@ -10,7 +10,6 @@ namespace mq::kafka {
 namespace {
 
 constexpr int16_t kTopicIdsFrom = 6;
-constexpr int16_t kDeletionDisabledFrom = 3;  // the error that says so is known from there on
 
 }  // namespace
 
@@ -41,8 +40,6 @@ Co<wire::DeleteTopicsResponse> deleteTopics(Request& request, wire::DeleteTopics
     if (!into.name && request.version < kTopicIdsFrom) into.name = "";
     into.topicId = topic.id;
     into.errorCode = topic.result.errorCode();
-    if (into.errorCode == Error::topicDeletionDisabled && request.version < kDeletionDisabledFrom)
-      into.errorCode = Error::invalidRequest;
     if (!topic.result && !topic.result.failure().message.empty()) into.errorMessage = topic.result.failure().message;
   }
   co_return response;

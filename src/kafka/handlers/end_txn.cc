@@ -9,7 +9,6 @@ namespace mq::kafka {
 
 namespace {
 
-constexpr int16_t kFencedFrom = 2;
 constexpr int16_t kEpochPerTransactionFrom = 5;
 
 }  // namespace
@@ -33,7 +32,7 @@ Co<wire::EndTxnResponse> endTxn(Request& request, wire::EndTxnRequest asked) {
           transactions.end(end, now, std::move(answer), effects);
         });
     if (!given) {
-      response.errorCode = knownFence(given.failure().error, request.version, kFencedFrom);
+      response.errorCode = given.failure().error;
       co_return response;
     }
     if (!given->needsId) {

@@ -140,7 +140,7 @@ Response answer(Request& request, Plan& plan) {
     }
   }
   plan.list->end();
-  if (errors) countErrors(request, response);
+  if (errors) settleErrors(request, response);
   if (security::ClientQuotas& quotas = *request.session.quotas; quotas.any()) {
     request.throttleBy(security::QuotaKind::fetch, quotas.chargeFetch(bytes, request.server.shard().now()));
   }
@@ -152,7 +152,7 @@ Response answer(Request& request, Plan& plan) {
 Response refuse(Request& request, Error error) {
   wire::FetchResponse response;
   response.errorCode = error;
-  countErrors(request, response);
+  settleErrors(request, response);
   return respond(request, response);
 }
 

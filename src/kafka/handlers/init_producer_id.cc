@@ -10,8 +10,6 @@ namespace mq::kafka {
 
 namespace {
 
-constexpr int16_t kFencedFrom = 4;
-
 using coordinator::GivenProducer;
 using coordinator::Transactions;
 
@@ -65,7 +63,7 @@ Co<wire::InitProducerIdResponse> initProducerId(Request& request, wire::InitProd
       response.producerId = given->producer.id.value();
       response.producerEpoch = given->producer.epoch;
     } else {
-      response.errorCode = knownFence(given.failure().error, request.version, kFencedFrom);
+      response.errorCode = given.failure().error;
     }
     co_return response;
   }

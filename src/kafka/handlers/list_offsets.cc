@@ -13,7 +13,6 @@ namespace {
 
 constexpr int32_t kDebuggingReplicaId = -2;  // tools compare replicas with it
 constexpr int16_t kLeaderEpochFrom = 4;
-constexpr int16_t kOffsetNotAvailableFrom = 5;  // KIP-207: earlier clients know LEADER_NOT_AVAILABLE only
 
 using Part = wire::ListOffsetsResponse::ListOffsetsPartitionResponse;
 
@@ -33,8 +32,6 @@ int16_t servedFrom(int64_t timestamp) {
 void fill(Part& into, const Result<replica::FoundOffset>& found, int16_t version) {
   if (!found) {
     into.errorCode = found.failure().error;
-    if (into.errorCode == Error::offsetNotAvailable && version < kOffsetNotAvailableFrom)
-      into.errorCode = Error::leaderNotAvailable;
     return;
   }
   into.offset = found->offset.value();

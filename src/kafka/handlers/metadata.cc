@@ -137,8 +137,10 @@ Co<wire::MetadataResponse> metadata(Request& request, wire::MetadataRequest aske
       }
       const auto why =
           found.errorCode() == Error::unknownTopicOrPartition ? notCreated.find(*topic.name) : notCreated.end();
-      response.topics.push_back(
-          refused(request, topic, why != notCreated.end() ? why->second.error : found.errorCode()));
+      Error error = found.errorCode();
+      if (why != notCreated.end())
+        error = isRetriable(why->second.error) ? Error::leaderNotAvailable : why->second.error;
+      response.topics.push_back(refused(request, topic, error));
     }
   }
   co_return response;

@@ -24,7 +24,6 @@ namespace {
 constexpr int16_t kZstdFrom = 7;  // earlier clients cannot read it (KIP-110)
 
 constexpr int16_t kCurrentLeaderFrom = 10;
-constexpr int16_t kAbortableFrom = 11;
 constexpr int16_t kAddsToTransactionFrom = 12;                 // KIP-890
 constexpr std::string_view kAdministrator = "__admin_client";  // as in Kafka: who repairs coordinator state by hand
 // Beyond the request's time-out, for the leader's own write and the transaction coordinator's answer.
@@ -77,7 +76,6 @@ Failure refusal(Bytes batch, int16_t version) {
 struct Transactional {
   std::string id;
   bool adds = false;
-  bool knowsAbortable = false;
 };
 
 bool isTransactional(Bytes batch) {
@@ -105,8 +103,7 @@ void start(Request& request, kj::Own<Appends>& appends, size_t place, const Topi
                                                         .topic = topic,
                                                         .transactionalId = transaction.id,
                                                         .producer = {view.producerId(), view.producerEpoch()},
-                                                        .adds = transaction.adds,
-                                                        .knowsAbortable = transaction.knowsAbortable};
+                                                        .adds = transaction.adds};
   }
   const bool mayWaitForFollowers = acks == replica::Acks::all && server.image().partition(id)->replicas.size() > 1;
   const uint32_t home = server.shard().index(), owner = server.shardOf(id);
@@ -193,7 +190,7 @@ Response answer(Request& request, int16_t acks, wire::ProduceResponse& response)
       addEndpoint(request, partition.currentLeader.leaderId, response.nodeEndpoints);
     }
   }
-  if (first != Error::none) countErrors(request, response);
+  if (first != Error::none) settleErrors(request, response);
   if (acks != 0) return respond(request, response);
   if (first == Error::none) return {};
   return Response::close(fmt::format("sent a Produce with acks=0 that failed with {}", first));
@@ -248,8 +245,7 @@ kj::Promise<Response> produce(Request& request, wire::ProduceRequest asked) {
   }
   const Failure outside = refusedTransaction(request, asked);
   const Transactional transaction{.id = asked.transactionalId.value_or(""),
-                                  .adds = request.version >= kAddsToTransactionFrom,
-                                  .knowsAbortable = request.version >= kAbortableFrom};
+                                  .adds = request.version >= kAddsToTransactionFrom};
 
   // The batches of this shard come last. The other shards then get theirs with one wake-up, and work meanwhile.
   struct OwnBatch {

@@ -363,7 +363,7 @@ Response answerShareFetch(Request& request, wire::ShareFetchResponse response, S
   }
   if (security::ClientQuotas& quotas = *request.session.quotas; quotas.any())
     request.throttleBy(security::QuotaKind::fetch, quotas.chargeFetch(bytes, request.server.shard().now()));
-  countErrors(request, response);
+  settleErrors(request, response);
   Response frame = respond(request, response);
   frame.slices = std::move(slices);
   return frame;

@@ -8,9 +8,4 @@ namespace mq::kafka {
 
 using admin::atTransaction;
 
-// Clients before that version of the request do not know PRODUCER_FENCED.
-inline Error knownFence(Error error, int16_t version, int16_t knownFrom) {
-  return error == Error::producerFenced && version < knownFrom ? Error::invalidProducerEpoch : error;
-}
-
 }  // namespace mq::kafka

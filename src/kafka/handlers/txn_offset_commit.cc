@@ -12,7 +12,6 @@ namespace mq::kafka {
 
 namespace {
 
-constexpr int16_t kAbortableFrom = 4;
 constexpr int16_t kAddsFrom = 5;
 constexpr int16_t kTopicIdsFrom = 6;
 
@@ -31,7 +30,6 @@ kj::Promise<Result<Committed>> commit(const Request& request, Asked asked) {
       .transactionalId = asked.transactionalId,
       .producer = {ProducerId(asked.producerId), asked.producerEpoch},
       .adds = request.version >= kAddsFrom,
-      .knowsAbortable = request.version >= kAbortableFrom,
   };
   uint32_t owner = server.shardOf(entry.id);
   return server.shard().call(owner, [&gate = server.gateOf(owner), &groups = server.coordinatorOf(owner),

@@ -113,7 +113,15 @@ ClusterClient::ClusterClient(Shard& shard, std::vector<Address> brokers) : shard
   for (Address& broker : brokers) brokers_.emplace(broker.toString(), std::move(broker));
 }
 
-bool ClusterClient::isPassing(Error error) { return sim::isPassing(error); }
+// As Java's clients do. After any other error they ask the same broker again.
+bool ClusterClient::looksAgain(Route::To to, Error error) {
+  using enum Error;
+  if (to == Route::To::any) return isPassing(error);
+  if (to != Route::To::leader) return error == notCoordinator || error == coordinatorNotAvailable;
+  return error == notLeaderOrFollower || error == leaderNotAvailable || error == fencedLeaderEpoch ||
+         error == unknownTopicOrPartition || error == unknownTopicId || error == kafkaStorageError ||
+         error == offsetNotAvailable;
+}
 
 KafkaClient& ClusterClient::connection(const Broker& broker) {
   auto& client = connections_[broker];

@@ -111,7 +111,7 @@ class ClusterClient {
       forget(route);
       throw;
     }
-    if (Error error = errorOf(answer.message); error != Error::none && isPassing(error)) forget(route);
+    if (looksAgain(route.to, errorOf(answer.message))) forget(route);
     co_return answer;
   }
 
@@ -126,7 +126,7 @@ class ClusterClient {
  private:
   using Broker = std::string;  // its address
 
-  static bool isPassing(Error error);
+  static bool looksAgain(Route::To to, Error error);
   KafkaClient& connection(const Broker& broker);
   KafkaClient* connected(const Route& route) const;  // null: find it first
   const Broker* known(const Route& route) const;     // null: ask
