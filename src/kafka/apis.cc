@@ -380,9 +380,9 @@ const Api* findApi(int16_t key) {
 
 size_t indexOf(const Api& api) { return static_cast<size_t>(&api - kServed.data()); }
 
-bool isServed(int16_t key, int16_t version) {
+bool hasKnownHeader(int16_t key, int16_t version) {
   const Api* api = findApi(key);
-  return api != nullptr && api->versions.contains(version);
+  return api != nullptr && version >= 0 && version <= api->versions.last;
 }
 
 Response respondAs(const Request& request, const wire::Message& descriptor, const void* message, int16_t version) {

@@ -40,6 +40,7 @@ std::span<const Api> apis();  // by key
 
 const Api* findApi(int16_t key);  // null: not served
 size_t indexOf(const Api& api);   // its place in apis()
-bool isServed(int16_t key, int16_t version);
+// Also true of a version that is too old. That is refused after its header, which names the client.
+bool hasKnownHeader(int16_t key, int16_t version);
 
 }  // namespace mq::kafka

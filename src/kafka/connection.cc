@@ -100,11 +100,12 @@ void Connection::followLogin(Instant began) {
   isLoggingIn_ = !login_.isOpen();
   if (!isLoggingIn_) {
     loginDeadline_.reset();
-    reader_.setLimits({.frameBytesMax = static_cast<size_t>(server_.settings().requestBytesMax), .served = isServed});
+    reader_.setLimits(
+        {.frameBytesMax = static_cast<size_t>(server_.settings().requestBytesMax), .served = hasKnownHeader});
     return;
   }
   reader_.setLimits({.frameBytesMax = static_cast<size_t>(session_.listener.security.sasl.receiveBytesMax),
-                     .served = isServed,
+                     .served = hasKnownHeader,
                      .limitSource = "sasl.server.max.receive.size, because the client has not logged in",
                      .isBare = login_.expectsBareMessage()});
   if (loginDeadline_) return;
@@ -336,9 +337,9 @@ bool Connection::start(Frame frame) {
   int16_t version = reader.int16();
   int32_t correlationId = reader.int32();
   const Api* api = findApi(key);
-  MQ_CHECK(api != nullptr, key);  // the FrameReader asked isServed()
+  MQ_CHECK(api != nullptr, key);  // the FrameReader asked hasKnownHeader()
 
-  if (api->versions.contains(version)) {  // else it is an ApiVersions from the future, and its header too may be
+  if (hasKnownHeader(key, version)) {  // else it is an ApiVersions from the future, and its header too may be
     int16_t length = reader.int16();
     std::string_view clientId = length < 0 ? std::string_view() : reader.text(static_cast<size_t>(length));
     if (api->request.flexible.contains(version)) {
@@ -355,6 +356,13 @@ bool Connection::start(Frame frame) {
       session_.clientId = clientId;
       session_.principal.clientId = clientId.substr(0, security::kIncidentNameBytesMax);
       quotas_.invalidate();
+    }
+    if (version < api->versions.first) {
+      reject(fmt::format(
+          "sent {} version {}, and mq serves it from version {}. Upgrade the client, or raise its setting for the "
+          "broker's version; see mq-kafka(7)",
+          api->name, version, api->versions.first));
+      return false;
     }
   }
   const Instant now = server_.shard().now();

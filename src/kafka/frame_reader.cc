@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/check.h"
+#include "wire/api.h"
 
 namespace mq::kafka {
 
@@ -140,7 +141,11 @@ bool FrameReader::checkHead() {
   auto version = loadBigEndian<int16_t>(at + 6);
   // An ApiVersions of any version gets an answer that tells the client what to use instead.
   if (limits_.served != nullptr && key != kApiVersionsKey && !limits_.served(key, version)) {
-    return fail(fmt::format("sent a request with API key {} version {}, which mq does not support", key, version));
+    const wire::Api* api = wire::findApi(key);
+    return fail(fmt::format(
+        "sent {} with API key {} version {}, which mq does not support. If the client has a setting for the broker's "
+        "version, lower it; 'mq cluster api-versions' lists what mq serves",
+        api != nullptr ? api->name : "a request", key, version));
   }
   headChecked_ = true;
   return true;

@@ -34,6 +34,7 @@ Entry describe(config::Entry&& from, const wire::DescribeConfigsRequest& asked) 
   }
   entry.readOnly = from.readOnly;
   entry.configSource = static_cast<int8_t>(from.source);
+  entry.isDefault = from.source == config::Source::defaultValue;
   entry.isSensitive = from.secret;
   entry.configType = static_cast<int8_t>(from.type);
   entry.documentation.reset();

@@ -20,18 +20,22 @@ using Part = wire::ListOffsetsResponse::ListOffsetsPartitionResponse;
 int16_t servedFrom(int64_t timestamp) {
   switch (static_cast<replica::Position>(timestamp)) {
     case replica::Position::latest:
-    case replica::Position::earliest: return 1;
+    case replica::Position::earliest: return 0;
     case replica::Position::maxTimestamp: return 7;            // KIP-734
     case replica::Position::earliestLocal: return 8;           // KIP-405
     case replica::Position::latestTiered: return 9;            // KIP-1005
     case replica::Position::earliestPendingUpload: return 11;  // KIP-1023
   }
-  return timestamp >= 0 ? int16_t{1} : INT16_MAX;
+  return timestamp >= 0 ? int16_t{0} : INT16_MAX;
 }
 
 void fill(Part& into, const Result<replica::FoundOffset>& found, int16_t version) {
   if (!found) {
     into.errorCode = found.failure().error;
+    return;
+  }
+  if (version == 0) {  // Kafka lists the offsets at which segments begin. Clients take the first.
+    if (found->offset.value() >= 0) into.oldStyleOffsets = {found->offset.value()};
     return;
   }
   into.offset = found->offset.value();

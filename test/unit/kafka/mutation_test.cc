@@ -16,7 +16,7 @@ namespace {
 std::vector<Buffer> goodRequests() {
   std::vector<Buffer> requests;
   for (const wire::Vector& vector : wire::goldenMessages()) {
-    if (vector.message->kind != wire::MessageKind::request || !isServed(vector.message->number, vector.version))
+    if (vector.message->kind != wire::MessageKind::request || !hasKnownHeader(vector.message->number, vector.version))
       continue;
     Buffer payload;
     REQUIRE(wire::encodeRequestHeader({.requestApiKey = vector.message->number,

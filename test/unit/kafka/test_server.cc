@@ -16,6 +16,7 @@
 #include <mutex>
 #include <stdexcept>
 
+#include "base/check.h"
 #include "broker/node.h"
 #include "runtime/logger.h"
 #include "runtime/uv/node.h"
