@@ -41,6 +41,7 @@ struct FetchTarget {
 struct FetchTerms {
   replica::Isolation isolation = replica::Isolation::readUncommitted;
   bool followerMayServe = false;
+  bool isOfAnyReplica = false;
   bool isDenied = false;  // the client claims to be a follower, and lacks ClusterAction
   std::string rack = {};
   friend bool operator==(const FetchTerms&, const FetchTerms&) = default;

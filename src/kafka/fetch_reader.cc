@@ -38,7 +38,8 @@ void locateNamed(const Request& request, FetchList& list) {
                                                      .lastFetchedEpoch = wish.lastFetchedEpoch,
                                                      .rack = terms.rack,
                                                      .followerMayServe = terms.followerMayServe,
-                                                     .disk = storage::Disk::avoid});
+                                                     .disk = storage::Disk::avoid,
+                                                     .isOfAnyReplica = terms.isOfAnyReplica});
   }
 }
 

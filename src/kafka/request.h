@@ -62,6 +62,8 @@ struct Response {
 
 using Serve = kj::Promise<Response> (*)(Request&);
 
+inline constexpr int32_t kDebuggingReplicaId = -2;  // in Fetch and ListOffsets; tools compare replicas with it
+
 // A message may not take more memory than this beside its frame. A Fetch of 100,000 partitions takes 10 MB.
 inline constexpr size_t kDecodedBytesMax = 32 << 20;
 

@@ -10,8 +10,9 @@ namespace {
 using storage::Mended;
 
 constexpr Duration kRoundEvery = 1s;
-constexpr int kUncommittedRoundsMax = 3;   // before the followers that cannot get past it leave the ISR
-constexpr size_t kPatchBytesMax = 16_MiB;  // with more damage in one place the replica is refilled
+constexpr Duration kUrgentRoundEvery = 20ms;  // sarama retries for only 300 ms
+constexpr int kUncommittedRoundsMax = 3;      // before the followers that cannot get past it leave the ISR
+constexpr size_t kPatchBytesMax = 16_MiB;     // with more damage in one place the replica is refilled
 
 Offset endOf(Bytes batches) {
   Offset end{-1};
@@ -35,6 +36,7 @@ Healer::Healer(Shard& shard, NodeId self, Home& home, CopyFrom copy, Withdraw wi
 
 void Healer::ails(Partition& partition) {
   const bool isNew = cases_.try_emplace(partition.id(), Case{partition.shared_from_this()}).second;
+  isUrgent_ |= partition.isWithdrawing() && (isNew || !partition.offlineReason());
   if (isNew && cases_.size() == 1) tasks_.add(serve());
 }
 
@@ -42,6 +44,7 @@ Co<void> Healer::serve() {
   co_await kj::evalLater([] {});  // not from within the partition
   while (!cases_.empty()) {
     controller::WithdrawReplicasRequest request{.broker = self_};
+    isUrgent_ = false;
     try {
       for (auto& [id, ailing] : cases_) {
         Partition& partition = *ailing.partition;
@@ -55,7 +58,9 @@ Co<void> Healer::serve() {
     } catch (...) {
       shard_.log().warning("healing-failed", "{}", describe(caughtException()));
     }
-    co_await shard_.after(kRoundEvery);
+    const Instant nextRound = shard_.now() + kRoundEvery;
+    do co_await shard_.after(kUrgentRoundEvery);
+    while (!isUrgent_ && shard_.now() < nextRound);
     for (auto at = cases_.begin(); at != cases_.end();) {
       Partition* now = home_.partitionOf(at->first);
       if (now && now != at->second.partition.get()) at->second = {now->shared_from_this()};

@@ -59,6 +59,7 @@ class Healer {
   const CopyFrom copy_;
   const Withdraw withdraw_;
   std::map<TopicIdPartition, Case> cases_;  // only serve() takes one out, and runs while there are any
+  bool isUrgent_ = false;                   // clients wait for the next round
   Tasks tasks_;
 };
 

@@ -161,7 +161,8 @@ Error Partition::epochProblem(LeaderEpoch currentLeaderEpoch) const {
 }
 
 Error Partition::unserved(LeaderEpoch currentLeaderEpoch) const {
-  return isCutOff_ && !stopped_ ? Error::notLeaderOrFollower : unservedToFollowers(currentLeaderEpoch);
+  const Error error = isCutOff_ && !stopped_ ? Error::notLeaderOrFollower : unservedToFollowers(currentLeaderEpoch);
+  return error == Error::kafkaStorageError ? storageError() : error;
 }
 
 Error Partition::unservedToFollowers(LeaderEpoch currentLeaderEpoch) const {
@@ -175,14 +176,14 @@ Error Partition::unservedToFollowers(LeaderEpoch currentLeaderEpoch) const {
 std::optional<Failure> Partition::lost(uint64_t reign) const {
   if (stopped_) return stopped_;
   if (reign != asLeader_.reign()) return failure(Error::notLeaderOrFollower, "{} has a new leader", name_);
-  if (offlineReason()) return storageFailure(*offlineReason());
+  if (offlineReason()) return Failure(storageError(), *offlineReason());
   return std::nullopt;
 }
 
 template <class T>
 kj::Promise<Result<T>> Partition::orFailure(kj::Promise<Result<T>> work) {
   return work.catch_([self = shared_from_this()](kj::Exception&& why) -> Result<T> {
-    return self->stopped_ ? *self->stopped_ : storageFailure(why.getDescription().cStr());
+    return self->stopped_ ? *self->stopped_ : Failure(self->storageError(), why.getDescription().cStr());
   });
 }
 
@@ -221,8 +222,10 @@ kj::Promise<Result<Produced>> Partition::append(MutableBytes batch, Acks acks, A
                                      .tolerates = options.tolerates});
     if (!appended) {
       self->appendFailed(appended.failure());
-      co_return appended.failure();
+      if (appended.errorCode() != Error::kafkaStorageError) co_return appended.failure();
+      co_return Failure(self->storageError(), appended.failure().message);
     }
+    if (!self->stopped_ && !self->log_->lacksSpace()) self->repair_.appendedAsLeader();
     AppendTiming timing{.written = self->shard_.now()};
     self->noteActive();
     self->traffic_.appended(*appended, batch.size(), options.received, timing.written);
@@ -341,13 +344,14 @@ Fetched Partition::fetch(const Fetch& request) {
   Fetched fetched;
   fetched.leaderEpoch = leaderEpoch_;
   fetched.leader = leader_;
-  // Who was sent here for its rack goes back when we fall behind.
-  const bool follows = request.followerMayServe && isFollower() && !isCutting_ && (isInSync_ || request.rack.empty());
+  const bool follows =
+      ((request.followerMayServe && isInSync_) || request.isOfAnyReplica) && isFollower() && !isCutting_;
   fetched.error = epochProblem(request.currentLeaderEpoch);
   if (fetched.error == Error::none && leader_ != self_ && !follows) fetched.error = Error::notLeaderOrFollower;
   if (fetched.error == Error::none && (needsTierSeed_ || isCutOff_ || isCutting_))
     fetched.error = Error::notLeaderOrFollower;
-  if (fetched.error == Error::none && log_->offlineReason()) fetched.error = Error::kafkaStorageError;
+  if (fetched.error == Error::none && log_->offlineReason())
+    fetched.error = request.isOfAnyReplica ? Error::kafkaStorageError : storageError();
   if (fetched.error != Error::none) return fetched;
   if (follows) asFollower_.noteConsumer();
 

@@ -82,7 +82,8 @@ struct Fetch {
   std::string rack;                                 // the consumer's; empty: not told
   bool followerMayServe = false;                    // a consumer that may read from a replica near it (KIP-392)
   storage::Disk disk = storage::Disk::await;  // avoid: what the page cache lacks is loaded, and is pending meanwhile
-  bool isCounted = true;  // false: the caller sends only a part of the bytes, and calls countBytesOut()
+  bool isCounted = true;        // false: the caller sends only a part of the bytes, and calls countBytesOut()
+  bool isOfAnyReplica = false;  // a tool that compares replicas also reads those outside the ISR
 };
 
 struct AbortedTransaction {
@@ -215,7 +216,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   Activity takeActivity() { return traffic_.takeActivity(); }  // since the last call
   // For how long the high watermark has stood still under waiting producers; zero if none waits.
   Duration stalledFor() const { return waits_.stalledFor(shard_.now()); }
-  // Set: every call answers KAFKA_STORAGE_ERROR, for this reason.
+  // Set: every call fails, for this reason.
   const std::optional<std::string>& offlineReason() const;
 
   // Appends one batch from a client. Calls take effect in call order. The caller keeps `batch` alive and untouched
@@ -291,6 +292,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   void setBeyondRepair(bool is) { repair_.setBeyondRepair(is); }
   // While it is held back it names no place: nobody may come to count on a log that is about to be given up.
   void holdBack(bool held);
+  bool isWithdrawing() const;  // its disk is full or has failed, and other replicas are about to take over
   bool takeLackOfSpace() { return repair_.takeLackOfSpace(); }
   void withdrawalForSpaceAnswered(bool isGranted) { repair_.withdrawalAnswered(isGranted, shard_.now()); }
 
@@ -358,6 +360,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   // none, or why a client cannot be served with its idea of the leader epoch (-1: it has none).
   Error unserved(LeaderEpoch currentLeaderEpoch) const;
   Error unservedToFollowers(LeaderEpoch currentLeaderEpoch) const;
+  Error storageError() const;  // for a client, when the log has failed it
   Error epochProblem(LeaderEpoch currentLeaderEpoch) const;
   std::optional<Failure> lost(uint64_t reign) const;
   // Where the records of an epoch end here, of our leader epoch or an earlier one; -1: nothing is known of it.

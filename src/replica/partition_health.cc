@@ -26,6 +26,16 @@ bool Partition::ails() const {
          (replicas_.size() > 1 && (offlineReason() || isUnreadable() || repair_.lacksSpace() || !damage().empty()));
 }
 
+bool Partition::isWithdrawing() const {
+  if (stopped_ || !isInSync_ || inSyncCount_ < 2) return false;
+  return offlineReason() || (log_->lacksSpace() && repair_.mayWithdraw(isLeader(), shard_.now()));
+}
+
+// Many clients do not retry KAFKA_STORAGE_ERROR, so they get it only if no other broker will serve them.
+Error Partition::storageError() const {
+  return !isLeader() || isWithdrawing() ? Error::notLeaderOrFollower : Error::kafkaStorageError;
+}
+
 void Partition::callHealer() {
   if (!stopped_ && ails()) watcher_.ails(*this);
 }

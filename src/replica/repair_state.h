@@ -31,6 +31,11 @@ class RepairState {
   // The controller has refused to take this full replica out of the ISR, so the partition depends on its copies.
   bool mustStay() const { return mustStay_; }
   void spaceReturned() { mustStay_ = false; }
+  void appendedAsLeader() {
+    mustStay_ = false;
+    handOverAfter_ = {};
+  }
+  bool mayWithdraw(bool isLeader, Instant now) const { return !mustStay_ && (!isLeader || now >= handOverAfter_); }
 
   bool holdBack(bool held) { return std::exchange(isHeldBack_, held) != held; }  // true: that is a change
   bool isHeldBack() const { return isHeldBack_; }

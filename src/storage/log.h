@@ -207,7 +207,9 @@ class Log final {
   // The first offset of lastEpoch(); the log start if there is no epoch.
   Offset lastEpochStart() const;
   DiskShortage shortage() const;
-  bool lacksSpace() const;  // the disk is below the floor, or a write has found no space within the last seconds
+  // After an append: the disk is below the floor, a write has found no space within the last seconds, or the log could
+  // not get a disk.
+  bool lacksSpace() const;
 
   void setSettings(const config::TopicSettings& settings);  // takes effect with the next append
   // Where the replica's high watermark is: segments at or above it are never deleted, transactions whose marker is not

@@ -16,6 +16,7 @@ namespace mq::cli {
 namespace {
 
 constexpr int16_t kFetchByName = 12;
+constexpr int32_t kAnyReplica = -2;  // Kafka's debugging consumer, which also reads replicas outside the ISR
 constexpr int32_t kFetchBytes = 1 << 20;
 constexpr int32_t kWaitMs = 2000;  // for a follower to hear of the high watermark
 constexpr int kTries = 4;          // a broker looks at what is asked for again and again, and mends it
@@ -67,7 +68,7 @@ class Replica {
 
  private:
   void fetch() try {
-    wire::FetchRequest request{.maxWaitMs = kWaitMs, .minBytes = 1, .maxBytes = kFetchBytes};
+    wire::FetchRequest request{.replicaId = kAnyReplica, .maxWaitMs = kWaitMs, .minBytes = 1, .maxBytes = kFetchBytes};
     request.topics = {{.topic = source_.partition.topic,
                        .partitions = {{.partition = source_.partition.partition,
                                        .fetchOffset = range_.first.value(),

@@ -187,6 +187,7 @@ Result<void> plan(Request& request, const wire::FetchRequest& asked, Plan& plan)
   FetchList& list = *plan.list;
   list.begin({.isolation = static_cast<replica::Isolation>(asked.isolationLevel),
               .followerMayServe = plan.version >= kFollowersFrom,
+              .isOfAnyReplica = std::min(asked.replicaId, asked.replicaState.replicaId) == kDebuggingReplicaId,
               .isDenied = std::max(asked.replicaId, asked.replicaState.replicaId) >= 0 && !authorizeCluster(request),
               .rack = asked.rackId.substr(0, kRackBytesMax)});
   if (plan.session) {

@@ -11,7 +11,6 @@ namespace mq::kafka {
 
 namespace {
 
-constexpr int32_t kDebuggingReplicaId = -2;  // tools compare replicas with it
 constexpr int16_t kLeaderEpochFrom = 4;
 
 using Part = wire::ListOffsetsResponse::ListOffsetsPartitionResponse;

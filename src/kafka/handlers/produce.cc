@@ -176,7 +176,8 @@ void fill(Request& request, const TopicIdPartition& id, wire::ProduceResponse::P
     into.recordErrors.push_back({.batchIndex = record.index, .batchIndexErrorMessage = std::move(record.message)});
   }
   if (result.failure().error == Error::notLeaderOrFollower && request.version >= kCurrentLeaderFrom) {
-    if (const auto* partition = request.server.image().partition(id)) {
+    if (const auto* partition = request.server.image().partition(id);
+        partition != nullptr && partition->leader != request.server.options().node) {
       into.currentLeader = {.leaderId = partition->leader.value(), .leaderEpoch = partition->leaderEpoch.value()};
     }
   }
