@@ -240,8 +240,13 @@ Co<void> Fetcher::take(Line& line, FollowResponse response) {
       auto found = followed_.find(id);
       if (found == followed_.end() || found->second != number || next == FollowerRole::Next::stay) return;
       if (next == FollowerRole::Next::later) return nameLater(id);
-      const auto place = find_(id)->asFollower().followPlace();
-      if (!place || !catchUp_.holds(*place, committed, came)) nameWhenPaid(id);
+      const Partition& replica = *find_(id);
+      const auto place = replica.asFollower().followPlace();
+      if (replica.mayBeAwaited(replica.self()))
+        catchUp_.forget(id);
+      else if (place && catchUp_.holds(*place, committed, came))
+        return;
+      nameWhenPaid(id);
     };
     appends.push_back(partition->asFollower().replicate(std::move(news), response.buffer).then(std::move(goOn)));
   }

@@ -29,7 +29,7 @@ void Followers::commit(const std::vector<NodeId>& replicas, const std::vector<No
     if (auto found = others_.find(node); found != others_.end() && !isInSync(node)) found->second.caughtUp = now;
   }
   for (auto& [node, other] : others_)  // who leaves has withdrawn, or lags
-    if (isInSync(node)) other.isAwaited = false;
+    if (isInSync(node)) other.isAwaited = other.isCaughtUp = false;
   isr_ = isr;
   if (partitionEpoch <= partitionEpoch_) return;
   partitionEpoch_ = partitionEpoch;
@@ -50,6 +50,11 @@ bool Followers::isInSync(NodeId node) const { return std::ranges::find(isr_, nod
 
 bool Followers::counts(NodeId node) const {
   return isInSync(node) || std::ranges::count(proposed_, node) > 0 || maybe_.contains(node);
+}
+
+bool Followers::isCaughtUp(NodeId node) const {
+  const auto found = others_.find(node);
+  return found != others_.end() && found->second.isCaughtUp;
 }
 
 bool Followers::wasConnectedSince(NodeId node, Instant time) const {
@@ -106,7 +111,7 @@ void Followers::gone(const FollowerId& who, Instant now) {
   if (isCurrent(found->second)) found->second.caughtUp = now;
   found->second.isLive = false;
   found->second.goneAt = now;
-  found->second.isRecalled = false;
+  found->second.isRecalled = found->second.isCaughtUp = false;
 }
 
 void Followers::grown(Offset end, Instant now) {
@@ -134,7 +139,7 @@ Offset Followers::durableEnd(Offset own) const {
   Offset least = own;
   forThoseThatCount([&](const Other& other) { least = std::min(least, other.durable); });
   for (const auto& [node, other] : others_)
-    if (other.isAwaited && other.isLive) least = std::min(least, other.durable);
+    if (other.isAwaited && other.isCaughtUp) least = std::min(least, other.durable);
   return least;
 }
 
@@ -182,8 +187,8 @@ bool Followers::someoneMayEnter(OffsetRange log) const {
 
 bool Followers::beginsAwaiting(NodeId node, Offset highWatermark, Instant now) {
   Other& other = others_.at(node);
-  if (other.durable >= highWatermark || !other.hasKeptUp || now - other.caughtUp > kAwaitedFor || counts(node) ||
-      (other.awaitedAt && now - *other.awaitedAt < kAwaitedEvery))
+  if (other.durable >= highWatermark || !other.isCaughtUp || !other.hasKeptUp || now - other.caughtUp > kAwaitedFor ||
+      counts(node) || (other.awaitedAt && now - *other.awaitedAt < kAwaitedEvery))
     return false;
   other.isAwaited = true;
   other.awaitedAt = now;

@@ -44,8 +44,9 @@ class Followers {
   // What followers say; `position` has been validated. False: not heard, since it is no replica or the session is old.
   bool placed(const FollowerId& who, Offset position, OffsetRange durable, Instant now);
   bool reported(const FollowerId& who, OffsetRange durable, Instant now);
-  void setCompacted(NodeId node, Offset end);     // after placed() or reported() has accepted the sender
-  void setRecalled(NodeId node, bool is);         // likewise
+  void setCompacted(NodeId node, Offset end);  // after placed() or reported() has accepted the sender
+  void setRecalled(NodeId node, bool is);      // likewise
+  void setCaughtUp(NodeId node, bool is) { others_.at(node).isCaughtUp = is; }
   void gone(const FollowerId& who, Instant now);  // its session has ended
   void grown(Offset end, Instant now);            // the log has
 
@@ -55,6 +56,7 @@ class Followers {
   bool isInSync(NodeId node) const;
   bool serves(NodeId node, Offset from) const;  // it is heard of, and its log reaches there
   bool counts(NodeId node) const;               // it is in sync, or proposed
+  bool isCaughtUp(NodeId node) const;           // the last records that it was sent reached the high watermark
   bool wasConnectedSince(NodeId node, Instant time) const;
   bool isAlone() const { return others_.empty(); }
   // The least durable end over all that count, `own` being ours; -1 while one of them has not been heard of.
@@ -128,6 +130,7 @@ class Followers {
     Offset nextEnd{0};
     Instant nextAt;
     bool hasKeptUp = false;  // `caughtUp` comes from its progress
+    bool isCaughtUp = false;
     bool isAwaited = false;
     std::optional<Instant> awaitedAt;
   };

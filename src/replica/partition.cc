@@ -93,9 +93,13 @@ void Partition::cutDone(const Result<void>& outcome) {
   }));
 }
 
-// One that is in sync never is: acknowledgements would wait.
+bool Partition::mayBeAwaited(NodeId replica) const {
+  if (replica == self_) return isInSync_ || asFollower_.isCaughtUp();
+  return followers().counts(replica) || followers().isCaughtUp(replica);
+}
+
 bool Partition::isThrottled(NodeId replica) const {
-  if (replica == self_ ? isInSync_ : followers().isInSync(replica)) return false;
+  if (mayBeAwaited(replica)) return false;
   const auto& listed = replica == self_ ? settings_.followerThrottledReplicas : settings_.leaderThrottledReplicas;
   auto namesUs = [us = fmt::format("{}:{}", name_.partition, self_)](const auto& item) {
     return item == "*" || item == us;

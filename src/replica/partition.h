@@ -173,6 +173,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
     virtual void ails(Partition& partition) = 0;                      // see ails()
     virtual void active(Partition& partition) = 0;                    // see isStillActive()
     virtual bool isInRack(NodeId node, const std::string& rack) const = 0;
+    virtual bool mayHold(NodeId node) const = 0;  // the broker may be in an ISR
     // A leader with followers:
     virtual void written(Partition& partition) = 0;       // its log end moved
     virtual void lags(Partition& partition) = 0;          // somebody is behind or may enter, or something is proposed
@@ -275,6 +276,9 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   const FollowerRole& asFollower() const { return asFollower_; }
   LinkRole& asLink() { return asLink_; }
   const Followers& followers() const { return asLeader_.followers(); }
+  // Whether acknowledgements wait for that replica, or may begin to before its next fetch: it is in sync or proposed,
+  // or its last response has brought it to the high watermark. Both nodes know that, and neither holds it back.
+  bool mayBeAwaited(NodeId replica) const;
   // Whether the bytes for that replica, this one or one that it leads, count against this node's Throttle.
   bool isThrottled(NodeId replica) const;
 

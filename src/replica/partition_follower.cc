@@ -42,6 +42,10 @@ std::optional<FollowPlace> FollowerRole::followPlace() const {
                      .hasConsumers = hasConsumers_};
 }
 
+bool FollowerRole::isCaughtUp() const {
+  return leaderHighWatermark_.value() >= 0 && replica_.logEnd() >= leaderHighWatermark_;
+}
+
 void FollowerRole::noteConsumer() {
   if (!std::exchange(hasConsumers_, true)) replica_.watcher_.followAnew(replica_);
 }

@@ -134,6 +134,7 @@ Followed LeaderRole::follow(const FollowerId& who, const FollowPlace& place, boo
     news.error = slice.errorCode();
     return news;
   }
+  if (slice->length > 0) followers_.setCaughtUp(who.node, slice->end >= news.highWatermark);
   news.file = std::move(slice->file);
   news.position = slice->position;
   news.length = slice->length;
@@ -168,7 +169,8 @@ void LeaderRole::heardFrom(NodeId node, Offset compacted) {
   followers_.setCompacted(node, compacted);
   replica_.alignStartsAfterDiscard();
   advanceCompacted();
-  if (followers_.beginsAwaiting(node, replica_.highWatermark_, shard_.now())) {
+  if (!followers_.isInSync(node) && replica_.watcher_.mayHold(node) &&
+      followers_.beginsAwaiting(node, replica_.highWatermark_, shard_.now())) {
     auto giveUp = [weak = replica_.weak_from_this(), end = shard_.now() + Followers::kAwaitedFor] {
       const std::shared_ptr<Partition> self = weak.lock();
       if (self == nullptr) return;
@@ -194,6 +196,7 @@ void LeaderRole::advanceCompacted() {
 void LeaderRole::followerGone(const FollowerId& who) {
   if (!isActive()) return;
   followers_.gone(who, shard_.now());
+  advanceHighWatermark();
   lookAtFollowers(false);
 }
 

@@ -192,6 +192,11 @@ bool Partitions::isInRack(NodeId node, const std::string& rack) const {
   return broker != nullptr && broker->rack == rack;
 }
 
+bool Partitions::mayHold(NodeId node) const {
+  const metadata::Broker* broker = image_->broker(node);
+  return broker != nullptr && broker->mayHold();
+}
+
 config::TopicSettings Partitions::settingsOf(std::string_view topic) const {
   std::vector<std::string> ignored;
   config::TopicSettings settings = config::resolveTopic(topicDefaults_, *image_->topicConfigs(topic), &ignored);

@@ -137,6 +137,7 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   void active(Partition& partition) override { active_.insert(partition.id()); }
   void refill(const TopicIdPartition& id) override;
   bool isInRack(NodeId node, const std::string& rack) const override;
+  bool mayHold(NodeId node) const override;
   void written(Partition& partition) override;
   void lags(Partition& partition) override;
   void hasCandidate(Partition& partition) override;

@@ -94,6 +94,7 @@ class FollowerRole {
   // cut first says followAnew() when that is done.
   kj::Promise<Next> replicate(Followed news, std::shared_ptr<void> buffer);
   void forgetLeader() { leaderHighWatermark_ = leaderStart_ = Offset(-1); }
+  bool isCaughtUp() const;  // with the high watermark of the leader's last response
   void followStart();
   void noteConsumer();  // one has fetched from this follower
   bool isMovingStart() const { return isMovingStart_; }

@@ -109,6 +109,8 @@ TEST_CASE(
   w.followers.placed(follower(3), Offset(20), {Offset(0), Offset(20)}, at(0));
   CHECK_FALSE(w.followers.beginsAwaiting(NodeId(3), Offset(110), at(0)));
   w.followers.placed(follower(2), Offset(105), {Offset(0), Offset(105)}, at(0));
+  CHECK_FALSE(w.followers.beginsAwaiting(NodeId(2), Offset(110), at(0)));  // a throttle may hold it back
+  w.followers.setCaughtUp(NodeId(2), true);
   CHECK(w.followers.beginsAwaiting(NodeId(2), Offset(110), at(0)));
   CHECK(w.followers.durableEnd(Offset(120)) == Offset(105));
   w.followers.stopAwaiting(at(1));
