@@ -113,8 +113,7 @@ class KafkaModule final : public Module {
 
   Co<void> leave() override {
     // After a disk failure the node does not wait: its connections close, and other brokers take over.
-    if (node_.hasServed && !node_.disks->offlineReason())
-      co_await registration_->leave(durationOfMs(node_.settings.shutdownTimeoutMs) / 3);
+    if (node_.hasServed && node_.isClustered() && !node_.disks->offlineReason()) co_await handOver();
     sockets_.clear();
     if (acceptor_) acceptor_->stop();
   }
@@ -132,6 +131,29 @@ class KafkaModule final : public Module {
   }
 
  private:
+  // The broker prepares its successors itself, because no controller may be left when the whole cluster stops. Then its
+  // clients get a moment to learn of them from a response, which they handle better than a refused connection.
+  Co<void> handOver() {
+    constexpr Duration kRedirectsFor = 1500ms;
+    const Duration limit = durationOfMs(node_.settings.shutdownTimeoutMs);
+    for (uint32_t i = 0; i < node_.servers.size(); ++i)
+      node_.first.post(i, [server = node_.servers[i]] { server->beginStop(); });
+    bool isReady = false;
+    for (const Instant end = node_.first.now() + limit / 5; !isReady && node_.first.now() < end;) {
+      auto handOvers = controller::handOversAtStop(*node_.controller->image(), node_.id);
+      std::erase_if(handOvers, [this](const auto& each) { return node_.neighbours->refusedAt(each.successor); });
+      isReady = co_await node_.neighbours->prepareHandOvers(node_.id, handOvers);
+    }
+    if (!isReady)
+      node_.first.log().warning("successors-behind",
+                                "broker {} stops although other replicas lack its newest records, so records with "
+                                "acks=1 may be lost. It waits for a fifth of shutdown.timeout.ms",
+                                node_.id);
+    co_await registration_->leave(limit / 3);
+    const Instant end = node_.first.now() + std::min(kRedirectsFor, limit / 10);
+    while (acceptor_->connectionCount() > 0 && node_.first.now() < end) co_await node_.first.after(20ms);
+  }
+
   kj::Promise<Result<std::string>> explain(const security::Principal& principal, const wire::ExplainRequest& question) {
     if (node_.api != nullptr) return api::answerQuestion(*node_.api, principal, question);
     return Result<std::string>(failure(Error::brokerNotAvailable, "Broker {} is starting or stopping.", node_.id));

@@ -88,6 +88,8 @@ class ReplicationModule final : public Module {
       node_.peerHandlers.replication.push_back(&shard->server);
       if (node_.neighbours) node_.neighbours->addShard(shard->links);
     }
+    if (node_.neighbours)
+      node_.neighbours->setOwnLeaders([this](const auto& all) -> kj::Promise<bool> { return prepareHandOvers(all); });
     node_.peerHandlers.on(peer::kCopy, [this](const replica::CopyRequest& request) {
       const uint32_t owner = shards_[0]->partitions.shardOf(request.id);
       return node_.first.call(owner, [shard = shards_[owner], request] { return shard->partitions.copy(request); });
@@ -161,6 +163,24 @@ class ReplicationModule final : public Module {
   }
 
  private:
+  Co<bool> prepareHandOvers(std::vector<controller::HandOver> handOvers) {
+    std::map<uint32_t, std::vector<controller::HandOver>> byShard;
+    for (const controller::HandOver& each : handOvers) byShard[shards_[0]->partitions.shardOf(each.id)].push_back(each);
+    std::vector<kj::Promise<bool>> asked;
+    asked.reserve(byShard.size());
+    for (auto& [index, own] : byShard) {
+      asked.push_back(node_.first.call(index, [shard = shards_[index], own = std::move(own)]() -> kj::Promise<bool> {
+        return shard->partitions.prepareHandOvers(own);
+      }));
+    }
+    auto late = node_.first.after(2 * controller::kPrepareWithin).then([] { return false; }).fork();  // a shard hangs
+    for (kj::Promise<bool>& shard : asked) {
+      const bool isReady = co_await shard.exclusiveJoin(late.addBranch());
+      if (!isReady) co_return false;
+    }
+    co_return true;
+  }
+
   Co<void> watchDisks() {
     for (uint32_t i = 0; i < shards_.size(); ++i) {
       co_await node_.first.call(i, [this, parts = shards_[i]](Shard& shard) {

@@ -49,7 +49,18 @@ void Neighbours::serve(kj::Own<Listener> socket, controller::Controller& control
   handlers.askOnce = [&controller](controller::Request request, controller::SignedTicket ticket) {
     return controller.askHere(std::move(request), ticket);
   };
+  handlers.on(peer::kPrepareHandOvers, [this](const std::vector<controller::HandOver>& handOvers) {
+    return prepareHandOvers(self_.node, handOvers).then([](bool isReady) {
+      return isReady ? Result<void>() : Result<void>(Error::requestTimedOut);
+    });
+  });
   server_ = std::make_unique<peer::Server>(first_, kj::mv(socket), self_, std::move(handlers), peer::ServerOptions());
+}
+
+kj::Promise<bool> Neighbours::prepareHandOvers(NodeId leader, const std::vector<controller::HandOver>& handOvers) {
+  if (leader == self_.node) return prepareHere_ ? prepareHere_(handOvers) : kj::Promise<bool>(true);
+  return call(peer::kPrepareHandOvers, leader, handOvers, 2 * controller::kPrepareWithin)
+      .then([](const Result<void>& result) { return result.errorCode() != Error::requestTimedOut; });
 }
 
 void Neighbours::setCluster(const Uuid& cluster) {

@@ -17,6 +17,7 @@ namespace {
 constexpr Duration kWatchEvery = 100ms;
 constexpr Duration kRatesSettleWithin = 30s;  // at a new leader, which counts from nothing
 constexpr Duration kHandOverWithin = 1s;
+constexpr Duration kLeadersReadyWithin = 8s;  // by then a silent leader or successor is fenced
 
 // A decision's response as an answer: what was refused as a whole is a failure.
 template <class T>
@@ -77,6 +78,7 @@ void ActiveController::beginLeading(int64_t term) {
   }
   if (peers_) shard_.log().info("controller-leads", "node {} is the active controller in term {}", options_.node, term);
   tasks_.add(watch(term));
+  if (peers_) tasks_.add(moveLeaders(term));
   local_.wake();
 }
 
@@ -122,17 +124,48 @@ Result<void> ActiveController::mayDecide(SignedTicket ticket) const {
 }
 
 template <class Decide>
-kj::Promise<Result<Answered>> ActiveController::decide(Decide decision, SignedTicket ticket) {
+kj::Promise<Result<Answered>> ActiveController::decide(Decide decision, SignedTicket ticket, Leaders leaders) {
   auto withAnswer = [decision = std::move(decision)](Now now) -> Plan<Result<Answered>> {
     auto made = decision(now);
     const int64_t offset = made.records.empty() ? now.image.offset() : now.index;
     return {answerWith(offset, std::move(made.response)), std::move(made.records)};
   };
+  if (leaders == Leaders::handOver && peers_ != nullptr) return commitWhenPrepared(std::move(withAnswer), ticket);
   return commit(std::move(withAnswer), ticket);
 }
 
-Co<Result<Answered>> ActiveController::commit(std::function<Plan<Result<Answered>>(Now)> decision,
-                                              SignedTicket ticket) {
+// The decision is taken anew after each wait, because the cluster may have changed.
+Co<Result<Answered>> ActiveController::commitWhenPrepared(Decision decision, SignedTicket ticket) {
+  std::set<HandOver> prepared;
+  for (const Instant end = shard_.now() + kLeadersReadyWithin;;) {
+    std::map<NodeId, std::vector<HandOver>> unprepared;
+    const Decision ifPrepared = [&](Now now) {
+      auto made = decision(now);
+      if (shard_.now() >= end) prepared.clear();  // the leaders stop expecting it
+      unprepared = unpreparedHandOvers(now.image, made.records, prepared);
+      if (!unprepared.empty()) made.records.clear();
+      return made;
+    };
+    if (auto allowed = mayDecide(ticket); !allowed) co_return allowed.failure();
+    Result<Answered> answer = co_await commit(ifPrepared, ticket);
+    if (!answer || unprepared.empty()) co_return answer;
+    if (shard_.now() >= end || local_.isStopping())
+      co_return failure(Error::requestTimedOut,
+                        "no leader has changed, because the new leaders have not copied all acknowledged records "
+                        "within {} s; try again, or run 'mq explain'",
+                        kLeadersReadyWithin / 1s);
+    std::map<NodeId, kj::Promise<bool>> asked;
+    for (const auto& [leader, handOvers] : unprepared)
+      asked.emplace(leader, peers_->prepareHandOvers(leader, handOvers));
+    for (auto& call : asked) {
+      const bool isReady = co_await call.second;
+      if (isReady) prepared.insert(unprepared[call.first].begin(), unprepared[call.first].end());
+      if (!isReady) co_await shard_.after(kRetryEvery);
+    }
+  }
+}
+
+Co<Result<Answered>> ActiveController::commit(Decision decision, SignedTicket ticket) {
   kj::Own<Slots::Slot> turn;
   if (pacer_.mustWait()) {
     turn = co_await pacer_.wait(shard_);
@@ -213,7 +246,6 @@ void ActiveController::wakeCommitted() {
 // --- duties
 
 Co<void> ActiveController::watch(int64_t term) {
-  Instant balanceAt = shard_.now() + balanceEvery();
   while (leadsIn_ == term && !local_.isStopping()) {
     co_await fenceGone();
     const Duration silenceMax = std::max<Duration>(settings_.brokerSessionTimeoutMs * 1ms, kLiveWithin);
@@ -222,20 +254,33 @@ Co<void> ActiveController::watch(int64_t term) {
     if (isLeading_ && std::exchange(reviewedAt_, decided_->offset()) != decided_->offset()) {
       std::ignore = co_await decide([&](Now now) { return planner_.electUnclean(now); });
       std::ignore = co_await decide([&](Now now) { return planner_.forgetSettings(now); });
-      // Who is drained by now, or was and leads again since nobody else could.
-      if (planner_.hasDrained(*decided_)) std::ignore = co_await decide([&](Now now) { return planner_.drain(now); });
-    }
-    if (settings_.leaderRebalance && shard_.now() >= balanceAt) {
-      balanceAt = shard_.now() + balanceEvery();
-      std::ignore = co_await decide([&](Now now) {
-        auto plan = planner_.balance(now, sessions_.loads());
-        if (!plan.records.empty()) balanceAt = std::max(balanceAt, shard_.now() + kRatesSettleWithin);
-        return plan;
-      });
     }
     const Instant due = shard_.now() + kWatchEvery;
     co_await shard_.after(kWatchEvery);
     sessions_.excuse(shard_.now() - due, shard_.now());
+  }
+}
+
+// Apart from watch(), because fencing must not wait for a hand-over.
+Co<void> ActiveController::moveLeaders(int64_t term) {
+  Instant balanceAt = shard_.now() + balanceEvery();
+  int64_t drainedAt = -1;
+  while (leadsIn_ == term && !local_.isStopping()) {
+    // Who is drained by now, or was and leads again since nobody else could.
+    if (std::exchange(drainedAt, decided_->offset()) != decided_->offset() && planner_.hasDrained(*decided_)) {
+      const auto drained = co_await decide([&](Now now) { return planner_.drain(now); }, {}, Leaders::handOver);
+      if (!drained) drainedAt = -1;
+    }
+    if (settings_.leaderRebalance && shard_.now() >= balanceAt) {
+      balanceAt = shard_.now() + balanceEvery();
+      auto balance = [&](Now now) {
+        auto plan = planner_.balance(now, sessions_.loads());
+        if (!plan.records.empty()) balanceAt = std::max(balanceAt, shard_.now() + kRatesSettleWithin);
+        return plan;
+      };
+      std::ignore = co_await decide(balance, {}, Leaders::handOver);
+    }
+    co_await shard_.after(kWatchEvery);
   }
 }
 
@@ -286,22 +331,28 @@ struct ActiveController::Dispatch {
     self.sessions_.renew(*self.decided_, r, self.shard_.now());
     return plan(&Planner::heartbeat, r);
   }
-  Answer operator()(const AlterPartitionsRequest& r) const { return plan(&Planner::alterPartitions, r); }
+  Answer operator()(const AlterPartitionsRequest& r) const {
+    return plan(&Planner::alterPartitions, r, Leaders::handOver);
+  }
   Answer operator()(const WithdrawReplicasRequest& r) const { return plan(&Planner::withdrawReplicas, r); }
   Answer operator()(const AlterSecurityRequest& r) const { return plan(&Planner::alterSecurity, r); }
   Answer operator()(const AlterTierRequest& r) const { return plan(&Planner::alterTier, r); }
   Answer operator()(const AlterLinkRequest& r) const { return plan(&Planner::alterLink, r); }
   Answer operator()(const RestoreTopicRequest& r) const { return plan(&Planner::restoreTopic, r); }
   Answer operator()(const ElectLeadersRequest& r) const { return self.electLeaders(r, ticket); }
-  Answer operator()(const AlterReassignmentsRequest& r) const { return plan(&Planner::alterReassignments, r); }
+  Answer operator()(const AlterReassignmentsRequest& r) const {
+    return plan(&Planner::alterReassignments, r, Leaders::handOver);
+  }
   Answer operator()(const UnregisterBrokerRequest& r) const { return plan(&Planner::unregisterBroker, r); }
   Answer operator()(const ChangeVoterRequest& r) const { return self.changeVoter(r); }
   Answer operator()(const DescribeQuorumRequest&) const { return self.describeQuorum(); }
 
   template <class Planned, class Asked>
-  Answer plan(Plan<Planned> (Planner::*method)(Now, const Asked&) const, const Asked& request) const {
+  Answer plan(Plan<Planned> (Planner::*method)(Now, const Asked&) const, const Asked& request,
+              Leaders leaders = Leaders::replace) const {
     return self.decide(
-        [&planner = self.planner_, method, &request](Now now) { return (planner.*method)(now, request); }, ticket);
+        [&planner = self.planner_, method, &request](Now now) { return (planner.*method)(now, request); }, ticket,
+        leaders);
   }
 
   ActiveController& self;
@@ -364,7 +415,7 @@ Co<Result<Answered>> ActiveController::electLeaders(ElectLeadersRequest request,
   auto isOverdue = [&] { return shard_.now() - began >= LogReports::kDueWithin * (timeoutFactor() + 1); };
   while (request.unclean && isLeading_ && !local_.isStopping() && !isOverdue() && lacksReport())
     co_await shard_.after(kWatchEvery);
-  co_return co_await decide([&](Now now) { return planner_.electLeaders(now, request); }, ticket);
+  co_return co_await decide([&](Now now) { return planner_.electLeaders(now, request); }, ticket, Leaders::handOver);
 }
 
 }  // namespace mq::controller

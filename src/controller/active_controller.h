@@ -50,9 +50,12 @@ class ActiveController final : private Members::Office {
     kj::Own<kj::PromiseFulfiller<void>> idle;
   };
   struct Dispatch;
+  using Decision = std::function<Plan<Result<Answered>>(Now)>;
+  enum class Leaders : uint8_t { replace, handOver };  // at once, or as hand_overs.h says
 
   void beginLeading(int64_t term);
   Co<void> watch(int64_t term);
+  Co<void> moveLeaders(int64_t term);
   int timeoutFactor() const;
   Duration balanceEvery() const;
   Result<void> mayDecide(SignedTicket ticket) const;
@@ -61,8 +64,9 @@ class ActiveController final : private Members::Office {
   Co<Result<Answered>> updateFeatures(UpdateFeaturesRequest request, SignedTicket ticket);
   Co<Result<Answered>> electLeaders(ElectLeadersRequest request, SignedTicket ticket);
   template <class Decide>
-  kj::Promise<Result<Answered>> decide(Decide decision, SignedTicket ticket = {});
-  Co<Result<Answered>> commit(std::function<Plan<Result<Answered>>(Now)> decision, SignedTicket ticket);
+  kj::Promise<Result<Answered>> decide(Decide decision, SignedTicket ticket = {}, Leaders leaders = Leaders::replace);
+  Co<Result<Answered>> commit(Decision decision, SignedTicket ticket);
+  Co<Result<Answered>> commitWhenPrepared(Decision decision, SignedTicket ticket);
   kj::Promise<bool> committedUpTo(int64_t offset);
 
   RaftDriver* activeDriver() override;

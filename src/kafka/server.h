@@ -81,6 +81,9 @@ class Server : public admin::Context {
   // Serves a client until it goes. `ticket` is dropped when the connection has ended.
   void serve(kj::Own<Stream> stream, const ListenerOptions& listener, kj::Own<void> ticket);
 
+  // From now on acks=1 counts as acks=all: any replica with all committed records may lead next.
+  void beginStop() { isStopping_ = true; }
+  bool isStopping() const { return isStopping_; }
   // Answers what is pending, long polls at once, and resolves when no connection is left. Serves nobody from then on.
   kj::Promise<void> drain();
   // Closes all connections when the metadata becomes stale. While it is, requireCurrentMetadata() throws, which closes
@@ -147,7 +150,7 @@ class Server : public admin::Context {
 
   std::map<uint64_t, Connection*> connections_;  // by order of arrival
   uint64_t nextConnection_ = 0;
-  bool draining_ = false;
+  bool isStopping_ = false, draining_ = false;
   bool isMetadataStale_ = false, refusesClients_ = false, isCutOff_ = false;
   kj::Own<kj::PromiseFulfiller<void>> drained_;
   kj::Own<void> subscription_;

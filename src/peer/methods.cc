@@ -5,6 +5,13 @@
 #include "peer/replication_messages.h"
 
 namespace mq::peer {
+
+void members(Fields& field, controller::HandOver& handOver) {
+  field("id", handOver.id);
+  field("leaderEpoch", handOver.leaderEpoch);
+  field("successor", handOver.successor);
+}
+
 namespace {
 
 template <class Request>
@@ -59,6 +66,8 @@ void logSizesResults(Fields& field, Result<std::vector<int64_t>>& sizes) {
   if (sizes) field("sizes", *sizes);
 }
 
+void handOverParameters(Fields& field, std::vector<controller::HandOver>& handOvers) { field("handOvers", handOvers); }
+
 void apiParameters(Fields& field, ApiCall& call) {
   field("route", call.route);
   field("principal", call.principal);
@@ -87,6 +96,8 @@ const Method<replica::CopyRequest, Buffer> kCopy = {"copy", Channel::bulk, Error
                                                     copyResults};
 const Method<std::vector<replica::CopyRequest>, std::vector<int64_t>> kLogSizes = {
     "logSizes", Channel::control, std::nullopt, logSizesParameters, logSizesResults};
+const Method<std::vector<controller::HandOver>, void> kPrepareHandOvers = {
+    "prepareHandOvers", Channel::control, std::nullopt, handOverParameters, statusField};
 const Method<ApiCall, std::string> kCallApi = {"callApi", Channel::bulk, std::nullopt, apiParameters, apiResults};
 
 }  // namespace mq::peer

@@ -3,6 +3,7 @@
 #include <functional>
 #include <optional>
 
+#include "controller/hand_overs.h"
 #include "coordinator/remote.h"
 #include "peer/api_call.h"
 #include "peer/identity.h"
@@ -32,6 +33,7 @@ extern const Method<coordinator::ShareStateCalls, coordinator::ShareStateResults
 extern const Method<replica::CopyRequest, Buffer> kCopy;
 // About how many bytes each log has from that offset on; -1 if the node does not serve it.
 extern const Method<std::vector<replica::CopyRequest>, std::vector<int64_t>> kLogSizes;
+extern const Method<std::vector<controller::HandOver>, void> kPrepareHandOvers;  // requestTimedOut: not ready yet
 extern const Method<ApiCall, std::string> kCallApi;
 
 }  // namespace mq::peer

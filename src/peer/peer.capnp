@@ -40,6 +40,12 @@ struct Welcome {
   }
 }
 
+struct HandOver {
+  id @0 :Controller.TopicIdPartition;
+  leaderEpoch @1 :Int32;
+  successor @2 :Int32;
+}
+
 interface Services {
   ping @0 () -> ();
   raft @1 (message :Raft.RaftMessage) -> ();
@@ -61,4 +67,5 @@ interface Services {
   # About how many bytes each local log has from that offset on; -1 if the node does not serve it.
   logSizes @13 (partitions :List(Controller.TopicIdPartition), from :List(Int64))
       -> (status :Controller.Status, sizes :List(Int64));
+  prepareHandOvers @14 (handOvers :List(HandOver)) -> (status :Controller.Status);
 }

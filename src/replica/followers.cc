@@ -175,6 +175,11 @@ Offset Followers::startOf(NodeId node) const {
   return found == others_.end() ? Offset(-1) : found->second.start;
 }
 
+Offset Followers::durableOf(NodeId node) const {
+  const auto found = others_.find(node);
+  return found == others_.end() ? Offset(-1) : found->second.durable;
+}
+
 bool Followers::beginAt(Offset start) const {
   bool all = true;
   forThoseThatCount([&](const Other& other) { all = all && other.start >= start; });

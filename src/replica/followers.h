@@ -67,7 +67,8 @@ class Followers {
   Offset compactedEnd(Offset own) const;
   // The replicas, in sync or not, that have not reported that their log holds all tiered records.
   std::vector<NodeId> notRecalled() const;
-  Offset startOf(NodeId node) const;  // of a follower's log; -1: not reported
+  Offset startOf(NodeId node) const;    // of a follower's log; -1: not reported
+  Offset durableOf(NodeId node) const;  // likewise
   // Whether all of them would begin there, or later, if they led.
   bool beginAt(Offset start) const;
 

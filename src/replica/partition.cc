@@ -153,7 +153,7 @@ void Partition::stop(const Failure& why) {
 
 void Partition::endWaits() {
   waits_.endAll();
-  asLeader_.endDeletions();
+  asLeader_.endWaits();
 }
 
 Error Partition::epochProblem(LeaderEpoch currentLeaderEpoch) const {
@@ -240,6 +240,7 @@ kj::Promise<Result<Produced>> Partition::append(MutableBytes batch, Acks acks, A
 
     if (acks == Acks::leader) {
       co_await self->log_->whenDurable(appended->offsets.end);
+      if (self->asLeader_.isHandingOver()) co_await self->asLeader_.whenCopied(appended->offsets.end);
       if (options.received) self->countWait(timing, acks);
     } else {
       kj::Promise<void> committed = self->whenHighWatermark(appended->offsets.end, &timing);

@@ -225,6 +225,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   // does not cancel the append, so a caller that stops waiting must keep both. Resolves when the acknowledgement is
   // due:
   //   none    once written;   leader  once durable here;   all  once the high watermark has passed it,
+  // and for `leader` also at the successors, if there are any (successors.h),
   // where durable means synced under durability=fsync and written under page-cache. Errors are Kafka's for Produce.
   kj::Promise<Result<Produced>> append(MutableBytes batch, Acks acks, AppendOptions options = {});
   Result<void> admitsAppend(Acks acks) const;  // the checks that append() makes before it looks at the batch

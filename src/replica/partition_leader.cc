@@ -73,6 +73,7 @@ void LeaderRole::beginEpoch(std::vector<NodeId> isr, int32_t partitionEpoch) {
 }
 
 void LeaderRole::advanceHighWatermark(NodeId reporter) {
+  KJ_DEFER(if (isHandingOver()) successors_.release(replica_.highWatermark_, shard_.now()));
   // While fewer are in sync than min.insync.replicas asks for, the high watermark stands still (KIP-966).
   if (!isActive() || replica_.needsTierSeed_ || followers_.inSync().size() < replica_.inSyncNeeded()) return;
   const Offset next = followers_.durableEnd(log().durableEnd());
@@ -210,6 +211,23 @@ NodeId LeaderRole::redirect(const std::string& rack, Offset from) {
   return kNoNode;
 }
 
+// --- a planned change of the leader
+
+kj::Promise<void> LeaderRole::prepareHandOver(NodeId successor) {
+  if (!isActive() || replica_.offlineReason()) return kj::READY_NOW;
+  successors_.add(successor, shard_.now());
+  shard_.spawn(shard_.after(Successors::kExpectedFor + 1s).then([weak = replica_.weak_from_this()] {
+    if (const std::shared_ptr<Partition> self = weak.lock()) self->asLeader_.advanceHighWatermark();
+  }));
+  return whenCopied(log().end(), successor);
+}
+
+kj::Promise<void> LeaderRole::whenCopied(Offset end, NodeId by) {
+  kj::Promise<void> copied = successors_.whenCopied(end, by);
+  successors_.release(replica_.highWatermark_, shard_.now());
+  return copied;
+}
+
 // --- deletions: acknowledged when no in-sync replica would show the records again if it led
 
 kj::Promise<void> LeaderRole::whenAllBeginAt(Offset start) {
@@ -229,7 +247,8 @@ void LeaderRole::releaseDeletions() {
   });
 }
 
-void LeaderRole::endDeletions() {
+void LeaderRole::endWaits() {
+  successors_.clear();
   for (Deletion& deletion : deletions_) deletion.passed->fulfill();
   deletions_.clear();
 }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <kj/vector.h>
+
 #include "base/check.h"
 #include "base/saturating.h"
 #include "controller/dynamic_config.h"
@@ -393,6 +395,22 @@ void Partitions::checkOpened() {
   if (!opening_.empty()) return;
   for (auto& waiting : whenOpened_) waiting->fulfill();
   whenOpened_.clear();
+}
+
+Co<bool> Partitions::prepareHandOvers(std::vector<controller::HandOver> handOvers) {
+  const Instant end = shard_.now() + controller::kPrepareWithin;
+  kj::Vector<kj::Promise<void>> copied;
+  for (const controller::HandOver& handOver : handOvers) {
+    if (failed_.contains(handOver.id)) continue;
+    while (find(handOver.id) == nullptr || find(handOver.id)->leaderEpoch() < handOver.leaderEpoch) {
+      if (shard_.now() >= end) co_return false;
+      co_await shard_.after(5ms);
+    }
+    copied.add(find(handOver.id)->asLeader().prepareHandOver(handOver.successor));
+  }
+  co_return co_await kj::joinPromises(copied.releaseAsArray())
+      .then([] { return true; })
+      .exclusiveJoin(shard_.after(std::max<Duration>(end - shard_.now(), 1ms)).then([] { return false; }));
 }
 
 size_t Partitions::judgeContact(bool isQuorumSilent) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "config/broker_settings.h"
+#include "controller/hand_overs.h"
 #include "controller/metadata_feed.h"
 #include "metadata/image.h"
 #include "metrics/registry.h"
@@ -75,6 +76,10 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
 
   // As Partition::judgeContact(). Returns the number of leaders that are cut off.
   size_t judgeContact(bool isQuorumSilent);
+
+  // As LeaderRole::prepareHandOver(), once this shard knows their leader epochs.
+  // False: not within controller::kPrepareWithin.
+  Co<bool> prepareHandOvers(std::vector<controller::HandOver> handOvers);
 
   // Takes no more sessions of followers: the node is stopping.
   void stopServing() { stopping_ = true; }

@@ -6,6 +6,7 @@
 #include "metadata/image.h"
 #include "replica/followers.h"
 #include "replica/replication.h"
+#include "replica/successors.h"
 #include "runtime/shard.h"
 #include "storage/log.h"
 
@@ -37,6 +38,12 @@ class LeaderRole {
   bool isInSyncWatched();
   const Followers& followers() const { return followers_; }
 
+  // --- a planned change of the leader
+  // Resolves when the successor has every record that was acknowledged so far. Later ones wait for it.
+  kj::Promise<void> prepareHandOver(NodeId successor);
+  bool isHandingOver() const { return !successors_.isEmpty(); }
+  kj::Promise<void> whenCopied(Offset end, NodeId by = kNoNode);  // as in Successors
+
   // --- for the partition
   bool setEligible(const metadata::Partition& assignment);  // true: a replica is no longer in sync or eligible
   void lead(const metadata::Partition& assignment, bool isNewEpoch);
@@ -52,7 +59,7 @@ class LeaderRole {
   bool mayHaveBeenReplaced() const;  // another replica could be elected, and none of those follows this leader
   kj::Promise<void> whenAllBeginAt(Offset start);
   void releaseDeletions();
-  void endDeletions();
+  void endWaits();
 
  private:
   struct Deletion {
@@ -71,6 +78,7 @@ class LeaderRole {
   uint64_t reign_ = 0;    // grows when leadership is lost: what waited in an earlier one will not come to be
   Offset epochStart_{0};  // our log's end when the leader epoch began
   Followers followers_;
+  Successors successors_{followers_};
   std::vector<NodeId> eligible_;
   std::vector<NodeId> verifiedEligible_;  // the eligible leader replicas that are not unverified
   bool isWatched_ = false;
