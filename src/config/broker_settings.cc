@@ -598,7 +598,9 @@ constexpr Setting kCluster[] = {
      .field = &kField<&B::leaderImbalanceCheckSeconds>,
      .min = 1,
      .sim = {1, 60},
-     .doc = "Interval at which the controller checks whether leaderships should move."},
+     .doc = "Interval at which the controller moves leaderships away from hot brokers. If you set it, preferred "
+            "replicas also get their leaderships back only at this interval. Otherwise they do once they have been in "
+            "sync for some seconds."},
     {.name = "leader.hot.bytes.per.second",
      .field = &kField<&B::leaderHotBytesPerSecond>,
      .min = 1,

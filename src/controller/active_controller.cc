@@ -6,6 +6,7 @@
 #include "controller/live_majority.h"
 #include "controller/quorum.h"
 #include "controller/receipts.h"
+#include "controller/returning_leaders.h"
 
 namespace mq::controller {
 
@@ -15,6 +16,7 @@ using metadata::Record;
 namespace {
 
 constexpr Duration kWatchEvery = 100ms;
+constexpr Duration kReturnLeadersEvery = 500ms;
 constexpr Duration kRatesSettleWithin = 30s;  // at a new leader, which counts from nothing
 constexpr Duration kHandOverWithin = 1s;
 constexpr Duration kLeadersReadyWithin = 8s;  // by then a silent leader or successor is fenced
@@ -263,7 +265,9 @@ Co<void> ActiveController::watch(int64_t term) {
 
 // Apart from watch(), because fencing must not wait for a hand-over.
 Co<void> ActiveController::moveLeaders(int64_t term) {
-  Instant balanceAt = shard_.now() + balanceEvery();
+  const bool keepsInterval = options_.config.isSet("leader.imbalance.check.interval.seconds");
+  ReturningLeaders returning;
+  Instant balanceAt = shard_.now() + balanceEvery(), observeAt = shard_.now(), ratesSettledAt = shard_.now();
   int64_t drainedAt = -1;
   while (leadsIn_ == term && !local_.isStopping()) {
     // Who is drained by now, or was and leads again since nobody else could.
@@ -271,14 +275,22 @@ Co<void> ActiveController::moveLeaders(int64_t term) {
       const auto drained = co_await decide([&](Now now) { return planner_.drain(now); }, {}, Leaders::handOver);
       if (!drained) drainedAt = -1;
     }
-    if (settings_.leaderRebalance && shard_.now() >= balanceAt) {
+    if (settings_.leaderRebalance && shard_.now() >= std::max(balanceAt, ratesSettledAt)) {
       balanceAt = shard_.now() + balanceEvery();
       auto balance = [&](Now now) {
-        auto plan = planner_.balance(now, sessions_.loads());
-        if (!plan.records.empty()) balanceAt = std::max(balanceAt, shard_.now() + kRatesSettleWithin);
+        auto plan = planner_.balance(now, sessions_.loads(), keepsInterval);
+        if (!plan.records.empty()) ratesSettledAt = shard_.now() + kRatesSettleWithin;
         return plan;
       };
       std::ignore = co_await decide(balance, {}, Leaders::handOver);
+    }
+    if (settings_.leaderRebalance && !keepsInterval && shard_.now() >= observeAt) {
+      returning.observe(*decided_, shard_.now());
+      const std::set<TopicIdPartition> due = returning.due(shard_.now());
+      auto giveBack = [&](Now now) { return planner_.returnLeaders(now, sessions_.loads(), due); };
+      if (!due.empty() && shard_.now() >= ratesSettledAt)
+        std::ignore = co_await decide(giveBack, {}, Leaders::handOver);
+      observeAt = shard_.now() + kReturnLeadersEvery;
     }
     co_await shard_.after(kWatchEvery);
   }

@@ -7,6 +7,7 @@
 // Items of a request are decided one after the other, each seeing those before it; a refused one does not hold up the
 // others. Error codes and their order are Kafka's; texts are ours, except where tools look for Kafka's.
 #pragma once
+#include <set>
 #include <vector>
 
 #include "base/random.h"
@@ -79,7 +80,9 @@ class Planner {
   Plan<std::monostate> forgetSettings(Now now) const;  // of nodes that have left the cluster
 
   // planner_balance.cc: leaders away from hot brokers and back to their preferred replicas, some at a time.
-  Plan<std::monostate> balance(Now now, const Loads& loads) const;
+  // The second function moves only these partitions, and only back.
+  Plan<std::monostate> balance(Now now, const Loads& loads, bool returnsLeaders = true) const;
+  Plan<std::monostate> returnLeaders(Now now, const Loads& loads, const std::set<TopicIdPartition>& due) const;
 
   // planner_partitions.cc
   Plan<AlterPartitionsResponse> alterPartitions(Now now, const AlterPartitionsRequest& request) const;

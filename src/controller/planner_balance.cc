@@ -12,6 +12,7 @@ namespace {
 using metadata::Partition;
 
 constexpr size_t kMovesMax = 1000;  // at once; each partition is without a leader for a moment
+constexpr size_t kReturnsMax = 200;
 constexpr double kHotAboveMean = 1.5;
 
 class Balance {
@@ -44,12 +45,17 @@ class Balance {
     }
   }
 
-  std::vector<metadata::Record> withPreferred() {
+  void returnLeader(const TopicIdPartition& id) {
+    if (const Partition* partition = image_.partition(id)) tryMove(id, *partition, partition->replicas.front());
+  }
+  size_t moves() const { return moves_.size(); }
+
+  std::vector<metadata::Record> records() {
+    if (moves_.empty()) return {};
     PartitionChanges changes;
     for (const auto& [name, topic] : image_.topics()) {
       for (int32_t i = 0; i < topic->partitionCount(); ++i) {
         const Partition& partition = *topic->partition(i);
-        tryMove({topic->id, i}, partition, partition.replicas.front());
         auto move = moves_.find({topic->id, i});
         if (move == moves_.end()) continue;
         Partition next = partition;
@@ -81,11 +87,20 @@ class Balance {
 
 }  // namespace
 
-Plan<std::monostate> Planner::balance(Now now, const Loads& loads) const {
+Plan<std::monostate> Planner::balance(Now now, const Loads& loads, bool returnsLeaders) const {
   if (now.space != Space::plenty) return {};
   Balance balance(now, loads, effective(now.image).settings().leaderHotBytesPerSecond);
   balance.relieveHot();
-  return {{}, balance.withPreferred()};
+  for (const auto& [name, topic] : now.image.topics())
+    for (int32_t i = 0; returnsLeaders && i < topic->partitionCount(); ++i) balance.returnLeader({topic->id, i});
+  return {{}, balance.records()};
+}
+
+Plan<std::monostate> Planner::returnLeaders(Now now, const Loads& loads, const std::set<TopicIdPartition>& due) const {
+  if (now.space != Space::plenty) return {};
+  Balance balance(now, loads, effective(now.image).settings().leaderHotBytesPerSecond);
+  for (auto id = due.begin(); id != due.end() && balance.moves() < kReturnsMax; ++id) balance.returnLeader(*id);
+  return {{}, balance.records()};
 }
 
 }  // namespace mq::controller

@@ -6,6 +6,7 @@
         cluster.wait_in_sync("t")
 
 Quorum(3, brokers=2): nodes 1 to 3 are controllers only, 4 and 5 brokers without a vote.
+Leaders stay where a test has put them, unless it passes leaders_return=True for the default of mq.
 """
 import contextlib
 
@@ -14,7 +15,9 @@ from wire import eventually, read_metadata
 
 
 class Quorum:
-    def __init__(self, count=3, *arguments, brokers=0, start=True, prepare=lambda number, node: None):
+    def __init__(self, count=3, *arguments, brokers=0, start=True, prepare=lambda number, node: None, leaders_return=False):
+        if not leaders_return and not any("leader.imbalance" in str(word) for word in arguments):
+            arguments += ("--set", "leader.imbalance.check.interval.seconds=300")
         self.prepare = prepare  # each node, before its first start
         self.arguments = list(arguments)
         self.nodes = {}

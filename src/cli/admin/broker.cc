@@ -329,8 +329,8 @@ std::vector<Command> brokerCommands() {
        .run = runDrain},
       {.path = "broker resume",
        .summary = "Let a drained broker lead partitions again",
-       .details = "Leadership returns to the broker at the next preferred leader election. The controller runs one "
-                  "every leader.imbalance.check.interval.seconds; 'mq leader balance' runs one now.",
+       .details = "Leadership returns to the broker within seconds, or after leader.imbalance.check.interval.seconds "
+                  "if that is set. 'mq leader balance' returns it now.",
        .positionals = broker,
        .flags = withBrokerFlags({kDryRun}),
        .run = runResume},

@@ -166,7 +166,7 @@ class Cluster {
       draw("replica.fetch.backoff.ms", 10, 1000);
       if (random_.chance(1, 2)) draw("replica.fetch.response.max.bytes", 1024, 100'000);
       if (random_.chance(1, 2)) set("auto.leader.rebalance.enable", "false");  // a new epoch hides what is stuck
-      draw("leader.imbalance.check.interval.seconds", 1, 60);
+      if (random_.chance(1, 2)) draw("leader.imbalance.check.interval.seconds", 1, 60);
       draw("shutdown.timeout.ms", 3000, 30'000);
       if (random_.chance(1, 2)) draw("leader.hot.bytes.per.second", 1, 10'000);
       // A wiped disk and a rolled-back one could have been the two holders of a record.
