@@ -52,10 +52,11 @@ std::vector<plugin::SegmentInfo> tieredObjectsOf(const tier::Tiering* tiering, c
 
 struct ShardCoordinators {
   ShardCoordinators(Shard& shard, ShardBase& base, replica::Partitions& partitions,
-                    const config::BrokerSettings& settings, std::shared_ptr<plugin::PluginSet> plugins)
+                    const config::BrokerSettings& settings, std::shared_ptr<plugin::PluginSet> plugins,
+                    const ClientMemory& memory)
       : index(shard.index()),
-        groups(shard, partitions, base.feed, coordinatorOptions(settings)),
-        transactions(shard, partitions, base.feed, transactionOptions(settings)),
+        groups(shard, partitions, base.feed, coordinatorOptions(settings, memory)),
+        transactions(shard, partitions, base.feed, transactionOptions(settings, memory)),
         gate(shard, partitions, base.feed),
         retention(shard, partitions, base.feed,
                   {.plugins = std::move(plugins),
@@ -88,7 +89,7 @@ class CoordinatorModule final : public Module {
   Co<void> build() override {
     co_await node_.buildOnShards(shards_, [this](Shard& shard, ShardBase& base) {
       return std::make_unique<ShardCoordinators>(shard, base, *node_.partitions[shard.index()], node_.settings,
-                                                 node_.options.plugins);
+                                                 node_.options.plugins, node_.clientMemory);
     });
     for (size_t i = 0; i < shards_.size(); ++i)
       node_.coordinators.push_back(

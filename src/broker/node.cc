@@ -40,8 +40,10 @@ class Node::Impl {
     }
     const uint64_t descriptors = node_.options.process ? node_.options.process().maxDescriptors : 0;
     const bool takesIdFromMetadata = node_.isClustered() || !node_.settings.clusterId.empty();
-    storage::DisksOptions disks{storageOptions(node_.settings, node_.options.dataDirectory, first.count(), descriptors),
-                                node_.settings.logDirs.items, durationOfMs(node_.settings.logDirFailureTimeoutMs)};
+    storage::Options logs = storageOptions(node_.settings, node_.options.dataDirectory, first.count(), descriptors);
+    logs.producerMemory = node_.clientMemory.producers;
+    storage::DisksOptions disks{std::move(logs), node_.settings.logDirs.items,
+                                durationOfMs(node_.settings.logDirFailureTimeoutMs)};
     node_.disks = std::make_unique<storage::Disks>(
         first, std::move(disks), storage::DirectoryOwner{std::nullopt, node_.id, takesIdFromMetadata});
   }

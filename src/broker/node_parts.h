@@ -10,6 +10,7 @@
 #include <type_traits>
 #include <vector>
 
+#include "broker/client_memory.h"
 #include "broker/conditions.h"
 #include "broker/gauges.h"
 #include "broker/neighbours.h"
@@ -111,6 +112,7 @@ struct NodeParts {
   const config::BrokerSettings& settings;
   const NodeId id;
   const Uuid incarnation;
+  const ClientMemory clientMemory = ClientMemory::of(settings, options.memoryBytesMax);
   Phase phase = Phase::starting;
   bool hasServed = false;
   std::string applying;  // not empty: why the module "apply" holds up the start

@@ -46,7 +46,8 @@ storage::Options storageOptions(const config::BrokerSettings& settings, const st
   return options;
 }
 
-coordinator::GroupCoordinator::Options coordinatorOptions(const config::BrokerSettings& settings) {
+coordinator::GroupCoordinator::Options coordinatorOptions(const config::BrokerSettings& settings,
+                                                          const ClientMemory& memory) {
   coordinator::GroupCoordinator::Options options;
   options.node = NodeId(settings.nodeId);
   options.commitWithin = durationOfMs(settings.offsetsCommitTimeoutMs);
@@ -62,6 +63,7 @@ coordinator::GroupCoordinator::Options coordinatorOptions(const config::BrokerSe
   options.settings.shareSizeMax = settings.shareSizeMax;
   options.settings.streamsSizeMax = settings.streamsSizeMax;
   options.settings.access = security::AccessPolicy::of(settings.security);
+  options.settings.memory = memory.groups;
   options.settings.sizeMax = settings.groupSizeMax;
   options.settings.offsetsRetention = durationOf(settings.offsetsRetentionMinutes, 1min);
   options.settings.offsetsCheckEvery = durationOfMs(settings.offsetsRetentionCheckMs);
@@ -69,9 +71,11 @@ coordinator::GroupCoordinator::Options coordinatorOptions(const config::BrokerSe
   return options;
 }
 
-coordinator::TransactionCoordinator::Options transactionOptions(const config::BrokerSettings& settings) {
+coordinator::TransactionCoordinator::Options transactionOptions(const config::BrokerSettings& settings,
+                                                                const ClientMemory& memory) {
   coordinator::TransactionCoordinator::Options options;
   options.node = NodeId(settings.nodeId);
+  options.settings.memory = memory.transactions;
   options.settings.timeoutMax = durationOfMs(settings.transactionTimeoutMaxMs);
   options.settings.abortEvery = durationOfMs(settings.transactionAbortCheckMs);
   options.settings.idExpiration = durationOfMs(settings.transactionalIdExpirationMs);

@@ -128,6 +128,13 @@ constexpr Setting kRequests[] = {
             "large requests. Requests of many megabytes use one extra allowance: half of this value or "
             "socket.request.max.bytes, whichever is larger. Records that followers fetch get another half. The default "
             "is lowered to a quarter of a cgroup memory limit."},
+    {.name = "client.state.max.bytes",
+     .field = &kField<&B::clientStateBytes>,
+     .min = -1,
+     .doc = "Memory for what the broker remembers of clients: half for groups and their offsets, a quarter for "
+            "producer ids, and an eighth each for transactional ids and fetch sessions. It also allows one connection "
+            "for each 16 KiB. mq-sizing(7) says what happens at each limit. -1 or 0: half of the cgroup's memory "
+            "limit, or of the machine's memory."},
     {.name = "request.read.timeout.ms",
      .field = &kField<&B::requestReadTimeoutMs>,
      .min = 100,

@@ -86,7 +86,8 @@ struct BrokerSettings {
   int32_t telemetryBytesMax = 1048576;
   int32_t requestBytesMax = 104857600;     // of one frame
   int64_t requestMemoryBytes = 268435456;  // of all requests and responses held at a time, all shards together
-  int64_t requestReadTimeoutMs = 30000;    // for a frame whose first byte has arrived
+  int64_t clientStateBytes = -1;
+  int64_t requestReadTimeoutMs = 30000;  // for a frame whose first byte has arrived
   int32_t connectionsMax = std::numeric_limits<int32_t>::max();
   int32_t connectionsPerAddressMax = std::numeric_limits<int32_t>::max();
   int64_t connectionsIdleMaxMs = 600000;

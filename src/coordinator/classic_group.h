@@ -24,6 +24,7 @@
 #include "config/group_settings.h"
 #include "coordinator/group_status.h"
 #include "coordinator/state_machine.h"
+#include "runtime/table_share.h"
 #include "security/access.h"
 #include "wire/describe_groups_response.h"
 #include "wire/group_metadata_value.h"
@@ -63,6 +64,7 @@ struct GroupSettings {
   bool upgrades = true;
   bool downgrades = true;
   security::AccessPolicy access;  // a regular expression matches only topics that its member may describe
+  std::shared_ptr<TableShare> memory = std::make_shared<TableShare>();  // of the node
 };
 
 inline constexpr size_t kHistoryMax = 32;  // rebalances that a group remembers
@@ -130,6 +132,7 @@ class ClassicGroup {
   const std::string& protocolType() const { return protocolType_; }  // empty: offsets only
   WallMs stateSince() const { return stateSince_; }
   size_t memberCount() const { return members_.size(); }
+  size_t pendingCount() const { return pending_.size(); }
   bool hasInstance(const std::string& instance) const { return instances_.contains(instance); }
   bool subscribes(std::string_view topic) const;  // as far as members say what they read
   const std::deque<Rebalance>& history() const { return history_; }

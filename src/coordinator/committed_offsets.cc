@@ -1,6 +1,7 @@
 #include "coordinator/committed_offsets.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace mq::coordinator {
 namespace {
@@ -12,16 +13,22 @@ auto placeOf(Entries& entries, int32_t partition) {
       [](const CommittedOffsets::Entry& entry, int32_t wanted) { return entry.partition < wanted; });
 }
 
+uint64_t topicBytes(std::string_view name) { return 128 + name.size(); }
+
 }  // namespace
 
 int64_t CommittedOffsets::set(std::string_view name, const TopicId& id, int32_t partition,
                               const CommittedOffset& offset) {
   auto found = topics_.find(name);
-  if (found == topics_.end()) found = topics_.emplace(std::string(name), Topic{id, {}}).first;
+  if (found == topics_.end()) {
+    found = topics_.emplace(std::string(name), Topic{id, {}}).first;
+    bytes_ += topicBytes(name);
+  }
   Topic& topic = found->second;
   const int64_t before = std::ssize(topic.entries);
   if (!id.isZero() && id != topic.id) {
-    if (!topic.id.isZero()) topic.entries.clear();
+    if (!topic.id.isZero())
+      for (const Entry& entry : std::exchange(topic.entries, {})) bytes_ -= bytesOf(entry.metadataText());
     topic.id = id;
   }
   auto at = placeOf(topic.entries, partition);
@@ -37,6 +44,7 @@ int64_t CommittedOffsets::set(std::string_view name, const TopicId& id, int32_t 
   at->leaderEpoch = offset.leaderEpoch;
   at->offset = offset.offset;
   at->committed = offset.committed;
+  bytes_ += bytesOf(offset.metadata) - (isNew ? 0 : bytesOf(at->metadataText()));
   const bool isPlain = offset.metadata.empty() && offset.expires == kNoTimestamp;
   at->extra = isPlain ? nullptr : std::make_unique<const Extra>(Extra{offset.expires, offset.metadata});
   return std::ssize(topic.entries) - before;
@@ -47,7 +55,9 @@ void CommittedOffsets::remove(std::string_view name, int32_t partition) {
   if (found == topics_.end()) return;
   auto& entries = found->second.entries;
   auto at = placeOf(entries, partition);
-  if (at != entries.end() && at->partition == partition) entries.erase(at);
+  if (at == entries.end() || at->partition != partition) return;
+  bytes_ -= bytesOf(at->metadataText()) + (entries.size() == 1 ? topicBytes(name) : 0);
+  entries.erase(at);
   if (entries.empty()) topics_.erase(found);
 }
 

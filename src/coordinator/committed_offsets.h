@@ -51,8 +51,11 @@ class CommittedOffsets {
   const Topics& topics() const { return topics_; }
   WallMs lastCommit() const { return lastCommit_; }
   bool empty() const { return topics_.empty(); }
+  uint64_t bytes() const { return bytes_; }  // of memory, roughly
+  static uint64_t bytesOf(std::string_view metadata) { return 56 + (metadata.empty() ? 0 : 64 + metadata.size()); }
 
  private:
+  uint64_t bytes_ = 0;
   WallMs lastCommit_ = kNoTimestamp;
   Topics topics_;  // none of them without entries
 };

@@ -49,6 +49,7 @@ void Groups::settle(const std::string& id, Effects& effects) {
   Group& group = found->second;
   effects.after = std::max(effects.after, group.written);
   if (isNothing(id, group) && effects.records.size() == effects.applied) return drop(found);
+  weigh(id, group);
   std::optional<Instant> next = group.consumer ? group.consumer->deadline() : group.classic->deadline();
   if (!next || (group.wake && *group.wake <= *next)) return;  // being woken too early costs little
   if (group.wake) wakes_.erase({*group.wake, id});
@@ -75,6 +76,10 @@ void Groups::join(const Caller& caller, wire::JoinGroupRequest asked, const Now&
   if (!asked.memberId.empty() && find(asked.groupId) == nullptr)
     return effects.answer(std::move(answer), Error::unknownMemberId);
   std::string id = asked.groupId;
+  uint64_t subscriptionBytes = 0;
+  for (const auto& protocol : asked.protocols) subscriptionBytes += protocol.metadata.view().size();
+  if (auto may = asked.memberId.empty() ? admitMember(id, subscriptionBytes, now, effects) : Result<void>(); !may)
+    return effects.answer(std::move(answer), may.failure());
   if (!becomeClassic(id, effects)) {
     ConsumerGroup& consumer = *find(id)->consumer;
     if (consumer.type() != GroupType::consumer) {
@@ -90,6 +95,7 @@ void Groups::join(const Caller& caller, wire::JoinGroupRequest asked, const Now&
     return settle(id, effects);
   }
   ClassicGroup& group = *findOrMake(id).classic;
+  find(id)->memberBytes = subscriptionBytes;
   int32_t generation = group.generation();
   bool wasRebalancing = group.state() == ClassicGroup::State::preparingRebalance;
   group.join(caller, std::move(asked), now, std::move(answer), effects);
@@ -235,6 +241,7 @@ void Groups::consumerHeartbeat(const Caller& caller, wire::ConsumerGroupHeartbea
                                                      asked.memberId, id));
   }
   if (asked.memberEpoch == kJoin) {
+    if (auto may = admitMember(id, 0, now, effects); !may) return effects.answer(std::move(answer), may.failure());
     if (auto changed = becomeConsumer(id, asked.instanceId, now, effects); !changed) {
       effects.answer(std::move(answer), changed.failure());
       return settle(id, effects);
@@ -460,6 +467,7 @@ void Groups::applyOffset(const OffsetKey& key, std::optional<Bytes> value, Revis
     if (group.offsets.find(key.topic, key.partition) != nullptr) --offsets_;
     group.offsets.remove(key.topic, key.partition);
     group.written = revision;
+    weigh(key.group, group);
     if (isNothing(key.group, group)) drop(found);
     return;
   }
@@ -478,6 +486,7 @@ void Groups::setOffset(const PendingOffsets::Place& place, const TopicId& topic,
   Group& group = findOrMake(place.group);
   offsets_ += group.offsets.set(place.topic, topic, place.partition, offset);
   group.written = revision;
+  weigh(place.group, group);
 }
 
 void Groups::applyGroup(const std::string& id, std::optional<Bytes> value, Revision revision) {
@@ -523,6 +532,7 @@ void Groups::loaded(const Now& now) {
   loadedAt_ = now.wall;
   nextSweep_ = saturatingAdd(now.instant, settings_.offsetsCheckEvery);
   for (auto& [id, group] : groups_) {
+    weigh(id, group);
     group.classic->restart(now);
     if (group.consumer) group.consumer->restart(now);
     group.wake = group.consumer ? group.consumer->deadline() : group.classic->deadline();

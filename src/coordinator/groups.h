@@ -156,6 +156,8 @@ class Groups final : public StateMachine {
     bool isUnused() const { return classic->isUnused() && !consumer && offsets.empty(); }
     Revision written = 0;         // of its latest record
     std::optional<Instant> wake;  // its entry in wakes_
+    Loan memory;
+    uint64_t memberBytes = 0;  // of the subscription of the member that joined last
   };
 
   static GroupSummary summaryOf(const std::string& id, const Group& group, const metadata::Image& image);
@@ -185,6 +187,10 @@ class Groups final : public StateMachine {
   void becomeClassicWithMembers(const std::string& id, const Now& now, Effects& effects);
   // After a step on the group: when it wants to be woken, or that it is no more.
   void settle(const std::string& id, Effects& effects);
+  // The node's memory for groups, in groups_memory.cc. The sizes are estimates.
+  void weigh(const std::string& id, Group& group);
+  Result<void> admitGrowth(const std::string& id, uint64_t bytes, const Now& now, Effects& effects);
+  Result<void> admitMember(const std::string& id, uint64_t subscriptionBytes, const Now& now, Effects& effects);
   void drop(std::map<std::string, Group>::iterator at);
   bool isNothing(const std::string& id, const Group& group) const;
   void setOffset(const PendingOffsets::Place& place, const TopicId& topic, const CommittedOffset& offset,
@@ -193,6 +199,8 @@ class Groups final : public StateMachine {
 
   const GroupSettings& settings_;
   Counters& counters_;
+  Account account_{settings_.memory->budget(), nullptr};
+  Loan pendingMemory_ = account_.overdraw(0);
   int64_t offsets_ = 0;
   PendingOffsets pending_;
   TopicMatcher matcher_;  // outlives the groups

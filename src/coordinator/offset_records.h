@@ -17,7 +17,8 @@ std::vector<TopicIdPartition> committedPartitions(const Request& request) {
 template <class Asked, class Response>
 Response Groups::recordOffsets(Asked& asked, int64_t expireTimestamp, const Now& now, Effects& effects) {
   Response response;
-  size_t bytes = 0;
+  size_t bytes = 0, growth = 0;
+  const CommittedOffsets& stored = findOrMake(asked.groupId).offsets;
   Error refused = Error::none;
   for (auto& topic : asked.topics) {
     auto& told = response.topics.emplace_back();
@@ -32,6 +33,7 @@ Response Groups::recordOffsets(Asked& asked, int64_t expireTimestamp, const Now&
         continue;
       }
       if (refused != Error::none) continue;
+      if (stored.find(topic.name, partition.partitionIndex) == nullptr) growth += CommittedOffsets::bytesOf(metadata);
       wire::OffsetCommitValue value;
       value.offset = partition.committedOffset;
       value.leaderEpoch = partition.committedLeaderEpoch;
@@ -44,6 +46,8 @@ Response Groups::recordOffsets(Asked& asked, int64_t expireTimestamp, const Now&
       refused = effects.admit(bytes, Error::invalidCommitOffsetSize);
     }
   }
+  if (refused == Error::none && growth > 0 && !admitGrowth(asked.groupId, growth, now, effects))
+    refused = Error::invalidCommitOffsetSize;
   if (refused != Error::none) {  // a commit is atomic
     effects.records.clear();
     for (auto& topic : response.topics) {

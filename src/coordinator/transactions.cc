@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/escape.h"
+#include "base/name_pattern.h"
 #include "base/saturating.h"
 #include "metadata/producer_ids.h"
 
@@ -13,6 +15,11 @@ using State = TransactionState;
 constexpr Duration kWaitForEnd = 1s;  // a batch, for the transaction before its own
 constexpr size_t kEndFieldsBytes = 64;
 constexpr size_t kRecordsPerStep = 100;  // of time-outs and forgotten ids
+
+uint64_t memoryOf(const std::string& id, const Transaction& transaction) {
+  constexpr uint64_t kIdBytes = 350, kPartitionBytes = 120;
+  return kIdBytes + id.size() + kPartitionBytes * transaction.partitions.size();
+}
 
 bool isForgettable(const Transaction& transaction) {
   return transaction.state == State::empty || transaction.state == State::completeCommit ||
@@ -58,6 +65,12 @@ void Transactions::init(const Init& asked, const Now& now, Answer<GivenProducer>
   Entry* entry = find(asked.id);
   const bool isNew = entry == nullptr;
   const Transaction before = isNew ? Transaction{} : entry->transaction;
+  if (isNew && !asked.fresh &&
+      !settings_.memory->admits(patternHash(asked.id), memoryOf(asked.id, before), now.instant)) {
+    const std::string why = settings_.memory->whyRefused("transactional ids");
+    effects.notes.push_back({"client-state-full", fmt::format("transactional id {}: {}", quoteShort(asked.id), why)});
+    return effects.answer(std::move(answer), Failure(Error::policyViolation, why));
+  }
   if (!isNew) {
     effects.after = entry->written;
     bool isCurrent = !asked.expected || asked.expected->id == before.producer;
@@ -351,6 +364,7 @@ void Transactions::list(const wire::ListTransactionsRequest& filter, const Now& 
 // --- log
 
 void Transactions::recount(const std::string& id, const Transaction& transaction, bool comes) {
+  bytes_.resize(comes ? bytes_.amount() + memoryOf(id, transaction) : bytes_.amount() - memoryOf(id, transaction));
   if (transaction.state == State::ongoing) {
     if (comes)
       ongoing_.insert(id);

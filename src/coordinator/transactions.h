@@ -23,6 +23,7 @@
 
 #include "coordinator/state_machine.h"
 #include "coordinator/transaction_records.h"
+#include "runtime/table_share.h"
 #include "wire/describe_transactions_response.h"
 #include "wire/list_transactions_request.h"
 #include "wire/list_transactions_response.h"
@@ -34,6 +35,7 @@ struct TransactionSettings {
   Duration abortEvery = 10s;
   Duration idExpiration = std::chrono::hours(168);
   Duration idExpirationEvery = 3600s;
+  std::shared_ptr<TableShare> memory = std::make_shared<TableShare>();  // of the node
 };
 
 // A transaction whose fate is committed: what its markers say, and where.
@@ -149,6 +151,8 @@ class Transactions final : public StateMachine {
 
   const TransactionSettings& settings_;
   Counters& counters_;
+  Account account_{settings_.memory->budget(), nullptr};
+  Loan bytes_ = account_.overdraw(0);
   std::map<std::string, Entry> entries_;
   std::set<std::string> ongoing_;
   size_t ending_ = 0;

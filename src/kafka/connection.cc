@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/escape.h"
+#include "base/name_pattern.h"
 #include "base/saturating.h"
 #include "kafka/handlers/sasl.h"
 #include "kafka/plain_batches.h"
@@ -35,6 +36,10 @@ constexpr Duration kThrottleCheckEvery = 1s;  // a throttled client resumes this
 // Resolves after the loop has written what this turn has produced, and has looked at its other sockets.
 kj::Promise<void> yieldToOthers(Shard& shard) {
   return kj::evalLast([&shard] { return shard.after(0ms); });
+}
+
+void nameApplication(Session& session) {
+  session.application = patternHash(session.clientId, patternHash(session.principal.name));
 }
 
 size_t plainBytesOf(const Response& response) {
@@ -100,6 +105,7 @@ void Connection::followLogin(Instant began) {
   isLoggingIn_ = !login_.isOpen();
   if (!isLoggingIn_) {
     loginDeadline_.reset();
+    nameApplication(session_);
     reader_.setLimits(
         {.frameBytesMax = static_cast<size_t>(server_.settings().requestBytesMax), .served = hasKnownHeader});
     return;
@@ -356,6 +362,7 @@ bool Connection::start(Frame frame) {
       session_.clientId = clientId;
       session_.principal.clientId = clientId.substr(0, security::kIncidentNameBytesMax);
       quotas_.invalidate();
+      nameApplication(session_);
     }
     if (version < api->versions.first) {
       reject(fmt::format(

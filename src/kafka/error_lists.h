@@ -16,7 +16,7 @@ inline constexpr ApiErrors kOfTopic = kAny.with({topicAuthorizationFailed, unkno
 
 inline constexpr ApiErrors kOfLeader = kOfTopic.with({notLeaderOrFollower, kafkaStorageError, corruptMessage});
 inline constexpr ApiErrors kOfEpoch = kOfLeader.with({fencedLeaderEpoch, unknownLeaderEpoch});
-// POLICY_VIOLATION is for a topic that a link copies. No client retries it.
+// POLICY_VIOLATION is for a topic that a link copies, and for one producer id too many. No client retries it.
 inline constexpr ApiErrors kProduce =
     kOfLeader
         .with({unknownTopicId, invalidTopicException, invalidRequiredAcks, requestTimedOut, notEnoughReplicas,
@@ -87,7 +87,7 @@ inline constexpr ApiErrors kDescribeTransactions =
 inline constexpr ApiErrors kOfTransaction = kOfCoordinator.with(
     {transactionalIdAuthorizationFailed, concurrentTransactions, invalidProducerIdMapping, invalidTxnState});
 inline constexpr ApiErrors kInitProducerId =
-    kOfTransaction.with({clusterAuthorizationFailed, invalidTransactionTimeout})
+    kOfTransaction.with({clusterAuthorizationFailed, invalidTransactionTimeout, policyViolation})
         .since(4, producerFenced, invalidProducerEpoch);
 inline constexpr ApiErrors kEndTxn =
     kOfTransaction.since(2, producerFenced, invalidProducerEpoch).since(4, transactionAbortable, invalidTxnState);

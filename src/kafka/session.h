@@ -75,6 +75,7 @@ struct Session {
   SessionActivity activity = {};
   telemetry::Pacing pacing = {};
   std::shared_ptr<FetchList> fetchList = nullptr;  // of its last fetch without a session
+  uint32_t application = 0;                        // a hash of the user and of the pattern of the client id
   bool hasCommitted = false;                       // it has sent an OffsetCommit
 
   Lz4Support lz4Support(const config::BrokerSettings& settings) const;

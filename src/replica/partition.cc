@@ -223,7 +223,8 @@ kj::Promise<Result<Produced>> Partition::append(MutableBytes batch, Acks acks, A
                                      .hadOtherLeader = self->leaderEpoch_ > LeaderEpoch(0),
                                      .startsAtSequenceZero = options.startsAtSequenceZero,
                                      .awaitsDurability = acks != Acks::none,
-                                     .tolerates = options.tolerates});
+                                     .tolerates = options.tolerates,
+                                     .client = options.client});
     if (!appended) {
       self->appendFailed(appended.failure());
       if (appended.errorCode() != Error::kafkaStorageError) co_return appended.failure();

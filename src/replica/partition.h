@@ -64,6 +64,7 @@ struct AppendOptions {                               // as in storage::AppendReq
   // Of a client's batch. A coordinator's batches always use the space below the floor, because no group can finish
   // its records without them.
   storage::DiskShortage tolerates = storage::DiskShortage::none;
+  uint32_t client = 0;
 };
 
 struct Produced {

@@ -75,6 +75,7 @@ struct AppendRequest {
   bool awaitsDurability = true;       // false: acks=0, so a kill of the process must not lose it once it is written
   DiskShortage tolerates = DiskShortage::none;
   Copy copy = Copy::none;
+  uint32_t client = 0;  // a hash of its application, which a new producer id counts for
 };
 
 struct Appended {

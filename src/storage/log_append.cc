@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/name_pattern.h"
 #include "base/wording.h"
 #include "record/recompress.h"
 #include "storage/append_time.h"
@@ -121,8 +122,29 @@ LogAppender::LogAppender(LogParts& log, RecoveredLog& recovered)
       next_(recovered.end),
       announced_(recovered.end),
       producers_(std::move(recovered.producers)),
+      producerMemory_(log.home->options.producerMemory),
       epochs_(std::move(recovered.epochs)),
-      hasDirectory_(recovered.exists) {}
+      hasDirectory_(recovered.exists) {
+  countProducers();
+}
+
+void LogAppender::expireProducers(int64_t idempotentMs) {
+  constexpr size_t kRollsFrom = 1000;
+  flush();  // a failed write takes its producers back
+  expiredProducers_ +=
+      producers_.expire(log_.home->wall.now(), log_.home->tuning.producerExpiration / 1ms, idempotentMs);
+  countProducers();
+  // A start after a crash reads the active segment, and would load its expired producers again.
+  if (expiredProducers_ >= std::max(kRollsFrom, producers_.size()) && roll()) expiredProducers_ = 0;
+}
+
+Result<void> LogAppender::admitsProducer(ProducerId producer, const AppendRequest& request) {
+  if (request.origin != Origin::client || producers_.producers().contains(producer) ||
+      producerMemory_->admits(patternHash(log_.name.topic, request.client), ProducerState::kBytesPerProducer,
+                              log_.home->shard.now(), TableShare::Entry::continues))
+    return {};
+  return Failure(Error::policyViolation, producerMemory_->whyRefused("producer ids"));
+}
 
 kj::Promise<Result<Appended>> LogAppender::append(AppendRequest request) {
   if (auto failure = log_.unusable()) return Result<Appended>(std::move(*failure));
@@ -366,6 +388,7 @@ Result<void> LogAppender::queueBatch(std::unique_ptr<Pending>& pending, MutableB
                      data->producer, data->firstSequence);
     }
     if (!duplicate) return duplicate.failure();
+    if (auto admitted = admitsProducer(data->producer, pending->request); !admitted) return admitted;
     if (isDuplicate) {
       Appended first{.offsets = {(*duplicate)->firstOffset, (*duplicate)->lastOffset + 1}, .duplicate = true};
       if (log_.settings().timestampType == config::TimestampType::logAppendTime)
@@ -396,6 +419,7 @@ Result<void> LogAppender::queueBatch(std::unique_ptr<Pending>& pending, MutableB
   } else if (auto data = producerBatch(batch, producedAt)) {
     queued.undo = producers_.apply(*data);
   }
+  countProducers();
   queued.bytes = bytes;
   queued.mark = {.last = lastOffset, .maxTimestamp = batch.maxTimestamp(), .size = static_cast<uint32_t>(bytes.size())};
   queued.records = batch.recordCount();
@@ -547,6 +571,7 @@ void LogAppender::openSegment(Offset base) {
 void LogAppender::sealActive() {
   Segment& active = *log_.segments.active().segment;
   active.seal();
+  expiredProducers_ = 0;
   log_.derived.noteSealed(active.base());
   log_.durability.requestSyncLater();
   log_.derived.startWork();

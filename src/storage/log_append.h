@@ -37,6 +37,8 @@ class LogAppender {
   Result<void> roll();
   Result<void> rollIfOlderThan(int64_t ms);
 
+  void expireProducers(int64_t idempotentMs);  // as ProducerState::expire()
+
   void pump();      // queues the checked appends, as far as the locks, the disk and the tail admit them
   void flush();     // writes what is queued
   bool announce();  // tells the observer of a new log end; false: there is none
@@ -78,6 +80,8 @@ class LogAppender {
     uint32_t holders;
   };
 
+  void countProducers() { producerBytes_.resize(producers_.size() * ProducerState::kBytesPerProducer); }
+  Result<void> admitsProducer(ProducerId producer, const AppendRequest& request);
   bool mayQueue(const Pending& pending);
   void check(Pending& pending);
   void checkCopied(Pending& pending);
@@ -96,6 +100,10 @@ class LogAppender {
   Offset next_;       // end_ plus what is queued
   Offset announced_;  // the end that the observer knows
   ProducerState producers_;
+  const std::shared_ptr<TableShare> producerMemory_;
+  Account producerAccount_{producerMemory_->budget(), nullptr};
+  Loan producerBytes_ = producerAccount_.overdraw(0);
+  size_t expiredProducers_ = 0;  // since the last roll
   LeaderEpochs epochs_;
   SequenceGaps sequenceGaps_;
   std::map<ProducerId, Guard> guards_;

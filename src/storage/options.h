@@ -1,10 +1,12 @@
 // Options of storage/ for one node: what is not a topic's setting. The broker fills it from its own settings.
 #pragma once
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "base/types.h"
+#include "runtime/table_share.h"
 
 namespace mq::storage {
 
@@ -48,7 +50,8 @@ struct Options {
 
   Duration retentionInterval = 300s;  // Kafka's log.retention.check.interval.ms
   Duration producerCheckInterval = 600s;
-  uint32_t openFilesMax = 512;  // of one shard's logs
+  std::shared_ptr<TableShare> producerMemory = std::make_shared<TableShare>();  // of the node
+  uint32_t openFilesMax = 512;                                                  // of one shard's logs
 
   // The journal (journal/journal.h).
   uint64_t journalBytes = 0;         // at most; 0: there is none

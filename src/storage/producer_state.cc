@@ -145,9 +145,10 @@ void ProducerState::undo(Undo&& undo) {
   }
 }
 
-size_t ProducerState::expire(WallMs now, int64_t expirationMs) {
+size_t ProducerState::expire(WallMs now, int64_t expirationMs, int64_t idempotentMs) {
   return std::erase_if(producers_, [&](const auto& entry) {
-    return !entry.second.inTransaction() && saturatingSub(now.value(), entry.second.timestamp.value()) >= expirationMs;
+    const int64_t keptMs = entry.second.coordinatorEpoch < 0 ? std::min(expirationMs, idempotentMs) : expirationMs;
+    return !entry.second.inTransaction() && saturatingSub(now.value(), entry.second.timestamp.value()) >= keptMs;
   });
 }
 

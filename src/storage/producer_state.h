@@ -54,6 +54,7 @@ struct Duplicate {  // the batch is here already: what its first append answered
 class ProducerState {
  public:
   static constexpr size_t kBatchesKept = 5;
+  static constexpr size_t kBytesPerProducer = 240;  // of memory
 
   struct Batch {
     int32_t lastSequence = -1;
@@ -102,7 +103,8 @@ class ProducerState {
   void undo(Undo&& undo);
 
   // Drops producers without an open transaction whose last timestamp is at or below now - expiration. Returns how many.
-  size_t expire(WallMs now, int64_t expirationMs);
+  // Those that have never ended a transaction, and so fence nobody, go after `idempotentMs` at the latest.
+  size_t expire(WallMs now, int64_t expirationMs, int64_t idempotentMs = INT64_MAX);
   void clear();
 
   // --- transactions

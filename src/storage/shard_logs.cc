@@ -111,7 +111,11 @@ Co<void> ShardLogs::openNow(TopicPartition name, TopicId topic, config::TopicSet
                          .now = wall.now()};
     try {
       recovered = co_await runRetrying(
-          Pool::background, [&system = shard.files(), directory, how] { return recoverLog(system, directory, how); });
+          Pool::background, [&system = shard.files(), directory, how, keptMs = tuning.producerExpiration / 1ms] {
+            RecoveredLog log = recoverLog(system, directory, how);
+            log.producers.expire(how.now, keptMs);
+            return log;
+          });
     } catch (...) {
       recovered = {};
       recovered.start = recovered.end = ticket.start;
@@ -389,17 +393,28 @@ Co<void> ShardLogs::enforceRetentionRegularly() {
 Co<void> ShardLogs::expireProducersRegularly() {
   while (true) {
     co_await shard.after(std::max(options.producerCheckInterval, kIntervalMin));
-    for (auto& [name, log] : logs) {
-      LogParts& parts = log->parts();
-      if (parts.unusable() || !parts.locks.admits(LogOp::append)) continue;
-      parts.appender.producers().expire(wall.now(), tuning.producerExpiration / 1ms);
-    }
+    expireProducers();
+  }
+}
+
+// While memory is tight, a log with many producers keeps only those that may still retry. They could not do that while
+// the broker was down.
+void ShardLogs::expireProducers() {
+  constexpr size_t kManyProducers = 100;
+  const bool isTight = options.producerMemory->isTight() && shard.now() - openedAt_ >= ProducerState::kRecentMs * 1ms;
+  for (auto& [name, log] : logs) {
+    LogParts& parts = log->parts();
+    if (parts.unusable() || !parts.locks.admits(LogOp::append)) continue;
+    const bool hasMany = parts.appender.producers().size() >= kManyProducers;
+    parts.appender.expireProducers(isTight && hasMany ? ProducerState::kRecentMs : INT64_MAX);
   }
 }
 
 void ShardLogs::tune(const Tuning& now) {
   bool rate = tuning.scrubBytesPerSecond != now.scrubBytesPerSecond;
+  const bool expiresSooner = now.producerExpiration < tuning.producerExpiration;
   tuning = now;
+  if (expiresSooner) expireProducers();
   compactor_->tuned();
   if (rate) scrubber_->restart();
 }

@@ -155,6 +155,7 @@ class ShardLogs {
   Co<void> syncPageCacheRegularly();
   Co<void> enforceRetentionRegularly();
   Co<void> expireProducersRegularly();
+  void expireProducers();
   Co<void> trimNow(uint64_t wanted);
   std::vector<MovedOffsets> takeMovedOffsets();
   void syncTouched(bool isUrgent);
@@ -162,6 +163,7 @@ class ShardLogs {
 
   LogDirectory::State& directory_;
   std::map<TopicPartition, LogParts*> touched_;
+  const Instant openedAt_ = shard.now();
   std::optional<Instant> closingSince_;
   std::optional<Instant> lastRefusal_;  // of a write, for lack of space
   Instant nextShortageWarning_;

@@ -95,6 +95,7 @@ void start(Request& request, kj::Own<Appends>& appends, size_t place, const Topi
                                  .hasPredecessor = outcome.ticket.hasPredecessor};
   if (server.image().partition(id)->isr.size() > 1) options.timeout = timeout;  // else only our own write is awaited
   options.startsAtSequenceZero = transaction.adds;
+  options.client = request.session.application;
   options.received = request.received;
   std::optional<coordinator::TransactionGate::Asked> inTransaction;
   if (isTransactional(batch)) {

@@ -1,7 +1,6 @@
 #include "monitor/resources/holders.h"
 
 #include <algorithm>
-#include <cctype>
 
 #include <fmt/format.h>
 
@@ -11,33 +10,8 @@ namespace mq::monitor {
 namespace {
 
 constexpr size_t kHolderNameBytesMax = 255;
-constexpr std::string_view kDecimalDigits = "0123456789", kHexDigits = "0123456789abcdefABCDEF";
-
-void appendWildcard(std::string& pattern) {
-  if (pattern.ends_with("*-")) pattern.pop_back();
-  if (!pattern.ends_with('*')) pattern += '*';
-}
 
 }  // namespace
-
-std::string namePattern(std::string_view name) {
-  std::string pattern;
-  while (!name.empty()) {
-    const auto* const end = std::ranges::find_if_not(name, [](unsigned char c) { return std::isalnum(c) != 0; });
-    const std::string_view word = name.substr(0, std::max<size_t>(end - name.begin(), 1));
-    name.remove_prefix(word.size());
-    // A part of a UUID may have no digit.
-    const bool isId = word.find_first_not_of(kHexDigits) == word.npos &&
-                      (word.find_first_of(kDecimalDigits) != word.npos || pattern.ends_with("*-"));
-    for (const char c : word) {
-      if (isId || kDecimalDigits.contains(c))
-        appendWildcard(pattern);
-      else
-        pattern += c;
-    }
-  }
-  return pattern;
-}
 
 void HolderTally::add(std::string_view name, uint64_t amount, std::string_view origin) {
   name = name.substr(0, kHolderNameBytesMax);

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "base/name_pattern.h"
 #include "monitor/finding.h"
 
 namespace mq::monitor {
@@ -39,8 +40,6 @@ class HolderTally {
   std::optional<Subject::Kind> kind_;
   std::map<std::string, Entry> entries_;  // by pattern
 };
-
-std::string namePattern(std::string_view name);  // "worker-17" gives "worker-*"
 
 void keepLargest(std::vector<Holder>& holders);  // the first HolderTally::kShown, in that order
 

@@ -1,0 +1,28 @@
+#include "runtime/table_share.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+namespace mq {
+
+bool TableShare::admits(uint32_t holder, uint64_t bytes, Instant now, Entry entry) {
+  constexpr Duration kHalvedEvery = 10min;
+  const std::lock_guard lock(mutex_);
+  if (const int64_t halvings = (now - halvedAt_) / kHalvedEvery; halvings > 0) {
+    for (uint64_t& each : asked_) each >>= std::min<int64_t>(halvings, 63);
+    halvedAt_ = now;
+  }
+  uint64_t& asked = asked_[holder % asked_.size()];
+  asked = std::min(asked + bytes, budget_.limit());
+  return !isTight() || asked <= std::max(budget_.room() / 8, entry == Entry::continues ? budget_.limit() / 128 : 0);
+}
+
+std::string TableShare::whyRefused(std::string_view entries) const {
+  return fmt::format(
+      "{0} take {1} of the {2} bytes that the broker has for them, so it refuses more. Look for an application that "
+      "keeps making new {0} (mq explain), or raise client.state.max.bytes",
+      entries, budget_.used(), budget_.limit());
+}
+
+}  // namespace mq
