@@ -31,7 +31,7 @@ std::vector<monitor::ClientConnection> connectionsOf(const kafka::Server& server
 monitor::PortUse portUseOf(kafka::Server& server) {
   monitor::PortUse use{.connections = server.connectionCount(),
                        .requestBytes = server.pool().used(),
-                       .fetchSessions = server.fetchSessions().size()};
+                       .fetchSessions = server.fetchSessionCount()};
   const auto add = [](monitor::HolderTally& tally, const std::string& id, const std::string& host, uint64_t amount) {
     tally.add(id.empty() ? host : id, amount, id.empty() ? "" : host);
   };

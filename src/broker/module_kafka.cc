@@ -302,7 +302,8 @@ class KafkaModule final : public Module {
   std::vector<kj::Own<Listener>> sockets_;  // reserved until the acceptor takes them
   std::unique_ptr<Registration> registration_;
   const std::shared_ptr<kafka::PlainBatches> plainBatches_ = std::make_shared<kafka::PlainBatches>();
-  std::shared_ptr<kafka::ServerBudgets> budgets_ = std::make_shared<kafka::ServerBudgets>(node_.settings);
+  std::shared_ptr<kafka::ServerBudgets> budgets_ =
+      std::make_shared<kafka::ServerBudgets>(node_.settings, node_.clientMemory.fetchListBytes);
   std::unique_ptr<kafka::Acceptor> acceptor_;
   std::pair<bool, bool> staleAndFenced_;  // as the servers were last told
   Tasks tasks_{node_.first.log(), "leader-contact-failed"};

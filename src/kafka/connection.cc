@@ -196,6 +196,12 @@ void Connection::leave() {
   if (pending_.empty() && !writingSince_) abort_->fulfill();
 }
 
+void Connection::endIdleFetchSession(Instant now) {
+  constexpr Duration kIdleMax = 2min;
+  if (session_.fetch != nullptr && now - session_.activity.fetchingUntil.value_or(now) > kIdleMax)
+    session_.fetch = nullptr;
+}
+
 void Connection::abort(std::string reason) {
   server_.shard().log().info("connection-closed", "{}: {}", describePeer(), reason);
   abort_->fulfill();
@@ -433,6 +439,8 @@ void Connection::finished(Pending& pending, Response&& response) {
     server_.metrics().quotaThrottleTime.add(static_cast<uint64_t>(request.throttle.count()));
     recordThrottling(request);
   }
+  if (pending.request.pause > pending.request.throttle)
+    throttledUntil_ = pending.request.received + pending.request.pause;
   wakeReceiveIfDue();
   if (pending_.front().get() == &pending && wakeTransmit_) {
     wakeTransmit_->fulfill();

@@ -51,7 +51,7 @@ class Connection {
   enum class Overdue : uint8_t { no, stalled, notReading, abandoned, idle };
   Overdue overdue(Instant now) const;
   const Session& session() const { return session_; }
-  void forgetFetchList() { session_.fetchList = nullptr; }
+  void endIdleFetchSession(Instant now);  // each append to its partitions has to tell it
 
  private:
   struct Pending {

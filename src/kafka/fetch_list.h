@@ -2,8 +2,7 @@
 //
 // The list stays subscribed between requests, so a request costs what has changed. An entry is *active* while a request
 // has to attend to it: the client has named it, it has news, it has records that the client has not read, or it has an
-// error. A fetch session (fetch_sessions.h) has a list. A client without one names all partitions in each request, and
-// its connection keeps the list for a moment.
+// error. Each connection has one list (fetch_session.h), also if its client names all partitions in each request.
 #pragma once
 #include <map>
 #include <memory>

@@ -6,7 +6,6 @@ kafka_sources = custom_target(kwargs: joined, input: files(
   'connection_rates.cc',
   'fetch_list.cc',
   'fetch_reader.cc',
-  'fetch_sessions.cc',
   'frame_reader.cc',
   'handlers/add_partitions_to_txn.cc',
   'handlers/end_txn.cc',

@@ -31,6 +31,7 @@ struct Request {
   Duration throttle{0};  // imposed by a quota: the response reports it, and the connection is not read for so long
   security::QuotaKind throttledBy = security::QuotaKind::requestTime;
   std::vector<std::string> throttledTopics = {};  // the first few of a throttled Produce
+  Duration pause{0};                              // as `throttle`, but the client is not told
 
   // The longest delay counts.
   void throttleBy(security::QuotaKind quota, Duration delay) {

@@ -25,10 +25,11 @@ constexpr Duration kDrainAtMost = 2s;
 
 }  // namespace
 
-ServerBudgets::ServerBudgets(const config::BrokerSettings& settings)
+ServerBudgets::ServerBudgets(const config::BrokerSettings& settings, uint64_t fetchListBytes)
     : requestMemory(RequestMemory::of(static_cast<uint64_t>(settings.requestMemoryBytes),
                                       static_cast<uint64_t>(settings.requestBytesMax))),
       fetchSessions(static_cast<uint64_t>(settings.fetchSessionsMax)),
+      fetchLists(fetchListBytes),
       clientMetrics(telemetry::kReportBytesPerNodeMax) {}
 
 Server::Server(Shard& shard, ServerOptions options, controller::MetadataFeed& feed,
@@ -47,7 +48,6 @@ Server::Server(Shard& shard, ServerOptions options, controller::MetadataFeed& fe
       metrics_(metrics.shard),
       apiMetrics_(apis().size()),
       pool_(budgets_->requestMemory, &shard),
-      fetchSessions_(shard.random(), shard.index(), shard.count(), budgets_->fetchSessions),
       tasks_(shard.log(), "kafka-task") {
   if (options_.plainBatches == nullptr) options_.plainBatches = std::make_shared<PlainBatches>();
   for (const Api& api : apis()) {
@@ -153,9 +153,8 @@ Co<void> Server::sweep() {
     pool_.trim();
     if (shard().index() == 0) options_.plainBatches->trim();
     Instant now = shard().now();
-    fetchSessions_.trim(now);
     for (const auto& [id, connection] : connections_) {
-      connection->forgetFetchList();
+      connection->endIdleFetchSession(now);
       switch (connection->overdue(now)) {
         case Connection::Overdue::no: break;
         case Connection::Overdue::stalled:
@@ -176,7 +175,7 @@ Co<void> Server::sweep() {
       }
     }
     metrics_.requestMemory.set(static_cast<int64_t>(pool_.used()));
-    metrics_.fetchSessions.set(static_cast<int64_t>(fetchSessions_.size()));
+    metrics_.fetchSessions.set(static_cast<int64_t>(fetchSessionCount()));
   }
 }
 

@@ -1,5 +1,5 @@
 // Server: the Kafka side of one shard. Owns the connections of the shard and what its handlers share: request memory,
-// fetch sessions, producer ids. The rest of the node is reached through admin::Context.
+// producer ids. The rest of the node is reached through admin::Context.
 //
 // One per shard, built on it; ends in drain(), which answers what is pending, and destruction, which drops the rest.
 // Handlers reach partitions of other shards through partitionsOf(), whose objects are touched only by tasks posted
@@ -13,7 +13,6 @@
 #include "admin/context.h"
 #include "kafka/apis.h"
 #include "kafka/buffer_pool.h"
-#include "kafka/fetch_sessions.h"
 #include "kafka/request.h"
 #include "metrics/condition.h"
 #include "metrics/registry.h"
@@ -36,10 +35,10 @@ class PlainBatches;
 
 // One for each node.
 struct ServerBudgets {
-  explicit ServerBudgets(const config::BrokerSettings& settings);
+  explicit ServerBudgets(const config::BrokerSettings& settings, uint64_t fetchListBytes = INT64_MAX);
 
   RequestMemory requestMemory;
-  Budget fetchSessions;
+  Budget fetchSessions, fetchLists;
   Budget clientMetrics;
 };
 
@@ -101,7 +100,10 @@ class Server : public admin::Context {
   // What handlers work with.
   const ServerOptions& options() const { return options_; }
   BufferPool& pool() { return pool_; }
-  FetchSessions& fetchSessions() { return fetchSessions_; }
+  Account& fetchSessionSlots() { return fetchSessionSlots_; }
+  Account& fetchListMemory() { return fetchListMemory_; }
+  // Those of the whole node on shard 0, and none on the others.
+  uint64_t fetchSessionCount() { return shard().index() == 0 ? budgets_->fetchSessions.used() : 0; }
   // The requests for a producer id, by client id and host, since the resource table last took them.
   auto& newProducers() { return newProducers_; }
   metrics::ShardMetrics& metrics() { return metrics_; }
@@ -142,7 +144,7 @@ class Server : public admin::Context {
   };
   std::map<TopicIdPartition, Fetched> fetched_;
   BufferPool pool_;
-  FetchSessions fetchSessions_;
+  Account fetchSessionSlots_{budgets_->fetchSessions, nullptr}, fetchListMemory_{budgets_->fetchLists, nullptr};
   std::map<std::pair<std::string, std::string>, uint64_t> newProducers_;
   int64_t nextProducerId_ = 0;
   int64_t producerIdEnd_ = 0;

@@ -22,7 +22,7 @@ class ClientQuotas;
 
 namespace mq::kafka {
 
-class FetchList;
+struct FetchSession;
 class Login;
 class ShareClient;
 
@@ -74,9 +74,9 @@ struct Session {
   WallMs connected{0};
   SessionActivity activity = {};
   telemetry::Pacing pacing = {};
-  std::shared_ptr<FetchList> fetchList = nullptr;  // of its last fetch without a session
-  uint32_t application = 0;                        // a hash of the user and of the pattern of the client id
-  bool hasCommitted = false;                       // it has sent an OffsetCommit
+  std::shared_ptr<FetchSession> fetch = nullptr;
+  uint32_t application = 0;   // a hash of the user and of the pattern of the client id
+  bool hasCommitted = false;  // it has sent an OffsetCommit
 
   Lz4Support lz4Support(const config::BrokerSettings& settings) const;
   // Whether the client is one of mq's commands or Kafka's admin client. They change groups and transactions with the

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "kafka/fetch_reader.h"
+#include "kafka/fetch_session.h"
 #include "kafka/fetch_wait.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/lookup.h"
@@ -24,7 +25,8 @@ constexpr int16_t kTopicIdsFrom = 13;
 constexpr int16_t kFollowersFrom = 11;  // a client may be sent to a replica near it (KIP-392)
 constexpr int16_t kCurrentLeaderFrom = 12;
 constexpr int16_t kEndpointsFrom = 16;
-constexpr int16_t kZstdFrom = 10;      // earlier clients cannot read it (KIP-110)
+constexpr int16_t kZstdFrom = 10;  // earlier clients cannot read it (KIP-110)
+constexpr Duration kPauseMax = 500ms;
 constexpr size_t kRackBytesMax = 255;  // it is kept with each partition of a session
 
 struct Plan {
@@ -32,9 +34,9 @@ struct Plan {
   Lz4Support lz4;
   uint64_t bytesMin;
   uint64_t bytesMax;
-  FetchSessionUse session = {};
-  std::shared_ptr<FetchList> list = nullptr;
-  bool fullAnswer = true;  // lists every partition, changed or not
+  std::shared_ptr<FetchSession> session = nullptr;
+  FetchList* list = nullptr;  // of the session
+  bool fullAnswer = true;     // lists every partition, changed or not
 };
 
 FetchWish wishOf(std::string_view topic, const TopicId& id, const wire::FetchRequest::FetchPartition& partition) {
@@ -113,7 +115,7 @@ bool isNews(FetchEntry& entry) {
 
 Response answer(Request& request, Plan& plan) {
   wire::FetchResponse response;
-  if (plan.session) response.sessionId = plan.session->id();
+  response.sessionId = plan.session->id;
   std::ranges::sort(plan.list->active(), {}, &FetchEntry::position);
   std::vector<FileSlice> slices;
   const FetchWish* previous = nullptr;
@@ -140,6 +142,7 @@ Response answer(Request& request, Plan& plan) {
     }
   }
   plan.list->end();
+  if (bytes > 0 || errors) request.pause = 0s;
   if (errors) settleErrors(request, response);
   if (security::ClientQuotas& quotas = *request.session.quotas; quotas.any()) {
     request.throttleBy(security::QuotaKind::fetch, quotas.chargeFetch(bytes, request.server.shard().now()));
@@ -159,30 +162,17 @@ Response refuse(Request& request, Error error) {
 // Finds the list of the request, and applies its changes. An error is one of the whole request.
 Result<void> plan(Request& request, const wire::FetchRequest& asked, Plan& plan) {
   Server& server = request.server;
-  FetchSessions& sessions = server.fetchSessions();
-  bool byId = plan.version >= kTopicIdsFrom;
-  Instant now = server.shard().now();
-
-  // A client can neither read nor close the session of another principal.
-  const bool isForeign = sessions.isOfAnother(asked.sessionId, request.session.principal);
+  const bool byId = plan.version >= kTopicIdsFrom;
+  std::shared_ptr<FetchSession>& kept = request.session.fetch;
   if (asked.sessionEpoch > 0) {
-    if (isForeign) return Error::fetchSessionIdNotFound;
-    auto resumed = sessions.resume(asked.sessionId, asked.sessionEpoch, byId, now);
-    if (!resumed) return resumed.failure();
-    plan.session = std::move(*resumed);
+    if (kept == nullptr) return Error::fetchSessionIdNotFound;
+    if (const Error error = kept->resume(asked.sessionId, asked.sessionEpoch, byId); error != Error::none) return error;
     plan.fullAnswer = false;
-  } else {
-    if (asked.sessionId != 0 && !isForeign) sessions.close(asked.sessionId);
-    bool any = std::ranges::any_of(asked.topics, [](const auto& topic) { return !topic.partitions.empty(); });
-    if (asked.sessionEpoch == 0 && any) plan.session = sessions.create(byId, now);
-    if (plan.session) {
-      plan.session->principal = request.session.principal;
-      plan.session->list = std::make_shared<FetchList>(server.shard());
-    }
+  } else if (kept == nullptr || kept->id != 0) {
+    kept = std::make_shared<FetchSession>(server.shard());
   }
-  if (!plan.session && request.session.fetchList == nullptr)
-    request.session.fetchList = std::make_shared<FetchList>(server.shard());
-  plan.list = plan.session ? plan.session->list : request.session.fetchList;
+  plan.session = kept;
+  plan.list = &kept->list;
 
   FetchList& list = *plan.list;
   list.begin({.isolation = static_cast<replica::Isolation>(asked.isolationLevel),
@@ -190,16 +180,25 @@ Result<void> plan(Request& request, const wire::FetchRequest& asked, Plan& plan)
               .isOfAnyReplica = std::min(asked.replicaId, asked.replicaState.replicaId) == kDebuggingReplicaId,
               .isDenied = std::max(asked.replicaId, asked.replicaState.replicaId) >= 0 && !authorizeCluster(request),
               .rack = asked.rackId.substr(0, kRackBytesMax)});
-  if (plan.session) {
+  if (!plan.fullAnswer) {
     for (const auto& topic : asked.forgottenTopicsData) {
       for (int32_t partition : topic.partitions) list.forget({topic.topic, topic.topicId, partition});
     }
   }
   for (const auto& topic : asked.topics) {
     for (const auto& partition : topic.partitions)
-      list.name(wishOf(topic.topic, topic.topicId, partition), !plan.session);
+      list.name(wishOf(topic.topic, topic.topicId, partition), plan.fullAnswer);
   }
-  if (!plan.session) list.forgetUnnamed();
+  if (plan.fullAnswer) list.forgetUnnamed();
+  if (!plan.session->borrowMemory(server.fetchListMemory())) {
+    kept = nullptr;
+    return plan.fullAnswer ? Result<void>() : Error::fetchSessionIdNotFound;
+  }
+  if (asked.sessionEpoch == 0 && list.size() > 0) {
+    kept->slot = server.fetchSessionSlots().tryBorrow(1);
+    if (kept->slot) kept->id = static_cast<int32_t>(server.shard().random().below(INT32_MAX)) + 1;
+    kept->byTopicId = byId;
+  }
   return {};
 }
 
@@ -209,10 +208,9 @@ Response throttleFetch(Request& request, const wire::FetchRequest& asked, Plan& 
   if (asked.sessionEpoch > 0) {
     if (auto planned = plan(request, asked, todo); !planned) return refuse(request, planned.failure().error);
     todo.list->end();
-    response.sessionId = todo.session->id();
-  } else if (FetchSessions& sessions = request.server.fetchSessions();
-             !sessions.isOfAnother(asked.sessionId, request.session.principal)) {
-    sessions.close(asked.sessionId);
+    response.sessionId = todo.session->id;
+  } else if (asked.sessionId != 0) {
+    request.session.fetch = nullptr;
   }
   return respond(request, response);
 }
@@ -298,7 +296,10 @@ kj::Promise<Response> fetch(Request& request, wire::FetchRequest asked) {
   todo.bytesMin = std::min(todo.bytesMin, todo.bytesMax);
   if (auto planned = plan(request, asked, todo); !planned) return refuse(request, planned.failure().error);
   request.frame = {};  // the plan has copies, and a long poll must not hold the frame
-  return serveFetch(request, std::move(todo), std::chrono::milliseconds(std::max(asked.maxWaitMs, 0)));
+  Duration maxWait = std::chrono::milliseconds(std::max(asked.maxWaitMs, 0));
+  // Without memory for its list, the consumer gets its response at once, and waits in its socket if that is empty.
+  if (request.session.fetch == nullptr) request.pause = std::min(std::exchange(maxWait, 0s), kPauseMax);
+  return serveFetch(request, std::move(todo), maxWait);
 }
 
 }  // namespace mq::kafka
