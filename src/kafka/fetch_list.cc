@@ -10,6 +10,7 @@ size_t FetchEntry::bytes() const { return plain ? plain->bytes : found.length; }
 
 void FetchEntry::leaveOut() {
   found.length = 0;
+  found.growth = 0;
   found.file.reset();
   found.aborted.clear();
   found.hasMore = true;
@@ -24,6 +25,7 @@ void FetchEntry::fail(Error error) {
 
 void FetchList::begin(FetchTerms terms) {
   numberAtBegin_ = lastNumber_;
+  hasAdvanced_ = false;
   if (std::exchange(isEnded_, false) && terms == terms_) return;
   terms_ = std::move(terms);
   for (auto& [tag, entry] : entries_) {
@@ -52,11 +54,12 @@ void FetchList::name(FetchWish wish, bool isWholeList) {
     entry->isCurrent &= wish.currentLeaderEpoch == kept.currentLeaderEpoch &&
                         wish.lastFetchedEpoch == kept.lastFetchedEpoch &&
                         (wish.from == kept.from || (isInRange && wish.lastFetchedEpoch == kNoLeaderEpoch));
+    hasAdvanced_ |= wish.from > kept.from;
     kept.from = wish.from;
     kept.bytesMax = wish.bytesMax;
     kept.currentLeaderEpoch = wish.currentLeaderEpoch;
     kept.lastFetchedEpoch = wish.lastFetchedEpoch;
-    if (isWholeList && entry->position <= numberAtBegin_) entry->position = entry->rank = ++lastNumber_;
+    if (isWholeList && entry->position <= numberAtBegin_) entry->position = ++lastNumber_;
   }
   entry->isNamed = true;
   activate(*entry);
@@ -70,6 +73,9 @@ void FetchList::forget(const FetchTarget& target) {
 }
 
 void FetchList::forgetUnnamed() {
+  // The client's order counts, unless it reads on after a response that had no room for some partition.
+  if (!wasCutShort_ || !hasAdvanced_)
+    for (FetchEntry* entry : active_) entry->rank = entry->position;
   if (lastNumber_ - numberAtBegin_ == size()) return;
   for (const auto& [tag, entry] : entries_)
     if (entry.position <= numberAtBegin_) forget({entry.wish.topic, entry.wish.id, entry.wish.partition});
@@ -127,6 +133,7 @@ void FetchList::dropRecords() {
 
 void FetchList::end() {
   isEnded_ = true;
+  wasCutShort_ = std::ranges::any_of(active(), [](auto* entry) { return entry->bytes() == 0 && entry->found.hasMore; });
   std::erase_if(active(), [this](FetchEntry* entry) {
     if (entry->bytes() > 0) entry->rank = ++lastNumber_;
     entry->leaveOut();

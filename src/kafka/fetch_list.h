@@ -41,7 +41,8 @@ struct FetchTerms {
   replica::Isolation isolation = replica::Isolation::readUncommitted;
   bool followerMayServe = false;
   bool isOfAnyReplica = false;
-  bool isDenied = false;  // the client claims to be a follower, and lacks ClusterAction
+  bool isDenied = false;        // the client claims to be a follower, and lacks ClusterAction
+  bool countsProduced = false;  // the client decompresses what the broker has compressed
   std::string rack = {};
   friend bool operator==(const FetchTerms&, const FetchTerms&) = default;
 };
@@ -58,6 +59,7 @@ struct FetchEntry {
   bool isCurrent = false;                           // `found` has neither an error nor pending records, nor news since
   std::optional<uint64_t> newBytes = std::nullopt;  // roughly all that there is to read; none: unknown
   std::shared_ptr<const PlainRange> plain = nullptr;  // instead of the file's bytes
+  float weight = 1;                                   // as in replica::Fetch, by the records that were read last
   // For min_bytes: the first `length` bytes at `position` grow by `growth` when they are decompressed.
   struct {
     uint64_t position = 0;
@@ -112,6 +114,7 @@ class FetchList {
   FetchTerms terms_;
   uint64_t aclVersion_ = 0;
   bool isEnded_ = true;  // the last request was answered, so the client knows what was meant for it
+  bool wasCutShort_ = false, hasAdvanced_ = false;
   uint64_t lastNumber_ = 0, numberAtBegin_ = 0;
   std::map<uint64_t, FetchEntry> entries_;       // by tag
   std::map<FetchTarget, FetchEntry*> byTarget_;  // keys view into the entries

@@ -1,9 +1,11 @@
 #include "kafka/fetch_reader.h"
 
 #include <algorithm>
+#include <cmath>
 #include <deque>
 
 #include "kafka/handlers/lookup.h"
+#include "kafka/plain_batches.h"
 
 namespace mq::kafka {
 namespace {
@@ -39,7 +41,8 @@ void locateNamed(const Request& request, FetchList& list) {
                                                      .rack = terms.rack,
                                                      .followerMayServe = terms.followerMayServe,
                                                      .disk = storage::Disk::avoid,
-                                                     .isOfAnyReplica = terms.isOfAnyReplica});
+                                                     .isOfAnyReplica = terms.isOfAnyReplica,
+                                                     .weight = entry->weight});
   }
 }
 
@@ -60,7 +63,7 @@ class Waves {
     for (FetchEntry* entry : list.active()) {
       if (entry->partition == nullptr) continue;
       if (entry->isCurrent && entry->found.length > 0)
-        spend(*entry, entry->found.length);
+        spend(*entry, entry->found.cost());
       else if (!entry->isCurrent || entry->wish.from < list.readableEnd(*entry))
         due_.push_back({entry});
     }
@@ -107,6 +110,10 @@ class Waves {
     std::optional<kj::Promise<std::vector<replica::Fetched>>> found = std::nullopt;
   };
 
+  static std::optional<uint64_t> weighted(const FetchEntry& entry) {
+    if (!entry.newBytes) return std::nullopt;
+    return *entry.newBytes * static_cast<uint64_t>(std::ceil(entry.weight));
+  }
   bool isFirst(const FetchEntry& entry) const { return entry.rank < firstServed_; }
   void spend(const FetchEntry& entry, uint64_t bytes) {
     left_ -= std::min(left_, bytes);
@@ -122,7 +129,7 @@ class Waves {
         entry.found.hasMore = true;
         continue;
       }
-      due.expected = std::min({due.isRepeated ? left_ : entry.newBytes.value_or(guess_), entry.bytesMax(), left_});
+      due.expected = std::min({due.isRepeated ? left_ : weighted(entry).value_or(guess_), entry.bytesMax(), left_});
       sum += due.expected;
       if (sum > left_) break;
       wave.push_back(due);
@@ -186,6 +193,27 @@ class Waves {
   std::deque<Due> due_;
 };
 
+// Some clients decompress a whole response at once, so their limits are about the size that was produced. A sample of
+// each large slice tells how much the broker has compressed. True: a partition has to be read again, with less.
+bool reweigh(FetchList& list, uint64_t bytesMax) {
+  constexpr float kTolerated = 1.35F;  // twice: for the weight, and before a second read
+  bool isTooMuch = false;
+  for (FetchEntry* entry : list.active()) {
+    replica::Fetched& found = entry->found;
+    const uint64_t limit = std::min(entry->bytesMax(), bytesMax);
+    if (found.length <= std::min(limit, bytesMax / list.active().size()) / 64) continue;
+    const bool isAuto = found.compression == config::CompressionType::autoLz4;
+    const float ratio = isAuto ? sampleRatio({entry->id(), found.file, found.position, found.length}) : 1;
+    const float before = std::exchange(entry->weight, std::max(ratio / kTolerated, 1.0F));
+    if (entry->weight <= before * kTolerated) continue;
+    found.weigh(entry->weight);
+    if (found.cost() <= limit) continue;
+    entry->leaveOut();
+    isTooMuch = entry->isNamed = true;
+  }
+  return isTooMuch;
+}
+
 }  // namespace
 
 Co<void> readPartitions(Request& request, FetchList& list, uint64_t bytesMax, replica::NewsList delivered) {
@@ -194,6 +222,11 @@ Co<void> readPartitions(Request& request, FetchList& list, uint64_t bytesMax, re
   locateNamed(request, list);
   std::ranges::sort(list.active(), {}, &FetchEntry::rank);
   if (Waves waves(request, list, bytesMax); !waves.isDone()) co_await waves.run();
+  if (list.terms().countsProduced && reweigh(list, bytesMax)) {
+    locateNamed(request, list);
+    Waves again(request, list, bytesMax);
+    co_await again.run();
+  }
   keepWhatFits(list, bytesMax);
 }
 
@@ -202,8 +235,8 @@ void keepWhatFits(FetchList& list, uint64_t bytesMax) {
   for (FetchEntry* entry : list.active()) {
     if (entry->bytes() == 0) continue;
     const uint64_t limit = entry->plain ? std::min(bytesMax, entry->bytesMax()) : bytesMax;
-    if (!std::exchange(isFirst, false) && entry->bytes() > limit) entry->leaveOut();
-    bytesMax -= std::min<uint64_t>(bytesMax, entry->bytes());
+    if (!std::exchange(isFirst, false) && entry->bytes() + entry->found.growth > limit) entry->leaveOut();
+    bytesMax -= std::min<uint64_t>(bytesMax, entry->bytes() + entry->found.growth);
   }
 }
 

@@ -24,6 +24,14 @@ bool needsDecompression(Bytes head, Decompress what) {
          (what == Decompress::allLz4 || statesContentSize(head));
 }
 
+constexpr size_t kContentSizeAt = kFrameFlagsAt + 2, kSizedHeadBytes = kContentSizeAt + sizeof(uint64_t);
+
+uint64_t growthOfBatch(Bytes head, size_t size) {
+  if (head.size() < kSizedHeadBytes || !needsDecompression(head, Decompress::brokerLz4)) return 0;
+  const uint64_t plain = std::byteswap(loadBigEndian<uint32_t>(head.data() + kContentSizeAt));
+  return std::max(record::Layout::kHeaderBytes + plain, size) - size;
+}
+
 // Reads a range from front to back, and does not read what is skipped.
 class RangeWindow {
  public:
@@ -66,19 +74,29 @@ Decompress whatToDecompress(Lz4Support client, config::CompressionType topic) {
 }
 
 uint64_t growthOf(const StoredRange& range) {
-  constexpr size_t kContentSizeAt = kFrameFlagsAt + 2, kHeadBytes = kContentSizeAt + sizeof(uint64_t);
   uint64_t growth = 0;
   for (RangeWindow window(range); window.left() > 0;) {
-    const Bytes head = window.peek(kHeadBytes);
+    const Bytes head = window.peek(kSizedHeadBytes);
     const size_t size = record::nextBatch(head).sizeBytes;
     if (std::min(size, head.size()) < record::Layout::kHeaderBytes || size > window.left()) break;
-    if (head.size() == kHeadBytes && needsDecompression(head, Decompress::brokerLz4)) {
-      const uint64_t plain = std::byteswap(loadBigEndian<uint32_t>(head.data() + kContentSizeAt));
-      growth += std::max(record::Layout::kHeaderBytes + plain, size) - size;
-    }
+    growth += growthOfBatch(head, size);
     window.skip(size);
   }
   return growth;
+}
+
+float sampleRatio(const StoredRange& range) {
+  constexpr int kSampledBatches = 4;
+  std::array<uint8_t, kSizedHeadBytes> buffer{};
+  uint64_t stored = 0, growth = 0;
+  for (int i = 0; i < kSampledBatches && stored < range.length; ++i) {
+    const Bytes head = Bytes(buffer).first(range.file->readCached(range.position + stored, buffer));
+    const size_t size = record::nextBatch(head).sizeBytes;
+    if (std::min(size, head.size()) < record::Layout::kHeaderBytes) break;
+    stored += size;
+    growth += growthOfBatch(head, size);
+  }
+  return stored == 0 ? 1 : 1 + static_cast<float>(growth) / static_cast<float>(stored);
 }
 
 bool isSendableAsStored(const StoredRange& range, size_t& readsLeft) {

@@ -29,7 +29,6 @@ Partition::Partition(Shard& shard, TopicIdPartition id, TopicPartition name, Nod
   durableStart_ = log.start();
   highWatermark_ = std::max(log.start(), log.highWatermark());
   log.setCompactedEverywhere(log.compactedEverywhere());  // from now on the other replicas limit what expires
-  readableBytes_ = stableBytes_ = log.sizeBytes();
   log.setHighWatermark(highWatermark_);
   log.observe(this);
 }
@@ -84,7 +83,6 @@ void Partition::cutDone(const Result<void>& outcome) {
   if (stopped_) return;
   isCutting_ = false;
   highWatermark_ = std::min(highWatermark_, log_->end());
-  readableBytes_ = log_->sizeBytes();
   if (nextAssignment_) setAssignment(*std::exchange(nextAssignment_, std::nullopt));
   if (outcome) return watcher_.followAnew(*this);
   shard_.log().warning("truncation-failed", "{}: {}", name_, outcome.failure().message);
@@ -316,11 +314,11 @@ void Partition::setHighWatermark(Offset next, NodeId reporter) {
   highWatermark_ = next;
   log_->setHighWatermark(next);
   if (waits_.isWaiting()) waits_.committed(next, reporter, shard_.now());
-  uint64_t bytes = log_->sizeBytes();
-  uint64_t more = bytes > readableBytes_ ? bytes - readableBytes_ : 1;
+  const uint64_t written = openedBytes_ + log_->metrics().appendedBytes.value;
+  uint64_t more = readableBytes_.advance(next, log_->end(), written);
   // The end of a transaction releases its bytes to the consumers of committed records.
-  if (lastStableOffset() > stable) more = std::max(more, bytes - std::min(bytes, std::exchange(stableBytes_, bytes)));
-  readableBytes_ = bytes;
+  if (const Offset now = lastStableOffset(); now > stable)
+    more = std::max(more, stableBytes_.advance(now, log_->end(), written));
   watcher_.readable(*this, more);
 }
 

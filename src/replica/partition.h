@@ -31,6 +31,7 @@
 #include "replica/cold_reads.h"
 #include "replica/commit_waits.h"
 #include "replica/link_role.h"
+#include "replica/readable_bytes.h"
 #include "replica/repair_state.h"
 #include "replica/roles.h"
 #include "replica/tier.h"
@@ -85,6 +86,7 @@ struct Fetch {
   storage::Disk disk = storage::Disk::await;  // avoid: what the page cache lacks is loaded, and is pending meanwhile
   bool isCounted = true;        // false: the caller sends only a part of the bytes, and calls countBytesOut()
   bool isOfAnyReplica = false;  // a tool that compares replicas also reads those outside the ISR
+  float weight = 1;             // for Subscribers: what a stored byte counts against the consumer's limits
 };
 
 struct AbortedTransaction {
@@ -125,7 +127,10 @@ struct Fetched {
   uint64_t loadedBytes = 0;       // that this fetch has begun to load
   bool hasMore = false;           // readable records follow that a size limit or the end of the segment left out
 
-  uint64_t cost() const { return length + loadedBytes; }  // against a request's limit
+  uint64_t growth = 0;  // what Fetch::weight adds to the length
+
+  void weigh(float weight) { growth = static_cast<uint64_t>(static_cast<float>(length) * (weight - 1)); }
+  uint64_t cost() const { return length + growth + loadedBytes; }  // against a request's limit
   bool isPending() const { return pending != Pending::no; }
 
   // The consumer has to act: it hears of this at once, and each time.
@@ -434,8 +439,8 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   std::optional<metadata::Partition> nextAssignment_;  // that came meanwhile
 
   Offset highWatermark_{0};
-  uint64_t readableBytes_ = 0;  // of the log when the high watermark last moved
-  uint64_t stableBytes_ = 0;    // the same, for the last stable offset
+  const uint64_t openedBytes_ = log_->sizeBytes();
+  ReadableBytes readableBytes_, stableBytes_;
   CommitWaits waits_;
   std::vector<kj::Own<kj::PromiseFulfiller<void>>> readyWaits_;
   ColdReads coldReads_{shard_, [this] { noteLoaded(); }};

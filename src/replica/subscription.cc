@@ -113,9 +113,11 @@ std::vector<Fetched> Subscribers::fetch(const std::vector<SubscribedRef>& partit
       const std::lock_guard lock(partition->inbox->mutex);
       return partition->fetch;
     }();
-    request.bytesMax = static_cast<uint32_t>(std::min<uint64_t>(request.bytesMax, bytesMax));
+    request.bytesMax =
+        static_cast<uint32_t>(static_cast<double>(std::min<uint64_t>(request.bytesMax, bytesMax)) / request.weight);
     request.firstBatchWhole = firstBatchWhole;
-    const Fetched& fetched = found.emplace_back(read_(partition->id, request));
+    Fetched& fetched = found.emplace_back(read_(partition->id, request));
+    fetched.weigh(request.weight);
     partition->isPending = fetched.isPending();
     firstBatchWhole &= fetched.cost() == 0;
     bytesMax -= std::min(bytesMax, fetched.cost());

@@ -179,6 +179,7 @@ Result<void> plan(Request& request, const wire::FetchRequest& asked, Plan& plan)
               .followerMayServe = plan.version >= kFollowersFrom,
               .isOfAnyReplica = std::min(asked.replicaId, asked.replicaState.replicaId) == kDebuggingReplicaId,
               .isDenied = std::max(asked.replicaId, asked.replicaState.replicaId) >= 0 && !authorizeCluster(request),
+              .countsProduced = plan.lz4 != Lz4Support::no && request.session.softwareName != "mq",
               .rack = asked.rackId.substr(0, kRackBytesMax)});
   if (!plan.fullAnswer) {
     for (const auto& topic : asked.forgottenTopicsData) {
