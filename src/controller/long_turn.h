@@ -4,17 +4,14 @@
 #include <memory>
 
 #include "runtime/coro.h"
-#include "runtime/shard.h"
+#include "runtime/pace.h"
 #include "runtime/slots.h"
 
 namespace mq::controller {
 
 inline constexpr Duration kLongTurn = 100ms;
 
-inline bool isTurnLong(Shard& shard) {
-  const Duration began((shard.timer().now() - kj::origin<kj::TimePoint>()) / kj::NANOSECONDS);
-  return shard.now().time_since_epoch() - began > kLongTurn;
-}
+inline bool isTurnLong(Shard& shard) { return turnLength(shard) > kLongTurn; }
 
 // Spreads a burst of decisions over several turns, and keeps their order.
 class DecisionPacer {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include <kj/debug.h>
+
 #include "kafka/error_lists.h"
 #include "kafka/handlers/group_types.h"
 #include "kafka/handlers/handlers.h"
@@ -158,6 +160,20 @@ kj::Promise<Response> serve(Request& request) {
   }
 }
 
+template <class M, auto handler>
+Co<typename M::Response> listing(Request& request, M message) {
+  co_await admitListing(request);
+  if constexpr (std::is_same_v<decltype(handler(request, std::move(message))), typename M::Response>) {
+    co_return handler(request, std::move(message));
+  } else {
+    co_return co_await handler(request, std::move(message));
+  }
+}
+
+// The same, if the response may be large. Metadata and OffsetFetch decide that for each request.
+template <class M, auto handler>
+constexpr Serve serveListing = serve<M, listing<M, handler>>;
+
 // Of a handler that makes the frame itself.
 template <class M, auto handler>
 kj::Promise<Response> serveFrame(Request& request) {
@@ -208,9 +224,9 @@ constexpr std::array kServed = {
     row<LeaveGroupRequest>("LeaveGroup", {.group = Op::read}, errors::kOfMember, serve<LeaveGroupRequest, leaveGroup>),
     row<SyncGroupRequest>("SyncGroup", {.group = Op::read}, errors::kSyncGroup, serve<SyncGroupRequest, syncGroup>),
     row<DescribeGroupsRequest>("DescribeGroups", {.group = Op::describe}, errors::kOfGroup,
-                               serve<DescribeGroupsRequest, describeGroups>),
+                               serveListing<DescribeGroupsRequest, describeGroups>),
     row<ListGroupsRequest>("ListGroups", {.group = Op::describe, .isFiltered = true}, errors::kOfCoordinator,
-                           serve<ListGroupsRequest, listGroups>),
+                           serveListing<ListGroupsRequest, listGroups>),
     row<SaslHandshakeRequest>("SaslHandshake", {.isOpen = true}, errors::kSasl,
                               serve<SaslHandshakeRequest, saslHandshake>),
     row<ApiVersionsRequest>("ApiVersions", {.isOpen = true}, errors::kApiVersions, apiVersions),
@@ -239,19 +255,19 @@ constexpr std::array kServed = {
     row<TxnOffsetCommitRequest>("TxnOffsetCommit", {.topic = Op::read, .group = Op::read, .transaction = Op::write},
                                 errors::kTxnOffsetCommit, serve<TxnOffsetCommitRequest, txnOffsetCommit>),
     row<DescribeAclsRequest>("DescribeAcls", {.cluster = Op::describe}, errors::kAcls,
-                             serve<DescribeAclsRequest, describeAcls>),
+                             serveListing<DescribeAclsRequest, describeAcls>),
     row<CreateAclsRequest>("CreateAcls", {.cluster = Op::alter}, errors::kAcls, serve<CreateAclsRequest, createAcls>),
     row<DeleteAclsRequest>("DeleteAcls", {.cluster = Op::alter}, errors::kAcls, serve<DeleteAclsRequest, deleteAcls>),
     row<DescribeConfigsRequest>(
         "DescribeConfigs", {.topic = Op::describeConfigs, .group = Op::describeConfigs, .cluster = Op::describeConfigs},
-        errors::kDescribeConfigs, serve<DescribeConfigsRequest, describeConfigs>),
+        errors::kDescribeConfigs, serveListing<DescribeConfigsRequest, describeConfigs>),
     row<AlterConfigsRequest>("AlterConfigs",
                              {.topic = Op::alterConfigs, .group = Op::alterConfigs, .cluster = Op::alterConfigs},
                              errors::kAlterConfigs, serve<AlterConfigsRequest, alterConfigs>),
     row<AlterReplicaLogDirsRequest>("AlterReplicaLogDirs", {.cluster = Op::alter}, errors::kAlterReplicaLogDirs,
                                     serve<AlterReplicaLogDirsRequest, alterReplicaLogDirs>),
     row<DescribeLogDirsRequest>("DescribeLogDirs", {.cluster = Op::describe}, errors::kDescribeLogDirs,
-                                serve<DescribeLogDirsRequest, describeLogDirs>),
+                                serveListing<DescribeLogDirsRequest, describeLogDirs>),
     row<SaslAuthenticateRequest>("SaslAuthenticate", {.isOpen = true}, errors::kSasl,
                                  serveFrame<SaslAuthenticateRequest, saslAuthenticate>),
     row<CreatePartitionsRequest>("CreatePartitions", {.topic = Op::alter}, errors::kCreatePartitions,
@@ -268,16 +284,16 @@ constexpr std::array kServed = {
                                             serve<AlterPartitionReassignmentsRequest, alterPartitionReassignments>),
     row<ListPartitionReassignmentsRequest>("ListPartitionReassignments", {.cluster = Op::describe},
                                            errors::kOfController,
-                                           serve<ListPartitionReassignmentsRequest, listPartitionReassignments>),
+                                           serveListing<ListPartitionReassignmentsRequest, listPartitionReassignments>),
     row<OffsetDeleteRequest>("OffsetDelete", {.topic = Op::read, .group = Op::delete_}, errors::kChangeOffsets,
                              serve<OffsetDeleteRequest, offsetDelete>),
     row<DescribeClientQuotasRequest>("DescribeClientQuotas", {.cluster = Op::describeConfigs}, errors::kOfCluster,
-                                     serve<DescribeClientQuotasRequest, describeClientQuotas>),
+                                     serveListing<DescribeClientQuotasRequest, describeClientQuotas>),
     row<AlterClientQuotasRequest>("AlterClientQuotas", {.cluster = Op::alterConfigs}, errors::kOfController,
                                   serve<AlterClientQuotasRequest, alterClientQuotas>),
-    row<DescribeUserScramCredentialsRequest>("DescribeUserScramCredentials", {.cluster = Op::describe},
-                                             errors::kScramCredentials,
-                                             serve<DescribeUserScramCredentialsRequest, describeUserScramCredentials>),
+    row<DescribeUserScramCredentialsRequest>(
+        "DescribeUserScramCredentials", {.cluster = Op::describe}, errors::kScramCredentials,
+        serveListing<DescribeUserScramCredentialsRequest, describeUserScramCredentials>),
     row<AlterUserScramCredentialsRequest>("AlterUserScramCredentials", {.cluster = Op::alter},
                                           errors::kScramCredentials,
                                           serve<AlterUserScramCredentialsRequest, alterUserScramCredentials>),
@@ -289,7 +305,7 @@ constexpr std::array kServed = {
     row<DescribeClusterRequest>("DescribeCluster", {.cluster = Op::describe}, errors::kDescribeCluster,
                                 serve<DescribeClusterRequest, describeCluster>),
     row<DescribeProducersRequest>("DescribeProducers", {.topic = Op::read}, errors::kDescribeProducers,
-                                  serve<DescribeProducersRequest, describeProducers>),
+                                  serveListing<DescribeProducersRequest, describeProducers>),
     row<UnregisterBrokerRequest>("UnregisterBroker", {.cluster = Op::alter}, errors::kUnregisterBroker,
                                  serve<UnregisterBrokerRequest, unregisterBroker>),
     row<ConsumerGroupHeartbeatRequest>("ConsumerGroupHeartbeat", {.topic = Op::describe, .group = Op::read},
@@ -297,19 +313,20 @@ constexpr std::array kServed = {
                                        serve<ConsumerGroupHeartbeatRequest, consumerGroupHeartbeat>),
     row<ConsumerGroupDescribeRequest>("ConsumerGroupDescribe", {.topic = Op::describe, .group = Op::describe},
                                       errors::kDescribeGroup,
-                                      serve<ConsumerGroupDescribeRequest, consumerGroupDescribe>),
+                                      serveListing<ConsumerGroupDescribeRequest, consumerGroupDescribe>),
     row<ShareGroupHeartbeatRequest>("ShareGroupHeartbeat", {.topic = Op::describe, .group = Op::read},
                                     errors::kGroupHeartbeat, serve<ShareGroupHeartbeatRequest, shareGroupHeartbeat>),
     row<ShareGroupDescribeRequest>("ShareGroupDescribe", {.topic = Op::describe, .group = Op::describe},
-                                   errors::kDescribeGroup, serve<ShareGroupDescribeRequest, shareGroupDescribe>),
+                                   errors::kDescribeGroup, serveListing<ShareGroupDescribeRequest, shareGroupDescribe>),
     row<StreamsGroupHeartbeatRequest>("StreamsGroupHeartbeat", {.topic = Op::describe, .group = Op::read},
                                       errors::kStreamsGroupHeartbeat,
                                       serve<StreamsGroupHeartbeatRequest, streamsGroupHeartbeat>),
     row<StreamsGroupDescribeRequest>("StreamsGroupDescribe", {.topic = Op::describe, .group = Op::describe},
-                                     errors::kDescribeGroup, serve<StreamsGroupDescribeRequest, streamsGroupDescribe>),
+                                     errors::kDescribeGroup,
+                                     serveListing<StreamsGroupDescribeRequest, streamsGroupDescribe>),
     row<DescribeShareGroupOffsetsRequest>("DescribeShareGroupOffsets", {.topic = Op::describe, .group = Op::describe},
                                           errors::kOfOffsets,
-                                          serve<DescribeShareGroupOffsetsRequest, describeShareGroupOffsets>),
+                                          serveListing<DescribeShareGroupOffsetsRequest, describeShareGroupOffsets>),
     row<AlterShareGroupOffsetsRequest>("AlterShareGroupOffsets", {.topic = Op::read, .group = Op::read},
                                        errors::kChangeOffsets,
                                        serve<AlterShareGroupOffsetsRequest, alterShareGroupOffsets>),
@@ -321,18 +338,18 @@ constexpr std::array kServed = {
         serve<StreamsGroupTopologyDescriptionUpdateRequest, streamsGroupTopologyDescriptionUpdate>),
     row<DescribeTransactionsRequest>("DescribeTransactions", {.topic = Op::describe, .transaction = Op::describe},
                                      errors::kDescribeTransactions,
-                                     serve<DescribeTransactionsRequest, describeTransactions>),
+                                     serveListing<DescribeTransactionsRequest, describeTransactions>),
     row<ListTransactionsRequest>("ListTransactions", {.transaction = Op::describe, .isFiltered = true},
-                                 errors::kListTransactions, serve<ListTransactionsRequest, listTransactions>),
+                                 errors::kListTransactions, serveListing<ListTransactionsRequest, listTransactions>),
     row<GetTelemetrySubscriptionsRequest>("GetTelemetrySubscriptions", {.isOpen = true}, errors::kTelemetry,
                                           serve<GetTelemetrySubscriptionsRequest, getTelemetrySubscriptions>),
     row<PushTelemetryRequest>("PushTelemetry", {.isOpen = true}, errors::kTelemetry,
                               serve<PushTelemetryRequest, pushTelemetry>),
     row<ListConfigResourcesRequest>("ListConfigResources", {.cluster = Op::describeConfigs}, errors::kOfCluster,
-                                    serve<ListConfigResourcesRequest, listConfigResources>),
+                                    serveListing<ListConfigResourcesRequest, listConfigResources>),
     row<DescribeTopicPartitionsRequest>("DescribeTopicPartitions", {.topic = Op::describe},
                                         errors::kDescribeTopicPartitions,
-                                        serve<DescribeTopicPartitionsRequest, describeTopicPartitions>),
+                                        serveListing<DescribeTopicPartitionsRequest, describeTopicPartitions>),
     row<ShareFetchRequest>("ShareFetch", {.topic = Op::read, .group = Op::read}, errors::kShareFetch,
                            serveFrame<ShareFetchRequest, shareFetch>),
     row<ShareAcknowledgeRequest>("ShareAcknowledge", {.topic = Op::read, .group = Op::read}, errors::kShareFetch,
@@ -383,6 +400,15 @@ size_t indexOf(const Api& api) { return static_cast<size_t>(&api - kServed.data(
 bool hasKnownHeader(int16_t key, int16_t version) {
   const Api* api = findApi(key);
   return api != nullptr && version >= 0 && version <= api->versions.last;
+}
+
+Co<void> admitListing(Request& request) {
+  constexpr Duration kGivenUpAfter = 1s;  // a client that has only closed its side waits no longer
+  request.frame = {};
+  const Instant began = request.server.shard().now();
+  request.listing = co_await request.server.admission().nextListing(request.api.key, request.session.application);
+  if (request.session.isLeaving && request.server.shard().now() - began > kGivenUpAfter)
+    kj::throwFatalException(KJ_EXCEPTION(DISCONNECTED, "the client has gone while its request waited"));
 }
 
 Response respondAs(const Request& request, const wire::Message& descriptor, const void* message, int16_t version) {

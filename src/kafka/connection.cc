@@ -22,7 +22,6 @@ namespace mq::kafka {
 namespace {
 
 constexpr size_t kTurnBytesMax = 1 << 20;      // read from one client before others get a look
-constexpr size_t kTurnRequestsMax = 64;        // likewise
 constexpr size_t kGatherBytesMax = 256 << 10;  // written at a time
 constexpr size_t kGatherAnswersMax = 64;
 constexpr size_t kUnsentBytesMax = 256 << 10;      // of encoded answers; with more the client is not served further
@@ -32,11 +31,6 @@ constexpr uint64_t kSlowestBytesPerSecond = 64 << 10;  // a frame may take longe
 // While other clients wait for the memory that a response holds, its client has this long, plus a second per MiB.
 constexpr Duration kReadUnderPressureWithin = 5s;
 constexpr Duration kThrottleCheckEvery = 1s;  // a throttled client resumes this soon after its quota has changed
-
-// Resolves after the loop has written what this turn has produced, and has looked at its other sockets.
-kj::Promise<void> yieldToOthers(Shard& shard) {
-  return kj::evalLast([&shard] { return shard.after(0ms); });
-}
 
 void nameApplication(Session& session) {
   session.application = patternHash(session.clientId, patternHash(session.principal.name));
@@ -235,7 +229,7 @@ void Connection::reject(const std::string& mistake) {
 }
 
 Co<void> Connection::receive() {
-  size_t readThisTurn = 0, startedThisTurn = 0;
+  size_t readThisTurn = 0;
   bool isAdmitted = false;  // the next frame may start as soon as it is whole
   for (;;) {
     if (isLoggingIn_) {  // the last step decides how the next frame is read
@@ -248,6 +242,10 @@ Co<void> Connection::receive() {
     if (auto key = isAdmitted ? std::nullopt : reader_.nextKey()) {
       while (!mayStart(*key)) co_await whenMayStart(*key);
       if (throttledUntil_) co_await whenUnthrottled();
+      if (!server_.admission().hasTime()) {
+        frameSince_.reset();
+        co_await server_.admission().nextTurn(session_.application);
+      }
       isAdmitted = true;
     }
     Frame frame;
@@ -262,10 +260,6 @@ Co<void> Connection::receive() {
         co_return;
       }
       isLoggingIn_ |= !login_.isOpen();
-      if (++startedThisTurn == kTurnRequestsMax) {
-        co_await yieldToOthers(server_.shard());
-        readThisTurn = startedThisTurn = 0;
-      }
       continue;
     }
     if (next == FrameReader::Next::mistake) {
@@ -290,14 +284,14 @@ Co<void> Connection::receive() {
       count = stream_->readNow(space, &open);
     } else {
       co_await yieldToOthers(server_.shard());
-      readThisTurn = startedThisTurn = 0;
+      readThisTurn = 0;
       continue;
     }
     if (count == 0) {
       if (!open) break;
       if (reader_.partial() && !frameSince_) frameSince_ = server_.shard().now();
       count = co_await stream_->tryRead(space.data(), 1, space.size());
-      readThisTurn = startedThisTurn = 0;
+      readThisTurn = 0;
       if (count == 0) break;
       lastActive_ = server_.shard().now();
     }
@@ -433,6 +427,7 @@ void Connection::finished(Pending& pending, Response&& response) {
   pending.count(pending.response.bytes.capacity() + plainBytesOf(pending.response));
   unsentBytes_ += pending.response.bytes.size() + plainBytesOf(pending.response);
   --unanswered_;
+  if (pending.request.listing) pending.request.listing->fulfill();
   if (const Request& request = pending.request; request.throttle > 0s) {  // the handler may have raised it
     throttledUntil_ = std::max(throttledUntil_.value_or(request.received), request.received + request.throttle);
     server_.metrics().quotaThrottled.add();

@@ -6,7 +6,7 @@
 //
 // Requests take effect in order: a request starts when all earlier ones have their responses. Only a Produce may start
 // beside other Produce requests, because appends keep their order anyway. A request gets its memory when it may start,
-// so one that waits for its turn holds none that others need.
+// so one that waits for its turn holds none that others need. admission.h says when the shard has time for it.
 //
 // Until the client has logged in (login.h), it is served one small request at a time, within a deadline. A client that
 // exceeds a quota gets its response at once, and then its next request waits for the throttle time (KIP-219).

@@ -2,26 +2,44 @@
 
 #include <algorithm>
 
+#include <kj/debug.h>
+
 #include "base/check.h"
 #include "base/saturating.h"
 #include "base/wording.h"
+#include "runtime/tls_session.h"
 #include "runtime/tls_stream.h"
 #include "security/refusal.h"
 
 namespace mq::kafka {
 namespace {
 
-// After one new connection for each shard. A storm of logins then waits in the kernel's backlog, and does not fill the
-// turns in which established clients are served.
-constexpr Duration kLoginPause = 1ms;
+// The time of a handshake counts from its turn, and a client that has given up by then costs no signature.
+Co<kj::Own<Stream>> shakeHandsInTurn(Server& server, kj::Own<Stream> stream, std::shared_ptr<TlsPort> tls,
+                                     Duration limit) {
+  Buffer hello(1_KiB);
+  hello.resize(co_await server.shard().within(limit, stream->tryRead(hello.data(), 1, hello.size())));
+  auto gone = stream->whenPeerClosed().then([] {
+    kj::throwFatalException(KJ_EXCEPTION(DISCONNECTED, "the client closed the connection before its TLS handshake"));
+  });
+  if (!hello.empty() && hello.front() == kTlsFirstByte)
+    co_await server.admission().nextLogin().exclusiveJoin(kj::mv(gone));
+  kj::Promise<kj::Own<Stream>> secured =
+      acceptTls(server.shard(), Pool::login, kj::mv(stream), std::move(tls), std::move(hello));
+  co_return co_await server.shard().within(limit, kj::mv(secured));
+}
+
+Co<void> serveWithSasl(Server& server, kj::Own<Stream> stream, const ListenerOptions& options, kj::Own<void> ticket) {
+  co_await server.admission().nextLogin();
+  server.serve(kj::mv(stream), options, kj::mv(ticket));
+}
 
 Co<void> serveWithTls(Server& server, kj::Own<Stream> stream, const ListenerOptions& options,
                       std::shared_ptr<TlsPort> tls, kj::Own<void> ticket) {
   const security::Principal stranger{.host = plainHost(stream->peer().host)};
   const int32_t timeoutMs = server.settings().security.loginTimeoutMs;
   try {
-    kj::Promise<kj::Own<Stream>> secured = acceptTls(server.shard(), Pool::login, kj::mv(stream), std::move(tls));
-    stream = co_await server.shard().within(durationOfMs(timeoutMs), kj::mv(secured));
+    stream = co_await shakeHandsInTurn(server, kj::mv(stream), std::move(tls), durationOfMs(timeoutMs));
   } catch (const kj::Exception& reason) {
     if (reason.getType() == kj::Exception::Type::DISCONNECTED) {  // port probes do that all day
       server.shard().log().debug("connection-failed", "{}: {}", stranger.host, describe(reason));
@@ -94,12 +112,10 @@ void Acceptor::stop() {
 }
 
 Co<void> Acceptor::accept(Bound& bound) {
-  const bool isSecured = bound.options->security.usesTls() || bound.options->security.usesSasl();
-  for (uint64_t admitted = 0;;) {
-    const bool isAdmitted = handOver(co_await bound.listener->acceptDescriptor(), bound);
-    Duration pause = rates_.accepted();
-    if (isSecured && isAdmitted && ++admitted % shard_.count() == 0) pause = std::max(pause, kLoginPause);
-    if (pause > 0s) co_await shard_.after(pause);
+  for (;;) {
+    handOver(co_await bound.listener->acceptDescriptor(), bound);
+    if (const Duration pause = rates_.accepted(); pause > 0s) co_await shard_.after(pause);
+    if (!servers_[shard_.index()]->admission().hasTime()) co_await servers_[shard_.index()]->admission().nextTurn(0);
   }
 }
 
@@ -121,7 +137,7 @@ std::optional<std::string> Acceptor::refusal(int descriptor, const std::string& 
   return std::nullopt;
 }
 
-bool Acceptor::handOver(int descriptor, Bound& bound) {
+void Acceptor::handOver(int descriptor, Bound& bound) {
   std::string host;
   auto failed = kj::runCatchingExceptions([&] {
     kj::Own<Stream> stream = shard_.network().adopt(descriptor);
@@ -139,9 +155,9 @@ bool Acceptor::handOver(int descriptor, Bound& bound) {
   });
   KJ_IF_MAYBE (e, failed) {
     shard_.log().debug("connection-failed", "on accept: {}", describe(*e));
-    return false;
+    return;
   }
-  if (descriptor < 0) return false;
+  if (descriptor < 0) return;
   ++count_;
   bound.metrics.connections.add();
   ++perAddress_[host];
@@ -156,7 +172,6 @@ bool Acceptor::handOver(int descriptor, Bound& bound) {
   } else {
     shard_.post(target, std::move(adopt));
   }
-  return !admission.isRefused;
 }
 
 void Acceptor::greet(Server& server, int descriptor, Bound& bound, const std::string& host,
@@ -167,6 +182,8 @@ void Acceptor::greet(Server& server, int descriptor, Bound& bound, const std::st
     auto serve = [&server, &options = *bound.options, tls = bound.tls, isRefused = admission.isRefused,
                   stream = here.network().adopt(descriptor), ticket = kj::mv(ticket)]() mutable {
       if (isRefused) return;
+      if (tls == nullptr && options.security.usesSasl())
+        return server.tasks().add(serveWithSasl(server, kj::mv(stream), options, kj::mv(ticket)));
       if (tls == nullptr) return server.serve(kj::mv(stream), options, kj::mv(ticket));
       server.tasks().add(serveWithTls(server, kj::mv(stream), options, tls, kj::mv(ticket)));
     };

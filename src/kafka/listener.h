@@ -50,7 +50,7 @@ class Acceptor {
     metrics::ListenerMetrics metrics = {};
   };
   Co<void> accept(Bound& bound);
-  bool handOver(int descriptor, Bound& bound);  // false: the connection is refused
+  void handOver(int descriptor, Bound& bound);
   void greet(Server& server, int descriptor, Bound& bound, const std::string& host,
              ConnectionRates::Admission admission);  // on the server's shard
   const config::BrokerSettings& settings() const { return servers_[shard_.index()]->settings(); }

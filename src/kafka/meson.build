@@ -1,4 +1,5 @@
 kafka_sources = custom_target(kwargs: joined, input: files(
+  'admission.cc',
   'apis.cc',
   'batches_in_flight.cc',
   'buffer_pool.cc',

@@ -30,8 +30,9 @@ struct Request {
   Instant received;
   Duration throttle{0};  // imposed by a quota: the response reports it, and the connection is not read for so long
   security::QuotaKind throttledBy = security::QuotaKind::requestTime;
-  std::vector<std::string> throttledTopics = {};  // the first few of a throttled Produce
-  Duration pause{0};                              // as `throttle`, but the client is not told
+  std::vector<std::string> throttledTopics = {};     // the first few of a throttled Produce
+  Duration pause{0};                                 // as `throttle`, but the client is not told
+  kj::Own<kj::PromiseFulfiller<void>> listing = {};  // see admitListing()
 
   // The longest delay counts.
   void throttleBy(security::QuotaKind quota, Duration delay) {
@@ -40,6 +41,9 @@ struct Request {
     throttledBy = quota;
   }
 };
+
+// Before a handler builds a response that may be far larger than its request (admission.h). It frees the frame.
+Co<void> admitListing(Request& request);
 
 struct PlainRange;
 

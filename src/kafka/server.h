@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "admin/context.h"
+#include "kafka/admission.h"
 #include "kafka/apis.h"
 #include "kafka/buffer_pool.h"
 #include "kafka/request.h"
@@ -40,6 +41,7 @@ struct ServerBudgets {
   RequestMemory requestMemory;
   Budget fetchSessions, fetchLists;
   Budget clientMetrics;
+  Budget logins{2};  // Admission::nextLogin()
 };
 
 struct ServerOptions {
@@ -100,6 +102,7 @@ class Server : public admin::Context {
   // What handlers work with.
   const ServerOptions& options() const { return options_; }
   BufferPool& pool() { return pool_; }
+  Admission& admission() { return admission_; }
   Account& fetchSessionSlots() { return fetchSessionSlots_; }
   Account& fetchListMemory() { return fetchListMemory_; }
   // Those of the whole node on shard 0, and none on the others.
@@ -144,6 +147,7 @@ class Server : public admin::Context {
   };
   std::map<TopicIdPartition, Fetched> fetched_;
   BufferPool pool_;
+  Admission admission_{shard(), pool_, budgets_->logins};
   Account fetchSessionSlots_{budgets_->fetchSessions, nullptr}, fetchListMemory_{budgets_->fetchLists, nullptr};
   std::map<std::pair<std::string, std::string>, uint64_t> newProducers_;
   int64_t nextProducerId_ = 0;

@@ -71,6 +71,15 @@ Topic refused(const Request& request, const Asked& asked, Error error) {
   return topic;
 }
 
+bool hasManyPartitions(const metadata::Image& image, const std::vector<Asked>& topics) {
+  int64_t left = 100;
+  return std::ranges::any_of(topics, [&](const Asked& asked) {
+    const metadata::TopicRef topic =
+        asked.topicId.isZero() && asked.name ? image.topic(*asked.name) : image.topic(asked.topicId);
+    return (left -= topic != nullptr ? topic->partitionCount() : 1) < 0;
+  });
+}
+
 // Names that are not there and may be made. The answer then finds them in the image, or says what went wrong.
 std::vector<std::string> missing(const Request& request, const std::vector<Asked>& topics) {
   const metadata::Image& image = request.server.image();
@@ -104,6 +113,7 @@ Co<wire::MetadataResponse> metadata(Request& request, wire::MetadataRequest aske
   }
   if (server.controller().hasPeers() && (all || !asked.topics->empty()))
     co_await server.controller().whenLeadersAreCurrent();
+  if (all || hasManyPartitions(server.image(), *asked.topics)) co_await admitListing(request);
 
   const metadata::Image& image = server.image();
   wire::MetadataResponse response;

@@ -71,6 +71,8 @@ Answered single(const Request& request, const Asked& asked, Fetched&& fetched) {
 }  // namespace
 
 Co<Answered> offsetFetch(Request& request, Asked asked) {
+  if (!asked.topics || std::ranges::any_of(asked.groups, [](const Group& group) { return !group.topics; }))
+    co_await admitListing(request);
   if (request.version < kManyGroupsFrom) {
     Group group;
     group.groupId = asked.groupId;

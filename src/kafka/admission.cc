@@ -1,0 +1,83 @@
+#include "kafka/admission.h"
+
+namespace mq::kafka {
+namespace {
+
+constexpr Duration kTurnMax = 2ms;
+// After so long the next listing begins anyway: this one may wait for a commit, and long polls may hold the memory.
+constexpr Duration kListingAwaitedFor = 100ms;
+
+}  // namespace
+
+kj::Promise<void> yieldToOthers(Shard& shard) {
+  return kj::evalLast([&shard] { return shard.after(0ms); });
+}
+
+kj::Promise<Admission::Permit> Admission::Queue::add(uint32_t application) {
+  auto wait = kj::newPromiseAndFulfiller<Permit>();
+  auto& own = waiting_[application];
+  if (own.empty()) order_.push_back(application);
+  own.push_back(kj::mv(wait.fulfiller));
+  return kj::mv(wait.promise);
+}
+
+void Admission::Queue::grantNext(Permit permit) {
+  const auto own = waiting_.find(order_.front());
+  order_.pop_front();
+  own->second.front()->fulfill(kj::mv(permit));
+  own->second.pop_front();
+  if (own->second.empty())
+    waiting_.erase(own);
+  else
+    order_.push_back(own->first);
+}
+
+Admission::Admission(Shard& shard, const BufferPool& pool, Budget& logins)
+    : shard_(shard), pool_(pool), logins_(logins, &shard), tasks_(shard.log(), "kafka-task") {}
+
+bool Admission::hasTime() const { return turnLength(shard_) < kTurnMax; }
+
+kj::Promise<void> Admission::nextTurn(uint32_t application) {
+  kj::Promise<Permit> granted = requests_.add(application);
+  if (!std::exchange(requests_.isServed, true)) tasks_.add(serveRequests());
+  return granted.ignoreResult();
+}
+
+// Those that wait get a time of their own in each turn, so new requests cannot starve them.
+Co<void> Admission::serveRequests() {
+  while (!requests_.isEmpty()) {
+    co_await yieldToOthers(shard_);
+    for (const Instant end = shard_.now() + kTurnMax; !requests_.isEmpty() && shard_.now() < end;) {
+      requests_.grantNext({});
+      co_await kj::evalLater([] {});
+    }
+  }
+  requests_.isServed = false;
+}
+
+kj::Promise<Admission::Permit> Admission::nextListing(int16_t api, uint32_t application) {
+  Queue& queue = listings_[api];
+  kj::Promise<Permit> granted = queue.add(application);
+  if (!std::exchange(queue.isServed, true)) tasks_.add(serveListings(queue));
+  return granted;
+}
+
+Co<void> Admission::serveListings(Queue& queue) {
+  while (!queue.isEmpty()) {
+    for (const Instant end = shard_.now() + kListingAwaitedFor; pool_.spent() && shard_.now() < end;)
+      co_await shard_.after(kTurnMax);
+    auto done = kj::newPromiseAndFulfiller<void>();
+    queue.grantNext(kj::mv(done.fulfiller));
+    co_await done.promise.catch_([](kj::Exception&&) {}).exclusiveJoin(shard_.after(kListingAwaitedFor));
+    co_await yieldToOthers(shard_);
+  }
+  queue.isServed = false;
+}
+
+// The pool takes its jobs in order, so an empty one measures its queue. A silent client holds nothing that way.
+Co<void> Admission::nextLogin() {
+  const Loan turn = co_await logins_.borrow(1);
+  co_await shard_.run(Pool::login, [] {});
+}
+
+}  // namespace mq::kafka
