@@ -94,6 +94,7 @@ class KafkaModule final : public Module {
                                                   node_.tlsPorts);
     node_.first.atEnd([shown = acceptor_->showMetrics(node_.shards[0]->metrics)] {});
     acceptor_->avoidShards([this](uint32_t shard) { return node_.watchdog.isLate(shard); });
+    acceptor_->limitByMemory(node_.clientMemory.connectionsMax);
     acceptor_->start();
     registration_->onState([this](const controller::BrokerState& state) { followState(state); });
     co_await registration_->serve(

@@ -138,6 +138,15 @@ Co<void> Connection::whenUnthrottled() {
   throttledUntil_.reset();
 }
 
+// A quota holds across connections: the first Produce of a new one waits for the debt of the others.
+Co<void> Connection::whenArrearsArePaid() {
+  updateQuotas();
+  const Duration arrears = quotas_.produceArrears(server_.shard().now());
+  throttledUntil_ = server_.shard().now() + arrears;
+  co_await whenUnthrottled();
+  mayProduce_ = arrears == 0s || !session_.isLeaving;
+}
+
 // Counts the time of work(), up to its first wait, against request_percentage.
 template <class Work>
 auto Connection::chargingTime(Work work) {
@@ -196,6 +205,10 @@ void Connection::endIdleFetchSession(Instant now) {
     session_.fetch = nullptr;
 }
 
+Duration Connection::idleFor(Instant now) const {
+  return pending_.empty() && !writingSince_ && !reader_.partial() ? now - lastActive_ : 0s;
+}
+
 void Connection::abort(std::string reason) {
   server_.shard().log().info("connection-closed", "{}: {}", describePeer(), reason);
   abort_->fulfill();
@@ -242,6 +255,7 @@ Co<void> Connection::receive() {
     if (auto key = isAdmitted ? std::nullopt : reader_.nextKey()) {
       while (!mayStart(*key)) co_await whenMayStart(*key);
       if (throttledUntil_) co_await whenUnthrottled();
+      if (*key == wire::ProduceRequest::kApiKey && !mayProduce_ && quotas_.any()) co_await whenArrearsArePaid();
       if (!server_.admission().hasTime()) {
         frameSince_.reset();
         co_await server_.admission().nextTurn(session_.application);
@@ -386,6 +400,11 @@ bool Connection::start(Frame frame) {
                   .body = reader,
                   .received = now};
   updateQuotas();
+  // The client has not waited: it has gone, or this request is the first to tell its name.
+  if (key == wire::ProduceRequest::kApiKey && !std::exchange(mayProduce_, true) && quotas_.produceArrears(now) > 0s) {
+    server_.shard().log().info("connection-closed", "{}: the client is over its producer_byte_rate", describePeer());
+    return false;
+  }
   if (quotas_.any() && login_.isOpen() && key != wire::SaslHandshakeRequest::kApiKey) {
     request.throttleBy(security::QuotaKind::requestTime, quotas_.requestDelay(now));
     if (key == wire::ProduceRequest::kApiKey)

@@ -50,6 +50,7 @@ class Connection {
 
   enum class Overdue : uint8_t { no, stalled, notReading, abandoned, idle };
   Overdue overdue(Instant now) const;
+  Duration idleFor(Instant now) const;
   const Session& session() const { return session_; }
   void endIdleFetchSession(Instant now);  // each append to its partitions has to tell it
 
@@ -79,6 +80,7 @@ class Connection {
   void followLogin(Instant began);
   bool updateQuotas();  // returns whether the client's quotas have changed
   Co<void> whenUnthrottled();
+  Co<void> whenArrearsArePaid();
   template <class Work>
   auto chargingTime(Work work);
   void watchPeer();
@@ -103,6 +105,7 @@ class Connection {
   kj::Own<kj::PromiseFulfiller<void>> wakeEmpty_;     // waits for the last answer
 
   int16_t waitingKey_ = 0;
+  bool mayProduce_ = false;          // it has produced, or has waited for the debt of its quota
   bool isStopping_ = false;          // leave() was called
   bool isWaitingForMemory_ = false;  // the client is not idle meanwhile
   bool isLoggingIn_ = false;         // the login was not open when the last request started, or has been since

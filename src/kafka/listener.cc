@@ -113,7 +113,12 @@ void Acceptor::stop() {
 
 Co<void> Acceptor::accept(Bound& bound) {
   for (;;) {
-    handOver(co_await bound.listener->acceptDescriptor(), bound);
+    const int descriptor = co_await bound.listener->acceptDescriptor();
+    try {
+      co_await admit(descriptor, bound);
+    } catch (const kj::Exception& reason) {
+      shard_.log().debug("connection-failed", "on accept: {}", describe(reason));
+    }
     if (const Duration pause = rates_.accepted(); pause > 0s) co_await shard_.after(pause);
     if (!servers_[shard_.index()]->admission().hasTime()) co_await servers_[shard_.index()]->admission().nextTurn(0);
   }
@@ -123,8 +128,9 @@ std::optional<std::string> Acceptor::refusal(int descriptor, const std::string& 
   if (count_ >= static_cast<size_t>(settings().connectionsMax))
     return fmt::format("{} open, which is the limit of max.connections",
                        counted(count_, "connection is", "connections are"));
-  auto found = perAddress_.find(host);
-  const size_t fromHost = found == perAddress_.end() ? 0 : found->second;
+  if (count_ >= connectionsInMemory_)
+    return fmt::format("{} connections are open, which is all that client.state.max.bytes allows", count_);
+  const size_t fromHost = countOf(host);
   if (fromHost >= static_cast<size_t>(settings().connectionsPerAddressMax))
     return fmt::format("{} open, which is the limit of max.connections.per.ip",
                        counted(fromHost, "connection from this address is", "connections from this address are"));
@@ -137,27 +143,50 @@ std::optional<std::string> Acceptor::refusal(int descriptor, const std::string& 
   return std::nullopt;
 }
 
-void Acceptor::handOver(int descriptor, Bound& bound) {
-  std::string host;
-  auto failed = kj::runCatchingExceptions([&] {
-    kj::Own<Stream> stream = shard_.network().adopt(descriptor);
-    host = plainHost(stream->peer().host);
-    if (auto why = refusal(descriptor, host)) {
-      servers_[shard_.index()]->metrics().connectionsRefused.add();
-      shard_.log().warning("connection-refused", "{}: {}", stream->peer().toString(), *why);
-      security::recordRefusal(servers_[shard_.index()]->audit().incidents(), {.host = host},
-                              security::kConnectionRequest, "Listener:" + bound.options->name,
-                              {Error::policyViolation, *why}, shard_.wallNow());
-      descriptor = -1;
-    } else {
-      descriptor = stream->release();
-    }
-  });
-  KJ_IF_MAYBE (e, failed) {
-    shard_.log().debug("connection-failed", "on accept: {}", describe(*e));
-    return;
+// At a limit, the address with the most connections loses one. It loses only idle ones to an address that has about as
+// many, and none if it has only a few.
+Co<bool> Acceptor::makeRoom(std::string host) {
+  constexpr size_t kManyConnections = 10;
+  constexpr Duration kClosedWithin = 100ms, kIdleFrom = 1s;
+  if (perAddress_.empty() || count_ > static_cast<size_t>(settings().connectionsMax)) co_return false;
+  const auto ownLimit = static_cast<size_t>(settings().connectionsPerAddressMax);
+  const std::string holder =
+      countOf(host) >= ownLimit
+          ? host
+          : std::ranges::max_element(perAddress_, {}, [](const auto& each) { return each.second; })->first;
+  if (countOf(holder) < kManyConnections || countOf(host) > ownLimit) co_return false;
+  const Duration idleMin = 2 * countOf(host) < countOf(holder) ? 0s : kIdleFrom;
+  const size_t before = count_;
+  const Instant end = shard_.now() + kClosedWithin;
+  for (size_t i = 0; i < servers_.size(); ++i) {
+    const auto index = static_cast<uint32_t>((nextShard_ + i) % servers_.size());
+    if (isAvoided_ && isAvoided_(index)) continue;
+    auto close = [server = servers_[index], holder, idleMin] { return server->closeConnectionOf(holder, idleMin); };
+    const bool isClosed = co_await shard_.within(kClosedWithin, shard_.call(index, std::move(close)));
+    while (isClosed && count_ >= before && shard_.now() < end) co_await shard_.after(1ms);
+    if (isClosed) co_return true;
   }
-  if (descriptor < 0) return;
+  co_return false;
+}
+
+Co<void> Acceptor::admit(int descriptor, Bound& bound) {
+  kj::Own<Stream> stream = shard_.network().adopt(descriptor);
+  const std::string host = plainHost(stream->peer().host);
+  if (refusal(descriptor, host)) {
+    if (co_await makeRoom(host)) {
+      descriptor = shard_.network().renumber(stream->release());
+      stream = shard_.network().adopt(descriptor);
+    }
+  }
+  const std::optional<std::string> why = refusal(descriptor, host);
+  if (!why) co_return handOver(stream->release(), bound, host);
+  servers_[shard_.index()]->metrics().connectionsRefused.add();
+  shard_.log().warning("connection-refused", "{}: {}", stream->peer().toString(), *why);
+  security::recordRefusal(servers_[shard_.index()]->audit().incidents(), {.host = host}, security::kConnectionRequest,
+                          "Listener:" + bound.options->name, {Error::policyViolation, *why}, shard_.wallNow());
+}
+
+void Acceptor::handOver(int descriptor, Bound& bound, const std::string& host) {
   ++count_;
   bound.metrics.connections.add();
   ++perAddress_[host];

@@ -1,5 +1,5 @@
 // Acceptor: the listening sockets, on shard 0. Spreads new connections over the shards in turn; refuses those over the
-// limits, politely (closed at once, one rate-limited line, a metric) and without touching the ones that are there.
+// limits, politely (closed at once, one rate-limited line, a metric) unless a client with many can give one up.
 // The limits are max.connections and max.connections.per.ip as they are at that moment, and the reserved descriptors.
 //
 //   accept on shard 0 -> count -> adopt on shard n -> TLS handshake -> Server::serve -> (ends) -> count down on shard 0
@@ -30,6 +30,7 @@ class Acceptor {
            std::vector<Server*> servers, const TlsPortsByName& tls = {});
   KJ_DISALLOW_COPY(Acceptor);
 
+  void limitByMemory(size_t connections) { connectionsInMemory_ = connections; }
   void start();
   // The acceptor's own shard takes the new connections of each shard for which this is true.
   void avoidShards(std::function<bool(uint32_t)> isAvoided) { isAvoided_ = std::move(isAvoided); }
@@ -50,7 +51,10 @@ class Acceptor {
     metrics::ListenerMetrics metrics = {};
   };
   Co<void> accept(Bound& bound);
-  void handOver(int descriptor, Bound& bound);
+  Co<void> admit(int descriptor, Bound& bound);
+  Co<bool> makeRoom(std::string host);
+  size_t countOf(const std::string& host) const { return perAddress_.contains(host) ? perAddress_.at(host) : 0; }
+  void handOver(int descriptor, Bound& bound, const std::string& host);
   void greet(Server& server, int descriptor, Bound& bound, const std::string& host,
              ConnectionRates::Admission admission);  // on the server's shard
   const config::BrokerSettings& settings() const { return servers_[shard_.index()]->settings(); }
@@ -61,7 +65,7 @@ class Acceptor {
   std::vector<Server*> servers_;
   ConnectionRates rates_;
   std::vector<Bound> bound_;
-  size_t count_ = 0;
+  size_t count_ = 0, connectionsInMemory_ = SIZE_MAX;
   std::map<std::string, size_t> perAddress_;  // always kept, since a limit may be set later
   uint32_t nextShard_ = 0;
   std::function<bool(uint32_t)> isAvoided_;

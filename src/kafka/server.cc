@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/escape.h"
 #include "base/saturating.h"
 #include "kafka/connection.h"
 #include "kafka/plain_batches.h"
@@ -101,6 +102,20 @@ std::vector<const Session*> Server::sessions() const {
   for (const auto& [id, connection] : connections_)
     if (connection->session().login->isOpen()) open.push_back(&connection->session());
   return open;
+}
+
+bool Server::closeConnectionOf(const std::string& host, Duration idleMin) {
+  std::map<uint32_t, std::vector<Connection*>> byApplication;
+  for (const auto& [id, connection] : connections_)
+    if (connection->session().peer.host == host) byApplication[connection->session().application].push_back(connection);
+  if (byApplication.empty()) return false;
+  const auto largest = std::ranges::max_element(byApplication, {}, [](const auto& each) { return each.second.size(); });
+  const auto idleFor = [now = shard().now()](const Connection* each) { return each->idleFor(now); };
+  Connection* idlest = std::ranges::max(largest->second, {}, idleFor);
+  if (idleFor(idlest) < idleMin) return false;
+  idlest->abort(fmt::format("the broker is at its limit of connections, and client {} has the most",
+                            quoteShort(idlest->session().clientId)));
+  return true;
 }
 
 kj::Promise<void> Server::drain() {

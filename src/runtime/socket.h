@@ -68,6 +68,8 @@ class Network {
   // Whether a connection that was just accepted has taken a descriptor of the share that is reserved for more important
   // uses, such as log files. The caller must then close it.
   virtual bool isReserved(int descriptor, Port port) const;
+  // Moves a connection to the lowest free descriptor, and returns that.
+  virtual int renumber(int descriptor) { return descriptor; }
   // Takes ownership; from Listener::acceptDescriptor or Stream::release.
   virtual kj::Own<Stream> adopt(int descriptor) = 0;
 };

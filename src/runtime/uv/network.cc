@@ -138,6 +138,13 @@ void UvNetwork::startLookUp(const Address& address, Name& name) {
 
 bool UvNetwork::isReserved(int descriptor, Port port) const { return shard_.node().isReserved(descriptor, port); }
 
+int UvNetwork::renumber(int descriptor) {
+  const int lowest = ::fcntl(descriptor, F_DUPFD_CLOEXEC, 0);
+  if (lowest < 0) return descriptor;
+  ::close(std::max(lowest, descriptor));
+  return std::min(lowest, descriptor);
+}
+
 kj::Own<Stream> UvNetwork::adopt(int descriptor) {
   auto stream = kj::heap<UvStream>(shard_.port(), descriptor);
   stream->peer();

@@ -27,6 +27,7 @@ class UvNetwork final : public Network {
   kj::Own<Stream> adopt(int descriptor) override;
   kj::Promise<std::vector<Address>> lookUp(const Address& address) override;
   bool isReserved(int descriptor, Port port) const override;
+  int renumber(int descriptor) override;
 
  private:
   struct Name {

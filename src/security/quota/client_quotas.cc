@@ -32,6 +32,12 @@ Duration ClientQuotas::chargeProduce(uint64_t bytes, Instant now) {
   return produced ? delayFor(produced->charge(static_cast<double>(bytes), now)) : Duration(0);
 }
 
+Duration ClientQuotas::produceArrears(Instant now) const {
+  const QuotaMeter* produced = meter(QuotaKind::produce);
+  const Duration debt = produced ? produced->debt(now) : Duration(0);
+  return debt > sample_ ? debt : Duration(0);
+}
+
 Duration ClientQuotas::fetchDelay(Instant now) const {
   const QuotaMeter* fetched = meter(QuotaKind::fetch);
   return fetched ? delayFor(fetched->debt(now)) : Duration(0);

@@ -19,6 +19,7 @@ class ClientQuotas {
   void invalidate() { quotas_.reset(); }  // the user or the client id has changed
 
   Duration chargeProduce(uint64_t bytes, Instant now);
+  Duration produceArrears(Instant now) const;  // the debt, if it exceeds a sample; a new connection waits for it
 
   // A fetch waits for the debt of earlier ones. Otherwise it may return fetchBytesMax(), or one larger batch.
   Duration fetchDelay(Instant now) const;
