@@ -22,7 +22,8 @@ BufferPool::BufferPool(RequestMemory& memory, Shard* shard)
       oversized_(memory.oversized, shard),
       readAhead_(memory.readAhead, shard, Account::Portions::yes),
       messages_(memory.messages, shard, Account::Portions::yes),
-      idle_(memory.idle, shard, Account::Portions::yes) {}
+      idle_(memory.idle, shard, Account::Portions::yes),
+      backlog_(memory.backlog, shard, Account::Portions::yes) {}
 
 BufferPool::~BufferPool() {
   MQ_CHECK(used_ == 0, used_);

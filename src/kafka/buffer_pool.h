@@ -1,6 +1,7 @@
 // BufferPool: the memory that clients can make the node spend, as one shard draws on it. It has these budgets:
 //
 //   data        Whole frames of Produce, and all large frames. A frame may wait for it, once, for its full size.
+//   backlog     The half of `data` that connections may fill which are ahead of their disk (unwritten_frames.h).
 //   small       Other frames, so that heartbeats and Metadata get through when the data budget is spent. Small
 //               Produce frames may use half of it.
 //   oversized   Frames of many megabytes. They may arrive slowly, and must not keep ordinary ones waiting.
@@ -38,7 +39,8 @@ struct RequestMemory {
             .oversized = Budget(std::max(requestBytesMax, bytes / 2)),
             .readAhead = Budget(bytes / 8),
             .messages = Budget(bytes / 8 * 3),
-            .idle = Budget(bytes / 4)};
+            .idle = Budget(bytes / 4),
+            .backlog = Budget(bytes / 16 * 3)};
   }
 
   Budget data{64 << 20};
@@ -47,6 +49,7 @@ struct RequestMemory {
   Budget readAhead{16 << 20};
   Budget messages{64 << 20};
   Budget idle{8 << 20};  // free buffers that are kept for reuse
+  Budget backlog{32 << 20};
 };
 
 class BufferPool;
@@ -102,6 +105,9 @@ class BufferPool {
   // At least `bytes`, or an empty reference if the read-ahead budget is spent.
   BufferRef takeReadAhead(size_t bytes);
 
+  Loan tryBacklog(size_t frameBytes) { return backlog_.tryBorrow(backlogFor(frameBytes)); }
+  kj::Promise<Loan> awaitBacklog(size_t frameBytes) { return backlog_.borrow(backlogFor(frameBytes)); }
+
   // For memory that exists already, such as an encoded response. uncount() takes the same number. One item is charged
   // half of the budget at most, so that a single slow reader slows no other client.
   void count(size_t bytes);
@@ -126,6 +132,7 @@ class BufferPool {
     const uint64_t limit = data_.budget().limit();
     return std::max(limit / 16, std::min(limit / 2, kOrdinaryBytesMax));
   }
+  size_t backlogFor(size_t bytes) const { return std::min(capacityFor(bytes), frameBytesMax()); }
   Account& accountOf(size_t bytes, Claim claim);
   size_t capacityFor(size_t bytes) const;
   static int classOf(size_t bytes);
@@ -133,7 +140,7 @@ class BufferPool {
   BufferRef allocate(size_t capacity, Loan loan);  // empty if the loan is
   void give(detail::PooledBuffer* buffer);
 
-  Account data_, small_, oversized_, readAhead_, messages_, idle_;
+  Account data_, small_, oversized_, readAhead_, messages_, idle_, backlog_;
   Loan counted_ = messages_.overdraw(0), kept_ = idle_.overdraw(0);
   size_t used_ = 0;
   std::vector<void*> free_[kClasses];

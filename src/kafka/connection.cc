@@ -83,6 +83,7 @@ Connection::Connection(Server& server, kj::Own<Stream> stream, const ListenerOpt
                .connected = server.shard().wallNow()},
       login_(server, session_),
       reader_(server.pool(), {}),
+      unwritten_(kj::refcounted<UnwrittenFrames>(server.shard())),
       aborted_(nullptr),
       lastActive_(server.shard().now()) {
   auto paf = kj::newPromiseAndFulfiller<void>();
@@ -124,6 +125,17 @@ bool Connection::updateQuotas() {
   if (quotas_.isCurrent(quotas) || server_.quotas() == nullptr) return false;
   return quotas_.update(*server_.quotas(), quotas, security::quotaUserOf(*quotas, session_.principal),
                         session_.clientId, server_.shard().now());
+}
+
+Co<void> Connection::whenBacklogHasRoom() {
+  frameSince_.reset();
+  server_.metrics().requestMemoryPauses.add();
+  isWaitingForMemory_ = true;
+  const size_t bytes = reader_.nextBytes();
+  backlog_ = co_await server_.pool().awaitBacklog(bytes).exclusiveJoin(
+      unwritten_->whenNoLongerAhead(bytes).then([] { return Loan(); }));
+  isWaitingForMemory_ = false;
+  lastActive_ = server_.shard().now();
 }
 
 Co<void> Connection::whenUnthrottled() {
@@ -256,6 +268,10 @@ Co<void> Connection::receive() {
       while (!mayStart(*key)) co_await whenMayStart(*key);
       if (throttledUntil_) co_await whenUnthrottled();
       if (*key == wire::ProduceRequest::kApiKey && !mayProduce_ && quotas_.any()) co_await whenArrearsArePaid();
+      if (*key == wire::ProduceRequest::kApiKey && unwritten_->isAhead(reader_.nextBytes())) {
+        backlog_ = server_.pool().tryBacklog(reader_.nextBytes());
+        if (!backlog_) co_await whenBacklogHasRoom();
+      }
       if (!server_.admission().hasTime()) {
         frameSince_.reset();
         co_await server_.admission().nextTurn(session_.application);
@@ -391,6 +407,7 @@ bool Connection::start(Frame frame) {
     login_.refuse(*api);
     return true;
   }
+  if (key == wire::ProduceRequest::kApiKey) frame.unwritten = unwritten_->add(std::move(backlog_));
   Request request{.server = server_,
                   .session = session_,
                   .api = *api,

@@ -26,6 +26,7 @@
 #include "kafka/frame_reader.h"
 #include "kafka/login.h"
 #include "kafka/session.h"
+#include "kafka/unwritten_frames.h"
 #include "security/quota/client_quotas.h"
 
 namespace mq::kafka {
@@ -79,6 +80,7 @@ class Connection {
   void wakeReceiveIfDue();
   void followLogin(Instant began);
   bool updateQuotas();  // returns whether the client's quotas have changed
+  Co<void> whenBacklogHasRoom();
   Co<void> whenUnthrottled();
   Co<void> whenArrearsArePaid();
   template <class Work>
@@ -97,6 +99,8 @@ class Connection {
   security::ClientQuotas quotas_;
   Login login_;
   FrameReader reader_;
+  kj::Own<UnwrittenFrames> unwritten_;
+  Loan backlog_;  // for the frame that is being read
 
   kj::Own<kj::PromiseFulfiller<void>> abort_;
   kj::Promise<void> aborted_;

@@ -21,8 +21,9 @@
 namespace mq::kafka {
 
 struct Frame {
-  BufferRef buffer;    // keeps `bytes` alive
-  MutableBytes bytes;  // without the length
+  BufferRef buffer;              // keeps `bytes` alive
+  MutableBytes bytes;            // without the length
+  kj::Own<void> unwritten = {};  // of a Produce: see unwritten_frames.h
 };
 
 class FrameReader {
@@ -47,6 +48,7 @@ class FrameReader {
 
   // The API key of the next frame, as soon as its first six bytes are here. It is not checked yet.
   std::optional<int16_t> nextKey();
+  size_t nextBytes() { return loadBigEndian<uint32_t>(base() + begin_); }  // that it claims, once it has a key
 
   enum class Next : uint8_t { frame, more, wait, mistake };
   // frame: *frame is the next whole frame.  more: bytes are missing.  wait: the pool is spent, wait for room().

@@ -9,6 +9,7 @@ constexpr uint32_t kRetryBytesMax = 1_MiB;  // a disk without room would discard
 constexpr Duration kFirstPause = 20ms;      // acknowledgements wait for us
 constexpr size_t kSmallResponseBytesMax = 64_KiB;
 constexpr uint64_t kThrottledResponseBytesMin = 1_MiB;
+constexpr Duration kAppendsAwaitedFor = 5ms;
 constexpr Duration kSyncAwaitedFor = 3ms;
 constexpr Duration kIdleWaitMax = 8s;  // the next fetch must come before the connection needs a ping
 constexpr Duration kConnectWithin = 10s;
@@ -84,8 +85,14 @@ void Fetcher::nameLater(const TopicIdPartition& id) {
 
 void Fetcher::nameWhenPaid(const TopicIdPartition& id) {
   Line* line = lineOf(id);
-  const Partition* partition = find_(id);
+  Partition* partition = find_(id);
   if (line == nullptr || partition == nullptr || !line->places.contains(id)) return;
+  // Its records would wait in the memory that the responses for other disks need.
+  if (!partition->mayBeAwaited(partition->self()) && partition->waitsForDisk()) {
+    return tasks_.add(shard_.after(kAppendsAwaitedFor).then([this, id, number = followed_[id]] {
+      if (followed_.contains(id) && followed_[id] == number) nameWhenPaid(id);
+    }));
+  }
   if (!partition->isThrottled(partition->self()) || options_.throttle.delay(shard_.now()) == 0s) return name(*line, id);
   throttled_.push_back(id);
   if (throttled_.size() == 1) tasks_.add(releaseThrottled());
@@ -147,7 +154,10 @@ Co<void> Fetcher::serve() {
         lines_.push_back(std::make_unique<Line>());
         lines_.back()->shard = i;
       }
-      for (const auto& [id, number] : followed_) lineOf(id)->places.insert(id);
+      for (auto& [id, number] : followed_) {
+        number = ++lastFollow_;  // the new lines name it, and no append of the old ones
+        lineOf(id)->places.insert(id);
+      }
       kj::Promise<void> any = kj::NEVER_DONE;
       for (auto& line : lines_) any = any.exclusiveJoin(serveLine(*line));
       co_await any;
@@ -253,7 +263,10 @@ Co<void> Fetcher::take(Line& line, FollowResponse response) {
   if (isAwaited) options_.diskShare.noteProducer(came);
   auto all = kj::heapArrayBuilder<kj::Promise<void>>(appends.size());
   for (auto& append : appends) all.add(kj::mv(append));
-  co_await kj::joinPromises(all.finish());
+  // The other partitions do not wait for a slow disk. A partition is named again when its append has ended.
+  auto written = kj::joinPromises(all.finish()).fork();
+  tasks_.add(written.addBranch());
+  co_await written.addBranch().exclusiveJoin(shard_.after(kAppendsAwaitedFor));
 }
 
 }  // namespace mq::replica

@@ -289,6 +289,8 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   // Whether the bytes for that replica, this one or one that it leads, count against this node's Throttle.
   bool isThrottled(NodeId replica) const;
 
+  bool waitsForDisk() { return log_ != nullptr && !log_->admitsAppends(); }
+
   // --- damage and lack of space (Healer)
 
   bool ails() const;  // in a way that other replicas can help with

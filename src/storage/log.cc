@@ -27,6 +27,7 @@ void Log::observe(LogObserver* observer) { parts_->observer = observer; }
 const std::optional<std::string>& Log::offlineReason() const { return parts_->offline(); }
 DiskShortage Log::shortage() const { return parts_->isPlaced ? parts_->home->shortage : DiskShortage::none; }
 bool Log::lacksSpace() const { return !parts_->isPlaced || parts_->home->refusesWrites(); }
+bool Log::admitsAppends() { return parts_->durability.admitsAppends(); }
 DiskIndex Log::disk() const { return parts_->home->disk; }
 bool Log::isMoving() const { return parts_->locks.has(LogOp::move); }
 Absence Log::absence() const {

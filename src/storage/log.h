@@ -211,6 +211,7 @@ class Log final {
   // After an append: the disk is below the floor, a write has found no space within the last seconds, or the log could
   // not get a disk.
   bool lacksSpace() const;
+  bool admitsAppends();  // false: an append would wait until the disk has written earlier ones
 
   void setSettings(const config::TopicSettings& settings);  // takes effect with the next append
   // Where the replica's high watermark is: segments at or above it are never deleted, transactions whose marker is not
