@@ -22,6 +22,8 @@ foreach file : cluster_files
 endforeach
 test('released', python, args: files('run.py', '../released/released_test.py'), suite: ['cluster', 'quick'], env: cluster_env,
   depends: mq, timeout: 600, priority: -1)
+routine = files('run.py', '../routine/routine_test.py')
+test('routine', python, args: routine, suite: 'cluster', env: cluster_env, depends: mq, timeout: 600, is_parallel: false, priority: -2)
 
 # `./dev test long`
 foreach name, args : {
@@ -30,6 +32,8 @@ foreach name, args : {
   'journal power losses': [files('crash.py'), '--rounds', '200', '--power', powerloss_dir, '--partitions', '100'],
   'exactly once': [files('eos_loop.py'), '--seconds', '600', '--worker', eos_worker.full_path()],
   'fixtures': [files('run.py', 'dev_test.py'), 'the_fixture_for_pytest', 'the_fixture_for_go', 'the_fixture_for_junit'],
+  'routine': [routine, 'all_operations', 'groups_of_three', 'tls_logins_and_acls', 'dedicated_controllers_and_two_disks', 'upgrade'],
+  'soak': files('soak.py'),
   'a million jobs': files('../queue/million_jobs.py'),
   'mixed jobs': [files('run.py', 'mixed_jobs_test.py'), 'long_mixed_workloads'],
   'java reads a restored cluster': [files('run.py', 'tier_s3_test.py'), 'java_reads_a_restored_cluster'],

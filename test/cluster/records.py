@@ -163,10 +163,10 @@ class Client(Raw):
     def fetch(self, topic, partition, offset, bytes_max=1 << 20):
         """error, high watermark, bytes"""
         body = struct.pack(">iiiib", -1, 0, 0, bytes_max, 0) + struct.pack(">i", 1) + string(topic)
-        answer = self.ask(1, 4, body + struct.pack(">iiqi", 1, partition, offset, bytes_max))
+        answer = self.ask(1, 6, body + struct.pack(">iiqqi", 1, partition, offset, -1, bytes_max))
         at = 4 + 4 + 2 + len(topic) + 4
-        _, error, high, _, aborted = struct.unpack_from(">ihqqi", answer, at)
-        at += 26 + 16 * max(aborted, 0)
+        _, error, high, _, _, aborted = struct.unpack_from(">ihqqqi", answer, at)
+        at += 34 + 16 * max(aborted, 0)
         length, = struct.unpack_from(">i", answer, at)
         return error, high, answer[at + 4:at + 4 + max(length, 0)]
 

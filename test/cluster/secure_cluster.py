@@ -35,6 +35,13 @@ class SecureCluster:
         self.nodes = {n: ConfiguredNode(self.files / f"node-{n}/mq.toml", *pair) for n, pair in enumerate(ports, 1)}
         for node in self.nodes.values():
             node.binary = binary
+        self.serving = set(self.nodes)
+
+    def mq(self, *arguments, timeout=60):
+        login = ["-F", self.files / "admin.conf"] if arguments[0] == "kcat" else []
+        result = subprocess.run(["mq", *arguments, *login], env=self.sh.environment, capture_output=True, text=True, timeout=timeout)
+        assert result.returncode == 0, (arguments, result.stdout, result.stderr)
+        return result
 
     def start(self):
         for node in [node.spawn() for node in self.nodes.values() if not node.running()]:

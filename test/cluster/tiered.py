@@ -105,9 +105,9 @@ class Reader(Client):
         super().__init__(node.port, timeout=WITHIN)
 
     def wait_fetch(self, topic, offset, bytes_max=1 << 20, committed=False, partition=0, wait_ms=WITHIN * 500):
-        """Fetch v5: (error, high watermark, last stable offset, log start, [(producer, first offset)], bytes)"""
+        """Fetch v6: (error, high watermark, last stable offset, log start, [(producer, first offset)], bytes)"""
         body = struct.pack(">iiiibi", -1, wait_ms, 1, bytes_max, committed, 1) + string(topic)
-        answer = self.ask(1, 5, body + struct.pack(">iiqqi", 1, partition, offset, -1, bytes_max))
+        answer = self.ask(1, 6, body + struct.pack(">iiqqi", 1, partition, offset, -1, bytes_max))
         at = 4 + 4 + 2 + len(topic) + 4 + 4
         *head, count = struct.unpack_from(">hqqqi", answer, at)
         aborted = [struct.unpack_from(">qq", answer, at + 30 + 16 * i) for i in range(count)]

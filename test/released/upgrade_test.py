@@ -10,18 +10,7 @@ from node import MQ, ROOT, Node, free_port
 from peer_addresses_test import move_a_broker
 from quorum import Quorum
 from released_test import RELEASES
-
-
-def built(release):
-    folder = ROOT / "build-releases" / release
-    if not (folder / "dev").exists():
-        archive = subprocess.run(["git", "-C", ROOT, "archive", release], capture_output=True)
-        if archive.returncode != 0:
-            raise unittest.SkipTest(f"this clone lacks the commit {release}; run git fetch --unshallow")
-        folder.mkdir(parents=True, exist_ok=True)
-        subprocess.run(["tar", "x", "-C", folder], input=archive.stdout, check=True)
-    subprocess.run([folder / "dev", "build"], check=True, timeout=7200)
-    return folder / "build/mq"
+from releases import built
 
 
 def test_a_cluster_of_each_release_upgrades():

@@ -1,0 +1,82 @@
+"""What clients see while leaders and coordinators move on purpose, or because a broker cannot serve."""
+import concurrent.futures
+import json
+import signal
+import struct
+import time
+
+from group_members import until_ready
+from many_shards import Consumer, append
+from quorum import Quorum
+from records import Client, batch, string
+from traffic import place, send
+from wire import eventually
+
+NOT_LEADER, NOT_COORDINATOR, STORAGE_ERROR = 6, 16, 56
+PATIENT = ["--set=broker.session.timeout.ms=120000", "--set=replica.lag.time.max.ms=120000", "--set=shutdown.timeout.ms=120000"]
+
+
+def reassign(node, replicas):
+    plan = node.base / "plan.json"
+    plan.write_text(json.dumps({"version": 1, "partitions": [{"topic": "t", "partition": 0, "replicas": replicas}]}))
+    node.mq("reassign", "apply", str(plan))
+
+
+def test_no_planned_hand_over_loses_what_a_slow_successor_lacks():
+    operations = {"stop": lambda node: node.stop(), "drain": lambda node: node.mq("config", "set", "--broker", "2", "broker.drained=true"),
+                  "election": lambda node: (reassign(node, [3, 2]), node.mq("leader", "balance")), "reassignment": lambda node: reassign(node, [3])}
+    for name, operate in operations.items():
+        with Quorum(1, *PATIENT, brokers=2) as cluster, concurrent.futures.ThreadPoolExecutor() as pool:
+            place(cluster[2], "t", [2, 3], min_insync_replicas=1)
+            assert eventually(lambda: send(cluster[2], "t", batches=1), 60)
+            cluster[3].process.send_signal(signal.SIGSTOP)
+            try:
+                assert all(send(cluster[2], "t", batches=1, acks=1) for _ in range(20))
+                operation = pool.submit(operate, cluster[2])
+                time.sleep(1.5)  # enough for a hand-over that does not wait
+            finally:
+                cluster[3].process.send_signal(signal.SIGCONT)
+            operation.result()
+            with Client(cluster[3].port, 60) as client:
+                assert eventually(lambda: client.offset("t", 0, -1)[0] == 0, 60), name
+                assert client.offset("t", 0, -1) == (0, 21), name
+
+
+def test_another_broker_answers_a_transactional_commit_with_not_coordinator():
+    with Quorum(1, "--set=offsets.topic.replication.factor=2", "--set=offsets.topic.num.partitions=1", brokers=3) as cluster:
+        cluster.create("t")
+        with Client(cluster[2].port, 60) as client:
+            assert until_ready(lambda: struct.unpack_from(">h", client.ask(10, 0, string("g")))[0]) == 0
+        cluster.wait_in_sync("t")
+        for number in cluster.serving - {cluster.leader_id("__consumer_offsets")}:  # a follower, and one without a replica
+            with Client(cluster[number].port, 60) as client:
+                body = string("id") + string("g") + struct.pack(">qhi", 1, 0, 1) + string("t") + struct.pack(">iiqh", 1, 0, 5, -1)
+                assert client.ask(28, 0, body)[-2:] == struct.pack(">h", NOT_COORDINATOR)
+
+
+def test_a_full_broker_sends_its_clients_away_unless_all_are_full():
+    full, data = [f"disk.free.min.bytes={1 << 60}", "disk.free.min.percent=99"], batch([b"x"], int(time.time() * 1000))
+
+    def write():
+        with Client(cluster.leader("t").port, 60) as client:
+            return append(client, 0, data)
+
+    with Quorum(3) as cluster:
+        place(cluster[1], "t", [1, 2, 3])
+        cluster.mq("config", "set", "--broker", "1", *full)
+        errors = set()
+        assert eventually(lambda: errors.add(write()) or cluster.leader_id("t") != 1, 60)
+        assert errors - {0} == {NOT_LEADER}, errors
+        with Consumer(cluster[1], [0], has_session=False) as consumer:
+            assert eventually(lambda: (write(), consumer.send_fetch(0)) and struct.unpack_from(">h", consumer.receive(), 29)[0] == NOT_LEADER, 60)
+        cluster.mq("config", "set", "--all-brokers", *full)
+        assert eventually(lambda: write() == STORAGE_ERROR, 60)
+
+
+def test_leadership_returns_after_a_restart_without_a_command():
+    with Quorum(3, leaders_return=True) as cluster:
+        place(cluster[1], "t", *[[2, 3, 1]] * 250)
+        assert cluster[2].stop() == 0
+        assert eventually(lambda: cluster.leader_id("t") == 3, 60)
+        cluster.start()
+        assert eventually(lambda: {row["leader"] for row in cluster.describe("t").values()} == {2}, 120, 0.5)

@@ -1,0 +1,179 @@
+"""One bad application does not hurt the others."""
+import contextlib
+import itertools
+import os
+import socket
+import ssl
+import struct
+import time
+
+import storms
+from certificates import Authority
+from group_members import ClassicMember, Outsider, until_ready
+from many_shards import Consumer, append, create_with_records
+from node import Node, free_port
+from records import Client, batch, produce, string
+from transactional import Producer, committed_offset
+from wire import eventually, frame
+
+SMALL = ["--set=client.state.max.bytes=2097152", "--set=durability=page-cache", "--set=shards=2", "--set=group.initial.rebalance.delay.ms=0",
+         "--set=offsets.topic.num.partitions=2", "--set=transaction.state.log.num.partitions=2"]
+INVALID_COMMIT_SIZE, POLICY_VIOLATION = 28, 44
+
+
+def answer(client, request):
+    client.send(request)
+    return client.receive()
+
+
+def error_of(client, request, at):
+    return until_ready(lambda: struct.unpack_from(">h", answer(client, request), at)[0])
+
+
+def first_refusal(client, requests, at):
+    """How many were served, and the error of the next."""
+    for count, request in enumerate(itertools.islice(requests, 20_000)):
+        if error := error_of(client, request, at):
+            return count, error
+    raise AssertionError("nothing was refused")
+
+
+def test_a_burst_of_metadata_requests_takes_little_memory():
+    with Node("--set=shards=2", "--set=queued.max.request.bytes=16777216") as node:
+        node.mq("topic", "create", "t", "-p", "4000")
+        before = node.rss_kb(peak=True)
+        assert storms.crowd(node.port, 500, lambda _: [frame(18, 0), storms.ALL_METADATA], 300) == 500
+        assert node.rss_kb(peak=True) - before < 40_000
+
+
+def test_leaked_producer_ids_are_refused_and_those_of_others_are_not():
+    with Node(*SMALL) as node, Client(node.port, 60) as client:
+        node.mq("topic", "create", "t")
+        count, error = first_refusal(client, (storms.first_batches("t", 1, number) for number in itertools.count()), 19)
+        assert error == POLICY_VIOLATION and count > 1000
+        assert b"client.state.max.bytes" in answer(client, storms.first_batches("t", 1, 100_000))
+        assert error_of(client, storms.first_batches("t", 1, 0), 19) == 0  # a retry
+        assert error_of(client, storms.first_batches("t", 1, 100_001, b"orders"), 19) == 0
+        assert client.offset("t", 0, -1) == (0, count + 1)
+        node.mq("config", "set", "--broker", "1", "producer.id.expiration.ms=1")
+        assert eventually(lambda: error_of(client, storms.first_batches("t", 1, 100_000), 19) == 0, 60)
+
+
+def test_a_start_loads_no_expired_producers():
+    for stop in Node.stop, Node.kill:
+        with Node() as node:
+            node.mq("topic", "create", "t")
+            for expected in 1, 2:
+                with Client(node.port, 60) as client:
+                    assert error_of(client, storms.first_batches("t", 1, 7), 19) == 0
+                    assert client.offset("t", 0, -1) == (0, expected)
+                stop(node)
+                node.arguments = ["--set=producer.id.expiration.ms=1"]
+                node.start()
+
+
+def test_leaked_groups_are_refused_and_all_stored_ones_load_under_a_lower_limit():
+    with Node(*SMALL) as node:
+        node.mq("topic", "create", "t")
+        with Outsider(node, "billing", "t") as client:
+            count, error = first_refusal(client, (storms.commit(f"run-{number}", "t") for number in itertools.count()), -2)
+            assert error == INVALID_COMMIT_SIZE and count > 100 and "client.state.max.bytes" in node.log()
+            client.commit({0: 1})
+        assert node.stop() == 0
+        node.arguments[0] = "--set=client.state.max.bytes=1000000"
+        node.start()
+        assert all(eventually(lambda: committed_offset(node, f"run-{number}", "t") == 0, 60) for number in range(count))
+        with ClassicMember(node, "billing", "t") as member:
+            member.join().commit({0: 2})
+            assert error_of(member, storms.commit("another", "t"), -2) == INVALID_COMMIT_SIZE
+            node.mq("group", "delete", *(f"run-{number}" for number in range(count)), "--yes")
+            assert error_of(member, storms.commit("another", "t"), -2) == 0
+
+
+def test_leaked_transactional_ids_are_refused_and_those_of_others_are_not():
+    with Node(*SMALL) as node, Client(node.port, 60) as client:
+        Producer(node, "job-0").init()
+        count, error = first_refusal(client, (storms.init_transactions(f"job-{number}") for number in itertools.count()), 8)
+        assert error == POLICY_VIOLATION and count > 100 and "client.state.max.bytes" in node.log()
+        Producer(node, "job-0").init()
+        Producer(node, "billing").init()
+
+
+def test_a_fetch_session_ends_with_its_connection_and_a_list_without_memory_is_still_served():
+    def session_of(partitions):
+        with Consumer(node, range(partitions)) as consumer:
+            assert sum(map(len, consumer.fetch_all().values())) == partitions
+            return consumer.session
+
+    with Node(*SMALL, "--set=max.incremental.fetch.session.cache.slots=1") as node:
+        create_with_records(node, 200, batch([b"x"], 1000))
+        assert session_of(200) == 0
+        for _ in range(5):
+            assert eventually(lambda: session_of(100) != 0, 30)
+
+
+def test_a_response_that_is_cut_short_serves_its_partitions_in_turn():
+    with Node() as node:
+        create_with_records(node, 3, batch([b"x" * 1000], 1000), times=10)
+        with Consumer(node, range(3), has_session=False) as consumer:
+            for _ in range(9):
+                consumer.fetch_all(bytes_max=1500)
+            assert consumer.offsets == {0: 3, 1: 3, 2: 3}
+
+
+def test_the_limits_of_a_fetch_count_about_the_produced_size():
+    data = batch([os.urandom(8).hex().encode() + b" GET /index.html" * 20 for _ in range(30)], int(time.time() * 1000))
+    with Node("--set=fetch.lz4.clients=raw") as node, Client(node.port, 60) as producer:
+        node.mq("topic", "create", "t", "-p", "4")
+        for partition in list(range(4)) * 100:
+            assert until_ready(lambda: append(producer, partition, data)) == 0
+        for limits in {"bytes_max": 200_000}, {"partition_bytes_max": 50_000}:
+            with Consumer(node, range(4)) as consumer:
+                for _ in range(5):
+                    sizes = sum(consumer.fetch_all(**limits).values(), [])
+                    assert max(sizes) < len(data) / 4 and 100_000 < len(sizes) * len(data) <= 400_000, (limits, len(sizes))
+
+
+def test_a_quota_holds_across_connections():
+    request = produce("t", 0, batch([os.urandom(50_000)], int(time.time() * 1000)), -1, 1)
+    with Node() as node:
+        node.mq("topic", "create", "t")
+        node.mq("quota", "set", "--client-id", "raw", "producer_byte_rate=10")
+        with Client(node.port, 60) as first:
+            assert answer(first, request)
+        for greeting in b"", frame(18, 0):
+            with Client(node.port, 60) as client:
+                client.send(greeting + request)
+                client.socket.shutdown(socket.SHUT_WR)
+                assert client.closed(60)
+        with Client(node.port, 60) as waiting, Client(node.port, 60) as reader:
+            assert answer(waiting, frame(18, 0) + request) and reader.offset("t", 0, -1) == (0, 1)
+            node.mq("quota", "set", "--client-id", "raw", "producer_byte_rate=10000000")
+            assert waiting.receive() and reader.offset("t", 0, -1) == (0, 2)
+
+
+def test_an_operator_gets_in_beside_a_leak_of_connections():
+    for source, prefix, arguments in ("127.0.0.9", ["prlimit", "--nofile=256"], []), ("127.0.0.1", [], ["--set=max.connections=50"]):
+        with Node("--set=shards=2", *arguments, start=False) as node, contextlib.ExitStack() as leaked:
+            node.prefix = prefix
+            with Client(node.start().port, 60) as innocent:
+                innocent.ask(18, 0, b"")
+                for _ in range(300):
+                    with contextlib.suppress(OSError):
+                        connection = leaked.enter_context(socket.create_connection(("127.0.0.1", node.port), 60, (source, 0)))
+                        connection.sendall(frame(18, 0, client=storms.CULPRIT))
+                        connection.recv(4096)
+                assert eventually(lambda: node.mq("topic", "list", check=False).returncode == 0, 60, 0.5)
+                assert innocent.ask(3, 1, struct.pack(">i", 1) + string("t"))
+                assert "'culprit' has the most" in node.log_path.read_text()
+
+
+def test_a_storm_of_tls_clients_gets_in_beside_silent_ones():
+    with Node(start=False) as node, contextlib.ExitStack() as silent:
+        authority, port = Authority(node.base), free_port()
+        node.arguments = ["--listen", f"SSL=127.0.0.1:{port}", "--set=connection.authentication.timeout.ms=1000",
+                          f"--set=ssl.keystore.location={authority.issue(key=['-newkey', 'rsa:4096', '-nodes'])}"]
+        node.start()
+        for _ in range(50):
+            silent.enter_context(socket.create_connection(("127.0.0.1", port))).sendall(b"\x16")
+        assert storms.crowd(port, 800, lambda _: [frame(18, 0)], 180, ssl.create_default_context(cafile=authority.path)) == 800

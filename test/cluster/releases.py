@@ -1,0 +1,17 @@
+"""The executables of releases, built from the git history."""
+import subprocess
+import unittest
+
+from node import ROOT
+
+
+def built(release):
+    folder = ROOT / "build-releases" / release
+    if not (folder / "dev").exists():
+        archive = subprocess.run(["git", "-C", ROOT, "archive", release], capture_output=True)
+        if archive.returncode != 0:
+            raise unittest.SkipTest(f"this clone lacks the commit {release}; run git fetch --unshallow")
+        folder.mkdir(parents=True, exist_ok=True)
+        subprocess.run(["tar", "x", "-C", folder], input=archive.stdout, check=True)
+    subprocess.run([folder / "dev", "build"], check=True, timeout=7200)
+    return folder / "build/mq"
