@@ -55,6 +55,7 @@ def test_leaked_producer_ids_are_refused_and_those_of_others_are_not():
         assert error_of(client, storms.first_batches("t", 1, 0), 19) == 0  # a retry
         assert error_of(client, storms.first_batches("t", 1, 100_001, b"orders"), 19) == 0
         assert client.offset("t", 0, -1) == (0, count + 1)
+        assert eventually(lambda: "has run out of producer ids" in node.mq("explain", check=False).stdout, 60, 0.5)
         node.mq("config", "set", "--broker", "1", "producer.id.expiration.ms=1")
         assert eventually(lambda: error_of(client, storms.first_batches("t", 1, 100_000), 19) == 0, 60)
 
@@ -130,7 +131,7 @@ def test_the_limits_of_a_fetch_count_about_the_produced_size():
         for limits in {"bytes_max": 200_000}, {"partition_bytes_max": 50_000}:
             with Consumer(node, range(4)) as consumer:
                 for _ in range(5):
-                    sizes = sum(consumer.fetch_all(**limits).values(), [])
+                    sizes = list(itertools.chain(*consumer.fetch_all(**limits).values()))
                     assert max(sizes) < len(data) / 4 and 100_000 < len(sizes) * len(data) <= 400_000, (limits, len(sizes))
 
 

@@ -21,8 +21,8 @@ EXPIRY = {"producer.id.expiration.ms": 60000, "producer.id.expiration.check.inte
 def one_round(cluster, number):
     topic, lines = f"topic-{number}", [f"{number} {index}" for index in range(RECORDS)]
     cluster.create(topic, 3)
-    cluster.mq("produce", topic, "-X", f"transactional.id=job-{number}", "-X", f"client.id=job-{number}", input="\n".join(lines) + "\n")
-    read = cluster.mq("consume", topic, "-g", f"group-{number}", "-o", "beginning", "-c", str(RECORDS)).stdout
+    cluster.mq("produce", topic, "--txn", f"job-{number}", "-X", f"client.id=job-{number}", input="\n".join(lines) + "\n")
+    read = cluster.mq("consume", topic, "-g", f"group-{number}", "--from-beginning", "-n", str(RECORDS)).stdout
     assert sorted(read.splitlines()) == sorted(lines)
     for node in cluster.nodes.values():
         def requests(client):

@@ -83,6 +83,7 @@ constexpr ResourceRow kResourceRows[] = {
      .next = "mq group list"},
     {.name = "groups",
      .noun = "groups",
+     .atLimit = "it refuses new ones of the applications that make the most",
      .leakFrom = 1000,
      .advice =
          "Look for consumers that make a new group.id at each start. A group stays for offsets.retention.minutes.",
@@ -91,11 +92,13 @@ constexpr ResourceRow kResourceRows[] = {
     {.name = "committed-offsets", .noun = "committed offsets"},
     {.name = "transactional-ids",
      .noun = "transactional ids",
+     .atLimit = "it refuses new ones of the applications that make the most",
      .leakFrom = 1000,
      .advice = "Look for producers that make a new id each time. An id stays for transactional.id.expiration.ms.",
      .next = "mq txn list"},
     {.name = "producer-ids",
      .noun = "producer ids",
+     .atLimit = "it refuses new ones of the applications that make the most",
      .leakFrom = 1000,
      .advice = "Look for an application that makes a new producer for each record. An id stays for "
                "producer.id.expiration.ms.",

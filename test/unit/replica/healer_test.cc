@@ -294,7 +294,7 @@ TEST_CASE("Healer: a leader without space hands over, holds nobody up, and comes
     co_await w.sleep(2s);
     auto refused = w.produce(1, 5);
     co_await w.sleep(100ms);
-    CHECK(refused.error() == Error::kafkaStorageError);
+    CHECK(refused.error() == Error::notLeaderOrFollower);
     REQUIRE(w.state.leader == NodeId(2));
     auto sent = w.produce(2, 5);
     co_await w.sleep(1500ms);
