@@ -60,7 +60,9 @@ void Neighbours::serve(kj::Own<Listener> socket, controller::Controller& control
 kj::Promise<bool> Neighbours::prepareHandOvers(NodeId leader, const std::vector<controller::HandOver>& handOvers) {
   if (leader == self_.node) return prepareHere_ ? prepareHere_(handOvers) : kj::Promise<bool>(true);
   return call(peer::kPrepareHandOvers, leader, handOvers, 2 * controller::kPrepareWithin)
-      .then([](const Result<void>& result) { return result.errorCode() != Error::requestTimedOut; });
+      .then([this, leader](const Result<void>& result) {
+        return result || result.errorCode() == Error::unsupportedVersion || refusedAt(leader);
+      });
 }
 
 void Neighbours::setCluster(const Uuid& cluster) {

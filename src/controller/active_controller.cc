@@ -154,7 +154,7 @@ Co<Result<Answered>> ActiveController::commitWhenPrepared(Decision decision, Sig
     if (shard_.now() >= end || local_.isStopping())
       co_return failure(Error::requestTimedOut,
                         "no leader has changed, because the new leaders have not copied all acknowledged records "
-                        "within {} s; try again, or run 'mq explain'",
+                        "within {} s; try again when their brokers keep up",
                         kLeadersReadyWithin / 1s);
     std::map<NodeId, kj::Promise<bool>> asked;
     for (const auto& [leader, handOvers] : unprepared)

@@ -24,6 +24,7 @@ kj::Promise<Admission::Permit> Admission::Queue::add(uint32_t application) {
 void Admission::Queue::grantNext(Permit permit) {
   const auto own = waiting_.find(order_.front());
   order_.pop_front();
+  while (own->second.size() > 1 && !own->second.front()->isWaiting()) own->second.pop_front();
   own->second.front()->fulfill(kj::mv(permit));
   own->second.pop_front();
   if (own->second.empty())
@@ -48,7 +49,7 @@ Co<void> Admission::serveRequests() {
   while (!requests_.isEmpty()) {
     co_await yieldToOthers(shard_);
     for (const Instant end = shard_.now() + kTurnMax; !requests_.isEmpty() && shard_.now() < end;) {
-      requests_.grantNext({});
+      requests_.grantNext(kj::newPromiseAndFulfiller<void>().fulfiller);  // a KJ promise cannot carry a null Own
       co_await kj::evalLater([] {});
     }
   }

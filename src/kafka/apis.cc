@@ -405,10 +405,14 @@ bool hasKnownHeader(int16_t key, int16_t version) {
 Co<void> admitListing(Request& request) {
   constexpr Duration kGivenUpAfter = 1s;  // a client that has only closed its side waits no longer
   request.frame = {};
-  const Instant began = request.server.shard().now();
-  request.listing = co_await request.server.admission().nextListing(request.api.key, request.session.application);
-  if (request.session.isLeaving && request.server.shard().now() - began > kGivenUpAfter)
-    kj::throwFatalException(KJ_EXCEPTION(DISCONNECTED, "the client has gone while its request waited"));
+  auto givenUp = request.session.leaving.addBranch()
+                     .then([&shard = request.server.shard(), wait = kGivenUpAfter] { return shard.after(wait); })
+                     .then([]() -> kj::Promise<Admission::Permit> {
+                       return KJ_EXCEPTION(DISCONNECTED, "the client has gone while its request waited");
+                     });
+  request.listing = co_await request.server.admission()
+                        .nextListing(request.api.key, request.session.application)
+                        .exclusiveJoin(kj::mv(givenUp));
 }
 
 Response respondAs(const Request& request, const wire::Message& descriptor, const void* message, int16_t version) {

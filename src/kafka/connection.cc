@@ -152,11 +152,10 @@ Co<void> Connection::whenUnthrottled() {
 
 // A quota holds across connections: the first Produce of a new one waits for the debt of the others.
 Co<void> Connection::whenArrearsArePaid() {
-  updateQuotas();
   const Duration arrears = quotas_.produceArrears(server_.shard().now());
   throttledUntil_ = server_.shard().now() + arrears;
   co_await whenUnthrottled();
-  mayProduce_ = arrears == 0s || !session_.isLeaving;
+  mayProduce_ = arrears > 0s ? !session_.isLeaving : !session_.clientId.empty();
 }
 
 // Counts the time of work(), up to its first wait, against request_percentage.
@@ -267,7 +266,10 @@ Co<void> Connection::receive() {
     if (auto key = isAdmitted ? std::nullopt : reader_.nextKey()) {
       while (!mayStart(*key)) co_await whenMayStart(*key);
       if (throttledUntil_) co_await whenUnthrottled();
-      if (*key == wire::ProduceRequest::kApiKey && !mayProduce_ && quotas_.any()) co_await whenArrearsArePaid();
+      if (*key == wire::ProduceRequest::kApiKey && !mayProduce_) {
+        updateQuotas();
+        if (quotas_.any()) co_await whenArrearsArePaid();
+      }
       if (*key == wire::ProduceRequest::kApiKey && unwritten_->isAhead(reader_.nextBytes())) {
         backlog_ = server_.pool().tryBacklog(reader_.nextBytes());
         if (!backlog_) co_await whenBacklogHasRoom();
@@ -396,7 +398,7 @@ bool Connection::start(Frame frame) {
     }
     if (version < api->versions.first) {
       reject(fmt::format(
-          "sent {} version {}, and mq serves it from version {}. Upgrade the client, or raise its setting for the "
+          "sent {} version {}, but the oldest supported is {}. Upgrade the client, or raise its setting for the "
           "broker's version; see mq-kafka(7)",
           api->name, version, api->versions.first));
       return false;
@@ -419,8 +421,11 @@ bool Connection::start(Frame frame) {
   updateQuotas();
   // The client has not waited: it has gone, or this request is the first to tell its name.
   if (key == wire::ProduceRequest::kApiKey && !std::exchange(mayProduce_, true) && quotas_.produceArrears(now) > 0s) {
-    server_.shard().log().info("connection-closed", "{}: the client is over its producer_byte_rate", describePeer());
-    return false;
+    const auto produce = wire::decode<wire::ProduceRequest>(reader, version);
+    if (produce && produce->acks != 0) {  // with acks=0 it would never send the records again
+      server_.shard().log().info("connection-closed", "{}: the client is over its producer_byte_rate", describePeer());
+      return false;
+    }
   }
   if (quotas_.any() && login_.isOpen() && key != wire::SaslHandshakeRequest::kApiKey) {
     request.throttleBy(security::QuotaKind::requestTime, quotas_.requestDelay(now));

@@ -101,10 +101,10 @@ inline constexpr ApiErrors kTxnOffsetCommit =
 // --- administration. Admin clients retry on NOT_CONTROLLER, and hand the other errors to their caller.
 
 // KAFKA_STORAGE_ERROR means that the disk of the metadata is full.
-inline constexpr ApiErrors kOfController =
-    kOfCluster.with({notController, requestTimedOut, policyViolation, kafkaStorageError});
-inline constexpr ApiErrors kChangeTopic = kOfController.with(
-    {topicAuthorizationFailed, unknownTopicOrPartition, invalidTopicException, throttlingQuotaExceeded});
+inline constexpr ApiErrors kOfController = kOfCluster.with(
+    {notController, requestTimedOut, policyViolation, kafkaStorageError, throttlingQuotaExceeded, messageTooLarge});
+inline constexpr ApiErrors kChangeTopic =
+    kOfController.with({topicAuthorizationFailed, unknownTopicOrPartition, invalidTopicException});
 inline constexpr ApiErrors kCreatePartitions =
     kChangeTopic.with({invalidPartitions, invalidReplicationFactor, invalidReplicaAssignment});
 inline constexpr ApiErrors kCreateTopics = kCreatePartitions.with({topicAlreadyExists, invalidConfig});
@@ -129,8 +129,9 @@ inline constexpr ApiErrors kUpdateFeatures =
 inline constexpr ApiErrors kDescribeCluster = kOfCluster.with({mismatchedEndpointType, unsupportedEndpointType});
 inline constexpr ApiErrors kDescribeQuorum = kOfController.with({unknownTopicOrPartition});
 inline constexpr ApiErrors kUnregisterBroker = kOfController.with({brokerIdNotRegistered});
-inline constexpr ApiErrors kChangeVoter = kOfController.with(
-    {inconsistentClusterId, duplicateVoter, voterNotFound, ineligibleReplica, controllerIdNotRegistered});
+inline constexpr ApiErrors kChangeVoter =
+    kOfController.with({inconsistentClusterId, duplicateVoter, voterNotFound, ineligibleReplica,
+                        controllerIdNotRegistered, reassignmentInProgress});
 
 // --- connections
 

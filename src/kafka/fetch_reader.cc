@@ -201,7 +201,7 @@ bool reweigh(FetchList& list, uint64_t bytesMax) {
   for (FetchEntry* entry : list.active()) {
     replica::Fetched& found = entry->found;
     const uint64_t limit = std::min(entry->bytesMax(), bytesMax);
-    if (found.length <= std::min(limit, bytesMax / list.active().size()) / 64) continue;
+    if (found.length + found.growth <= std::min(limit, bytesMax / list.active().size()) / 64) continue;
     const bool isAuto = found.compression == config::CompressionType::autoLz4;
     const float ratio = isAuto ? sampleRatio({entry->id(), found.file, found.position, found.length}) : 1;
     const float before = std::exchange(entry->weight, std::max(ratio / kTolerated, 1.0F));

@@ -144,7 +144,7 @@ bool FrameReader::checkHead() {
     const wire::Api* api = wire::findApi(key);
     return fail(fmt::format(
         "sent {} with API key {} version {}, which mq does not support. If the client has a setting for the broker's "
-        "version, lower it; 'mq cluster api-versions' lists what mq serves",
+        "version, lower it; see mq-kafka(7)",
         api != nullptr ? api->name : "a request", key, version));
   }
   headChecked_ = true;

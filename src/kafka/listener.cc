@@ -147,7 +147,7 @@ std::optional<std::string> Acceptor::refusal(int descriptor, const std::string& 
 // many, and none if it has only a few.
 Co<bool> Acceptor::makeRoom(std::string host) {
   constexpr size_t kManyConnections = 10;
-  constexpr Duration kClosedWithin = 100ms, kIdleFrom = 1s;
+  constexpr Duration kClosedWithin = 100ms, kIdleFrom = 4s;  // consumers send a heartbeat every 3 s
   if (perAddress_.empty() || count_ > static_cast<size_t>(settings().connectionsMax)) co_return false;
   const auto ownLimit = static_cast<size_t>(settings().connectionsPerAddressMax);
   const std::string holder =
@@ -156,16 +156,21 @@ Co<bool> Acceptor::makeRoom(std::string host) {
           : std::ranges::max_element(perAddress_, {}, [](const auto& each) { return each.second; })->first;
   if (countOf(holder) < kManyConnections || countOf(host) > ownLimit) co_return false;
   const Duration idleMin = 2 * countOf(host) < countOf(holder) ? 0s : kIdleFrom;
+  if (idleMin > 0s && shard_.now() < nextSearchForIdle_) co_return false;
   const size_t before = count_;
   const Instant end = shard_.now() + kClosedWithin;
   for (size_t i = 0; i < servers_.size(); ++i) {
     const auto index = static_cast<uint32_t>((nextShard_ + i) % servers_.size());
     if (isAvoided_ && isAvoided_(index)) continue;
     auto close = [server = servers_[index], holder, idleMin] { return server->closeConnectionOf(holder, idleMin); };
-    const bool isClosed = co_await shard_.within(kClosedWithin, shard_.call(index, std::move(close)));
+    const bool isClosed =
+        co_await shard_.within(kClosedWithin, shard_.call(index, std::move(close))).catch_([](kj::Exception&&) {
+          return false;
+        });
     while (isClosed && count_ >= before && shard_.now() < end) co_await shard_.after(1ms);
     if (isClosed) co_return true;
   }
+  nextSearchForIdle_ = shard_.now() + kClosedWithin;
   co_return false;
 }
 

@@ -68,6 +68,7 @@ class Acceptor {
   size_t count_ = 0, connectionsInMemory_ = SIZE_MAX;
   std::map<std::string, size_t> perAddress_;  // always kept, since a limit may be set later
   uint32_t nextShard_ = 0;
+  Instant nextSearchForIdle_;
   std::function<bool(uint32_t)> isAvoided_;
   Tasks tasks_;
 };

@@ -71,7 +71,7 @@ class ErrorCounter {
     request_.server.metrics().unlistedErrors.add();
     request_.server.shard().log().error(
         "unlisted-error",
-        "mq answered {} version {} with {}, which clients do not expect there. Please report this bug",
+        "the broker answered {} version {} with {}, which clients do not expect there. Please report this bug",
         request_.api.name, request_.version, error);
     return error;
   }

@@ -429,8 +429,10 @@ Co<Result<void>> GroupSync::writeLocal(std::string group, const OffsetsByPartiti
     if (local.offsets.contains(at) && isPastPromotion(*topic, at.partition, local.offsets.at(at))) continue;
     if (request.topics.empty() || request.topics.back().name != at.topic)
       request.topics.push_back({at.topic, context_.image().topic(at.topic)->id});
-    request.topics.back().partitions.push_back(
-        {at.partition, committed.offset, committed.leaderEpoch, committed.metadata});
+    request.topics.back().partitions.push_back({.partitionIndex = at.partition,
+                                                .committedOffset = committed.offset,
+                                                .committedLeaderEpoch = committed.leaderEpoch,
+                                                .committedMetadata = committed.metadata});
   }
   if (request.topics.empty() || !holds(group)) co_return Result<void>();
   using Committed = wire::OffsetCommitResponse;

@@ -151,7 +151,7 @@ Co<Result<Source::Connection>> Source::connect(Address address) {
   co_return std::move(connection);
 }
 
-// The next call takes the newest connection, because mq knows a fetch session only on the shard that created it.
+// The next call takes the newest connection, because mq knows a fetch session only on the connection that created it.
 void Source::keep(Connection connection) {
   const Address address = connection->address();
   if (state_->idle.count(address) < State::kIdlePerAddressMax)

@@ -89,7 +89,7 @@ void Fetcher::nameWhenPaid(const TopicIdPartition& id) {
   if (line == nullptr || partition == nullptr || !line->places.contains(id)) return;
   // Its records would wait in the memory that the responses for other disks need.
   if (!partition->mayBeAwaited(partition->self()) && partition->waitsForDisk()) {
-    return tasks_.add(shard_.after(kAppendsAwaitedFor).then([this, id, number = followed_[id]] {
+    return tasks_.add(shard_.after(kFirstPause).then([this, id, number = followed_[id]] {
       if (followed_.contains(id) && followed_[id] == number) nameWhenPaid(id);
     }));
   }
@@ -216,6 +216,7 @@ FollowRequest Fetcher::requestOf(Line& line) {
   request.isRotated = leaderMap_.isRotated;
   if (std::exchange(line.isRetrying, false)) request.bytesMax = std::min(request.bytesMax, kRetryBytesMax);
   for (const TopicIdPartition& id : std::exchange(line.toName, {})) {
+    if (appending_.contains(id)) continue;
     line.durable.erase(id);
     Partition* partition = find_(id);
     if (partition == nullptr) continue;
@@ -246,8 +247,12 @@ Co<void> Fetcher::take(Line& line, FollowResponse response) {
     const uint64_t number = followed_[id];
     const Offset committed = news.highWatermark;
     if (!news.bytes.empty() && partition->logEnd() >= committed) isAwaited = true;
-    auto goOn = [this, id, number, committed, came](FollowerRole::Next next) {
+    const bool hasRecords = !news.bytes.empty();
+    if (hasRecords) appending_.insert(id);
+    auto goOn = [this, id, number, committed, came, hasRecords](FollowerRole::Next next) {
       auto found = followed_.find(id);
+      if (hasRecords && appending_.erase(id) > 0 && found != followed_.end() && found->second != number)
+        return follow(id);
       if (found == followed_.end() || found->second != number || next == FollowerRole::Next::stay) return;
       if (next == FollowerRole::Next::later) return nameLater(id);
       const Partition& replica = *find_(id);
@@ -258,7 +263,14 @@ Co<void> Fetcher::take(Line& line, FollowResponse response) {
         return;
       nameWhenPaid(id);
     };
-    appends.push_back(partition->asFollower().replicate(std::move(news), response.buffer).then(std::move(goOn)));
+    auto failed = [this](kj::Exception&& why) {
+      shard_.log().warning("replication-failed", "from node {}: {}", leader_, describe(why));
+      return FollowerRole::Next::later;
+    };
+    appends.push_back(partition->asFollower()
+                          .replicate(std::move(news), response.buffer)
+                          .catch_(std::move(failed))
+                          .then(std::move(goOn)));
   }
   if (isAwaited) options_.diskShare.noteProducer(came);
   auto all = kj::heapArrayBuilder<kj::Promise<void>>(appends.size());

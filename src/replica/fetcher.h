@@ -81,7 +81,8 @@ class Fetcher {
   const Options options_;
   const Find find_;
   std::map<TopicIdPartition, uint64_t>
-      followed_;  // with the number of the follow(): an answer to an earlier one is old
+      followed_;                          // with the number of the follow(): an answer to an earlier one is old
+  std::set<TopicIdPartition> appending_;  // their log end is about to move, so no request names them
   uint64_t lastFollow_ = 0;
   std::deque<TopicIdPartition> throttled_;  // to be named, one after the other
   CatchUp catchUp_;

@@ -42,15 +42,16 @@ void Healer::ails(Partition& partition) {
 
 Co<void> Healer::serve() {
   co_await kj::evalLater([] {});  // not from within the partition
-  while (!cases_.empty()) {
+  for (Instant mendAt = shard_.now(); !cases_.empty();) {
     controller::WithdrawReplicasRequest request{.broker = self_};
-    isUrgent_ = false;
+    const bool isEarly = std::exchange(isUrgent_, false) && shard_.now() < mendAt;
+    if (!isEarly) mendAt = shard_.now() + kRoundEvery;
     try {
       for (auto& [id, ailing] : cases_) {
         Partition& partition = *ailing.partition;
         if (partition.absence() != storage::Absence::none) continue;  // see AwayReplicas
         if (partition.offlineReason() || partition.isUnreadable()) ailing.needsRefill = true;
-        if (!ailing.needsRefill) co_await mend(ailing);
+        if (!ailing.needsRefill && !isEarly) co_await mend(ailing);
         if (ailing.needsRefill) partition.holdBack(true);
         if (partition.takeLackOfSpace() || ailing.needsRefill) request.partitions.push_back({id, ailing.needsRefill});
       }

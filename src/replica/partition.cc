@@ -232,14 +232,17 @@ kj::Promise<Result<Produced>> Partition::append(MutableBytes batch, Acks acks, A
     AppendTiming timing{.written = self->shard_.now()};
     self->noteActive();
     self->traffic_.appended(*appended, batch.size(), options.received, timing.written);
-    if (options.onWritten) options.onWritten();
+    if (options.onWritten && acks != Acks::leader) options.onWritten();
     Produced produced{appended->offsets.first, appended->logAppendTime, self->logStart()};
     if (acks == Acks::none) co_return produced;
     if (auto why = self->lost(reign)) co_return *why;
 
     if (acks == Acks::leader) {
       co_await self->log_->whenDurable(appended->offsets.end);
-      if (self->asLeader_.isHandingOver()) co_await self->asLeader_.whenCopied(appended->offsets.end);
+      if (self->asLeader_.isHandingOver()) {
+        if (options.onWritten) options.onWritten();
+        co_await self->asLeader_.whenCopied(appended->offsets.end);
+      }
       if (options.received) self->countWait(timing, acks);
     } else {
       kj::Promise<void> committed = self->whenHighWatermark(appended->offsets.end, &timing);
@@ -356,6 +359,10 @@ Fetched Partition::fetch(const Fetch& request) {
     fetched.error = Error::notLeaderOrFollower;
   if (fetched.error == Error::none && log_->offlineReason())
     fetched.error = request.isOfAnyReplica ? Error::kafkaStorageError : storageError();
+  if (fetched.error == Error::notLeaderOrFollower && leader_ == self_) {  // clients would follow the hint back here
+    fetched.leader = kNoNode;
+    fetched.leaderEpoch = kNoLeaderEpoch;
+  }
   if (fetched.error != Error::none) return fetched;
   if (follows) asFollower_.noteConsumer();
 

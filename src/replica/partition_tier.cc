@@ -188,7 +188,6 @@ bool Partition::isRecalled() const {
 void Partition::localStartLowered() {
   if (stopped_) return;
   durableStart_ = std::min(durableStart_, log_->start());
-  readableBytes_ = log_->sizeBytes();
   if (isFollower()) watcher_.followAnew(*this);
 }
 

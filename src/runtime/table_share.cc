@@ -13,15 +13,21 @@ bool TableShare::admits(uint32_t holder, uint64_t bytes, Instant now, Entry entr
     for (uint64_t& each : asked_) each >>= std::min<int64_t>(halvings, 63);
     halvedAt_ = now;
   }
-  uint64_t& asked = asked_[holder % asked_.size()];
+  uint64_t& asked = asked_[holder % (asked_.size() - 1)];
   asked = std::min(asked + bytes, budget_.limit());
-  return !isTight() || asked <= std::max(budget_.room() / 8, entry == Entry::continues ? budget_.limit() / 128 : 0);
+  if (!isTight() || asked <= budget_.room() / 8) return true;
+  if (entry == Entry::isNew || asked > budget_.limit() / 128) return false;
+  if (budget_.room() >= bytes) return true;
+  uint64_t& overdrawn = asked_.back();  // by all holders together
+  if (overdrawn > budget_.limit() / 32) return false;
+  overdrawn += bytes;
+  return true;
 }
 
 std::string TableShare::whyRefused(std::string_view entries) const {
   return fmt::format(
       "{0} take {1} of the {2} bytes that the broker has for them, so it refuses more. Look for an application that "
-      "keeps making new {0} (mq explain), or raise client.state.max.bytes",
+      "keeps making new {0}, or raise client.state.max.bytes; see mq-sizing(7)",
       entries, budget_.used(), budget_.limit());
 }
 

@@ -211,12 +211,12 @@ def check_search(cluster):
 
 
 def check_a_leader_change_does_not_repeat_an_append(cluster):
-    """The only follower is stopped, so the append waits. Then that follower is made the leader."""
+    """One follower is stopped, so the append waits. Then the other is made the leader."""
     controller = eventually(lambda: cluster[1].api.get("/cluster")["controller"], WITHIN)
     follower, asked = sorted(set(cluster.nodes) - {controller})
     api = cluster[asked].api
-    path = create(api, "once", 1, 2)
-    cluster.mq("reassign", "move", "once:0", "--to", f"{controller},{follower}", "--wait", "60")
+    path = create(api, "once", 1, 3)
+    cluster.mq("reassign", "move", "once:0", "--to", f"{controller},{follower},{asked}", "--wait", "60")
     cluster.mq("leader", "transfer", "once:0", "--to", str(controller))
     segments = "/topics/once/partitions/0/segments"
     assert eventually(lambda: api.request("GET", segments).json.get("leader") == controller, WITHIN)
@@ -226,14 +226,14 @@ def check_a_leader_change_does_not_repeat_an_append(cluster):
             os.waitid(os.P_PID, cluster[follower].process.pid, os.WSTOPPED)  # its threads run on until each has seen the signal
             answer = pool.submit(api.post, path, {"value": "v"}, status=504)
             assert eventually(lambda: api.get(segments)["end_offset"] == 1, WITHIN)
-            moved = pool.submit(cluster[controller].api.post, "/leaders/transfer", {"partitions": [{"topic": "once"}], "to": follower})
+            moved = pool.submit(cluster[controller].api.post, "/leaders/transfer", {"partitions": [{"topic": "once"}], "to": asked})
             detail = answer.result()["detail"]
             assert "leader changed" in detail or "not replicated" in detail, detail  # the second if the move took 20 s
         finally:
             cluster[follower].process.send_signal(signal.SIGCONT)
         moved.result()
     assert eventually(lambda: api.request("POST", path, {"value": "next"}).status == 200, WITHIN)
-    assert values(api.get(path)["records"]).count("v") <= 1
+    assert values(api.get(path)["records"]).count("v") == 1
 
 
 def check_tail_and_a_stopped_broker(cluster):

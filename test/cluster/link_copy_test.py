@@ -6,6 +6,7 @@ import subprocess
 import time
 
 from links import JAVA, WITHIN, create_link, kafka_jars, linked_topic, target_cluster, target_node, wait_copied, wait_topic
+from many_shards import Consumer
 from node import Node
 from quorum import Quorum
 from records import Client, batch, keyed, produce, produced
@@ -13,7 +14,7 @@ from tiered import DirectoryStore, Reader, create, expected, fill, send, setting
 from transactional import Producer, committed_offset, settled, visible
 from wire import eventually, frame
 
-NOT_ENOUGH_REPLICAS, POLICY_VIOLATION, OFFSET_NOT_AVAILABLE = 19, 44, 78
+NOT_LEADER, NOT_ENOUGH_REPLICAS, POLICY_VIOLATION, OFFSET_NOT_AVAILABLE = 6, 19, 44, 78
 SMALL = settings(shards=2, offsets_topic_num_partitions=1, transaction_state_log_num_partitions=1, group_initial_rebalance_delay_ms=0,
                  log_retention_ms=-1, compression_type="producer", log_cleaner_backoff_ms=100)
 
@@ -108,8 +109,12 @@ def test_a_copy_refuses_other_writers_and_lets_a_reader_wait():
         with Reader(target) as client:
             client.send(produce("t", 0, batch([b"no"], now_ms()), -1, 1))
             assert produced(client.receive())[1] == NOT_ENOUGH_REPLICAS
-            assert client.fetch("t", 0, 16)[0] == OFFSET_NOT_AVAILABLE
+            assert client.fetch("t", 0, 16)[0] == NOT_LEADER  # Fetch has the other code from version 11
             assert client.epoch_end("t", 0)[2] > 16
+        with Consumer(target, [0], has_session=False) as consumer:
+            consumer.offsets[0] = 16
+            consumer.send_fetch(0)
+            assert struct.unpack_from(">h", consumer.receive(), 29)[0] == OFFSET_NOT_AVAILABLE
         early = Producer(target, "early").init()
         assert early.add("t", [0]) == early.end(False) == early.add("t", [0]) == 0
         assert trim(target, "t", 5) == POLICY_VIOLATION

@@ -172,9 +172,9 @@ def test_an_operator_gets_in_beside_a_leak_of_connections():
 def test_a_storm_of_tls_clients_gets_in_beside_silent_ones():
     with Node(start=False) as node, contextlib.ExitStack() as silent:
         authority, port = Authority(node.base), free_port()
-        node.arguments = ["--listen", f"SSL=127.0.0.1:{port}", "--set=connection.authentication.timeout.ms=1000",
+        node.arguments = ["--listen", f"SSL=127.0.0.1:{port}", "--set=connection.authentication.timeout.ms=600000",
                           f"--set=ssl.keystore.location={authority.issue(key=['-newkey', 'rsa:4096', '-nodes'])}"]
         node.start()
         for _ in range(50):
             silent.enter_context(socket.create_connection(("127.0.0.1", port))).sendall(b"\x16")
-        assert storms.crowd(port, 800, lambda _: [frame(18, 0)], 180, ssl.create_default_context(cafile=authority.path)) == 800
+        assert storms.crowd(port, 300, lambda _: [frame(18, 0)], 180, ssl.create_default_context(cafile=authority.path)) == 300

@@ -17,9 +17,10 @@ def test_produce_bytes_count_per_user_across_connections_and_shards():
         alice, bob = node.add_user("alice"), node.add_user("bob")
         node.mq("quota", "set", "--default-user", "producer_byte_rate=1000")
         with node.client(*alice) as one, node.client(*alice, client_id="other") as two, node.client(*bob) as other:
+            assert two.produce("t", 1) == 0  # the first Produce of a connection would wait for the debt
             assert 499_000 < one.produce("t", 510_000) < 501_000
             assert two.produce("t", 1) > 400_000 and other.produce("t", 1) == 0
-            assert node.mq("consume", "t", "-e", "-f", "%o ").stdout == "0 1 2 "
+            assert node.mq("consume", "t", "-e", "-f", "%o ").stdout == "0 1 2 3 "
 
             two.socket.settimeout(1)
             try:

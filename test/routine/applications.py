@@ -17,7 +17,7 @@ sys.path.append(str(ROOT / "perf/kafka"))
 from brokers import artifact_jars  # noqa: E402
 
 HERE = pathlib.Path(__file__).resolve().parent
-BUILT = pathlib.Path(MQ).resolve().parent / "routine"
+BUILT = pathlib.Path(MQ).resolve().parent / "routine-applications"
 
 
 @functools.cache

@@ -60,8 +60,8 @@ FAULTS = {
     "a new leader tells a latest offset at once": (PARTITION, "if (highWatermark_ < asLeader_.epochStart()) return Result", "if (false) return Result"),
     "racks: a follower serves what is not committed": (FOLLOWER, "std::min(leaderHighWatermark_, log().end())", "log().end()"),
     "throttles: replicas in sync are held back": (
-        PARTITION, "  if (replica == self_ ? isInSync_ : followers().isInSync(replica)) return false;\n", ""),
-    "healing: damage is not mended": (HEALER, "        if (!ailing.needsRefill) co_await mend(ailing);\n", ""),
+        PARTITION, "  if (mayBeAwaited(replica)) return false;\n", ""),
+    "healing: damage is not mended": (HEALER, "        if (!ailing.needsRefill && !isEarly) co_await mend(ailing);\n", ""),
     "reads: an unreadable list of aborted transactions is empty": (PARTITION, "if (!found) return found.failure();\n  if (found->empty())", "if (!found || found->empty())"),
     "reads: a header that overhangs is waited for": ("src/storage/log_read.cc", "skips || overhangs", "skips || (overhangs && false)"),
     "reads: records that are not ready count as none": (PARTITION, "if (slice.isPending || slice.cold.file) fetched", "if (false) fetched"),

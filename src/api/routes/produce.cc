@@ -47,7 +47,11 @@ Co<Result<replica::Produced>> appendOnShard(Shard& shard, replica::Partitions& p
     co_return checked ? Result<replica::Produced>() : checked.failure();
   }
   const replica::AppendOptions options{.timeout = kReplicationTimeout, .received = append.received};
+  const auto kept = partition->shared_from_this();
   Result<replica::Produced> produced = co_await partition->append(append.batch, append.acks, options);
+  if (produced.errorCode() == Error::notLeaderOrFollower && !kept->isStopped() && kept->isLeader() &&
+      kept->isWithdrawing())
+    co_return Failure(Error::kafkaStorageError, produced.failure().message);
   // The service would send the call again, and the next leader may have the batch already.
   if (produced.errorCode() == Error::notLeaderOrFollower)
     co_return Failure(Error::requestTimedOut, "The leader changed during the append. The write may still take effect.");

@@ -80,8 +80,16 @@ Co<wire::ListOffsetsResponse> listOffsets(Request& request, wire::ListOffsetsReq
   for (size_t t = 0; t < lookups.size(); ++t) {
     const auto found = co_await lookups[t];
     auto next = found.begin();
-    for (Part& into : response.topics[t].partitions)
+    for (Part& into : response.topics[t].partitions) {
       if (into.errorCode == Error::none) fill(into, *next++, request.version);
+      if (request.version > 0 || into.errorCode != Error::none || !into.oldStyleOffsets.empty()) continue;
+      // Version 0 answers a time after the last record with the end.
+      std::vector<admin::OffsetQuery> end = {
+          {into.partitionIndex, static_cast<int64_t>(replica::Position::latest), isolation, kNoLeaderEpoch, false}};
+      const auto latest = co_await admin::findOffsets(request.server, request.session.principal, asked.topics[t].name,
+                                                      std::move(end), asked.timeoutMs);
+      fill(into, latest.front(), 0);
+    }
   }
   std::erase_if(response.topics, [](const auto& topic) { return topic.partitions.empty(); });
   co_return response;

@@ -106,7 +106,7 @@ void start(Request& request, kj::Own<Appends>& appends, size_t place, const Topi
                                                         .producer = {view.producerId(), view.producerEpoch()},
                                                         .adds = transaction.adds};
   }
-  const bool mayWaitForFollowers = acks == replica::Acks::all && server.image().partition(id)->replicas.size() > 1;
+  const bool mayWaitForFollowers = acks != replica::Acks::none && server.image().partition(id)->replicas.size() > 1;
   const uint32_t home = server.shard().index(), owner = server.shardOf(id);
   auto onOwner = [&partitions = server.partitionsOf(owner), &gate = server.gateOf(owner), state = appends.get(), id,
                   batch, acks, place, home, mayWaitForFollowers, options = std::move(options),

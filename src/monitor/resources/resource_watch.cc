@@ -1,5 +1,7 @@
 #include "monitor/resources/resource_watch.h"
 
+#include <cmath>
+
 #include "admin/disk_layout.h"
 #include "admin/group_status.h"
 #include "base/escape.h"

@@ -71,6 +71,7 @@ Co<std::optional<Held>> heldBy(KafkaClient& client, TopicPartition partition, in
   for (int64_t next = from;;) {
     // Tiered records come only after a download.
     wire::FetchRequest request{.maxWaitMs = inVain > 0 ? 500 : 0, .minBytes = inVain > 0, .maxBytes = 1 << 20};
+    request.replicaId = -2;  // replicas outside the ISR answer too
     request.topics = {
         {.topic = partition.topic,
          .partitions = {{.partition = partition.partition, .fetchOffset = next, .partitionMaxBytes = 1 << 20}}}};
