@@ -94,8 +94,8 @@ class UserLists {
 
   // As in Kafka, the most specific list hides the others.
   Passwords takeForPlain(const std::string& listener) {
-    return takeFirst({fmt::format("{}{}.plain.{}", config::kListenerPrefix, listener, kJaasKey), kBitnamiUsers,
-                      fmt::format("{}.{}", listener, kServerSection), std::string(kServerSection),
+    return takeFirst({fmt::format("{}{}.plain.{}", config::kListenerPrefix, listener, kJaasKey),
+                      fmt::format("{}.{}", listener, kServerSection), kBitnamiUsers, std::string(kServerSection),
                       std::string(kJaasKey)});
   }
   Passwords takeForScram() { return takeFirst({kBitnamiUsers}); }

@@ -42,7 +42,7 @@ std::optional<JsonPath> parseFilterPath(const std::string& path, bool isJq) {
   static const RE2 quotedName(R"re(\.("(?:[^"\\]|\\.)*")|\.?\[("(?:[^"\\]|\\.)*")\])re");
   static const RE2 index(R"(\.?\[(0|[1-9]\d*)\])");
   static const RE2 jqName(R"(\.((?:[\w@$]|[^[:ascii:]]|-[A-Za-z])+))");
-  static const RE2 looseName(R"(\.?([^.\[\]|"]*[^.\[\]|"\s(?+*/~^$-])|\.?\[(\w+)\])");
+  static const RE2 looseName(R"(\.?(\w+\+\+|[^.\[\]|"]*[^.\[\]|"\s(?+*/~^$-])|\.?\[(\w[\w -]*)\])");
   if (path.empty() || (isJq && path.front() != '.')) return std::nullopt;
   std::vector<std::string> steps;
   for (re2::StringPiece left(path); !left.empty() && path != ".";) {
@@ -54,6 +54,9 @@ std::optional<JsonPath> parseFilterPath(const std::string& path, bool isJq) {
     } else if (RE2::Consume(&left, index, &name) ||
                (isJq ? RE2::Consume(&left, jqName, &name) : RE2::Consume(&left, looseName, &name, &inBrackets))) {
       steps.push_back(name + inBrackets);
+    } else if (!isJq && left.substr(0, 2) == ".$") {
+      left.remove_prefix(2);
+      steps.emplace_back("$");
     } else {
       return std::nullopt;
     }
@@ -70,7 +73,7 @@ Failure notOneValue(const std::string& value) {
 
 Result<FieldFilter> textFilter(const JsonPath& path, const std::string& wanted) {
   // Stray quotes, the operators =~ => =<, a second comparison, or a pipe.
-  static const RE2 expression(R"(^".*"\s*[|,&]|^"[^"]*$|^'.*'$|^~[^/]|^~/.*/$|^[<>]\s*-?[\d.]+$|)"
+  static const RE2 expression(R"(^".*"\s*([|,&]|and\s|or\s)|^"[^"]*$|^'.*'$|^~[^/]|^~/.*/$|^[<>]\s*-?[\d.]+$|)"
                               R"((\sand\s|\sor\s|&&|\|\|)[\s(]*(\.\w|\w+\s*[=<>])|,\s*\.\w.*[=<>]|\|\s*not$)");
   const std::optional<std::string> asJson = JsonPath(".").in(wanted);  // 1.50 is 1.5, "a" is a
   if (!asJson && RE2::PartialMatch(wanted, expression)) return notOneValue(wanted);

@@ -173,6 +173,8 @@ def test_jaas_users_are_for_plain_on_their_listener_and_leave_stored_users_alone
         with start(KAFKA_CLIENT_USERS="cy", KAFKA_CLIENT_PASSWORDS="c"):
             assert ways_in("cy", "c") == ways_in("ann", "stored") == "inner outer scram http"
             assert ways_in("bo", "in") == ways_in("cy", "wrong") == ""
+        with start(KAFKA_CLIENT_USERS="cy", KAFKA_CLIENT_PASSWORDS="c", KAFKA_LISTENER_NAME_IN_SASL_ENABLED_MECHANISMS="SCRAM-SHA-256"):
+            assert ways_in("cy", "c") == "outer scram http"
 
 
 def test_following_the_advice_for_a_cluster_starts_it():

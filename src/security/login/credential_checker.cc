@@ -81,6 +81,8 @@ kj::Promise<Verdict> CredentialChecker::submit(Shard& here, LoginOrigin origin, 
   }
   const std::string* given = origin.isHttp ? options_.givenUsers.commonPassword(login.user)
                                            : options_.givenUsers.plainPassword(origin.listener, login.user);
+  if (origin.isHttp && given == nullptr && options_.givenUsers.scram.contains(login.user))
+    given = &options_.givenUsers.scram.at(login.user);  // such a user is for every listener
   login.clientAddress = std::move(origin.host);
   login.listener = std::move(origin.listener);
   auto isWithdrawn = std::make_shared<std::atomic<bool>>(false);
