@@ -131,10 +131,12 @@ size_t rankConcerns(std::vector<Finding>& findings, size_t limit) {
             [](std::string_view name) { return std::string(name.substr(0, name.find_first_of("-_.", 1))) + "*"; });
   using Key = std::tuple<std::string, std::string, Severity>;
   std::map<Key, size_t> places, first;
+  const bool isTooMany =
+      findings.size() > limit || std::ranges::any_of(findings, [](const Finding& one) { return one.similar > 0; });
   size_t wanted = 0;
   for (const Finding& one : findings) {
     size_t& count = places[{one.cause, one.like, one.severity}];
-    if (!one.like.empty() && count == kAlikeKeptMax) continue;
+    if (isTooMany && !one.like.empty() && count == kAlikeKeptMax) continue;
     ++count;
     ++wanted;
   }

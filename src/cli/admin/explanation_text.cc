@@ -85,6 +85,8 @@ TextLines symptomLines(const FindingBlock& block, bool showsAll) {
     if (count > 0)
       lines.push_back(
           fmt::format("{}: {}{}", one->cause, one->summary, count == 1 ? "" : fmt::format(" ({} more)", count - 1)));
+    if (!showsAll) continue;
+    for (const std::string& line : one->evidence) lines.push_back("  " + line);
   }
   return lines;
 }

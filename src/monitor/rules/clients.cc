@@ -194,7 +194,7 @@ std::vector<std::string> consumersHeldBy(const Incident& incident, std::vector<s
       !hasWord("Read Fetch OffsetCommit TxnOffsetCommit consumer_byte_rate request_percentage", incident.action))
     return {};
   std::erase_if(keys, [&](const std::string& key) {
-    return isOfGroup ? !key.starts_with("group:") : !key.starts_with("client:") && !key.starts_with("topic:");
+    return !key.starts_with("client:") && !key.starts_with(isOfGroup ? "group:" : "topic:");
   });
   return keys;
 }

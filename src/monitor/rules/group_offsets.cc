@@ -148,7 +148,8 @@ Finding findingOfReplay(const GroupEvidence& group, const Replay& replay) {
           .severity = Severity::info,
           .summary = fmt::format("The offsets of group {} were moved back by a reset, so it reads {} again.",
                                  group.name(), counted(static_cast<uint64_t>(replay.records), "record")),
-          .evidence = {"If the reset was a mistake, stop the consumers and restore the former offsets.",
+          .evidence = {"If the reset was a mistake, stop the consumers and restore the former offsets. The group then "
+                       "skips those records.",
                        "If it was meant, the lag falls as the group works through those records."},
           .next = admin::restoreCommand(group.status().id, replay.reset->time, " --dry-run"),
           .change = datedChangeOf(*replay.reset, group.status().now),
