@@ -52,6 +52,7 @@ def test_any_limits_give_every_record_once_and_no_empty_response():
         ends = dict.fromkeys(partitions, 1)
         for has_session in True, False:
             with Consumer(node, partitions, has_session) as consumer:
+                left_out = set()
                 for turn in range(5000):
                     for index in chance.choices(partitions, k=chance.choice([0, 0, 1, 6]) if turn < 300 else 0):
                         assert append(producer, index, chance.choice(kinds)) == 0
@@ -65,8 +66,9 @@ def test_any_limits_give_every_record_once_and_no_empty_response():
                     sizes = [size for batches in served.values() for size in batches]
                     assert bool(sizes) == bool(unread) and (sum(sizes) <= total or len(sizes) == 1), (turn, found)
                     assert sum(sum(batches) > each for batches in served.values()) <= 1, (turn, found)
-                    if not has_session:  # the order of the request counts
-                        assert list(found) == list(consumer.offsets) and list(served)[:1] == unread[:1], (turn, found)
+                    if not has_session:  # the order of the request counts, unless the last response has left partitions out
+                        assert list(found) == list(consumer.offsets) and (left_out or list(served)[:1] == unread[:1]), (turn, found)
+                        left_out = set(unread) - set(served)
                         consumer.offsets = dict(chance.sample(list(consumer.offsets.items()), len(partitions)))
                 assert consumer.offsets == ends
 

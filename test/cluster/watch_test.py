@@ -172,6 +172,7 @@ QUIET = {
     "mq_findings_problems": "a staged incident: explain_sweep_test",
     "mq_findings_warnings": "the same",
     "mq_fetch_sessions": "librdkafka has none: kafka/fetch_test",
+    "mq_unlisted_errors": "only a bug raises it",
     "mq_fetch_stalled_reads": "a disk that stands still: the simulation",
     "mq_fetches_waiting": "asked for while a consumer waits, below",
     "mq_group_answers_waiting": "between two requests it is 0",

@@ -117,7 +117,7 @@ Co<Result<void>> checkMayFence(Source& source, std::string advice) {
   if (!versions) co_return versions.failure();
   for (const wire::Message* request : {&wire::DescribeAclsRequest::kDescriptor, &wire::CreateAclsRequest::kDescriptor,
                                        &wire::DeleteAclsRequest::kDescriptor})
-    if ((*versions)(*request) < 0)
+    if ((*versions)(*request) < 1)
       co_return failure(kRefused, "The source does not serve the requests for ACLs. {}", advice);
   const auto cluster = co_await describeWithRights(source, std::vector<std::string>());
   if (!cluster) co_return cluster.failure();
