@@ -217,7 +217,10 @@ void Transactions::end(const End& asked, const Now& now, Answer<GivenProducer> a
   bool isComplete = before.state == State::completeCommit || before.state == State::completeAbort;
   bool isSame = before.epoch == asked.producer.epoch;
   bool isAdmitted = !bumped ? isSame : before.isEnding() ? isRetry : isComplete ? isRetry || isSame : isSame;
-  if (!isAdmitted) return effects.answer(std::move(answer), Error::producerFenced);
+  // A commit after the coordinator's own abort. Kafka Streams survives only this error there (KAFKA-20785).
+  const bool isTooLate =
+      isRetry && asked.commits && (before.state == State::prepareAbort || before.state == State::completeAbort);
+  if (!isAdmitted || isTooLate) return effects.answer(std::move(answer), Error::producerFenced);
 
   bool begins = false;  // aborts a transaction in which nothing was written that the coordinator heard of
   switch (before.state) {
