@@ -91,14 +91,14 @@ plugin_install_dir = subproject('mq-plugin').get_variable('plugin_dir')
 
 python = find_program('python3')
 
-# custom_target(kwargs: joined, input: SOURCES) joins a target's sources into a few translation units (etc/unity.py).
+# custom_target(kwargs: joined, input: SOURCES) joins a target's sources into a few translation units (etc/scripts/unity.py).
 # Each spare unit costs a start of the compiler, so only the large targets take joined_many.
-foreach name, count : {'joined': 4, 'joined_many': 15}
+foreach name, count : {'joined': 4, 'joined_many': 8}
   units = []
   foreach number : range(count)
     units += 'unit@0@.cc'.format(number)
   endforeach
-  set_variable(name, {'output': units, 'command': [python, files('etc/unity.py'), '@INPUT@', '--out', '@OUTPUT@']})
+  set_variable(name, {'output': units, 'command': [python, files('etc/scripts/unity.py'), '@INPUT@', '--out', '@OUTPUT@']})
 endforeach
 
 # Code outside the path of produce and fetch is optimized for size, which takes two thirds of the compile time.
@@ -128,7 +128,7 @@ foreach name, reason : parts
   left_out += reason == '' ? [] : f'The part "@name@" is left out: @reason@.'
   summary(name, reason == '' ? 'built' : 'left out: ' + reason, section: 'Optional parts')
 endforeach
-# For ./dev and etc/package.
+# For ./dev and etc/scripts/package.
 configure_file(output: 'left-out.txt', command: ['echo', '-n', ' '.join(left_out)], capture: true)
 
 if get_option('tests')

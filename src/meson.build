@@ -2,6 +2,7 @@ src_inc = include_directories('.')
 
 # In the order of test/tidy/layers.txt: a folder links only what stands above it.
 subdir('base')
+subdir('runtime/pch')
 subdir('config')
 subdir('metrics')
 subdir('runtime')

@@ -3,7 +3,7 @@
 
 namespace mq::cli {
 
-// What etc/commit prints: "0123456789ab", "0123456789ab-dirty" or "unknown".
+// What etc/scripts/commit prints: "0123456789ab", "0123456789ab-dirty" or "unknown".
 const char* sourceCommit();
 
 }  // namespace mq::cli

@@ -1,6 +1,6 @@
 version_header = configure_file(output: 'version.h', configuration: {'MQ_VERSION': '"' + meson.project_version() + '"'})
 # A source of its own, so that a commit compiles nothing else.
-commit_source = vcs_tag(input: 'commit.cc.in', output: 'commit.cc', command: [find_program('../../etc/commit')])
+commit_source = vcs_tag(input: 'commit.cc.in', output: 'commit.cc', command: [find_program('../../etc/scripts/commit')])
 # What runs for each record.
 cli_record_sources = files(
   'client/connection.cc',

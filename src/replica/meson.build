@@ -1,14 +1,13 @@
 replica_lib = static_library('replica', custom_target(kwargs: joined, input: files('activity.cc', 'away_replicas.cc', 'catch_up.cc', 'cold_reads.cc', 'fetcher.cc', 'followers.cc', 'following.cc', 'healer.cc', 'in_sync.cc', 'link_role.cc', 'partition.cc', 'partition_follower.cc',
   'partition_health.cc', 'partition_leader.cc', 'partition_remote.cc', 'partition_tier.cc', 'partitions.cc', 'subscription.cc', 'successors.cc', 'tiered_range.cc', 'traffic_meter.cc', 'commit_waits.cc', 'served_follower.cc')), include_directories: src_inc,
-  dependencies: [base_dep, config_dep, metrics_dep, runtime_dep, record_dep, metadata_dep, storage_dep, controller_dep])
+  dependencies: [hot_pch_dep, base_dep, config_dep, metrics_dep, runtime_dep, record_dep, metadata_dep, storage_dep, controller_dep])
 replica_dep = declare_dependency(link_with: replica_lib, include_directories: src_inc,
   dependencies: [storage_dep, controller_dep, metadata_dep, config_dep])
 
-# One precompiled header for several targets, which must all take cold_options. Meson builds one only for a target's own
-# sources, so an empty library owns it, and an empty generated header makes the users wait for that library.
+# As runtime/pch, with more headers. Its users must take cold_options.
 replica_pch_dep = declare_dependency()
-if cpp.get_id() == 'clang' and get_option('b_pch')
-  replica_pch = static_library('precompiled', custom_target(output: 'empty.cc', command: ['touch', '@OUTPUT@']),
+if shares_pch
+  replica_pch = static_library('precompiled', empty_source,
     cpp_pch: 'pch/precompiled.h', override_options: cold_options, dependencies: [replica_dep, thread_dep])
   replica_pch_dep = declare_dependency(compile_args: ['-include-pch', 'src/replica/libprecompiled.a.p/precompiled.h.pch'],
     sources: custom_target(output: 'precompiled_is_built.h', command: ['touch', '@OUTPUT@'], depends: replica_pch), dependencies: thread_dep)

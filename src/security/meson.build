@@ -28,6 +28,6 @@ security_lib = static_library('security',
     'login/user_directory.cc',
   )),
   override_options: cold_options, include_directories: src_inc,
-  dependencies: [base_dep, config_dep, formats_dep, metrics_dep, runtime_dep, metadata_dep, plugin_dep, tls_dep, cjose_dep, re2_dep])
+  dependencies: [cold_pch_dep, base_dep, config_dep, formats_dep, metrics_dep, runtime_dep, metadata_dep, plugin_dep, tls_dep, cjose_dep, re2_dep])
 security_dep = declare_dependency(link_with: security_lib, include_directories: src_inc,
   dependencies: [base_dep, config_dep, formats_dep, metrics_dep, runtime_dep, metadata_dep, plugin_dep, tls_dep])

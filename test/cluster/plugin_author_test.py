@@ -144,7 +144,7 @@ def test_folders_and_files_dropped_into_plugins_are_gathered():
     run("meson", "setup", "build", cwd=tree, environment={"CC": "clang-19"})
 
     def gathered():
-        run(ROOT / "etc/gather-plugins", "build", cwd=tree)
+        run(ROOT / "etc/scripts/gather-plugins", "build", cwd=tree)
         listed = run(MQ, "plugin", "list", "-J", "--dir", tree / "build/plugins").stdout
         return [pathlib.Path(json.loads(line)["path"]).name for line in listed.splitlines()]
 
@@ -154,7 +154,7 @@ def test_folders_and_files_dropped_into_plugins_are_gathered():
     shutil.copy(compiled(FAULTY), tree / "plugins/prebuilt.so")
     assert gathered() == ["libfragment.so", "own-project.so", "prebuilt.so"]
     (tree / "plugins/prebuilt.so").chmod(0o777)
-    assert "writable by all users" in run(ROOT / "etc/gather-plugins", "build", cwd=tree, code=1).stderr
+    assert "writable by all users" in run(ROOT / "etc/scripts/gather-plugins", "build", cwd=tree, code=1).stderr
     (tree / "plugins/prebuilt.so").unlink()
     shutil.rmtree(tree / "plugins/fragment")
     assert gathered() == ["own-project.so"]

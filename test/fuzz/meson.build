@@ -29,9 +29,10 @@ fuzz_main = static_library('fuzz_main', 'fuzz_main.cc', dependencies: base_dep)
 foreach target : fuzz_targets
   name = target[0]
   fuzz_args = target.length() > 2 ? target[2] : []
+  pch = name in ['s3_response_fuzz', 'schema_decoder_fuzz'] ? [] : unoptimized_pch_dep  # plugins have a Failure of their own
   source = files(name + '.cc')
   test('fuzz ' + name.replace('_fuzz', ''), executable(name + '_smoke', source, link_whole: fuzz_main, cpp_args: fuzz_args + ['-O0'],
-    dependencies: [base_dep, target[1]]), suite: 'fuzz', timeout: 300)
+    dependencies: [pch, base_dep, target[1]]), suite: 'fuzz', timeout: 300)
   if get_option('fuzzers')
     executable(name, source, 'libfuzzer_main.cc', dependencies: [base_dep, target[1]],
       cpp_args: fuzz_args + ['-fsanitize=fuzzer'], link_args: '-fsanitize=fuzzer')

@@ -22,7 +22,7 @@ def made():
     packages = Packages(scratch / "packages", "arm64", ROOT / "build-tools/arm64")
     (scratch / "mq").mkdir()
     run("tar", "xf", packages.tarball, "-C", scratch / "mq", "--strip-components=1")
-    run(ROOT / "etc/sysroot", "arm64", scratch / "system", "libstdc++6")
+    run(ROOT / "etc/scripts/sysroot", "arm64", scratch / "system", "libstdc++6")
     return scratch, packages
 
 

@@ -1,4 +1,4 @@
-"""What etc/package makes, and the checks that hold for every architecture."""
+"""What etc/scripts/package makes, and the checks that hold for every architecture."""
 import os
 import re
 import shutil
@@ -6,7 +6,7 @@ import shutil
 from machine import OWN_RELEASE, run
 from node import MQ, ROOT
 
-VERSION = run(ROOT / "etc/version").strip()
+VERSION = run(ROOT / "etc/scripts/version").strip()
 
 
 class Packages:
@@ -16,7 +16,7 @@ class Packages:
         if finished := os.environ.get("MQ_PACKAGES"):
             shutil.copytree(ROOT / finished, folder)
         else:
-            run(ROOT / "etc/package", os.path.dirname(MQ), folder, *cross)
+            run(ROOT / "etc/scripts/package", os.path.dirname(MQ), folder, *cross)
         [self.deb], [self.tarball], [self.wheel] = (folder.glob(f"mq?{VERSION}?*.{kind}") for kind in ("deb", "tar.gz", "whl"))
         checked = run("sha256sum", "--check", "SHA256SUMS", cwd=folder, env={"PATH": "/usr/bin:/bin"})
         assert checked.splitlines() == [f"{file.name}: OK" for file in (self.deb, self.tarball, self.wheel)], checked

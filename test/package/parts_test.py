@@ -23,7 +23,7 @@ def test_missing_parts_are_left_out_unless_they_are_required():
 
         said = setup("--reconfigure", "-Dauto_features=auto", code=0)
         assert said.count("left out") == 1 and "left out: npm cannot get its packages" in said, said
-        assert "a package needs every part" in run(ROOT / "etc/package", build, scratch, code=1)
+        assert "a package needs every part" in run(ROOT / "etc/scripts/package", build, scratch, code=1)
         assert "The tests need every part" in setup("--reconfigure", "-Dtests=true", "-Dconsole=disabled", code=1)
 
 

@@ -26,18 +26,18 @@ def test_the_commit_of_a_clone_of_an_archive_and_of_a_copy():
         def shell(script):
             return run("bash", "-ec", script, cwd=scratch, env={"PATH": os.environ["PATH"], "HOME": scratch}).strip()
 
-        os.mkdir(f"{scratch}/etc")
-        for name in "etc/commit", ".gitattributes":
+        os.makedirs(f"{scratch}/etc/scripts")
+        for name in "etc/scripts/commit", ".gitattributes":
             shutil.copy(ROOT / name, f"{scratch}/{name}")
         # In an archive of mq, git has filled in the placeholder.
-        shell(r"""sed -i "s/^archived=.*/archived='\$Format"':%H$'"'/" etc/commit""")
-        assert shell("etc/commit") == "unknown"
+        shell(r"""sed -i "s/^archived=.*/archived='\$Format"':%H$'"'/" etc/scripts/commit""")
+        assert shell("etc/scripts/commit") == "unknown"
         shell("git init -q -b main; git add .; git -c user.name=test -c user.email=test@localhost commit -qm first")
         commit = shell("git rev-parse HEAD")[:12]
-        assert shell("touch untracked; etc/commit") == commit
-        assert shell("mkdir archive; git archive HEAD | tar x -C archive; archive/etc/commit") == commit
-        assert shell("mkdir copy; cp -r etc copy; copy/etc/commit") == "unknown"
-        assert shell("echo >>.gitattributes; etc/commit") == f"{commit}-dirty"
+        assert shell("touch untracked; etc/scripts/commit") == commit
+        assert shell("mkdir archive; git archive HEAD | tar x -C archive; archive/etc/scripts/commit") == commit
+        assert shell("mkdir copy; cp -r etc copy; copy/etc/scripts/commit") == "unknown"
+        assert shell("echo >>.gitattributes; etc/scripts/commit") == f"{commit}-dirty"
 
 
 def jobs(files, builds=1, code=0, **environment):
@@ -48,18 +48,18 @@ def jobs(files, builds=1, code=0, **environment):
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_text(f"{text}\n")
         environment |= {"PATH": os.environ["PATH"], "OMP_NUM_THREADS": "16"}  # which nproc obeys
-        return run(ROOT / "etc/jobs", str(builds), root, code=code, env=environment).strip()
+        return run(ROOT / "etc/scripts/jobs", str(builds), root, code=code, env=environment).strip()
 
 
 def test_no_more_compilers_start_than_the_memory_holds():
     assert jobs({"sys/fs/cgroup/a/b/memory.max": "max"}) == "16"
-    assert jobs({"proc/meminfo": f"MemAvailable: {8 << 20} kB"}) == "5"
+    assert jobs({"proc/meminfo": f"MemAvailable: {8 << 20} kB"}) == "4"
     assert jobs({"proc/meminfo": f"MemAvailable: {8 << 20} kB"}, builds=2) == "2"
     assert jobs({"proc/meminfo": "MemAvailable: 1000 kB"}) == "1"
-    assert jobs({"sys/fs/cgroup/a/b/memory.max": 12 * GIB, "sys/fs/cgroup/a/memory.high": 6 * GIB}) == "4"
-    assert jobs({"sys/fs/cgroup/memory.max": 3 * GIB, "proc/self/cgroup": "0::/"}) == "2"
+    assert jobs({"sys/fs/cgroup/a/b/memory.max": 12 * GIB, "sys/fs/cgroup/a/memory.high": 6 * GIB}) == "3"
+    assert jobs({"sys/fs/cgroup/memory.max": 4 * GIB, "proc/self/cgroup": "0::/"}) == "2"
     first_version = {"proc/self/cgroup": "5:cpu:/other\n4:memory:/docker/a\n0::/", "sys/fs/cgroup/memory/other/memory.limit_in_bytes": GIB}
     assert jobs(first_version | {"sys/fs/cgroup/memory/memory.limit_in_bytes": 9223372036854771712}) == "16"
-    assert jobs(first_version | {"sys/fs/cgroup/memory/memory.limit_in_bytes": 5 * GIB}) == "3"
+    assert jobs(first_version | {"sys/fs/cgroup/memory/memory.limit_in_bytes": 5 * GIB}) == "2"
     assert jobs({}, MQ_JOBS="40") == "40"
     assert "MQ_JOBS is '0'" in jobs({}, code=1, MQ_JOBS="0")

@@ -1,6 +1,6 @@
 sim_world_lib = static_library('sim_world',
   custom_target(kwargs: joined, input: files('sim_disk.cc', 'sim_loop.cc', 'sim_network.cc', 'sim_node.cc', 'sim_world.cc')),
-  include_directories: src_inc, cpp_pch: '../../src/runtime/precompiled.h', dependencies: [runtime_dep])
+  include_directories: src_inc, dependencies: [hot_pch_dep, runtime_dep])
 sim_world_dep = declare_dependency(link_with: sim_world_lib, dependencies: [runtime_dep],
   include_directories: include_directories('.'))
 test('sim world', executable('sim_world_test', 'world_test.cc', dependencies: [unit_dep, sim_world_dep]), suite: 'unit')

@@ -22,7 +22,7 @@ def is_there(fault):
 
 
 def build(directory, targets):
-    built = run(["ninja", "-C", directory, "-j", run([ROOT / "etc/jobs"], check=True).stdout.strip(), *targets])
+    built = run(["ninja", "-C", directory, "-j", run([ROOT / "etc/scripts/jobs"], check=True).stdout.strip(), *targets])
     if built.returncode != 0:
         print(built.stdout[-3000:], built.stderr[-1000:], sep="\n", file=sys.stderr)
     return built.returncode == 0

@@ -189,7 +189,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("paths", nargs="*", type=lambda text: pathlib.Path(text).resolve(), metavar="PATH")
     parser.add_argument("--build", type=pathlib.Path, default=ROOT / "build", help="a configured build directory")
-    parser.add_argument("--jobs", "-j", type=int, default=subprocess.check_output([ROOT / "etc/jobs"], text=True))
+    parser.add_argument("--jobs", "-j", type=int, default=subprocess.check_output([ROOT / "etc/scripts/jobs"], text=True))
     given = parser.parse_args()
     for path in given.paths:
         if not path.exists():

@@ -14,7 +14,7 @@ import subprocess
 import sys
 import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "etc"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "etc/scripts"))
 import unity
 
 TOOL = "clang-tidy-19"

@@ -9,8 +9,8 @@ mq_sim_sources = files(
 # A run spends much of its time in the allocator. The other tests keep glibc's, in which Meson poisons freed memory.
 sim_allocator = get_option('b_sanitize') == 'none' ? cpp.find_library('mimalloc', required: false) : []
 mq_sim = executable('mq_sim', custom_target(kwargs: joined_many, input: mq_sim_sources),
-  override_options: cold_options,
-  cpp_pch: '../../../src/runtime/precompiled.h', dependencies: [sim_world_dep, broker_dep, tier_dep, wire_dep, record_dep, sim_allocator])
+  override_options: cold_options, cpp_args: '-fPIC',  # as the precompiled header
+  dependencies: [replica_pch_dep, sim_world_dep, broker_dep, tier_dep, wire_dep, record_dep, sim_allocator])
 test('sim availability', mq_sim, args: ['--availability', '--runs', '84'], suite: 'sim', timeout: 900)
 test('sim cluster', mq_sim, args: ['--suite'], suite: 'sim', timeout: 1500, priority: 50)
 test('sim links', mq_sim, args: ['--links', '--runs', '15'], suite: 'sim', timeout: 900)

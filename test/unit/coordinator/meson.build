@@ -8,4 +8,4 @@ test('unit coordinator', executable('coordinator_test', custom_target(kwargs: jo
   'transaction_records_test.cc')), golden_kafka_data, golden_assignors,
   cpp_args: ['-DMQ_GOLDEN_INTERNAL="@0@"'.format(meson.current_build_dir() / 'internal-1.jsonl'),
              '-DMQ_GOLDEN_ASSIGNORS="@0@"'.format(meson.current_build_dir() / 'assignors.jsonl')],
-  cpp_pch: '../precompiled.h', dependencies: [unit_dep, coordinator_dep, json_dep, sim_world_dep]), suite: 'unit')
+  dependencies: [unit_dep, coordinator_dep, json_dep, sim_world_dep]), suite: 'unit')

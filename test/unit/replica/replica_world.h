@@ -2,6 +2,7 @@
 // Partitions of its own; they reach each other by calls that take a millisecond and can be cut off, and a controller
 // that takes proposals, refuses them, keeps them waiting or loses its answers.
 #pragma once
+#include <doctest/doctest.h>
 #include <kj/debug.h>
 
 #include <deque>

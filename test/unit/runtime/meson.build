@@ -1,3 +1,3 @@
 test('unit runtime', executable('runtime_test', custom_target(kwargs: joined, input: files('budget_test.cc', 'cause_test.cc', 'coro_test.cc', 'file_system_test.cc', 'limits_test.cc', 'log_test.cc', 'node_test.cc', 'stream_test.cc')),
-  cpp_pch: '../precompiled.h', dependencies: [unit_dep, runtime_uv_dep]),
+  dependencies: [unit_dep, runtime_uv_dep]),
   suite: 'unit')

@@ -20,5 +20,5 @@ storage_test = executable('storage_test',
     'write_back_test.cc',
   )),
   cpp_args: '-DMQ_GOLDEN_DIR="@0@"'.format(test_data),
-  cpp_pch: '../precompiled.h', dependencies: [unit_dep, storage_dep, runtime_uv_dep, json_dep, sim_world_dep])
+  dependencies: [unit_dep, storage_dep, runtime_uv_dep, json_dep, sim_world_dep])
 test('unit storage', storage_test, suite: 'unit', timeout: 600, priority: 10)

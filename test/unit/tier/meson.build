@@ -5,4 +5,4 @@ test('unit tier', executable('tier_test', custom_target(kwargs: joined, input: f
   'heads_test.cc',
   'plans_test.cc',
   'restore_settings_test.cc',
-)), cpp_pch: '../precompiled.h', dependencies: [unit_dep, tier_dep, runtime_uv_dep, sim_world_dep]), suite: 'unit')
+)), dependencies: [unit_dep, tier_dep, runtime_uv_dep, sim_world_dep]), suite: 'unit')

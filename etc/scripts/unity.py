@@ -14,14 +14,15 @@ import re
 import sys
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parent.parent
+ROOT = Path(__file__).resolve().parents[2]
 INCLUDE_DIRECTORIES = [ROOT / "src", ROOT / "test" / "sim"]
-UNIT_LINES_MAX = 5000  # larger units save little more, and an edit recompiles its whole unit
+UNIT_LINES_MAX = 14000  # larger units save little more, and an edit recompiles its whole unit
 NOT_CODE = re.compile(
     r"""//[^\n]*|/\*.*?\*/|R"(\w*)\(.*?\)\1"|"(?:[^"\\\n]|\\.)*"|(?<![\w])'(?:[^'\\\n]|\\.)+'|^#(?:[^\n\\]|\\.)*""", re.S | re.M
 )
 TOKEN = re.compile(r"[A-Za-z_]\w*|\d[\w']*|::|->|[=!<>]=|\S")
-NOT_NAMES = {"const", "noexcept", "final", "void", "operator", "decltype", "requires", "static_assert", "alignas", "namespace"}
+NOT_NAMES = {"const", "noexcept", "final", "void", "operator", "decltype", "requires", "static_assert", "alignas", "namespace",
+             "try", "catch"}
 
 
 @dataclasses.dataclass
