@@ -264,7 +264,7 @@ kj::Promise<Result<Produced>> Partition::append(MutableBytes batch, Acks acks, A
     co_return produced;
   };
   // A rejection is the log going away or offline under the wait: an answer, since the client can do something about it.
-  return orFailure<Produced>(run(shared_from_this(), batch, acks, options));
+  return orFailure<Produced>(run(shared_from_this(), batch, acks, std::move(options)));
 }
 
 void Partition::dropGuard(ProducerId producer, uint64_t guard) {

@@ -1,5 +1,5 @@
-// Produce: each partition's batch is handed to its owner at once, before the next request
-// is parsed; the answer waits for all of them. The request's time-out bounds only the wait for followers.
+// Produce: each shard gets the batches of its partitions in one message, before the next request is parsed, and
+// answers in one. The response waits for all of them. The request's time-out bounds only the wait for followers.
 //
 // A batch of a transaction goes through the shard's TransactionGate, which asks the transaction's coordinator first.
 //
@@ -7,6 +7,7 @@
 // batch is written, also when the client is gone, and no longer: a partition that waits for its followers holds no
 // memory.
 #include <algorithm>
+#include <atomic>
 
 #include "base/saturating.h"
 #include "coordinator/transaction_gate.h"
@@ -29,36 +30,53 @@ constexpr std::string_view kAdministrator = "__admin_client";  // as in Kafka: w
 // Beyond the request's time-out, for the leader's own write and the transaction coordinator's answer.
 constexpr Duration kOwnWriteWithin = 10s;
 
-struct Outcome {
+// One partition of a request. From its message to its answer, the owning shard uses all but the ticket.
+struct Append {
   BatchesInFlight::Ticket ticket;
-  bool needsFrame = false;
+  TopicIdPartition id;
+  metadata::TopicRef topic;  // only for a transaction
+  MutableBytes batch;
+  bool hasPredecessor = false, hasFollowers = false, awaitsFollowers = false;
+  bool isWritten = false;
+  std::atomic<bool> hasResult = false;  // for a request that times out before the whole part has ended
   std::optional<Result<replica::Produced>> result;
-  std::vector<record::RecordError> recordErrors;  // the owner's until there is a result
+  std::vector<record::RecordError> recordErrors;
 };
 
-// The appends of one request. Belongs to the connection's shard; each append under way holds a reference.
+// The appends of one request. Belongs to the connection's shard; each part under way holds a reference.
 struct Appends : kj::Refcounted {
+  struct Part {
+    uint32_t shard;
+    std::vector<Append*> appends = {};
+    size_t unwritten = 0;  // that shard's
+    bool needsFrame = true, isSettled = false;
+  };
+
   Frame frame;
-  std::vector<Outcome> outcomes;
-  size_t outstanding = 0;
-  size_t unwritten = 0;
+  std::vector<Append> all;
+  std::vector<Part> parts;
+  uint32_t home = 0;
+  replica::Acks acks = replica::Acks::all;
+  replica::AppendOptions options;
+  std::string transactionalId;
   kj::Own<kj::PromiseFulfiller<void>> settled;
 
-  void written(size_t place) {
-    if (std::exchange(outcomes[place].needsFrame, false) && --unwritten == 0) frame = {};
+  void add(Append& append, uint32_t shard) {
+    auto part = std::ranges::find(parts, shard, &Part::shard);
+    if (part == parts.end()) part = parts.insert(part, {shard});
+    part->appends.push_back(&append);
+    ++part->unwritten;
   }
-  void settle(size_t place, Result<replica::Produced>&& result) {
-    written(place);
-    outcomes[place].result = std::move(result);
-    if (--outstanding == 0 && settled) settled->fulfill();
+  void written(Part& part) {
+    part.needsFrame = false;
+    if (std::ranges::none_of(parts, &Part::needsFrame)) frame = {};
+  }
+  void settle(Part& part) {
+    written(part);
+    part.isSettled = true;
+    if (settled && std::ranges::all_of(parts, &Part::isSettled)) settled->fulfill();
   }
 };
-
-kj::Promise<Result<replica::Produced>> append(replica::Partitions& partitions, const TopicIdPartition& id,
-                                              MutableBytes batch, replica::Acks acks, replica::AppendOptions options) {
-  if (replica::Partition* partition = partitions.find(id)) return partition->append(batch, acks, std::move(options));
-  return Result<replica::Produced>(partitions.whyMissing(id));
-}
 
 // What can be told from the header alone; none: hand it on.
 Failure refusal(Bytes batch, int16_t version) {
@@ -72,65 +90,73 @@ Failure refusal(Bytes batch, int16_t version) {
   return Error::none;
 }
 
-// Of all batches of a request. Set once for it.
-struct Transactional {
-  std::string id;
-  bool adds = false;
-};
-
 bool isTransactional(Bytes batch) {
   return batch.size() >= record::Layout::kHeaderBytes && record::BatchView(batch).magic() == record::kMagic &&
          record::BatchView(batch).isTransactional() && record::BatchView(batch).hasProducerId();
 }
 
-void start(Request& request, kj::Own<Appends>& appends, size_t place, const TopicIdPartition& id,
-           const std::string& topic, MutableBytes batch, replica::Acks acks, Duration timeout,
-           const Transactional& transaction) {
-  Server& server = request.server;
-  ++appends->outstanding;
-  ++appends->unwritten;
-  Outcome& outcome = appends->outcomes[place];
-  outcome.needsFrame = true;
-  replica::AppendOptions options{.recordErrors = &outcome.recordErrors,
-                                 .hasPredecessor = outcome.ticket.hasPredecessor};
-  if (server.image().partition(id)->isr.size() > 1) options.timeout = timeout;  // else only our own write is awaited
-  options.startsAtSequenceZero = transaction.adds;
-  options.client = request.session.application;
-  options.received = request.received;
-  std::optional<coordinator::TransactionGate::Asked> inTransaction;
-  if (isTransactional(batch)) {
-    const record::BatchView view(batch);
-    inTransaction = coordinator::TransactionGate::Asked{.id = id,
-                                                        .topic = topic,
-                                                        .transactionalId = transaction.id,
-                                                        .producer = {view.producerId(), view.producerEpoch()},
-                                                        .adds = transaction.adds};
+// One part of a request, on the shard that owns its partitions.
+struct OwnerOfPart {
+  Shard& shard;
+  replica::Partitions& partitions;
+  coordinator::TransactionGate& gate;
+  Appends& appends;
+  Appends::Part& part;
+
+  // This post arrives before the answer, and Appends lives until that has arrived.
+  void written(Append& append) const {
+    if (std::exchange(append.isWritten, true) || --part.unwritten > 0) return;
+    if (std::ranges::all_of(part.appends, [](const Append* each) { return each->result.has_value(); })) return;
+    if (shard.index() == appends.home) return appends.written(part);
+    shard.post(appends.home, [&all = appends, &done = part] { all.written(done); });
   }
-  const bool mayWaitForFollowers = acks != replica::Acks::none && server.image().partition(id)->replicas.size() > 1;
-  const uint32_t home = server.shard().index(), owner = server.shardOf(id);
-  auto onOwner = [&partitions = server.partitionsOf(owner), &gate = server.gateOf(owner), state = appends.get(), id,
-                  batch, acks, place, home, mayWaitForFollowers, options = std::move(options),
-                  inTransaction = std::move(inTransaction)](Shard& there) mutable {
-    if (mayWaitForFollowers) {
-      // This post arrives before the result, and Appends lives until the result has arrived.
-      options.onWritten = [&there, state, place, home] {
-        if (there.index() == home) return state->written(place);
-        there.post(home, [state, place] { state->written(place); });
-      };
+
+  kj::Promise<Result<replica::Produced>> begin(Append& append) const {
+    replica::AppendOptions options = appends.options;
+    options.recordErrors = &append.recordErrors;
+    options.hasPredecessor = append.hasPredecessor;
+    if (!append.awaitsFollowers) options.timeout.reset();
+    if (append.hasFollowers && appends.acks != replica::Acks::none)
+      options.onWritten = [this, &append] { written(append); };
+    if (append.topic != nullptr) {
+      const record::BatchView view(append.batch);
+      return gate.append({.id = append.id,
+                          .topic = append.topic->name,
+                          .transactionalId = appends.transactionalId,
+                          .producer = {view.producerId(), view.producerEpoch()},
+                          .adds = appends.options.startsAtSequenceZero},
+                         append.batch, appends.acks, std::move(options));
     }
-    if (inTransaction) return gate.append(std::move(*inTransaction), batch, acks, std::move(options));
-    return append(partitions, id, batch, acks, std::move(options));
+    replica::Partition* partition = partitions.find(append.id);
+    if (partition == nullptr) return Result<replica::Produced>(partitions.whyMissing(append.id));
+    return partition->append(append.batch, appends.acks, std::move(options));
+  }
+
+  Co<void> run(Append& append) const {
+    try {
+      append.result = co_await begin(append);
+    } catch (...) {
+      append.result = Failure(Error::kafkaStorageError, describe(caughtException()));
+    }
+    append.hasResult.store(true, std::memory_order_release);
+    written(append);
+  }
+};
+
+Co<void> appendPart(OwnerOfPart owner) {
+  std::vector<kj::Promise<void>> running;
+  running.reserve(owner.part.appends.size());
+  for (Append* append : owner.part.appends) running.push_back(owner.run(*append));
+  for (kj::Promise<void>& each : running) co_await each;
+}
+
+void start(Server& server, Appends& appends, Appends::Part& part) {
+  auto onOwner = [&partitions = server.partitionsOf(part.shard), &gate = server.gateOf(part.shard), &appends,
+                  &part](Shard& there) -> kj::Promise<void> {
+    return appendPart({there, partitions, gate, appends, part});
   };
-  auto promise = owner == home ? onOwner(server.shard()) : server.shard().call(owner, std::move(onOwner));
-  auto held = kj::addRef(*appends);
-  Appends& state = *held;
-  server.tasks().add(
-      promise
-          .then([&state, place](Result<replica::Produced>&& result) { state.settle(place, std::move(result)); },
-                [&state, place](kj::Exception&& e) {
-                  state.settle(place, Failure(Error::kafkaStorageError, describe(e)));
-                })
-          .attach(kj::mv(held)));
+  auto done = part.shard == appends.home ? onOwner(server.shard()) : server.shard().call(part.shard, onOwner);
+  server.tasks().add(done.then([&appends, &part] { appends.settle(part); }).attach(kj::addRef(appends)));
 }
 
 // What is wrong with the transactional batches of a request taken together; none: nothing.
@@ -162,8 +188,7 @@ void fill(wire::ProduceResponse::PartitionProduceResponse& into, const Failure& 
   if (!failure.message.empty()) into.errorMessage = failure.message;
 }
 
-void fill(Request& request, const TopicIdPartition& id, wire::ProduceResponse::PartitionProduceResponse& into,
-          Outcome& outcome) {
+void fill(Request& request, wire::ProduceResponse::PartitionProduceResponse& into, Append& outcome) {
   const Result<replica::Produced>& result = *outcome.result;
   if (result) {
     request.session.inFlight.acknowledged(outcome.ticket);
@@ -177,7 +202,7 @@ void fill(Request& request, const TopicIdPartition& id, wire::ProduceResponse::P
     into.recordErrors.push_back({.batchIndex = record.index, .batchIndexErrorMessage = std::move(record.message)});
   }
   if (result.failure().error == Error::notLeaderOrFollower && request.version >= kCurrentLeaderFrom) {
-    if (const auto* partition = request.server.image().partition(id);
+    if (const auto* partition = request.server.image().partition(outcome.id);
         partition != nullptr && partition->leader != request.server.options().node) {
       into.currentLeader = {.leaderId = partition->leader.value(), .leaderEpoch = partition->leaderEpoch.value()};
     }
@@ -198,9 +223,8 @@ Response answer(Request& request, int16_t acks, wire::ProduceResponse& response)
   return Response::close(fmt::format("sent a Produce with acks=0 that failed with {}", first));
 }
 
-Co<Response> whenSettled(Request& request, kj::Promise<void> settled, kj::Own<Appends> appends,
-                         std::vector<TopicIdPartition> ids, int16_t acks, Duration timeout,
-                         wire::ProduceResponse response) {
+Co<Response> whenSettled(Request& request, kj::Promise<void> settled, kj::Own<Appends> appends, int16_t acks,
+                         Duration timeout, wire::ProduceResponse response) {
   if (acks == -1) {
     co_await settled.exclusiveJoin(request.server.shard().after(timeout + kOwnWriteWithin));
   } else {
@@ -209,11 +233,11 @@ Co<Response> whenSettled(Request& request, kj::Promise<void> settled, kj::Own<Ap
   size_t place = 0;
   for (auto& topic : response.responses) {
     for (auto& partition : topic.partitionResponses) {
-      Outcome& outcome = appends->outcomes[place];
+      Append& outcome = appends->all[place];
       if (partition.errorCode != Error::none) {
         // refused before it was handed on
-      } else if (outcome.result) {
-        fill(request, ids[place], partition, outcome);
+      } else if (outcome.hasResult) {
+        fill(request, partition, outcome);
       } else {
         fill(partition, {Error::requestTimedOut,
                          "the batch was not acknowledged within the request's timeout; it may still be committed"});
@@ -238,28 +262,20 @@ kj::Promise<Response> produce(Request& request, wire::ProduceRequest asked) {
   const MutableBytes frame = request.frame.bytes;
   const Duration timeout = durationOfMs(asked.timeoutMs);
   appends->frame = std::move(request.frame);
-  appends->unwritten = 1;  // this function reads the frame too
-  appends->outcomes.resize(count);
-  std::vector<TopicIdPartition> ids(count);
+  appends->all = std::vector<Append>(count);
+  appends->home = request.server.shard().index();
+  appends->acks = static_cast<replica::Acks>(asked.acks);
+  appends->transactionalId = asked.transactionalId.value_or("");
+  appends->options.timeout = timeout;
+  appends->options.startsAtSequenceZero = request.version >= kAddsToTransactionFrom;
+  appends->options.client = request.session.application;
+  appends->options.received = request.received;
 
   if (asked.transactionalId) {
     request.session.activity.setTransactionalId(*asked.transactionalId);
     request.session.activity.producedAt = request.received;
   }
   const Failure outside = refusedTransaction(request, asked);
-  const Transactional transaction{.id = asked.transactionalId.value_or(""),
-                                  .adds = request.version >= kAddsToTransactionFrom};
-
-  // The batches of this shard come last. The other shards then get theirs with one wake-up, and work meanwhile.
-  struct OwnBatch {
-    size_t place;
-    metadata::TopicRef topic;
-    MutableBytes batch;
-  };
-  std::vector<OwnBatch> own;
-  auto handOn = [&](size_t at, const std::string& topic, MutableBytes batch) {
-    start(request, appends, at, ids[at], topic, batch, static_cast<replica::Acks>(asked.acks), timeout, transaction);
-  };
 
   wire::ProduceResponse response;
   response.responses.reserve(asked.topicData.size());
@@ -280,7 +296,8 @@ kj::Promise<Response> produce(Request& request, wire::ProduceRequest asked) {
       auto& into = answered.partitionResponses[i];
       into.index = part.index;
       Bytes view = part.records ? part.records->view() : Bytes();
-      appends->outcomes[place].ticket = request.session.inFlight.add(named, part.index, view);
+      Append& append = appends->all[place];
+      append.ticket = request.session.inFlight.add(named, part.index, view);
       if (!acksValid) {
         fill(into, Error::invalidRequiredAcks);
         continue;
@@ -299,24 +316,26 @@ kj::Promise<Response> produce(Request& request, wire::ProduceRequest asked) {
         fill(into, refused);
         continue;
       }
-      ids[place] = found.id;
+      const metadata::Partition& assignment = *(*known)->partition(part.index);
+      append.id = found.id;
+      if (isTransactional(view)) append.topic = *known;
       // The view lies in our own frame, which nobody else reads.
-      MutableBytes batch = frame.subspan(static_cast<size_t>(view.data() - frame.data()), view.size());
-      if (count > 1 && request.server.shardOf(found.id) == request.server.shard().index()) {
-        own.push_back({place, *known, batch});
-      } else {
-        handOn(place, (*known)->name, batch);
-      }
+      append.batch = frame.subspan(static_cast<size_t>(view.data() - frame.data()), view.size());
+      append.hasPredecessor = append.ticket.hasPredecessor;
+      append.hasFollowers = assignment.replicas.size() > 1;
+      append.awaitsFollowers = assignment.isr.size() > 1;
+      appends->add(append, request.server.shardOf(found.id));
     }
   }
-  for (const OwnBatch& each : own) handOn(each.place, each.topic->name, each.batch);
-  if (--appends->unwritten == 0) appends->frame = {};
-  if (appends->outstanding == 0) return answer(request, asked.acks, response);
+  if (appends->parts.empty()) return answer(request, asked.acks, response);
+  // This shard comes last, so that the others work meanwhile.
+  for (const bool isOwn : {false, true})
+    for (Appends::Part& part : appends->parts)
+      if ((part.shard == appends->home) == isOwn) start(request.server, *appends, part);
 
   auto paf = kj::newPromiseAndFulfiller<void>();
   appends->settled = kj::mv(paf.fulfiller);
-  return whenSettled(request, kj::mv(paf.promise), kj::mv(appends), std::move(ids), asked.acks, timeout,
-                     std::move(response));
+  return whenSettled(request, kj::mv(paf.promise), kj::mv(appends), asked.acks, timeout, std::move(response));
 }
 
 }  // namespace mq::kafka
