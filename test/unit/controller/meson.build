@@ -1,2 +1,2 @@
-test('unit controller', executable('controller_test', custom_target(kwargs: joined, input: files('address_book_test.cc', 'controller_test.cc', 'discovery_test.cc', 'golden_test.cc', 'log_comparison_test.cc', 'planner_security_test.cc', 'raft_driver_test.cc', 'raft_log_test.cc')),
+test('unit controller', executable('controller_test', custom_target(kwargs: joined, input: files('address_book_test.cc', 'controller_test.cc', 'discovery_test.cc', 'golden_test.cc', 'log_comparison_test.cc', 'planner_security_test.cc', 'raft_driver_test.cc', 'raft_log_test.cc', 'returning_leaders_test.cc')),
   cpp_args: '-DMQ_TEST_DATA="@0@"'.format(test_data), dependencies: [unit_dep, controller_dep, peer_dep, sim_world_dep]), suite: 'unit', timeout: 300, priority: 10)
