@@ -3,7 +3,8 @@
 #include <deque>
 #include <mutex>
 
-#include "runtime/disk_pace.h"
+#include "runtime/disk_steps.h"
+#include "runtime/journal_threshold.h"
 
 namespace mq {
 namespace {
@@ -24,15 +25,23 @@ struct DiskScheduler::State {
     std::weak_ptr<Slot> slot;
   };
 
+  void advance(Instant now) {
+    if (const auto reading = meter.advance(now, threshold.operationsMax(now))) threshold.move(*reading, now);
+  }
+
   std::mutex mutex;
-  DiskPace pace;
+  DiskMeter meter;
+  JournalThreshold threshold;
+  DiskSteps steps{meter};
   std::array<std::deque<Waiter>, kDiskWorkCount> waiting;
   int64_t samples = 0;
   bool isSampling = false;
 };
 
 DiskScheduler::DiskScheduler(std::function<Instant()> clock, DiskSizes sizes)
-    : clock_(std::move(clock)), ownSyncBytesMin_(sizes.ownSyncBytesMin), state_(new State{.pace = DiskPace(sizes)}) {
+    : clock_(std::move(clock)),
+      ownSyncBytesMin_(sizes.ownSyncBytesMin),
+      state_(new State{.meter = DiskMeter(sizes), .threshold = JournalThreshold(sizes)}) {
   exchangeNews();
 }
 
@@ -40,23 +49,25 @@ DiskScheduler::~DiskScheduler() = default;
 
 void DiskScheduler::exchangeNews() {
   constexpr auto kRelaxed = std::memory_order_relaxed;
-  DiskPace& pace = state_->pace;
-  pace.setJournalPressure(journalPressure_.load(kRelaxed));
-  pace.setBacklog(static_cast<uint64_t>(std::max<int64_t>(backlog_.load(kRelaxed), 0)));
-  pace.noteCommits(largestInJournal_.exchange(0, kRelaxed), hasAnyLeft_.exchange(false, kRelaxed));
-  isFast_.store(pace.isFast(), kRelaxed);
-  isScarce_.store(pace.isScarce(), kRelaxed);
-  stepBytes_.store(pace.stepBytes(), kRelaxed);
-  burstBytes_.store(pace.burstBytes(), kRelaxed);
-  bypassFrom_.store(pace.bypassFrom(), kRelaxed);
-  backlogMax_.store(static_cast<int64_t>(pace.backlogBytesMax()), kRelaxed);
+  State& state = *state_;
+  state.steps.setWriteBack({journalPressure_.load(kRelaxed), backlogBytes(), state.threshold.isLowered()});
+  state.meter.note({largestInJournal_.exchange(0, kRelaxed), hasAnyLeft_.exchange(false, kRelaxed)});
+  isFast_.store(state.meter.isFast(), kRelaxed);
+  isScarce_.store(state.meter.isAtLimit() || state.threshold.isLowered(), kRelaxed);
+  stepBytes_.store(state.steps.stepBytes(), kRelaxed);
+  burstBytes_.store(state.steps.burstBytes(), kRelaxed);
+  bypassFrom_.store(state.threshold.bytes(), kRelaxed);
+  backlogMax_.store(static_cast<int64_t>(state.steps.backlogBytesMax()), kRelaxed);
 }
 
 DiskFigures DiskScheduler::figures() {
   const std::scoped_lock lock(state_->mutex);
-  state_->pace.advance(clock_());
+  state_->advance(clock_());
   exchangeNews();
-  return state_->pace.figures();
+  DiskFigures figures = state_->meter.figures();
+  figures.backlogBytes = backlogBytes();
+  if (state_->threshold.isLowered()) figures.bypassFromBytes = state_->threshold.bytes();
+  return figures;
 }
 
 std::optional<int64_t> DiskScheduler::sampledCall() {
@@ -64,17 +75,12 @@ std::optional<int64_t> DiskScheduler::sampledCall() {
   return state_->isSampling ? std::optional(state_->samples) : std::nullopt;
 }
 
-// Equal logs would all leave at once, and all return. So each one counts its commits up to twice.
-bool DiskScheduler::leavesJournal(uint64_t commitBytes, uint64_t key) {
-  if (commitBytes < ownSyncBytesMin_) return false;
-  const uint64_t weighted = commitBytes + commitBytes * (key * 157 % 256) / 256;
-  const bool leaves = weighted >= bypassFrom_.load(std::memory_order_relaxed);
-  if (leaves) {
+void DiskScheduler::noteCommit(uint64_t bytes) {
+  if (bytes >= bypassFrom()) {
     hasAnyLeft_.store(true, std::memory_order_relaxed);
-  } else if (weighted > largestInJournal_.load(std::memory_order_relaxed)) {
-    largestInJournal_.store(weighted, std::memory_order_relaxed);  // a lost update only slows the threshold down
+  } else if (bytes > largestInJournal_.load(std::memory_order_relaxed)) {
+    largestInJournal_.store(bytes, std::memory_order_relaxed);  // a lost update only slows the threshold down
   }
-  return leaves;
 }
 
 // --- turns
@@ -84,7 +90,7 @@ std::shared_ptr<DiskScheduler::Slot> DiskScheduler::enqueue(Shard& here, DiskWor
   const std::scoped_lock lock(state_->mutex);
   auto& waiting = state_->waiting[static_cast<size_t>(work)];
   while (!waiting.empty() && waiting.front().slot.expired()) waiting.pop_front();
-  const auto step = waiting.empty() ? state_->pace.admit(work, wantedBytes, clock_()) : std::nullopt;
+  const auto step = waiting.empty() ? state_->steps.admit(work, wantedBytes, clock_()) : std::nullopt;
   if (step) {
     slot->turn = std::make_shared<DiskTurn>(*this, here, work, step->id, step->bytes);
   } else {
@@ -110,7 +116,7 @@ void DiskScheduler::dispatch(Shard& here, DiskWork work) {
   for (auto& waiting = state_->waiting[static_cast<size_t>(work)]; !waiting.empty(); waiting.pop_front()) {
     State::Waiter& waiter = waiting.front();
     if (waiter.slot.expired()) continue;
-    const auto step = state_->pace.admit(work, waiter.wantedBytes, clock_());
+    const auto step = state_->steps.admit(work, waiter.wantedBytes, clock_());
     if (!step) return;
     // A task that is never run must not reach the other shard, which may have ended.
     here.post(waiter.shard, [this, &there = here.at(waiter.shard), work, step = *step, weak = std::move(waiter.slot)] {
@@ -126,7 +132,7 @@ void DiskScheduler::dispatch(Shard& here, DiskWork work) {
 DiskTurn::~DiskTurn() {
   {
     const std::scoped_lock lock(scheduler_.state_->mutex);
-    scheduler_.state_->pace.release(id_);
+    scheduler_.state_->steps.release(id_);
   }
   scheduler_.dispatch(shard_, work_);
 }
@@ -135,7 +141,8 @@ DiskTimer::DiskTimer(DiskScheduler& scheduler, DiskWork work, DiskCost cost)
     : scheduler_(scheduler), work_(work), cost_(cost), began_(scheduler.clock_()) {
   const std::scoped_lock lock(scheduler_.state_->mutex);
   DiskScheduler::State& state = *scheduler_.state_;
-  state.pace.begin(began_);
+  state.advance(began_);
+  state.meter.begin();
   isSampled_ = work <= DiskWork::sync && cost.bytes <= kSampledBytesMax && !std::exchange(state.isSampling, true);
   state.samples += isSampled_ ? 1 : 0;
 }
@@ -143,7 +150,8 @@ DiskTimer::DiskTimer(DiskScheduler& scheduler, DiskWork work, DiskCost cost)
 DiskTimer::~DiskTimer() {
   const Instant now = scheduler_.clock_();
   const std::scoped_lock lock(scheduler_.state_->mutex);
-  scheduler_.state_->pace.end(work_, cost_, began_, now);
+  if (scheduler_.state_->meter.end(work_, cost_, began_, now) && work_ >= DiskWork::writeBack)
+    scheduler_.state_->steps.adjustWindow(cost_.bytes, (now - began_) / cost_.roundTrips, now);
   if (isSampled_) scheduler_.state_->isSampling = false;
   scheduler_.exchangeNews();
 }

@@ -5,7 +5,7 @@
 //   const uint64_t bytes = turn->bytes();
 //   co_await runStep(shard, Pool::background, std::move(turn), [bytes] { ... }, disk);
 //
-// Any thread may call it, but a turn belongs to its shard. DiskPace makes the decisions.
+// Any thread may call it, but a turn belongs to its shard. DiskMeter, DiskSteps and JournalThreshold decide.
 #pragma once
 #include <atomic>
 #include <functional>
@@ -64,8 +64,9 @@ class DiskScheduler {
   bool isScarce() const { return isScarce_.load(std::memory_order_relaxed); }  // at its limit, or near it
   uint64_t stepBytes() const { return stepBytes_.load(std::memory_order_relaxed); }
   uint64_t burstBytes() const { return burstBytes_.load(std::memory_order_relaxed); }
-  // Whether a log with commits of this size should sync its own segment. `key` tells logs with equal commits apart.
-  bool leavesJournal(uint64_t commitBytes, uint64_t key);
+  uint64_t bypassFrom() const { return bypassFrom_.load(std::memory_order_relaxed); }  // see JournalThreshold
+  uint64_t ownSyncBytesMin() const { return ownSyncBytesMin_; }
+  void noteCommit(uint64_t bytes);  // that was compared with bypassFrom()
   void setJournalPressure(double pressure) { journalPressure_.store(pressure, std::memory_order_relaxed); }
   void addBacklog(int64_t bytes) { backlog_.fetch_add(bytes, std::memory_order_relaxed); }
   bool isBacklogFull() const { return backlog_.load(std::memory_order_relaxed) >= backlogMax_; }
@@ -82,12 +83,13 @@ class DiskScheduler {
 
   std::shared_ptr<Slot> enqueue(Shard& here, DiskWork work, uint64_t wantedBytes);
   void dispatch(Shard& here, DiskWork work);
+  uint64_t backlogBytes() const { return static_cast<uint64_t>(std::max<int64_t>(backlog_, 0)); }
   void exchangeNews();  // with the lock held
 
   const std::function<Instant()> clock_;
   const uint64_t ownSyncBytesMin_;
   const std::unique_ptr<State> state_;
-  // From DiskPace, and for it.
+  // From State, and for it.
   std::atomic<bool> isFast_ = false, isScarce_ = false, hasAnyLeft_ = false;
   std::atomic<uint64_t> stepBytes_ = 0, burstBytes_ = 0, bypassFrom_ = 0, largestInJournal_ = 0;
   std::atomic<int64_t> backlog_ = 0, backlogMax_ = 0;

@@ -12,7 +12,7 @@ enum class DiskWork : uint8_t {
   journal,
   sync,
   // These go in steps.
-  writeBack,  // also chunks of tails, and the syncs of a checkpoint
+  writeBack,  // also the syncs of a checkpoint
   coldRead,
   copy,  // moves between disks, replicas that catch up, recalls
   compaction,
@@ -20,6 +20,7 @@ enum class DiskWork : uint8_t {
   scrub,
 };
 inline constexpr size_t kDiskWorkCount = static_cast<size_t>(DiskWork::scrub) + 1;
+inline size_t indexOf(DiskWork work) { return static_cast<size_t>(work); }
 
 struct DiskCost {
   uint64_t bytes = 0;

@@ -27,11 +27,10 @@ namespace mq {
 using DiskIndex = uint32_t;
 inline constexpr DiskIndex kHomeDisk = 0;
 
-// The front of a range of a file whose end is held in memory. Either `pieces` or `onDisk` tells of it.
+// The front of a range of a file whose end is held in memory. Either `inMemory` or `onDisk` tells of it.
 struct FileFront {
-  std::vector<Bytes> pieces;
-  std::vector<std::shared_ptr<const void>> owners;  // of the pieces
-  uint64_t onDisk = 0;                              // so many bytes are to be read through the descriptor
+  Bytes inMemory = {};  // as long as the File lives
+  uint64_t onDisk = 0;  // so many bytes are to be read through the descriptor
 };
 
 class File {
@@ -52,8 +51,6 @@ class File {
   // Sets disk space aside up to `size` for appends to come, so that they cost less; size() stays, and nothing is read
   // there. A wish: false if the system cannot, and a lack of space is left for write() to tell.
   virtual bool reserve(uint64_t size) = 0;
-  // The same for a pool thread, which may wait for a busy disk.
-  virtual bool reservePatiently(uint64_t size) { return reserve(size); }
   // What is synced in [first, end) leaves the page cache, perhaps with bytes before it, and is read from the disk
   // again. The system keeps pages that are being sent.
   virtual void evict(uint64_t /*first*/, uint64_t /*end*/) {}

@@ -70,7 +70,6 @@ class WatchedFiles::WatchedFile final : public File {
 
   // These never throw.
   bool reserve(uint64_t size) override { return works() && Call(*files_).on(*file_).reserve(size); }
-  bool reservePatiently(uint64_t size) override { return works() && Call(*files_).on(*file_).reservePatiently(size); }
   void startSync() override {
     if (works()) Call(*files_).on(*file_).startSync();
   }

@@ -9,7 +9,7 @@
 namespace mq::storage {
 namespace {
 constexpr uint64_t kPieceBytes = 256_KiB;
-constexpr uint64_t kProbeBytes = 120_KiB;    // the smallest write that bypasses the page cache
+constexpr uint64_t kProbeBytes = 256_KiB;
 constexpr uint64_t kReadAheadBytes = 4_MiB;  // on a fast disk, for a reader of large ranges
 constexpr Duration kLoadWaitMax = 10s;       // the jobs of a hung disk never end, but the next read finds it offline
 
@@ -74,6 +74,7 @@ void CachedFile::probe(uint64_t position, uint64_t length) const {
   uint8_t byte[1];
   for (uint64_t left = length; left > 0; left -= std::min(left, kProbeBytes)) {
     const uint64_t at = position + left - 1;
+    if (at / kDirectAlignment == position / kDirectAlignment) return;
     if (isMissing(at, file_->readCached(at, byte), 1)) throw ColdRange{file_, position, length};
   }
 }

@@ -20,16 +20,6 @@ void DirtyRanges::add(Offset segment, uint64_t position, uint64_t length) {
   bytes_ += length;
 }
 
-void DirtyRanges::dropBelow(Offset segment, uint64_t position) {
-  for (Range& range : ranges_) {
-    const uint64_t first = range.segment < segment    ? range.end
-                           : range.segment == segment ? std::clamp(position, range.first, range.end)
-                                                      : range.first;
-    bytes_ -= first - std::exchange(range.first, first);
-  }
-  std::erase_if(ranges_, [](const Range& range) { return range.first == range.end; });
-}
-
 void DirtyRanges::clear() {
   ranges_.clear();
   bytes_ = 0;
@@ -41,7 +31,8 @@ std::optional<DirtyRange> DirtyRanges::take(SegmentList& segments, uint64_t byte
     FileRef file = unsyncedFileOf(segments, range.segment);
     uint64_t end = file ? std::min(range.end, range.first + bytesMax) : range.end;
     if (const uint64_t whole = end - end % kDirectAlignment; file && whole > range.first) end = whole;
-    dropBelow(range.segment, end);
+    bytes_ -= end - range.first;
+    if ((ranges_.front().first = end) == range.end) ranges_.erase(ranges_.begin());
     if (file) return DirtyRange{std::move(file), range.first, end};
   }
   return std::nullopt;

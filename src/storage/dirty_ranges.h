@@ -11,7 +11,6 @@ class DirtyRanges {
  public:
   uint64_t bytes() const { return bytes_; }
   void add(Offset segment, uint64_t position, uint64_t length);
-  void dropBelow(Offset segment, uint64_t position);  // those are on the disk
   void clear();
 
   // The oldest ones, without a last page that the next append would make dirty again.

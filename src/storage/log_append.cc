@@ -260,8 +260,7 @@ bool LogAppender::mayQueue(const Pending& pending) {
     log_.retryLater(LogOp::append);
     return false;
   }
-  const Bytes bytes = pending.request.origin == Origin::replica ? pending.request.bytes : pending.stored;
-  return log_.tail.admits(pending.request.awaitsDurability, queuedBytes_ + bytes.size());
+  return true;
 }
 
 void LogAppender::pump() {
@@ -633,7 +632,7 @@ void LogAppender::endTurn() {
 void LogAppender::flush() {
   if (writes_.empty()) return;
   std::vector<Queued> writes = std::exchange(writes_, {});
-  queuedBytes_ = 0;
+  const uint64_t bytes = std::exchange(queuedBytes_, 0);
   const bool mayDefer = std::exchange(mayDefer_, true);
   if (log_.isRemoved() || log_.offline()) {
     auto failure = log_.unusable();
@@ -658,7 +657,10 @@ void LogAppender::flush() {
       ++log_.home->figures.appendedBatches;
       log_.home->figures.appendedBytes += queued.bytes.size();
     }
-    if (!pieces.empty()) log_.tail.append(*active->segment, mayDefer, pieces, marks);
+    if (!pieces.empty()) {
+      log_.tail.prepare(*active->segment, mayDefer, bytes);
+      active->segment->append(pieces, marks);
+    }
   } catch (...) {
     return takeBack(writes, end, size, caughtException());
   }
@@ -679,7 +681,7 @@ void LogAppender::flush() {
                            .segment = active->segment->base(),
                            .position = size,
                            .pieces = pieces,
-                           .bytes = active->segment->size() - size,
+                           .bytes = bytes,
                            .records = records});
   }
   for (Queued& queued : writes) {

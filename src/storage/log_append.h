@@ -39,7 +39,7 @@ class LogAppender {
 
   void expireProducers(int64_t idempotentMs);  // as ProducerState::expire()
 
-  void pump();      // queues the checked appends, as far as the locks, the disk and the tail admit them
+  void pump();      // queues the checked appends, as far as the locks and the disk admit them
   void flush();     // writes what is queued
   bool announce();  // tells the observer of a new log end; false: there is none
   void endTurn();

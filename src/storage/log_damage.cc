@@ -11,14 +11,13 @@ std::optional<ScrubTarget> LogRepair::scrubTarget(Offset offset) {
   auto at = log_.segments.holding(offset);
   if (!log_.locks.admits(LogOp::scan, oneSegment(at->first))) return std::nullopt;
   const Segment& segment = *at->second.segment;
-  return ScrubTarget{
-      .replacement = at->second.replacement,
-      .path = segment.path(),
-      .directory = log_.directory,
-      .facts = segment.facts(),
-      // Those of the active segment are being written.
-      .checksIndexes = !segment.indexesChecked() && std::next(at) != log_.segments.end() && segment.tail() == nullptr,
-      .tail = segment.tailFile()};
+  return ScrubTarget{.replacement = at->second.replacement,
+                     .path = segment.path(),
+                     .directory = log_.directory,
+                     .facts = segment.facts(),
+                     // Those of the active segment are being written.
+                     .checksIndexes = !segment.indexesChecked() && std::next(at) != log_.segments.end(),
+                     .tail = segment.tail()};
 }
 
 bool LogRepair::isUnchanged(const ScrubTarget& target) {
@@ -86,14 +85,13 @@ Co<Mended> LogRepair::mendNow(Offset first, std::shared_ptr<const Buffer> copy) 
   const Damage damage = damaged_.at(first);
   const LogLock lock = log_.locks.begin(LogOp::repair, oneSegment(target->facts.base));
   try {
-    log_.tail.writeNow();
+    log_.segments.at(target->facts.base).segment->endTail();
     FileRef file = log_.home->shard.files().open(target->path, OpenMode::readWrite);
     const auto patch = co_await log_.home->shard.run(
         Pool::read, [file, facts = target->facts, damage, copy] { return fitPatch(*file, facts, damage, *copy); });
     if (lock.isCancelled() || !isUnchanged(*target)) co_return Mended::later;
     if (!patch) co_return Mended::unfit;
     if (patch->end > log_.offsets.highWatermark()) co_return Mended::later;  // above it replicas may differ
-    log_.tail.writeNow();  // a direct write must not meet a page that becomes dirty
     file->write(damage.position, Bytes(*copy).first(patch->bytes));
     HeldSegment& held = log_.segments.at(target->facts.base);
     held.replacement = log_.segments.nextReplacement();

@@ -18,7 +18,7 @@
 #include "storage/log_directory.h"
 #include "storage/recovery.h"
 #include "storage/retry.h"
-#include "storage/tail/tail_memory.h"
+#include "storage/tail_file.h"
 #include "storage/waiters.h"
 
 namespace mq::storage {

@@ -32,38 +32,31 @@ void LogDurability::noteTakenBack(const FileRef& segment) {
 }
 
 void LogDurability::wrote(const SegmentWrite& write) {
-  const bool mustSync = log_.settings().durability == config::Durability::fsync;
+  // One sync gets a log listed; more of them would keep the disk from the list.
   const bool isUnknown = !(listed_ || listing_ || syncing_);
   dirty_.add(write.segment, write.position, write.bytes);
   KJ_DEFER(updateBacklog());
-  if (mustSync && log_.journal.add(write)) {
-    if (isUnknown) requestSyncLater();
-    return;
+  switch (log_.journal.take(write)) {
+    case DurableBy::journal:
+      if (isUnknown) requestSyncLater();
+      return;
+    case DurableBy::sync: return requestSync();
+    case DurableBy::pacedSync:
+      log_.journal.bypassUntilSynced();  // an acknowledgement may wait for the next append
+      return requestSyncLater();
+    case DurableBy::pageCache:
+      unsyncedRecords_ += write.records;
+      if (unsyncedRecords_ < log_.settings().flushMessages) return isUnknown ? requestSync() : armFlushTimer();
+      held_ = OffsetRange{held_ ? held_->first : write.offsets.first, write.offsets.end};
+      return requestSync();
   }
-  if (mustSync && isCold()) {  // the high watermark has passed these records, but not those of the next warm append
-    log_.journal.bypassUntilSynced();
-    return requestSyncLater();
-  }
-  unsyncedRecords_ += write.records;
-  // One sync gets a log listed; more of them would keep the disk from the list.
-  bool sync = mustSync || isUnknown;
-  if (unsyncedRecords_ >= log_.settings().flushMessages) {
-    held_ = OffsetRange{held_ ? held_->first : write.offsets.first, write.offsets.end};
-    sync = true;
-  }
-  sync ? requestSync() : armFlushTimer();
-}
-
-void LogDurability::wroteDirectly(Offset segment, uint64_t end) {
-  dirty_.dropBelow(segment, end);
-  updateBacklog();
 }
 
 // Under page-cache the kernel slows the writer, as it does for Kafka. So such a log has no part in the backlog.
 void LogDurability::updateBacklog() {
   // Logs that grow alike must not all be due at once.
   const uint64_t from = log_.home->scheduler.stepBytes() * (160 + log_.journal.key() * 157 % 192) / 256;
-  const bool isDue = dirty_.bytes() >= from && !log_.tail.isDirect() && !log_.unusable();
+  const bool isDue = dirty_.bytes() >= from && !log_.unusable();
   setBacklog(isDue && log_.settings().durability == config::Durability::fsync ? dirty_.bytes() : 0);
   if (isDue) log_.home->syncs.requestWriteBack(*this);
 }
@@ -93,12 +86,6 @@ void LogDurability::wroteBack() { syncing_ = {}; }
 bool LogDurability::isCold() const { return log_.appender.isCold(); }
 
 bool LogDurability::isInternal() const { return log_.name.topic.starts_with("__"); }
-
-void LogDurability::holdUntilSynced() {
-  if (syncedEnd_ >= log_.appender.end()) return;
-  held_ = OffsetRange{durableEnd_, log_.appender.end()};
-  requestSync();
-}
 
 void LogDurability::requestSync() { log_.home->syncs.request(*this); }
 

@@ -33,12 +33,10 @@ class LogDurability final : private Syncable {
   void noteFile(FileRef file) { newFiles_.push_back(std::move(file)); }
   void dropFiles() { newFiles_.clear(); }
   void wrote(const SegmentWrite& write);
-  void wroteDirectly(Offset segment, uint64_t end);  // its bytes below that position need no write-back
-  void noteTakenBack(const FileRef& segment);        // a write to it has failed and was truncated
+  void noteTakenBack(const FileRef& segment);  // a write to it has failed and was truncated
 
   // False: the disk is behind, and the log has its part in that. Its next write-back or sync changes the locks.
   bool admitsAppends();
-  void holdUntilSynced();  // under page-cache too, what is written so far is not durable before its sync
   void requestSync();
   void requestSyncLater();  // no acknowledgement waits for it
   void stopSyncs();

@@ -15,40 +15,38 @@ constexpr size_t kFirstLongOp = static_cast<size_t>(LogOp::validate);
 // clang-format off
 constexpr std::string_view kLockTable[kLogOpCount] = {
     // validate
-    // | writeTail
-    // | | sync
-    // | | | list
-    // | | | | derive
-    // | | | | | storeStart
-    // | | | | | | checkIndexes
-    // | | | | | | | scan
-    // | | | | | | | | repair
-    // | | | | | | | | | clean
-    // | | | | | | | | | | replace
-    // | | | | | | | | | | | truncate
-    // | | | | | | | | | | | | prepend
-    // | | | | | | | | | | | | | move
-    // | | | | | | | | | | | | | | switchDisk
-    // | | | | | | | | | | | | | | | close
-      ". . . . . . . . . . . W W . W R",  // append
-      ". . . . . . . . . . R W W . W R",  // markGaps
-      ". . . . . . W . . . W W W . W .",  // deleteSegments
-      ". . . . . . . . . . . . . . . R",  // validate
-      ". R . . . . . . . . . . . . . .",  // writeTail
-      ". . R . . . . . . . . . . . . .",  // sync
-      ". . . R . . . . . . . . . . . .",  // list
-      ". . . . R . . . . . . . . . . .",  // derive
-      ". . . . . . . . . . . . . . W .",  // storeStart
-      ". . . . . . W . . . W W . . W .",  // checkIndexes
-      ". . . . . . . . . . R R R . R R",  // scan
-      ". . . . . . . . . . R R R R R R",  // repair
-      ". . . . . . . . . R . R R R R R",  // clean
-      ". . . . W . W W W . R R R R R R",  // replace
-      ". W W W W . W C C C W R R C W R",  // truncate
-      ". . . . . . . C . C R R R R R R",  // prepend
-      ". . . . . . W . C C W W W R R R",  // move
-      "W W W W W W W W W W W R R . R R",  // switchDisk
-      "W W . W W W W C W W W W W W W R",  // close
+    // | sync
+    // | | list
+    // | | | derive
+    // | | | | storeStart
+    // | | | | | checkIndexes
+    // | | | | | | scan
+    // | | | | | | | repair
+    // | | | | | | | | clean
+    // | | | | | | | | | replace
+    // | | | | | | | | | | truncate
+    // | | | | | | | | | | | prepend
+    // | | | | | | | | | | | | move
+    // | | | | | | | | | | | | | switchDisk
+    // | | | | | | | | | | | | | | close
+      ". . . . . . . . . . W W . W R",  // append
+      ". . . . . . . . . R W W . W R",  // markGaps
+      ". . . . . W . . . W W W . W .",  // deleteSegments
+      ". . . . . . . . . . . . . . R",  // validate
+      ". R . . . . . . . . . . . . .",  // sync
+      ". . R . . . . . . . . . . . .",  // list
+      ". . . R . . . . . . . . . . .",  // derive
+      ". . . . . . . . . . . . . W .",  // storeStart
+      ". . . . . W . . . W W . . W .",  // checkIndexes
+      ". . . . . . . . . R R R . R R",  // scan
+      ". . . . . . . . . R R R R R R",  // repair
+      ". . . . . . . . R . R R R R R",  // clean
+      ". . . W . W W W . R R R R R R",  // replace
+      ". W W W . W C C C W R R C W R",  // truncate
+      ". . . . . . C . C R R R R R R",  // prepend
+      ". . . . . W . C C W W W R R R",  // move
+      "W W W W W W W W W W R R . R R",  // switchDisk
+      "W . W W W W C W W W W W W W R",  // close
 };
 // clang-format on
 

@@ -20,9 +20,8 @@ enum class LogOp : uint8_t {
   deleteSegments,
   // These take longer.
   validate,  // a pool checks batches that are not in the log yet
-  writeTail,
-  sync,  // also a step of write-back
-  list,  // the log enters the list of partitions
+  sync,      // also a step of write-back
+  list,      // the log enters the list of partitions
   derive,
   storeStart,
   checkIndexes,  // and rebuild them

@@ -43,15 +43,15 @@ LogParts::~LogParts() noexcept(false) {
 }
 
 void LogParts::setSettings(const config::TopicSettings& settings) {
-  if (settings.durability != settings_.durability && !tail.files().empty()) {
+  if (settings.durability != settings_.durability) {
     appender.flush();
-    durability.holdUntilSynced();  // under page-cache, a deferred append would count as durable
+    tail.end();  // under page-cache, a deferred append would count as durable
   }
   settings_ = settings;
   noteSettings();
   segments.context().indexIntervalBytes = static_cast<uint32_t>(settings.indexIntervalBytes);
   if (settings_.durability == config::Durability::fsync && durability.hasUnsynced()) durability.requestSync();
-  durability.advanceDurable();
+  if (!offline_) durability.advanceDurable();
 }
 
 void LogParts::noteSettings() {
@@ -97,7 +97,6 @@ void LogParts::goOffline(const std::string& reason) {
 }
 
 void LogParts::closeFiles() {
-  tail.drop();
   durability.dropFiles();
   for (auto& [base, held] : segments) held.segment->dropFiles();
 }
@@ -151,7 +150,7 @@ Co<void> LogParts::close() {
   appender.announce();
   co_await durability.syncAll();
   co_await closeLock_.whenRunning();
-  co_await tail.end();
+  tail.end();
   co_await derived.writeFinalState();
   co_await closeLock_.whenRunning();
 }

@@ -19,9 +19,9 @@
 #include "storage/log_offsets.h"
 #include "storage/log_read.h"
 #include "storage/log_start.h"
+#include "storage/log_tail.h"
 #include "storage/log_truncate.h"
 #include "storage/segment_list.h"
-#include "storage/tail/log_tail.h"
 
 namespace mq::storage {
 

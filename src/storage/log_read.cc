@@ -15,9 +15,10 @@ void LogReads::ensureIndexes(Segment& segment) {
 
 void LogReads::checkIndexesNow(Segment& segment) {
   if (segment.indexesChecked()) return;
+  if (segment.tail()) log_.tail.end();
+  if (segment.tail()) return;  // the disk has failed
   IndexCounts counts;
   try {
-    if (TailFile* tail = segment.tail()) tail->writeOut(TailFile::Extent::all);
     counts = checkIndexes(log_.home->shard.files(), log_.directory, segment.facts(),
                           log_.segments.context().indexIntervalBytes);
   } catch (...) {
@@ -42,7 +43,7 @@ bool LogReads::indexesReady(Segment& segment) {
   const bool isSmall = segment.size() <= log_.home->options.inlineCheckBytesMax;
   if (!isSmall && log_.mustWait(LogOp::checkIndexes, oneSegment(segment.base()))) return false;
   bool isActive = &segment == log_.segments.active().segment.get();
-  if (isActive || segment.tail() != nullptr || isSmall || checkFailed_.contains(segment.base())) {
+  if (isActive || isSmall || checkFailed_.contains(segment.base())) {
     ensureIndexes(segment);
     return true;
   }
@@ -125,7 +126,6 @@ Result<LogSlice> LogReads::read(Offset from, uint32_t bytesMax, Offset upTo, boo
         return found.failure();
       }
       Slice& slice = *found;
-      log_.tail.noteRead(segment, slice.cold.file ? slice.cold.position : slice.position);
       if (slice.cold.file) return LogSlice{.base = from, .end = from, .cold = std::move(slice.cold)};
       // Nobody would see the checksum of a header that makes its reader skip it, or wait for it without end.
       const bool skips =
@@ -249,6 +249,7 @@ Co<std::optional<Result<TimestampedOffset>>> LogReads::tryTimeLookUp(int64_t tim
 // The job opens files by name. Its result counts only if no truncation or deletion has changed them meanwhile.
 kj::Promise<Result<Buffer>> LogReads::producerSnapshotAt(Offset end) {
   using Answer = Result<Buffer>;
+  log_.tail.end();
   if (auto failure = log_.unusable()) return Answer(std::move(*failure));
   const Offset first = log_.segments.empty() ? log_.start.offset() : log_.segments.begin()->first;
   if (end < first || end > log_.appender.end()) {
@@ -262,8 +263,7 @@ kj::Promise<Result<Buffer>> LogReads::producerSnapshotAt(Offset end) {
       log_.home->shard
           .run(Pool::background,
                [&system = log_.home->shard.files(), directory = log_.directory, facts = log_.segments.facts(), end,
-                now = log_.home->wall.now(), tails = log_.tail.files()] {
-                 for (const auto& tail : tails) tail->writeOut(TailFile::Extent::all);
+                now = log_.home->wall.now()] {
                  return Answer(rebuildProducers(system, directory, facts, end, now).encodeSnapshot());
                })
           .catch_([](kj::Exception&& reason) { return Answer(Failure(Error::kafkaStorageError, describe(reason))); })

@@ -240,8 +240,8 @@ Co<std::optional<Failure>> LogTruncation::lowerMark(Offset mark) {
   if (auto failure = co_await awaitLock()) co_return std::move(failure);
   log_.offsets.beginTruncation(mark);
   co_await log_.journal.releaseAll();
-  co_await log_.tail.end();
-  if (auto failure = co_await awaitLock()) co_return std::move(failure);  // for the jobs that those two have begun
+  log_.tail.end();
+  if (auto failure = co_await awaitLock()) co_return std::move(failure);  // for the jobs that the release has begun
   if (!log_.durability.isListed()) co_return std::nullopt;
   try {
     // Nor may what will be written above the cut be taken for clean.

@@ -45,7 +45,7 @@ int LogWatch::check(const std::map<TopicPartition, LogParts*>& written) {
     Wait wait{log->durability.durableEnd()};
     const bool awaitsTurn = log->appender.isCold() && !log->locks.has(LogOp::sync);  // that is no call to the disk
     const bool awaitsSync = wait.durableEnd < log->appender.end() && log->durability.hasUnsynced() && !awaitsTurn;
-    if (log->unusable() || !(awaitsSync || log->locks.has(LogOp::writeTail))) continue;
+    if (log->unusable() || !awaitsSync) continue;
     const auto earlier = before.find(name);
     if (earlier != before.end() && earlier->second.durableEnd == wait.durableEnd)
       wait.checks = earlier->second.checks + 1;

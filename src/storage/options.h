@@ -58,7 +58,8 @@ struct Options {
   Duration checkpointAge = 30s;      // of its oldest entry
   size_t journaledLogsMax = 16'384;  // of one shard; each keeps a file open until its checkpoint
 
-  uint64_t tailBytes = 0;  // of memory for the tails of segments (tail/tail_file.h); 0: appends are written at once
+  uint64_t tailBytes = 0;  // of memory for the tails of segments (log_tail.h); 0: appends are written at once
+  uint32_t tailFromWritesPerSecond = 8;
 
   size_t journalFromPartitions = 256;  // see catalog.h
 

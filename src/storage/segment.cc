@@ -311,28 +311,33 @@ bool Segment::fits(uint64_t bytes, Offset last) const {
 
 // Fresh blocks, allocated a page at a time, are a fourth of what a write costs. A segment that shows that it grows gets
 // them in advance: at most a fourth of its size, so that many partitions do not fill a disk with what they do not use.
-void Segment::reserve(File& file, uint64_t bytes) {
-  uint64_t end = facts_.size + bytes;
-  if (end <= reserved_ || facts_.size < kReserveFrom || !context_.reservesAhead) return;
-  uint64_t wish = end + std::min(facts_.size / 4, kReserveBytesMax);
-  reserved_ = file.reserve(wish) ? wish : end + kReserveBytesMax;  // in vain: not at each write again
+bool Segment::reserve(uint64_t bytes) {
+  const uint64_t end = facts_.size + bytes;
+  if (end > reserved_ && facts_.size >= reservesFrom_ && context_.reservesAhead) {
+    const uint64_t ahead = std::clamp(facts_.size / 4, TailFile::kBytesMin, kReserveBytesMax);
+    if (logFile()->reserve(end + ahead))
+      reserved_ = end + ahead;
+    else
+      reservesFrom_ = end + TailFile::kBytesMin;
+  }
+  return end <= reserved_;
 }
 
-std::shared_ptr<TailFile> Segment::beginTail(std::shared_ptr<TailMemory> memory, TailMemory::Seat seat) {
-  FileRef direct = context_.files.get().fileSystem().open(path(), OpenMode::direct);
-  // A copy may have taken the file's place, which LogWatch finds only while that copy does not grow.
-  if (direct->size() != facts_.size || direct->created() != logFile()->created()) throw ioError("open", path(), ESTALE);
-  tail_ = std::make_shared<TailFile>(logFile(), std::move(direct), facts_.size, std::move(memory), std::move(seat));
-  return tail_;
+bool Segment::beginTail(uint64_t capacity, std::shared_ptr<TailMemory> memory) {
+  MQ_CHECK(tail_ == nullptr, facts_.base);
+  if (!reserve(capacity)) return false;
+  tail_ = std::make_shared<TailFile>(logFile(), facts_.size, capacity, std::move(memory));
+  return true;
 }
 
-void Segment::endTail(bool returnsSpace) {
-  const std::shared_ptr<TailFile> ended = std::exchange(tail_, nullptr);
-  reserved_ = 0;
-  if (returnsSpace) ended->truncate(facts_.size);
+void Segment::endTail() {
+  if (tail_ == nullptr) return;
+  tail_->writeOut();
+  if (unsynced_ != nullptr) unsynced_ = tail_->file();
+  tail_ = nullptr;
 }
 
-void Segment::append(std::span<const Bytes> pieces, std::span<const BatchMark> batches, bool isDeferred) {
+void Segment::append(std::span<const Bytes> pieces, std::span<const BatchMark> batches) {
   if (indexesChecked_) resumeIndexes();
   builder_.setInterval(context_.indexIntervalBytes);
   uint64_t bytes = 0, marked = 0;
@@ -348,9 +353,9 @@ void Segment::append(std::span<const Bytes> pieces, std::span<const BatchMark> b
 
   FileRef file = logFile();
   unsynced_ = file;
-  if (!tail_) reserve(*file, bytes);
+  if (facts_.size >= kReserveFrom) reserve(bytes);
   try {
-    isDeferred ? tail_->defer(pieces) : file->write(facts_.size, pieces);
+    file->write(facts_.size, pieces);
   } catch (...) {
     // Whatever came through is not ours. If even this fails the next append overwrites it, and recovery would cut it.
     try {
@@ -395,6 +400,7 @@ void Segment::flushIndexes() {
 }
 
 void Segment::seal() {
+  endTail();
   if (indexesChecked_) {
     resumeIndexes();
     if (builder_.close()) timeIndex_.append(builder_.timeEntry());
@@ -407,13 +413,14 @@ void Segment::seal() {
   indexFile(transactionSlot_, kTransactionIndexSuffix, 1);
   FileRef file = logFile();
   // Only if there is something to give back: cutting changes the file's time, from which its age is told.
-  if (!tail_ && (reserved_ > facts_.size || file->size() > facts_.size)) file->truncate(facts_.size);
+  if (reserved_ > facts_.size || file->size() > facts_.size) file->truncate(facts_.size);
   reserved_ = 0;
   close();
 }
 
 void Segment::truncate(uint64_t position, Offset end) {
   MQ_CHECK(position <= facts_.size && end >= facts_.base && end <= facts_.end, position, facts_.size, end, facts_.end);
+  endTail();
   // Every file is opened first, so that a shortage of descriptors changes nothing.
   FileRef file = logFile();
   FileRef transactions = indexFile(transactionSlot_, kTransactionIndexSuffix, transactionIndex_.written());
@@ -421,7 +428,7 @@ void Segment::truncate(uint64_t position, Offset end) {
   FileRef times = indexFile(timeSlot_, kTimeIndexSuffix, timeIndex_.written());
   unsynced_ = file;
   file->truncate(position);
-  reserved_ = 0;
+  reserved_ = reservesFrom_ = 0;
   facts_.size = position;
   facts_.end = end;
   hints_ = {};
@@ -490,6 +497,9 @@ Result<Slice> Segment::find(const ReadWish& wish, Disk disk) {
   if (badIndex) forgetIndexes();
   if (!found) return found.failure();
   if (disk == Disk::avoid) cached.probe(found->slice.position, found->slice.length);
+  // A slow reader of older bytes must not hold the tail's memory.
+  if (tail_ && tail_->frontOf(found->slice.position, found->slice.length).onDisk == found->slice.length)
+    log = tail_->file();
   if (found->slice.firstBatchBytes > 0) found->slice.file = std::move(log);
   if (found->slice.length > 0) {
     hints_[nextHint_] = {found->endFrom, found->slice.end, found->slice.position + found->slice.length};

@@ -27,7 +27,7 @@
 #include "storage/file_cache.h"
 #include "storage/offset_index.h"
 #include "storage/segment_scan.h"
-#include "storage/tail/tail_file.h"
+#include "storage/tail_file.h"
 #include "storage/time_index.h"
 #include "storage/transaction_index.h"
 
@@ -119,13 +119,12 @@ class Segment {
   bool fits(uint64_t bytes, Offset last) const;
   // Writes the pieces, which together are the marked batches in order, in one File::write, then notes index entries.
   // Without checked indexes it makes no entries; the next check finds them.
-  // With `isDeferred` they go to the tail instead, which has room for them.
-  void append(std::span<const Bytes> pieces, std::span<const BatchMark> batches, bool isDeferred = false);
+  // A tail takes them instead, and must have room for them.
+  void append(std::span<const Bytes> pieces, std::span<const BatchMark> batches);
   // From beginTail() to endTail(), the file on disk may be shorter than size(), and tail() stands for it.
-  std::shared_ptr<TailFile> beginTail(std::shared_ptr<TailMemory> memory, TailMemory::Seat seat);
-  void endTail(bool returnsSpace);
-  TailFile* tail() const { return tail_.get(); }
-  FileRef tailFile() const { return tail_; }
+  bool beginTail(uint64_t capacity, std::shared_ptr<TailMemory> memory);  // false: its disk space cannot be set aside
+  void endTail();                                                         // writes it, as seal() and truncate() do
+  const std::shared_ptr<TailFile>& tail() const { return tail_; }
   void noteAborted(const AbortedTransaction& aborted);  // in marker order; written by flushIndexes()
   // Writes index entries that wait in memory. The indexes are derived: not synced, and a crash may lose or tear them.
   void flushIndexes();
@@ -181,7 +180,7 @@ class Segment {
   FileRef indexFile(FileCache::Slot& slot, std::string_view suffix, size_t written);
   void resumeIndexes();
   void forgetIndexes();
-  void reserve(File& file, uint64_t bytes);
+  bool reserve(uint64_t bytes);
   struct Hint {  // the batch at `position` is the first to reach any offset in [first, last]
     Offset first{-1};
     Offset last{-1};
@@ -200,7 +199,8 @@ class Segment {
   bool resumed_ = false;  // builder_ knows where the indexes stopped
   bool badIndex_ = false;
   FileRef unsynced_;
-  uint64_t reserved_ = 0;  // disk space is set aside up to here, so far as this life of the segment knows
+  uint64_t reserved_ = 0;      // disk space is set aside up to here, so far as this life of the segment knows
+  uint64_t reservesFrom_ = 0;  // after a refusal
   std::shared_ptr<TailFile> tail_;
   std::array<Hint, 4> hints_{};  // where the last readers stopped: sequential readers need no index
   uint32_t nextHint_ = 0;

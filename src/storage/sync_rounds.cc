@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <deque>
 #include <optional>
-#include <ranges>
 #include <set>
 #include <utility>
 
@@ -131,9 +130,10 @@ void SyncRounds::Round::sync(FileSystem& files) {
   // With all writes under way, the file system commits its metadata about once for the whole round. With all of them
   // done, it does so exactly once.
   const bool awaitsAll = members.size() > 1 && !scheduler.isFast();
-  for (const Member& member : members | std::views::drop(awaitsAll ? 0 : 1)) {
+  forEachMember([&](Member& member) {
+    if (!awaitsAll && &member == &members.front()) return;
     for (const FileRef& file : member.what.files) file->startSync();
-  }
+  });
   if (awaitsAll) {
     forEachMember([](Member& member) {
       for (const FileRef& file : member.what.files) file->writeBack(0, INT64_MAX);

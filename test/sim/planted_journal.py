@@ -8,7 +8,7 @@ import planting
 
 FILES = "src/storage/journal/files.cc"
 LOG = "src/storage/journal/log_journal.cc"
-TAIL = "src/storage/tail/tail_file.cc"
+TAIL = "src/storage/tail_file.cc"
 FAULTS = {
     "a frame is not synced": (FILES, "  syncOrFail(*file_);\n", ""),
     "a failed write of a shard counts": ("src/storage/journal/journal.cc", "  if (!failure) {", "  if (true) {"),
@@ -25,10 +25,9 @@ FAULTS = {
     "a partial write is not synced": (
         "src/storage/log_durability.cc", "segment) {\n  log_.journal.bypassUntilSynced();\n", "segment) {\n"),
     "a missing frame is not noticed": ("src/storage/journal/scan.cc", "if (header.number > next_) noteMissing();", ""),
-    "a sync leaves the tail unwritten": (TAIL, "  writeOut(Extent::all);\n  file_->sync();", "  file_->sync();"),
-    "a tail outgrows its reserved space": (TAIL, "  if (!file_->reservePatiently(wanted)) return false;\n", ""),
-    "an append that waits for nothing is deferred": (
-        "src/storage/tail/log_tail.cc", "isDeferrable(bool mayDefer) {\n", "isDeferrable(bool mayDefer) {\n  mayDefer = true;\n"),
+    "a sync leaves the tail unwritten": (TAIL, "  writeOut();\n  file_->sync();", "  file_->sync();"),
+    "a tail outgrows its reserved space": ("src/storage/segment.cc", "  if (!reserve(capacity)) return false;\n", ""),
+    "an append that waits for nothing is deferred": ("src/storage/log_tail.cc", " && awaitsDurability", ""),
 }
 TARGETS = ["test/unit/storage/storage_test"]
 

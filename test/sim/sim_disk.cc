@@ -164,7 +164,6 @@ class SimFile final : public File {
       return;
     }
     disk_.await(disk_.submit(offset - first));
-    if (path_.ends_with(".log")) disk_.directSegmentBytes_ += offset - first;
   }
 
   void startSync() override { submit(UINT64_MAX); }
@@ -202,8 +201,7 @@ class SimFile final : public File {
     inode_->modified = disk_.clock_();
   }
 
-  bool reserve(uint64_t) override { return !*frozen_; }
-  bool reservePatiently(uint64_t size) override {
+  bool reserve(uint64_t size) override {
     if (*frozen_ || disk_.used_ + size > disk_.capacity_ + std::min(inode_->held(), UINT64_MAX - disk_.capacity_))
       return false;
     inode_->reserve(std::max(size, inode_->reserved));

@@ -70,7 +70,6 @@ class SimDisk {
   void setCapacity(uint64_t bytes) { capacity_ = bytes; }
   void setCaps(std::optional<DiskCaps> caps);  // also for each attached disk
   JobClock& jobClock() { return *jobClock_; }
-  uint64_t directSegmentBytes() const { return directSegmentBytes_; }
   void setDirectIo(bool isSupported) { hasDirectIo_ = isSupported; }
   void setClock(std::function<WallMs()> clock) { clock_ = std::move(clock); }  // for DirectoryEntry::modified
   uint64_t used() const { return used_; }
@@ -128,7 +127,6 @@ class SimDisk {
   std::optional<DiskCaps> caps_;
   std::shared_ptr<JobClock> jobClock_ = std::make_shared<JobClock>();
   Instant bytesPaid_, operationsPaid_;
-  uint64_t directSegmentBytes_ = 0;
   uint64_t capacity_ = UINT64_MAX;
   bool hasDirectIo_ = true;
   uint64_t used_ = 0;  // by files with a name or a handle, as processes see them

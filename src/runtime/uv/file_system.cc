@@ -56,7 +56,11 @@ Descriptor openDescriptor(const std::string& path, int flags, mode_t mode = 0644
   for (;;) {
     int fd = ::open(path.c_str(), flags | O_CLOEXEC, mode);
     if (fd >= 0) return Descriptor(fd);
-    if (errno != EINTR) throw ioError("open", path, errno);
+    if (errno == EPERM && (flags & O_NOATIME) != 0) {
+      flags &= ~O_NOATIME;  // the file has another owner
+    } else if (errno != EINTR) {
+      throw ioError("open", path, errno);
+    }
   }
 }
 
@@ -166,21 +170,15 @@ class RealFile final : public File {
 
   bool reserve(uint64_t size) override {
     const auto began = std::chrono::steady_clock::now();
-    if (began < reserveFrom.load()) return size <= this->size();
-    const bool isReserved = reservePatiently(size);
-    if (const Duration took = std::chrono::steady_clock::now() - began; took > kSlowReserve)
-      reserveFrom = began + std::min(100 * took, kReservePauseMax);
-    return isReserved;
-  }
-
-  bool reservePatiently(uint64_t size) override {
-    uint64_t from = this->size();
-    if (size <= from) return true;
+    const uint64_t from = this->size();
+    if (size <= from || began < reserveFrom.load()) return size <= from;
     int failed = 0;
     do {
       failed = ::fallocate(descriptor_.get(), FALLOC_FL_KEEP_SIZE, static_cast<off_t>(from),
                            static_cast<off_t>(size - from));
     } while (failed != 0 && errno == EINTR);
+    if (const Duration took = std::chrono::steady_clock::now() - began; took > kSlowReserve)
+      reserveFrom = began + std::min(100 * took, kReservePauseMax);
     return failed == 0;
   }
 
@@ -262,7 +260,7 @@ class RealLock final : public FileLock {
 class RealFileSystem final : public FileSystem {
  public:
   FileRef open(const std::string& path, OpenMode mode) override {
-    int flags = mode == OpenMode::read ? O_RDONLY : O_RDWR;
+    int flags = mode == OpenMode::read ? O_RDONLY : O_RDWR | O_NOATIME;
     if (mode == OpenMode::create) flags |= O_CREAT;
     if (mode == OpenMode::createNew) flags |= O_CREAT | O_EXCL;
     if (mode == OpenMode::direct) flags |= O_DIRECT;

@@ -41,15 +41,6 @@ ssize_t sendByCopy(int socket, int file, off_t offset, size_t count) {
   return got <= 0 ? got : ::send(socket, buffer, static_cast<size_t>(got), MSG_NOSIGNAL);
 }
 
-// What the socket does not take is looked up again next time, so a slow reader keeps none of the file's memory.
-ssize_t sendFromMemory(int socket, const std::vector<Bytes>& pieces) {
-  iovec vectors[64];
-  msghdr message{.msg_iov = vectors, .msg_iovlen = std::min(pieces.size(), std::size(vectors))};
-  for (size_t i = 0; i < message.msg_iovlen; ++i)
-    vectors[i] = {const_cast<uint8_t*>(pieces[i].data()), pieces[i].size()};
-  return ::sendmsg(socket, &message, MSG_NOSIGNAL);
-}
-
 }  // namespace
 
 kj::Exception socketError(const char* operation, const std::string& address, int errorNumber) {
@@ -259,9 +250,10 @@ int UvStream::sendRange(FileRange& range) {
     const auto call = range.file->noteCall();
     if (!call) return EIO;
     const int descriptor = range.file->descriptor();
-    const ssize_t wrote = !front.pieces.empty() ? sendFromMemory(fd_, front.pieces)
-                          : range.isCopied      ? sendByCopy(fd_, descriptor, offset, front.onDisk)
-                                                : ::sendfile(fd_, descriptor, &offset, front.onDisk);
+    const ssize_t wrote = !front.inMemory.empty()
+                              ? ::send(fd_, front.inMemory.data(), front.inMemory.size(), MSG_NOSIGNAL)
+                          : range.isCopied ? sendByCopy(fd_, descriptor, offset, front.onDisk)
+                                           : ::sendfile(fd_, descriptor, &offset, front.onDisk);
     if (wrote < 0) {
       if ((errno == EINVAL || errno == ENOSYS || errno == EOPNOTSUPP) && !std::exchange(range.isCopied, true)) continue;
       if (errno == EINTR) continue;

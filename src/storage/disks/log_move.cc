@@ -206,7 +206,7 @@ Co<void> LogMove::copyPiece(Offset base) {
   const Segment& segment = *log_.segments.at(base).segment;
   const std::string path = segment.path();
   const SegmentPlace from = segments_.contains(base) ? segments_.at(base) : SegmentPlace{0, base};
-  auto read = [&files = source_.shard.files(), path, tail = segment.tailFile(), facts = segment.facts(), from,
+  auto read = [&files = source_.shard.files(), path, tail = segment.tail(), facts = segment.facts(), from,
                damageEnd = damageEnds_[base], isDense = base >= log_.segments.gapsEnd(),
                bytes = turn ? turn->bytes() : kMovePieceBytes] {
     const FileRef file = tail ? tail : openIfPresent(files, path);
@@ -338,7 +338,7 @@ Co<void> LogMove::drain() {
   checkInterrupted();
   log_.appender.flush();
   switching_ = log_.locks.request(LogOp::switchDisk);
-  co_await source_.failureSignal.unlessRaised<void>(log_.tail.end());
+  log_.tail.end();
   for (const Instant deadline = source_.shard.now() + kMoveDrainLimit; !isQuiet();) {
     checkInterrupted();
     if (source_.shard.now() >= deadline)

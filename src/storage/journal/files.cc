@@ -57,8 +57,9 @@ void JournalFiles::write(uint64_t number, size_t file, uint64_t position, Bytes 
   std::vector<Bytes> pieces{frame};
   uint64_t end = position + frame.size();
   averageFrameBytes_ = (averageFrameBytes_ * (kFramesAveraged - 1) + frame.size()) / kFramesAveraged;
-  if (end > allocated_[file] && end < head_.fileBytes && !hasLargeFrames() && !scheduler_.isScarce()) {
-    if (zeros_ == nullptr) zeros_ = allocateFrameMemory(kZerosAheadMax, Pages::huge);
+  if (end > allocated_[file] && end < head_.fileBytes && averageFrameBytes_ < kLargeFrameBytes &&
+      !scheduler_.isScarce()) {
+    if (zeros_ == nullptr) zeros_ = allocateFrameMemory(kZerosAheadMax);
     const uint64_t ahead = std::clamp(file * head_.fileBytes + end, kZerosAheadMin,
                                       scheduler_.isFast() ? kZerosAheadMax : kSlowZerosAheadMax);
     end += pieces.emplace_back(zeros_.get(), std::min(ahead, head_.fileBytes - end)).size();
@@ -78,8 +79,6 @@ void JournalFiles::write(uint64_t number, size_t file, uint64_t position, Bytes 
   allocated_[file] = std::max(allocated_[file], end);
   head_.written = number;
 }
-
-bool JournalFiles::hasLargeFrames() const { return averageFrameBytes_ >= kLargeFrameBytes; }
 
 JournalFiles::Allocated JournalFiles::allocated() const {
   if (file_ == nullptr || !isDirect_) return {};

@@ -23,7 +23,6 @@ class JournalFiles {
 
   // Writes and syncs a padded frame. Files are first used in the order of their numbers, each from its beginning.
   void write(uint64_t number, size_t file, uint64_t position, Bytes frame);
-  bool hasLargeFrames() const;      // on average, which means load
   void storeFirst(uint64_t first);  // makes the frames below it void
   // Stores which frames were written, so that a replay can tell damage to the last one from a torn write.
   void storeWritten();

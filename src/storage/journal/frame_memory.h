@@ -1,23 +1,25 @@
 // Memory for direct writes of the journal.
 #pragma once
+#include <sys/mman.h>
+
 #include <cstdint>
 #include <memory>
+#include <new>
 
 namespace mq::storage {
 
-// A write from huge pages reaches the device as one piece instead of one for each 4 KiB, which can double its speed.
-// They take 2 MiB as soon as one byte is written. A system without huge pages gives small ones.
-enum class Pages : uint8_t { small, huge };
-
 struct UnmapFrameMemory {
-  void* mapping;
   size_t bytes;
-  Pages pages;
-  void operator()(uint8_t*) const;
+  void operator()(uint8_t* memory) const { ::munmap(memory, bytes); }
 };
 using FrameMemory = std::unique_ptr<uint8_t, UnmapFrameMemory>;
 
-// Zeros, aligned for direct I/O. Pages that are only read take no memory.
-FrameMemory allocateFrameMemory(size_t bytes, Pages pages);
+// Zeros, aligned for direct I/O. Only the pages that are written take memory.
+inline FrameMemory allocateFrameMemory(size_t bytes) {
+  void* memory = ::mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  if (memory == MAP_FAILED) throw std::bad_alloc();
+  ::madvise(memory, bytes, MADV_NOHUGEPAGE);
+  return {static_cast<uint8_t*>(memory), {bytes}};
+}
 
 }  // namespace mq::storage

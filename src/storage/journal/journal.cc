@@ -60,7 +60,7 @@ std::optional<uint64_t> Journal::add(const JournalEntry& entry) {
 bool Journal::openFrame(size_t entryBytes) {
   closeFrame();
   if (position_ + kFrameHeaderBytes + entryBytes > fileBytes_ && !nextFile()) return false;
-  if (spare_.empty()) spare_.push_back(allocateFrameMemory(frameBytesMax_, pages_));
+  if (spare_.empty()) spare_.push_back(allocateFrameMemory(frameBytesMax_));
   frames_.push_back({.number = next_,
                      .file = file_,
                      .position = position_,
@@ -163,8 +163,7 @@ void Journal::noteWritten(Frame frame) {
   tellPressure();
   ++figures_.frames;
   figures_.writtenBytes += paddedFrameBytes(frame.bytes);
-  if (spare_.size() < kSpareFramesMax && frame.memory.get_deleter().pages == pages_)
-    spare_.push_back(std::move(frame.memory));
+  if (spare_.size() < kSpareFramesMax) spare_.push_back(std::move(frame.memory));
 }
 
 Journal::ThreadClaim Journal::newThreadClaim() {
@@ -267,7 +266,6 @@ void Journal::writeThrough(uint64_t last) {
         files.write(frame->number, frame->file, frame->position, seal(*frame));
         const std::scoped_lock lock(mutex_);
         allocated_ = files.allocated();
-        if (files.hasLargeFrames()) pages_ = Pages::huge;
         noteWritten(std::move(*frame));
       });
     } catch (const kj::Exception& reason) {
@@ -309,7 +307,6 @@ void Journal::rest() {
   useFiles([](JournalFiles& files) { files.storeWritten(); });
   const std::scoped_lock lock(mutex_);
   spare_.clear();
-  pages_ = Pages::small;
 }
 
 void Journal::close() {

@@ -123,7 +123,6 @@ class Journal : public std::enable_shared_from_this<Journal> {
   std::deque<Frame> frames_;  // not yet taken by the journal's thread
   bool isOpen_ = false;       // the last of them takes more entries
   std::vector<FrameMemory> spare_;
-  Pages pages_ = Pages::small;        // of new frames; huge from the first load until the journal rests
   std::vector<uint64_t> lastFrames_;  // of each file
   size_t file_ = 0;                   // where the next frame goes
   uint64_t position_;

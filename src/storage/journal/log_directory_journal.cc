@@ -36,9 +36,9 @@ void LogDirectory::State::openJournal() {
       std::make_shared<Journal>(files, shard.scheduler(), shard.log(), identity, options.path, shard.random().uuid(),
                                 std::min(options.journalBytes, space.total / kJournalDiskShare));
   tellJournalSpace();
-  // A deferred append is acknowledged, so its write must not lack space. Each tail keeps two descriptors.
+  // A deferred append is acknowledged, so its write must not lack space.
   if (options.tailBytes > 0 && space.keepsReservations)
-    tails = std::make_shared<TailMemory>(options.tailBytes, size_t{options.openFilesMax} * shard.count() / 4);
+    tails = std::make_shared<TailMemory>(std::max(options.tailBytes, TailFile::kBytesMin));
 }
 
 void LogDirectory::State::tellJournalSpace() {
@@ -128,7 +128,7 @@ Co<void> LogDirectory::State::closeJournal() {
   co_await runRetrying(journal ? Pool::journal : Pool::sync, std::move(remove));
 }
 
-uint64_t LogDirectory::tailBytes() const { return state_->tails ? state_->tails->usedBytes() : 0; }
+uint64_t LogDirectory::tailBytes() const { return state_->tails ? state_->tails->usedBytes.load() : 0; }
 
 JournalFigures LogDirectory::journalFigures() const {
   JournalFigures figures = state_->journal ? state_->journal->figures() : JournalFigures();

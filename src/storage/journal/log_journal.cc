@@ -8,9 +8,6 @@
 namespace mq::storage {
 namespace {
 
-// A log with large commits uses the disk well by itself, and the journal would only write its bytes twice.
-constexpr uint64_t kBypassFromBytes = 256_KiB;
-constexpr uint64_t kBypassUntilBytes = 64_KiB;
 constexpr uint64_t kCommitsAveraged = 8;
 constexpr double kRoundSeconds = 0.02;
 
@@ -26,26 +23,40 @@ void LogJournal::changeJournal() {
   last_ = {};
 }
 
-// A log's real commits grow as soon as it has left the journal, which would make every choice confirm itself. So it is
-// judged by what it appends in the time of a usual round.
-bool LogJournal::leavesForRoom(uint64_t bytes) {
+// A log's real commits grow as soon as it has left the journal, which would make every choice confirm itself. So on a
+// scarce disk it is judged by what it appends in the time of a usual round. Equal logs would all leave at once, and all
+// return, so each one counts that up to twice.
+uint64_t LogJournal::roundBytesOf(const SegmentWrite& write) {
+  DiskScheduler& scheduler = log_.home->scheduler;
+  if (!scheduler.isScarce() || log_.durability.isInternal()) return 0;
   const Instant now = log_.home->shard.now();
   const std::chrono::duration<double> elapsed = now - std::exchange(lastWrite_, now);
-  recentBytes_ = recentBytes_ * std::exp(-elapsed.count()) + static_cast<double>(bytes);
-  return log_.home->scheduler.leavesJournal(std::max(bytes, static_cast<uint64_t>(recentBytes_ * kRoundSeconds)), key_);
+  recentBytes_ = recentBytes_ * std::exp(-elapsed.count()) + static_cast<double>(write.bytes);
+  const uint64_t bytes = std::max(write.bytes, static_cast<uint64_t>(recentBytes_ * kRoundSeconds));
+  if (bytes < scheduler.ownSyncBytesMin()) return bytes;
+  const uint64_t spread = bytes + bytes * (key_ * 157 % 256) / 256;
+  scheduler.noteCommit(spread);
+  return spread;
 }
 
-bool LogJournal::mayAdd(const SegmentWrite& write) {
-  if (isStopped_) return false;
-  if (hasLargeCommits_ || needsSync_ || awaitsSync_ || log_.appender.isCold()) return false;
-  if (log_.home->scheduler.isScarce() && !log_.durability.isInternal() && leavesForRoom(write.bytes)) return false;
-  return log_.durability.isListed() || coversCreation_ || (isNew_ && write.offsets.first == Offset(0));
+DurableBy LogJournal::take(const SegmentWrite& write) {
+  const bool isOn = log_.home->journal.isOn(),
+             isFirst = std::exchange(isNew_, false) && write.offsets.first == Offset(0);
+  commitBytes_ += write.bytes;
+  WriteFacts facts{.mustSync = log_.settings().durability == config::Durability::fsync,
+                   .isCatchUp = log_.appender.isCold(),
+                   .isReplayable = isOn && !isStopped_ && !needsSync_ && !awaitsSync_ &&
+                                   (log_.durability.isListed() || coversCreation_ || isFirst),
+                   .commitBytes = averageCommitBytes_,
+                   .bypassFrom = log_.home->scheduler.bypassFrom()};
+  if (durableBy(facts) == DurableBy::journal) facts.roundBytes = roundBytesOf(write);  // only these move the threshold
+  DurableBy way = durableBy(facts);
+  if (way == DurableBy::journal && !add(write)) way = DurableBy::sync;
+  if (isOn && facts.mustSync && way != DurableBy::journal) log_.home->figures.bypassedBytes += write.bytes;
+  return way;
 }
 
 bool LogJournal::add(const SegmentWrite& write) {
-  ShardJournal& journal = log_.home->journal;
-  if (!journal.isOn()) return false;
-  commitBytes_ += write.bytes;
   const bool isListed = log_.durability.isListed();
   const JournalEntry entry{.log = {log_.topic, log_.name.partition},
                            .topic = isListed ? std::string_view() : log_.name.topic,
@@ -53,12 +64,8 @@ bool LogJournal::add(const SegmentWrite& write) {
                            .segment = write.segment,
                            .position = static_cast<uint32_t>(write.position),
                            .data = write.pieces};
-  const std::optional<uint64_t> frame = mayAdd(write) ? journal.add(*this, entry) : std::nullopt;
-  isNew_ = false;
-  if (!frame) {
-    log_.home->figures.bypassedBytes += write.bytes;
-    return false;
-  }
+  const std::optional<uint64_t> frame = log_.home->journal.add(*this, entry);
+  if (!frame) return false;
   coversCreation_ |= !isListed;
   if (!liveFrom_) liveFrom_ = write.offsets.first;
   last_ = {write.offsets, *frame};
@@ -84,7 +91,6 @@ void LogJournal::noteCommit() {
   if (commitBytes_ == 0) return;
   const uint64_t bytes = std::exchange(commitBytes_, 0);
   averageCommitBytes_ = (averageCommitBytes_ * (kCommitsAveraged - 1) + bytes) / kCommitsAveraged;
-  hasLargeCommits_ = averageCommitBytes_ >= (hasLargeCommits_ ? kBypassUntilBytes : kBypassFromBytes);
 }
 
 void LogJournal::beginSync() {

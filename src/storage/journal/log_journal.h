@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "runtime/coro.h"
+#include "storage/durable_by.h"
 #include "storage/log.h"
 #include "storage/recovery.h"
 
@@ -30,8 +31,7 @@ class LogJournal {
   ~LogJournal();
   KJ_DISALLOW_COPY(LogJournal);
 
-  // False: the write bypasses the journal, and the caller syncs the segment.
-  bool add(const SegmentWrite& write);
+  DurableBy take(const SegmentWrite& write);  // with DurableBy::journal, it has added the entry
   // How far durable entries continue the log without a gap from `syncedEnd`.
   Offset extend(Offset syncedEnd);
   void noteCommit();  // the durable end has moved
@@ -71,8 +71,8 @@ class LogJournal {
     uint64_t entriesFrame;          // the last frame with an entry that it covers
   };
 
-  bool mayAdd(const SegmentWrite& write);
-  bool leavesForRoom(uint64_t bytes);
+  bool add(const SegmentWrite& write);
+  uint64_t roundBytesOf(const SegmentWrite& write);
 
   LogParts& log_;
   uint64_t key_;
@@ -91,7 +91,6 @@ class LogJournal {
   bool awaitsSync_ = false;  // that sync is running
   uint64_t commitBytes_ = 0;
   uint64_t averageCommitBytes_ = 0;
-  bool hasLargeCommits_ = false;
   double recentBytes_ = 0;  // counted while the disk is scarce; older ones count less
   Instant lastWrite_;
 };

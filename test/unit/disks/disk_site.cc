@@ -83,6 +83,7 @@ DiskSite::DiskSite(uint64_t seed)
   options.home.reserveBytes = 0;
   options.home.journalBytes = 64_KiB;
   options.home.tailBytes = 256_KiB;
+  options.home.tailFromWritesPerSecond = 1;
   settings.compression = config::CompressionType::producer;
   settings.segmentBytes = 2000;
   settings.retentionMs = -1;

@@ -12,9 +12,8 @@ namespace mq::storage::test {
 namespace {
 
 constexpr std::string_view kOpNames[kLogOpCount] = {
-    "append",   "markGaps",   "deleteSegments", "validate",   "writeTail", "sync",  "list",
-    "derive",   "storeStart", "checkIndexes",   "scan",       "repair",    "clean", "replace",
-    "truncate", "prepend",    "move",           "switchDisk", "close"};
+    "append", "markGaps", "deleteSegments", "validate", "sync",     "list",    "derive", "storeStart", "checkIndexes",
+    "scan",   "repair",   "clean",          "replace",  "truncate", "prepend", "move",   "switchDisk", "close"};
 
 void forEachPair(const std::function<void(LogOp earlier, LogOp later)>& check) {
   for (auto earlier = static_cast<size_t>(LogOp::validate); earlier < kLogOpCount; ++earlier) {
@@ -124,7 +123,6 @@ class OverlapSite {
       case LogOp::append:
       case LogOp::markGaps:
       case LogOp::list: return append(1);
-      case LogOp::writeTail: return track(appendMany());
       case LogOp::validate: return track(log.append({.bytes = batches_.emplace_back(70'000, 0xFF)}));
       case LogOp::sync:
       case LogOp::derive: return static_cast<void>(log.roll());
@@ -187,12 +185,6 @@ class OverlapSite {
       track(site.log(0).append(
           {.bytes = batches_.emplace_back(builder.build(workspace)), .leaderEpoch = LeaderEpoch(9)}));
     }
-  }
-
-  kj::Promise<void> appendMany(int left = 150) {
-    if (left == 0 || isClosed) return kj::READY_NOW;
-    append(1);
-    return site.world.sleep(1ms).then([this, left] { return appendMany(left - 1); });
   }
 
   std::deque<Buffer> batches_;

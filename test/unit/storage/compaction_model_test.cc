@@ -173,6 +173,7 @@ class Driver {
     options.markInterval = 20ms;
     options.journalBytes = random_.chance(1, 4) ? 0 : uint64_t{64_KiB} << random_.below(5);
     options.tailBytes = uint64_t{64_KiB} << random_.below(3);
+    options.tailFromWritesPerSecond = 1;
     options.checkpointAge = random_.chance(1, 2) ? 50ms : 30s;
     options.pageCacheSyncInterval = 30ms;
     options.tuning.scrubBytesPerSecond = random_.chance(1, 2) ? 1_MiB : 0;

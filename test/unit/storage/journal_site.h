@@ -36,7 +36,8 @@ class JournalSite {
     options.reserveBytes = 0;
     options.markInterval = 20ms;
     options.journalBytes = 256_KiB;
-    options.tailBytes = 64_KiB;
+    options.tailBytes = 128_KiB;
+    options.tailFromWritesPerSecond = 1;
     settings.retentionMs = -1;
     world.watchLog(
         [this](uint32_t, std::string_view event, std::string_view text) { lines.write(LogLevel::info, event, text); });

@@ -80,24 +80,21 @@ TEST_CASE("tail: a clean stop leaves whole segments without padding, and format 
   CHECK(site.hasFormat(1));
 }
 
-TEST_CASE("tail: a log that becomes idle writes its tail, and returns its memory and its reserved space") {
+TEST_CASE("tail: a log that becomes idle writes its tail, and returns its memory") {
   TailSite site;
   CHECK(site.live(Ending::crash, [](TailSite& s) -> Co<void> {
     co_await deferRecords(s);
-    const uint64_t used = s.disk.used();
     CHECK(s.directory->tailBytes() > 0);
     co_await s.world.sleep(900ms);
     CHECK(!isDeferred(s));
-    co_await s.world.sleep(3s);
     CHECK(s.directory->tailBytes() == 0);
-    CHECK(s.disk.used() + s.model.at(0).log->sizeBytes() / 10 < used);  // an eighth to a fourth was reserved
     checkReadable(s);
   }) == "");
 }
 
-TEST_CASE("tail: power cuts at every step of chunks, rolls, truncations and a deletion") {
+TEST_CASE("tail: power cuts at every step of writes, rolls, truncations and a deletion") {
   auto rolling = [](TailSite& site) { site.settings.segmentBytes = 40'000; };
-  cutAtEveryStep(nullptr, deferRecords, [](TailSite& s) { return s.appendToAll(20, kTailRecordBytes); });
+  cutAtEveryStep(nullptr, deferRecords, [](TailSite& s) { return s.appendToAll(30, kTailRecordBytes); });
   cutAtEveryStep(rolling, deferRecords, [](TailSite& s) { return s.appendToAll(30, kTailRecordBytes); });
   cutAtEveryStep(nullptr, deferRecords, [](TailSite& s) -> Co<void> {
     co_await s.truncate(0, s.model.at(0).values.size() - 2);
@@ -151,7 +148,7 @@ TEST_CASE("tail: a power cut after such an append loses no earlier record") {
   }
 }
 
-TEST_CASE("tail: a failed chunk takes the directory offline, and the next start replays it") {
+TEST_CASE("tail: a failed write takes the directory offline, and the next start replays it") {
   for (const int error : {EIO, ENOSPC}) {
     TailSite site;
     roomyJournal(site);
@@ -183,30 +180,28 @@ TEST_CASE("tail: on a disk that fills up, every acknowledged record has its spac
   CHECK(site.live(Ending::stop) == "");
 }
 
-TEST_CASE("tail: a hung disk stops appends at the budget, and a slice that nobody reads holds no memory") {
+TEST_CASE("tail: slices that nobody reads keep their bytes, stay within the budget, and hold up no append") {
   TailSite site;
   roomyJournal(site);
   CHECK(site.live(Ending::crash, [](TailSite& s) -> Co<void> {
     co_await deferRecords(s);
     Log& log = *s.model.at(0).log;
-    const auto held = log.read(Offset(log.end().value() - 1), 1_MiB, log.end(), true);
-    REQUIRE(held.has_value());
-    Buffer before(held->length), after(held->length);
-    REQUIRE(held->file->read(held->position, before) == before.size());
-
-    s.node.hangDisk(true);
-    const Offset end = log.end();
-    auto appends = kj::heapArrayBuilder<kj::Promise<void>>(200);
-    for (int i = 0; i < 200; ++i) appends.add(s.append(0, kTailRecordBytes));
-    co_await s.world.sleep(5s);
-    CHECK(log.end().value() - end.value() < 50);
-    CHECK(s.directory->tailBytes() <= s.options.tailBytes);
-    s.node.hangDisk(false);
-    co_await kj::joinPromises(appends.finish());
-    co_await s.world.sleep(4s);
+    auto bytesOf = [](const LogSlice& slice) {
+      Buffer bytes(slice.length);
+      REQUIRE(slice.file->read(slice.position, bytes) == bytes.size());
+      return bytes;
+    };
+    std::vector<std::pair<LogSlice, Buffer>> held;
+    for (int i = 0; i < 200; ++i) {
+      const auto slice = log.read(log.end() - 3, 1_MiB, log.end(), true);
+      REQUIRE(slice.has_value());
+      held.emplace_back(*slice, bytesOf(*slice));
+      co_await s.append(0, kTailRecordBytes);
+    }
+    CHECK(s.directory->tailBytes() == s.options.tailBytes);
+    CHECK(!isDeferred(s));
+    for (const auto& [slice, bytes] : std::exchange(held, {})) CHECK(bytesOf(slice) == bytes);
     CHECK(s.directory->tailBytes() == 0);
-    CHECK(held->file->read(held->position, after) == after.size());
-    CHECK(before == after);
     checkReadable(s);
   }) == "");
   CHECK(site.live(Ending::stop) == "");
@@ -229,29 +224,15 @@ TEST_CASE("tail: a copy that takes the place of a segment gets none of its write
   });
 }
 
-TEST_CASE("tail: without direct I/O every append is written at once") {
-  TailSite site;
-  site.disk.setDirectIo(false);
-  CHECK(site.live(Ending::crash, [](TailSite& s) -> Co<void> {
-    co_await s.begin(1);
-    for (int i = 0; i < 100; ++i) {
-      co_await s.append(0, kTailRecordBytes);
-      CHECK(!isDeferred(s));
-    }
-  }) == "");
-  CHECK(site.lines.has("tails-off"));
-  CHECK(site.live(Ending::stop) == "");
-}
-
-TEST_CASE("tail: a chunk whose direct write is refused goes through the page cache") {
+TEST_CASE("tail: a large append and that of a quiet log are written at once") {
   TailSite site;
   roomyJournal(site);
   CHECK(site.live(Ending::crash, [](TailSite& s) -> Co<void> {
     co_await deferRecords(s);
-    s.disk.setDirectIo(false);
-    co_await s.appendToAll(200, kTailRecordBytes);
-    co_await s.world.sleep(3s);
-    CHECK(!s.model.at(0).log->offlineReason().has_value());
+    co_await s.append(0, 70'000);
+    CHECK(!isDeferred(s));
+    co_await s.world.sleep(100s);
+    co_await s.append(0, kTailRecordBytes);
     CHECK(!isDeferred(s));
     checkReadable(s);
   }) == "");

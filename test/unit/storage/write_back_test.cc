@@ -1,10 +1,10 @@
 // The disk's scheduler, on a simulated disk with caps: write-back, checkpoints, and which logs use the journal.
 #include <doctest/doctest.h>
-#include <unistd.h>
 
 #include "../seeds.h"
 #include "journal_site.h"
 #include "runtime/disk_scheduler.h"
+#include "storage/durable_by.h"
 
 namespace mq::storage::test {
 namespace {
@@ -165,34 +165,17 @@ TEST_CASE("scheduler: a step that hangs holds up no other kind of work, and its 
   }) == "");
 }
 
-TEST_CASE("scheduler: chunks bypass the page cache only on a fast disk") {
-  CappedSite slow(sim::DiskCaps{100'000'000, 3000, 1ms});
-  CHECK(slow.live(JournalSite::Then::crash, [](JournalSite& s) -> Co<void> {
-    co_await s.begin(1);
-    co_await loadAll(s, 3s, 20ms);
-    CHECK(s.directory->tailBytes() > 0);
-  }) == "");
-  CHECK(slow.disk.directSegmentBytes() == 0);
-}
-
-TEST_CASE("scheduler: chunks go through the page cache for minutes after a late reader") {
-  CappedSite fast(std::nullopt);
-  fast.node.options().hasSyncedWriter = false;
-  fast.options.tailBytes = 1_KiB * ::getpagesize();  // so that a chunk holds whole pages
-  CHECK(fast.live(JournalSite::Then::crash, [](JournalSite& s) -> Co<void> {
-    co_await s.begin(1);
-    co_await loadAll(s, 30s, 100ms);
-    Log& log = *s.model[0].log;
-    REQUIRE(log.read(Offset(0), 1, log.end(), true).has_value());
-    const uint64_t direct = s.disk.directSegmentBytes();
-    CHECK(direct > 0);
-    CHECK(direct % ::getpagesize() == 0);  // no page is written in both ways
-    for (int second = 0; second < 60; ++second) {
-      co_await loadAll(s, 1s, 100ms);
-      REQUIRE(log.read(log.end() - 1, 1, log.end(), true).has_value());  // as a follower does
-    }
-    CHECK(s.disk.directSegmentBytes() == direct);
-  }) == "");
+TEST_CASE("durableBy: the first row of the table that fits decides") {
+  const std::pair<WriteFacts, DurableBy> rows[] = {
+      {{.mustSync = false, .isCatchUp = true, .isReplayable = false, .commitBytes = 1_MiB}, DurableBy::pageCache},
+      {{.isCatchUp = true, .isReplayable = false, .commitBytes = 1_MiB}, DurableBy::pacedSync},
+      {{.isReplayable = false}, DurableBy::sync},
+      {{.commitBytes = 256_KiB}, DurableBy::sync},
+      {{.roundBytes = 8_KiB, .bypassFrom = 8_KiB}, DurableBy::sync},
+      {{.roundBytes = 8_KiB - 1, .bypassFrom = 8_KiB}, DurableBy::journal},
+      {{.commitBytes = 256_KiB - 1}, DurableBy::journal},
+  };
+  for (const auto& [write, way] : rows) CHECK(durableBy(write) == way);
 }
 
 }  // namespace
