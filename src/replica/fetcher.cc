@@ -52,6 +52,7 @@ void Fetcher::drop(const TopicIdPartition& id) {
   Line* line = lineOf(id);
   if (line == nullptr || line->places.erase(id) == 0) return;
   line->toName.erase(id);
+  line->throttled.erase(id);
   line->durable.erase(id);
   line->dropped.insert(id);
   if (line->isAsking) reportLater(*line);
@@ -220,12 +221,18 @@ FollowRequest Fetcher::requestOf(Line& line) {
     line.durable.erase(id);
     Partition* partition = find_(id);
     if (partition == nullptr) continue;
-    if (partition->isThrottled(partition->self())) {
-      const uint64_t burst = std::max(options_.throttle.burst(), kThrottledResponseBytesMin);
-      request.bytesMax = static_cast<uint32_t>(std::min<uint64_t>(request.bytesMax, burst));
-    }
+    if (partition->isThrottled(partition->self())) line.throttled.insert(id);
     request.catchesUp |= catchUp_.gainsGround(id);
     if (auto place = partition->asFollower().followPlace()) request.places.push_back(*place);
+  }
+  while (!line.throttled.empty()) {
+    const Partition* partition = find_(*line.throttled.begin());
+    if (partition != nullptr && partition->isThrottled(partition->self())) {
+      const uint64_t burst = std::max(options_.throttle.burst(), kThrottledResponseBytesMin);
+      request.bytesMax = static_cast<uint32_t>(std::min<uint64_t>(request.bytesMax, burst));
+      break;
+    }
+    line.throttled.erase(line.throttled.begin());
   }
   if (request.catchesUp) request.bytesMax = std::min(request.bytesMax, catchUp_.pieceBytesMax());
   for (const TopicIdPartition& id : std::exchange(line.dropped, {})) request.dropped.push_back(id);
@@ -248,7 +255,10 @@ Co<void> Fetcher::take(Line& line, FollowResponse response) {
     const Offset committed = news.highWatermark;
     if (!news.bytes.empty() && partition->logEnd() >= committed) isAwaited = true;
     const bool hasRecords = !news.bytes.empty();
-    if (hasRecords) appending_.insert(id);
+    if (hasRecords) {
+      appending_.insert(id);
+      line.throttled.erase(id);
+    }
     auto goOn = [this, id, number, committed, came, hasRecords](FollowerRole::Next next) {
       auto found = followed_.find(id);
       if (hasRecords && appending_.erase(id) > 0 && found != followed_.end() && found->second != number)

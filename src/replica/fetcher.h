@@ -54,6 +54,7 @@ class Fetcher {
     bool isRetrying = false;            // the next request names a replica that could not take its last response
     std::set<TopicIdPartition> places;  // that are followed over this line
     std::set<TopicIdPartition> toName;
+    std::set<TopicIdPartition> throttled;  // named, and any later response may bring their records
     std::set<TopicIdPartition> dropped;
     std::set<TopicIdPartition> durable;  // to be reported at the end of the turn
     bool reports = false;                // then
