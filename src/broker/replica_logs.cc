@@ -23,8 +23,7 @@ std::vector<controller::ReplicaLog> describeLogs(replica::Partitions& partitions
   for (const TopicIdPartition& id : ids) {
     const replica::Partition* partition = partitions.find(id);
     if (partition != nullptr && partition->absence() != storage::Absence::none) continue;  // unknown, not damaged
-    if (partition ? partition->offlineReason().has_value()
-                  : partitions.whyMissing(id).error == Error::kafkaStorageError) {
+    if (partition ? partition->offlineReason().has_value() : partitions.hasFailedToOpen(id)) {
       logs.push_back({.id = id, .leaderEpoch = image.partition(id)->leaderEpoch});
     } else if (partition && partition->leader() == kNoNode) {
       logs.push_back({.id = id,

@@ -131,8 +131,9 @@ Partition* Partitions::find(const TopicIdPartition& id) {
 }
 
 Failure Partitions::whyMissing(const TopicIdPartition& id) const {
-  if (auto found = failed_.find(id); found != failed_.end()) return found->second;
   const metadata::Partition* assignment = image_->partition(id);
+  const bool isLedElsewhere = assignment != nullptr && assignment->leader != self_ && assignment->leader != kNoNode;
+  if (auto found = failed_.find(id); found != failed_.end() && !isLedElsewhere) return found->second;
   if (!assignment) return Error::unknownTopicOrPartition;
   if (opening_.contains(id)) return failure(Error::notLeaderOrFollower, "partition {} is being opened", id.partition);
   return Error::notLeaderOrFollower;

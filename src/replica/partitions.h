@@ -67,6 +67,9 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   Partition* find(const TopicIdPartition& id);
   // Why find() was null: UNKNOWN_TOPIC_OR_PARTITION, NOT_LEADER_OR_FOLLOWER, KAFKA_STORAGE_ERROR (with the reason).
   Failure whyMissing(const TopicIdPartition& id) const;
+  bool hasFailedToOpen(const TopicIdPartition& id) const {
+    return failed_.contains(id) && failed_.at(id).error == Error::kafkaStorageError;
+  }
 
   // For consumers. A fetch of a partition that is not here returns whyMissing().
   Subscribers& subscribers() { return subscribers_; }
