@@ -232,6 +232,8 @@ Error SharePartition::acquire(replica::Partition& replica, Offset from, Subscrip
     looked.isPending = true;
     looked.notReady.push_back(id_);
   }
+  // The client names no offset, so it can only ask again.
+  if (slice.error == Error::offsetOutOfRange || slice.error == Error::offsetNotAvailable) return Error::none;
   if (slice.length == 0) return slice.error;
   looked.availableBytes += slice.hasMore ? rest.bytesMax : slice.length;
   if (rest.onlyMeasures) {
