@@ -153,7 +153,13 @@ class KafkaModule final : public Module {
                                 node_.id);
     co_await registration_->leave(limit / 3);
     const Instant end = node_.first.now() + std::min(kRedirectsFor, limit / 10);
-    while (acceptor_->connectionCount() > 0 && node_.first.now() < end) co_await node_.first.after(20ms);
+    const auto serves = [this](const auto& row) {
+      return row.first != node_.id && node_.controller->image()->broker(row.first)->mayHold() &&
+             !node_.neighbours->refusedAt(row.first);
+    };
+    while (acceptor_->connectionCount() > 0 && std::ranges::any_of(node_.controller->image()->brokers(), serves) &&
+           node_.first.now() < end)
+      co_await node_.first.after(20ms);
   }
 
   kj::Promise<Result<std::string>> explain(const security::Principal& principal, const wire::ExplainRequest& question) {
