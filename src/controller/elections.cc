@@ -177,15 +177,15 @@ bool Elections::elect(Partition& partition, const Judge& judge, const PartitionR
 }
 
 bool Elections::findLeader(Partition& partition, const Judge& judge, const PartitionRules& rules) {
-  if (partition.leader != kNoNode && judge(partition.leader) == MayLead::yes) return true;
-  // The first of these that may lead; else one at need, if possible the present leader.
+  if (partition.leader != kNoNode && judge(partition.leader) != MayLead::no) return true;
+  // The first of these that may lead; else one at need.
   auto best = [&](const std::vector<NodeId>& among) {
     NodeId atNeed = kNoNode;
     for (NodeId node : partition.replicas) {
       if (!has(among, node) || partition.isAway(node)) continue;
       MayLead may = judge(node);
       if (may == MayLead::yes) return node;
-      if (may == MayLead::atNeed && (atNeed == kNoNode || node == partition.leader)) atNeed = node;
+      if (may == MayLead::atNeed && atNeed == kNoNode) atNeed = node;
     }
     return atNeed;
   };

@@ -408,8 +408,9 @@ Plan<std::monostate> Planner::drain(Now now) const {
   Plan<std::monostate> plan;
   plan.records = elections.change(
       [&](const Partition& partition) { return partition.leader != kNoNode && isDrained(now.image, partition.leader); },
-      [&](Partition& partition, const PartitionRules& rules, const TopicIdPartition&) {
-        Elections::elect(partition, alive, rules);  // it stays in sync
+      [&](Partition& partition, const PartitionRules&, const TopicIdPartition&) {
+        for (const NodeId node : partition.replicas)
+          if (alive(node) == MayLead::yes && Elections::electThis(partition, node)) return;  // it stays in sync
       });
   return plan;
 }
