@@ -54,6 +54,7 @@ class ConsumerGroup {
   State state() const;
   virtual GroupState reportedState() const { return state(); }
   bool isEmpty() const { return members_.empty(); }
+  virtual uint64_t stateMemory() const { return 0; }  // besides its members
   size_t memberCount() const { return members_.size(); }
   int32_t epoch() const { return epoch_; }
   WallMs emptySince() const { return emptySince_; }  // only while it is empty

@@ -19,6 +19,7 @@ void Groups::weigh(const std::string& id, Group& group) {
   if (members == 0) group.memberBytes = 0;
   if (!group.memory) group.memory = account_.overdraw(0);
   group.memory.resize(emptyGroupMemory(id) * (group.consumer ? 2 : 1) + group.offsets.bytes() +
+                      (group.consumer ? group.consumer->stateMemory() : 0) +
                       members * (kMemberMemory + group.memberBytes));
   pendingMemory_.resize(pending_.size() * kPendingOffsetMemory);
 }

@@ -36,6 +36,7 @@ class ShareGroup final : public ConsumerGroup {
   std::pair<Offset, LeaderEpoch> checkedStartOf(const TopicIdPartition& partition) const;
   // The partitions that have a start, by the name of their topic.
   std::map<std::string, std::vector<GroupPosition>> positions(const metadata::Image& image) const;
+  uint64_t stateMemory() const override { return states_.size() * 2 * sizeof(*states_.begin()); }
   WallMs storedAt() const { return storedAt_; }
 
  private:
