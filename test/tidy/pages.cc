@@ -7,6 +7,7 @@
 #include <sstream>
 #include <string>
 
+#include "cli/help/guides.h"
 #include "cli/help/manual.h"
 #include "config/reference.h"
 
@@ -47,6 +48,8 @@ int main(int argc, char** argv) {
   pages["mq-api-routes.7.md"] = mq::cli::apiRoutesPage();
   pages["mq-causes.7.md"] = mq::cli::causesPage();
   for (const auto& [name, content] : pages) good = fresh(root + "/man/reference/" + name, content) && good;
+  for (const auto& guide : mq::cli::guides())  // written pages have no table to compare with
+    if (guide.isReference) pages.try_emplace("mq-" + std::string(guide.name) + ".7.md");
   for (const auto& entry : std::filesystem::directory_iterator(root + "/man/reference")) {
     if (pages.contains(entry.path().filename())) continue;
     std::fprintf(stderr, "%s: there is no such command any more\n", entry.path().c_str());

@@ -7,6 +7,7 @@ namespace mq::cli {
 
 struct Guide {
   std::string_view name;  // "delivery"
+  bool isReference;       // the page is in man/reference/
   std::string_view summary;
   // Without markup. A line with a tab is a paragraph to wrap, and what stands before the tab is its indentation or
   // bullet. Other lines are printed as they are.

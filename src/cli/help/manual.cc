@@ -77,8 +77,7 @@ std::string overview() {
   page += listed("");
   page += "\n## Guides\n\n";
   for (const Guide& guide : guides())
-    page += entry(pageLink(guide.name, 7, guide.name == "api-routes" || guide.name == "causes" ? "" : "../"),
-                  guide.summary);
+    page += entry(pageLink(guide.name, 7, guide.isReference ? "" : "../"), guide.summary);
   page += "\n## Topics\n\n";
   for (const Command& topic : helpTopics()) page += entry(pageLink(topic.path, 7), topic.summary);
   page += "\n## Exit codes\n\n" + terms(*findHelpTopic("exit-codes"));

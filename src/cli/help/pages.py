@@ -15,6 +15,9 @@ from xml.etree import ElementTree
 # Without its own extensions, lowdown reads a page as GitHub does.
 AS_ON_GITHUB = ["--out-no-smarty", "--parse-no-autolink", "--parse-no-metadata", "--parse-no-super", "--parse-no-intraemph"]
 TABLE_COLUMNS = 78
+# The pages of man/reference/ that `mq help` cannot print from its tables of commands and topics.
+EMBEDDED_REFERENCE = ["api-conventions", "api-routes", "authentication", "causes", "events", "failures", "image", "limits",
+                      "link-rules", "plugin-settings"]
 
 
 def convert(lowdown: str, markdown: str, *options: str) -> str:
@@ -88,13 +91,14 @@ def help_lines(block: ElementTree.Element, indent: str = "") -> Iterator[str]:
 
 
 def embed(lowdown: str, sources: pathlib.Path, output: pathlib.Path, depfile: pathlib.Path) -> None:
-    pages = [*sources.glob("mq-*.7.md"), sources / "reference/mq-api-routes.7.md", sources / "reference/mq-causes.7.md"]
+    pages = [*sources.glob("mq-*.7.md"), *(sources / f"reference/mq-{name}.7.md" for name in EMBEDDED_REFERENCE)]
     rows = []
     for name, page in sorted((page.name.removeprefix("mq-").removesuffix(".7.md"), page) for page in pages):
         summary = split_page(page)[0]
         blocks = ["\n".join(help_lines(block)) for block in parse(lowdown, page)[2:]]
         text = "\n\n".join([f"\tmq-{name} - {summary}", *blocks])
-        rows.append(f'{{"{name}", R"page({summary})page", R"page({text})page"}},\n')
+        is_reference = "true" if name in EMBEDDED_REFERENCE else "false"
+        rows.append(f'{{"{name}", {is_reference}, R"page({summary})page", R"page({text})page"}},\n')
     if not output.exists() or output.read_text(encoding="utf-8") != "".join(rows):
         output.write_text("".join(rows), encoding="utf-8")
     # The directory is an input too: its modification time changes when a page is added.
