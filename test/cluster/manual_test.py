@@ -5,6 +5,8 @@ import subprocess
 import sys
 import tempfile
 
+from hosts import brokers_replicate, hosts_start
+from manual import code_blocks, guide
 from node import ROOT, Node
 from session import PACKAGED_CLUSTER, Cue, Step, brokers_run, has_records, is_shown, page_steps, readme_steps, run_session
 from shell import Shell
@@ -24,9 +26,25 @@ def test_a_page_that_shows_something_else_fails():
 
 
 def test_readme():
-    first_steps = [step for step in readme_steps() if not step.command.startswith("./dev")]
-    node = Step("mq serve --http-listen 127.0.0.1:9644 --set http.api.enable=true")  # as ./dev run starts it
-    run_session([node, *first_steps, *readme_steps("More commands")])
+    run_session(readme_steps("Examples"),
+                Cue("mq log stat", settles=True, varies=True),
+                Cue("mq plugin new", before="mkdir -m 755 plugins"))  # a checkout has it
+
+
+def test_compression():
+    run_session([Step("mq serve --data-dir mq-data"), *page_steps("compression")],
+                Cue("mq log stat", settles=True, varies=True),
+                Cue("seq 1000", after=has_records("logs", 101000)))
+
+
+def test_three_hosts():
+    settings, = code_blocks(guide("cluster", "On three hosts"), "toml")
+    run_session([*hosts_start(settings, 1, 2, 3), *brokers_replicate(1, 2, 3), Step("curl -fsS 127.0.0.1:9644/console/")])
+
+
+def test_dedicated_controllers():
+    controller, broker = code_blocks(guide("cluster", "With dedicated controllers"), "toml")
+    run_session([*hosts_start(controller, 1, 2, 3), *hosts_start(broker, 4, 5, 6), *brokers_replicate(4, 5, 6)])
 
 
 def test_running_a_cluster():

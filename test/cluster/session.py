@@ -63,10 +63,9 @@ def page_steps(name):
     return steps_in(guide(name))
 
 
-def readme_steps(section=None):
-    """Without a section: the text before the first one."""
+def readme_steps(section):
     text = (ROOT / "README.md").read_text()
-    return steps_in((text.split(f"\n## {section}\n")[1] if section else text).split("\n## ")[0])
+    return steps_in(text.split(f"\n## {section}\n")[1].split("\n## ")[0])
 
 
 def is_shown(printed, shown, varies=False):
