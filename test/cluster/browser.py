@@ -117,7 +117,7 @@ class Console:
 def chromium():
     with playwright.sync_playwright() as driver:
         program = shutil.which("chromium")
-        assert program, "chromium is not on the PATH; ./dev test installs it"
+        assert program, "chromium is not on the PATH; ./dev test all installs it"
         with contextlib.closing(driver.chromium.launch(executable_path=program, args=CHROMIUM_FLAGS)) as browser:
             yield browser
 

@@ -7,8 +7,9 @@ cluster_files = run_command(python, '-c', 'import glob, sys; print(*sorted(glob.
 
 # The files run side by side, except these, which run last and alone: they expect a cluster under load to react in time.
 cluster_alone = ['eos', 'hostile', 'members', 'mixed_jobs', 'network', 'quorum', 'racks', 'replicas']
-# These are also part of `./dev test quick`.
-cluster_quick = ['kcat', 'tour', 'transactions']
+# These are also part of `./dev test`.
+cluster_quick = ['kcat', 'tour', 'transactions', 'hand_over', 'retention_policy', 'api_topics']
+cluster_many_shards = ['kcat', 'tour', 'transactions']
 
 foreach file : cluster_files
   name = file.replace('_test.py', '')
@@ -16,9 +17,9 @@ foreach file : cluster_files
     env: cluster_env, depends: cluster_depends, timeout: 600, is_parallel: name not in cluster_alone,
     priority: name in cluster_alone ? -2 : -1)
   # A test that sets its own number of shards keeps it.
-  test('32 shards ' + name, python, args: files('run.py', file), suite: name in cluster_quick ? 'cluster' : 'long',
-    env: cluster_variables + {'MQ_TEST_SHARDS': '32'}, depends: cluster_depends, timeout: 600, is_parallel: name in cluster_quick,
-    priority: name in cluster_quick ? -1 : -2)
+  test('32 shards ' + name, python, args: files('run.py', file), suite: name in cluster_many_shards ? 'cluster' : 'long',
+    env: cluster_variables + {'MQ_TEST_SHARDS': '32'}, depends: cluster_depends, timeout: 600, is_parallel: name in cluster_many_shards,
+    priority: name in cluster_many_shards ? -1 : -2)
 endforeach
 test('released', python, args: files('run.py', '../released/released_test.py'), suite: ['cluster', 'quick'], env: cluster_env,
   depends: mq, timeout: 600, priority: -1)

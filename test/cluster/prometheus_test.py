@@ -17,12 +17,12 @@ from wire import eventually
 
 RULES = ROOT / "etc/monitoring/alerts.yml"
 DASHBOARD = json.loads((ROOT / "etc/monitoring/grafana.json").read_text())
-SEARCH_PATH = f"{os.environ['PATH']}:{ROOT}/build-tools/prometheus/usr/bin"  # where ./dev test unpacks it
+SEARCH_PATH = f"{os.environ['PATH']}:{ROOT}/build-tools/prometheus/usr/bin"  # where ./dev test all unpacks it
 
 
 def program(name):
     path = shutil.which(name, path=SEARCH_PATH)
-    assert path, f"{name} is missing; ./dev test unpacks it"
+    assert path, f"{name} is missing; ./dev test all unpacks it"
     return path
 
 

@@ -21,5 +21,5 @@ test('sim recovery', mq_sim, args: ['--recovery', '--runs', '30'], suite: 'sim',
 test('sim full store', mq_sim, args: ['--tiers', '7330113'], suite: 'sim')  # it fills between an upload and its manifest
 test('sim rival quorums', mq_sim, args: ['--recovery', '7310093'], suite: 'sim')  # an empty node joins the one that gives way
 test('sim restores', mq_sim, args: ['--restores', '--runs', '20'], suite: 'sim', timeout: 900)
-test('sim more seeds', mq_sim, args: ['--runs', '10', '--from', '1307225378'], suite: 'sim', timeout: 900)
+test('sim more seeds', mq_sim, args: ['--runs', '10', '--from', '1307225378'], suite: ['sim', 'quick'], timeout: 900)
 test('sim tiers', mq_sim, args: ['--tiers', '--runs', '27'], suite: 'sim', timeout: 900)
