@@ -137,8 +137,8 @@ if get_option('tests')
   endif
   cpp.has_header('doctest/doctest.h', required: true)  # Debian 13 has no pkg-config file for it
   doctest_dep = declare_dependency()
+  subdir('perf/capped_disk')
   subdir('test')
   subdir('perf/micro')
   subdir('perf/kafka/loadgen')
-  subdir('perf/capped_disk')
 endif

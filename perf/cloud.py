@@ -44,7 +44,7 @@ import topics
 from brokers import LOADGEN, BenchError, Target, kafka_jars
 from load import Figures
 from report import number
-from volumes import FORMAT_OPTIONS, Model, Volume, require_support
+from volumes import CloudVolume, Model, prepare_process
 
 COLUMNS = ("mb_s", "disk_per_byte", "iops", "read_mb_s", "p50_ms", "p99_ms", "max_ms", "reader_mb_s", "errors")
 PIPELINED = "-X max.in.flight.requests.per.connection=1000"  # librdkafka sends one partition in each request
@@ -57,8 +57,8 @@ class Bench:
     def __init__(self, target: Target, given: argparse.Namespace, stack: contextlib.ExitStack) -> None:
         self.seconds: float = given.seconds
         self.drop_to: float = given.drop_to
-        self.model = Model(given.mb_s * 1e6, given.iops, given.latency_us, given.fs)
-        self.volumes = [Volume(self.model, stack) for _ in range(given.nodes)]
+        self.model = Model.from_options(given)
+        self.volumes = [CloudVolume(self.model, stack) for _ in range(given.nodes)]
         self.cluster = stack.enter_context(target.cluster(given.nodes, None))
         self.cluster.data = {node: volume.path / "data" for node, volume in enumerate(self.volumes, 1)}
         self.cluster.start()
@@ -83,7 +83,7 @@ class Bench:
         with self.running(topic, arguments) as wait:
             figures = wait()
         with concurrent.futures.ThreadPoolExecutor(len(self.volumes)) as pool:
-            list(pool.map(Volume.sync, self.volumes))
+            list(pool.map(CloudVolume.sync, self.volumes))
         return figures
 
     def fill(self, topic: str, megabytes: float, options: str = "") -> None:
@@ -174,23 +174,14 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--only", default="", metavar="REGEX", help="run the loads whose name matches")
     parser.add_argument("--nodes", type=int, default=1, help="each has a replica of every partition (default 1)")
     parser.add_argument("--seconds", type=float, default=40, help="duration of a load (default 40)")
-    parser.add_argument("--mb-s", type=float, default=40, help="cap of reads and writes together, in 10^6 bytes per second (default 40)")
-    parser.add_argument("--iops", type=float, default=3000, help="cap of operations per second, each up to 256 KiB (default 3000)")
-    parser.add_argument("--latency-us", type=int, default=1000, help="of each operation (default 1000)")
-    parser.add_argument("--fs", choices=FORMAT_OPTIONS, default="xfs", help="the file system (default xfs)")
+    Model.add_options(parser, mb_s=40)
     parser.add_argument("--drop-to", type=float, default=1, metavar="SHARE", help="halfway through each load, both caps fall to this share")
     given = parser.parse_args()
-    if min(given.nodes, given.seconds, given.mb_s, given.iops) <= 0 or given.latency_us < 0:
-        parser.error("--nodes, --seconds and the caps must be positive, and --latency-us must not be negative")
+    if min(given.nodes, given.seconds) <= 0:
+        parser.error("--nodes and --seconds must be positive")
     if not 0 < given.drop_to <= 1:
         parser.error("--drop-to must be above 0 and at most 1")
     return given
-
-
-def enter_own_mount_namespace() -> None:
-    """Its mounts end with its last process, however the script ends."""
-    if os.environ.get("MQ_BENCH_UNSHARED") != str(os.getpid()):
-        os.execvpe("unshare", ["unshare", "--mount", sys.executable, *sys.argv], os.environ | {"MQ_BENCH_UNSHARED": str(os.getpid())})
 
 
 def stop(signal_number: int, _: object) -> None:
@@ -211,8 +202,7 @@ def main() -> int:
     targets = [Target.parse(text) for text in given.targets.split(",")]
     if any("tls" in target.settings for target in targets):
         raise BenchError("these loads do not speak TLS; remove tls from --targets")
-    require_support(given.fs)
-    enter_own_mount_namespace()
+    prepare_process(given.fs)
     if any(target.kind == "kafka" for target in targets):
         kafka_jars()
     print_row("load", "target", *COLUMNS)

@@ -2,8 +2,14 @@
 // on it.
 //
 // Reads and writes wait in one queue until both the cap of bytes and the cap of operations allow them, and then take
-// a fixed latency. A completed write counts as durable. Each line of stdin, "BYTES OPERATIONS", sets the caps per
-// second; there are none before the first. The program prints a line once the file is mounted, and ends with stdin.
+// a fixed latency. The program prints a line once the file is mounted, and ends with stdin. Each line of stdin is a
+// command, which it answers with a line:
+//
+//   caps BYTES OPERATIONS    sets the caps per second; there are none at first
+//   cache                    from now on, a write is durable only after a flush, and not when it completes
+//   stall                    flushes do not complete
+//   cut                      all requests complete, so that the file system can be unmounted, but none has a lasting
+//   effect restore SURVIVAL SEED    see WriteCache::restorePower(); the answer is its result
 #define FUSE_USE_VERSION 31
 #include <fuse3/fuse_lowlevel.h>
 #include <poll.h>
@@ -21,6 +27,11 @@
 #include <optional>
 #include <queue>
 #include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "write_cache.h"
 
 namespace {
 
@@ -48,7 +59,7 @@ class Cap {
 
 class Disk {
  public:
-  Disk(std::span<char> contents, Clock::duration latency) : contents_(contents), latency_(latency) {}
+  Disk(std::span<char> contents, Clock::duration latency) : contents_(contents), latency_(latency), cache_(contents) {}
 
   static Disk& of(fuse_req_t request) { return *static_cast<Disk*>(fuse_req_userdata(request)); }
 
@@ -61,6 +72,7 @@ class Disk {
 
   void write(fuse_req_t request, size_t offset, std::span<const char> bytes) {
     const std::span<char> target = range(offset, bytes.size());
+    if (isCaching_) cache_.beforeWrite(target);
     std::ranges::copy(bytes.first(target.size()), target.begin());
     enqueue(request, target, true);
   }
@@ -68,6 +80,7 @@ class Disk {
   // Takes no time. Whole pages go back to the system.
   void erase(size_t offset, size_t size) {
     const std::span<char> target = range(offset, size);
+    if (isCaching_) cache_.beforeWrite(target);
     const auto page = static_cast<size_t>(getpagesize());
     const size_t head = std::min(target.size(), (page - offset % page) % page);
     const size_t whole = (target.size() - head) / page * page;
@@ -75,6 +88,23 @@ class Disk {
     std::ranges::fill(target.subspan(head + whole), 0);
     madvise(target.data() + head, whole, MADV_DONTNEED);
   }
+
+  void flush(fuse_req_t request) {
+    if (isStalled_) return stalled_.push_back(request);
+    cache_.flush();
+    fuse_reply_err(request, 0);
+  }
+
+  void startCaching() { isCaching_ = true; }
+  void stallFlushes() { isStalled_ = true; }
+
+  void cutPower() {
+    cache_.cutPower();
+    isStalled_ = false;
+    for (fuse_req_t request : std::exchange(stalled_, {})) flush(request);
+  }
+
+  size_t restorePower(double survival, unsigned seed) { return cache_.restorePower(survival, seed); }
 
   // Returns the time until the next transfer completes, if any waits.
   std::optional<std::chrono::nanoseconds> completeDue() {
@@ -113,6 +143,9 @@ class Disk {
   const Clock::duration latency_;
   Cap bytes_, operations_;
   std::queue<Transfer> queue_;
+  WriteCache cache_;
+  bool isCaching_ = false, isStalled_ = false;
+  std::vector<fuse_req_t> stalled_;
 };
 
 fuse_lowlevel_ops fileOperations() {
@@ -139,6 +172,7 @@ fuse_lowlevel_ops fileOperations() {
   file.write = [](fuse_req_t request, fuse_ino_t, const char* bytes, size_t size, off_t offset, fuse_file_info*) {
     Disk::of(request).write(request, offset, {bytes, size});
   };
+  file.fsync = [](fuse_req_t request, fuse_ino_t, int, fuse_file_info*) { Disk::of(request).flush(request); };
   // A loop device turns discards and writes of zeros into this call.
   file.fallocate = [](fuse_req_t request, fuse_ino_t, int, off_t offset, off_t size, fuse_file_info*) {
     Disk::of(request).erase(offset, size);
@@ -147,12 +181,28 @@ fuse_lowlevel_ops fileOperations() {
   return file;
 }
 
-// Returns false at the end of stdin.
-bool readCaps(Disk& disk) {
-  double bytes = 0, operations = 0;
-  if (!(std::cin >> bytes >> operations) || bytes <= 0 || operations <= 0) return false;
+// Returns false at the end of stdin, and after an invalid command.
+bool runCommand(Disk& disk) {
+  std::string command, answer = "done";
+  if (!(std::cin >> command)) return false;
+  double bytes = 0, operations = 0, survival = 0;
+  unsigned seed = 0;
+  if (command == "caps" && std::cin >> bytes >> operations && bytes > 0 && operations > 0) {
+    disk.setCaps(bytes, operations);
+  } else if (command == "cache") {
+    disk.startCaching();
+  } else if (command == "stall") {
+    disk.stallFlushes();
+  } else if (command == "cut") {
+    disk.cutPower();
+  } else if (command == "restore" && std::cin >> survival >> seed && survival >= 0 && survival <= 1) {
+    answer = std::to_string(disk.restorePower(survival, seed));
+  } else {
+    std::cerr << "capped_disk: invalid command or arguments: " << command << "; capped_disk.cc lists the commands\n";
+    return false;
+  }
   std::cin.ignore();  // the end of the line
-  disk.setCaps(bytes, operations);
+  std::cout << answer << '\n' << std::flush;
   return true;
 }
 
@@ -163,7 +213,7 @@ void serve(fuse_session* session, Disk& disk) {
     const std::chrono::nanoseconds wait = disk.completeDue().value_or(1h);
     const timespec timeout{.tv_sec = wait / 1s, .tv_nsec = (wait % 1s).count()};
     if (ppoll(inputs.data(), inputs.size(), &timeout, nullptr) <= 0) continue;
-    if (inputs[1].revents != 0 && !readCaps(disk)) break;
+    if (inputs[1].revents != 0 && !runCommand(disk)) break;
     if (inputs[0].revents != 0 && fuse_session_receive_buf(session, &message) > 0)
       fuse_session_process_buf(session, &message);
   }
@@ -175,7 +225,7 @@ void serve(fuse_session* session, Disk& disk) {
 int main(int argc, char** argv) {
   std::string path;
   int latencyMicroseconds = 0;
-  CLI::App app("A model of a cloud volume, as a file. Each line of stdin sets its caps: BYTES OPERATIONS, per second.");
+  CLI::App app("A model of a cloud volume, as a file. Commands on stdin set its caps and cut its power.");
   app.add_option("file", path, "the mount point")->required()->check(CLI::ExistingFile);
   app.add_option("--latency-us", latencyMicroseconds, "of each read and write")->check(CLI::NonNegativeNumber);
   CLI11_PARSE(app, argc, argv);

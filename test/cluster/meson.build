@@ -1,5 +1,6 @@
 # Tests with real processes, files and sockets. Every SUBJECT_test.py of this folder is a test; MQ_BIN is the binary just built.
-cluster_variables = {'MQ_BIN': mq.full_path(), 'MQ_EOS_WORKER': eos_worker.full_path(), 'MQ_POWERLOSS': powerloss_dir}
+cluster_variables = {'MQ_BIN': mq.full_path(), 'MQ_EOS_WORKER': eos_worker.full_path(), 'MQ_POWERLOSS': powerloss_dir,
+  'MQ_CAPPED_DISK': capped_disk.full_path()}
 cluster_env = environment(cluster_variables)
 cluster_depends = [mq, eos_worker, powerloss_library, plugin_files]
 cluster_files = run_command(python, '-c', 'import glob, sys; print(*sorted(glob.glob("*_test.py", root_dir=sys.argv[1])))',
@@ -31,6 +32,7 @@ foreach name, args : {
   'kills': [files('crash.py'), '--rounds', '200'],
   'power losses': [files('crash.py'), '--rounds', '200', '--power', powerloss_dir],
   'journal power losses': [files('crash.py'), '--rounds', '200', '--power', powerloss_dir, '--partitions', '100'],
+  'power cuts': [files('power_cuts.py'), '--cuts', '200'],
   'exactly once': [files('eos_loop.py'), '--seconds', '600', '--worker', eos_worker.full_path()],
   'fixtures': [files('run.py', 'dev_test.py'), 'the_fixture_for_pytest', 'the_fixture_for_go', 'the_fixture_for_junit'],
   'routine': [routine, 'all_operations', 'groups_of_three', 'tls_logins_and_acls', 'dedicated_controllers_and_two_disks', 'upgrade'],
