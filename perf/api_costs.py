@@ -19,7 +19,7 @@ from collections.abc import Iterator
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "test", "cluster"))
 from api import Api, api_node, with_api  # noqa: E402
-from beside import cpu_seconds  # noqa: E402
+from fleet import cpu_seconds  # noqa: E402
 from node import Node  # noqa: E402
 from quorum import Quorum  # noqa: E402
 from wire import eventually  # noqa: E402
@@ -43,9 +43,9 @@ def measure_idle(seconds: float) -> None:
     with api_node() as node:
         node.api.get("/cluster")
         time.sleep(2)  # the work of the start is not idle work
-        before = cpu_seconds([node.process.pid])
+        before = cpu_seconds(node)
         time.sleep(seconds)
-        share = (cpu_seconds([node.process.pid]) - before) / seconds
+        share = (cpu_seconds(node) - before) / seconds
         print(f"an idle node with the API on: {node.rss_kb() / 1000:.1f} MB, {share:.2%} of a core over {seconds:.0f} s\n")
 
 

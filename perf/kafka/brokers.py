@@ -43,7 +43,8 @@ class Target:
 class Cluster(abc.ABC):
     """Nodes 1 to `nodes`, each a broker and a controller. Leaving the `with` block stops them and deletes their data.
 
-    With the pseudo-setting tls=true, the load and the replication use TLS. Topics are still set up through a plaintext listener."""
+    With the pseudo-setting tls=true, the load and the replication use TLS. Topics are still set up through a plaintext listener.
+    With tls=clients, the replication does not use it."""
 
     def __init__(self, settings: dict[str, str], nodes: int, parent: str | None) -> None:
         self.settings = dict(settings)
@@ -54,7 +55,8 @@ class Cluster(abc.ABC):
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="mq-bench-", dir=parent))
         self.data = {node: self.directory / f"data{node}" for node in self.ports}
         self.processes: list[subprocess.Popen[bytes]] = []
-        self.tls_ports = {node: free_port() for node in self.ports} if self.settings.pop("tls", "") == "true" else {}
+        self.tls = self.settings.pop("tls", "")
+        self.tls_ports = {node: free_port() for node in self.ports} if self.tls in ("true", "clients") else {}
         self.load_flags = ["--brokers", self.brokers]
         if self.tls_ports:
             authority = Authority(self.directory)
@@ -117,7 +119,7 @@ class Mq(Cluster):
     def prepare(self, node: int) -> list[str]:
         settings = [f"--set={name}={value}" for name, value in (FOR_THE_BENCHMARK | self.settings).items() if name != "binary"]
         if self.tls_ports:
-            settings += ["--listen", f"SSL=127.0.0.1:{self.tls_ports[node]}", "--set=peer.tls=require",
+            settings += ["--listen", f"SSL=127.0.0.1:{self.tls_ports[node]}", f"--set=peer.tls={'require' if self.tls == 'true' else 'accept'}",
                          f"--set=ssl.keystore.location={self.keystore}", f"--set=peer.ssl.truststore.location={self.truststore}"]
         return [self.settings.get("binary", MQ), "serve", "--node-id", str(node), "--data-dir", str(self.data[node]),
                 "--listen", f"127.0.0.1:{self.ports[node]}", "--peer-listen", f"127.0.0.1:{self.peer_ports[node]}",
@@ -179,7 +181,8 @@ class Kafka(Cluster):
         if self.tls_ports:
             properties |= {"listeners": f"{properties['listeners']},SSL://127.0.0.1:{self.tls_ports[node]}",
                            "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SSL:SSL",
-                           "inter.broker.listener.name": "SSL", "ssl.keystore.type": "PEM", "ssl.keystore.location": self.keystore,
+                           "inter.broker.listener.name": "SSL" if self.tls == "true" else "PLAINTEXT",
+                           "ssl.keystore.type": "PEM", "ssl.keystore.location": self.keystore,
                            "ssl.truststore.type": "PEM", "ssl.truststore.location": self.truststore}
         file.write_text("".join(f"{name}={value}\n" for name, value in properties.items()))
         classes = ["-cp", f"{kafka_jars()}/*"]

@@ -2,7 +2,6 @@
 """Runs the same scenarios against mq and Apache Kafka in alternating rounds, and prints the ratios.
 
   ./dev bench kafka                                  mq's defaults against Kafka's defaults (about an hour)
-  ./dev bench kafka --readme                         the table of README.md
   ./dev bench kafka --only 'n1/wide'                 some scenarios; --list names them
   ./dev bench kafka --targets mq:durability=page-cache:compression.type=producer,kafka      neither syncs nor compresses
   ./dev bench kafka --targets new=mq,old=mq:binary=PATH                                     two builds of mq
@@ -22,7 +21,7 @@ import time
 
 import report
 from brokers import BenchError, Target, kafka_jars
-from scenarios import HEADLINES, SCENARIOS, Run, Scenario, Sizes, warm_up
+from scenarios import SCENARIOS, Run, Scenario, Sizes, warm_up
 
 WARM_JIT_SHARE = 0.05
 
@@ -101,7 +100,6 @@ def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="./dev bench kafka", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--targets", default="mq,kafka", help="[LABEL=]mq|kafka|limit[:SETTING=VALUE...],...; ratios are to the last one")
     parser.add_argument("--only", default="", metavar="REGEX", help="run the scenarios whose name matches")
-    parser.add_argument("--readme", action="store_const", const=HEADLINES, dest="only", help="run the scenarios of README.md")
     parser.add_argument("--list", action="store_true", help="print the names of the scenarios")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=5, help="duration of a produce run (default 5)")

@@ -269,5 +269,3 @@ SCENARIOS = [
     Scenario("life/wide-10000p", THROUGHPUT, active_partitions),
     Scenario("life/failover-rf3", ["recovery_ms", "max_gap_ms", "max_gap_other_ms", *FAILOVER_FAULTS], failover),
 ]
-# The rows of the table in README.md.
-HEADLINES = r"first/(java-(max|random|consume)|lagging-groups|pipeline)"

@@ -53,6 +53,12 @@ def wait_for_first_ack(cluster: Cluster, name: str) -> None:
     cluster.wait(f"an acknowledgement from {name}", is_acknowledged)
 
 
+def delete(cluster: Cluster, name: str) -> None:
+    with Client(cluster.ports[1], 60) as client:
+        client.delete_topic(name)
+    time.sleep(1.2)  # until the files are deleted
+
+
 @contextlib.contextmanager
 def temporary(cluster: Cluster, partitions: int = 6, settings: dict[str, str] | None = None) -> Iterator[str]:
     name = create(cluster, partitions, settings)
@@ -61,6 +67,4 @@ def temporary(cluster: Cluster, partitions: int = 6, settings: dict[str, str] | 
     try:
         yield name
     finally:
-        with Client(cluster.ports[1], 60) as client:
-            client.delete_topic(name)
-        time.sleep(1.2)  # until the files are deleted
+        delete(cluster, name)

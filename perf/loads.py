@@ -1,0 +1,68 @@
+"""The loads of workloads.py."""
+import dataclasses
+
+
+@dataclasses.dataclass(frozen=True)
+class Load:
+    partitions: int = 48
+    settings: dict[str, str] | None = None  # of the topic
+    producers: int = 4
+    rate: float = 0  # records a second, of all producers together; 0: no limit
+    size: int = 1024  # bytes of a value
+    keys: int = 0  # different keys; 0: null keys
+    window: int = 10_000  # records that a producer sends ahead of their acknowledgements
+    batch: int = 16_384  # batch.size
+    linger: int = 5  # linger.ms
+    codec: str = "none"
+    acks: int = -1
+    transaction: int = 0  # its records; 0: no transactions
+    reconnects: bool = False  # each record comes from a new client
+    groups: int = 1
+    members: int = 4  # of a group
+    commits: bool = False  # a synchronous commit follows each poll
+    sessions: bool = True  # fetch sessions
+    software: str = "kgo"  # in ApiVersions; mq decompresses its lz4 for software that it does not know
+    tls: bool = False
+    listings: int = 0  # times a second that one more client lists all topics
+
+    def differences(self, other: object) -> str:
+        return " ".join(f"{name}={value}" for name, value in vars(self).items() if value != getattr(other, name, None))
+
+
+MANY = 1_000_000
+LOADS = {
+    "keys-max": Load(partitions=288, producers=16, size=300, keys=MANY, window=500, linger=1),  # first, as it warms Kafka fastest
+    "keys": Load(partitions=288, rate=15_000, size=300, keys=MANY),
+    "crowd": Load(producers=200, rate=4000, size=300, keys=MANY, members=24),
+    "wide": Load(partitions=3000, rate=3000, size=300, keys=MANY),
+    "no-sessions": Load(partitions=288, rate=2000, size=300, keys=MANY, sessions=False),
+    "fan-out": Load(partitions=12, rate=200, keys=MANY, groups=50, members=1),
+    "commits": Load(rate=1000, keys=MANY, groups=4, members=6, commits=True),
+    "one-by-one": Load(partitions=1, producers=1, window=1, linger=0, groups=0),
+    "one-by-one-acks-1": Load(partitions=1, producers=1, window=1, linger=0, acks=1, groups=0),
+    "requests": Load(producers=64, keys=MANY, window=1, linger=0, groups=0),
+    "one-partition": Load(partitions=1, producers=1, members=1),
+    "one-partition-acks-1": Load(partitions=1, producers=1, acks=1, members=1),
+    "transaction": Load(partitions=12, producers=1, keys=MANY, transaction=10, members=1),
+    "transactions": Load(producers=16, keys=MANY, transaction=50),
+    "zstd": Load(rate=20_000, batch=131_072, codec="zstd"),
+    "gzip": Load(rate=20_000, batch=131_072, codec="gzip"),
+    "plain-readers": Load(rate=40_000, batch=131_072, groups=3, software="other"),
+    "large": Load(partitions=12, rate=90, size=900_000, window=16, batch=1_000_000),
+    "tls": Load(producers=50, rate=10_000, groups=3, tls=True),
+    "tls-max": Load(window=2000, batch=131_072, codec="snappy", groups=3, tls=True),
+    "retention": Load(settings={"segment.bytes": "2097152", "retention.bytes": "4194304"}, rate=60_000, codec="snappy"),
+    "compaction": Load(partitions=6, settings={"segment.bytes": "4194304", "cleanup.policy": "compact"}, rate=60_000, size=300, keys=200_000),
+    "reconnects": Load(producers=16, rate=60, linger=0, reconnects=True, tls=True),
+    "listings": Load(partitions=3000, rate=300, keys=MANY, listings=100),
+}
+README_ROWS = {
+    "keys-max": "16 producers, keyed records of 300 bytes, 288 partitions",
+    "keys": "4 producers of such records, paced",
+    "fan-out": "50 groups on one topic, paced",
+    "one-by-one": "1 producer that waits for each record",
+    "requests": "64 producers that wait for each record",
+    "one-partition": "1 producer, 1 partition",
+    "transactions": "16 producers, transactions of 50 records",
+    "gzip": "batches compressed with gzip, paced",
+}
