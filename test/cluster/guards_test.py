@@ -78,27 +78,17 @@ def test_the_defaults_of_brokers_are_guarded():
         assert "config get -t orders retention.ms" in sh.refuses("mq config get orders retention.ms", 2)
 
 
-def test_a_terminal_is_asked():
-    with Node() as node, Shell(node.address) as sh:
-        sh("mq topic create t -p 1")
-        for line in "config set -t t retention.ms=7", "topic alter t -p 2", "topic partitions add t 1":
-            terminal = Terminal(sh, f"mq {line}")
-            assert terminal.shows(r"(?s)warning: .*\[y/N\] "), terminal.text
-            terminal.type("\n")
-            assert terminal.end() == 1
-        assert "partitions  1" in sh("mq topic describe t") and sh("mq config export -t t") == ""
-        for line, code in {"retention.ms=30d": 0, "retention.ms=7 --dry-run": 0, "retention.ms=7 no.such=1": 1, "retention.ms=8 -y": 0}.items():
-            assert Terminal(sh, f"mq config set -t t {line}").end() == code
-        assert Terminal(sh, "mq config set -t t retention.ms=7").agree() == 0 and sh("mq config get -t t retention.ms") == "7\n"
-
-
 def test_a_script_on_a_terminal_is_only_warned():
     with Node() as node, Shell(node.address) as sh:
         sh("mq topic create t -p 1; seq 3 | mq produce t; mq group seek g t=end; mq group export g > offsets; mq group seek g t=0")
         (sh.home / "t.toml").write_text('[[topic]]\nname = "t"\npartitions = 4\n')
         lines = ["group seek g t=1", "group import offsets", "config set -t t retention.ms=1d", "topic alter t -p 2", "topic partitions add t 1", "apply t.toml"]
-        terminal = Terminal(sh, "".join(f"mq {line} && " for line in lines) + "true")
-        assert not terminal.shows(r"\[y/N\]") and terminal.end() == 0 and terminal.text.count("warning: ") == 5, terminal.text
+        for line in [*lines, "config set -t t retention.ms=2h --yes"]:
+            terminal = Terminal(sh, f"exec mq {line}")
+            assert not terminal.shows(r"\[y/N\]") and terminal.end() == 0 and terminal.text.count("warning: ") == 1, terminal.text
+        for line, code in {"retention.ms=7 --dry-run": 0, "retention.ms=7 no.such=1": 1}.items():
+            assert Terminal(sh, f"mq config set -t t {line}").end() == code
+        assert "partitions  4" in sh("mq topic describe t") and sh("mq config get -t t retention.ms") == "7200000\n"
 
 
 def test_a_variable_that_overrides_a_profile_is_reported():

@@ -152,9 +152,9 @@ def test_a_group_moves_from_its_offset_and_a_move_asks_only_on_a_terminal():
         for point in "stored1", "stored+", "stored+-1":
             sh.refuses(f"mq group seek g t={point}", 2, "stored+N")
 
-        for words, offset in {"t=1": 1, "t=8 --yes": 8, "t=0 --dry-run": 8, "t=7 --yes": 7}.items():
+        for words, offset in {"t=1": 1, "t=8": 8, "t=0 --dry-run": 8, "t=7 --yes": 7}.items():
             assert Terminal(sh, f"mq group seek g {words}").end() == 0 and exported(node, "g") == [offset]
-        assert Terminal(sh, "mq group seek g t=end").shows(r"(?s)will skip 3 offsets.*\[y/N\] ")
+        assert Terminal(sh, "mq group seek g t=end --dry-run").shows("will skip 3 offsets")
         for answer, code, offset in ("\n", 1, 7), ("y\n", 0, 1):
             terminal = Terminal(sh, "mq group seek g t:0=+1")
             assert terminal.shows(r"(?s)7 +1 +-6.*stored\+N.*read 6 offsets again.*\[y/N\] "), terminal.text

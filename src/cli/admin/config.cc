@@ -146,8 +146,8 @@ int change(const Arguments& arguments, const SettingChanges& changes) {
   const Resource resource = resourceOf(arguments, client);
   const std::vector<admin::Effect> effects = effectsOfSettings(client, resource, changes);
   if (!effects.empty())
-    changeSettings(client, resource, changes, /*isDryRun=*/true);  // a refusal comes before the question
-  guard(arguments, effects);
+    changeSettings(client, resource, changes, /*isDryRun=*/true);  // a refusal comes before the warning
+  warnOf(effects);
   changeSettings(client, resource, changes, arguments.has("dry-run"));
   printChanges(resource.describe(), changes, arguments.has("dry-run"));
   if (resource.type == kTopicResource) warnIfLinkOverwrites(client, resource.name, changedKeys(changes));
@@ -271,8 +271,8 @@ int runExplain(const Arguments& arguments) {
 }
 
 constexpr std::string_view kGuardDetails =
-    "If the change can delete records, as a lower retention.ms does, the command says so. On a terminal it then asks "
-    "first, unless --yes is given. In a script it goes on.";
+    "If the change can delete records, as a lower retention.ms does, the command warns and goes on. --dry-run shows "
+    "the warning and changes nothing.";
 
 }  // namespace
 
@@ -309,7 +309,7 @@ std::vector<Command> configCommands() {
                                     .value = "KEY",
                                     .help = "reset this setting to its default",
                                     .repeats = true},
-                                   kYes,
+                                   kUnneededYes,
                                    kDryRun}),
        .examples = {{"mq config set -t orders retention.ms=86400000", "keep records for one day"}},
        .run = runSet},
@@ -317,7 +317,7 @@ std::vector<Command> configCommands() {
        .summary = "Reset settings to their defaults",
        .details = kGuardDetails,
        .positionals = {{.name = "KEY", .help = "a setting, such as retention.ms", .repeats = true}},
-       .flags = withResourceFlags({kYes, kDryRun}),
+       .flags = withResourceFlags({kUnneededYes, kDryRun}),
        .run = runUnset},
       {.path = "config export",
        .summary = "Print the overridden settings as a properties file",
@@ -330,7 +330,7 @@ std::vector<Command> configCommands() {
        .summary = "Apply all settings of a properties file, or none if one is invalid",
        .details = kGuardDetails,
        .positionals = {lines},
-       .flags = withResourceFlags({kYes, kDryRun}),
+       .flags = withResourceFlags({kUnneededYes, kDryRun}),
        .run = runImport},
       {.path = "config diff",
        .summary = "Compare a properties file with the current settings",

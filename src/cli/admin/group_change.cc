@@ -86,7 +86,10 @@ int runSeek(const Arguments& arguments) {
   for (const auto& [selection, point] : targets) addResetOffsets(client, group, before, {selection}, point, wanted);
   checkOffsets(client, {{words[0], wanted}});
   const std::vector<admin::Effect> effects = effectsOfMoves(client, words[0], before, wanted);
-  const bool asks = asksAbout(arguments, effects);
+  const bool rewinds = std::ranges::any_of(wanted, [&](const auto& one) {
+    return before.contains(one.first) && one.second.offset < before.at(one.first).offset;
+  });
+  const bool asks = rewinds && canAsk() && !arguments.has("yes") && !arguments.has("dry-run");
   if (asks) {
     printMoves(arguments, words[0], before, wanted);
     const auto isSigned = [](const auto& target) {
@@ -95,7 +98,8 @@ int runSeek(const Arguments& arguments) {
     if (std::ranges::any_of(targets, isSigned))
       printNote("+N counts from the start and -N from the end; stored+N and stored-N count from the committed offset");
   }
-  guard(arguments, effects);
+  warnOf(effects);
+  if (asks) confirm(arguments, "make this change?");
   Outcome outcome;
   StoredOffsets done = arguments.has("dry-run") ? wanted : storePositions(client, group, wanted, outcome);
   if (!asks) printMoves(arguments, words[0], before, done);
@@ -287,11 +291,11 @@ int runImport(const Arguments& arguments) {
     const auto isPassed = [&wanted = offsets](const auto& one) {
       return wanted.contains(one.first) && wanted.at(one.first).offset > one.second.offset;
     };
-    if (!isTypedAtTerminal()) std::erase_if(before, isPassed);
+    if (!canAsk()) std::erase_if(before, isPassed);
     const admin::Change change{.group = group, .offsetsBefore = bareOffsets(before), .offsets = bareOffsets(offsets)};
     std::ranges::move(admin::effectsOf(change), std::back_inserter(effects));
   }
-  guard(arguments, effects);
+  warnOf(effects);
   Outcome outcome;
   Output out;
   bool dry = arguments.has("dry-run");
@@ -368,8 +372,8 @@ constexpr std::string_view kPoints =
 
 std::vector<Command> groupChangeCommands() {
   static const std::string seekDetails = fmt::format(
-      "Commits an offset for each partition of TOPIC, or for the listed partitions. On a terminal, a seek that moves a "
-      "committed offset shows its effect and asks first. In a script it only warns.\n\n{}",
+      "Commits an offset for each partition of TOPIC, or for the listed partitions. The command warns of the "
+      "records that the group will skip or read again. On a terminal, it asks before it rewinds.\n\n{}",
       kPoints);
   static const std::string resetDetails = fmt::format(
       "Prints the current and the new offset of each partition, then asks for confirmation. In a script, pass "
@@ -441,7 +445,7 @@ std::vector<Command> groupChangeCommands() {
                                   .shortNames = "g",
                                   .value = "GROUP",
                                   .help = "import all lines into this group, ignoring the group in the file"},
-                                 kYes,
+                                 kUnneededYes,
                                  kDryRun}),
        .examples = {{"mq group import < offsets.jsonl", "restore offsets that were saved with 'mq group export'"},
                     {"jq -c '{topic,partition,offset:(.offset+1)}' batch.jsonl | mq group import -g billing",

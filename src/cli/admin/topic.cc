@@ -190,12 +190,12 @@ int runAlter(const Arguments& arguments) {
   if (!count && changes.empty()) fail(exitUsage, "nothing to alter; pass --partitions N, -c KEY=VALUE or -d KEY");
   Client client(clientOptions(arguments));
   std::vector<admin::Effect> effects = effectsOfSettings(client, topic, changes);
-  // A wrong setting must be known before the question, and before partitions are added, which cannot be taken back.
+  // A wrong setting must be known before the warning, and before partitions are added, which cannot be taken back.
   if ((count || !effects.empty()) && !changes.empty()) changeSettings(client, topic, changes, /*isDryRun=*/true);
   if (count)
     std::ranges::move(effectsOfGrowth(topic.name, partitionCount(client, topic.name), *count),
                       std::back_inserter(effects));
-  guard(arguments, effects);
+  warnOf(effects);
   if (count) growTo(client, topic.name, *count, isDryRun);
   if (!changes.empty()) changeSettings(client, topic, changes, isDryRun);
   printChanges(topic.name, changes, isDryRun);
@@ -209,7 +209,7 @@ int runAddPartitions(const Arguments& arguments) {
   if (more < 1 || more > INT32_MAX / 2) fail(exitUsage, "invalid number of partitions to add: {}", quoteShort(word));
   Client client(clientOptions(arguments));
   const int64_t count = std::ssize(partitionsOf(client, topic));
-  guard(arguments, effectsOfGrowth(topic, count, count + more));
+  warnOf(effectsOfGrowth(topic, count, count + more));
   growTo(client, topic, count + more, arguments.has("dry-run"));
   return exitDone;
 }
@@ -326,8 +326,8 @@ std::vector<Command> topicCommands() {
        .run = withRouteResponses<runDescribe>},
       {.path = "topic alter",
        .summary = "Change settings or add partitions",
-       .details = "If the change can delete records or moves keys to other partitions, the command says so. On a "
-                  "terminal it then asks first, unless --yes is given. In a script it goes on.",
+       .details = "If the change can delete records or moves keys to other partitions, the command warns and goes on. "
+                  "--dry-run shows the warning and changes nothing.",
        .positionals = {kTopic},
        .flags = withBrokerFlags({{.name = "partitions",
                                   .shortNames = "p",
@@ -343,7 +343,7 @@ std::vector<Command> topicCommands() {
                                   .value = "KEY",
                                   .help = "reset this setting to its default",
                                   .repeats = true},
-                                 kYes,
+                                 kUnneededYes,
                                  kDryRun}),
        .run = runAlter},
       {.path = "topic partitions", .summary = "Change the number of partitions of a topic"},
@@ -353,7 +353,7 @@ std::vector<Command> topicCommands() {
                   "The change cannot be undone. In a script that may run twice, set the total with 'mq topic alter "
                   "--partitions' instead.",
        .positionals = {kTopic, {.name = "N", .help = "the number of partitions to add"}},
-       .flags = withBrokerFlags({kYes, kDryRun}),
+       .flags = withBrokerFlags({kUnneededYes, kDryRun}),
        .examples = {{"mq topic partitions add orders 2",
                      "add two partitions, so that two more consumers can share the topic"}},
        .run = runAddPartitions},

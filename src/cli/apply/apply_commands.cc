@@ -139,8 +139,8 @@ void confirmPlan(const Arguments& arguments, const admin::ApplyPlan& plan) {
   std::erase_if(changes, [](const admin::Difference* change) {
     return !change->deletesRecords && !change->deletesPart && change->action != admin::Difference::Action::remove;
   });
-  if (changes.empty() || arguments.has("yes")) return guard(arguments, effectsOfPlan(plan));
   warnOf(effectsOfPlan(plan));
+  if (changes.empty() || arguments.has("yes")) return;
   for (const admin::Difference* change : changes) complain(plannedText(*change));
   confirm(arguments, fmt::format("make {}?", counted(changes.size(), "change that deletes", "changes that delete")));
 }
@@ -264,7 +264,7 @@ Command applyCommand() {
           "alone what the files "
           "do not mention, unless --prune covers it. What a Strimzi object no longer declares is shown as drift. It "
           "asks before a deletion, and before a change that can "
-          "delete records. On a terminal it also asks before it adds partitions.\n\n"
+          "delete records. It warns when it adds partitions.\n\n"
           "With --dry-run it exits with 6 if the cluster differs, and with 0 if not. An invalid file gives 2, and "
           "a change that "
           "cannot be made gives 1.",

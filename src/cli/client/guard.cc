@@ -1,7 +1,5 @@
 #include "cli/client/guard.h"
 
-#include <unistd.h>
-
 #include <algorithm>
 
 #include "cli/output.h"
@@ -60,17 +58,6 @@ std::vector<admin::Effect> effectsOfSettings(Client& client, const Resource& res
 
 void warnOf(const std::vector<admin::Effect>& effects) {
   for (const admin::Effect& effect : effects) printNote("warning: {}", effect.text);
-}
-
-bool isTypedAtTerminal() { return canAsk() && ::getpgrp() == ::getpid(); }
-
-bool asksAbout(const Arguments& arguments, const std::vector<admin::Effect>& effects) {
-  return !effects.empty() && isTypedAtTerminal() && !arguments.has("yes") && !arguments.has("dry-run");
-}
-
-void guard(const Arguments& arguments, const std::vector<admin::Effect>& effects) {
-  warnOf(effects);
-  if (asksAbout(arguments, effects)) confirm(arguments, "make this change?");
 }
 
 }  // namespace mq::cli

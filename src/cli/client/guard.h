@@ -14,12 +14,8 @@ config::Entry entryOf(const wire::DescribeConfigsResponse::DescribeConfigsResour
 // Reads the present settings only if the changes can have an effect. What cannot be read counts as unknown.
 std::vector<admin::Effect> effectsOfSettings(Client& client, const Resource& resource, const SettingChanges& changes);
 
+// A question would stop a script on a terminal, which nothing tells from a typed command.
 void warnOf(const std::vector<admin::Effect>& effects);
-// An interactive shell makes each command the leader of a process group, and a script does not.
-bool isTypedAtTerminal();
-// Whether guard() will ask: in a typed command, without --yes and --dry-run.
-bool asksAbout(const Arguments& arguments, const std::vector<admin::Effect>& effects);
-// Warns of each effect, and ends the command if it asks and the answer is no. So a script keeps its exit code.
-void guard(const Arguments& arguments, const std::vector<admin::Effect>& effects);
+inline constexpr Flag kUnneededYes = {.name = "yes", .shortNames = "y", .help = "not needed: the command does not ask"};
 
 }  // namespace mq::cli
