@@ -37,12 +37,12 @@ std::partial_ordering compareJson(const std::string& compact, JsonRank rank, con
   return found == wanted ? std::partial_ordering::equivalent : std::partial_ordering::unordered;
 }
 
-// Before "=", a bare name may have blanks and signs inside, and the first one needs no dot.
+// Before "=", a bare name may have blanks and signs, and the first one needs no dot.
 std::optional<JsonPath> parseFilterPath(const std::string& path, bool isJq) {
   static const RE2 quotedName(R"re(\.("(?:[^"\\]|\\.)*")|\.?\[("(?:[^"\\]|\\.)*")\])re");
   static const RE2 index(R"(\.?\[(0|[1-9]\d*)\])");
   static const RE2 jqName(R"(\.((?:[\w@$]|[^[:ascii:]]|-[A-Za-z])+))");
-  static const RE2 looseName(R"(\.?(\w+\+\+|[^.\[\]|"]*[^.\[\]|"\s(?+*/~^$-])|\.?\[(\w[\w -]*)\])");
+  static const RE2 looseName(R"(\.?([^.\[\]|"]*[^.\[\]|"(])|\.?\[(\w[\w -]*)\])");
   if (path.empty() || (isJq && path.front() != '.')) return std::nullopt;
   std::vector<std::string> steps;
   for (re2::StringPiece left(path); !left.empty() && path != ".";) {
@@ -54,9 +54,6 @@ std::optional<JsonPath> parseFilterPath(const std::string& path, bool isJq) {
     } else if (RE2::Consume(&left, index, &name) ||
                (isJq ? RE2::Consume(&left, jqName, &name) : RE2::Consume(&left, looseName, &name, &inBrackets))) {
       steps.push_back(name + inBrackets);
-    } else if (!isJq && left.substr(0, 2) == ".$") {
-      left.remove_prefix(2);
-      steps.emplace_back("$");
     } else {
       return std::nullopt;
     }
@@ -72,14 +69,15 @@ Failure notOneValue(const std::string& value) {
 }
 
 Result<FieldFilter> textFilter(const JsonPath& path, const std::string& wanted) {
-  // Stray quotes, the operators =~ => =<, a second comparison, or a pipe.
-  static const RE2 expression(R"(^".*"\s*([|,&]|and\s|or\s)|^"[^"]*$|^'.*'$|^~[^/]|^~/.*/$|^[<>]\s*-?[\d.]+$|)"
-                              R"((\sand\s|\sor\s|&&|\|\|)[\s(]*(\.\w|\w+\s*[=<>])|,\s*\.\w.*[=<>]|\|\s*not$)");
-  const std::optional<std::string> asJson = JsonPath(".").in(wanted);  // 1.50 is 1.5, "a" is a
-  if (!asJson && RE2::PartialMatch(wanted, expression)) return notOneValue(wanted);
-  return FieldFilter([path, wanted, asJson](std::string_view json) {
+  // A second comparison, or a pipe.
+  static const RE2 expression(R"((\sand\s|\sor\s|&&|\|\||,)[\s(]*\.\w\S*\s*!?[=<>]|\|\s*not$)");
+  static const RE2 singleQuoted("'([^']*)'");
+  std::optional<std::string> plain = JsonPath(".").in(wanted);  // 1.50 is 1.5, "a" is a
+  if (std::string inner; RE2::FullMatch(wanted, singleQuoted, &inner)) plain = inner;
+  if (!plain && RE2::PartialMatch(wanted, expression)) return notOneValue(wanted);
+  return FieldFilter([path, wanted, plain](std::string_view json) {
     const std::optional<std::string> found = path.in(json);
-    return found && (found == wanted || found == asJson);
+    return found && (found == wanted || found == plain);
   });
 }
 
@@ -115,6 +113,13 @@ Result<FieldFilter> parseFieldFilter(const std::string& text) {
         quoteShort(pathText));
   if (!blanks.empty()) value.erase(0, value.find_first_not_of(' '));
   return sign == "=" ? textFilter(*path, value) : comparisonFilter(*path, sign, value);
+}
+
+bool resemblesExpression(const std::string& filter) {
+  // A sign before or after the only "=", a stray quote, or a conjunction.
+  static const RE2 signs(R"(^[^=<>!"]*([?+*/~^$-]\s*=|=\s*([~<>]|"[^"]*$|".*"\s*(or|and|[|,&])|)"
+                         R"([^="]*(\sand\s|\sor\s|&&|\|\|))))");
+  return RE2::PartialMatch(filter, signs);
 }
 
 }  // namespace mq

@@ -16,4 +16,7 @@ using FieldFilter = std::function<bool(std::string_view json)>;
 // record.
 Result<FieldFilter> parseFieldFilter(const std::string& text);
 
+// Whether a valid PATH=VALUE has text that its author may have meant as an operator, as in .home=~bob.
+bool resemblesExpression(const std::string& filter);
+
 }  // namespace mq

@@ -30,11 +30,23 @@ def test_one_equals_sign_compares_text():
             assert node.mq("consume", "t", "-e", "--jq-lite", text).stdout.count("\n") == 1, text
 
 
+def test_text_that_resembles_an_operator_matches_with_a_warning():
+    fields = {"h": "~bob", "d": "~/notes/", "r": "<5", "s": ">1", "ok?": "true", "A+": "x", "$": "1", "i": '"5', "l": "Java and .NET", "w": "a or b=2"}
+    line = json.dumps(fields | {"q": "'a'", "p": "paid"}) + "\n"
+    warned = [f".{name}={value}" for name, value in fields.items()]
+    with with_api(1, Node(start=False)).start() as node:
+        node.mq("produce", "t", "--create", input=LINES + line)
+        for text in *warned, ".q='a'", ".p='paid'", '.h="~bob"', '."ok?"=true', '.l == "Java and .NET"', '.l="Java and .NET"':
+            found = node.mq("consume", "t", "-e", "--jq-lite", text)
+            assert found.stdout == line and found.stderr.count("warning: --jq-lite") == (text in warned), (text, found)
+            assert len(node.api.get("/topics/t/records", field=text)["records"]) == 1, text
+
+
 def test_other_expressions_are_refused_before_a_group_commits():
     with with_api(1, Node(start=False)).start() as node:
         node.mq("produce", "t", "--create", input=LINES)
-        for text in (".a", "=1", ".a==paid", ".a==.b", ".a===1", ".a<>1", ".a=>1", ".a=~x", ".a~=x", ".a='x'", ".a>[1]", "length>1", ".a|length>1",
-                     ".a|.b=1", ".a[]==1", ".a[].b=1", ".a[-1]=1", ".a[1:2]=1", ".a?=1", "..a=1", ".a+1==2", "select(.a==1)", "select(.a=1)",
+        for text in (".a", "=1", ".a==paid", ".a==.b", ".a===1", ".a<>1", ".a=='x'", ".a!~x", ".a>[1]", "length>1", ".a|length>1",
+                     ".a|.b=1", ".a[]==1", ".a[].b=1", ".a[-1]=1", ".a[1:2]=1", ".a?==1", "..a=1", ".a+1==2", "select(.a==1)", "select(.a=1)",
                      ".a==1 and .b==2", ".a=x or .a=y", '.a="x" && .b=2', ".a=1,.b=2", ".a=1 | not"):
             refused = node.mq("consume", "t", "-e", "-g", "g", "--jq-lite", text, check=False)
             assert refused.returncode == 2 and "--jq-lite" in refused.stderr, (text, refused)
