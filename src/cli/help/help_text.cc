@@ -34,10 +34,21 @@ class Page {
     if (command.run) paragraph("usage: " + usageLine(command), 2);
   }
 
-  void commands(std::string_view path, size_t column) {
+  void commands(std::string_view path) {
     auto below = commandsBelow(path);
     if (!below.empty()) paragraph("commands:");
-    for (const Command* command : below) term(command->name(), command->summary, column);
+    for (const Command* command : below) term(command->name(), command->summary, 18);
+  }
+
+  // Scripts read the list up to the first line without indentation, and take its lower-case words as commands.
+  void sections() {
+    paragraph("commands:");
+    std::string_view gap;
+    for (const auto& [title, names] : commandSections()) {
+      text_ += std::exchange(gap, "  \n");
+      wrap("  ", fmt::format("{}:", title), 4);
+      for (std::string_view name : names) term(name, findCommand(name)->summary, 14);
+    }
   }
 
   void arguments(const Command& command) {
@@ -87,6 +98,16 @@ class Page {
 };
 }  // namespace
 
+std::vector<CommandSection> commandSections() {
+  return {{"Run, write and read", {"serve", "produce", "consume", "kcat"}},
+          {"Manage topics and groups", {"topic", "group", "share", "txn", "config", "apply", "export"}},
+          {"Find problems", {"explain", "doctor", "ready", "client", "bench", "debug"}},
+          {"Operate a cluster", {"cluster", "broker", "leader", "reassign", "link", "plugin"}},
+          {"Manage storage", {"disk", "tier", "log", "quarantine"}},
+          {"Control access", {"security", "user", "acl", "quota"}},
+          {"Use this program", {"profile", "completion", "help", "version"}}};
+}
+
 std::string usageLine(const Command& command) {
   std::string line = fmt::format("mq {}", command.path);
   if (!command.flags.empty()) line += " [OPTIONS]";
@@ -101,7 +122,7 @@ std::string helpText(const Command& command, int width) {
   Page page(width);
   page.head(command);
   page.paragraph(command.details);
-  page.commands(command.path, 18);
+  page.commands(command.path);
   page.arguments(command);
   page.examples(command);
   return page.text();
@@ -127,8 +148,10 @@ std::string overviewText(int width) {
   Page page(width);
   page.paragraph("mq - a distributed log that speaks Kafka's protocol", 2);
   page.paragraph("usage: mq COMMAND [OPTIONS] [ARGUMENTS]", 2);
-  page.commands("", 14);
-  page.examples(*findHelpTopic("intro"), 2);
+  page.sections();
+  Command first = *findHelpTopic("intro");
+  first.examples.emplace(first.examples.begin(), "mq serve --dev", "run a node for development on localhost:9092");
+  page.examples(first, 3);
   std::string topics;
   for (const Guide& guide : guides()) topics += fmt::format(", {}", guide.name);
   for (const Command& topic : helpTopics()) topics += fmt::format(", {}", topic.path);

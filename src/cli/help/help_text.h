@@ -9,6 +9,13 @@
 
 namespace mq::cli {
 
+// The top commands by task, in the order of `mq --help` and mq(1).
+struct CommandSection {
+  std::string_view title;
+  std::vector<std::string_view> names;
+};
+std::vector<CommandSection> commandSections();
+
 std::string usageLine(const Command& command);                 // "mq topic create [OPTIONS] TOPIC..."
 std::string helpText(const Command& command, int width);       // all that its manual page says
 std::string shortHelpText(const Command& command, int width);  // one screen

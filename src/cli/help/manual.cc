@@ -73,8 +73,11 @@ std::string pageOf(const Command& command, int chapter) {
 std::string overview() {
   std::string page =
       "# mq(1)\n\nA distributed log that speaks Kafka's protocol.\n\n## Synopsis\n\n`mq COMMAND [OPTIONS] "
-      "[ARGUMENTS]`\n\n## Commands\n\n";
-  page += listed("");
+      "[ARGUMENTS]`\n\n## Commands\n";
+  for (const auto& [title, names] : commandSections()) {
+    page += fmt::format("\n### {}\n\n", title);
+    for (std::string_view name : names) page += entry(pageLink(name, 1), findCommand(name)->summary);
+  }
   page += "\n## Guides\n\n";
   for (const Guide& guide : guides())
     page += entry(pageLink(guide.name, 7, guide.isReference ? "" : "../"), guide.summary);
