@@ -81,7 +81,10 @@ class Server::Impl {
   kj::Promise<void> answer(Exchange& exchange) {
     if (isProbe(exchange.request())) return serveProbe(exchange);
     if (api_) return api_->answer(exchange);
-    return exchange.send({404, kPlainType, "not found; try /livez, /readyz?verbose, /metrics\n"});
+    return exchange.send({404, kPlainType,
+                          "not found; try /livez, /readyz?verbose, /metrics\n"
+                          "The JSON API and the console are off on this node. To turn them on, start a node that has "
+                          "the broker role with --set http.api.enable=true\n"});
   }
 
   Co<void> serveProbe(Exchange& exchange) {

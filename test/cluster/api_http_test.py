@@ -51,7 +51,8 @@ def test_without_the_setting_the_port_has_only_the_probes():
         api = Api(node)
         for path in "/", "/topics", "/session", "/openapi.json", "/console/":
             response = api.request("GET", path)
-            assert (response.status, response.body) == (404, b"not found; try /livez, /readyz?verbose, /metrics\n"), path
+            assert response.status == 404 and response.body.startswith(b"not found; try /livez, /readyz?verbose, /metrics\n"), path
+            assert b"broker role with --set http.api.enable=true" in response.body, path
         assert api.request("POST", "/topics", {"name": "t"}).status == 404
         assert '"console":null' in node.log()
 
