@@ -1,5 +1,5 @@
 """The API's routes for topics, partitions and settings, asked at brokers that do not lead and compared with the CLI."""
-from api import Api, api_cluster, assert_no_api_fault, quoted, with_api
+from api import Api, api_cluster, api_node, assert_no_api_fault, quoted, with_api
 from certificates import self_signed
 from logins import ADMIN, SaslNode
 from records import batch
@@ -231,3 +231,13 @@ def test_rights_and_the_mutation_quota():
         admin.delete("/topics/big", status=429)
         assert [row["name"] for row in admin.items("/topics")] == ["big", "secret", "shared"]
         assert_no_api_fault(node)
+
+
+def test_a_new_topic_takes_the_field_names_of_declarations():
+    with api_node() as node:
+        wanted = {"name": "t", "replicas": 1, "config": {"retention.ms": "1h"}}
+        for twice in {"replication_factor": 1}, {"settings": {"segment.ms": "1h"}}, {"retention_ms": 5}:
+            assert "Give only one" in node.api.post("/topics", wanted | twice, status=400)["detail"]
+        assert b"INVALID_REPLICATION_FACTOR" in node.api.request("POST", "/topics", wanted | {"replicas": 2}).body
+        node.api.post("/topics", wanted, status=201)
+        assert node.api.get("/topics/t")["retention_ms"] == 3600000

@@ -177,16 +177,22 @@ Result<controller::NewTopic> wantedTopic(const Call& call) {
                                                                 {"cleanup_policy", "cleanup.policy"}};
   controller::NewTopic topic{.name = call.text("name")};
   if (call.has("partitions")) topic.partitions = call.integer32("partitions");
-  if (call.has("replication_factor"))
-    topic.replicationFactor = static_cast<int16_t>(call.integer("replication_factor"));
-  const Json& settings = call.at("settings");
+  if (call.has("replicas") && call.has("replication_factor"))
+    return failure(Error::invalidRequest,
+                   "The fields 'replicas' and 'replication_factor' are the same. Give only one.");
+  if (call.has("config") && !call.at("settings").empty())
+    return failure(Error::invalidRequest, "The fields 'config' and 'settings' are the same. Give only one.");
+  for (const char* name : {"replication_factor", "replicas"})
+    if (call.has(name)) topic.replicationFactor = static_cast<int16_t>(call.integer(name));
+  const char* settingsField = call.has("config") ? "config" : "settings";
+  const Json& settings = call.at(settingsField);
   for (const auto& [key, value] : settings.get_ref<const Json::object_t&>())
     topic.configs.push_back({key, config::withoutUnit(key, value.get_ref<const std::string&>())});
   for (const auto& [argument, key] : kShortcuts) {
     if (!call.has(argument)) continue;
     if (settings.contains(key))
-      return failure(Error::invalidRequest,
-                     "The field '{}' and '{}' in 'settings' are the same setting. Give only one.", argument, key);
+      return failure(Error::invalidRequest, "The field '{}' and '{}' in '{}' are the same setting. Give only one.",
+                     argument, key, settingsField);
     const bool isText = call.at(argument).is_string();
     topic.configs.push_back({key, isText ? call.text(argument) : std::to_string(call.integer(argument))});
   }
@@ -213,7 +219,8 @@ Reply postTopic(Call& call) {
   result["name"] = call.text("name");
   result["id"] = call.isDryRun() ? Json() : Json(created->id.toString());
   result["partitions"] = mayShow || call.has("partitions") ? Json(created->partitions) : Json();
-  result["replication_factor"] = mayShow || call.has("replication_factor") ? Json(created->replicationFactor) : Json();
+  result["replication_factor"] =
+      mayShow || call.has("replication_factor") || call.has("replicas") ? Json(created->replicationFactor) : Json();
   result["dry_run"] = call.isDryRun();
   co_return std::move(result);
 }
@@ -317,6 +324,8 @@ constexpr Field kTopicCreateArguments[] = {
     optional("cleanup_policy", oneOf("delete|compact|compact,delete|delete,compact"), "The setting cleanup.policy."),
     optional("settings", mapOf(text(0, kNameBytesMax), 0, 200),
              "Other topic settings, by their Kafka names. Times and sizes may have a unit, as in 7d or 1GiB.", "{}"),
+    optional("replicas", integer(1, INT16_MAX), "Another name for `replication_factor`, as in declarations."),
+    optional("config", mapOf(text(0, kNameBytesMax), 0, 200), "Another name for `settings`, as in declarations."),
     kDryRunArgument,
 };
 constexpr Field kTopicCreateResult[] = {
