@@ -30,6 +30,7 @@
 #include "config/broker_settings.h"
 #include "config/http_api.h"
 #include "link/source_settings.h"
+#include "plugin/directory.h"
 #include "plugin/loader.h"
 #include "runtime/process.h"
 #include "runtime/tasks.h"
@@ -243,6 +244,8 @@ ServeConfig loadConfig(const Arguments& arguments, const std::string& temporary)
   loaded.notices.insert(loaded.notices.begin(), loaded.config.notices().begin(), loaded.config.notices().end());
   nameUnusedKafkaPaths(loaded.config, input.tomlPath, jaasFile, loaded.notices);
   nameControllerSettings(loaded.config, loaded.notices);
+  if (std::string note = plugin::noteOnLocalPlugins(loaded.config.settings().pluginDir); !note.empty())
+    loaded.notices.push_back(std::move(note));
   loaded.users = usersOfKafkaSettings(input, jaasFile, loaded.config.settings(), loaded.notices);
   if (arguments.has("dev")) {
     loaded.ifPortTaken = withDevApi(input, loaded.config, "127.0.0.1:0");
@@ -386,6 +389,8 @@ std::shared_ptr<plugin::PluginSet> loadNodePlugins(const config::BrokerConfig& c
   if (!plugins) fail(exitFailed, "{}", plugins.failure().message);
   for (const plugin::PluginInfo& info : (*plugins)->describe())
     log.debug("plugin-loaded", "{} {} from {}", info.name, info.version, info.path);
+  if (const std::string note = plugin::noteOnShippedPlugins(config.settings().pluginDir); !note.empty())
+    log.info("plugin-not-loaded", "{}", note);
   return *plugins;
 }
 

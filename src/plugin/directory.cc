@@ -56,7 +56,40 @@ FilePath defaultPluginDirectory() {
                                                                  : bin.parent_path() / "lib/mq/plugins";
 }
 
+std::vector<std::string> pluginFilesIn(const FilePath& directory, std::error_code& error) {
+  std::vector<std::string> files;
+  for (std::filesystem::directory_iterator entry(directory, error), end; !error && entry != end;
+       entry.increment(error)) {
+    const FilePath& file = entry->path();
+    if (file.extension() == ".so" && !file.filename().native().starts_with('.')) files.push_back(file);
+  }
+  std::ranges::sort(files);
+  return files;
+}
+
+// A file of the same name in the plugin directory counts as a copy.
+std::string noteOnUnloaded(const FilePath& other, const std::string& configured, std::string_view otherRemedy) {
+  const FilePath used = configured.empty() ? defaultPluginDirectory() : FilePath(configured);
+  std::error_code ignored;
+  std::string names;
+  for (const std::string& file : pluginFilesIn(other, ignored))
+    if (const FilePath name = FilePath(file).filename(); !std::filesystem::exists(used / name, ignored))
+      names += (names.empty() ? "" : ", ") + escapeText(name.native());
+  if (names.empty()) return "";
+  return fmt::format("not loaded from {}: {}. A node loads only the plugins in {}; copy or link the files there{}",
+                     escapeText(other.native()), names, escapeText(used.native()), otherRemedy);
+}
+
 }  // namespace
+
+std::string noteOnLocalPlugins(const std::string& configured) {
+  if (std::error_code ignored; std::filesystem::equivalent("./plugins", defaultPluginDirectory(), ignored)) return "";
+  return noteOnUnloaded("./plugins", configured, ", or replace that directory with --set plugin.dir=./plugins");
+}
+
+std::string noteOnShippedPlugins(const std::string& configured) {
+  return noteOnUnloaded(defaultPluginDirectory(), configured, " if you need them");
+}
 
 Result<void> checkPermissions(const std::string& path) {
   std::error_code error;
@@ -99,11 +132,7 @@ Result<PluginDirectory> findPluginDirectory(const std::string& configured) {
   std::error_code error;
   PluginDirectory directory{.path = std::filesystem::weakly_canonical(given, error)};
   if (error) directory.path = given;
-  for (std::filesystem::directory_iterator entry(directory.path, error), end; !error && entry != end;
-       entry.increment(error)) {
-    const FilePath& file = entry->path();
-    if (file.extension() == ".so" && !file.filename().native().starts_with('.')) directory.files.push_back(file);
-  }
+  directory.files = pluginFilesIn(directory.path, error);
   if (error && !(isDefault && (error == std::errc::no_such_file_or_directory || error == std::errc::not_a_directory))) {
     return failure(Error::invalidConfig, "plugin directory {}: {}; check plugin.dir", escapeText(directory.path),
                    error.message());
@@ -111,7 +140,6 @@ Result<PluginDirectory> findPluginDirectory(const std::string& configured) {
   if (isDefault && directory.files.empty()) return directory;
   if (Result<void> safe = checkPermissions(directory.path); !safe)
     return failure(Error::invalidConfig, "the plugin directory is not safe: {}", safe.failure().message);
-  std::ranges::sort(directory.files);
   return directory;
 }
 

@@ -90,7 +90,8 @@ def test_check_passes_the_shipped_plugins_and_the_new_store():
     home, objects = directory(), directory()
     run(MQ, "plugin", "new", "mine", "--kind", "store", cwd=home)
     built = compiled((home / "mine/mine.c").read_text())
-    assert "skipped" in run(MQ, "plugin", "check", built).stdout
+    unchecked = run(MQ, "plugin", "check", built)
+    assert "skipped" in unchecked.stdout and "is not checked" in unchecked.stderr
     assert run(MQ, "plugin", "check", built, "--url", f"mine://{objects}").stdout.count("ok ") > 10
     assert not list(objects.iterdir())
     run(MQ, "plugin", "check", "absent", code=5)

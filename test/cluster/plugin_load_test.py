@@ -161,3 +161,18 @@ def test_the_default_directory_follows_the_executable_and_not_the_working_direct
     shutil.copy(compiled(FAULTY), prefix / "bin/plugins")
     (prefix / "bin/plugins/notes.txt").write_text("ignored")
     assert listed() == ["faulty"]
+
+
+def test_plugins_that_are_not_loaded_are_named_with_the_remedy():
+    home = directory()
+    (home / "plugins").mkdir(0o755)
+    shutil.copy(compiled(FAULTY), home / "plugins/mine.so")
+    for words in ("serve", "--check-config"), ("plugin", "list", "--local"):
+        said = run(os.path.abspath(MQ), *words, cwd=home).stderr
+        assert "not loaded from ./plugins: mine.so" in said and "--set plugin.dir=./plugins" in said, said
+    for flags, is_loaded in ((), False), (("--set", "plugin.dir=./plugins"), True):
+        node = Node(*flags, start=False)
+        node.prefix, node.binary = ["env", "-C", home], os.path.abspath(MQ)
+        with node.start():
+            assert ("faulty" in loaded(node)) == is_loaded
+            assert ("mine.so. A node" in node.log(), "tiered-storage.so. A node" in node.log()) == (not is_loaded, is_loaded), node.log()

@@ -67,6 +67,7 @@ int listLocalPlugins(const Arguments& arguments) {
   }
   printTable(table, arguments);
   if (directory->files.empty()) printNote("there are no plugins in {}", directory->path);
+  if (const std::string note = plugin::noteOnLocalPlugins(options.directory); !note.empty()) complain(note);
   return exitCode;
 }
 

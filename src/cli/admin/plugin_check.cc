@@ -61,6 +61,8 @@ class PluginCheck {
       } else {
         print("skipped", "store: all rules",
               fmt::format("name a store with --url {}://...", info.storeSchemes.front()));
+        printNote("warning: the segment store of {} is not checked; repeat the command with --url {}://...", info.name,
+                  info.storeSchemes.front());
       }
     }
     if (const auto policy = plugins.retentionPolicy(info.name))
@@ -151,7 +153,7 @@ Command pluginCheckCommand() {
               "crashes. It runs the plugin's code with your permissions.\n\nA segment store is tried at --url. The "
               "check writes about 1,100 objects with 4 MiB in all below a new prefix there, and removes them again. A "
               "store for file:// is "
-              "tried in a temporary directory by default.",
+              "tried in a temporary directory by default. Without --url, the command skips any other store and warns.",
           .positionals = {{.name = "PLUGIN", .help = "the name of a plugin, or the path of a .so file"}},
           .flags = withPluginFlags({{.name = "url", .value = "URL", .help = "the store to try a segment store on"},
                                     {.name = "argument",
