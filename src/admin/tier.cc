@@ -167,6 +167,8 @@ Co<TierResult> performTierAction(Context& context, const Principal& principal, w
   if (!allowed) co_return allowed.failure();
   tier::Tiering* tiering = context.tieringOf(context.shard().index());
   if (tiering == nullptr) {
+    // `mq topic list` asks every cluster in this way, which must not count as an error of a client.
+    if (action == tier::Action::status && request.validateOnly) co_return wire::TierResponse();
     co_return failure(Error::invalidConfig, "broker {} has no remote.log.storage.url; see: mq help tiering",
                       context.node());
   }

@@ -241,3 +241,12 @@ def test_a_new_topic_takes_the_field_names_of_declarations():
         assert b"INVALID_REPLICATION_FACTOR" in node.api.request("POST", "/topics", wanted | {"replicas": 2}).body
         node.api.post("/topics", wanted, status=201)
         assert node.api.get("/topics/t")["retention_ms"] == 3600000
+
+
+def test_listing_topics_without_a_store_counts_no_error():
+    with api_node() as node:
+        node.mq("topic", "create", "t")
+        node.mq("topic", "list")
+        assert node.mq("tier", "status", check=False).returncode != 0  # the only error
+        lines = node.api.request("GET", "/metrics").body.decode().splitlines()
+        assert [line.split()[-1] for line in lines if "errors" in line and '"Tier"' in line] == ["1"]

@@ -457,3 +457,16 @@ def test_a_replica_that_missed_a_tombstone_keeps_no_deleted_key_after_a_recall()
         follower.start()
         assert eventually(lambda: not store.objects(), WITHIN), cluster.logs()
         assert {key for _, key, _ in read_after_transfer(cluster, follower)} == {b"other"}
+
+
+def test_list_and_describe_show_the_tiered_bytes():
+    with Store() as store, Node(*store.arguments) as node:
+        node.mq("topic", "create", "local")
+        assert "TIERED" not in node.mq("topic", "list").stdout
+        node.mq("topic", "create", "t", "-c", "remote.storage.enable=true", "-c", "internal.segment.bytes=4096")
+        fill(node, 0, 100)
+        assert eventually(lambda: 0 < rows(node, "topic", "list")[1].get("tieredBytes", 0) == rows(node, "tier", "status")[0]["tieredBytes"], WITHIN)
+        head, local, tiered = node.mq("topic", "list").stdout.splitlines()
+        assert head.endswith("TIERED BYTES") and local.endswith("-") and not tiered.endswith("-")
+        assert "\ntiered " in node.mq("topic", "describe", "t").stdout
+        assert [line.count(",") for line in node.mq("topic", "list", "--format", "csv").stdout.splitlines()] == [3, 3, 3]

@@ -68,18 +68,20 @@ int runList(const Arguments& arguments) {
     const int64_t size = order == "bytes" ? sizes.of(topic) : order == "partitions" ? std::ssize(topic.partitions) : 0;
     sorted[{-size, topic.name.value_or("")}] = &topic;
   }
-  Table table({"NAME", "PARTITIONS", "REPLICAS", "BYTES"}, {false, true, true, true});
+  std::vector<std::string> head = {"NAME", "PARTITIONS", "REPLICAS", "BYTES"};
+  if (isForPeople(arguments) && !sizes.tiered().empty()) head.emplace_back("TIERED BYTES");
+  Table table(head, {false, true, true, true, true});
   for (const auto& [key, topic] : sorted) {
     const size_t replicas = topic->partitions.empty() ? 0 : topic->partitions[0].replicaNodes.size();
     const int64_t bytes = sizes.of(*topic);
-    table.row(
-        {key.second, std::to_string(topic->partitions.size()), std::to_string(replicas), bytesCell(arguments, bytes)},
-        jsonLine({{"name", key.second},
-                  {"id", topic->topicId.toString()},
-                  {"partitions", topic->partitions.size()},
-                  {"replicas", replicas},
-                  {"internal", topic->isInternal},
-                  {"bytes", nullIfNegative(bytes)}}));
+    const int64_t tiered = sizes.tiered().contains(key.second) ? sizes.tiered().at(key.second) : -1;
+    OutputJson json = {
+        {"name", key.second},   {"id", topic->topicId.toString()}, {"partitions", topic->partitions.size()},
+        {"replicas", replicas}, {"internal", topic->isInternal},   {"bytes", nullIfNegative(bytes)}};
+    if (tiered >= 0) json["tieredBytes"] = tiered;
+    table.row({key.second, std::to_string(topic->partitions.size()), std::to_string(replicas),
+               bytesCell(arguments, bytes), bytesCell(arguments, tiered)},
+              jsonLine(json));
   }
   return printTable(table, arguments);
 }
@@ -130,6 +132,7 @@ int runDescribe(const Arguments& arguments) {
       out.line("id          {}", topic.topicId);
       out.line("partitions  {}", topic.partitions.size());
       out.line("bytes       {}", bytesCell(arguments, sizes.of(topic)));
+      if (sizes.tiered().contains(name)) out.line("tiered      {}", bytesCell(arguments, sizes.tiered().at(name)));
       if (const auto linked = tryLinkRoute(client, "of-topic", {{"topic", name}});
           linked && !linked->at("link").is_null())
         out.line("link        {} ({})", escapeText(textIn(*linked, "link")), escapeText(textIn(*linked, "state")));
@@ -278,7 +281,8 @@ const Positional kTopic = {.name = "TOPIC", .help = "the topic name"};
 const Positional kTopics = {.name = "TOPIC", .help = "one or more topics", .repeats = true};
 constexpr std::string_view kBytesDetails =
     "BYTES is the size of the leaders' local logs, without other replicas and tiered storage. It is - (null in JSON) "
-    "if the user lacks Describe on the cluster, or if a leader does not answer within 2 seconds or --request-timeout.";
+    "if the user lacks Describe on the cluster, or if a leader does not answer within 2 seconds or --request-timeout. "
+    "A tiered topic also shows its size in tiered storage.";
 
 }  // namespace
 

@@ -5,7 +5,10 @@
 #include "base/address.h"
 #include "cli/client/cluster_admin.h"
 #include "metadata/acl.h"
+#include "tier/actions.h"
 #include "wire/describe_cluster_request.h"
+#include "wire/tier_request.h"
+#include "wire/tier_response.h"
 
 namespace mq::cli {
 namespace {
@@ -32,6 +35,18 @@ BytesByPartition requestSizes(Client& client, const wire::DescribeLogDirsRequest
   return {};
 }
 
+// Every broker has them in its metadata. With validateOnly, a broker without a store returns no error.
+std::map<std::string, int64_t> requestTieredSizes(Client& client) try {
+  std::map<std::string, int64_t> bytes;
+  if (client.versionOf<wire::TierRequest>() < 0) return bytes;
+  const auto response =
+      client.call(wire::TierRequest{.action = std::to_underlying(tier::Action::status), .validateOnly = true});
+  for (const auto& partition : response.partitions) bytes[partition.topic] += partition.tieredBytes;
+  return bytes;
+} catch (const CommandError&) {
+  return {};
+}
+
 }  // namespace
 
 PartitionSizes::PartitionSizes(Client& client, const Arguments& arguments, const wire::MetadataResponse& metadata) {
@@ -43,6 +58,7 @@ PartitionSizes::PartitionSizes(Client& client, const Arguments& arguments, const
     }
   }
   if (requests.empty() || !maySeeSizes(client)) return;
+  tiered_ = requestTieredSizes(client);
   // The only broker is asked where it was reached: inside a container its advertised address may not work.
   if (metadata.brokers.size() == 1) {
     bytes_ = requestSizes(client, requests[metadata.brokers[0].nodeId]);

@@ -13,8 +13,11 @@ class PartitionSizes {
   // The bytes of the leader's local log. -1 if the user may not see them, or if no leader has answered in time.
   int64_t of(const TopicPartition& at) const { return bytes_.contains(at) ? bytes_.at(at) : -1; }
   int64_t of(const wire::MetadataResponse::MetadataResponseTopic& topic) const;  // -1 unless all are known
+  // The bytes in tiered storage, by tiered topic. Empty if the broker does not tell them.
+  const std::map<std::string, int64_t>& tiered() const { return tiered_; }
 
  private:
+  std::map<std::string, int64_t> tiered_;
   std::map<TopicPartition, int64_t> bytes_;
 };
 
