@@ -134,6 +134,13 @@ std::string defaultOf(const Setting& row, TopicSettings& topic, BrokerSettings& 
   return row.field->print(ofTopic ? static_cast<void*>(&topic) : ownerOf(row, broker));
 }
 
+// No value of these settings does what their absence does.
+bool followsBrokerCount(const Setting& row) {
+  return row.name == "default.replication.factor" || row.name == "offsets.topic.replication.factor" ||
+         row.name == "transaction.state.log.replication.factor";
+}
+constexpr const char* kBrokerCountDefault = "not set";
+
 std::string tomlKey(std::string_view name) {
   for (const Section& section : brokerTable()) {
     for (const Setting& row : section.rows) {
@@ -226,7 +233,9 @@ std::string exampleToml() {
       comment(row.doc);
       comment(fmt::format("{}Allowed: {}.{}", aliasesOf(row), row.field->allowed(row),
                           row.change == Change::live ? " Live." : ""));
-      page += fmt::format("# {} = {}\n", tomlKey(row.name), tomlValue(row, defaultOf(row, topic, broker, false)));
+      if (followsBrokerCount(row)) comment(fmt::format("Default: {}. To require three replicas:", kBrokerCountDefault));
+      const std::string value = followsBrokerCount(row) ? "3" : defaultOf(row, topic, broker, false);
+      page += fmt::format("# {} = {}\n", tomlKey(row.name), tomlValue(row, value));
     }
   }
   return page;
@@ -244,7 +253,7 @@ std::string manualMarkdown() {
     page += markdownLines(fmt::format("- `{}`:", row.name), fmt::format("{} {}", row.doc, facts));
   };
   auto print = [&](const Setting& row, bool ofTopic) {
-    printRow(row, defaultOf(row, topic, broker, ofTopic), ofTopic);
+    printRow(row, followsBrokerCount(row) ? kBrokerCountDefault : defaultOf(row, topic, broker, ofTopic), ofTopic);
   };
   for (const Section& section : brokerTable()) {
     page += fmt::format("\n## {}\n\n", section.title);

@@ -25,7 +25,9 @@ TEST_CASE("reference: the example file is valid with every line taken in, and sa
   }
   auto loaded = BrokerConfig::load({.tomlPath = "etc/mq.toml", .toml = active});
   if (!loaded) FAIL(loaded.error().front().toString());
-  CHECK(loaded->settings() == BrokerSettings{});
+  BrokerSettings expected;
+  expected.replicationFactorDefault = 3;  // as in a cluster of three brokers
+  CHECK(loaded->settings() == expected);
   CHECK(taken == BrokerConfig().describe().size());
 }
 
