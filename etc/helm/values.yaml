@@ -51,7 +51,7 @@ security:
   secret: ""  # the files of a node of `mq security init`; default NAME-security
   admin: admin  # the user in that Secret's file first-admin
   # Instead of that Secret's certificates: a Secret with tls.crt, tls.key and ca.crt, or cert-manager's issuerRef for one.
-  # The two need different authorities.
+  # The two need different CAs.
   server: {secret: "", issuerRef: {}, altNames: []}
   peer: {secret: "", issuerRef: {}}
 

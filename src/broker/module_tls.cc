@@ -182,7 +182,7 @@ class TlsModule final : public Module {
       const std::shared_ptr<const TlsContext> context = entry.port->context();
       for (const auto& facts : context->chain()) check(facts, "certificate", ConditionId::certificateExpired);
       // An expired authority may be one that nobody uses any more.
-      for (const auto& facts : context->authorities()) check(facts, "authority", ConditionId::certificateExpiring);
+      for (const auto& facts : context->authorities()) check(facts, "CA", ConditionId::certificateExpiring);
     }
   }
 

@@ -67,7 +67,7 @@ what they mean for the commands ([mq-security(7)](../mq-security.7.md)):
 - For OAUTHBEARER, after the prefix sasl.oauthbearer: token, token.file, or token.endpoint.url with client.id,
   client.secret, scope and token.endpoint.ca.location; and extensions.
 - To trust the source: ssl.ca.location (PEM, or PKCS12 with ssl.truststore.password) or ssl.ca.pem; by default the
-  system's authorities. Also ssl.crl.location, ssl.endpoint.identification.algorithm and
+  system's CAs. Also ssl.crl.location, ssl.endpoint.identification.algorithm and
   enable.ssl.certificate.verification.
 - For a client certificate: ssl.keystore.location and ssl.keystore.password, or ssl.certificate.location and
   ssl.key.location (or .pem for the text itself), and ssl.key.password.

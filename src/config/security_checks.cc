@@ -91,7 +91,7 @@ class SecurityChecks {
     if (!tls.truststoreLocation.empty() && !tls.truststoreCertificates.text.empty()) {
       refuse("{}, but has both ssl.truststore.location and ssl.truststore.certificates; remove one of them", why);
     } else if (tls.clientAuth != ClientAuth::none && !tls.hasTruststore()) {
-      refuse("{} and checks certificates, but trusts no authority; set {}ssl.truststore.location", why, prefix);
+      refuse("{} and checks certificates, but trusts no CA; set {}ssl.truststore.location", why, prefix);
     }
     if (tls.versions.empty()) refuse("{}, but ssl.enabled.protocols is empty", why);
   }

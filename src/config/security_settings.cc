@@ -238,7 +238,7 @@ constexpr Setting kPortRows[] = {
      .field = kSecurityField<&SecuritySettings::peerTls>,
      .doc = "Mutual TLS between nodes. require: TLS only. accept and call are the steps of a rolling migration: both "
             "accept plaintext and TLS, accept connects in plaintext, and call connects with TLS. To give a TLS setting "
-            "for this port, put peer. before it, as in peer.ssl.truststore.location. Peers need an authority that "
+            "for this port, put peer. before it, as in peer.ssl.truststore.location. Peers need a CA that "
             "issues no client certificates."},
     {.name = "http.tls",
      .field = kSecurityField<&SecuritySettings::httpTls>,
@@ -292,7 +292,7 @@ constexpr Setting kTlsRows[] = {
      .doc = "The content of the truststore tells its format."},
     {.name = "ssl.truststore.location",
      .field = kTlsField<&TlsSettings::truststoreLocation>,
-     .doc = "PEM or PKCS12 file with the authorities whose client certificates are accepted. It is reloaded when it "
+     .doc = "PEM or PKCS12 file with the CAs whose client certificates are accepted. It is reloaded when it "
             "changes."},
     {.name = "ssl.truststore.password",
      .field = kTlsField<&TlsSettings::truststorePassword>,
@@ -301,7 +301,7 @@ constexpr Setting kTlsRows[] = {
     {.name = "ssl.truststore.certificates",
      .field = kTlsField<&TlsSettings::truststoreCertificates>,
      .secret = true,
-     .doc = "The authorities as PEM text, instead of ssl.truststore.location."},
+     .doc = "The CAs as PEM text, instead of ssl.truststore.location."},
     {.name = "ssl.enabled.protocols", .field = kTlsField<&TlsSettings::versions>, .doc = "Accepted versions of TLS."},
     {.name = "ssl.cipher.suites",
      .field = kTlsField<&TlsSettings::cipherSuites>,
@@ -341,7 +341,7 @@ constexpr Setting kSaslRows[] = {
      .doc = "URL (https, http or file) of the key set that verifies OAUTHBEARER tokens."},
     {.name = "sasl.oauthbearer.jwks.endpoint.ca.location",
      .field = kSaslField<&SaslSettings::jwksCaLocation>,
-     .doc = "PEM file with the authorities that verify the host of the key set. Empty: the system's authorities."},
+     .doc = "PEM file with the CAs that verify the host of the key set. Empty: the system's CAs."},
     {.name = "sasl.oauthbearer.jwks.endpoint.refresh.ms",
      .field = kSaslField<&SaslSettings::jwksRefreshMs>,
      .min = 100,

@@ -175,8 +175,8 @@ struct PortLoader {
       const std::string shared = port.isPeer() ? sharedAuthority(context, *others) : sharedAuthority(*others, context);
       if (shared.empty()) continue;
       return failure(Error::invalidConfig,
-                     "{} accepts client certificates of the authority {}, and peer.listen would accept them too; give "
-                     "the peers an authority of their own in peer.ssl.truststore.location",
+                     "{} accepts client certificates of the CA {}, and peer.listen would accept them too; give "
+                     "the peers a CA of their own in peer.ssl.truststore.location",
                      portTitle(port.isPeer() ? other.name : port.name), quoteShort(shared));
     }
     return {};
@@ -213,7 +213,7 @@ void logRemovedAuthorities(Logger& log, const TlsPorts::Entry& entry, const TlsC
   for (const Certificate& authority : present->certificates().authorities) {
     auto isSame = [&](const Certificate& each) { return haveSameKey(*each, *authority); };
     if (std::ranges::any_of(next.certificates().authorities, isSame)) continue;
-    log.warning("tls-authority-removed", "{} no longer trusts the authority {}", portTitle(entry.name),
+    log.warning("tls-authority-removed", "{} no longer trusts the CA {}", portTitle(entry.name),
                 quoteShort(titleOf(*authority)));
   }
 }

@@ -69,7 +69,7 @@ std::string authoritiesFlaw(const TlsTrial& trial, const ContextRef& context) {
   const bool hasValid = std::ranges::any_of(context->authorities(), [&](const TlsContext::CertificateFacts& facts) {
     return trial.now >= facts.validFrom && trial.now <= facts.validUntil;
   });
-  return hasValid ? "" : "every authority of the truststore has expired or is not valid yet";
+  return hasValid ? "" : "every CA of the truststore has expired or is not valid yet";
 }
 
 std::string usageFlaw(const TlsTrial& trial, const ContextRef& context) {
@@ -102,7 +102,7 @@ std::string chainFlaw(const TlsTrial& trial, const ContextRef& context) {
     auto needsKnown = [&](const Certificate& each) { return hasIssued(*known, *each); };
     if (hasIssued(*known, *known) || std::ranges::any_of(chain, isKnown) || std::ranges::none_of(chain, needsKnown))
       continue;
-    return fmt::format("the chain of the certificate {} lacks the intermediate authority {}", leafTitle(context),
+    return fmt::format("the chain of the certificate {} lacks the intermediate CA {}", leafTitle(context),
                        quoteShort(titleOf(*known)));
   }
   return "";
@@ -118,7 +118,7 @@ std::string issuerFlaw(const TlsTrial& trial, const ContextRef& context) {
     }
   }
   return fmt::format(
-      "the certificate {} is from a new authority; once the clients trust that authority, restart the node with "
+      "the certificate {} is from a new CA; once the clients trust that CA, restart the node with "
       "this certificate",
       leafTitle(context));
 }
@@ -138,7 +138,7 @@ std::string peersFlaw(const TlsTrial& trial, const ContextRef& context) {
     const std::string why = failedHandshake(calling, called, trial.now, /*checksCertificate=*/true);
     if (why.empty()) continue;
     return fmt::format(
-        "a trial handshake between two nodes failed: {}; while an authority is replaced, every truststore needs both "
+        "a trial handshake between two nodes failed: {}; while a CA is replaced, every truststore needs both "
         "the old and the new one",
         why);
   }

@@ -65,7 +65,7 @@ def test_an_unusable_store_is_refused_with_its_cause():
         shared = {"ssl.keystore.location": own, "ssl.client.auth": "required", "ssl.truststore.location": issuing.path,
                   "controllers": "1@127.0.0.1:9093", "peer.tls": "require", "peer.ssl.truststore.location": root.path}
         for roles in "broker,controller", "controller":
-            assert "an authority of their own" in sh.run(f"{serve} --roles {roles} {' '.join(flags(shared))}", 2)[1]
+            assert "a CA of their own" in sh.run(f"{serve} --roles {roles} {' '.join(flags(shared))}", 2)[1]
 
 
 def test_a_key_in_its_own_file_and_a_truststore_that_changes_beside_a_broken_key():
@@ -84,7 +84,7 @@ def test_a_key_in_its_own_file_and_a_truststore_that_changes_beside_a_broken_key
         replace(truststore, clients.path)
         login = certificate_flags(clients.issue())
         assert eventually(lambda: "tls.key" in sh(f"mq cluster health {site.flags} {login} || true"), 30)
-        expect_log(site.node, "no longer trusts the authority 'CN=test authority'")
+        expect_log(site.node, "no longer trusts the CA 'CN=test authority'")
 
 
 def test_a_live_change_is_tried_by_the_broker_that_it_concerns():
@@ -110,10 +110,10 @@ def test_a_live_change_is_tried_by_the_broker_that_it_concerns():
                 ("key", issuing.issue(extension="extendedKeyUsage=clientAuth"), "serverAuth"),
                 ("key", issuing.issue(key=["-newkey", "rsa:2048", "-nodes"]), "ssl.cipher.suites"),
                 ("key", written(sh.home / "leaf", good.read_text().removesuffix(issuing.intermediates)), "lacks the intermediate"),
-                ("key", Authority(sh.home).issue(), "from a new authority"),
+                ("key", Authority(sh.home).issue(), "from a new CA"),
                 ("trust", written(sh.home / "empty", ""), "no certificate"),
-                ("trust", Authority(sh.home).issue(days=-1), "every authority"),
-                ("trust", peers.path, "an authority of their own"),
+                ("trust", Authority(sh.home).issue(days=-1), "every CA"),
+                ("trust", peers.path, "a CA of their own"),
             ]:
                 key = f"listener.name.ssl.ssl.{store}store.location"
                 assert cause in node.mq("config", "set", "--broker", "2", f"{key}={path}", check=False).stderr, cause

@@ -290,7 +290,7 @@ def test_incomplete_security_refuses_to_start():
             ({**tls, "ssl.keystore.location": "absent.pem"}, "absent.pem"),
             ({**tls, "ssl.keystore.location": authority.path}, "contains no private key"),
             ({**tls, "ssl.keystore.type": "PKCS11"}, "PEM"),
-            ({**tls, "ssl.client.auth": "required"}, "trusts no authority"),
+            ({**tls, "ssl.client.auth": "required"}, "trusts no CA"),
             ({**tls, "ssl.cipher.suites": "TLS_RSA_WITH_NULL_SHA"}, "unknown or insecure"),
             ({**tls, "ssl.enabled.protocols": "TLSv1.1"}, "does not support"),
             ({**tls, "ssl.principal.mapping.rules": "RULE:(/x/"}, "is not valid"),
@@ -299,7 +299,7 @@ def test_incomplete_security_refuses_to_start():
             ({**sasl, **cluster}, "peer.tls is off"),
             ({**tls, **cluster, "peer.tls": "require"}, "peer.ssl.truststore.location"),
             ({**tls, **cluster, "peer.tls": "require", "ssl.client.auth": "required", "ssl.truststore.location": authority.path},
-             "an authority of their own"),
+             "a CA of their own"),
         ]:
             said = sh.run(check(settings), 2)[1]
             assert saying in said, (settings, said)

@@ -63,7 +63,8 @@ constexpr Field kResourceFields[] = {
     field("growth_per_second", number().orNull(), "The growth, if it is steady."),
     field("left_ms", integer(0).orNull(), "The time until the limit, if the samples support a forecast."),
     field("severity", oneOf("problem|warning|info"), "The severity of its finding."),
-    field("holders", listOf(object("ResourceHolder", kHolderFields)), "The largest holders, the one to blame first."),
+    field("holders", listOf(object("ResourceHolder", kHolderFields)),
+          "What uses the most of it, the likely cause first."),
 };
 constexpr Field kResourcesResult[] = {
     field("items", listOf(object("Resource", kResourceFields)), "One for each broker and resource."),
@@ -72,7 +73,7 @@ constexpr Field kResourcesResult[] = {
 constexpr Route kResourceRoutes[] = {
     {.name = "monitoring.resources",
      .path = "/cluster/resources",
-     .summary = "Show all that is limited or can grow in each broker, with its trend and its largest holders.",
+     .summary = "Show all that is limited or can grow in each broker, with its trend and what uses the most of it.",
      .needs = "Describe on the cluster",
      .result = kResourcesResult,
      .handle = listResources},

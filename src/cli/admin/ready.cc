@@ -52,7 +52,7 @@ int runReady(const Arguments& arguments) {
     if (std::chrono::steady_clock::now() < deadline) continue;
     if (!page)
       fail(exitFailed, "{}: {}; the node needs http.listen{}", request.url, page.failure().message,
-           request.caFile.empty() ? "" : ", and --ca-file needs its authority in PEM");
+           request.caFile.empty() ? "" : ", and --ca-file needs its CA in PEM");
     fail(exitUnhealthy, "not ready: {}", reasonsOfUnreadiness(request));
   }
 }
@@ -90,7 +90,7 @@ std::vector<Command> readyCommands() {
        .positionals = {{.name = "ADDRESS", .help = "[https://]HOST:PORT (default 127.0.0.1:9644)", .required = false}},
        .flags = {{.name = "in-sync", .help = "also require that the node has caught up"},
                  {.name = "wait", .value = "TIME", .help = "keep trying for this long; a bare number is seconds"},
-                 {.name = "ca-file", .value = "FILE", .help = "use HTTPS, and trust the authorities of this PEM file"}},
+                 {.name = "ca-file", .value = "FILE", .help = "use HTTPS, and trust the CAs of this PEM file"}},
        .run = runReady},
       {.path = "broker check-empty",
        .summary = "Check that brokers hold no replicas",

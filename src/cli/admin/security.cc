@@ -107,7 +107,7 @@ class SecurityDirectory {
     clients_ = readPair(kClientAuthorityFile);
     peers_ = readPair(kPeerAuthorityFile);
     const WallMs end = std::min(validityOf(*clients_.certificate).until, validityOf(*peers_.certificate).until);
-    if (end < validity_.until) fail(exitUsage, "the authorities expire at {}; lower --days", certificateTime(end));
+    if (end < validity_.until) fail(exitUsage, "the CAs expire at {}; lower --days", certificateTime(end));
   }
 
   void addCertificate(const std::string& name, std::string commonName, CertificatePurpose purpose,
@@ -121,7 +121,7 @@ class SecurityDirectory {
     const security::KeyPair old = readPair(name);
     const security::KeyPair& authority = name.starts_with("node-") && name.ends_with("/peer.pem") ? peers_ : clients_;
     if (X509_verify(old.certificate.get(), authority.key.get()) != 1) {
-      printNote("{} is not renewed, because another authority issued it", pathOf(name));
+      printNote("{} is not renewed, because another CA issued it", pathOf(name));
       return;
     }
     add(name, issuedOrFail(security::renewCertificate(*old.certificate, validity_, authority)).pem());
@@ -288,7 +288,7 @@ int runSecurityRenew(const Arguments& arguments) {
 }  // namespace
 
 std::vector<Command> securityCommands() {
-  const Flag dir{"dir", "d", "DIR", "the directory of the authorities and all other files (default mq-security)"};
+  const Flag dir{"dir", "d", "DIR", "the directory of the CAs and all other files (default mq-security)"};
   const Flag days{"days", "", "N", "how long the certificates are valid (default 365)"};
   const Flag installDir{
       "install-dir", "", "PATH",
@@ -306,14 +306,14 @@ std::vector<Command> securityCommands() {
   return {
       {.path = "security", .summary = "Create certificates and settings for a secured cluster"},
       {.path = "security init",
-       .summary = "Create the authorities, certificates, first admin and settings of a cluster",
-       .details =
-           "Creates one authority for clients and servers and another for peers. Each node gets a folder with its "
-           "certificates and an mq.toml that turns on TLS, SASL, ACLs and mutual TLS between nodes. The first "
-           "three nodes are controllers; of fewer than three, the first one is. The first admin is a super user "
-           "with a random password. The command adds a profile that logs in as that user, and writes the same "
-           "settings to ADMIN.properties for Java and to ADMIN.conf for kcat and librdkafka.\n\nThe directory "
-           "must be empty or absent. Keep its folder authorities secret: whoever has it can join the cluster.",
+       .summary = "Create the CAs, certificates, first admin and settings of a cluster",
+       .details = "Creates one certificate authority (CA) for clients and servers and another for peers. Each node "
+                  "gets a folder with its "
+                  "certificates and an mq.toml that turns on TLS, SASL, ACLs and mutual TLS between nodes. The first "
+                  "three nodes are controllers; of fewer than three, the first one is. The first admin is a super user "
+                  "with a random password. The command adds a profile that logs in as that user, and writes the same "
+                  "settings to ADMIN.properties for Java and to ADMIN.conf for kcat and librdkafka.\n\nThe directory "
+                  "must be empty or absent. Keep its folder authorities/ secret: whoever has it can join the cluster.",
        .positionals = {hosts},
        .flags = {dir,
                  days,
@@ -344,10 +344,9 @@ std::vector<Command> securityCommands() {
        .run = runSecurityAddClient},
       {.path = "security renew",
        .summary = "Replace the certificates of all nodes and clients",
-       .details =
-           "Each file gets a new key and a new certificate with the same names. The authorities stay the same, so "
-           "old and new certificates work together. A running node uses a new file within seconds, without a "
-           "restart. If the nodes run on other machines, copy server.pem and peer.pem to them.",
+       .details = "Each file gets a new key and a new certificate with the same names. The CAs stay the same, so "
+                  "old and new certificates work together. A running node uses a new file within seconds, without a "
+                  "restart. If the nodes run on other machines, copy server.pem and peer.pem to them.",
        .flags = {dir, days, kDryRun},
        .examples = {{"mq security init localhost && mq security renew --days 90", "replace every certificate"}},
        .run = runSecurityRenew},

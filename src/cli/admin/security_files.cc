@@ -106,7 +106,7 @@ authorizer.class.name = "StandardAuthorizer"
 super.users = "User:{admin}"
 bootstrap.admin.file = {adminFile}
 
-# Nodes accept each other by certificates of a separate authority.
+# Nodes accept each other by certificates of a separate CA.
 controllers = [{voters}]
 peer.listen = "{peerListen}"{peerAdvertise}
 peer.tls = "require"

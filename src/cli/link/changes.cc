@@ -222,7 +222,7 @@ std::vector<Command> linkChangeCommands() {
        .run = withRouteResponses<runLinkCreate>},
       {.path = "link delete",
        .summary = "Delete a link, and keep its topics as ordinary ones",
-       .details = "The source is not changed, so promoted topics stay fenced there. Topics that were not promoted "
+       .details = "The source is not changed, so promoted topics stay read-only there. Topics that were not promoted "
                   "become writable as they are.",
        .positionals = {{.name = "LINK", .help = "the link"}},
        .flags = withBrokerFlags({{.name = "force", .help = "delete it even if a promotion or a return is unfinished"},

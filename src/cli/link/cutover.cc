@@ -248,7 +248,8 @@ std::vector<Command> linkCutoverCommands() {
       {.path = "link promote",
        .summary = "Move the writing of linked topics to this cluster",
        .details =
-           "The command verifies the copy, compares the access rules, fences the source with an ACL, waits for open "
+           "The command verifies the copy, compares the access rules, denies writes at the source with an ACL (the "
+           "fence), waits for open "
            "transactions and the "
            "last records, verifies those, "
            "and makes all the topics writable at once. It refuses if the lag is over 10 s. Promote topics "
@@ -256,14 +257,15 @@ std::vector<Command> linkCutoverCommands() {
            "If it gives up or is interrupted, it lifts the fence. After a kill, repeat it, or lift the fence with "
            "'mq link return'. For a promoted topic, it restores a fence that was removed.",
        .positionals = {kCutoverTopicNames},
-       .flags = withCutoverFlags({kAllLinkedTopics,
-                                  {.name = "unfenced", .help = "do not fence the source; stop its producers first"},
-                                  {.name = "force", .help = "promote without the source, and lose what was not copied"},
-                                  {.name = "allow-everyone",
-                                   .value = "true|false",
-                                   .help = "the source's allow.everyone.if.no.acl.found, if it hides that setting"},
-                                  kYes,
-                                  kDryRun}),
+       .flags =
+           withCutoverFlags({kAllLinkedTopics,
+                             {.name = "unfenced", .help = "do not deny writes at the source; stop its producers first"},
+                             {.name = "force", .help = "promote without the source, and lose what was not copied"},
+                             {.name = "allow-everyone",
+                              .value = "true|false",
+                              .help = "the source's allow.everyone.if.no.acl.found, if it hides that setting"},
+                             kYes,
+                             kDryRun}),
        .examples = {{"mq link promote --all --force --dry-run", "show what a failover would lose"},
                     {"mq link promote orders payments", "switch two topics together"}},
        .run = withRouteResponses<runLinkPromote>},
@@ -276,7 +278,7 @@ std::vector<Command> linkCutoverCommands() {
            "is mq, and has a table "
            "[link.NAME] for this cluster, copies them exactly; this cluster then follows it again.\n\n"
            "If it gives up or is interrupted, the topics become writable here again; a repetition sends only the rest. "
-           "For a topic that is not promoted, it only lifts the fence.",
+           "For a topic that is not promoted, it only allows writes at the source again.",
        .positionals = {kCutoverTopicNames},
        .flags = withCutoverFlags(
            {kAllLinkedTopics,
@@ -285,7 +287,7 @@ std::vector<Command> linkCutoverCommands() {
              .help = "accept missing tombstones, records that are sent twice, and late writes; a source that is not "
                      "Kafka sets those aside"},
             {.name = "cancel",
-             .help = "make returning topics writable again, and fence the source unless --force is given"},
+             .help = "make returning topics writable again, and deny writes at the source unless --force is given"},
             kDryRun}),
        .run = withRouteResponses<runLinkReturn>},
   };
