@@ -102,7 +102,7 @@ Co<std::vector<Event>> findRecentChanges(Call& call, std::vector<std::string> su
 }
 
 Reply keepCopiedEvent(Call& call) {
-  if (std::optional<Event> event = monitor::eventOf(call.at("event"))) call.service.events().addCopy(std::move(*event));
+  if (std::optional<Event> event = monitor::eventOf(call.at("event"))) call.service.events().insert(std::move(*event));
   co_return Json::object();
 }
 

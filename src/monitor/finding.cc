@@ -2,11 +2,16 @@
 
 #include <algorithm>
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
-#include "base/wording.h"
+#include "monitor/causes.h"
 
 namespace mq::monitor {
+
+Severity severityOfCause(std::string_view cause) {
+  const std::string_view listed = cause.empty() ? "" : causeNamed(cause).severities;
+  return listed == "info" ? Severity::info : listed == "warning" ? Severity::warning : Severity::problem;
+}
 
 Subject Subject::broker(NodeId id) { return {Kind::broker, std::to_string(id.value())}; }
 
@@ -31,6 +36,14 @@ std::vector<std::string> Finding::keys() const {
   for (const Subject& one : named)
     if (one.kind != Subject::Kind::cluster) all.push_back(one.key());
   return all;
+}
+
+std::string partitionName(const TopicPartition& one) { return fmt::format("{}:{}", one.topic, one.partition); }
+
+std::string someOf(std::vector<std::string> names, size_t shown) {
+  const std::string more = names.size() > shown ? fmt::format(" and {} more", names.size() - shown) : "";
+  names.resize(std::min(names.size(), shown));
+  return fmt::format("{}{}", fmt::join(names, ", "), more);
 }
 
 void cutEvidence(std::vector<std::string>& evidence, size_t linesMax) {

@@ -19,6 +19,9 @@ enum class Severity : uint8_t {
 };
 inline constexpr std::array<std::string_view, 3> kSeverityNames = {"problem", "warning", "info"};
 
+// As in causes.def. A cause that can have several is a problem, unless its rule says otherwise.
+Severity severityOfCause(std::string_view cause);
+
 // What a finding is about.
 struct Subject {
   enum class Kind : uint8_t { cluster, broker, topic, group, client };  // a cause tends to come before its effects
@@ -38,7 +41,7 @@ struct Subject {
 
 struct Finding {
   std::string cause;  // an id that scripts may rely on, such as "consumer-hung"; causes.def lists all
-  Severity severity = Severity::problem;
+  Severity severity = severityOfCause(cause);
   std::string summary;                            // one sentence
   std::vector<std::string> evidence;              // what was observed, with its figures; one fact each
   std::string next;                               // a command for a shell; names go through shellWord()
@@ -79,6 +82,8 @@ struct TopicScope {
 inline std::string spanText(int64_t ms) { return humanDuration(static_cast<uint64_t>(std::max<int64_t>(ms, 0))); }
 inline std::string spanText(Duration span) { return spanText(span / std::chrono::milliseconds(1)); }
 
+std::string partitionName(const TopicPartition& one);                  // "orders:3"
+std::string someOf(std::vector<std::string> names, size_t shown = 4);  // "a, b, c, d and 3 more"
 void cutEvidence(std::vector<std::string>& evidence, size_t linesMax);
 
 // Names as the last words of a command. "--" precedes them if one could pass for a flag.

@@ -4,8 +4,8 @@
 #include <map>
 #include <tuple>
 
+#include "base/name_pattern.h"
 #include "monitor/causes.h"
-#include "monitor/resources/holders.h"
 
 namespace mq::monitor {
 namespace {

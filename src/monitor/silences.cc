@@ -8,11 +8,11 @@ namespace {
 
 constexpr char kSilencedKind[] = "finding-silenced";
 
-std::optional<Silence> silenceOf(const Json& json) try {
-  return Silence{json.at("cause").get<std::string>(), subjectOf(json.at("subject")), json.at("set_ms").get<int64_t>(),
-                 json.at("until_ms").get<int64_t>(), json.at("principal").get<std::string>()};
+void addIfSilence(const Json& json, Silences& into) try {
+  into.add({json.at("cause").get<std::string>(), subjectOf(json.at("subject")), json.at("set_ms").get<int64_t>(),
+            json.at("until_ms").get<int64_t>(), json.at("principal").get<std::string>()});
 } catch (const Json::exception&) {
-  return std::nullopt;
+  return;
 }
 
 }  // namespace
@@ -25,8 +25,7 @@ void Silences::add(Silence silence) {
 }
 
 void Silences::addAll(const Json& list) {
-  for (const Json& json : list)
-    if (std::optional<Silence> silence = silenceOf(json)) add(std::move(*silence));
+  for (const Json& json : list) addIfSilence(json, *this);
 }
 
 const Silence* Silences::find(const std::string& cause, const Subject& subject) const {
@@ -67,8 +66,7 @@ Silences storedSilences(const EventStore& store, WallMs now) {
   const std::vector<Event> events =
       store.find({.kinds = {kSilencedKind}, .since = now - kSilenceMaxMs, .limit = SIZE_MAX});
   Silences silences;
-  for (const Event& event : events)
-    if (std::optional<Silence> silence = silenceOf(event.details)) silences.add(std::move(*silence));
+  for (const Event& event : events) addIfSilence(event.details, silences);
   return silences;
 }
 

@@ -80,14 +80,12 @@ Co<ClientEvidence> gatherIncidents(Call& call, monitor::IncidentFilter filter, E
 Finding findingOfPresence(Call& call, const ClientEvidence& evidence, const std::string& client) {
   if (evidence.connections == 0 && evidence.findings.empty())
     return {.cause = "client-not-seen",
-            .severity = Severity::info,
             .summary = fmt::format("The brokers have no connection and no incident of {}.", quoteShort(client)),
             .evidence = {"A client that has left without an incident leaves no trace.",
                          "A client whose first request was unreadable is known only by its IP address.",
                          "The name must be a whole client id, user or IP address."},
             .next = "mq help explain client"};
   Finding finding{.cause = "client-seen",
-                  .severity = Severity::info,
                   .summary = evidence.connections == 0
                                  ? fmt::format("Client {} is not connected now.", quoteShort(client))
                                  : fmt::format("Client {} has {}.", quoteShort(client),
@@ -114,7 +112,6 @@ Co<void> explainClient(Call& call, std::string client, Explanation& into) {
   if (evidence.floodedBrokers.empty()) co_return;
   into.findings.push_back(
       {.cause = "incidents-dropped",
-       .severity = Severity::warning,
        .summary = "Some recent incidents were not counted, and this client's may be among them.",
        .evidence = {fmt::format("Broker {} had too many different incidents in one second.",
                                 monitor::someNames(evidence.floodedBrokers)),

@@ -28,7 +28,6 @@ Finding findingOfInstance(const Json& instance, WallMs now) {
   const int64_t ageMs = std::max<int64_t>(now.value() - instance.at("pushed_ms").get<int64_t>(), 0);
   Finding finding{
       .cause = "client-metrics",
-      .severity = Severity::info,
       .summary = fmt::format("Instance {} of {} on {} reported {} {} ago, and is {}.", textOf("instance"),
                              quoteShort(textOf("client_id")), textOf("host"), counted(ranked.size(), "value"),
                              humanDuration(static_cast<uint64_t>(ageMs)), textOf("state")),

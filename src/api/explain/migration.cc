@@ -31,7 +31,6 @@ Co<void> explainLinkedTopic(Call& call, TopicScope scope, Explanation& into) {
   const std::string status = "mq link status " + operandWords({linked->link});
   into.findings.push_back(
       {.cause = "topic-linked",
-       .severity = Severity::info,
        .summary = fmt::format("The topic is {} in the link {}, so it {} writes.", metadata::toString(linked->state),
                               linked->link, linked->isWritable() ? "takes" : "refuses"),
        .evidence = {linked->isCopy() ? linkLagSentence(view.progress()) : "The link no longer copies it."},

@@ -28,7 +28,6 @@ namespace {
 
 Finding undecided(const std::string& topic, const Failure& why) {
   return {.cause = "record-unknown",
-          .severity = Severity::warning,
           .summary = "The record could not be looked up.",
           .evidence = {messageOf(why)},
           .next = fmt::format("mq topic describe {}", shellWord(topic))};

@@ -48,7 +48,6 @@ void addMissingPolicies(Call& call, const security::Principal* principal, std::v
   for (const auto& [policy, topics] : topicsByPolicy)
     into.push_back(
         {.cause = "plugin-missing",
-         .severity = Severity::warning,
          .summary =
              fmt::format("Broker {} has no plugin for the retention policy {}.", context.node(), quoteShort(policy)),
          .evidence = {fmt::format("Where it leads {}, retention deletes nothing.", monitor::someNames(topics)),
@@ -133,8 +132,9 @@ Reply countOwnFindings(Call& call) {
   const WallMs now = call.context.shard().wallNow();
   const monitor::Silences silences = monitor::storedSilences(call.service.events(), now);
   for (const auto& [incident, entry] : call.service.options().clients->entries())
-    if (incident.error != Error::none)
-      sweep.concerns.push_back(monitor::bareRefusalFinding(incident, entry.tally, now));
+    if (incident.error != Error::none && monitor::severityOfRefusal(incident, entry.tally, now) != Severity::info)
+      sweep.concerns.push_back(
+          monitor::explainIncidents({{call.context.node(), incident, entry.tally, ""}}, now).front());
   silences.apply(sweep.concerns, now);
   std::map<Severity, int64_t> counts;
   for (const Finding& finding : sweep.concerns) ++counts[finding.severity];

@@ -79,7 +79,6 @@ struct HeldTopic {
 
 Finding throttleFinding(const std::string& topic, const HeldTopic& held) {
   Finding finding{.cause = "follower-throttled",
-                  .severity = Severity::warning,
                   .summary = fmt::format(
                       "A replication throttle keeps broker {} outside the ISR of {}.", fmt::join(held.followers, ", "),
                       monitor::partitionList(topic, {held.partitions.begin(), held.partitions.end()})),

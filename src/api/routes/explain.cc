@@ -137,7 +137,6 @@ class Inquiry {
     for (const NodeId broker : unavailable) gaps_.push_back(fmt::format("Broker {} did not answer.", broker));
     if (!gaps_.empty())
       findings.push_back({.cause = "evidence-missing",
-                          .severity = Severity::warning,
                           .summary = "Some evidence is missing, so there may be other causes.",
                           .evidence = gaps_,
                           .next = "mq doctor",

@@ -189,7 +189,7 @@ Json groupMemberJson(const MemberStatus& member, WallMs now) {
   }
   json["session_timeout_ms"] = member.sessionTimeout / 1ms;
   json["rebalance_timeout_ms"] = member.rebalanceTimeout / 1ms;
-  json["joined_ms"] = monitor::timeOrNull(member.activity.joined);
+  json["joined_ms"] = nullIfNegative(member.activity.joined.value());
   json["heartbeat_ms"] = now.value() - member.silentFor / 1ms;
   json["awaited"] = awaitedJson(member.awaited);
   return json;
@@ -282,7 +282,7 @@ Reply listGroupLag(Call& call) {
     item["topic"] = partition->topic;
     item["partition"] = partition->partition;
     item["committed"] = orNull(lag.committed);
-    item["committed_ms"] = position == positions.end() ? Json() : monitor::timeOrNull(position->second->committed);
+    item["committed_ms"] = position == positions.end() ? Json() : nullIfNegative(position->second->committed.value());
     item["start"] = offsets ? Json(offsets->start) : Json();
     item["end"] = orNull(lag.end);
     item["lag"] = orNull(lag.records);

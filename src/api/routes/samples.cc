@@ -188,7 +188,12 @@ Reply listSamples(Call& call) {
 // Leaves the check of the cluster's permission to its caller.
 Reply ownDiskForecast(Call& call) {
   constexpr double kMsPerDay = 86'400'000;
-  const monitor::DiskForecast forecast = co_await call.service.resources().diskForecast();
+  monitor::ResourceWatch& watch = call.service.resources();
+  co_await call.service.sampler().refresh();
+  co_await watch.refresh();
+  if (watch.isStale())
+    co_return failure(Error::requestTimedOut, "Broker {} cannot measure its disks.", call.context.node());
+  const monitor::DiskForecast& forecast = watch.diskForecast();
   Json topics = Json::array();
   for (const monitor::TopicGrowth& growth : forecast.topics)
     topics.push_back({{"topic", growth.topic}, {"bytes_per_second", threeDecimals(growth.bytesPerSecond)}});

@@ -9,6 +9,7 @@
 #include "base/saturating.h"
 #include "base/wording.h"
 #include "monitor/history/event_store.h"
+#include "monitor/history/reasons.h"
 #include "wire/text.h"
 
 namespace mq::monitor {
@@ -38,17 +39,6 @@ constexpr std::array<CauseWords, 6> kCauseWords = {{
 const CauseWords& wordsOf(Departure::Cause cause) { return kCauseWords.at(static_cast<size_t>(cause)); }
 
 std::string storedText(std::string_view text) { return std::string(wire::truncated(text, kStoredTextBytesMax)); }
-
-// The details come from a file, so a field may be missing or have another type.
-int64_t storedNumber(const Json& details, std::string_view name) {
-  const auto found = details.find(name);
-  return found != details.end() && found->is_number_integer() ? std::max<int64_t>(found->get<int64_t>(), -1) : -1;
-}
-
-std::string storedString(const Json& details, std::string_view name) {
-  const auto found = details.find(name);
-  return found != details.end() && found->is_string() ? found->get<std::string>() : "";
-}
 
 Rebalance rebalanceOf(const Json& details) {
   return {.began = WallMs(storedNumber(details, "began_ms")),
@@ -97,12 +87,10 @@ void dropEarlierGroup(GroupHistory& history, int32_t generation) {
 
 }  // namespace
 
-Json timeOrNull(WallMs time) { return time.value() < 0 ? Json() : Json(time.value()); }
-
 Json jsonOf(const Rebalance& rebalance) {
   Json json = Json::object();
   json["began_ms"] = rebalance.began.value();
-  json["ended_ms"] = timeOrNull(rebalance.ended);
+  json["ended_ms"] = formats::nullIfNegative(rebalance.ended.value());
   json["generation"] = rebalance.generation;
   json["members"] = rebalance.ended == kNoTimestamp ? Json() : Json(rebalance.members);
   json["reason"] = rebalance.reason;
@@ -121,8 +109,8 @@ Json jsonOf(const Departure& departure) {
   json["reason"] = departure.reason.empty() ? Json() : Json(storedText(departure.reason));
   json["session_timeout_ms"] = member.sessionTimeout / 1ms;
   json["rebalance_timeout_ms"] = member.rebalanceTimeout / 1ms;
-  json["joined_ms"] = timeOrNull(member.activity.joined);
-  json["committed_ms"] = timeOrNull(member.activity.committed);
+  json["joined_ms"] = formats::nullIfNegative(member.activity.joined.value());
+  json["committed_ms"] = formats::nullIfNegative(member.activity.committed.value());
   return json;
 }
 

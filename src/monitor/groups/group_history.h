@@ -34,7 +34,6 @@ inline constexpr std::string_view kDepartureCauses =
 
 Json jsonOf(const coordinator::Rebalance& rebalance);
 Json jsonOf(const coordinator::Departure& departure);
-Json timeOrNull(WallMs time);
 
 std::string shortNameOf(const coordinator::MemberProfile& member);  // escaped, for a sentence
 std::string sentenceOf(const coordinator::Departure& departure);    // without a full stop

@@ -1,24 +1,12 @@
 #include "monitor/groups/group_progress.h"
 
 #include <algorithm>
-#include <cmath>
 
 namespace mq::monitor {
 
 std::optional<int64_t> PartitionProgress::commitIntervalMs() const {
   if (commitGapsMs.back() == 0) return std::nullopt;
   return std::ranges::max(commitGapsMs);  // a rebalance or a shutdown commits early
-}
-
-double loadAgainstPeers(const GroupProgress& progress, const TopicPartition& partition) {
-  constexpr double kRecordsMin = 100;
-  double own = 0, others = 0, peers = 0;
-  for (const auto& [name, known] : progress) {
-    if (name.topic != partition.topic) continue;
-    (name == partition ? own : others) += known.recentRecords;
-    peers += name == partition ? 0 : 1;
-  }
-  return own < kRecordsMin ? 0 : own * peers / std::max(others, 1.0);
 }
 
 // The marker of the previous transaction may lie between the two offsets.
@@ -45,12 +33,6 @@ std::vector<SkippedRecords> addSample(GroupProgress& progress, const admin::Lags
     }
     known.committed = lag.committed;
     known.start = offsets->start;
-    if (known.sampledMs > 0) {
-      known.recentRecords *= std::exp(static_cast<double>(std::min<int64_t>(known.sampledMs - nowMs, 0)) / 60'000);
-      known.recentRecords += static_cast<double>(std::max<int64_t>(offsets->highWatermark - known.end, 0));
-    }
-    known.end = offsets->highWatermark;
-    known.sampledMs = nowMs;
     const int64_t position = lag.committed.value_or(known.firstEnd);
     const bool hasOnlyMarker = lag.records == 1 && lag.ms == 0;
     if (position >= offsets->highWatermark || hasOnlyMarker || waitsForTransaction(position, *offsets))

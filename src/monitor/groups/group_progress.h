@@ -14,8 +14,6 @@ struct PartitionProgress {
   int64_t caughtUpMs = 0;                    // the last sample without a readable record that waited; 0: none
   int64_t movedMs = 0;                       // the last sample with a new committed offset; 0: none
   std::array<int64_t, 2> commitGapsMs = {};  // between the last three such samples
-  int64_t end = 0, sampledMs = 0;            // of the last sample
-  double recentRecords = 0;                  // that were produced; they count less by a factor of e for each minute
 
   // An upper bound of the consumer's commit interval. Nullopt: too few commits were seen.
   std::optional<int64_t> commitIntervalMs() const;
@@ -31,10 +29,6 @@ struct SkippedRecords {
 using GroupProgress = std::map<TopicPartition, PartitionProgress>;
 
 std::vector<SkippedRecords> addSample(GroupProgress& progress, const admin::Lags& lags, const LagReading& reading);
-
-// How many times as many records the partition got lately as the group's other partitions of the topic, on average.
-// Zero if there are no others, or too few records to tell.
-double loadAgainstPeers(const GroupProgress& progress, const TopicPartition& partition);
 
 // Whether an open transaction keeps a read_committed consumer at this offset.
 bool waitsForTransaction(int64_t offset, const PartitionOffsets& offsets);

@@ -1,7 +1,6 @@
 // GroupView: a group's status with its present lag, as a principal may see them.
 #pragma once
 #include <map>
-#include <string>
 
 #include "monitor/groups/lag_reading.h"
 

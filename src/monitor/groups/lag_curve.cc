@@ -63,11 +63,8 @@ void LagCurve::add(const LagPoint& point, size_t pointsMax) {
   points_.erase(points_.begin() + static_cast<std::ptrdiff_t>(closest));
 }
 
-std::optional<LagRates> LagCurve::rates(const LagPoint& present) const {
-  return rates(present, std::max(kRateWindowMs, kPausesInRateWindow * usualPauseMs()));
-}
-
-std::optional<LagRates> LagCurve::rates(const LagPoint& present, int64_t windowMaxMs) const {
+std::optional<LagRates> LagCurve::rates(const LagPoint& present, std::optional<int64_t> withinMs) const {
+  const int64_t windowMaxMs = withinMs.value_or(std::max(kRateWindowMs, kPausesInRateWindow * usualPauseMs()));
   double produced = 0, consumed = 0;
   int64_t windowMs = 0;
   const LagPoint* later = &present;

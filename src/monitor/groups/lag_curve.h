@@ -34,8 +34,7 @@ class LagCurve {
 
   // Over up to 30 s before `present`, or over several pauses of a group that commits rarely. Nullopt: less than 5 s can
   // be compared with it.
-  std::optional<LagRates> rates(const LagPoint& present) const;
-  std::optional<LagRates> rates(const LagPoint& present, int64_t windowMaxMs) const;
+  std::optional<LagRates> rates(const LagPoint& present, std::optional<int64_t> withinMs = std::nullopt) const;
   // For how long the group usually commits nothing although records wait. 0 until that has happened twice.
   int64_t usualPauseMs() const;
 

@@ -16,9 +16,7 @@ constexpr size_t kOffsetChangeBytesMax = 2_MiB;
 uint64_t writeLines(File& file, uint64_t position, const std::vector<PackedEventRef>& events) {
   std::string chunk;
   for (size_t i = 0; i < events.size(); ++i) {
-    Event event = events[i]->withoutTopics();
-    event.topics = events[i]->event.topics;
-    chunk += formats::jsonText(jsonOf(event));
+    chunk += formats::jsonText(jsonOf(events[i]->unpacked(events[i]->event.topics)));
     chunk += '\n';
     if (chunk.size() < kChunkBytes && i + 1 < events.size()) continue;
     file.write(position, asBytes(chunk));
@@ -63,12 +61,13 @@ PackedEvent::PackedEvent(Event whole)
   bytes += changeBytes + event.principal.size() + event.address.size();
 }
 
-Event PackedEvent::withoutTopics(const std::function<bool(const Change&)>& wants) const {
+Event PackedEvent::unpacked(TopicPartitions topics, const std::function<bool(const Change&)>& wants) const {
   Event whole{.time = event.time,
               .kind = event.kind,
               .subject = event.subject,
               .summary = event.summary,
               .details = formats::parseJson(details).value_or(Json::object()),
+              .topics = std::move(topics),
               .recorder = event.recorder,
               .entry = event.entry,
               .number = event.number,

@@ -15,8 +15,8 @@ struct PackedEvent {
   static constexpr size_t kChangeBytesMax = 512_KiB;  // further changes of an event are only counted
 
   explicit PackedEvent(Event whole);
-  // Without the topics, which may be many, and with the changes that `wants` accepts (null: all).
-  Event withoutTopics(const std::function<bool(const Change&)>& wants = nullptr) const;
+  // With the changes that `wants` accepts (null: all), and with these topics, because its own may be many.
+  Event unpacked(TopicPartitions topics, const std::function<bool(const Change&)>& wants = nullptr) const;
 
   Event event;  // without details, and without the values of its changes
   std::string details;

@@ -104,16 +104,12 @@ std::vector<Event> newestOf(PackedEvents found, const EventQuery& query) {
   keepNewest(found, query.limit);
   std::vector<Event> events;
   for (const PackedEvent* packed : found) {
-    Event& event =
-        events.emplace_back(packed->withoutTopics([&](const Change& change) { return matchesChange(change, query); }));
-    if (query.affected) shorten(event);
-    if (!query.topic) {
-      event.topics = firstPartitions(packed->event.topics);
-      continue;
-    }
-    std::vector<int32_t> partitions = *partitionsOfTopic(packed->event, *query.topic);
-    if (query.partition && !partitions.empty()) partitions = {*query.partition};
-    event.topics = {{*query.topic, std::move(partitions)}};
+    TopicPartitions topics = query.topic
+                                 ? TopicPartitions{{*query.topic, *partitionsOfTopic(packed->event, *query.topic)}}
+                                 : firstPartitions(packed->event.topics);
+    if (query.topic && query.partition && !topics[0].second.empty()) topics[0].second = {*query.partition};
+    events.push_back(packed->unpacked(std::move(topics), [&](const Change& one) { return matchesChange(one, query); }));
+    if (query.affected) shorten(events.back());
   }
   return events;
 }
@@ -187,12 +183,8 @@ Event EventStore::record(const controller::Event& change) {
   Event event = storedEventOf(change, node_);
   event.number = nextNumber_++;
   const PackedEventRef packed = insert(std::move(event));
-  Event kept = packed->withoutTopics();
-  kept.topics = packed->event.topics;
-  return kept;
+  return packed->unpacked(packed->event.topics);
 }
-
-void EventStore::addCopy(Event event) { insert(std::move(event)); }
 
 void EventStore::add(const controller::Event& change) {
   lastChange_ = {.order = change.offset, .number = lastChange_.order == change.offset ? lastChange_.number + 1 : 0};

@@ -33,7 +33,7 @@ class EventStore final : public controller::EventLog {
   void record(std::string kind, std::string subject, std::string summary, Json details = Json::object());
   // An administrative event that is not part of the metadata log. Returns it as it is kept.
   Event record(const controller::Event& change);
-  void addCopy(Event event);  // of such an event of another broker
+  PackedEventRef insert(Event event);  // as it is, such as the copy from another broker
   // Newest first. findEvents() in event_search.h asks all brokers.
   std::vector<Event> find(const EventQuery& query) const;
   // The same as two lists of up to query.limit each: the changes of the metadata, and the other events.
@@ -50,7 +50,6 @@ class EventStore final : public controller::EventLog {
   using Kinds = std::map<std::string, Kind, std::less<>>;
 
   static void keep(Kinds& kinds, PackedEventRef event);
-  PackedEventRef insert(Event event);
   Co<void> saveWhileNeeded();
   Co<void> save();
 

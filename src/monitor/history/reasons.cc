@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <ranges>
 
-#include "base/wording.h"
+#include "monitor/finding.h"
 
 namespace mq::monitor {
 namespace {
@@ -42,14 +42,18 @@ std::vector<std::string> kindsIn(std::string_view choices) {
   return kinds;
 }
 
-NodeId nodeIn(const Event& event, std::string_view name) {
-  const auto found = event.details.find(name);
-  return found != event.details.end() && found->is_number_integer() ? NodeId(found->get<int32_t>()) : kNoNode;
+int64_t storedNumber(const Json& details, std::string_view name) {
+  const auto found = details.find(name);
+  return found != details.end() && found->is_number_integer() ? std::max<int64_t>(found->get<int64_t>(), -1) : -1;
 }
 
-std::string reasonIn(const Event& event) {
-  const auto found = event.details.find("reason");
-  return found != event.details.end() && found->is_string() ? found->get<std::string>() : "";
+std::string storedString(const Json& details, std::string_view name) {
+  const auto found = details.find(name);
+  return found != details.end() && found->is_string() ? found->get<std::string>() : "";
+}
+
+NodeId nodeIn(const Event& event, std::string_view name) {
+  return NodeId(static_cast<int32_t>(storedNumber(event.details, name)));
 }
 
 std::string sentenceOf(const Event& event) {
@@ -77,12 +81,9 @@ std::string datedSentenceOf(const Event& event, WallMs now) {
 }
 
 std::string partitionList(std::string_view topic, const std::vector<int32_t>& partitions) {
-  constexpr size_t kNamed = 4;
-  std::string list;
-  for (const int32_t index : partitions | std::views::take(kNamed))
-    list += fmt::format("{}{}:{}", list.empty() ? "" : ", ", topic, index);
-  if (partitions.size() > kNamed) list += fmt::format(" and {} more", partitions.size() - kNamed);
-  return list;
+  std::vector<std::string> names(partitions.size());
+  std::ranges::transform(partitions, names.begin(), [&](int32_t index) { return fmt::format("{}:{}", topic, index); });
+  return someOf(std::move(names));
 }
 
 }  // namespace mq::monitor

@@ -12,9 +12,11 @@ inline constexpr std::string_view kTimelineKinds = "leader-moved|leader-lost|unc
 
 std::vector<std::string> kindsIn(std::string_view choices);  // "a|b"
 
-// What a change of the metadata has in its details. kNoNode or empty if it has not.
+// The details of an event come from a file. A field that is missing or has another type is -1, empty or kNoNode.
+int64_t storedNumber(const Json& details, std::string_view name);
+std::string storedString(const Json& details, std::string_view name);
 NodeId nodeIn(const Event& event, std::string_view name);
-std::string reasonIn(const Event& event);
+inline std::string reasonIn(const Event& event) { return storedString(event.details, "reason"); }
 
 // "Broker 2 left the ISR because its process ended." It names no topic.
 std::string sentenceOf(const Event& event);

@@ -133,14 +133,14 @@ void Sampler::count(const TopicIdPartition& id, const replica::Activity& activit
   uint64_t stored = activity.bytesCopied;
   if (activity.bytesIn > 0)
     stored = before && *before <= appendedTotal ? appendedTotal - *before : std::min(appendedTotal, activity.bytesIn);
-  appended.bytes += static_cast<double>(stored);
   const Instant now = context_.shard().now();
-  appended.recentBytes = appended.recentBytesAt(now) + static_cast<double>(stored);
-  appended.recentAt = now;
+  appended.bytes = appended.bytesAt(now, false) + static_cast<double>(stored);
+  appended.recentBytes = appended.bytesAt(now, true) + static_cast<double>(stored);
+  appended.at = now;
 }
 
-double Sampler::Appended::recentBytesAt(Instant now) const {
-  return recentBytes * std::exp((recentAt - now) / kRecentAppendMemory);
+double Sampler::Appended::bytesAt(Instant now, bool isRecent) const {
+  return (isRecent ? recentBytes : bytes) * std::exp((at - now) / (isRecent ? kRecentAppendMemory : kAppendMemory));
 }
 
 void Sampler::advance(WallMs wall, Instant now) {
@@ -156,30 +156,20 @@ void Sampler::advance(WallMs wall, Instant now) {
   if (periods_.size() > kProducePeriods) periods_.pop_back();
 
   if (now - agedAt_ < kAgeEvery) return;
-  const double factor = std::exp((std::exchange(agedAt_, now) - now) / kAppendMemory);
-  for (auto& [id, appended] : appended_) appended.bytes *= factor;
+  agedAt_ = now;
   std::erase_if(appended_, [&](const auto& row) {
-    return row.second.bytes < kAppendedBytesMin || context_.image().partition(row.first) == nullptr;
+    return row.second.bytesAt(now, false) < kAppendedBytesMin || context_.image().partition(row.first) == nullptr;
   });
 }
 
-std::vector<std::pair<TopicIdPartition, double>> Sampler::appendRates() const {
+AppendRates Sampler::appendRates(bool isRecent) const {
   // A burst in the first seconds must not pass for a steady rate.
-  const FractionalSeconds observed = std::max(uptime(), kAgeEvery);
-  const double weightedSeconds = kAppendMemory.count() * (1 - std::exp(-observed / kAppendMemory));
-  std::vector<std::pair<TopicIdPartition, double>> rates;
-  rates.reserve(appended_.size());
+  const FractionalSeconds observed = std::max<Duration>(uptime(), isRecent ? 1s : kAgeEvery);
+  const FractionalSeconds memory = isRecent ? kRecentAppendMemory : kAppendMemory;
+  const double weightedSeconds = memory.count() * (1 - std::exp(-observed / memory));
+  AppendRates rates;
   for (const auto& [id, appended] : appended_)
-    if (appended.bytes > 0) rates.emplace_back(id, appended.bytes / weightedSeconds);
-  return rates;
-}
-
-std::vector<std::pair<TopicIdPartition, double>> Sampler::recentAppendRates() const {
-  const FractionalSeconds observed = std::max<Duration>(uptime(), 1s);
-  const double weightedSeconds = kRecentAppendMemory.count() * (1 - std::exp(-observed / kRecentAppendMemory));
-  std::vector<std::pair<TopicIdPartition, double>> rates;
-  for (const auto& [id, appended] : appended_)
-    if (const double bytes = appended.recentBytesAt(std::max(collectedAt_, appended.recentAt));
+    if (const double bytes = appended.bytesAt(std::max(collectedAt_, appended.at), isRecent);
         bytes >= kAppendedBytesMin)
       rates.emplace_back(id, bytes / weightedSeconds);
   return rates;

@@ -27,6 +27,8 @@ inline constexpr int64_t kSampledMs = 3'600'000;
 // The counts of the buckets of a metrics::Histogram that are not zero, by bucket.
 using Latencies = std::vector<std::pair<uint32_t, uint32_t>>;
 
+using AppendRates = std::vector<std::pair<TopicIdPartition, double>>;
+
 struct Sample {
   int64_t startMs = 0;  // a multiple of kSampleMs
   Duration covered{0};  // less than kSampleMs for the first and the current sample
@@ -55,8 +57,7 @@ class Sampler {
   const Heat& heat(int64_t windowMs) const { return windowMs <= Heat::kColumns * kSampleMs ? fineHeat_ : coarseHeat_; }
   const std::deque<ProducePeriod>& periods() const { return periods_; }  // the last three, newest first
   // The bytes per second that each replica has stored. Older bytes count less: by a factor of e for each hour.
-  std::vector<std::pair<TopicIdPartition, double>> appendRates() const;
-  std::vector<std::pair<TopicIdPartition, double>> recentAppendRates() const;  // the same for each 30 s
+  AppendRates appendRates(bool isRecent = false) const;  // `isRecent`: for each 30 s
   DiskSpace diskSpace() const { return diskSpace_(); }
   Duration uptime() const { return collectedAt_ - startedAt_; }
 
@@ -67,12 +68,11 @@ class Sampler {
   };
 
   struct Appended {
-    double bytes = 0;                              // as stored, weighted by age as of agedAt_
+    double bytes = 0, recentBytes = 0;  // as stored, weighted by age as of `at`
+    Instant at = {};
     std::optional<uint64_t> total = std::nullopt;  // the log's counter at the last collection
-    double recentBytes = 0;                        // weighted as of recentAt
-    Instant recentAt = {};
 
-    double recentBytesAt(Instant now) const;
+    double bytesAt(Instant now, bool isRecent) const;
   };
 
   Co<void> run();

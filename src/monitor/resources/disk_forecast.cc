@@ -7,7 +7,6 @@
 #include "admin/context.h"
 #include "base/saturating.h"
 #include "monitor/history/sampler.h"
-#include "storage/last_runs.h"
 #include "tier/plans.h"
 
 namespace mq::monitor {
@@ -19,8 +18,6 @@ constexpr size_t kReplicasPerTurn = 2000;
 constexpr int64_t kForecastPerObserved = int64_t{7} * 24;
 constexpr int64_t kYearMs = 365LL * 86'400'000;
 constexpr Duration kRecentWindowMax = 2min;
-
-using AppendRates = std::vector<std::pair<TopicIdPartition, double>>;
 
 // Retention deletes whole segments, so a log may exceed its limit by one.
 double largestLogSize(const config::TopicSettings& settings, double bytesPerSecond) {
@@ -39,13 +36,7 @@ std::vector<TopicGrowth> growthOfReplicas(replica::Partitions& partitions, const
     replica::Partition* partition = partitions.find(id);
     if (partition == nullptr) continue;
     const double left = largestLogSize(partition->settings(), rate) - static_cast<double>(partition->sizeBytes());
-    if (left <= 0) continue;
-    growths.push_back({partition->name().topic, rate, left, partition->settings().cleanup.compacts});
-    storage::Log* log = partition->tieredLog();
-    if (const auto run = log != nullptr ? storage::lastRunsOf(*log).compaction : std::nullopt) {
-      growths.back().recordsRead = run->recordsRead;
-      growths.back().recordsKept = run->recordsKept;
-    }
+    if (left > 0) growths.push_back({partition->name().topic, rate, left});
   }
   return growths;
 }
@@ -97,11 +88,9 @@ Co<DiskForecast> forecastAtRates(admin::Context& context, const DiskScope& scope
     };
     const std::vector<TopicGrowth> replicas = co_await context.shard().call(turn.first, std::move(look));
     for (const TopicGrowth& replica : replicas) {
-      TopicGrowth& topic = topics.try_emplace(replica.topic, replica.topic, 0, 0, replica.isCompacted).first->second;
+      TopicGrowth& topic = topics.try_emplace(replica.topic, replica.topic).first->second;
       topic.bytesPerSecond += replica.bytesPerSecond;
       topic.bytesLeft += replica.bytesLeft;
-      topic.recordsRead += replica.recordsRead;
-      topic.recordsKept += replica.recordsKept;
       forecast.bytesPerSecond += replica.bytesPerSecond;
       forecast.bytesLeft += replica.bytesLeft;
       endsAndRates.emplace_back(replica.bytesLeft / replica.bytesPerSecond, replica.bytesPerSecond);
@@ -127,11 +116,6 @@ std::string growthLine(const TopicGrowth& growth) {
   std::string limit = "Retention does not limit it";
   if (!std::isinf(growth.bytesLeft))
     limit = fmt::format("Retention ends that after another {}", bytesOfRate(growth.bytesLeft));
-  else if (growth.recordsRead > 0)
-    limit = fmt::format("Its last compaction removed {} of {}", growth.recordsRead - growth.recordsKept,
-                        counted(growth.recordsRead, "record"));
-  else if (growth.isCompacted)
-    limit = "It is compacted, but this broker has not compacted its local log since its start";
   return fmt::format("The topic {} grows by {} per hour. {}.", growth.topic, bytesOfRate(growth.bytesPerSecond * 3600),
                      limit);
 }
@@ -171,7 +155,7 @@ Co<DiskForecast> forecastDisk(admin::Context& context, Sampler& sampler, const D
     if (1000 * room / growth.perSecond > static_cast<double>(horizonMs)) continue;
     const double otherRate =
         std::min(otherFiles.steadyGrowth(growth.window).value_or(Growth()).perSecond, growth.perSecond);
-    AppendRates rates = growth.window <= kRecentWindowMax ? sampler.recentAppendRates() : sampler.appendRates();
+    AppendRates rates = sampler.appendRates(growth.window <= kRecentWindowMax);
     DiskForecast steady = co_await forecastAtRates(context, scope, std::move(rates), otherRate);
     if (!steady.fullInMs || *steady.fullInMs > horizonMs) continue;
     steady.observed = growth.observed;
@@ -221,7 +205,6 @@ Finding diskSpaceFinding(NodeId broker, const DiskForecast& forecast) {
   const int64_t leftMs = forecast.fullInMs.value_or(kYearMs);
   const std::string disk = forecast.path.empty() ? "disk" : "disk " + forecast.path;
   return {.cause = "disk-space",
-          .severity = Severity::info,
           .summary = leftMs < kYearMs
                          ? fmt::format("The {} of broker {} is full in about {}.", disk, broker, spanText(leftMs))
                          : fmt::format(

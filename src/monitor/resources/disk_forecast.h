@@ -16,8 +16,6 @@ struct TopicGrowth {
   std::string topic;
   double bytesPerSecond = 0;
   double bytesLeft = 0;  // until retention stops the growth; infinite if it does not
-  bool isCompacted = false;
-  uint64_t recordsRead = 0, recordsKept = 0;  // by the last compaction of each replica
 };
 
 // One file system of the broker.

@@ -11,14 +11,6 @@ struct WatchedSpace {
   std::map<std::string, uint64_t> bytesByTopic = {};
 };
 
-// Empty for a broker with one directory, which need not list its replicas.
-Co<admin::DiskLayout> layoutOfSeveral(admin::Context& context) {
-  if (!context.disks().isSeveral()) co_return admin::DiskLayout();
-  admin::DiskLayout layout = co_await admin::readDiskLayout(context);
-  layout.disks = admin::disksThatCanFill(context.disks());
-  co_return std::move(layout);
-}
-
 // `whole` is the result if the layout has no disk that is online.
 std::vector<WatchedSpace> watchedSpaces(const admin::DiskLayout& layout, WatchedSpace whole) {
   std::vector<WatchedSpace> spaces;
@@ -55,7 +47,11 @@ void suggestDiskMove(NodeId broker, const admin::DiskLayout& layout, const std::
 }  // namespace
 
 Co<std::vector<DiskWatch::Row>> DiskWatch::measure(std::map<std::string, uint64_t> bytesByTopic) {
-  const admin::DiskLayout layout = co_await layoutOfSeveral(context_);
+  admin::DiskLayout layout;  // a broker with one directory need not list its replicas
+  if (context_.disks().isSeveral()) {
+    layout = co_await admin::readDiskLayout(context_);
+    layout.disks = admin::disksThatCanFill(context_.disks());
+  }
   const auto spaces = watchedSpaces(layout, {{sampler_.diskSpace()}, {kHomeDisk}, std::move(bytesByTopic)});
   std::optional<std::vector<admin::DiskMove>> plan;
   std::vector<Row> rows;
@@ -76,18 +72,7 @@ Co<std::vector<DiskWatch::Row>> DiskWatch::measure(std::map<std::string, uint64_
   std::ranges::stable_sort(rows, {}, [](const Row& row) {
     return std::tuple(severityOf(row.use), row.forecast.fullInMs.value_or(INT64_MAX), -row.use.share());
   });
-  mostUrgent_ = rows.front().forecast.path;
   co_return std::move(rows);
-}
-
-Co<DiskForecast> DiskWatch::soonestFull() {
-  const admin::DiskLayout layout = co_await layoutOfSeveral(context_);
-  const auto spaces = watchedSpaces(layout, {{sampler_.diskSpace()}, {kHomeDisk}});
-  const WatchedSpace* chosen = &spaces.front();
-  for (const WatchedSpace& watched : spaces)
-    if (watched.scope.path == mostUrgent_) chosen = &watched;
-  const Trends& trends = trends_[*chosen->disks.begin()];
-  co_return co_await forecastDisk(context_, sampler_, chosen->scope, trends.used, trends.otherFiles);
 }
 
 }  // namespace mq::monitor

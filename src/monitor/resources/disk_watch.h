@@ -14,7 +14,6 @@ class DiskWatch {
   };
   // Adds to the trends. `bytesByTopic` is of the whole broker. There is at least one row, and the most urgent is first.
   Co<std::vector<Row>> measure(std::map<std::string, uint64_t> bytesByTopic);
-  Co<DiskForecast> soonestFull();  // of the most urgent file system at the last measurement
 
  private:
   struct Trends {
@@ -25,7 +24,6 @@ class DiskWatch {
   admin::Context& context_;
   Sampler& sampler_;
   std::map<DiskIndex, Trends> trends_;  // by the first disk of the file system
-  std::string mostUrgent_;              // its DiskScope::path
 };
 
 }  // namespace mq::monitor

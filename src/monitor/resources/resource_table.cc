@@ -186,15 +186,12 @@ Finding pressureFinding(NodeId broker, const ResourceUse& use) {
                     amountText(use, first.amount));
     finding.culprit = first.subject;
     if (first.subject) finding.next = first.subject->explainCommand();
-  } else if (!use.holders.empty()) {
-    finding.evidence.push_back(fmt::format("No holder stands out: {} holds the most, {}.", use.holders[0].label,
-                                           amountText(use, use.holders[0].amount)));
   }
   finding.summary += '.';
   if (!use.next.empty()) finding.next = use.next;
-  for (size_t i = 1; i < use.holders.size(); ++i)
+  for (size_t i = hasCulprit(use) ? 1 : 0; i < use.holders.size(); ++i)
     finding.evidence.push_back(
-        fmt::format("Besides, {} holds {}.", use.holders[i].label, amountText(use, use.holders[i].amount)));
+        fmt::format("Of that, {} holds {}.", use.holders[i].label, amountText(use, use.holders[i].amount)));
   finding.evidence.insert(finding.evidence.end(), use.notes.begin(), use.notes.end());
   if (!row.advice.empty()) finding.evidence.emplace_back(row.advice);
   return finding;
@@ -253,7 +250,6 @@ std::vector<Finding> judgeResources(NodeId broker, const std::vector<ResourceUse
     }
   }
   findings.push_back({.cause = "resource-use",
-                      .severity = Severity::info,
                       .summary = fmt::format("Broker {} has room in these resources.", broker),
                       .evidence = std::move(others),
                       .next = fmt::format("mq broker describe {}", broker),

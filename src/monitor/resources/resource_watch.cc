@@ -1,6 +1,7 @@
 #include "monitor/resources/resource_watch.h"
 
 #include <cmath>
+#include <ranges>
 
 #include "admin/disk_layout.h"
 #include "admin/group_status.h"
@@ -26,15 +27,9 @@ constexpr uint64_t kNamedFrom = 100;  // fewer groups or transactional ids are n
 
 // The lowest file descriptor that a client's connection may not keep.
 uint64_t clientDescriptorsEnd(const Network& network, uint64_t descriptorsMax) {
-  uint64_t low = 0, high = std::min<uint64_t>(descriptorsMax, INT32_MAX);
-  while (low < high) {
-    const uint64_t middle = (low + high) / 2;
-    if (network.isReserved(static_cast<int>(middle), Port::kafka))
-      high = middle;
-    else
-      low = middle + 1;
-  }
-  return low;
+  const auto all = std::views::iota(0, static_cast<int>(std::min<uint64_t>(descriptorsMax, INT32_MAX)));
+  return std::ranges::partition_point(all, [&](int one) { return !network.isReserved(one, Port::kafka); }) -
+         all.begin();
 }
 
 uint64_t lessOrZero(uint64_t from, uint64_t amount) { return from - std::min(from, amount); }
@@ -374,11 +369,6 @@ Co<void> ResourceWatch::measure() {
   measuredAt_ = shard.now();
 }
 
-Co<DiskForecast> ResourceWatch::diskForecast() {
-  co_await sampler_.refresh();
-  co_return co_await diskWatch_.soonestFull();
-}
-
 Co<std::vector<Finding>> ResourceWatch::findings() {
   co_await sampler_.refresh();
   co_await refresh();
@@ -397,7 +387,6 @@ Co<std::vector<Finding>> ResourceWatch::findings() {
   if (isStale() || age > kMeasureEvery + kTableStaleAfter) {
     findings.push_back(
         {.cause = "evidence-missing",
-         .severity = Severity::warning,
          .summary = fmt::format("Broker {} cannot measure its disk, connections and memory now.", broker),
          .evidence = {"The measurement has not ended. Ask again; if this stays, a shard or a thread pool hangs."},
          .next = "mq doctor",

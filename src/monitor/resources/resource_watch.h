@@ -45,7 +45,7 @@ class ResourceWatch {
 
   Co<std::vector<Finding>> findings();  // of a refreshed table
   std::vector<metrics::ResourceSeries> series() const;
-  Co<DiskForecast> diskForecast();
+  const DiskForecast& diskForecast() const { return disks_.at(0).forecast; }  // the most urgent; needs a table
   // By topic: what is wrong with the last deletion or compaction in one of its led partitions. Found while measuring.
   using LogConcerns = std::map<std::string, std::vector<Finding>>;
   const LogConcerns& concernsOfLogs() const { return logConcerns_; }

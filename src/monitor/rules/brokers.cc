@@ -40,37 +40,27 @@ BrokerRoles rolesOfBroker(const metadata::Image& image, NodeId broker) {
 Finding stateFinding(const metadata::Broker& broker, const BrokerRoles& roles, bool hasAnswered) {
   const Outage outage = controller::outageOf(broker);
   const auto say = [&](std::string_view what) { return fmt::format("Broker {} {}.", broker.id, what); };
-  const std::string events = "mq cluster events --kind broker";
   if (outage == Outage::died)
-    return {.cause = "broker-dead", .summary = say("is down: its process ended without a shutdown"), .next = events};
-  if (outage == Outage::silent || outage == Outage::fenced) {
+    return {.cause = "broker-dead", .summary = say("is down: its process ended without a shutdown")};
+  if (outage == Outage::silent || outage == Outage::fenced)
     return {.cause = "broker-unresponsive",
-            .summary = say("is fenced: it hangs, its machine is down, or the network to it is cut"),
-            .next = events};
-  }
+            .summary = say("is fenced: it hangs, its machine is down, or the network to it is cut")};
   if (outage == Outage::stalled)
-    return {.cause = "broker-unresponsive", .summary = say("is stalled: " + broker.whyStalled), .next = events};
-  if (outage == Outage::stopped) return {.cause = "broker-stopped", .summary = say("was shut down"), .next = events};
-  if (outage == Outage::restarted) {
-    return {.cause = "broker-starting",
-            .severity = Severity::warning,
-            .summary = say("has registered, and is still opening its logs"),
-            .next = events};
-  }
+    return {.cause = "broker-unresponsive", .summary = say("is stalled: " + broker.whyStalled)};
+  if (outage == Outage::stopped) return {.cause = "broker-stopped", .summary = say("was shut down")};
+  if (outage == Outage::restarted)
+    return {.cause = "broker-starting", .summary = say("has registered, and is still opening its logs")};
   if (!hasAnswered) {
     return {.cause = "broker-unknown",
-            .severity = Severity::warning,
             .summary = say("does not answer, and no controller has fenced it yet"),
             .next = "mq doctor"};
   }
   if (roles.outOfSync > 0) {
     return {.cause = "broker-out-of-sync",
-            .severity = Severity::warning,
             .summary = say("is online, but outside the ISR of " + counted(roles.outOfSync, "partition")),
             .next = fmt::format("mq topic describe {}", operandWords({roles.outOfSyncExample}))};
   }
   return {.cause = "broker-online",
-          .severity = Severity::info,
           .summary = say("is online and in sync"),
           .next = fmt::format("mq broker describe {}", broker.id)};
 }
@@ -136,6 +126,7 @@ Finding explainBrokerState(const metadata::Image& image, NodeId broker, bool has
   const metadata::Broker* registered = image.broker(broker);
   const BrokerRoles roles = rolesOfBroker(image, broker);
   Finding state = stateFinding(*registered, roles, hasAnswered);
+  if (state.next.empty()) state.next = "mq cluster events --kind broker";
   state.evidence.push_back(
       fmt::format("By the metadata, it has {} and leads {}.", counted(roles.replicas, "replica"), roles.led));
   if (roles.offline > 0)

@@ -19,20 +19,13 @@ constexpr size_t kListedNamesMax = 5;
 constexpr uint64_t kErrorsForRepeated = 5, kLoginsForRepeated = 10;
 constexpr int64_t kErrorLastingMs = 10'000;
 
-struct ClientTrouble {
-  Incident incident;
-  std::optional<std::string> cure;
-  security::IncidentTally tally;
+// The sum of the incidents that differ only in their client and broker.
+struct ClientTrouble : BrokerIncident {
   Subject subject;
   Severity refusalSeverity;
-  std::string remark, quota;
   std::set<std::string> clientIds = {}, hosts = {}, brokers = {};
   std::set<std::string> clients = {};  // the ids and hosts, as in Finding::resources
 };
-
-Subject subjectOfIncident(const Incident& incident) {
-  return {Subject::Kind::client, incident.clientId.empty() ? incident.host : incident.clientId};
-}
 
 // The user of a command or of the console has seen the error already.
 bool isOwnTool(std::string_view clientId) { return clientId == "mq" || clientId == "mq-api"; }
@@ -147,9 +140,8 @@ Finding describeThrottling(const ClientTrouble& trouble) {
   const std::string what =
       fmt::format("{} was throttled by the quota {}",
                   incident.principal.empty() ? someNames(trouble.hosts) : incident.principal, incident.action);
-  std::vector<std::string> evidence = {
-      fmt::format("The quota on each broker was {}.", trouble.tally.reason),
-      fmt::format("The longest delay was {}.", humanDuration(static_cast<uint64_t>(trouble.tally.longestDelay / 1ms)))};
+  std::vector<std::string> evidence = {fmt::format("The quota on each broker was {}.", trouble.tally.reason),
+                                       fmt::format("The longest delay was {}.", spanText(trouble.tally.longestDelay))};
   if (!trouble.tally.topics.empty())
     evidence.push_back(fmt::format("It produced to {}.", someNames(trouble.tally.topics)));
   if (!trouble.cure)
@@ -158,11 +150,7 @@ Finding describeThrottling(const ClientTrouble& trouble) {
             .evidence = evidence,
             .next = "mq quota list"};
   evidence.emplace_back("The quota may be meant. A higher one leaves less of the broker to other clients.");
-  return {.cause = "throttled",
-          .severity = Severity::warning,
-          .summary = what + ".",
-          .evidence = evidence,
-          .basis = {trouble.quota}};
+  return {.cause = "throttled", .summary = what + ".", .evidence = evidence, .basis = {trouble.quota}};
 }
 
 std::vector<std::string> resourcesOfTrouble(const ClientTrouble& trouble) {
@@ -200,9 +188,7 @@ std::vector<std::string> consumersHeldBy(const Incident& incident, std::vector<s
 }
 
 Finding findingOfTrouble(const ClientTrouble& trouble, WallMs now) {
-  const auto ago = [&](WallMs time) {
-    return humanDuration(static_cast<uint64_t>(std::max<int64_t>(now - time, 0))) + " ago";
-  };
+  const auto ago = [&](WallMs time) { return spanText(now - time) + " ago"; };
   const Incident::Kind kind = trouble.incident.kind;
   Finding finding = kind == Incident::Kind::denied        ? describeDenial(trouble)
                     : kind == Incident::Kind::loginFailed ? describeFailedLogin(trouble)
@@ -231,10 +217,7 @@ Finding findingOfTrouble(const ClientTrouble& trouble, WallMs now) {
 }  // namespace
 
 std::string someNames(const std::set<std::string>& names) {
-  std::vector<std::string> listed(names.begin(), names.end());
-  listed.resize(std::min(names.size(), kListedNamesMax));
-  return fmt::format("{}{}", fmt::join(listed, ", "),
-                     names.size() > listed.size() ? fmt::format(" and {} more", names.size() - listed.size()) : "");
+  return someOf({names.begin(), names.end()}, kListedNamesMax);
 }
 
 std::optional<security::Resource> resourceOf(const Incident& incident) {
@@ -274,12 +257,6 @@ Severity severityOfRefusal(const Incident& incident, const security::IncidentTal
   return weight == ErrorWeight::ifLasting ? Severity::info : Severity::warning;
 }
 
-Finding bareRefusalFinding(const Incident& incident, const security::IncidentTally& tally, WallMs now) {
-  return {.cause = "request-refused",
-          .severity = severityOfRefusal(incident, tally, now),
-          .subject = subjectOfIncident(incident)};
-}
-
 std::vector<Finding> explainIncidents(std::vector<BrokerIncident> incidents, WallMs now) {
   std::ranges::stable_sort(incidents, std::greater(), [](const BrokerIncident& one) { return one.tally.last; });
   std::vector<ClientTrouble> troubles;
@@ -287,11 +264,11 @@ std::vector<Finding> explainIncidents(std::vector<BrokerIncident> incidents, Wal
   for (auto& [broker, incident, tally, cure, remark, quota] : incidents) {
     // Each client is judged alone: one error for each of many clients is no repetition.
     const Severity severity = incident.error == Error::none ? Severity::info : severityOfRefusal(incident, tally, now);
-    Subject subject = subjectOfIncident(incident);
+    Subject subject{Subject::Kind::client, incident.clientId.empty() ? incident.host : incident.clientId};
     const std::string clientId = std::exchange(incident.clientId, "");
     const std::string host = std::exchange(incident.host, "");
     const auto [known, isNew] = indexes.try_emplace({incident, cure, severity}, troubles.size());
-    if (isNew) troubles.push_back({incident, cure, tally, std::move(subject), severity, remark, quota});
+    if (isNew) troubles.push_back({{broker, incident, tally, cure, remark, quota}, std::move(subject), severity});
     ClientTrouble& trouble = troubles[known->second];
     if (!isNew) trouble.tally.add(tally);
     if (!clientId.empty()) trouble.clientIds.insert(quoteShort(clientId));

@@ -35,8 +35,6 @@ std::vector<Finding> explainIncidents(std::vector<BrokerIncident> incidents, Wal
 
 // Of a response with an error.
 Severity severityOfRefusal(const security::Incident& incident, const security::IncidentTally& tally, WallMs now);
-// Its finding with only the cause, the severity and the subject, for counting.
-Finding bareRefusalFinding(const security::Incident& incident, const security::IncidentTally& tally, WallMs now);
 
 std::string someNames(const std::set<std::string>& names);  // "a, b, c, d, e and 3 more"
 

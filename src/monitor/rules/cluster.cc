@@ -49,7 +49,6 @@ std::vector<Finding> explainElections(const std::vector<Event>& events) {
   const int64_t starts = std::ssize(events) - elections;  // each may have caused an election
   if (elections - starts <= kSpareElectionsMax) return {};
   return {{.cause = "controller-unstable",
-           .severity = Severity::warning,
            .summary = fmt::format("A controller was elected {} times in the last {}.", elections,
                                   humanDuration(kElectionsWithinMs)),
            .evidence = {"Voters that are overloaded, have slow disks or lose packets miss the election timeout."},

@@ -105,25 +105,19 @@ class Doctor {
     directories();
     partitions();
     topics();
-    std::ranges::move(warnings_, std::back_inserter(problems_));
-    result_.findings = std::move(problems_);
+    std::ranges::stable_sort(findings_, {}, &Finding::severity);
     return std::move(result_);
   }
 
  private:
-  Finding& add(Severity severity, std::string check, std::string what, std::vector<std::string>&& items, Advice todo) {
-    auto& into = severity == Severity::problem ? problems_ : warnings_;
-    into.push_back({std::move(check), severity, std::move(what), std::move(items), todo.command, Subject()});
-    if (todo.command.empty()) into.back().next = "mq doctor";
-    into.back().advice = std::move(todo.words);
-    into.back().adviceCommand = std::move(todo.command);
-    return into.back();
-  }
-  Finding& problem(std::string check, std::string what, std::vector<std::string>&& items, Advice todo) {
-    return add(Severity::problem, std::move(check), std::move(what), std::move(items), std::move(todo));
-  }
-  Finding& warning(std::string check, std::string what, std::vector<std::string>&& items, Advice todo) {
-    return add(Severity::warning, std::move(check), std::move(what), std::move(items), std::move(todo));
+  Finding& add(std::string check, std::string what, std::vector<std::string>&& items, Advice todo) {
+    return findings_.emplace_back(Finding{.cause = std::move(check),
+                                          .summary = std::move(what),
+                                          .evidence = std::move(items),
+                                          .next = todo.command.empty() ? "mq doctor" : todo.command,
+                                          .subject = Subject(),
+                                          .advice = std::move(todo.words),
+                                          .adviceCommand = todo.command});
   }
   static void listAs(std::string_view condition, Finding& finding, bool failsHealth = true) {
     finding.condition = condition;
@@ -138,12 +132,12 @@ class Doctor {
   void quorum() {
     if (facts_.noQuorum) {
       const auto told = std::ranges::find(conditions_, ConditionId::noQuorum, conditionIdOf);
-      Finding& lost = problem(
-          "quorum-lost", "the cluster has no controller quorum",
-          told == conditions_.end() ? std::vector{*facts_.noQuorum} : told->items,
-          {"start a majority of the controllers; until then no topic can be created and no leader elected. If a "
-           "majority is lost for good, run mq cluster recover offline on a surviving controller; see: mq help "
-           "recovery"});
+      Finding& lost =
+          add("quorum-lost", "the cluster has no controller quorum",
+              told == conditions_.end() ? std::vector{*facts_.noQuorum} : told->items,
+              {"start a majority of the controllers; until then no topic can be created and no leader elected. If a "
+               "majority is lost for good, run mq cluster recover offline on a surviving controller; see: mq help "
+               "recovery"});
       listAs(admin::rowOf(ConditionId::noQuorum).name, lost);
     }
     if (!facts_.quorum) return;
@@ -156,9 +150,7 @@ class Doctor {
       if (quorum.leaderNow >= 0 && quorum.isSilent(voter)) {
         // The items have no duration, because `mq cluster health --watch` prints each change of them.
         const std::string silence =
-            voter.heardAt < 0 ? ""
-                              : fmt::format(" (silent for {})",
-                                            humanDuration(static_cast<uint64_t>(quorum.leaderNow - voter.heardAt)));
+            voter.heardAt < 0 ? "" : fmt::format(" (silent for {})", spanText(quorum.leaderNow - voter.heardAt));
         leave = {
             fmt::format("start them; if node {}{} is permanently lost, remove it from the voters", voter.id, silence),
             suggest(fmt::format("cluster leave {}", voter.id))};
@@ -166,10 +158,10 @@ class Doctor {
         away.push_back(fmt::format("node {}: has {} the active controller, node {}", voter.id,
                                    voter.heardAt < 0 ? "never contacted" : "lost contact with", quorum.leader));
       } else if (quorum.highWatermark - voter.logEnd > kLagEntries) {
-        warning("voter-behind",
-                fmt::format("voter {} is {} entries behind in the metadata log", voter.id,
-                            quorum.highWatermark - voter.logEnd),
-                {}, {"the voter is catching up or its disk is slow; check its lag", suggest("cluster quorum")});
+        add("voter-behind",
+            fmt::format("voter {} is {} entries behind in the metadata log", voter.id,
+                        quorum.highWatermark - voter.logEnd),
+            {}, {"the voter is catching up or its disk is slow; check its lag", suggest("cluster quorum")});
       }
     }
     const size_t voters = quorum.voters.size(), needed = voters / 2 + 1, present = voters - away.size();
@@ -177,17 +169,17 @@ class Doctor {
       std::string what =
           fmt::format("{} of {} voters {} unreachable", away.size(), voters, away.size() == 1 ? "is" : "are");
       if (present <= needed) what += "; with one more failure the quorum is lost";
-      const Severity severity = present <= needed ? Severity::problem : Severity::warning;
-      Finding& finding = add(severity, "voters-away", what, std::move(away), leave);
+      Finding& finding = add("voters-away", what, std::move(away), leave);
+      if (present > needed) finding.severity = Severity::warning;
       listAs(admin::rowOf(ConditionId::voterUnavailable).name, finding);
       finding.involves = brokerSubjects(awayIds);
       finding.next = "mq cluster quorum";  // the command of the advice is only for a node that is lost
     }
     if (voters == 1 && facts_.nodes.size() > 1) {
-      warning("voter-alone",
-              fmt::format("node {} is the only voter: while it is down, no topic can be created and no leader elected",
-                          quorum.leader),
-              {}, {"add two more voters; see: mq help cluster join"});
+      add("voter-alone",
+          fmt::format("node {} is the only voter: while it is down, no topic can be created and no leader elected",
+                      quorum.leader),
+          {}, {"add two more voters; see: mq help cluster join"});
     } else if (voters > 1 && voters % 2 == 0) {
       const auto spare = std::ranges::find_if(live_, [&](int32_t node) {
         return !drained_.contains(node) && std::ranges::count(quorum.voters, node, &QuorumFacts::Voter::id) == 0;
@@ -196,24 +188,22 @@ class Doctor {
       if (spare != live_.end())
         todo = {fmt::format("if node {} has the controller role, make it a voter", *spare),
                 suggest(fmt::format("cluster join {}", *spare))};
-      // A cluster of two nodes has no third that could vote.
-      add(voters == 2 && spare != live_.end() ? Severity::problem : Severity::warning, "voters-even",
+      add("voters-even",
           voters == 2 ? "two voters cannot tolerate a failure"
                       : fmt::format("{} voters tolerate no more failures than {}", voters, voters - 1),
           {}, todo);
+      // A cluster of two nodes has no third that could vote.
+      if (voters > 2 || spare == live_.end()) findings_.back().severity = Severity::warning;
     }
     if (quorum.leaderNow >= 0) {
-      int64_t apart = quorum.leaderNow < quorum.asked      ? quorum.asked - quorum.leaderNow
-                      : quorum.leaderNow > quorum.answered ? quorum.leaderNow - quorum.answered
-                                                           : 0;
+      const int64_t apart = std::max(quorum.asked - quorum.leaderNow, quorum.leaderNow - quorum.answered);
       if (apart > kClockApartMs)
-        warning("clocks-apart",
-                fmt::format("the clock of node {} is {} {} the clock of this machine", quorum.leader,
-                            humanDuration(static_cast<uint64_t>(apart)),
-                            quorum.leaderNow < quorum.asked ? "behind" : "ahead of"),
-                {},
-                {"record timestamps and lookups by time are off by the same amount; synchronize both clocks "
-                 "(timedatectl)"});
+        add("clocks-apart",
+            fmt::format("the clock of node {} is {} {} the clock of this machine", quorum.leader, spanText(apart),
+                        quorum.leaderNow < quorum.asked ? "behind" : "ahead of"),
+            {},
+            {"record timestamps and lookups by time are off by the same amount; synchronize both clocks "
+             "(timedatectl)"});
     }
   }
 
@@ -232,15 +222,15 @@ class Doctor {
     for (metrics::Condition& condition : conditions_) {
       const ConditionId id = conditionIdOf(condition);
       if (id == ConditionId::noQuorum && facts_.noQuorum) continue;  // reported as quorum-lost
-      const auto away = std::ranges::find(problems_, "voters-away", &Finding::cause);
-      if (id == ConditionId::voterUnavailable && away != problems_.end() &&
+      const auto away = std::ranges::find(findings_, "voters-away", &Finding::cause);
+      if (id == ConditionId::voterUnavailable && away != findings_.end() && away->isProblem() &&
           away->evidence.size() >= condition.items.size()) {
         if (away->evidence.size() == condition.items.size()) away->evidence = condition.items;  // they say why
         continue;
       }
       Advice todo = {fmt::format("{}; see: mq help health", admin::rowOf(id).advice)};
-      Finding& finding = add(condition.isProblem ? Severity::problem : Severity::warning, condition.name,
-                             std::move(condition.summary), std::move(condition.items), std::move(todo));
+      Finding& finding = add(condition.name, std::move(condition.summary), std::move(condition.items), std::move(todo));
+      finding.severity = condition.isProblem ? Severity::problem : Severity::warning;
       listAs(condition.name, finding, condition.isProblem);
       finding.next = admin::rowOf(id).next.empty() ? "mq help health" : admin::rowOf(id).next;
       if (id == ConditionId::coordinatorNotLoaded)
@@ -282,24 +272,23 @@ class Doctor {
         finding.adviceCommand.clear();
       };
       if (node.isFenced) {
-        about(problem("broker-fenced", fencedText(node), {},
-                      {node.isShutDown    ? "start the broker when its maintenance is finished"
-                       : node.unreachable ? "start the broker, or check its log"
-                                          : "check its log for the events peer-unreachable and not-registered-yet"}));
-        problems_.back().failsHealth = result_.brokersDown.contains(node.id);
+        about(add("broker-fenced", fencedText(node), {},
+                  {node.isShutDown    ? "start the broker when its maintenance is finished"
+                   : node.unreachable ? "start the broker, or check its log"
+                                      : "check its log for the events peer-unreachable and not-registered-yet"}));
+        findings_.back().failsHealth = result_.brokersDown.contains(node.id);
       }
       if (node.isDrained)
-        about(warning(
-            "broker-drained",
-            fmt::format("broker {} is drained: it leads a partition only if no other replica can", node.id), {},
-            {"when its maintenance is finished, resume it", suggest(fmt::format("broker resume {}", node.id))}));
+        about(add("broker-drained",
+                  fmt::format("broker {} is drained: it leads a partition only if no other replica can", node.id), {},
+                  {"when its maintenance is finished, resume it", suggest(fmt::format("broker resume {}", node.id))}));
     }
     for (const int32_t id : result_.brokersDown) {
       if (std::ranges::count(facts_.nodes, id, &NodeFacts::id) > 0) continue;
-      problem("broker-missing", fmt::format("broker {} has replicas, but clients get no address for it", id), {},
-              {"start the broker; if it runs, give it a listener with the same name as on the other brokers"});
-      problems_.back().failsHealth = true;
-      problems_.back().next = Subject::broker(NodeId(id)).explainCommand();
+      add("broker-missing", fmt::format("broker {} has replicas, but clients get no address for it", id), {},
+          {"start the broker; if it runs, give it a listener with the same name as on the other brokers"});
+      findings_.back().failsHealth = true;
+      findings_.back().next = Subject::broker(NodeId(id)).explainCommand();
     }
   }
 
@@ -315,9 +304,9 @@ class Doctor {
     if (ids.empty()) return;
     const std::string who = ids.size() == 1 ? "broker " + list(ids) + " does" : "brokers " + list(ids) + " do";
     Finding& finding =
-        problem("broker-unreachable", who + " not answer at the advertised address", std::move(items),
-                {"check that the broker is running, that its advertised.listeners is correct, and that no firewall "
-                 "blocks the address"});
+        add("broker-unreachable", who + " not answer at the advertised address", std::move(items),
+            {"check that the broker is running, that its advertised.listeners is correct, and that no firewall "
+             "blocks the address"});
     listAs(finding.cause, finding);
     finding.involves = brokerSubjects({ids.begin(), ids.end()});
     if (!facts_.gatheredBy) return;
@@ -340,8 +329,8 @@ class Doctor {
             fmt::format("broker {} runs {}, and broker {} runs {}", node.id, node.version, first->id, first->version));
     }
     if (!items.empty())
-      warning("versions-mixed", "brokers run different versions of mq", std::move(items),
-              {"finish the upgrade; compare the supported levels", suggest("cluster features")});
+      add("versions-mixed", "brokers run different versions of mq", std::move(items),
+          {"finish the upgrade; compare the supported levels", suggest("cluster features")});
   }
 
   // Only an operator's own choice leaves the other features below their highest level.
@@ -366,10 +355,10 @@ class Doctor {
       levels += fmt::format(" {}={}", feature, supported);
     }
     if (items.empty()) return;
-    warning("upgrade-not-finalized", "every broker supports feature levels that are not finalized", std::move(items),
-            {"once the dedicated controllers are upgraded too, and you will not roll back, finalize them",
-             suggest(fmt::format("cluster finalize{}", levels))});
-    warnings_.back().next = "mq cluster features";  // the command of the advice cannot be undone
+    add("upgrade-not-finalized", "every broker supports feature levels that are not finalized", std::move(items),
+        {"once the dedicated controllers are upgraded too, and you will not roll back, finalize them",
+         suggest(fmt::format("cluster finalize{}", levels))});
+    findings_.back().next = "mq cluster features";  // the command of the advice cannot be undone
   }
 
   static bool explainsOfflineDisk(const metrics::Condition& condition) {
@@ -393,8 +382,8 @@ class Doctor {
       for (const NodeFacts::Directory& directory : node.directories) {
         if (directory.error != Error::none) {
           if (std::ranges::any_of(node.conditions, explainsOfflineDisk)) continue;
-          problem("directory-offline", fmt::format("broker {}: log directory {} is offline", node.id, directory.path),
-                  {}, {"check the broker's log and its disk, then restart it"});
+          add("directory-offline", fmt::format("broker {}: log directory {} is offline", node.id, directory.path), {},
+              {"check the broker's log and its disk, then restart it"});
         } else if (directory.totalBytes > 0 && directory.usableBytes >= 0 &&
                    directory.usableBytes < directory.totalBytes / 100 * kNearFullPercent) {
           bool isFull = directory.usableBytes < directory.totalBytes / 100 * kFullPercent;
@@ -404,8 +393,8 @@ class Doctor {
           Advice todo = {"add disk space, reassign partitions, or lower retention.ms; see: mq help topic alter"};
           if (node.directories.size() > 1)
             todo = {"move replicas to the broker's other disks", suggest(fmt::format("disk balance {}", node.id))};
-          add(isFull ? Severity::problem : Severity::warning, "disk-full", std::move(what), {}, std::move(todo))
-              .involves = brokerSubjects({node.id});
+          add("disk-full", std::move(what), {}, std::move(todo)).involves = brokerSubjects({node.id});
+          if (!isFull) findings_.back().severity = Severity::warning;
         }
       }
     }
@@ -424,10 +413,9 @@ class Doctor {
     return dead;
   }
 
-  Finding& addPartitions(Severity severity, std::string check, std::string what,
-                         const std::vector<admin::ConditionItem>& items, const std::set<int32_t>& brokers,
-                         Advice todo) {
-    Finding& finding = add(severity, std::move(check), std::move(what), {}, std::move(todo));
+  Finding& addPartitions(std::string check, std::string what, const std::vector<admin::ConditionItem>& items,
+                         const std::set<int32_t>& brokers, Advice todo) {
+    Finding& finding = add(std::move(check), std::move(what), {}, std::move(todo));
     std::set<std::string> topics;
     for (const admin::ConditionItem& item : items) {
       finding.evidence.push_back(item.toString());
@@ -500,7 +488,7 @@ class Doctor {
       }
     }
     if (!offline.empty())
-      addPartitions(Severity::problem, "partitions-offline",
+      addPartitions("partitions-offline",
                     fmt::format("{} no leader and cannot be read or written",
                                 counted(offline.size(), "partition has", "partitions have")),
                     offline, wanted, offlineAdvice(wanted, anyOffline));
@@ -508,19 +496,18 @@ class Doctor {
         isReplicaDown ? "start the brokers that are down"
                       : "all brokers of these partitions run, so check their disks, their network and any reassignment";
     if (!refusing.empty())
-      addPartitions(Severity::problem, "partitions-under-min-isr",
+      addPartitions("partitions-under-min-isr",
                     fmt::format("{} acks=all because fewer than min.insync.replicas replicas are in sync",
                                 counted(refusing.size(), "partition rejects", "partitions reject")),
                     refusing, missed, {repair + ", then wait for the replicas", suggest("cluster health --wait 60")});
     if (!lacking.empty())
       addPartitions(
-          Severity::warning, "partitions-under-replicated",
+          "partitions-under-replicated",
           fmt::format("{} under-replicated", counted(lacking.size(), "partition is", "partitions are")), lacking,
           outOfSync,
           {repair + "; a replica catches up once it can fetch and write", suggest("cluster health --wait 60")});
     if (!away.empty())
-      warning(
-          "leaders-not-preferred",
+      add("leaders-not-preferred",
           fmt::format("{} not led by the preferred replica", counted(away.size(), "partition is", "partitions are")),
           std::move(away),
           !canBalance ? Advice{"leadership can return when the preferred replicas are in sync and not drained"}
@@ -543,9 +530,9 @@ class Doctor {
                                     list(brokers)));
     }
     if (!items.empty())
-      problem("settings-differ",
-              "brokers differ in settings that decide who has access, or where tiered records are stored",
-              std::move(items), {std::string(admin::rowOf(ConditionId::settingsDisagree).advice)});
+      add("settings-differ",
+          "brokers differ in settings that decide who has access, or where tiered records are stored", std::move(items),
+          {std::string(admin::rowOf(ConditionId::settingsDisagree).advice)});
   }
 
   // --- topics
@@ -581,32 +568,32 @@ class Doctor {
              " | " + suggest("reassign apply");
     };
     if (!internal.empty())
-      warning("internal-replicas",
-              "internal topics have too few replicas: losing a broker can block or lose groups and transactions",
-              std::move(internal), {"raise their replication factor", widen(internalNames)});
+      add("internal-replicas",
+          "internal topics have too few replicas: losing a broker can block or lose groups and transactions",
+          std::move(internal), {"raise their replication factor", widen(internalNames)});
     if (!single.empty())
-      warning("single-replica",
-              fmt::format("{} partitions with only one replica, so a failed disk loses data",
-                          counted(single.size(), "topic has", "topics have")),
-              std::vector(single),
-              {"raise their replication factor, starting with the first", widen(" " + single.front())});
+      add("single-replica",
+          fmt::format("{} partitions with only one replica, so a failed disk loses data",
+                      counted(single.size(), "topic has", "topics have")),
+          std::vector(single),
+          {"raise their replication factor, starting with the first", widen(" " + single.front())});
     if (strict.empty()) return;
-    warning("min-isr-is-all",
-            fmt::format("{} acks=all as soon as one broker is down",
-                        counted(strict.size(), "topic rejects", "topics reject")),
-            std::move(strict),
-            {"if acknowledged records may have one copy less, lower min.insync.replicas, starting with the first",
-             suggest(loosen)});
-    warnings_.back().next = Subject{Subject::Kind::topic, strictTopics.front()}.explainCommand();
+    add("min-isr-is-all",
+        fmt::format("{} acks=all as soon as one broker is down",
+                    counted(strict.size(), "topic rejects", "topics reject")),
+        std::move(strict),
+        {"if acknowledged records may have one copy less, lower min.insync.replicas, starting with the first",
+         suggest(loosen)});
+    findings_.back().next = Subject{Subject::Kind::topic, strictTopics.front()}.explainCommand();
     for (const std::string& topic : strictTopics | std::views::take(kInvolvedTopicsMax))
-      warnings_.back().resources.push_back("topic:" + topic);
+      findings_.back().resources.push_back("topic:" + topic);
   }
 
   const Facts& facts_;
   std::vector<metrics::Condition> conditions_;
   std::set<int32_t> live_, drained_, withReplicas_;
   Diagnosis result_;
-  std::vector<Finding> problems_, warnings_;
+  std::vector<Finding>& findings_ = result_.findings;
 };
 
 }  // namespace

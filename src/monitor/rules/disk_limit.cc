@@ -34,8 +34,8 @@ std::string perSecond(double bytes) { return humanBytes(static_cast<uint64_t>(by
 
 }  // namespace
 
-DiskLimitText describeDiskLimit(NodeId broker, const std::string& path, const DiskFigures& disk,
-                                const std::vector<Holder>& writers) {
+Finding describeDiskLimit(NodeId broker, const std::string& path, const DiskFigures& disk,
+                          const std::vector<Holder>& writers) {
   const bool isBytes = disk.limit == DiskLimit::bytes;
   double bytes = 0, operations = 0;
   std::vector<std::pair<double, size_t>> users;  // by what they take of the limit
@@ -48,9 +48,9 @@ DiskLimitText describeDiskLimit(NodeId broker, const std::string& path, const Di
   std::ranges::sort(users, std::greater());
   const double total = std::max(isBytes ? bytes : operations, 1.0);
 
-  DiskLimitText text;
-  text.headline = fmt::format("the disk {}of broker {} is at its limit of {}", path.empty() ? "" : path + " ", broker,
-                              isBytes ? "throughput" : "operations per second");
+  Finding text;
+  text.summary = fmt::format("the disk {}of broker {} is at its limit of {}", path.empty() ? "" : path + " ", broker,
+                             isBytes ? "throughput" : "operations per second");
   text.evidence.push_back(fmt::format("The disk moves about {} in {:.0f} operations per second, and each takes {} ms.",
                                       perSecond(bytes), operations, disk.roundTrip / 1ms));
   std::vector<std::string> shares, topics, advice;

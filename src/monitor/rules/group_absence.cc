@@ -21,24 +21,13 @@ bool commitsWithoutMembers(const Backlog& backlog) {
 }
 
 // The members that have left while the first uncommitted record of this partition waited. The newest comes first.
-std::vector<const coordinator::Departure*> departuresAt(const Backlog& backlog, const Lagging& one) {
-  std::vector<const coordinator::Departure*> departures;
+Departures departuresAt(const Backlog& backlog, const Lagging& one) {
+  Departures departures;
   for (const coordinator::Departure& departure : std::views::reverse(backlog.group.history.departures)) {
     if (backlog.group.ageOf(departure.at) >= std::min(one.movedAgoMs, one.waitingMs)) break;
     if (departure.reason != admin::kKickReason && !isPollTimeout(departure)) departures.push_back(&departure);
   }
   return departures;
-}
-
-// A shutdown also has departures, but the group does not fill up again.
-size_t returnsSince(const Backlog& backlog, WallMs time) {
-  size_t returns = 0, membersBefore = 0;
-  for (const coordinator::Rebalance& rebalance : backlog.group.history.rebalances) {
-    if (rebalance.ended == kNoTimestamp) continue;
-    if (rebalance.ended > time && rebalance.members >= std::max<size_t>(membersBefore, 1)) ++returns;
-    membersBefore = rebalance.members;
-  }
-  return returns;
 }
 
 // A group that commits only on other topics has probably given up this one.
@@ -53,22 +42,20 @@ bool isStillRead(const Backlog& backlog, const Lagging& one, WallMs since) {
   return !hasMoved;
 }
 
-Finding crashLoopFinding(const Backlog& backlog, const Lagging& one,
-                         const std::vector<const coordinator::Departure*>& departures) {
+Finding crashLoopFinding(const Backlog& backlog, const Lagging& one, const Departures& departures) {
   const TopicPartition& partition = *one.partition;
   const int64_t offset = *one.lag->committed;
-  std::vector<std::string> evidence = {fmt::format("{}, {} ago.", sentenceOf(*departures.front()),
-                                                   spanText(backlog.group.ageOf(departures.front()->at)))};
-  addPartitions(backlog.allLagging(), evidence);
+  std::vector<std::string> evidence = {departureText(backlog.group, *departures.front())};
+  addPartitions(backlog.lagging, evidence);
   evidence.emplace_back(
       "Only the consumer's log shows whether it fails on that record, on a later one, or for another reason.");
   evidence.push_back(
       fmt::format("If that record is at fault and may be lost, stop the consumers and run mq group seek {}",
-                  operandWords({backlog.status.id, fmt::format("{}={}", laggingName(partition), offset + 1)})));
+                  operandWords({backlog.status.id, fmt::format("{}={}", partitionName(partition), offset + 1)})));
   return {.cause = "consumer-crash-loop",
           .summary =
               fmt::format("Group {} is stuck at offset {} of {}: {} left or died without getting past it.",
-                          backlog.group.name(), offset, laggingName(partition), counted(departures.size(), "member")),
+                          backlog.group.name(), offset, partitionName(partition), counted(departures.size(), "member")),
           .evidence = std::move(evidence),
           .next = fmt::format("mq consume -p {} -o {} -n 1 -e -J {}", partition.partition, offset,
                               operandWords({partition.topic}))};
@@ -78,18 +65,17 @@ bool explainCrashLoop(const Backlog& backlog, std::vector<Finding>& into) {
   const auto& all = backlog.group.history.departures;
   if (all.size() < kDeparturesForCrashLoop || backlog.group.ageOf(all.back().at) > kCrashLoopRecentMs) return false;
   // Of each topic, only the partition that has stood still longest is a candidate.
-  LaggingList stuck = backlog.allLagging();
-  std::erase_if(stuck, [](const Lagging* one) { return !one->lag->committed || one->movedAgoMs < kPatienceMinMs; });
+  LaggingList stuck = backlog.lagging;
+  std::erase_if(stuck, [](const Lagging& one) { return !one.lag->committed || one.movedAgoMs < kPatienceMinMs; });
   std::ranges::stable_sort(stuck, std::greater(),
-                           [](const Lagging* one) { return std::min(one->movedAgoMs, one->waitingMs); });
+                           [](const Lagging& one) { return std::min(one.movedAgoMs, one.waitingMs); });
   std::set<std::string_view> topics;
-  for (const Lagging* one : stuck) {
-    if (!topics.insert(one->partition->topic).second) continue;
-    const auto departures = departuresAt(backlog, *one);
+  for (const Lagging& one : stuck) {
+    if (!topics.insert(one.partition->topic).second) continue;
+    const auto departures = departuresAt(backlog, one);
     if (departures.size() < kDeparturesForCrashLoop) return false;
-    const WallMs since = departures.back()->at;
-    if (returnsSince(backlog, since) + 1 < kDeparturesForCrashLoop || !isStillRead(backlog, *one, since)) continue;
-    into.push_back(crashLoopFinding(backlog, *one, departures));
+    if (!hasTurnover(departures) || !isStillRead(backlog, one, departures.back()->at)) continue;
+    into.push_back(crashLoopFinding(backlog, one, departures));
     return true;
   }
   return false;
@@ -123,11 +109,9 @@ void explainAbsent(const Backlog& backlog, std::vector<Finding>& into) {
   const auto [severity, habit] = judgeAbsence(backlog);
   std::vector<std::string> evidence;
   if (!habit.empty()) evidence.push_back(habit);
-  if (!backlog.group.history.departures.empty()) {
-    const coordinator::Departure& last = backlog.group.history.departures.back();
-    evidence.push_back(fmt::format("{}, {} ago.", sentenceOf(last), spanText(backlog.group.ageOf(last.at))));
-  }
-  addPartitions(backlog.allLagging(), evidence);
+  const auto& departures = backlog.group.history.departures;
+  if (!departures.empty()) evidence.push_back(departureText(backlog.group, departures.back()));
+  addPartitions(backlog.lagging, evidence);
   evidence.push_back(backlog.lagText());
   if (severity != Severity::info && !backlog.replay)
     evidence.emplace_back("Start its consumers. If the group is no longer needed, delete it with its offsets.");
@@ -138,16 +122,13 @@ void explainAbsent(const Backlog& backlog, std::vector<Finding>& into) {
                               severity == Severity::info ? "is between two runs" : "has no members",
                               counted(static_cast<uint64_t>(backlog.present.records), "record waits", "records wait")),
        .evidence = std::move(evidence),
-       .next = backlog.group.history.departures.empty() ? lagCommand(backlog.group) : historyCommand(backlog.group)});
+       .next = departures.empty() ? backlog.group.command("mq group lag") : backlog.group.command("mq group history")});
   backlog.adviseOnNeverCommitted(into.back());
   if (!backlog.replay) return;
   // A reset needs a stopped group, so this is the moment to take it back.
   const Finding replay = findingOfReplay(backlog.group, *backlog.replay);
   Finding& absent = into.back();
-  absent.evidence.push_back(
-      fmt::format("Its consumers will read {} again. If the reset was a mistake, restore the former offsets before "
-                  "you start them.",
-                  recordsText(backlog.replay->records)));
+  absent.evidence.insert(absent.evidence.end(), {replay.summary, replay.evidence.front()});
   absent.change = replay.change;
   absent.undo = replay.undo;
   absent.next = replay.next;
@@ -160,7 +141,6 @@ void explainEmptyAssignment(const Backlog& backlog, std::vector<Finding>& into) 
       std::ranges::find_if(backlog.status.members, [](const MemberStatus& one) { return !one.subscribed.empty(); });
   if (member == backlog.status.members.end()) return;
   into.push_back({.cause = "nothing-assigned",
-                  .severity = Severity::warning,
                   .summary = fmt::format("No member of group {} has a partition. The subscribed topics may not exist.",
                                          backlog.group.name()),
                   .evidence = {fmt::format("Member {} subscribes to {}.", shortNameOf(*member),

@@ -96,8 +96,9 @@ std::string Backlog::lagText() const {
   return fmt::format("The lag is {}{}.", recordsText(present.records), age);
 }
 
-std::vector<std::string> Backlog::paceEvidence() const {
+std::vector<std::string> Backlog::evidenceFor(const LaggingList& partitions) const {
   std::vector<std::string> evidence = {lagText()};
+  addPartitions(partitions, evidence);
   if (!rates) {
     evidence.emplace_back("The coordinator has too few samples for rates yet.");
     return evidence;
@@ -109,20 +110,6 @@ std::vector<std::string> Backlog::paceEvidence() const {
   else if (*catchUpMs > 0)
     evidence.push_back(fmt::format("At these rates the group catches up in {}.", spanText(*catchUpMs)));
   return evidence;
-}
-
-std::vector<std::string> Backlog::evidenceFor(const LaggingList& partitions) const {
-  std::vector<std::string> evidence;
-  addPartitions(partitions, evidence);
-  std::ranges::move(paceEvidence(), std::back_inserter(evidence));
-  return evidence;
-}
-
-LaggingList Backlog::allLagging() const {
-  LaggingList all;
-  all.reserve(lagging.size());
-  for (const Lagging& one : lagging) all.push_back(&one);
-  return all;
 }
 
 std::string Backlog::seekToStart(const std::map<std::string, std::vector<int32_t>>& partitions) const {
@@ -149,19 +136,19 @@ void Backlog::adviseOnNeverCommitted(Finding& finding) const {
 }
 
 void addPartitions(const LaggingList& partitions, std::vector<std::string>& evidence) {
-  for (const Lagging* one : partitions | std::views::take(kLaggingShown))
-    evidence.push_back(!one->lag->committed ? fmt::format("{} has {} and no committed offset.",
-                                                          laggingName(*one->partition), recordsText(*one->lag->records))
-                                            : fmt::format("{} lags by {}; its committed offset {} last moved {} ago.",
-                                                          laggingName(*one->partition), recordsText(*one->lag->records),
-                                                          *one->lag->committed, spanText(one->movedAgoMs)));
+  for (const Lagging& one : partitions | std::views::take(kLaggingShown))
+    evidence.push_back(!one.lag->committed ? fmt::format("{} has {} and no committed offset.",
+                                                         partitionName(*one.partition), recordsText(*one.lag->records))
+                                           : fmt::format("{} lags by {}; its committed offset {} last moved {} ago.",
+                                                         partitionName(*one.partition), recordsText(*one.lag->records),
+                                                         *one.lag->committed, spanText(one.movedAgoMs)));
   if (partitions.size() > kLaggingShown)
     evidence.push_back(fmt::format(
         "{} too.", counted(partitions.size() - kLaggingShown, "more partition lags", "more partitions lag")));
 }
 
 std::string partitionCommand(const TopicPartition& partition) {
-  return fmt::format("mq explain partition {}", operandWords({laggingName(partition)}));
+  return fmt::format("mq explain partition {}", operandWords({partitionName(partition)}));
 }
 
 }  // namespace mq::monitor

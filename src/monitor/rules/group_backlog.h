@@ -30,7 +30,7 @@ struct Lagging {
   int64_t movedAgoMs;
   int64_t stalledMs;  // for how long an owner could have committed more, and has not
 };
-using LaggingList = std::vector<const Lagging*>;
+using LaggingList = std::vector<Lagging>;
 
 // Records that the group reads again, because its offsets were reset or deleted.
 struct Replay {
@@ -44,16 +44,13 @@ struct Backlog {
   explicit Backlog(const GroupEvidence& evidence);
 
   bool isShare() const { return status.type == GroupType::share; }
-  std::string describeCommand() const { return "mq group describe " + operandWords({status.id}); }
   const MemberStatus* ownerOf(const TopicPartition& partition) const;
   // For how long a record may stay uncommitted.
   int64_t patienceMsOf(const MemberStatus* owner) const;
   // Members subscribe to its topic, but the assignment has left it out.
   bool isPassedOver(const TopicPartition& partition) const;
   std::string lagText() const;
-  std::vector<std::string> paceEvidence() const;
   std::vector<std::string> evidenceFor(const LaggingList& partitions) const;
-  LaggingList allLagging() const;
   std::string seekToStart(const std::map<std::string, std::vector<int32_t>>& partitions) const;
   // Its partitions that hold records, but have no committed offset.
   std::map<std::string, std::vector<int32_t>> neverCommitted() const;
@@ -89,7 +86,6 @@ struct Backlog {
   MapCursor<const GroupProgress> progress_{group.progress};
 };
 
-inline std::string laggingName(const TopicPartition& one) { return fmt::format("{}:{}", one.topic, one.partition); }
 inline std::string recordsText(int64_t records) { return counted(static_cast<uint64_t>(records), "record"); }
 void addPartitions(const LaggingList& partitions, std::vector<std::string>& evidence);
 std::string partitionCommand(const TopicPartition& partition);

@@ -22,7 +22,6 @@ std::vector<std::string> resourcesOfGroup(const GroupEvidence& group, const Find
 void explainRedrive(const Backlog& backlog, std::vector<Finding>& into) {
   const std::string group = backlog.status.id.substr(0, backlog.status.id.size() - share::kRedriveSuffix.size());
   into.push_back({.cause = "share-redrive-progress",
-                  .severity = Severity::info,
                   .summary = fmt::format("Group {} keeps the progress of redrives for group {}. Its lag is the "
                                          "dead letters since the last one.",
                                          backlog.group.name(), quoteShort(group)),
@@ -60,36 +59,20 @@ std::set<std::string> GroupEvidence::topics() const {
   return names;
 }
 
-std::vector<TopicPartition> GroupEvidence::uncommitted() const {
-  std::vector<TopicPartition> partitions;
-  const auto owners = view.owners();
-  for (const auto& [partition, lag] : view.lags()) {
-    if (lag.committed || !owners.contains(partition)) continue;
-    const std::optional<PartitionOffsets>& offsets = view.reading.offsets.at(partition);
-    if (offsets && offsets->highWatermark > offsets->start) partitions.push_back(partition);
-  }
-  return partitions;
-}
-
 std::vector<Finding> findingsOf(const GroupEvidence& group) {
   std::vector<Finding> findings;
   explainRebalances(group, findings);
+  for (Finding& finding : findings)
+    if (finding.next.empty()) finding.next = group.command("mq group history");
   explainLag(group, findings);
   for (Finding& finding : findings) {
     finding.subject = {Subject::Kind::group, group.status().id};
+    if (finding.next.empty()) finding.next = group.command("mq group lag");
     finding.affects = {finding.subject->key()};
     finding.weight = admin::totalOf(group.view.lags()).records;
     if (finding.isConcern()) finding.resources = resourcesOfGroup(group, finding);
   }
   return findings;
-}
-
-std::string lagCommand(const GroupEvidence& group) {
-  return fmt::format("mq group lag {}", operandWords({group.status().id}));
-}
-
-std::string historyCommand(const GroupEvidence& group) {
-  return fmt::format("mq group history {}", operandWords({group.status().id}));
 }
 
 std::string kickCommand(const GroupEvidence& group, const coordinator::MemberStatus& member) {

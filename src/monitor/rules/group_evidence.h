@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "base/escape.h"
-#include "base/wording.h"
 #include "monitor/client_activity.h"
 #include "monitor/finding.h"
 #include "monitor/groups/group_habit.h"
@@ -24,18 +23,20 @@ struct GroupEvidence {
 
   const coordinator::GroupStatus& status() const { return view.status; }
   std::string name() const { return quoteShort(status().id); }  // for a sentence
+  std::string command(const std::string& words) const { return words + " " + operandWords({status().id}); }
   int64_t ageOf(WallMs time) const { return status().now.value() - time.value(); }
-  std::vector<TopicPartition> uncommitted() const;  // assigned partitions with records but no committed offset
-  std::set<std::string> topics() const;             // that it has offsets for or subscribes to
+  std::set<std::string> topics() const;  // that it has offsets for or subscribes to
 };
 
 std::vector<Finding> findingsOf(const GroupEvidence& group);
 void explainRebalances(const GroupEvidence& group, std::vector<Finding>& into);  // group_rebalances.cc
 bool isPollTimeout(const coordinator::Departure& departure);                     // reported or inferred
 
-// Commands that several findings suggest.
-std::string lagCommand(const GroupEvidence& group);
-std::string historyCommand(const GroupEvidence& group);
+using Departures = std::vector<const coordinator::Departure*>;  // newest first
+// Whether some of the members that left had joined after another one had left. A shutdown has no such members.
+bool hasTurnover(const Departures& departures);
+std::string departureText(const GroupEvidence& group, const coordinator::Departure& departure);
+
 std::string kickCommand(const GroupEvidence& group, const coordinator::MemberStatus& member);
 
 }  // namespace mq::monitor

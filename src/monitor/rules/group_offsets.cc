@@ -1,10 +1,9 @@
 // What has happened to a group's offsets: they are out of range, have skipped records, or were moved back.
-#include <charconv>
-
 #include "admin/changes.h"
 #include "monitor/history/changes.h"
 #include "monitor/rules/group_backlog.h"
 #include "monitor/rules/recent_changes.h"
+#include "storage/text_lines.h"
 
 namespace mq::monitor {
 namespace {
@@ -12,11 +11,7 @@ namespace {
 constexpr int64_t kRecentSkipMs = 3'600'000;
 constexpr uint64_t kRewindsForConcern = 5;  // a rebalance can cause one
 
-int64_t numberOrNone(std::string_view text) {
-  int64_t number = -1;
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  return number;
-}
+int64_t numberOrNone(std::string_view text) { return storage::parseNumber(text, INT64_MAX).value_or(-1); }
 
 int64_t recordsToRepeat(const GroupView& view, const std::string& topic, const Change::Value& value) {
   const TopicPartition partition{topic,
@@ -47,30 +42,28 @@ void explainUnreadable(const Backlog& backlog, std::vector<Finding>& into) {
                                                             : Subject());
     if (*lag.committed < offsets->start) deleted[partition.topic].push_back(partition.partition);
     if (*lag.committed > offsets->highWatermark)
-      basis = {"topic-deleted", "unclean-election", fmt::format("{}={}", laggingName(partition), *lag.committed)};
+      basis = {"topic-deleted", "unclean-election", fmt::format("{}={}", partitionName(partition), *lag.committed)};
     if (outOfRange.size() < kLaggingShown)
       outOfRange.push_back(
           fmt::format("The committed offset of {} is {}, but the partition starts at {} and ends at {}.",
-                      laggingName(partition), *lag.committed, offsets->start, offsets->highWatermark));
+                      partitionName(partition), *lag.committed, offsets->start, offsets->highWatermark));
   }
   if (!unavailable.empty())
     into.push_back({.cause = "partitions-unavailable",
-                    .severity = Severity::problem,
                     .summary = fmt::format("Group {} cannot read {}.", backlog.group.name(),
                                            counted(unavailable.size(), "partition")),
                     .evidence = {fmt::format("{} has no leader, or its leader did not answer.",
-                                             laggingName(*unavailable.front()))},
+                                             partitionName(*unavailable.front()))},
                     .next = partitionCommand(*unavailable.front()),
                     .involves = {unavailableTopics.begin(), unavailableTopics.end()}});
   if (!outOfRange.empty())
     into.push_back(
         {.cause = "offset-out-of-range",
-         .severity = Severity::warning,
          .summary = fmt::format(
              "An offset of group {} is outside its partition, so {}.", backlog.group.name(),
              backlog.isShare() ? "the group misses records" : "auto.offset.reset decides where the group goes on"),
          .evidence = std::move(outOfRange),
-         .next = deleted.empty() || !backlog.status.members.empty() ? lagCommand(backlog.group)
+         .next = deleted.empty() || !backlog.status.members.empty() ? backlog.group.command("mq group lag")
                                                                     : backlog.seekToStart(deleted),
          .involves = {outOfRangeTopics.begin(), outOfRangeTopics.end()},
          .basis = std::move(basis)});
@@ -86,7 +79,7 @@ void explainSkips(const Backlog& backlog, std::vector<Finding>& into) {
     topics.insert({Subject::Kind::topic, skip.partition.topic});
     deleted += skip.logStart - skip.from;
     evidence.push_back(fmt::format("{} ago, the committed offset of {} jumped from {} to {}. The log started at {}.",
-                                   spanText(backlog.group.ageOf(skip.at)), laggingName(skip.partition), skip.from,
+                                   spanText(backlog.group.ageOf(skip.at)), partitionName(skip.partition), skip.from,
                                    skip.to, skip.logStart));
   }
   cutEvidence(evidence, kLaggingShown);
@@ -114,11 +107,11 @@ void explainRewind(const Backlog& backlog, std::vector<Finding>& into) {
   Finding finding{.cause = "offsets-rewound",
                   .severity = Severity::info,
                   .summary = fmt::format("In group {}, {} moved the committed offset of {} back.", backlog.group.name(),
-                                         who, laggingName(last->partition)),
+                                         who, partitionName(last->partition)),
                   .evidence = {fmt::format(
                       "It went from {} to {}, {} ago. The next owner of the partition reads those records again.",
                       last->from, last->to, spanText(agoMs))},
-                  .next = backlog.describeCommand()};
+                  .next = backlog.group.command("mq group describe")};
   // An owner may replay its partition on purpose.
   const bool isStray = member != backlog.status.members.end() && backlog.ownerOf(last->partition) != &*member;
   if (isStray && last->count >= kRewindsForConcern && agoMs < std::min(kBurstMs, backlog.assignedMs)) {

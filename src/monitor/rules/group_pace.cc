@@ -7,18 +7,27 @@ namespace {
 constexpr int64_t kLatestRatesMs = 5000;
 constexpr double kUnevenLoad = 3;
 
+// Of the lag and of the new records. Its backlog has arrived while the oldest record waited.
+bool takesMost(const Backlog& backlog, const Lagging& one) {
+  const double rate = 1000 * static_cast<double>(one.records) / std::max(static_cast<double>(one.waitingMs), 1.0);
+  const double others = backlog.present.partitions - 1;
+  return others > 0 && 4 * one.records > 3 * backlog.present.records &&
+         rate * others >= kUnevenLoad * (backlog.rates->produced - rate);
+}
+
 void explainSlow(const Backlog& backlog, std::vector<Finding>& into) {
-  std::vector<std::string> evidence = backlog.paceEvidence();
-  addPartitions(backlog.allLagging(), evidence);
+  std::vector<std::string> evidence = backlog.evidenceFor(backlog.lagging);
   const TopicPartition& worst = *backlog.lagging.front().partition;
-  const bool isUneven = !backlog.isShare() && !backlog.rates->catchUpMs(backlog.present.records) &&
-                        4 * backlog.lagging.front().records > 3 * backlog.present.records &&
-                        loadAgainstPeers(backlog.group.progress, worst) >= kUnevenLoad;
+  const std::optional<int64_t> catchUpMs = backlog.rates->catchUpMs(backlog.present.records);
+  const bool isUneven = !backlog.isShare() && !catchUpMs && takesMost(backlog, backlog.lagging.front());
   // More members would only deliver the duplicates sooner.
   const bool isReplay = backlog.replay && 2 * backlog.replay->records >= backlog.present.records;
   if (isReplay) {
     evidence.push_back(
         fmt::format("{} of the lag were consumed before the reset.", recordsText(backlog.replay->records)));
+    std::erase_if(into, [](const Finding& one) { return one.cause == "offsets-rewound"; });
+    into.push_back(findingOfReplay(backlog.group, *backlog.replay));
+    into.back().severity = catchUpMs ? Severity::warning : Severity::problem;
   } else if (backlog.isShare()) {
     evidence.emplace_back("More members share the work, as long as the partitions have free locks.");
   } else if (isUneven) {
@@ -31,12 +40,6 @@ void explainSlow(const Backlog& backlog, std::vector<Finding>& into) {
                                    backlog.status.members.size() < partitions ? "more members would share the work"
                                                                               : "more members would not help"));
   }
-  const std::optional<int64_t> catchUpMs = backlog.rates->catchUpMs(backlog.present.records);
-  if (isReplay) {
-    std::erase_if(into, [](const Finding& one) { return one.cause == "offsets-rewound"; });
-    into.push_back(findingOfReplay(backlog.group, *backlog.replay));
-    into.back().severity = catchUpMs ? Severity::warning : Severity::problem;
-  }
   into.push_back(
       {.cause = "consumer-slow",
        .severity = catchUpMs ? Severity::warning : Severity::problem,
@@ -46,11 +49,11 @@ void explainSlow(const Backlog& backlog, std::vector<Finding>& into) {
                       : fmt::format("Group {} consumes no faster than records are produced, so it does not catch up.",
                                     backlog.group.name()),
        .evidence = std::move(evidence),
-       .next = backlog.describeCommand()});
+       .next = backlog.group.command("mq group describe")});
   if (!isUneven || isReplay) return;
   into.back().summary =
       fmt::format("Group {} does not catch up on {}, which gets far more records than the other partitions.",
-                  backlog.group.name(), laggingName(worst));
+                  backlog.group.name(), partitionName(worst));
   into.back().next = partitionCommand(worst);
 }
 
@@ -68,10 +71,8 @@ void explainPace(const Backlog& backlog, std::vector<Finding>& into) {
   const auto keepsUp = [&](std::string_view predicate) {
     if (std::ranges::count(into, "partitions-unassigned", &Finding::cause) > 0) return;
     into.push_back({.cause = "group-keeps-up",
-                    .severity = Severity::info,
                     .summary = fmt::format("Group {} {}.", backlog.group.name(), predicate),
-                    .evidence = {backlog.lagText()},
-                    .next = lagCommand(backlog.group)});
+                    .evidence = {backlog.lagText()}});
   };
   if (backlog.lagging.empty() && backlog.status.members.empty() && !backlog.neverCommitted().empty()) {
     into.push_back({.cause = "no-commits",
@@ -86,13 +87,11 @@ void explainPace(const Backlog& backlog, std::vector<Finding>& into) {
   if (!backlog.rates || backlog.rates->consumed == 0) {
     into.push_back(
         {.cause = "too-little-evidence",
-         .severity = Severity::info,
          .summary = fmt::format("It is too early to tell whether group {} keeps up. Ask again after its next commit.",
                                 backlog.group.name()),
          .evidence = {backlog.lagText(),
                       fmt::format("A verdict needs 5 s of samples with commits, or {} without a commit.",
-                                  spanText(patienceMs))},
-         .next = lagCommand(backlog.group)});
+                                  spanText(patienceMs))}});
     return;
   }
   // The second test keeps old timestamps alone from making a group slow.

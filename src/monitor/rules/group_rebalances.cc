@@ -12,7 +12,6 @@ using coordinator::Departure;
 using coordinator::MemberStatus;
 using coordinator::Rebalance;
 using Awaited = MemberStatus::Awaited;
-using Departures = std::vector<const Departure*>;  // newest first
 
 // A member learns of a rebalance by its next heartbeat: every 3 s in the classic protocol, and every 5 s in the other.
 constexpr Duration kClassicStuckAfter = 5s, kConsumerStuckAfter = 7s;
@@ -52,7 +51,6 @@ void explainRunningRebalance(const GroupEvidence& group, std::vector<Finding>& i
   if (status.state == GroupState::notReady) {
     into.push_back(
         {.cause = "nothing-assigned",
-         .severity = Severity::warning,
          .summary = fmt::format("Group {} assigns no tasks, because its topics do not fit its topology.", group.name()),
          .evidence = {status.notReady.reason, "The application logs the details."},
          .next = "mq topic list"});
@@ -78,20 +76,16 @@ void explainRunningRebalance(const GroupEvidence& group, std::vector<Finding>& i
         {.cause = "rebalance-stuck",
          .summary = fmt::format("The rebalance of group {} waits for the member id {}, which has never joined.",
                                 group.name(), quoteShort(last.id)),
-         .evidence = std::move(evidence),
-         .next = historyCommand(group)});
+         .evidence = std::move(evidence)});
   }
   if (awaited.empty() || awaited.front()->awaitedFor < stuckAfter) {
     into.push_back({.cause = "rebalance-running",
-                    .severity = Severity::info,
                     .summary = fmt::format("Group {} is rebalancing, and no member is late yet.", group.name()),
-                    .evidence = std::move(evidence),
-                    .next = historyCommand(group)});
+                    .evidence = std::move(evidence)});
     return;
   }
   const std::string others = awaited.size() > 1 ? " and " + counted(awaited.size() - 1, "other") : "";
   into.push_back({.cause = "rebalance-stuck",
-                  .severity = Severity::problem,
                   .summary = fmt::format("The rebalance of group {} is stuck on member {}{}.", group.name(),
                                          shortNameOf(*awaited.front()), others),
                   .evidence = std::move(evidence),
@@ -123,8 +117,9 @@ bool isLikelyPollTimeout(const Departure& departure) {
 
 bool hasUnreadRecordsBefore(const GroupEvidence& group, WallMs time) {
   const int64_t ageMs = std::max<int64_t>(group.view.reading.time - time, 0);
-  const auto isOlder = [&](const auto& entry) { return entry.second.committed && entry.second.ms.value_or(0) > ageMs; };
-  return std::ranges::any_of(group.view.lags(), isOlder) || !group.uncommitted().empty();
+  return std::ranges::any_of(group.view.lags() | std::views::values, [&](const admin::PartitionLag& lag) {
+    return lag.committed ? lag.ms > ageMs : lag.records > 0;
+  });
 }
 
 struct RecentDepartures {
@@ -153,65 +148,45 @@ RecentDepartures recentDepartures(const GroupEvidence& group) {
   return recent;
 }
 
-std::vector<std::string> departureEvidence(const GroupEvidence& group, const Departures& departures) {
-  std::vector<std::string> evidence;
-  for (const Departure* departure : departures | std::views::take(kEventsShown)) {
-    const coordinator::MemberActivity& activity = departure->member.activity;
-    std::string line = fmt::format("{}, {} ago", sentenceOf(*departure), spanText(group.ageOf(departure->at)));
-    if (activity.committed != kNoTimestamp)
-      line +=
-          fmt::format(" and {} after its last commit", spanText(departure->at.value() - activity.committed.value()));
-    else if (activity.joined != kNoTimestamp)
-      line += fmt::format(" and {} after it joined", spanText(departure->at.value() - activity.joined.value()));
-    evidence.push_back(line + ".");
-  }
-  return evidence;
-}
-
-std::string timesSince(const GroupEvidence& group, const Departures& departures) {
-  return fmt::format("{} in the last {}", counted(departures.size(), "time"),
-                     spanText(group.ageOf(departures.back()->at)));
+// Ends the summary with how often it happened, and begins the evidence with the departures.
+Finding withDepartures(Finding finding, const GroupEvidence& group, const Departures& departures) {
+  if (departures.size() < kTimeoutsForLoop) finding.severity = Severity::warning;
+  finding.summary += fmt::format(" {} in the last {}.", counted(departures.size(), "time"),
+                                 spanText(group.ageOf(departures.back()->at)));
+  for (const Departure* one : departures | std::views::take(kEventsShown) | std::views::reverse)
+    finding.evidence.insert(finding.evidence.begin(), departureText(group, *one));
+  return finding;
 }
 
 Finding pollIntervalFinding(const GroupEvidence& group, const Departures& departures) {
   const bool isSure = std::ranges::any_of(departures, [](const Departure* one) { return isSurePollTimeout(*one); });
-  std::vector<std::string> evidence = departureEvidence(group, departures);
-  if (!isSure)
-    evidence.emplace_back("The client gave no reason for leaving, so the cause is inferred from these times.");
-  evidence.emplace_back("Lower max.poll.records, process faster, or raise max.poll.interval.ms in the consumer.");
-  return {.cause = "poll-interval-exceeded",
-          .severity = departures.size() >= kTimeoutsForLoop ? Severity::problem : Severity::warning,
-          .summary =
-              fmt::format("A member of group {} {}exceeded its max.poll.interval.ms of {} and lost its partitions, {}.",
-                          group.name(), isSure ? "" : "probably ",
-                          spanText(departures.front()->member.rebalanceTimeout), timesSince(group, departures)),
-          .evidence = std::move(evidence),
-          .next = historyCommand(group)};
+  Finding finding{
+      .cause = "poll-interval-exceeded",
+      .summary =
+          fmt::format("A member of group {} {}exceeded its max.poll.interval.ms of {} and lost its partitions,",
+                      group.name(), isSure ? "" : "probably ", spanText(departures.front()->member.rebalanceTimeout)),
+      .evidence = {"Lower max.poll.records, process faster, or raise max.poll.interval.ms in the consumer."}};
+  if (!isSure) finding.evidence.emplace_back("The client gave no reason, so the cause is inferred from these times.");
+  return withDepartures(std::move(finding), group, departures);
 }
 
 Finding sessionTimeoutFinding(const GroupEvidence& group, const Departures& departures) {
-  std::vector<std::string> evidence = departureEvidence(group, departures);
-  evidence.emplace_back("Heartbeats stop when a process crashes, pauses or loses its network.");
+  Finding finding{
+      .cause = "session-timed-out",
+      .summary = fmt::format("A member of group {} sent no heartbeat for its session timeout of {} and was removed,",
+                             group.name(), spanText(departures.front()->member.sessionTimeout)),
+      .evidence = {"Heartbeats stop when a process crashes, pauses or loses its network."}};
   if (departures.front()->member.instance)
-    evidence.emplace_back("A static member also stops them when it exceeds max.poll.interval.ms.");
-  return {.cause = "session-timed-out",
-          .severity = departures.size() >= kTimeoutsForLoop ? Severity::problem : Severity::warning,
-          .summary = fmt::format(
-              "A member of group {} sent no heartbeat for its session timeout of {} and was removed, {}.", group.name(),
-              spanText(departures.front()->member.sessionTimeout), timesSince(group, departures)),
-          .evidence = std::move(evidence),
-          .next = historyCommand(group)};
+    finding.evidence.emplace_back("A static member also stops them when it exceeds max.poll.interval.ms.");
+  return withDepartures(std::move(finding), group, departures);
 }
 
 Finding churnFinding(const GroupEvidence& group, const Departures& departures) {
-  std::vector<std::string> evidence = departureEvidence(group, departures);
-  evidence.emplace_back("Look for consumers that restart. With group.instance.id, a restart causes no rebalance.");
-  return {.cause = "members-come-and-go",
-          .severity = Severity::warning,
-          .summary = fmt::format("Members keep joining and leaving group {}: one left {}.", group.name(),
-                                 timesSince(group, departures)),
-          .evidence = std::move(evidence),
-          .next = historyCommand(group)};
+  return withDepartures(
+      {.cause = "members-come-and-go",
+       .summary = fmt::format("Members keep joining and leaving group {}: one left", group.name()),
+       .evidence = {"Look for consumers that restart. With group.instance.id, a restart causes no rebalance."}},
+      group, departures);
 }
 
 // --- rebalances
@@ -232,13 +207,6 @@ size_t growthCount(const std::vector<const Rebalance*>& newestFirst) {
   return count;
 }
 
-// Whether some of the members that left had joined after another one had left. A shutdown has no such members.
-bool hasTurnover(const Departures& departures) {
-  const WallMs firstLeft = departures.back()->at;
-  const auto cameLater = [&](const Departure* one) { return one->member.activity.joined >= firstLeft; };
-  return std::cmp_greater_equal(std::ranges::count_if(departures, cameLater) + 1, kDeparturesForChurn);
-}
-
 std::vector<std::string> rebalanceEvidence(const GroupEvidence& group,
                                            const std::vector<const Rebalance*>& rebalances) {
   std::vector<std::string> evidence;
@@ -252,6 +220,17 @@ std::vector<std::string> rebalanceEvidence(const GroupEvidence& group,
 
 }  // namespace
 
+bool hasTurnover(const Departures& departures) {
+  const auto cameLater = [&](const Departure* one) { return one->member.activity.joined >= departures.back()->at; };
+  return std::cmp_greater_equal(std::ranges::count_if(departures, cameLater) + 1, kDeparturesForChurn);
+}
+
+std::string departureText(const GroupEvidence& group, const Departure& departure) {
+  const std::optional<int64_t> quiet = quietMs(departure);
+  return fmt::format("{}, {} ago{}.", sentenceOf(departure), spanText(group.ageOf(departure.at)),
+                     quiet ? fmt::format(" and {} after it last joined or committed", spanText(*quiet)) : "");
+}
+
 bool isPollTimeout(const Departure& departure) {
   return isSurePollTimeout(departure) || isLikelyPollTimeout(departure);
 }
@@ -260,35 +239,28 @@ void explainRebalances(const GroupEvidence& group, std::vector<Finding>& into) {
   explainRunningRebalance(group, into);
   const size_t before = into.size();
   const RecentDepartures left = recentDepartures(group);
-  // The members of a share group have no poll interval, and come and go without stopping the others.
-  if (group.status().type == GroupType::share) {
-    if (!left.sessionTimeouts.empty()) into.push_back(sessionTimeoutFinding(group, left.sessionTimeouts));
-    return;
-  }
-  if (!left.pollTimeouts.empty()) into.push_back(pollIntervalFinding(group, left.pollTimeouts));
   if (!left.sessionTimeouts.empty()) into.push_back(sessionTimeoutFinding(group, left.sessionTimeouts));
+  // The members of a share group have no poll interval, and come and go without stopping the others.
+  if (group.status().type == GroupType::share) return;
+  if (!left.pollTimeouts.empty()) into.push_back(pollIntervalFinding(group, left.pollTimeouts));
   Departures restless = left.others;
   const GroupHabit habit(group.history);
   std::erase_if(restless, [&](const Departure* one) { return habit.endsRun(*one); });
-  if (!restless.empty() && hasTurnover(restless)) into.push_back(churnFinding(group, restless));
+  if (hasTurnover(restless)) into.push_back(churnFinding(group, restless));
   if (into.size() > before) return;
 
   // With a cooperative assignor, each member that comes or goes may cause two rebalances.
   const auto recent = endedRebalances(group, kRecentMs);
   if (recent.size() >= kRebalancesForStorm + 2 * (growthCount(recent) + left.others.size())) {
     into.push_back({.cause = "rebalances-frequent",
-                    .severity = Severity::warning,
                     .summary = fmt::format("Group {} rebalanced {} times in the last {}, although its members stay.",
                                            group.name(), recent.size(), spanText(group.ageOf(recent.back()->began))),
-                    .evidence = rebalanceEvidence(group, recent),
-                    .next = historyCommand(group)});
+                    .evidence = rebalanceEvidence(group, recent)});
   } else if (const auto all = endedRebalances(group, INT64_MAX); !all.empty()) {
     into.push_back({.cause = "last-rebalance",
-                    .severity = Severity::info,
                     .summary = fmt::format("Group {} last rebalanced {} ago.", group.name(),
                                            spanText(group.ageOf(all.front()->ended))),
-                    .evidence = rebalanceEvidence(group, all),
-                    .next = historyCommand(group)});
+                    .evidence = rebalanceEvidence(group, all)});
   }
 }
 

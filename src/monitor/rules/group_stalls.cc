@@ -5,44 +5,41 @@ namespace mq::monitor {
 namespace {
 
 void explainBlocked(const Backlog& backlog, std::vector<Finding>& into) {
-  LaggingList all, stalled;
-  for (const Lagging& one : backlog.blocked) {
-    all.push_back(&one);
-    if (backlog.group.stalledTransactions.contains(*one.partition)) stalled.push_back(&one);
-  }
-  if (all.empty()) return;
-  const LaggingList& shown = stalled.empty() ? all : stalled;
+  if (backlog.blocked.empty()) return;
+  LaggingList stalled = backlog.blocked;
+  std::erase_if(stalled,
+                [&](const Lagging& one) { return !backlog.group.stalledTransactions.contains(*one.partition); });
+  const LaggingList& shown = stalled.empty() ? backlog.blocked : stalled;
   std::vector<std::string> evidence;
   addPartitions(shown, evidence);
   into.push_back(
       {.cause = "blocked-by-transaction",
        .severity = stalled.empty() ? Severity::info : Severity::problem,
        .summary = fmt::format("Group {} has reached the last stable offset of {}, where a transaction is open.",
-                              backlog.group.name(), laggingName(*shown.front()->partition)),
+                              backlog.group.name(), partitionName(*shown.front().partition)),
        .evidence = std::move(evidence),
-       .next = partitionCommand(*shown.front()->partition)});
+       .next = partitionCommand(*shown.front().partition)});
 }
 
 // Several members read each partition, so none of them can be blamed.
 void explainStalledShares(const Backlog& backlog, std::vector<Finding>& into) {
-  LaggingList stalled = backlog.allLagging();
-  std::erase_if(stalled, [&](const Lagging* one) { return one->stalledMs < backlog.patienceMsOf(one->owner); });
+  LaggingList stalled = backlog.lagging;
+  std::erase_if(stalled, [&](const Lagging& one) { return one.stalledMs < backlog.patienceMsOf(one.owner); });
   if (stalled.empty()) return;
   into.push_back(
       {.cause = "commits-overdue",
        .summary = fmt::format("Group {} has not acknowledged the oldest record of {} for {}.", backlog.group.name(),
-                              laggingName(*stalled.front()->partition), spanText(stalled.front()->stalledMs)),
+                              partitionName(*stalled.front().partition), spanText(stalled.front().stalledMs)),
        .evidence = backlog.evidenceFor(stalled),
        .next = "mq share locks " + operandWords({backlog.status.id})});
 }
 
 void explainUnassigned(const Backlog& backlog, const LaggingList& partitions, std::vector<Finding>& into) {
   Finding finding{.cause = "partitions-unassigned",
-                  .severity = Severity::warning,
                   .summary = fmt::format("No member of group {} reads {} where records wait.", backlog.group.name(),
                                          counted(partitions.size(), "partition")),
                   .evidence = backlog.evidenceFor(partitions),
-                  .next = backlog.describeCommand()};
+                  .next = backlog.group.command("mq group describe")};
   std::map<std::string, std::vector<int32_t>> added;  // also the empty ones, which may get records meanwhile
   for (const auto& [partition, lag] : backlog.group.view.lags())
     if (!lag.committed && backlog.isPassedOver(partition)) added[partition.topic].push_back(partition.partition);
@@ -66,42 +63,36 @@ std::string heartbeatText(const MemberStatus& member) {
       spanText(member.silentFor), spanText(member.sessionTimeout - member.silentFor));
 }
 
-void explainOverdue(const Backlog& backlog, const LaggingList& partitions, std::vector<Finding>& into) {
-  const MemberStatus& member = *partitions.front()->owner;
-  std::vector<std::string> evidence = backlog.evidenceFor(partitions);
-  if (const auto intervalMs = backlog.readers.at(&member).commitIntervalMs)
-    evidence.push_back(fmt::format("It used to commit at least every {}.", spanText(*intervalMs)));
-  evidence.emplace_back(backlog.group.activity.isComplete
-                            ? "Its client id still fetches. librdkafka does that in the background, also while the "
-                              "application is stuck."
-                            : "Whether it fetches is unknown, because a broker did not answer.");
-  into.push_back(
-      {.cause = "commits-overdue",
-       .summary = fmt::format("In group {}, member {} has committed no progress on {} for {}, although records wait.",
-                              backlog.group.name(), shortNameOf(member), counted(partitions.size(), "partition"),
-                              spanText(partitions.front()->stalledMs)),
-       .evidence = std::move(evidence),
-       .next = backlog.describeCommand()});
-}
-
-void explainHung(const Backlog& backlog, const LaggingList& partitions, std::vector<Finding>& into) {
-  const MemberStatus& member = *partitions.front()->owner;
-  std::vector<std::string> evidence = backlog.evidenceFor(partitions);
+Finding stallFinding(const Backlog& backlog, const LaggingList& partitions) {
+  const MemberStatus& member = *partitions.front().owner;
+  const Reader& reader = backlog.readers.at(&member);
+  Finding finding{
+      .cause = "commits-overdue",
+      .summary = fmt::format("In group {}, member {} has {} no progress on {} for {}, although records wait.",
+                             backlog.group.name(), shortNameOf(member), reader.isFetching ? "committed" : "made",
+                             counted(partitions.size(), "partition"), spanText(partitions.front().stalledMs)),
+      .evidence = backlog.evidenceFor(partitions),
+      .next = backlog.group.command("mq group describe")};
+  std::vector<std::string>& evidence = finding.evidence;
+  if (reader.isFetching) {
+    if (reader.commitIntervalMs)
+      evidence.push_back(fmt::format("It used to commit at least every {}.", spanText(*reader.commitIntervalMs)));
+    evidence.emplace_back(backlog.group.activity.isComplete
+                              ? "Its client id still fetches. librdkafka does that in the background, also while the "
+                                "application is stuck."
+                              : "Whether it fetches is unknown, because a broker did not answer.");
+    return finding;
+  }
+  finding.cause = "consumer-hung";
   evidence.insert(evidence.begin(),
                   {heartbeatText(member), "It does not fetch. Its own log or a dump of its threads shows why."});
-  const bool isCertain = partitions.front()->stalledMs >= member.rebalanceTimeout / 1ms;
-  if (member.silentFor / 1ms < kPatienceMinMs && !isCertain)
+  if (partitions.front().stalledMs >= member.rebalanceTimeout / 1ms)
+    finding.next = kickCommand(backlog.group, member);
+  else if (member.silentFor / 1ms < kPatienceMinMs)
     evidence.push_back(fmt::format(
         "A slow consumer looks the same until it has processed one poll. Its max.poll.interval.ms allows {}.",
         spanText(member.rebalanceTimeout)));
-  into.push_back(
-      {.cause = "consumer-hung",
-       .severity = Severity::problem,
-       .summary = fmt::format("In group {}, member {} has made no progress on {} for {}, although records wait.",
-                              backlog.group.name(), shortNameOf(member), counted(partitions.size(), "partition"),
-                              spanText(partitions.front()->stalledMs)),
-       .evidence = std::move(evidence),
-       .next = isCertain ? kickCommand(backlog.group, member) : backlog.describeCommand()});
+  return finding;
 }
 
 void explainStalled(const Backlog& backlog, std::vector<Finding>& into) {
@@ -120,13 +111,12 @@ void explainStalled(const Backlog& backlog, std::vector<Finding>& into) {
         backlog.readers.at(one.owner).movedAgoMs.value_or(0) < backlog.patienceMsOf(one.owner))
       continue;
     if (one.owner == nullptr)
-      unowned.push_back(&one);
+      unowned.push_back(one);
     else if (!busy.contains(one.owner))
-      byMember[one.owner->id].push_back(&one);
+      byMember[one.owner->id].push_back(one);
   }
   for (const auto& [id, partitions] : byMember | std::views::take(kLaggingShown))
-    backlog.readers.at(partitions.front()->owner).isFetching ? explainOverdue(backlog, partitions, into)
-                                                             : explainHung(backlog, partitions, into);
+    into.push_back(stallFinding(backlog, partitions));
   // During a rebalance, a partition may be on its way to a member.
   if (!backlog.status.isSettled()) return;
   if (!unowned.empty()) explainUnassigned(backlog, unowned, into);
@@ -134,7 +124,9 @@ void explainStalled(const Backlog& backlog, std::vector<Finding>& into) {
 
 // A member may hang before its first commit.
 void explainUncommitted(const Backlog& backlog, std::vector<Finding>& into) {
-  const std::vector<TopicPartition> partitions = backlog.group.uncommitted();
+  std::vector<TopicPartition> partitions;
+  for (const auto& [partition, lag] : backlog.group.view.lags())
+    if (!lag.committed && lag.records > 0 && backlog.ownerOf(partition) != nullptr) partitions.push_back(partition);
   if (partitions.empty()) return;
   std::set<const MemberStatus*> stalled;
   for (const Lagging& one : backlog.lagging)
@@ -149,20 +141,17 @@ void explainUncommitted(const Backlog& backlog, std::vector<Finding>& into) {
   const MemberStatus& member = *backlog.owners.at(shown);
   std::vector<std::string> evidence = {
       fmt::format("The lag counts all records of {} without a commit, such as {}.",
-                  counted(partitions.size(), "partition"), laggingName(shown)),
+                  counted(partitions.size(), "partition"), partitionName(shown)),
       heartbeatText(member),
       "A consumer that began at the end, or that stores its offsets elsewhere, has less lag than that."};
-  into.push_back(
-      {.cause = "no-commits",
-       .severity = isLate ? Severity::warning : Severity::info,
-       .summary =
-           isLate
-               ? fmt::format("In group {}, member {} has committed nothing in {}, so it may hang on its first records.",
-                             backlog.group.name(), shortNameOf(member), spanText(backlog.assignedMs))
-               : fmt::format("In group {}, member {} has not committed an offset for {} yet.", backlog.group.name(),
-                             shortNameOf(member), laggingName(shown)),
-       .evidence = std::move(evidence),
-       .next = lagCommand(backlog.group)});
+  into.push_back({.cause = "no-commits",
+                  .severity = isLate ? Severity::warning : Severity::info,
+                  .summary = isLate
+                                 ? fmt::format("In group {}, member {} has committed nothing in {}.",
+                                               backlog.group.name(), shortNameOf(member), spanText(backlog.assignedMs))
+                                 : fmt::format("In group {}, member {} has not committed an offset for {} yet.",
+                                               backlog.group.name(), shortNameOf(member), partitionName(shown)),
+                  .evidence = std::move(evidence)});
 }
 
 }  // namespace

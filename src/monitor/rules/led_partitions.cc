@@ -59,19 +59,6 @@ std::string lagSentence(const std::string& topic, NodeId leader, const FollowerL
                      row.position - row.durable, humanDuration(static_cast<uint64_t>(lag.behindFor / 1ms)));
 }
 
-// The worst partition of each follower.
-std::vector<FollowerLine> lagEvidence(const std::string& topic, NodeId leader, const std::vector<FollowerLag>& lags) {
-  std::map<NodeId, const FollowerLag*> worst;
-  for (const FollowerLag& lag : lags) {
-    const FollowerLag*& known = worst[lag.row.node];
-    if (known == nullptr || lag.behindFor > known->behindFor) known = &lag;
-  }
-  std::vector<FollowerLine> lines;
-  lines.reserve(worst.size());
-  for (const auto& [follower, lag] : worst) lines.push_back({follower, lagSentence(topic, leader, *lag)});
-  return lines;
-}
-
 void addStalls(NodeId leader, const std::vector<ProduceStall>& stalls, std::vector<Finding>& findings) {
   std::map<std::pair<NodeId, std::string>, std::pair<std::vector<int32_t>, Duration>> byAwaited;
   for (const ProduceStall& stall : stalls) {
@@ -113,7 +100,12 @@ Co<LeaderReport> judgeLedPartitions(admin::Context& context, Sampler& sampler, s
   if (!all.stalls.empty()) std::erase_if(findings, [](const Finding& each) { return each.severity == Severity::info; });
   addStalls(context.node(), all.stalls, findings);
   LeaderReport result{std::move(findings)};
-  if (scope) result.followers = lagEvidence(scope->topic, context.node(), all.lags);
+  if (!scope) co_return std::move(result);
+  std::vector<FollowerLine>& lines = result.followers.emplace();  // the worst partition of each follower
+  std::ranges::stable_sort(all.lags, std::greater(), &FollowerLag::behindFor);
+  for (const FollowerLag& lag : all.lags)
+    if (std::ranges::count(lines, lag.row.node, &FollowerLine::broker) == 0)
+      lines.push_back({lag.row.node, lagSentence(scope->topic, context.node(), lag)});
   co_return std::move(result);
 }
 

@@ -35,7 +35,6 @@ Finding copyFinding(const std::string& topic, NodeId target, const PendingCopy& 
   const std::string what =
       fmt::format("The reassignment of {} to broker {}", partitionList(topic, copy.partitions), target);
   Finding finding{.cause = "reassignment-running",
-                  .severity = Severity::info,
                   .summary = what + " is in progress.",
                   .evidence = {"It ends when the new replicas are in the ISR."},
                   .next = "mq reassign status",

@@ -36,8 +36,7 @@ Finding judgeRecord(const AskedRecord& place, const LogAtOffset& log, const std:
   const std::string read = fmt::format("mq consume {} -p {} -o {}:{} -J", topic, place.partition, place.offset,
                                        saturatingAdd(place.offset, 1));
   const std::string readUncommitted = read + " --read-uncommitted";
-  const auto with = [&](Finding finding, std::string_view what, Severity severity = Severity::info) {
-    finding.severity = severity;
+  const auto with = [&](Finding finding, std::string_view what) {
     finding.summary = fmt::format("The offset {} of {}:{} {}.", place.offset, place.topic->name, place.partition, what);
     finding.evidence = locationOf(place, log);
     return finding;
@@ -48,7 +47,7 @@ Finding judgeRecord(const AskedRecord& place, const LogAtOffset& log, const std:
   if (log.end <= place.offset) return with({.cause = "record-not-written", .next = offsets}, "is not written yet");
   if (log.highWatermark <= place.offset)
     return with({.cause = "record-not-replicated", .next = "mq topic describe " + topic},
-                "is not on enough replicas yet, so it is not committed and nobody can read it", Severity::warning);
+                "is not on enough replicas yet, so it is not committed and nobody can read it");
   if (!stored)
     return with({.cause = "record-located", .next = offsets},
                 "is in the log. Only Read on the topic shows whether it was aborted or compacted");
@@ -60,7 +59,7 @@ Finding judgeRecord(const AskedRecord& place, const LogAtOffset& log, const std:
                 fmt::format("is the {} marker of a transaction. Consumers do not show it", stored->marker));
   if (log.lastStable <= place.offset)
     return with({.cause = "record-not-stable", .next = readUncommitted},
-                "is in or after an open transaction, so read_committed consumers wait for it", Severity::warning);
+                "is in or after an open transaction, so read_committed consumers wait for it");
   if (!stored->isShown)
     return with({.cause = "record-aborted", .next = readUncommitted},
                 "belongs to an aborted transaction, so read_committed consumers skip it");
@@ -72,7 +71,6 @@ Finding judgeRecord(const AskedRecord& place, const LogAtOffset& log, const std:
 Finding keyNotFound(const TopicScope& scope, const std::string& key, const KeySearch& search) {
   const std::string where = scope.partition ? fmt::format("{}:{}", scope.topic, *scope.partition) : scope.topic;
   return {.cause = "key-not-found",
-          .severity = Severity::info,
           .summary = fmt::format("No {}record of {} has the key {}.", search.isComplete ? "" : "recent ", where,
                                  quoteShort(key)),
           .evidence = {fmt::format("{} searched.", counted(search.scannedRecords, "record was", "records were")),

@@ -9,6 +9,7 @@
 #include "controller/outage.h"
 #include "metadata/reported_isr.h"
 #include "monitor/history/reasons.h"
+#include "monitor/rules/recent_changes.h"
 #include "monitor/rules/topics.h"
 
 namespace mq::monitor {
@@ -17,7 +18,6 @@ namespace {
 using controller::Outage;
 
 constexpr size_t kEvidenceLinesMax = 8;
-constexpr int64_t kRecentChangeMs = 86'400'000;
 
 using PartitionNumbers = std::vector<int32_t>;
 
@@ -29,7 +29,6 @@ const PartitionNumbers& partitionsOfEvent(const Event& event) { return event.top
 Finding followerFinding(NodeId follower, Outage outage, std::string_view reason, std::string_view storageFault,
                         const std::string& names) {
   const auto with = [&](Finding finding, std::string_view why) {
-    finding.severity = Severity::warning;
     finding.summary = fmt::format("Broker {} is outside the ISR of {} because {}.", follower, names, why);
     finding.next = fmt::format("mq explain broker {}", follower);
     finding.involves = {Subject::broker(follower)};
@@ -47,22 +46,18 @@ Finding followerFinding(NodeId follower, Outage outage, std::string_view reason,
   return with({.cause = "follower-catching-up"}, "it has not caught up yet");
 }
 
+// The caller puts the partitions in front of the summary.
 Finding leaderFinding(const metadata::Partition& partition, const Event* election, WallMs now) {
-  const auto with = [](Finding finding, Severity severity, std::string_view why) {
-    finding.severity = severity;
-    finding.summary = why;  // the caller puts the partitions in front
-    return finding;
-  };
   const std::string reason = election != nullptr ? reasonIn(*election) : "";
   if (election != nullptr && election->kind == controller::kUncleanElection && now - election->time < kRecentChangeMs)
-    return with({.cause = "leader-unclean"}, Severity::warning, "an unclean election chose it, so records may be lost");
+    return {.cause = "leader-unclean", .summary = "an unclean election chose it, so records may be lost"};
   if (partition.leader == partition.replicas.front())
-    return with({.cause = "leader-preferred"}, Severity::info, "it is the preferred replica");
+    return {.cause = "leader-preferred", .summary = "it is the preferred replica"};
   if (election == nullptr && !partition.adding.empty())
-    return with({.cause = "leader-preferred"}, Severity::info, "it led when the reassignment began");
+    return {.cause = "leader-preferred", .summary = "it led when the reassignment began"};
   if (reason == "moved" || reason == "drained" || reason == "reassigned")
-    return with({.cause = "leader-moved"}, Severity::info, "leadership was moved to it");
-  return with({.cause = "leader-failover"}, Severity::info, "it took over while the preferred replica could not lead");
+    return {.cause = "leader-moved", .summary = "leadership was moved to it"};
+  return {.cause = "leader-failover", .summary = "it took over while the preferred replica could not lead"};
 }
 
 class ReplicationRules {
@@ -148,7 +143,6 @@ class ReplicationRules {
     cutEvidence(evidence, kEvidenceLinesMax);
     findings_.push_back(
         {.cause = "isr-shrank-earlier",
-         .severity = Severity::info,
          .summary = fmt::format("The ISR shrank {} in the last day, and those followers are back.", times),
          .evidence = std::move(evidence),
          .next = "mq cluster events --kind isr"});

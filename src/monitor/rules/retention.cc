@@ -116,7 +116,6 @@ Finding compactionFinding(const std::string& topic, const Retentions& partitions
   const auto compacted = std::ranges::count_if(partitions, [](const auto& one) { return one.compactedEnd > 0; });
   Finding finding{
       .cause = "retention-compaction",
-      .severity = Severity::info,
       .summary = fmt::format("Compaction removes a record of {} when a later one has the same key.", topic),
       .evidence = {fmt::format("It has run in {} of {}.", compacted, counted(partitions.size(), "partition")),
                    fmt::format("It runs when {:.0f}% of the sealed segments are new (min.cleanable.dirty.ratio).",

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/escape.h"
-#include "monitor/rules/group_evidence.h"
 
 namespace mq::monitor {
 namespace {
@@ -144,7 +143,6 @@ class ShareRules {
     const uint64_t rejected = view_.history.counters.rejected.value, exhausted = view_.history.counters.exhausted.value;
     into_.push_back(
         {.cause = "share-records-given-up",
-         .severity = Severity::info,
          .summary = fmt::format("Records were given up. {}.", deadLetterText()),
          .evidence = {fmt::format("Broker {} has counted {} in total: {} rejected, {} at the delivery limit.",
                                   share_.broker, counted(rejected + exhausted, "record"), rejected, exhausted)},
@@ -167,7 +165,6 @@ class ShareRules {
     if (ageOf(failed) >= kShareFailureRecentMs) return;
     into_.push_back(
         {.cause = "share-locks-expire",
-         .severity = Severity::warning,
          .summary = fmt::format("Locks expire after {}, so work is repeated. Fetch fewer records at once, renew the "
                                 "locks, or raise share.record.lock.duration.ms.",
                                 spanText(view_.rules.lock)),

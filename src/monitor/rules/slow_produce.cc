@@ -16,7 +16,6 @@ using replica::StageTime;
 
 constexpr uint64_t kSlowBatchesMin = 5;  // fewer may have met one hiccup
 constexpr uint64_t kMemoryPausesMin = 5;
-constexpr size_t kSlowPartitionsNamed = 4;
 constexpr Duration kLimitedWaitMin = 10ms;  // for a sync; a disk at its limit may still serve producers well
 
 using ActivityByPartition = std::map<TopicIdPartition, Activity>;
@@ -70,16 +69,13 @@ SlowPartitions slowIn(const ActivityByPartition& recent, const Activity& all, St
 
 std::vector<std::string> slowEvidence(const metadata::Image& image, const SlowPartitions& slow,
                                       const StageTime& stage) {
-  std::string names;
-  for (size_t i = 0; i < std::min(slow.ids.size(), kSlowPartitionsNamed); ++i) {
-    const metadata::TopicRef topic = image.topic(slow.ids[i].topic);
-    names += fmt::format("{}{}:{}", i == 0 ? "" : ", ", topic ? topic->name : "(deleted)", slow.ids[i].partition);
-  }
-  if (slow.ids.size() > kSlowPartitionsNamed)
-    names += fmt::format(" and {} more", slow.ids.size() - kSlowPartitionsNamed);
+  std::vector<std::string> names;
+  for (const TopicIdPartition& id : slow.ids)
+    if (const metadata::TopicRef topic = image.topic(id.topic))
+      names.push_back(partitionName({topic->name, id.partition}));
   return {fmt::format("{} of the last {} batches waited {} ms or longer for it.", stage.slowBatches, stage.batches,
                       StageTime::kSlow / 1ms),
-          stagesOf(slow.sum), fmt::format("The partitions: {}.", names)};
+          stagesOf(slow.sum), fmt::format("The partitions: {}.", someOf(std::move(names)))};
 }
 
 void addSlowFollowers(admin::Context& context, const SlowPartitions& slow, std::vector<Finding>& findings) {
@@ -89,7 +85,6 @@ void addSlowFollowers(admin::Context& context, const SlowPartitions& slow, std::
     const StageTime share{.batches = all.batches, .slowBatches = waits.slowBatches};
     findings.push_back(
         {.cause = "produce-slow-follower",
-         .severity = Severity::warning,
          .summary = fmt::format("Produce with acks=all is slow on broker {}, which waits for follower {}.",
                                 context.node(), follower),
          .evidence = slowEvidence(context.image(), slow, share),
@@ -99,7 +94,7 @@ void addSlowFollowers(admin::Context& context, const SlowPartitions& slow, std::
 }
 
 // Of the busiest disk that is at its limit. Who asks about one topic may not be allowed to know the others.
-std::optional<DiskLimitText> diskLimitOf(admin::Context& context, const Sampler& sampler, bool namesTopics) {
+std::optional<Finding> diskLimitOf(admin::Context& context, const Sampler& sampler, bool namesTopics) {
   const storage::Disks& disks = context.disks();
   std::optional<std::pair<DiskFigures, std::string>> worst;
   for (const storage::DiskStatus& disk : disks.status()) {
@@ -110,14 +105,14 @@ std::optional<DiskLimitText> diskLimitOf(admin::Context& context, const Sampler&
   }
   if (!worst) return std::nullopt;
   HolderTally writers("topic", Subject::Kind::topic);
-  for (const auto& [id, rate] : sampler.recentAppendRates())
+  for (const auto& [id, rate] : sampler.appendRates(true))
     if (const metadata::TopicRef topic = context.image().topic(id.topic); topic && namesTopics && rate >= 1)
       writers.add(topic->name, static_cast<uint64_t>(rate));
   return describeDiskLimit(context.node(), worst->second, worst->first, writers.largest());
 }
 
 void addSlowDisk(admin::Context& context, const ActivityByPartition& recent, const Activity& all,
-                 const std::optional<DiskLimitText>& limit, std::vector<Finding>& findings) {
+                 const std::optional<Finding>& limit, std::vector<Finding>& findings) {
   const SlowPartitions slow = slowIn(recent, all, &Activity::sync);
   const Duration waited = all.queue.total + all.sync.total;  // appends are held back in the queue
   const bool isLimited =
@@ -125,12 +120,11 @@ void addSlowDisk(admin::Context& context, const ActivityByPartition& recent, con
   if (slow.ids.empty() && !isLimited) return;
   Finding finding{
       .cause = "produce-slow-disk",
-      .severity = Severity::warning,
       .summary = fmt::format("Produce is slow because the disk of broker {} syncs slowly.", context.node()),
       .evidence = slow.ids.empty() ? std::vector{stagesOf(all)} : slowEvidence(context.image(), slow, slow.sum.sync),
       .next = fmt::format("mq broker drain {} --dry-run", context.node())};
   if (limit) {
-    finding.summary = fmt::format("Produce is slow because {}.", limit->headline);
+    finding.summary = fmt::format("Produce is slow because {}.", limit->summary);
     finding.evidence.insert(finding.evidence.begin(), limit->evidence.begin(), limit->evidence.end());
     finding.next = "mq leader hot";  // a drain would only move the load to the other disks
   }
@@ -143,7 +137,6 @@ void addSlowStages(admin::Context& context, const ActivityByPartition& recent, c
   if (const SlowPartitions slow = slowIn(recent, all, &Activity::queue); !slow.ids.empty()) {
     findings.push_back(
         {.cause = "produce-slow-queue",
-         .severity = Severity::warning,
          .summary = fmt::format("Produce is slow because batches wait before broker {} writes them.", context.node()),
          .evidence = slowEvidence(context.image(), slow, slow.sum.queue),
          .next = "mq leader hot"});
@@ -157,7 +150,6 @@ void addMemoryPauses(admin::Context& context, Sampler& sampler, std::vector<Find
   const Duration observed = context.shard().now() - sampler.periods().back().start;
   findings.push_back(
       {.cause = "produce-slow-memory",
-       .severity = Severity::warning,
        .summary = fmt::format("Requests wait because broker {} has no memory left for them.", context.node()),
        .evidence = {fmt::format("It paused reading from a connection {} times in the last {} s.", pauses,
                                 observed / 1s + 1),
@@ -178,7 +170,7 @@ Co<std::vector<Finding>> explainOwnProduce(admin::Context& context, Sampler& sam
 
   Activity all;
   for (const auto& row : recent) all += row.second;
-  std::optional<DiskLimitText> limit = diskLimitOf(context, sampler, !scope);
+  std::optional<Finding> limit = diskLimitOf(context, sampler, !scope);
   addSlowDisk(context, recent, all, limit, findings);
   addSlowStages(context, recent, all, findings);
   addMemoryPauses(context, sampler, findings);
@@ -186,7 +178,6 @@ Co<std::vector<Finding>> explainOwnProduce(admin::Context& context, Sampler& sam
     const uint64_t slow = std::max({all.queue.slowBatches, all.sync.slowBatches, all.replication.slowBatches});
     findings.push_back(
         {.cause = "produce-time",
-         .severity = Severity::info,
          .summary = slow > 0 ? fmt::format("{} slow on broker {}, which is too few for a verdict.",
                                            counted(slow, "recent batch was", "recent batches were"), context.node())
                              : fmt::format("No stage of a produce is slow on broker {}.", context.node()),
@@ -195,7 +186,7 @@ Co<std::vector<Finding>> explainOwnProduce(admin::Context& context, Sampler& sam
          .next = "mq leader hot"});
     if (limit) {
       std::vector<std::string>& evidence = findings.back().evidence;
-      evidence.push_back(fmt::format("However, {}.", limit->headline));
+      evidence.push_back(fmt::format("However, {}.", limit->summary));
       evidence.insert(evidence.end(), limit->evidence.begin(), limit->evidence.end());
     }
   }

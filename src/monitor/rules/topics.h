@@ -1,7 +1,6 @@
 // The rules about a topic: its replication, reassignments, hot keys and retention. Pure.
 #pragma once
 #include <map>
-#include <set>
 
 #include "config/broker_settings.h"
 #include "metadata/image.h"

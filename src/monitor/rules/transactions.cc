@@ -16,42 +16,31 @@ struct Blocker {
   std::vector<const BlockedPartition*> partitions;
 };
 
-std::string blockedName(const TopicPartition& partition) {
-  return fmt::format("{}:{}", partition.topic, partition.partition);
-}
-
-std::string spanUntil(int64_t fromMs, int64_t untilMs) {
-  return humanDuration(static_cast<uint64_t>(std::max<int64_t>(untilMs - fromMs, 0)));
-}
-
 std::vector<std::string> blockedEvidence(const std::vector<const BlockedPartition*>& partitions) {
   std::vector<std::string> evidence;
-  for (size_t i = 0; i < partitions.size() && i < kBlockedShown; ++i) {
-    const PartitionOffsets& offsets = partitions[i]->offsets;
+  for (const BlockedPartition* one : partitions) {
+    const PartitionOffsets& offsets = one->offsets;
     evidence.push_back(
         fmt::format("The last stable offset of {} is {}, and read_committed consumers cannot read the {} from there.",
-                    blockedName(partitions[i]->partition), offsets.lastStable,
+                    partitionName(one->partition), offsets.lastStable,
                     counted(static_cast<uint64_t>(offsets.highWatermark - offsets.lastStable), "record")));
   }
-  if (partitions.size() > kBlockedShown)
-    evidence.push_back(
-        fmt::format("The same holds for {}.", counted(partitions.size() - kBlockedShown, "more partition")));
+  cutEvidence(evidence, kBlockedShown);
   return evidence;
 }
 
 std::string producersCommand(const TopicPartition& partition) {
-  return fmt::format("mq txn producers --open {}", operandWords({blockedName(partition)}));
+  return fmt::format("mq txn producers --open {}", operandWords({partitionName(partition)}));
 }
 
 Finding hangingFinding(const OpenTransaction& open, const std::string& who) {
   return {.cause = "transaction-hanging",
-          .severity = Severity::problem,
           .summary = fmt::format("A hanging transaction of {} blocks the last stable offset of {}.", who,
-                                 blockedName(open.partition)),
+                                 partitionName(open.partition)),
           .evidence = {"No coordinator tracks the transaction on this partition, so it never times out.",
                        "The abort discards its records in this partition."},
           .next = fmt::format("mq txn abort --producer {} {}", open.producer.id,
-                              operandWords({blockedName(open.partition)}))};
+                              operandWords({partitionName(open.partition)}))};
 }
 
 Finding openFinding(const OpenTransaction& open, const std::string& who, const ClientActivity& activity,
@@ -59,8 +48,7 @@ Finding openFinding(const OpenTransaction& open, const std::string& who, const C
   Finding finding{.cause = "transaction-open",
                   .severity = Severity::warning,
                   .summary = fmt::format("An open transaction of {} blocks the last stable offset of {}.", who,
-                                         blockedName(open.partition)),
-                  .evidence = {},
+                                         partitionName(open.partition)),
                   .next = producersCommand(open.partition)};
   if (!open.transaction) {
     finding.evidence.emplace_back("A transaction coordinator did not answer, so the transaction's state is unknown.");
@@ -69,11 +57,11 @@ Finding openFinding(const OpenTransaction& open, const std::string& who, const C
   const admin::TransactionView& transaction = *open.transaction;
   const ProducerLiveness producer = livenessOf(transaction, open.producer.lastTimestamp.value(), activity, nowMs);
   if (!producer.isStalled) finding.severity = Severity::info;
-  finding.evidence.push_back(fmt::format("The producer last wrote {} ago{}.", spanUntil(0, producer.silentMs),
+  finding.evidence.push_back(fmt::format("The producer last wrote {} ago{}.", spanText(producer.silentMs),
                                          producer.isGone ? ", and has no connection" : ""));
   if (!open.maySeeId) return finding;
   finding.evidence.push_back(
-      fmt::format("The transaction has been open for {}.", spanUntil(transaction.startedMs, nowMs)));
+      fmt::format("The transaction has been open for {}.", spanText(nowMs - transaction.startedMs)));
   if (!transaction.isOngoing()) {
     finding.evidence.push_back(
         fmt::format("Its state is {}: broker {} is writing its markers.", transaction.state, transaction.coordinator));
@@ -81,7 +69,7 @@ Finding openFinding(const OpenTransaction& open, const std::string& who, const C
   }
   finding.evidence.push_back(fmt::format(
       "It times out in {}, and broker {} then aborts it (transaction.timeout.ms={}).",
-      spanUntil(nowMs, transaction.startedMs + transaction.timeoutMs), transaction.coordinator, transaction.timeoutMs));
+      spanText(transaction.startedMs + transaction.timeoutMs - nowMs), transaction.coordinator, transaction.timeoutMs));
   if (producer.isStalled)
     finding.evidence.emplace_back(
         "Restart the producer if it is down. An abort discards records that it may still commit, as Flink does.");
@@ -97,8 +85,8 @@ Finding blockerFinding(const Blocker& blocker, const ClientActivity& activity, i
       open.fate == OpenTransaction::Fate::hanging ? hangingFinding(open, who) : openFinding(open, who, activity, nowMs);
   finding.subject = {Subject::Kind::topic, open.partition.topic};
   if (!open.transaction && open.producer.lastTimestamp.value() >= 0)
-    finding.evidence.push_back(fmt::format("The producer's last record in {} is {} old.", blockedName(open.partition),
-                                           spanUntil(open.producer.lastTimestamp.value(), nowMs)));
+    finding.evidence.push_back(fmt::format("The producer's last record in {} is {} old.", partitionName(open.partition),
+                                           spanText(nowMs - open.producer.lastTimestamp.value())));
   std::ranges::move(blockedEvidence(blocker.partitions), std::back_inserter(finding.evidence));
   return finding;
 }

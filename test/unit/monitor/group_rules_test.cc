@@ -24,6 +24,7 @@ struct Workload {
   bool isMember = true;
   int64_t partitionAddedAt = kNever;  // the member does not notice it
   GroupType type = GroupType::classic;
+  int64_t peerBatch = 0;  // in each second, to a second partition that has no lag
 };
 
 class SimulatedGroup {
@@ -55,7 +56,9 @@ class SimulatedGroup {
       measure();
       const std::vector<Finding> findings = findingsOf(group_);
       for (const Finding& finding : findings)
-        if (finding.isConcern()) concerns.insert(finding.cause + (finding.next.contains("kick") ? "+kick" : ""));
+        if (finding.isConcern())
+          concerns.insert(finding.cause + (finding.next.contains("kick") ? "+kick" : "") +
+                          (finding.next.contains("explain partition") ? "+partition" : ""));
     }
     return fmt::to_string(fmt::join(concerns, " "));
   }
@@ -82,10 +85,18 @@ class SimulatedGroup {
 
   void measure() {
     group_.view.status.now = now();
+    const int64_t peerEnd = second_ * work_.peerBatch;
+    if (peerEnd > 0) {
+      auto& positions = group_.view.status.offsets["t"];
+      std::erase_if(positions, [](const auto& one) { return one.partition == 1; });
+      positions.push_back({1, Offset(peerEnd), now(), now()});
+    }
     LagReading& reading = group_.view.reading = {.groups = {committedOf(group_.status())}, .time = now()};
     for (auto& [partition, lag] : reading.groups.front().lags) {
-      reading.offsets[partition] = offsets_;
-      lag.end = offsets_.highWatermark;
+      const PartitionOffsets offsets =
+          peerEnd > 0 && partition.partition == 1 ? PartitionOffsets{0, peerEnd, peerEnd} : offsets_;
+      reading.offsets[partition] = offsets;
+      lag.end = offsets.highWatermark;
       const std::optional<int64_t> from = admin::countUnread(lag, 0);
       if (!from) continue;
       const int64_t timeMs = timesByEnd_.upper_bound(*from)->second;
@@ -266,17 +277,7 @@ TEST_CASE("groups: records are skipped only if they were deleted before the comm
   CHECK(skipsAt(100, 90) == 0);
 }
 
-TEST_CASE("groups: a partition's load is compared with the recent load of its peers") {
-  const TopicPartition hot{"t", 0}, other{"t", 1};
-  GroupProgress progress;
-  LagReading reading;
-  for (int64_t second = 5; second <= 720; second += 5) {
-    const int64_t shifted = 9 * std::max<int64_t>(second - 600, 0);
-    reading.time = WallMs(second * 1000);
-    reading.offsets[hot] = PartitionOffsets{0, 10 * second + shifted, 10 * second + shifted};
-    reading.offsets[other] = PartitionOffsets{0, 10 * second - shifted, 10 * second - shifted};
-    addSample(progress, {{hot, {}}, {other, {}}}, reading);
-    if (second == 600) CHECK(loadAgainstPeers(progress, hot) == doctest::Approx(1));
-  }
-  CHECK(loadAgainstPeers(progress, hot) > 5);
+TEST_CASE("groups: a slow group's partition is named only if it gets far more records than its peer") {
+  CHECK(SimulatedGroup({.consumeRate = 5, .peerBatch = 2}).run(90).contains("consumer-slow+partition"));
+  CHECK(SimulatedGroup({.consumeRate = 5, .peerBatch = 20}).run(90) == "consumer-slow");
 }
