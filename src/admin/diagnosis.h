@@ -39,15 +39,16 @@ struct NodeFacts {
   std::map<std::string, std::string> settings;  // those of kSettingsToCompare that the broker shows
   std::string version = {};                     // of mq; empty: not told
   // Only a broker knows these two.
-  bool isShutDown = false;
-  bool losesAllReplicas = false;  // to reassignments that are running
+  bool isShutDown = false;  // or is shutting down
+  bool isSilent = false;    // it was fenced for missing heartbeats
 };
 
 struct PartitionFacts {
   int32_t index = 0;
   int32_t leader = -1;
   std::vector<int32_t> replicas, inSync;
-  std::vector<int32_t> eligible;  // of an offline one: who else holds all that was committed
+  std::vector<int32_t> eligible;                    // of an offline one: who else holds all that was committed
+  std::vector<int32_t> adding = {}, removing = {};  // by a reassignment
 };
 
 struct TopicFacts {

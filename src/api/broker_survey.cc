@@ -10,6 +10,7 @@
 #include "config/http_api.h"
 #include "config/names.h"
 #include "controller/elections.h"
+#include "controller/outage.h"
 #include "runtime/socket.h"
 
 namespace mq::api {
@@ -184,7 +185,8 @@ admin::NodeFacts registeredFacts(Call& call, const metadata::Broker& broker) {
   facts.address = isAllowedOnCluster(call, admin::Operation::describe) ? broker.peer.toString() : "its peer port";
   facts.isDrained =
       controller::isDrained(image, broker.id) && isAllowedOnCluster(call, admin::Operation::describeConfigs);
-  facts.isShutDown = broker.fenced && broker.stopping;
+  facts.isShutDown = broker.stopping;
+  facts.isSilent = controller::outageOf(broker) == controller::Outage::silent;
   if (broker.fenced && broker.id != call.context.node())
     facts.unreachable = broker.whyFenced.empty() ? "it has not sent a heartbeat yet" : broker.whyFenced;
   return facts;

@@ -44,17 +44,10 @@ admin::TopicFacts factsOfTopic(const metadata::Topic& topic, int32_t minInSync) 
   for (int32_t index = 0; index < topic.partitionCount(); ++index) {
     const metadata::Partition& partition = *topic.partition(index);
     facts.partitions.push_back({index, partition.leader.value(), plainIds(partition.replicas),
-                                plainIds(reportedIsr(partition)), plainIds(partition.eligibleLeaders)});
+                                plainIds(reportedIsr(partition)), plainIds(partition.eligibleLeaders),
+                                plainIds(partition.adding), plainIds(partition.removing)});
   }
   return facts;
-}
-
-bool losesAllReplicas(const metadata::Image& image, NodeId broker) {
-  for (const auto& [name, topic] : image.topics())
-    for (const auto& partition : topic->partitions)
-      if (std::ranges::count(partition->replicas, broker) > std::ranges::count(partition->removing, broker))
-        return false;
-  return true;
 }
 
 }  // namespace
@@ -66,8 +59,6 @@ Co<ClusterFacts> gatherClusterFacts(Call& call, SurveyParts parts) {
   facts.gatheredBy = call.context.node().value();
   for (SurveyedBroker& broker : brokers) {
     if (!broker.hasAnswered) gathered.unavailableBrokers.emplace_back(broker.facts.id);
-    broker.facts.losesAllReplicas =
-        broker.facts.isDrained && losesAllReplicas(call.context.image(), NodeId(broker.facts.id));
     facts.nodes.push_back(std::move(broker.facts));
   }
   if (isAllowedOnCluster(call, admin::Operation::describe)) co_await addQuorumFacts(call, facts);

@@ -58,6 +58,7 @@ def test_a_replay_is_not_called_a_lack_of_members_and_a_new_topic_is_named():
             offsets = iter(range(1, 20_000))
             finding = concern(node, "", "offsets-rewound", lambda: member.commit(dict.fromkeys((0, 1), next(offsets))))
             assert "t:0 from 20000 to 0" in finding["change"], finding
+            assert "then skips those records" in finding["evidence"][0], finding
             slow = node.api.causes("group/g")["consumer-slow"]
             assert slow["symptom_of"] == "offsets-rewound" and "more members" not in str(slow), slow
             assert "20000" in sh(finding["next"])

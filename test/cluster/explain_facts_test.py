@@ -75,6 +75,8 @@ def test_a_stopped_broker_is_one_finding():
             assert wait_for(one, "", cause).get("symptom_of") == "broker-fenced", concerns(one)
         shown = screen(one)
         assert "PROBLEM  Broker 3 was shut down.\n" in shown and "min.insync.replicas from unset to 3" in shown, shown
+        of_symptom = "strict-0: 2 of 3 replicas are in sync"
+        assert of_symptom not in shown and of_symptom in one.mq("explain", "--all", check=False).stdout
         assert wait_for(one, "", "min-isr-is-all")["next"] == "mq explain topic strict"
         wait_for(one, "group g", "follower-stopped", "__consumer_offsets")
 
@@ -99,6 +101,28 @@ def test_no_advice_works_against_a_drain_a_restart_or_a_decommission():
         cluster[3].stop()
         assert_none_of("broker-fenced", "broker resume", "start the broker")
         assert "start the broker" not in one.mq("doctor", check=False).stdout
+
+
+def test_no_advice_works_against_a_decommission_that_still_copies():
+    with Quorum(3, "--set", "shards=1") as cluster:
+        one = cluster[1]
+        place(one, "t", [1, 3])
+        one.mq("config", "set", "-t", "t", "min.insync.replicas=1")
+        for _ in range(20):
+            assert eventually(lambda: send(one, "t", value=os.urandom(500_000)), 60)
+        one.mq("config", "set", "--all-brokers", "follower.replication.throttled.rate=1000")
+        one.mq("cluster", "leave", "3", "--yes")
+        assert wait_for(one, "", "voters-even")["next"] == "mq cluster quorum"
+        one.mq("broker", "decommission", "3", "--yes", "--wait", "1", check=False)
+
+        def assert_it_may_go_on(cause):
+            wait_for(one, "", cause)
+            said = one.mq("explain", "--all", check=False).stdout + one.mq("doctor", check=False).stdout
+            assert not [words for words in ("broker resume", "start the broker", "check their disks") if words in said], said
+        assert_it_may_go_on("reassignment-slow")
+        assert wait_for(one, "", "partitions-under-replicated")["symptom_of"] == "reassignment-slow"
+        cluster[3].stop()
+        assert_it_may_go_on("broker-fenced")
 
 
 def test_many_findings_fit_on_a_screen():

@@ -8,6 +8,7 @@
 #include "base/address.h"
 #include "cli/client/cluster_admin.h"
 #include "cli/client/config_admin.h"
+#include "cli/client/partition_admin.h"
 #include "cli/flag_values.h"
 #include "cli/output.h"
 #include "monitor/rules/diagnosis.h"
@@ -184,6 +185,20 @@ std::vector<TopicFacts> topicFactsOf(const wire::MetadataResponse& metadata) {
   return topics;
 }
 
+void requestReassignments(const ClientOptions& options, Facts& facts) {
+  Client client(withSurveyTimeout(options));
+  for (const auto& moving : movesUnderWay(client)) {
+    const auto topic = std::ranges::find(facts.topics, moving.name, &TopicFacts::name);
+    if (topic == facts.topics.end()) continue;
+    for (const auto& move : moving.partitions) {
+      const auto into = std::ranges::find(topic->partitions, move.partitionIndex, &PartitionFacts::index);
+      if (into == topic->partitions.end()) continue;
+      into->adding = move.addingReplicas;
+      into->removing = move.removingReplicas;
+    }
+  }
+}
+
 void surveyTopicDetails(Client& client, Facts& facts) {
   for (std::span<TopicFacts> left(facts.topics); !left.empty();) {
     const size_t count = std::min(left.size(), kTopicsPerRequest);
@@ -230,6 +245,7 @@ Facts surveyCluster(Client& client, const ClientOptions& options, SurveyDepth de
   }
   surveyBrokers(options, depth, facts);
   surveyQuorum(options, depth, facts);
+  if (isDeep && !facts.noQuorum) std::ignore = errorMessageOf([&] { requestReassignments(options, facts); });
   if (isDeep) surveyTopicDetails(client, facts);
   return facts;
 }

@@ -267,10 +267,15 @@ std::vector<Finding> explainIncidents(std::vector<BrokerIncident> incidents, Wal
     Subject subject{Subject::Kind::client, incident.clientId.empty() ? incident.host : incident.clientId};
     const std::string clientId = std::exchange(incident.clientId, "");
     const std::string host = std::exchange(incident.host, "");
-    const auto [known, isNew] = indexes.try_emplace({incident, cure, severity}, troubles.size());
+    auto key = std::tuple(incident, cure, severity);
+    if (incident.error == Error::unknownTopicOrPartition && severity != Severity::info)  // it fails every request
+      key = {Incident{.resource = incident.resource, .error = incident.error}, cure, Severity::warning};
+    const auto [known, isNew] = indexes.try_emplace(key, troubles.size());
     if (isNew) troubles.push_back({{broker, incident, tally, cure, remark, quota}, std::move(subject), severity});
     ClientTrouble& trouble = troubles[known->second];
     if (!isNew) trouble.tally.add(tally);
+    if (trouble.incident.action != incident.action) trouble.incident.action = "Requests";
+    trouble.refusalSeverity = std::min(trouble.refusalSeverity, severity);
     if (!clientId.empty()) trouble.clientIds.insert(quoteShort(clientId));
     trouble.hosts.insert(host);
     trouble.clients.insert({"client:" + clientId, "ip:" + host});

@@ -16,6 +16,7 @@
 namespace mq::monitor {
 namespace {
 
+constexpr const char* kShowQuorum = "mq cluster quorum";
 using admin::ConditionId, admin::conditionIdOf, admin::kSettingsToCompare;
 using admin::Facts, admin::NodeFacts, admin::PartitionFacts, admin::QuorumFacts, admin::TopicFacts;
 
@@ -85,13 +86,15 @@ class Doctor {
  public:
   explicit Doctor(const Facts& facts) : facts_(facts), conditions_(mergedConditions(facts)) {
     for (const NodeFacts& node : facts.nodes) {
-      if (!node.isFenced) live_.insert(node.id);
+      if (!node.isFenced && !node.isShutDown) live_.insert(node.id);
       if (node.isDrained) drained_.insert(node.id);
     }
     for (const TopicFacts& topic : facts.topics)
       for (const PartitionFacts& partition : topic.partitions)
-        withReplicas_.insert(partition.replicas.begin(), partition.replicas.end());
-    std::ranges::set_difference(withReplicas_, live_, std::inserter(result_.brokersDown, result_.brokersDown.end()));
+        for (const int32_t id : partition.replicas) {
+          if (!has(partition.removing, id)) keepingReplicas_.insert(id);
+          if (!live_.contains(id)) result_.brokersDown.insert(id);
+        }
   }
 
   Diagnosis examine() {
@@ -151,9 +154,9 @@ class Doctor {
         // The items have no duration, because `mq cluster health --watch` prints each change of them.
         const std::string silence =
             voter.heardAt < 0 ? "" : fmt::format(" (silent for {})", spanText(quorum.leaderNow - voter.heardAt));
-        leave = {
-            fmt::format("start them; if node {}{} is permanently lost, remove it from the voters", voter.id, silence),
-            suggest(fmt::format("cluster leave {}", voter.id))};
+        leave = {fmt::format("start them after any maintenance; if node {}{} is lost for good, remove its vote",
+                             voter.id, silence),
+                 suggest(fmt::format("cluster leave {}", voter.id))};
         awayIds.insert(voter.id);
         away.push_back(fmt::format("node {}: has {} the active controller, node {}", voter.id,
                                    voter.heardAt < 0 ? "never contacted" : "lost contact with", quorum.leader));
@@ -173,7 +176,7 @@ class Doctor {
       if (present > needed) finding.severity = Severity::warning;
       listAs(admin::rowOf(ConditionId::voterUnavailable).name, finding);
       finding.involves = brokerSubjects(awayIds);
-      finding.next = "mq cluster quorum";  // the command of the advice is only for a node that is lost
+      finding.next = kShowQuorum;  // the command of the advice is only for a node that is lost
     }
     if (voters == 1 && facts_.nodes.size() > 1) {
       add("voter-alone",
@@ -185,15 +188,16 @@ class Doctor {
         return !drained_.contains(node) && std::ranges::count(quorum.voters, node, &QuorumFacts::Voter::id) == 0;
       });
       Advice todo = {"add or remove a voter to get an odd number; see: mq help cluster"};
-      if (spare != live_.end())
-        todo = {fmt::format("if node {} has the controller role, make it a voter", *spare),
+      const bool lacksThird = voters == 2 && spare != live_.end();  // a cluster of two nodes has none
+      if (lacksThird)
+        todo = {fmt::format("if node {} has the controller role and is not being removed, make it a voter", *spare),
                 suggest(fmt::format("cluster join {}", *spare))};
       add("voters-even",
           voters == 2 ? "two voters cannot tolerate a failure"
                       : fmt::format("{} voters tolerate no more failures than {}", voters, voters - 1),
           {}, todo);
-      // A cluster of two nodes has no third that could vote.
-      if (voters > 2 || spare == live_.end()) findings_.back().severity = Severity::warning;
+      findings_.back().next = kShowQuorum;  // that node may just have left on purpose
+      if (!lacksThird) findings_.back().severity = Severity::warning;
     }
     if (quorum.leaderNow >= 0) {
       const int64_t apart = std::max(quorum.asked - quorum.leaderNow, quorum.leaderNow - quorum.answered);
@@ -207,13 +211,11 @@ class Doctor {
     }
   }
 
-  std::vector<Subject> fencedVoters() const {
-    std::set<int32_t> ids;
-    for (const NodeFacts& node : facts_.nodes)
-      if (node.isFenced && facts_.quorum &&
-          std::ranges::count(facts_.quorum->voters, node.id, &QuorumFacts::Voter::id) > 0)
-        ids.insert(node.id);
-    return brokerSubjects(ids);
+  // Whether a condition of the whole cluster must have an item about this broker, because it is out of service.
+  bool causes(const NodeFacts& node, ConditionId id) const {
+    if (id == ConditionId::nodeStalled) return node.isSilent;
+    return id == ConditionId::voterUnavailable && !live_.contains(node.id) && facts_.quorum &&
+           std::ranges::count(facts_.quorum->voters, node.id, &QuorumFacts::Voter::id) > 0;
   }
 
   // --- what the brokers report
@@ -235,11 +237,11 @@ class Doctor {
       finding.next = admin::rowOf(id).next.empty() ? "mq help health" : admin::rowOf(id).next;
       if (id == ConditionId::coordinatorNotLoaded)
         finding.resources = {"topic:__consumer_offsets", "topic:__transaction_state"};
-      if (id == ConditionId::voterUnavailable && fencedVoters().size() >= finding.evidence.size())
-        finding.involves = fencedVoters();
+      const bool isClusterWide = admin::rowOf(id).isClusterWide;
       for (const NodeFacts& node : facts_.nodes)
-        if (!admin::rowOf(id).isClusterWide && std::ranges::count(node.conditions, id, conditionIdOf) > 0)
+        if (isClusterWide ? causes(node, id) : std::ranges::count(node.conditions, id, conditionIdOf) > 0)
           finding.involves.push_back(Subject::broker(NodeId(node.id)));
+      if (isClusterWide && finding.involves.size() < finding.evidence.size()) finding.involves.clear();
     }
   }
 
@@ -247,7 +249,7 @@ class Doctor {
 
   // A decommission drains a broker and moves all of its replicas. A client cannot see the drain of a stopped broker.
   bool isLeaving(const NodeFacts& node) const {
-    const bool isEmptied = !withReplicas_.empty() && (node.losesAllReplicas || !withReplicas_.contains(node.id));
+    const bool isEmptied = !keepingReplicas_.empty() && !keepingReplicas_.contains(node.id);
     return isEmptied && (node.isDrained || (node.isFenced && node.unreachable && !facts_.gatheredBy));
   }
 
@@ -271,9 +273,10 @@ class Doctor {
         finding.advice = "it keeps no replicas; if it is being removed, finish that; see: mq help broker decommission";
         finding.adviceCommand.clear();
       };
-      if (node.isFenced) {
+      if (!live_.contains(node.id)) {
         about(add("broker-fenced", fencedText(node), {},
                   {node.isShutDown    ? "start the broker when its maintenance is finished"
+                   : node.isSilent    ? "check its machine and its network, and restart it if it hangs"
                    : node.unreachable ? "start the broker, or check its log"
                                       : "check its log for the events peer-unreachable and not-registered-yet"}));
         findings_.back().failsHealth = result_.brokersDown.contains(node.id);
@@ -296,7 +299,7 @@ class Doctor {
     std::vector<int32_t> ids;
     std::vector<std::string> items;
     for (const NodeFacts& node : facts_.nodes) {
-      if (node.isFenced || !node.unreachable) continue;
+      if (!live_.contains(node.id) || !node.unreachable) continue;
       ids.push_back(node.id);
       items.push_back(
           fmt::format("broker {} at {} cannot be reached from here: {}", node.id, node.address, *node.unreachable));
@@ -390,7 +393,7 @@ class Doctor {
           std::string what = fmt::format("broker {}: {} has only {} of {} free", node.id, directory.path,
                                          humanBytes(static_cast<uint64_t>(directory.usableBytes)),
                                          humanBytes(static_cast<uint64_t>(directory.totalBytes)));
-          Advice todo = {"add disk space, reassign partitions, or lower retention.ms; see: mq help topic alter"};
+          Advice todo = {"add space, reassign partitions, or delete records by retention.ms; see: mq help topic alter"};
           if (node.directories.size() > 1)
             todo = {"move replicas to the broker's other disks", suggest(fmt::format("disk balance {}", node.id))};
           add("disk-full", std::move(what), {}, std::move(todo)).involves = brokerSubjects({node.id});
@@ -434,7 +437,7 @@ class Doctor {
     std::set<int32_t> wanted;  // brokers that offline partitions wait for
     std::set<int32_t> outOfSync, missed, notLeading;
     std::string anyOffline;
-    bool isReplicaDown = false, canBalance = false;
+    bool isReplicaDown = false, canBalance = false, isOnlyCopying = true;
     const auto reasons = leaderlessReasons(facts_);
     for (const TopicFacts& topic : facts_.topics) {
       for (const PartitionFacts& partition : topic.partitions) {
@@ -462,12 +465,13 @@ class Doctor {
           continue;
         }
         if (replicas == 0) continue;
-        isReplicaDown = isReplicaDown || !deadOf(partition.replicas).empty();
-        canBalance = canBalance || (partition.leader != partition.replicas.front() &&
-                                    has(partition.inSync, partition.replicas.front()) &&
-                                    !drained_.contains(partition.replicas.front()));
         std::vector<int32_t> out = partition.replicas;
         std::erase_if(out, [&](int32_t node) { return has(partition.inSync, node); });
+        for (const int32_t node : out) {
+          if (has(partition.removing, node) && inSync >= needed(topic, replicas)) continue;  // nothing waits for it
+          isReplicaDown |= !live_.contains(node);
+          isOnlyCopying &= live_.contains(node) && has(partition.adding, node);
+        }
         if (inSync < needed(topic, replicas)) {
           missed.insert(out.begin(), out.end());
           refusing.push_back({fmt::format("{} of {} replicas are in sync ({}), {} needed", inSync, replicas,
@@ -482,9 +486,11 @@ class Doctor {
                                                         : fmt::format("{} down", list(dead))),
                              topic.name, partition.index});
         }
-        if (partition.leader == partition.replicas.front()) continue;
-        notLeading.insert(partition.replicas.front());
-        away.push_back(fmt::format("{}: led by {} instead of {}", name, partition.leader, partition.replicas.front()));
+        const int32_t preferred = partition.replicas.front();
+        if (partition.leader == preferred || !partition.adding.empty()) continue;
+        canBalance |= has(partition.inSync, preferred) && !drained_.contains(preferred);
+        notLeading.insert(preferred);
+        away.push_back(fmt::format("{}: led by {} instead of {}", name, partition.leader, preferred));
       }
     }
     if (!offline.empty())
@@ -493,8 +499,9 @@ class Doctor {
                                 counted(offline.size(), "partition has", "partitions have")),
                     offline, wanted, offlineAdvice(wanted, anyOffline));
     const std::string repair =
-        isReplicaDown ? "start the brokers that are down"
-                      : "all brokers of these partitions run, so check their disks, their network and any reassignment";
+        isReplicaDown   ? "start the brokers that are down, after any maintenance"
+        : isOnlyCopying ? "let the reassignment copy its new replicas"
+                        : "all brokers of these partitions run; if this lasts, check their disks and their network";
     if (!refusing.empty())
       addPartitions("partitions-under-min-isr",
                     fmt::format("{} acks=all because fewer than min.insync.replicas replicas are in sync",
@@ -506,6 +513,7 @@ class Doctor {
           fmt::format("{} under-replicated", counted(lacking.size(), "partition is", "partitions are")), lacking,
           outOfSync,
           {repair + "; a replica catches up once it can fetch and write", suggest("cluster health --wait 60")});
+    if (!lacking.empty() && isOnlyCopying) findings_.back().resources.emplace_back("replicas:adding");
     if (!away.empty())
       add("leaders-not-preferred",
           fmt::format("{} not led by the preferred replica", counted(away.size(), "partition is", "partitions are")),
@@ -591,7 +599,7 @@ class Doctor {
 
   const Facts& facts_;
   std::vector<metrics::Condition> conditions_;
-  std::set<int32_t> live_, drained_, withReplicas_;
+  std::set<int32_t> live_, drained_, keepingReplicas_;
   Diagnosis result_;
   std::vector<Finding>& findings_ = result_.findings;
 };

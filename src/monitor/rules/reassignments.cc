@@ -54,6 +54,7 @@ Finding copyFinding(const std::string& topic, NodeId target, const PendingCopy& 
                                            humanDuration(static_cast<uint64_t>(seconds) * 1000)));
     if (seconds <= (copy.rate < kUsualThrottleMin ? kLowThrottleSecondsMax : kThrottleSecondsMax)) return finding;
     finding.cause = "reassignment-slow";
+    finding.affects = {"replicas:adding", "topic:" + topic};
     finding.resources = {Subject::broker(target).key()};
     finding.severity = Severity::warning;
     finding.summary = what + " is held back by its throttle.";

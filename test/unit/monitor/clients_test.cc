@@ -113,3 +113,31 @@ TEST_CASE("sweep: elections are a concern unless restarts explain them") {
   events.resize(13, {.kind = "broker-started"});
   CHECK(explainElections(events).empty());
 }
+
+TEST_CASE("errors: a missing topic is one finding for all requests and clients") {
+  const auto refused = [](const char* client, const char* request) {
+    return BrokerIncident{NodeId(1),
+                          {.kind = security::Incident::Kind::retried,
+                           .clientId = client,
+                           .action = request,
+                           .resource = "Topic:t",
+                           .error = Error::unknownTopicOrPartition},
+                          {20, WallMs(0), WallMs(20'000)},
+                          "mq topic list"};
+  };
+  const auto findings = explainIncidents({refused("a", "Metadata"), refused("b", "Produce")}, WallMs(20'000));
+  REQUIRE(findings.size() == 1);
+  CHECK(findings[0].summary.starts_with("Requests of 'a', 'b' on Topic:t"));
+}
+
+TEST_CASE("errors: a denial on a group explains its lag only if a member was denied") {
+  for (const std::string client : {"member", "stranger"}) {
+    const security::Incident denial{
+        .kind = security::Incident::Kind::denied, .clientId = client, .action = "Read", .resource = "Group:g"};
+    auto findings = explainIncidents({{NodeId(1), denial, {.count = 1}, "mq acl list"}}, WallMs(1000));
+    findings.push_back(
+        {.cause = "consumer-hung", .subject = Subject{Subject::Kind::group, "g"}, .resources = {"client:member"}});
+    markSymptoms(findings);
+    CHECK(findings[1].symptomOf.empty() == (client == "stranger"));
+  }
+}

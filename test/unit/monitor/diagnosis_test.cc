@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "monitor/ranking.h"
 #include "monitor/rules/brokers.h"
 #include "monitor/rules/diagnosis.h"
 
@@ -257,4 +258,31 @@ TEST_CASE("conditions: a topic gets its own, whatever their words are") {
   CHECK(countFor({"orders", 0}) == 0);
   CHECK(countFor({"orders-1", {}}) == 0);
   CHECK(countFor({"s3", {}}) == 0);
+}
+
+TEST_CASE("diagnosis: a broker whose replicas are moving away is neither resumed nor started") {
+  Facts facts = healthy();
+  facts.nodes.push_back(node(4));
+  facts.nodes[3].isDrained = true;
+  PartitionFacts& moving = facts.topics[0].partitions[0];
+  moving = {.leader = 1, .replicas = {3, 1, 2, 4}, .inSync = {1, 2, 4}, .adding = {3}, .removing = {4}};
+  CHECK(checks(facts) == Names{"broker-drained", "partitions-under-replicated"});
+  CHECK(has(findingsOf(facts)[0].todo(), "decommission"));
+  facts.nodes[3].isShutDown = true;  // and not fenced yet
+  facts.nodes[3].unreachable = "no answer";
+  moving.inSync = {1, 2};
+  CHECK(findingsOf(facts)[0].summary == "broker 4 was shut down");
+  for (const Finding& one : findingsOf(facts))
+    for (const char* word : {"start", "resume", "check"}) CHECK_FALSE(has(one.todo(), word));
+}
+
+TEST_CASE("diagnosis: a frozen broker is one cause, and hides no other stalled node") {
+  Facts facts = healthy();
+  facts.nodes[2].isFenced = facts.nodes[2].isSilent = true;
+  for (const Names& items : {Names{"node 3"}, Names{"node 3", "node 7"}}) {
+    facts.nodes[0].conditions = {{"node-stalled", true, "frozen", items}};
+    std::vector<Finding> findings = findingsOf(facts);
+    monitor::markSymptoms(findings);
+    CHECK((findings[0].symptomOf == "broker-fenced") == (items.size() == 1));
+  }
 }

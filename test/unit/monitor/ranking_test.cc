@@ -118,3 +118,12 @@ TEST_CASE("ranking: like subjects are counted, also across brokers, and leave ro
   CHECK(all[0].like == "group cache-*");
   CHECK(all[0].similar == 1490);
 }
+
+TEST_CASE("ranking: like findings are dropped only if the list is too long") {
+  std::vector<Finding> findings(30, {.cause = "consumer-absent"});
+  for (size_t i = 0; i < findings.size(); ++i)
+    findings[i].subject = Subject{Subject::Kind::group, "cache-" + std::to_string(i)};
+  CHECK(rankConcerns(findings, 30) == 0);
+  CHECK(rankConcerns(findings, 29) == 20);
+  CHECK(findings[0].similar == 20);
+}
