@@ -57,7 +57,7 @@ groups:
           summary: An unclean election may have lost acknowledged records.
           next: mq cluster events --kind unclean
 
-      # For the conditions of mq-health(7) that have no rule of their own.
+      # For the conditions of mq-causes(7) that have no rule of their own.
       - alert: MqUnhealthy
         expr: max by (job) (mq_health_problems) > 0
         for: 10m

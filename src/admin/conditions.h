@@ -67,6 +67,7 @@ struct ConditionRow {
   bool isOfOfflineDisk = false;        // one of several; the broker goes on
   std::string_view storageFault = {};  // why the broker cannot write
   std::string_view next = {};          // the command that shows more
+  std::string_view detail = {};        // sentences for the reference
 };
 const ConditionRow& rowOf(ConditionId id);
 

@@ -3,7 +3,7 @@
 // disagree.
 //
 // Nothing is stored. Each call derives the list from the current state of the modules, without I/O, so a condition
-// ends when its cause does. `mq help health` documents the names.
+// ends when its cause does. `mq help causes` documents the names.
 #pragma once
 #include <functional>
 #include <string>

@@ -7,7 +7,7 @@ import struct
 from api import quoted
 from api_users import api_of, can_log_in, cluster_with_users, connect, login_of
 from logins import Client, flags, string
-from manual import REFERENCE, guide
+from manual import REFERENCE
 from node import ROOT, Node
 from shell import Shell
 from wire import eventually, frame
@@ -175,17 +175,17 @@ def test_each_kind_of_quota_is_named():
         assert eventually(burst, 60) == "mq quota set --ip 127.0.0.1 connection_creation_rate=4"
 
 
-def test_the_guide_lists_every_cause_and_resource():
+def test_the_reference_lists_every_cause_and_resource():
     def found(pattern, *files):
         return {name for file in files for path in (ROOT / "src").glob(file) for name in re.findall(pattern, path.read_text(), re.M)}
     causes = found(r'(?:\.cause|Cause) = "([a-z-]+)"', "**/*.cc", "**/*.h")
-    causes |= found(r'\b(?:problem|warning|add|addPartitions)\(\s*(?:[^";]*,\s*)?"([a-z]+(?:-[a-z]+)+)",', "monitor/rules/diagnosis.cc")
+    causes |= found(r'\b(?:add|addPartitions)\(\s*(?:[^";]*,\s*)?"([a-z]+(?:-[a-z]+)+)",', "monitor/rules/diagnosis.cc")
     causes |= found(r'\.name = "([a-z-]+)"', "admin/conditions.cc")
     assert {"consumer-hung", "disk-filling", "single-replica", "voters-even", "address-closed", "tier-failing"} <= causes
 
     page = (REFERENCE / "mq-causes.7.md").read_text()
-    in_guide = {name for names in re.findall(r"^- `([a-z`, -]+)` \(", page, re.M) for name in names.split("`, `")}
-    assert causes == in_guide, causes ^ in_guide
+    listed = {name for names in re.findall(r"^- `([a-z`, -]+)` \(", page, re.M) for name in names.split("`, `")}
+    assert causes == listed, causes ^ listed
     assert set(re.findall(r"`([a-z-]+)`", " ".join(re.findall("It can explain .*", page)))) <= causes
     resources = found(r'\.name = "([a-z-]+)"', "monitor/resources/resource_table.cc")
-    assert len(resources) > 10 and not [name for name in resources if f"`{name}`" not in guide("explain", "Resources")]
+    assert len(resources) > 10 and not [name for name in resources if f"`{name}`" not in page.split("## Resources")[1]]

@@ -49,7 +49,7 @@ constexpr Field kExplanationResult[] = {
           "Administrative changes of the last day to the subject and its topics, newest first: up to five, or more if "
           "findings name them."),
     field("findings", listOf(object("Finding", kFindingFields)),
-          "The most severe and urgent first. The sweep of the cluster leaves out those with the severity info."),
+          "The most severe and urgent first. The answer for the cluster leaves out those with the severity info."),
     field("omitted", integer(0), "How many further problems and warnings there are."),
     field("silenced", listOf(object("Silence", kSilenceFields)), "The silences that have removed findings."),
     field("checked", listOf(text()), "What the brokers have checked."),
@@ -350,7 +350,7 @@ Reply answerAboutCluster(Call& call) {
 constexpr Route kExplainRoutes[] = {
     {.name = "explain.cluster",
      .path = "/explain",
-     .summary = "Sweep the whole cluster, and rank its problems and warnings.",
+     .summary = "Check the whole cluster, and rank its problems and warnings.",
      .needs = "Describe on each checked topic and group; Describe on the cluster for brokers and other users' clients",
      .result = kExplanationResult,
      .handle = answerAboutCluster},

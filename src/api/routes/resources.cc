@@ -55,7 +55,7 @@ constexpr Field kHolderFields[] = {
 };
 constexpr Field kResourceFields[] = {
     field("broker", integer(), "The node id."),
-    field("resource", text(), "Its name, such as disk or connections. mq-explain(7) lists all."),
+    field("resource", text(), "Its name, such as disk or connections. mq-causes(7) lists all."),
     optional("path", text(), "Of several disks, the one that runs out first. The figures are of that disk."),
     field("unit", oneOf("bytes|count"), "The unit of its figures."),
     field("used", integer(0), "How much is in use."),

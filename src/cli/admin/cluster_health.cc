@@ -109,7 +109,7 @@ Command clusterHealthCommand() {
           "The cluster is healthy if every voter of the controller quorum works, every broker responds and reports no "
           "problem, and "
           "every partition has a leader and all replicas in sync. Otherwise the command lists what is wrong and exits "
-          "with 10. 'mq help health' explains each condition.\n\n"
+          "with 10. 'mq help causes' explains each condition.\n\n"
           "With --wait or --watch, a cluster that does not respond counts as unhealthy. Text output shows ten entries "
           "of each list; -J prints all of them.",
       .flags = withBrokerFlags(

@@ -80,7 +80,7 @@ Command doctorCommand() {
               "controllers, brokers, disks, coordinators, partitions, topics, settings, clocks and versions. A PROBLEM "
               "means that something does not work, or would stop working with one more failure. A warning is a risk or "
               "an unusual state. The problems that 'mq explain' finds in groups, transactions and clients are warnings "
-              "here. 'mq help health' explains the conditions that brokers report.\n\nThe command changes "
+              "here. 'mq help causes' explains the conditions that brokers report.\n\nThe command changes "
               "nothing. It exits with 10 if there is a problem, and with 0 if there are only warnings.",
           .flags = withBrokerFlags({kJson}),
           .examples = {{"mq doctor -b broker.example.org:9092", "find out why clients cannot use this cluster"}},

@@ -198,7 +198,7 @@ std::vector<Command> explainCommands() {
       {.path = "explain",
        .summary = "Explain why something lags, fails or is slow",
        .details =
-           "Without a subject, the command sweeps the cluster with its groups, transactions and clients, and "
+           "Without a subject, the command checks the cluster with its groups, transactions and clients, and "
            "ranks what it finds. Each finding has a cause, its evidence and the command to run next. Recent changes "
            "follow, and then what was checked and what is unknown.\n\nThe questions change nothing. They exit with 10 "
            "if there is a problem or a warning, and otherwise with 0. Missing evidence is a warning. 'mq help "

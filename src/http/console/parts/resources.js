@@ -49,7 +49,7 @@ const COLUMNS = [
   column("Broker", ({ broker }) => html`<${Broker} id=${broker} />`),
   column("Use", usageOf),
   minor(column("Steady growth", trendOf)),
-  minor(column("Used most by", holdersOf, "wide")),
+  minor(column("Largest parts", holdersOf, "wide")),
 ];
 
 /** @param {Fields[]} items Returns every problem and warning, and then the fullest broker of each other resource. */
