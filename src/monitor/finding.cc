@@ -40,9 +40,10 @@ std::vector<std::string> Finding::keys() const {
 
 std::string partitionName(const TopicPartition& one) { return fmt::format("{}:{}", one.topic, one.partition); }
 
-std::string someOf(std::vector<std::string> names, size_t shown) {
-  const std::string more = names.size() > shown ? fmt::format(" and {} more", names.size() - shown) : "";
-  names.resize(std::min(names.size(), shown));
+std::string someOf(std::vector<std::string> names) {
+  constexpr size_t kShown = 5;
+  const std::string more = names.size() > kShown ? fmt::format(" and {} more", names.size() - kShown) : "";
+  names.resize(std::min(names.size(), kShown));
   return fmt::format("{}{}", fmt::join(names, ", "), more);
 }
 

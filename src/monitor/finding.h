@@ -82,8 +82,8 @@ struct TopicScope {
 inline std::string spanText(int64_t ms) { return humanDuration(static_cast<uint64_t>(std::max<int64_t>(ms, 0))); }
 inline std::string spanText(Duration span) { return spanText(span / std::chrono::milliseconds(1)); }
 
-std::string partitionName(const TopicPartition& one);                  // "orders:3"
-std::string someOf(std::vector<std::string> names, size_t shown = 4);  // "a, b, c, d and 3 more"
+std::string partitionName(const TopicPartition& one);  // "orders:3"
+std::string someOf(std::vector<std::string> names);    // "a, b, c, d, e and 3 more"
 void cutEvidence(std::vector<std::string>& evidence, size_t linesMax);
 
 // Names as the last words of a command. "--" precedes them if one could pass for a flag.

@@ -23,20 +23,15 @@ constexpr std::string_view kSkippedKind = "group-records-skipped";
 constexpr size_t kStoredTextBytesMax = 300;
 constexpr size_t kGroupEventsMax = 1000;
 
-struct CauseWords {
-  std::string_view name;
-  std::string_view verb;
+// In the order of kDepartureCauses.
+constexpr std::array<std::string_view, 6> kDepartureVerbs = {
+    "left",
+    "was removed because its session timed out",
+    "was removed because it did not rejoin within its rebalance timeout",
+    "was removed because it did not send SyncGroup within its rebalance timeout",
+    "was removed because it did not revoke its partitions within its rebalance timeout",
+    "was removed because its id or name is too long",
 };
-constexpr std::array<CauseWords, 6> kCauseWords = {{
-    {"left", "left"},
-    {"session-timeout", "was removed because its session timed out"},
-    {"missed-join", "was removed because it did not rejoin within its rebalance timeout"},
-    {"missed-sync", "was removed because it did not send SyncGroup within its rebalance timeout"},
-    {"missed-revocation", "was removed because it did not revoke its partitions within its rebalance timeout"},
-    {"invalid", "was removed because its id or name is too long"},
-}};
-
-const CauseWords& wordsOf(Departure::Cause cause) { return kCauseWords.at(static_cast<size_t>(cause)); }
 
 std::string storedText(std::string_view text) { return std::string(wire::truncated(text, kStoredTextBytesMax)); }
 
@@ -51,8 +46,9 @@ Rebalance rebalanceOf(const Json& details) {
 Departure departureOf(const Json& details) {
   Departure departure;
   departure.at = WallMs(storedNumber(details, "time_ms"));
-  const auto words = std::ranges::find(kCauseWords, storedString(details, "cause"), &CauseWords::name);
-  if (words != kCauseWords.end()) departure.cause = static_cast<Departure::Cause>(words - kCauseWords.begin());
+  const std::vector<std::string> names = kindsIn(kDepartureCauses);
+  const auto name = std::ranges::find(names, storedString(details, "cause"));
+  if (name != names.end()) departure.cause = static_cast<Departure::Cause>(name - names.begin());
   departure.reason = storedString(details, "reason");
   coordinator::MemberProfile& member = departure.member;
   member.id = storedString(details, "member");
@@ -105,7 +101,7 @@ Json jsonOf(const Departure& departure) {
   json["instance"] = member.instance ? Json(storedText(*member.instance)) : Json();
   json["client_id"] = storedText(member.clientId);
   json["host"] = member.host;
-  json["cause"] = wordsOf(departure.cause).name;
+  json["cause"] = kindsIn(kDepartureCauses).at(static_cast<size_t>(departure.cause));
   json["reason"] = departure.reason.empty() ? Json() : Json(storedText(departure.reason));
   json["session_timeout_ms"] = member.sessionTimeout / 1ms;
   json["rebalance_timeout_ms"] = member.rebalanceTimeout / 1ms;
@@ -122,7 +118,8 @@ std::string shortNameOf(const coordinator::MemberProfile& member) {
 }
 
 std::string sentenceOf(const Departure& departure) {
-  return fmt::format("Member {} {}{}", shortNameOf(departure.member), wordsOf(departure.cause).verb,
+  return fmt::format("Member {} {}{}", shortNameOf(departure.member),
+                     kDepartureVerbs.at(static_cast<size_t>(departure.cause)),
                      departure.reason.empty() ? "" : " with the reason " + quoteShort(departure.reason));
 }
 

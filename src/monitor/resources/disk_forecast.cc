@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <map>
+#include <ranges>
 
 #include "admin/context.h"
 #include "base/saturating.h"
@@ -56,15 +57,6 @@ std::optional<int64_t> millisecondsToFill(double room, std::vector<std::pair<dou
   return std::nullopt;
 }
 
-std::vector<TopicGrowth> fastestTopics(std::map<std::string, TopicGrowth> byName) {
-  std::vector<TopicGrowth> topics;
-  topics.reserve(byName.size());
-  for (auto& [name, growth] : byName) topics.push_back(std::move(growth));
-  std::ranges::stable_sort(topics, std::greater(), &TopicGrowth::bytesPerSecond);
-  topics.resize(std::min(topics.size(), kGrowingTopicsMax));
-  return topics;
-}
-
 Co<DiskForecast> forecastAtRates(admin::Context& context, const DiskScope& scope, AppendRates appendRates,
                                  double otherRate) {
   const DiskSpace space = scope.space;
@@ -96,7 +88,9 @@ Co<DiskForecast> forecastAtRates(admin::Context& context, const DiskScope& scope
       endsAndRates.emplace_back(replica.bytesLeft / replica.bytesPerSecond, replica.bytesPerSecond);
     }
   }
-  forecast.topics = fastestTopics(std::move(topics));
+  forecast.topics.resize(std::min(topics.size(), kGrowingTopicsMax));
+  std::ranges::partial_sort_copy(topics | std::views::values, forecast.topics, std::greater(),
+                                 &TopicGrowth::bytesPerSecond, &TopicGrowth::bytesPerSecond);
 
   forecast.path = scope.path;
   forecast.totalBytes = space.total;

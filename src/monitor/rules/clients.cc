@@ -15,7 +15,6 @@ namespace {
 using security::ErrorWeight;
 using security::Incident;
 
-constexpr size_t kListedNamesMax = 5;
 constexpr uint64_t kErrorsForRepeated = 5, kLoginsForRepeated = 10;
 constexpr int64_t kErrorLastingMs = 10'000;
 
@@ -216,9 +215,7 @@ Finding findingOfTrouble(const ClientTrouble& trouble, WallMs now) {
 
 }  // namespace
 
-std::string someNames(const std::set<std::string>& names) {
-  return someOf({names.begin(), names.end()}, kListedNamesMax);
-}
+std::string someNames(const std::set<std::string>& names) { return someOf({names.begin(), names.end()}); }
 
 std::optional<security::Resource> resourceOf(const Incident& incident) {
   const size_t colon = incident.resource.find(':');

@@ -364,14 +364,11 @@ class Doctor {
     findings_.back().next = "mq cluster features";  // the command of the advice cannot be undone
   }
 
-  static bool explainsOfflineDisk(const metrics::Condition& condition) {
-    return admin::rowOf(conditionIdOf(condition)).isOfOfflineDisk;
+  static bool lacksDisk(const NodeFacts& node) {
+    return std::ranges::any_of(node.conditions, [](auto& one) { return rowOf(conditionIdOf(one)).isOfOfflineDisk; });
   }
 
   Advice offlineAdvice(const std::set<int32_t>& wanted, const std::string& partition) {
-    const auto lacksDisk = [](const NodeFacts& node) {
-      return std::ranges::any_of(node.conditions, explainsOfflineDisk);
-    };
     const std::string start = wanted.empty() ? "" : fmt::format("start broker {}; ", fmt::join(wanted, " or "));
     if (std::ranges::any_of(facts_.nodes, lacksDisk))
       return {start + "repair or replace the disks that are offline; see: mq help disks"};
@@ -384,7 +381,7 @@ class Doctor {
     for (const NodeFacts& node : facts_.nodes) {
       for (const NodeFacts::Directory& directory : node.directories) {
         if (directory.error != Error::none) {
-          if (std::ranges::any_of(node.conditions, explainsOfflineDisk)) continue;
+          if (lacksDisk(node)) continue;
           add("directory-offline", fmt::format("broker {}: log directory {} is offline", node.id, directory.path), {},
               {"check the broker's log and its disk, then restart it"});
         } else if (directory.totalBytes > 0 && directory.usableBytes >= 0 &&

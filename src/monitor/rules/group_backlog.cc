@@ -99,10 +99,7 @@ std::string Backlog::lagText() const {
 std::vector<std::string> Backlog::evidenceFor(const LaggingList& partitions) const {
   std::vector<std::string> evidence = {lagText()};
   addPartitions(partitions, evidence);
-  if (!rates) {
-    evidence.emplace_back("The coordinator has too few samples for rates yet.");
-    return evidence;
-  }
+  if (!rates) return evidence;
   evidence.push_back(fmt::format("In the last {}, {:.1f} records/s were produced and {:.1f} records/s were consumed.",
                                  spanText(rates->windowMs), rates->produced, rates->consumed));
   if (const auto catchUpMs = rates->catchUpMs(present.records); !catchUpMs)

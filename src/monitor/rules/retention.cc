@@ -100,7 +100,7 @@ void addLastCompactions(const std::string& topic, const Retentions& partitions, 
   if (!failures.empty()) {
     finding.cause = "compaction-stopped";
     finding.severity = Severity::warning;
-    finding.summary = fmt::format("Compaction has stopped in {} of {}.", counted(failures.size(), "partition"), topic);
+    finding.summary = fmt::format("Compaction has stopped in the topic {}.", topic);
     lines = std::move(failures);
   } else if (!lines.empty() && fruitlessRuns >= kFruitlessRunsMin) {
     finding.summary =
@@ -215,7 +215,6 @@ std::vector<Finding> lastRunConcerns(const std::string& topic, const PartitionRu
   if (!runs.compactionFailure.empty() && settings.cleanup.compacts) {
     findings.push_back({.next = Subject{Subject::Kind::topic, topic}.explainCommand()});
     addLastCompactions(topic, {{.lastRuns = runs}}, settings, findings.back());
-    findings.back().summary = fmt::format("Compaction has stopped in {}:{}.", topic, runs.partition);
   }
   if (runs.deletion && isEarly(*runs.deletion, settings) && !settings.remoteStorage)
     addLastDeletion(topic, {{.lastRuns = runs}}, settings, findings);

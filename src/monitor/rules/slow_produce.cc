@@ -170,8 +170,7 @@ Co<std::vector<Finding>> explainOwnProduce(admin::Context& context, Sampler& sam
 
   Activity all;
   for (const auto& row : recent) all += row.second;
-  std::optional<Finding> limit = diskLimitOf(context, sampler, !scope);
-  addSlowDisk(context, recent, all, limit, findings);
+  addSlowDisk(context, recent, all, diskLimitOf(context, sampler, !scope), findings);
   addSlowStages(context, recent, all, findings);
   addMemoryPauses(context, sampler, findings);
   if (findings.empty() && all.queue.batches > 0) {
@@ -184,11 +183,6 @@ Co<std::vector<Finding>> explainOwnProduce(admin::Context& context, Sampler& sam
          .evidence = {stagesOf(all),
                       fmt::format("The figures are of the last {}.", counted(all.queue.batches, "batch", "batches"))},
          .next = "mq leader hot"});
-    if (limit) {
-      std::vector<std::string>& evidence = findings.back().evidence;
-      evidence.push_back(fmt::format("However, {}.", limit->summary));
-      evidence.insert(evidence.end(), limit->evidence.begin(), limit->evidence.end());
-    }
   }
   co_return findings;
 }
