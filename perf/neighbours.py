@@ -137,7 +137,8 @@ def measure(target: brokers.Target, name: str, scale: int, seconds: int) -> str:
         peak = int(pathlib.Path(f"/proc/{cluster.pids[0]}/status").read_text().partition("VmHWM:")[2].split()[0]) // 1024
         fenced = (cluster.directory / "1.log").read_text().count("broker-fenced") if target.kind == "mq" else "-"
         after = pair.p99_ms(ended + RECOVERY_SECONDS - 3, ended + RECOVERY_SECONDS)
-    return f"{pair.p99_ms(began, ended):.0f} | {after:.0f} | {pair.errors} | {fenced} | {peak}"
+        row = f"{pair.p99_ms(began, ended):.0f} | {after:.0f} | {pair.errors} | {fenced} | {peak}"
+    return row
 
 
 def main() -> None:
