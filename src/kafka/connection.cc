@@ -255,6 +255,9 @@ void Connection::reject(const std::string& mistake) {
 Co<void> Connection::receive() {
   size_t readThisTurn = 0;
   bool isAdmitted = false;  // the next frame may start as soon as it is whole
+  // A turn is good for some time, or small requests would go only as fast as another application's large ones.
+  constexpr Duration kOwnTurn = 1ms;
+  Instant ownTurnEnd;
   for (;;) {
     if (isLoggingIn_) {  // the last step decides how the next frame is read
       while (!mayStart(wire::SaslAuthenticateRequest::kApiKey)) {
@@ -274,9 +277,10 @@ Co<void> Connection::receive() {
         backlog_ = server_.pool().tryBacklog(reader_.nextBytes());
         if (!backlog_) co_await whenBacklogHasRoom();
       }
-      if (!server_.admission().hasTime()) {
+      if (!server_.admission().hasTime() && server_.shard().now() >= ownTurnEnd) {
         frameSince_.reset();
         co_await server_.admission().nextTurn(session_.application);
+        ownTurnEnd = server_.shard().now() + kOwnTurn;
       }
       isAdmitted = true;
     }
