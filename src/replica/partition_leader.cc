@@ -291,6 +291,11 @@ std::optional<std::vector<NodeId>> LeaderRole::wantedInSync(
     return followers_.serves(node, std::min(start, wantedOfFollowers().end));
   };
   auto wanted = followers_.wanted(now, lagMax, wantedOfFollowers(), isWelcome);
+  // A hand-over does not wait long for one replica while others can take over.
+  if (constexpr Duration kSuccessorLagMax = 2s; isHandingOver() && kSuccessorLagMax < lagMax) {
+    auto quick = followers_.wanted(now, kSuccessorLagMax, wantedOfFollowers(), isWelcome);
+    if (quick.size() >= std::max<size_t>(2, replica_.inSyncNeeded())) wanted = std::move(quick);
+  }
   // With a proposal of which nobody knows, any other one brings the partition epoch that settles it.
   if (wanted == followers_.inSync() && !followers_.isUndecided()) return std::nullopt;
   return wanted;

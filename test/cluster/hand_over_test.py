@@ -42,6 +42,21 @@ def test_no_planned_hand_over_loses_what_a_slow_successor_lacks():
                 assert client.offset("t", 0, -1) == (0, 21), name
 
 
+def test_a_hand_over_passes_over_a_successor_that_hangs():
+    for operate in (lambda node: node.stop(), lambda node: node.mq("config", "set", "--broker", "2", "broker.drained=true")):
+        with Quorum(1, *PATIENT, brokers=3) as cluster:
+            place(cluster[2], "t", [2, 3, 4])
+            assert eventually(lambda: send(cluster[2], "t", batches=1), 60)
+            cluster[3].process.send_signal(signal.SIGSTOP)
+            try:
+                assert all(send(cluster[2], "t", batches=1, acks=1) for _ in range(20))
+                operate(cluster[2])
+                with Client(cluster[4].port, 60) as client:
+                    assert eventually(lambda: client.offset("t", 0, -1) == (0, 21), 60)
+            finally:
+                cluster[3].process.send_signal(signal.SIGCONT)
+
+
 def test_another_broker_answers_a_transactional_commit_with_not_coordinator():
     with Quorum(1, "--set=offsets.topic.replication.factor=2", "--set=offsets.topic.num.partitions=1", brokers=3) as cluster:
         cluster.create("t")
