@@ -105,6 +105,7 @@ class BufferPool {
   // At least `bytes`, or an empty reference if the read-ahead budget is spent.
   BufferRef takeReadAhead(size_t bytes);
 
+  const Budget& dataBudget() const { return data_.budget(); }
   Loan tryBacklog(size_t frameBytes) { return backlog_.tryBorrow(backlogFor(frameBytes)); }
   kj::Promise<Loan> awaitBacklog(size_t frameBytes) { return backlog_.borrow(backlogFor(frameBytes)); }
 

@@ -83,7 +83,7 @@ Connection::Connection(Server& server, kj::Own<Stream> stream, const ListenerOpt
                .connected = server.shard().wallNow()},
       login_(server, session_),
       reader_(server.pool(), {}),
-      unwritten_(kj::refcounted<UnwrittenFrames>(server.shard())),
+      unwritten_(kj::refcounted<UnwrittenFrames>(server.shard(), server.pool().dataBudget())),
       aborted_(nullptr),
       lastActive_(server.shard().now()) {
   auto paf = kj::newPromiseAndFulfiller<void>();
@@ -275,7 +275,7 @@ Co<void> Connection::receive() {
       }
       if (*key == wire::ProduceRequest::kApiKey && unwritten_->isAhead(reader_.nextBytes())) {
         backlog_ = server_.pool().tryBacklog(reader_.nextBytes());
-        if (!backlog_) co_await whenBacklogHasRoom();
+        if (!backlog_ && unwritten_->needsLoan()) co_await whenBacklogHasRoom();
       }
       if (!server_.admission().hasTime() && server_.shard().now() >= ownTurnEnd) {
         frameSince_.reset();

@@ -11,9 +11,13 @@ namespace mq::kafka {
 
 class UnwrittenFrames : public kj::Refcounted {
  public:
-  explicit UnwrittenFrames(Shard& shard) : shard_(shard) {}
+  UnwrittenFrames(Shard& shard, const Budget& memory) : shard_(shard), memory_(memory) {}
 
-  bool isAhead(size_t nextFrameBytes) const { return count_ > 0 || (wasSlow_ && nextFrameBytes > kSmallFrameBytes); }
+  bool isAhead(size_t nextFrameBytes) const {
+    return count_ > 0 || (wasSlow_.value_or(true) && nextFrameBytes > kSmallFrameBytes);
+  }
+  // The disk of a new connection is not known. It goes on without a loan, but not into the last quarter of the memory.
+  bool needsLoan() const { return count_ > 0 || wasSlow_.has_value() || memory_.room() < memory_.limit() / 4; }
   kj::Promise<void> whenNoLongerAhead(size_t nextFrameBytes) {
     auto wait = kj::newPromiseAndFulfiller<void>();
     waiting_ = kj::mv(wait.fulfiller);
@@ -36,8 +40,9 @@ class UnwrittenFrames : public kj::Refcounted {
   static constexpr size_t kSmallFrameBytes = 32_KiB;
 
   Shard& shard_;
+  const Budget& memory_;
   size_t count_ = 0, awaitedBytes_ = 0;
-  bool wasSlow_ = false;  // the last frame
+  std::optional<bool> wasSlow_;  // the last frame
   kj::Own<kj::PromiseFulfiller<void>> waiting_;
 };
 
