@@ -168,6 +168,8 @@ Co<bool> Acceptor::makeRoom(std::string host) {
           return false;
         });
     while (isClosed && count_ >= before && shard_.now() < end) co_await shard_.after(1ms);
+    if (isClosed && idleMin > 0s)
+      nextSearchForIdle_ = std::max(nextSearchForIdle_, shard_.now() - kIdleFrom) + kClosedWithin;
     if (isClosed) co_return true;
   }
   nextSearchForIdle_ = shard_.now() + kClosedWithin;
