@@ -112,6 +112,10 @@ void Groups::sync(wire::SyncGroupRequest asked, const Now& now, Answer<wire::Syn
   if (group->consumer) {
     effects.answer(std::move(answer), group->consumer->syncClassic(asked, now));
   } else {
+    uint64_t bytes = 0;
+    for (const auto& member : asked.assignments) bytes += member.assignment.view().size();
+    if (asked.generationId == group->classic->generation() && bytes > 0)
+      group->memberBytes = std::max(group->memberBytes, bytes / asked.assignments.size());
     group->classic->sync(std::move(asked), now, std::move(answer), effects);
   }
   settle(id, effects);

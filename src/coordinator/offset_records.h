@@ -33,7 +33,10 @@ Response Groups::recordOffsets(Asked& asked, int64_t expireTimestamp, const Now&
         continue;
       }
       if (refused != Error::none) continue;
-      if (stored.find(topic.name, partition.partitionIndex) == nullptr) growth += CommittedOffsets::bytesOf(metadata);
+      // A group that replaces its offsets by others of about their size is never refused.
+      const auto* old = stored.find(topic.name, partition.partitionIndex);
+      if (old == nullptr || metadata.size() > old->metadataText().size() + CommittedOffsets::bytesOf(""))
+        growth += CommittedOffsets::bytesOf(metadata);
       wire::OffsetCommitValue value;
       value.offset = partition.committedOffset;
       value.leaderEpoch = partition.committedLeaderEpoch;

@@ -60,6 +60,19 @@ def test_leaked_producer_ids_are_refused_and_those_of_others_are_not():
         assert eventually(lambda: error_of(client, storms.first_batches("t", 1, 100_000), 19) == 0, 60)
 
 
+def test_assignments_and_the_metadata_of_offsets_count_as_the_memory_of_groups():
+    with Node(*SMALL) as node, Client(node.port, 60) as client:
+        node.mq("topic", "create", "t", "-p", "100")
+        assert all(error_of(client, storms.commit(f"run-{number}", "t", 100), -2) == 0 for number in range(10))
+        assert first_refusal(client, (storms.commit(f"run-{number}", "t", 100, "x" * 4000) for number in range(10)), -2)[1] == INVALID_COMMIT_SIZE
+    with Node(*SMALL) as node:
+        node.mq("topic", "create", "t")
+        with ClassicMember(node, "first", "t") as first, ClassicMember(node, "second", "t") as second:
+            first.join(range(150_000))
+            second.join(range(150_000))
+            assert error_of(first, storms.commit("another", "t"), -2) == INVALID_COMMIT_SIZE
+
+
 def test_a_start_loads_no_expired_producers():
     for stop in Node.stop, Node.kill:
         with Node() as node:

@@ -29,10 +29,10 @@ def first_batches(topic, partitions, producer, client=CULPRIT):
     return frame(0, 8, struct.pack(">hhi", -1, -1, 30000) + each_partition(topic, partitions, struct.pack(">i", len(data)) + data), client=client)
 
 
-def commit(group, topic, partitions=1):
+def commit(group, topic, partitions=1, metadata=""):
     """OffsetCommit v2. Its response ends with an error."""
     head = string(group) + struct.pack(">ihq", -1, 0, -1)
-    return frame(8, 2, head + each_partition(topic, partitions, struct.pack(">qh", 0, 0)), client=CULPRIT)
+    return frame(8, 2, head + each_partition(topic, partitions, bytes(8) + string(metadata)), client=CULPRIT)
 
 
 def init_transactions(name):
