@@ -15,8 +15,6 @@ std::vector<std::string> resourcesOfGroup(const GroupEvidence& group, const Find
       if (resources.size() < kResourcesOfGroupMax) resources.insert("topic:" + topic);
   for (const coordinator::MemberStatus& member : group.status().members)
     if (resources.size() < kResourcesOfGroupMax) resources.insert("client:" + member.clientId);
-  if (group.status().members.empty() && !group.history.departures.empty())
-    resources.insert("client:" + group.history.departures.back().member.clientId);
   return {resources.begin(), resources.end()};
 }
 

@@ -10,7 +10,8 @@ constexpr double kUnevenLoad = 3;
 // Of the lag and of the new records. Its backlog has arrived while the oldest record waited.
 bool takesMost(const Backlog& backlog, const Lagging& one) {
   const double rate = 1000 * static_cast<double>(one.records) / std::max(static_cast<double>(one.waitingMs), 1.0);
-  const double others = backlog.present.partitions - 1;
+  const auto isOfTopic = [&](const auto& each) { return each.first.topic == one.partition->topic; };
+  const auto others = static_cast<double>(std::ranges::count_if(backlog.group.view.lags(), isOfTopic) - 1);
   return others > 0 && 4 * one.records > 3 * backlog.present.records &&
          rate * others >= kUnevenLoad * (backlog.rates->produced - rate);
 }
