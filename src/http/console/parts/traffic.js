@@ -29,8 +29,10 @@ export const useSamples = (broker) =>
 export function Traffic({ samples }) {
   const points = samples.data?.points;
   if (!points) return html`<${Card} title="Throughput and latency"><${Loaded} query=${samples} /><//>`;
+  const missing = samples.data?.unavailable_brokers ?? [];
+  const lack = missing.length > 0 && `without broker ${missing.join(", ")}`;
   return html`<${Columns}>
     ${CHARTS.map(({ title, note, format, curves }) =>
-      html`<${Card} title=${title} note=${note}><${Chart} points=${points} curves=${curves} format=${format} /><//>`)}
+      html`<${Card} title=${title} note=${lack || note}><${Chart} points=${points} curves=${curves} format=${format} /><//>`)}
   <//>`;
 }

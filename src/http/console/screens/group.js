@@ -17,7 +17,7 @@ import { column, figure, List, minor, sortable, Table, tools } from "../ui/table
 import { DeleteGroup, RemoveMember, ResetGroup } from "./group_actions.js";
 import { GroupHistory } from "./group_history.js";
 import { GroupLocks } from "./group_locks.js";
-import { GroupState, GroupType, isLate, LAG_COLUMNS, Severity } from "./groups.js";
+import { GroupState, GroupType, isLate, knownLag, LAG_COLUMNS, Severity } from "./groups.js";
 import { partitionColumn } from "./partition.js";
 
 /** @typedef {{group: import("../lib/api.js").Fields}} Props */
@@ -95,6 +95,7 @@ function isSteady(group) {
 
 /** @param {Props["group"]} group Returns a figure and its note. */
 function progressOf(group) {
+  if (group.unknown_partitions > 0) return [UNKNOWN];
   if (group.lag === 0) return ["Caught up"];
   if (group.lag === null || group.consume_rate === null) return [UNKNOWN];
   if (isSteady(group)) return ["Keeps up"];
@@ -108,9 +109,9 @@ function Lag({ group, findings }) {
   return html`
     <${Stats}>
       <${Stat} label="Lag" note=${group.unknown_partitions > 0 && `Without ${counted(group.unknown_partitions, "partition")}`}>
-        ${count(group.lag)}
+        ${count(knownLag(group).lag)}
       <//>
-      <${Stat} label="Behind by" tone=${isLate(group) && "warn"}>${seconds(group.lag_seconds)}<//>
+      <${Stat} label="Behind by" tone=${isLate(group) && "warn"}>${seconds(knownLag(group).lag_seconds)}<//>
       <${Stat} label="Produced">${rate(group.produce_rate)}<//>
       <${Stat} label="Consumed">${rate(group.consume_rate)}<//>
       <${Stat} label="Progress" note=${note}>${progress}<//>

@@ -29,11 +29,14 @@ export const GroupType = ({ type }) => ["share", "streams"].includes(type) && ht
 /** @param {Fields} row A group or one of its partitions. */
 export const isLate = (row) => row.lag_seconds >= LATE_SECONDS;
 
+/** @param {Fields} row @returns {Fields} A sum of zero says nothing while the lag of a partition is unknown. */
+export const knownLag = (row) => (row.lag === 0 && row.unknown_partitions > 0 ? { ...row, lag: null, lag_seconds: null } : row);
+
 export const LAG_COLUMNS = [
-  sortable(column("Lag", ({ lag }) => html`<span class=${lag ? "" : "muted"}>${count(lag)}</span>`, "number"), "lag"),
+  sortable(column("Lag", (row) => html`<span class=${row.lag ? "" : "muted"}>${count(knownLag(row).lag)}</span>`, "number"), "lag"),
   sortable(column(
     "Behind by",
-    (row) => html`<span class=${isLate(row) ? "toned warn" : row.lag ? "" : "muted"}>${seconds(row.lag_seconds)}</span>`,
+    (row) => html`<span class=${isLate(row) ? "toned warn" : row.lag ? "" : "muted"}>${seconds(knownLag(row).lag_seconds)}</span>`,
     "number",
   ), "lag_seconds"),
 ];
