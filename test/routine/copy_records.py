@@ -1,9 +1,11 @@
 """The Python applications, and the probe that feeds all applications and prints their outputs. See README.md."""
 import asyncio
+import faulthandler
 import itertools
 import os
 import ssl
 import sys
+import threading
 import time
 
 import aiokafka
@@ -25,6 +27,7 @@ def polls(topics, **settings):
     consumer = Consumer(CONFIG | {"group.id": NAME, "auto.offset.reset": "earliest"} | settings)
     consumer.subscribe(topics)
     while True:
+        faulthandler.dump_traceback_later(35)  # shows where it is stuck
         records = consumer.consume(1000, 0.1)
         assert not any(record.error() for record in records), [record.error() for record in records]
         yield consumer, records
@@ -59,6 +62,8 @@ def transactional():
             continue
         producer.begin_transaction()
         write(producer, records)
+        watchdog = threading.Timer(40, os._exit, [os.EX_TEMPFAIL])  # the call may outlast its own limit
+        watchdog.start()
         try:
             producer.send_offsets_to_transaction(consumer.position(consumer.assignment()), consumer.consumer_group_metadata(), 30)
         except KafkaException as error:
@@ -66,6 +71,7 @@ def transactional():
                 raise
             consumer.close()
             os._exit(os.EX_TEMPFAIL)
+        watchdog.cancel()
         producer.commit_transaction()
 
 
