@@ -9,6 +9,7 @@ import time
 
 import storms
 from certificates import Authority
+from disks import SYNCS, disk_node
 from group_members import ClassicMember, Outsider, until_ready
 from many_shards import Consumer, append, create_with_records
 from node import Node, free_port
@@ -61,7 +62,7 @@ def test_leaked_producer_ids_are_refused_and_those_of_others_are_not():
 
 
 def test_assignments_and_the_metadata_of_offsets_count_as_the_memory_of_groups():
-    with Node(*SMALL) as node, Client(node.port, 60) as client:
+    with Node(*SMALL) as node, Outsider(node, "billing", "t") as client:
         node.mq("topic", "create", "t", "-p", "100")
         assert all(error_of(client, storms.commit(f"run-{number}", "t", 100), -2) == 0 for number in range(10))
         assert first_refusal(client, (storms.commit(f"run-{number}", "t", 100, "x" * 4000) for number in range(10)), -2)[1] == INVALID_COMMIT_SIZE
@@ -71,6 +72,22 @@ def test_assignments_and_the_metadata_of_offsets_count_as_the_memory_of_groups()
             first.join(range(150_000))
             second.join(range(150_000))
             assert error_of(first, storms.commit("another", "t"), -2) == INVALID_COMMIT_SIZE
+
+
+def test_new_producers_on_a_hung_disk_leave_memory_to_a_producer_on_another():
+    settings = ["--set=shards=1", "--set=queued.max.request.bytes=16777216", "--set=log.dir.failure.timeout.ms=600000"]
+    with disk_node(2, *settings) as node, Client(node.port, 60) as client, contextlib.ExitStack() as stack:
+        requests = {topic: produce(topic, 0, batch([os.urandom(150_000)], int(time.time() * 1000)), -1, 1) for topic in "ab"}
+        for topic, request in requests.items():
+            node.mq("topic", "create", topic, "-p", "1")
+            assert eventually(lambda request=request: error_of(client, request, 19) == 0, 60)
+        assert node.disks.holding("a-0") is not node.disks.holding("b-0")
+        node.disks.holding("a-0").hang(SYNCS)
+        stack.callback(node.kill)
+        for _ in range(100):
+            stack.enter_context(Client(node.port, 60)).send(requests["a"])
+        time.sleep(1)  # for the broker to read what it will
+        assert all(error_of(client, requests["b"], 19) == 0 for _ in range(5))
 
 
 def test_a_start_loads_no_expired_producers():
