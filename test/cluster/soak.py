@@ -5,17 +5,19 @@ import itertools
 import os
 import pathlib
 import statistics
+import struct
 import sys
 import time
 
 import storms
 from quorum import Quorum
+from records import Client, string
 
 RECORDS = 300
 EXPIRY = {"producer.id.expiration.ms": 60000, "producer.id.expiration.check.interval.ms": 10000, "offsets.retention.minutes": 1,
           "offsets.retention.check.interval.ms": 10000, "transactional.id.expiration.ms": 60000, "log.segment.delete.delay.ms": 1000,
           "transaction.remove.expired.transaction.cleanup.interval.ms": 10000, "group.initial.rebalance.delay.ms": 0,
-          "offsets.topic.num.partitions": 6, "transaction.state.log.num.partitions": 6}
+          "offsets.topic.num.partitions": 6, "transaction.state.log.num.partitions": 6, "metadata.log.max.record.bytes.between.snapshots": 100_000}
 
 
 def one_round(cluster, number):
@@ -32,6 +34,14 @@ def one_round(cluster, number):
     cluster.mq("topic", "delete", topic, "--yes")
 
 
+def fill_history(node):
+    """A node keeps 2,000 events of each kind."""
+    with Client(node.port, 60) as client:
+        for number in range(2000):
+            assert client.create_topic(f"early-{number}", 3) == 0
+            assert client.ask(20, 1, struct.pack(">i", 1) + string(f"early-{number}") + struct.pack(">i", 60000))[-2:] == bytes(2)
+
+
 def usage(node):
     process = pathlib.Path(f"/proc/{node.process.pid}")
     ticks = sum(map(int, (process / "stat").read_text().rpartition(")")[2].split()[11:13]))
@@ -41,6 +51,7 @@ def usage(node):
 def main(minutes=45):
     with Quorum(3, *(f"--set={name}={value}" for name, value in EXPIRY.items()), leaders_return=True) as cluster:
         cluster.create("stays", 3)
+        fill_history(cluster[1])
         numbers, thirds = itertools.count(), []
         for third in 1, 2, 3:
             samples, end = [], time.monotonic() + float(minutes) * 20
