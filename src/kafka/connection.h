@@ -19,7 +19,7 @@
 // in the log), a deadline, an I/O error, or leave(). An exception from a handler is a broken world: it is logged and
 // ends this connection alone.
 #pragma once
-#include <deque>
+#include <list>
 #include <memory>
 
 #include "kafka/apis.h"
@@ -118,7 +118,7 @@ class Connection {
   std::optional<Instant> frameSince_;    // half a frame is here, and the peer owes the rest since then
   std::optional<Instant> writingSince_;  // the peer owes us room in its window since then
 
-  std::deque<std::unique_ptr<Pending>> pending_;   // in the order of arrival; answers leave at the front
+  std::list<std::unique_ptr<Pending>> pending_;    // in the order of arrival; answers leave at the front
   size_t unanswered_ = 0;                          // of them, without a response yet
   bool isProducing_ = false;                       // the unanswered ones are Produce requests
   size_t unsentBytes_ = 0;                         // encoded, and not yet taken by the socket

@@ -241,7 +241,7 @@ def test_an_idle_connection_costs_less_than_30_kb():
             return site.node.rss_kb()
 
         # The median, because the node's background work may grow the heap during any one step.
-        sizes = [open_some(100) for _ in range(6)]
+        sizes = [open_some(100) for _ in range(8)]
         each = statistics.median(after - before for before, after in itertools.pairwise(sizes)) * 1024 / 100
         print(f"{each:.0f} bytes for each idle connection")
         # OpenSSL 3.5 itself keeps 15 kB more than 3.0: two record layers and the client's ML-KEM key.
