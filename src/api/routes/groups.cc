@@ -320,7 +320,7 @@ Reply showLagCurve(Call& call) {
   const monitor::LagPoint present = monitor::LagPoint::of(view->lags(), view->reading.time);
   std::vector<monitor::LagPoint> points = call.service.groups().curveOf(call.text("group")).points();
   std::erase_if(points, [&](const monitor::LagPoint& point) { return point.timeMs >= present.timeMs; });
-  if (monitor::isLagKnown(view->lags())) points.push_back(present);
+  points.push_back(present);
   Json result = Json::object();
   Json& items = result["points"] = Json::array();
   for (const monitor::LagPoint& point : points) {

@@ -142,7 +142,7 @@ Co<void> GroupWatch::sample(Scope scope) {
     Pace pace(shard_);
     for (GroupLag& lag : reading.groups) {
       Watched& watched = groups_[lag.group];
-      if (isLagKnown(lag.lags)) watched.curve.add(LagPoint::of(lag.lags, reading.time), pointsMax);
+      watched.curve.add(LagPoint::of(lag.lags, reading.time), pointsMax);
       const std::vector<SkippedRecords> skips = addSample(watched.progress, lag.lags, reading);
       for (const SkippedRecords& skipped : skips) recordSkippedRecords(events_, lag.group, skipped);
       // An alert must not fire for old records that the consumer has left out at its start.

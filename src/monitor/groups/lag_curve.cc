@@ -26,6 +26,7 @@ bool continues(const LagPoint& earlier, const LagPoint& later) {
 
 LagPoint LagPoint::of(const admin::Lags& lags, WallMs time) {
   const admin::TotalLag total = admin::totalOf(lags);
+  if (total.unknown > 0 && total.records == 0) return {.timeMs = time.value(), .lagMs = -1};  // not known to be zero
   LagPoint point{.timeMs = time.value(), .records = total.records, .lagMs = total.ms.value_or(-1)};
   for (const auto& [partition, lag] : lags) {
     if (!lag.records) continue;

@@ -42,7 +42,4 @@ class LagCurve {
   std::vector<LagPoint> points_;
 };
 
-// A sum of zero says nothing while the lag of a partition is unknown.
-inline bool isLagKnown(const admin::Lags& lags) { return totalOf(lags).unknown == 0 || totalOf(lags).records > 0; }
-
 }  // namespace mq::monitor
