@@ -25,7 +25,7 @@ std::string namePattern(std::string_view name) {
     name.remove_prefix(word.size());
     // A part of a UUID may have no digit.
     const bool isId = word.find_first_not_of(kHexDigits) == word.npos &&
-                      (word.find_first_of(kDecimalDigits) != word.npos || pattern.ends_with("*-"));
+                      (word.find_first_of(kDecimalDigits) != word.npos || word.size() == 8 || pattern.ends_with("*-"));
     for (const char c : word) {
       if (isId || kDecimalDigits.contains(c))
         appendWildcard(pattern);

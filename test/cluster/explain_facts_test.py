@@ -134,7 +134,7 @@ def test_many_findings_fit_on_a_screen():
                 for outsider.group in groups:
                     outsider.commit({0: offset})
             abandon(90, ["shipping"])
-            abandon(0, [f"cache-{uuid.uuid4()}" for _ in range(150)])
+            abandon(0, [f"cache-{uuid.uuid4()}" for _ in range(149)] + ["cache-dadfdcce-cefb-4207-9880-ca86b71e6708"])
             assert eventually(lambda: "Likewise 149 more: group cache-*." in screen(node), 60), screen(node)
             assert "Group 'shipping'" in screen(node)
             abandon(0, ["x" * length for length in range(1, 50)])
