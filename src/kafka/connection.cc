@@ -205,6 +205,10 @@ void Connection::endLongPolls() {
 }
 
 void Connection::leave() {
+  // sarama reads no idle connection, and drops one only if its socket has an error. Otherwise it fails on it long after
+  // the restart. A reset makes some systems discard unread responses, so the client must have had time for them.
+  constexpr Duration kResponsesReadWithin = 250ms;
+  if (idleFor(server_.shard().now()) >= kResponsesReadWithin) stream_->resetAfterClose();
   isStopping_ = true;
   endLongPolls();
   if (pending_.empty() && !writingSince_) abort_->fulfill();

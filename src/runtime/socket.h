@@ -37,6 +37,9 @@ class Stream : public kj::AsyncIoStream {
   virtual const Address& local() const = 0;                // the address the peer reached: numeric
   virtual void cork(bool on) = 0;                          // hold small writes back until uncorked (TCP_CORK)
   virtual const TlsFacts* tls() const { return nullptr; }  // null: plaintext
+  // If the peer has received everything, a TCP reset follows the orderly close. A peer that reads still finds the end
+  // of the stream, and one that does not read can see an error on its socket.
+  virtual void resetAfterClose() {}
   // Gives the connection away, for Network::adopt on another shard: no read or write is under way. What is left of the
   // stream may only be destroyed.
   virtual int release() = 0;

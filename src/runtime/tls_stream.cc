@@ -60,6 +60,7 @@ class TlsStream final : public Stream {
     sendCloseNotice();
     inner_->shutdownWrite();
   }
+  void resetAfterClose() override { inner_->resetAfterClose(); }
   void abortRead() override { inner_->abortRead(); }
   kj::Promise<void> whenWriteDisconnected() override { return inner_->whenWriteDisconnected(); }
   kj::Promise<void> whenPeerClosed() override { return inner_->whenPeerClosed(); }

@@ -2,15 +2,17 @@
 import concurrent.futures
 import json
 import signal
+import socket
 import struct
 import time
 
 from group_members import until_ready
 from many_shards import Consumer, append
+from node import Node
 from quorum import Quorum
 from records import Client, batch, string
 from traffic import place, send
-from wire import eventually
+from wire import eventually, frame
 
 NOT_LEADER, NOT_COORDINATOR, STORAGE_ERROR = 6, 16, 56
 PATIENT = ["--set=broker.session.timeout.ms=120000", "--set=replica.lag.time.max.ms=120000", "--set=shutdown.timeout.ms=120000"]
@@ -95,3 +97,13 @@ def test_leadership_returns_after_a_restart_without_a_command():
         assert eventually(lambda: cluster.leader_id("t") == 3, 60)
         cluster.start()
         assert eventually(lambda: {row["leader"] for row in cluster.describe("t").values()} == {2}, 120, 0.5)
+
+
+def test_a_client_that_does_not_read_can_tell_that_its_broker_has_stopped():
+    with Node() as node, Client(node.port, 60) as client:
+        client.send(frame(18, 0))
+        assert client.socket.recv(1, socket.MSG_PEEK)
+        time.sleep(1)  # the connection becomes idle
+        assert node.stop() == 0
+        assert client.receive() and client.socket.recv(1) == b""
+        assert client.socket.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) != 0

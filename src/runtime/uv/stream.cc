@@ -4,6 +4,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
+#include <sys/ioctl.h>
 #include <sys/sendfile.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -160,7 +161,17 @@ UvStream::~UvStream() noexcept(false) {
   MQ_CHECK(reading_ == nullptr && writing_ == nullptr);  // a promise must not outlive its stream
   if (fd_ < 0) return;
   closeHandle(poll_);
+  if (resetsAfterClose_) {
+    const linger never{.l_onoff = 1, .l_linger = 0};
+    ::shutdown(fd_, SHUT_WR);
+    ::setsockopt(fd_, SOL_SOCKET, SO_LINGER, &never, sizeof never);
+  }
   ::close(fd_);
+}
+
+void UvStream::resetAfterClose() {
+  int unacknowledged = 0;
+  resetsAfterClose_ = ::ioctl(fd_, TIOCOUTQ, &unacknowledged) == 0 && unacknowledged == 0;
 }
 
 int UvStream::release() {

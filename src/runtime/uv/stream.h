@@ -41,6 +41,7 @@ class UvStream final : public Stream {
   kj::Promise<void> sendFile(const File& file, uint64_t offset, uint64_t length) override;
   kj::Promise<void> whenWriteDisconnected() override;
   void shutdownWrite() override;
+  void resetAfterClose() override;
   void abortRead() override;
   void getsockopt(int level, int option, void* value, kj::uint* length) override;
   void setsockopt(int level, int option, const void* value, kj::uint length) override;
@@ -86,9 +87,10 @@ class UvStream final : public Stream {
   kj::Exception error(const char* operation, int number) const;
 
   EventPort& port_;
-  int fd_;                     // -1: given away
-  uv_poll_t* poll_;            // null with it
-  int mask_ = 0;               // what the poll handle waits for
+  int fd_;           // -1: given away
+  uv_poll_t* poll_;  // null with it
+  int mask_ = 0;     // what the poll handle waits for
+  bool resetsAfterClose_ = false;
   bool maybeReadable_ = true;  // the next recv may give something
   bool eof_ = false;
   bool sawHangUp_ = false;
