@@ -1,7 +1,6 @@
 // Groups: their share of the node's memory.
 #include "base/crc32c.h"
 #include "base/escape.h"
-#include "base/name_pattern.h"
 #include "coordinator/groups.h"
 
 namespace mq::coordinator {
@@ -29,8 +28,8 @@ Result<void> Groups::admitGrowth(const std::string& id, uint64_t bytes, const No
   const bool isNew = group == nullptr || isNothing(id, *group);
   // An existing group is judged by itself, and not with new ones of similar names.
   const bool isAdmitted =
-      isNew ? settings_.memory->admits(patternHash(id), emptyGroupMemory(id) + bytes, now.instant)
-            : settings_.memory->admits(crc32c(asBytes(id), 1), bytes, now.instant, TableShare::Entry::continues);
+      isNew ? settings_.memory->admits(TableShare::Holder::named(id), emptyGroupMemory(id) + bytes, now.instant)
+            : settings_.memory->admits({crc32c(asBytes(id), 1)}, bytes, now.instant, TableShare::Entry::continues);
   if (isAdmitted) return {};
   const std::string why = settings_.memory->whyRefused("groups");
   effects.notes.push_back({"client-state-full", fmt::format("group {}: {}", quoteShort(id), why)});

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/escape.h"
-#include "base/name_pattern.h"
 #include "base/saturating.h"
 #include "metadata/producer_ids.h"
 
@@ -66,7 +65,7 @@ void Transactions::init(const Init& asked, const Now& now, Answer<GivenProducer>
   const bool isNew = entry == nullptr;
   const Transaction before = isNew ? Transaction{} : entry->transaction;
   if (isNew && !asked.fresh &&
-      !settings_.memory->admits(patternHash(asked.id), memoryOf(asked.id, before), now.instant)) {
+      !settings_.memory->admits(TableShare::Holder::named(asked.id), memoryOf(asked.id, before), now.instant)) {
     const std::string why = settings_.memory->whyRefused("transactional ids");
     effects.notes.push_back({"client-state-full", fmt::format("transactional id {}: {}", quoteShort(asked.id), why)});
     return effects.answer(std::move(answer), Failure(Error::policyViolation, why));

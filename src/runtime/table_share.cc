@@ -4,16 +4,28 @@
 
 #include <fmt/format.h>
 
+#include "base/name_pattern.h"
+
 namespace mq {
 
-bool TableShare::admits(uint32_t holder, uint64_t bytes, Instant now, Entry entry) {
+TableShare::Holder TableShare::Holder::named(std::string_view name) {
+  return {patternHash(name), static_cast<uint32_t>(name.size())};
+}
+
+bool TableShare::admits(Holder holder, uint64_t bytes, Instant now, Entry entry) {
   constexpr Duration kHalvedEvery = 10min;
   const std::lock_guard lock(mutex_);
   if (const int64_t halvings = (now - halvedAt_) / kHalvedEvery; halvings > 0) {
     for (uint64_t& each : asked_) each >>= std::min<int64_t>(halvings, 63);
+    for (uint64_t& each : askedByFamily_) each >>= std::min<int64_t>(halvings, 63);
     halvedAt_ = now;
   }
-  uint64_t& asked = asked_[holder % (asked_.size() - 1)];
+  uint64_t& asked = asked_[holder.application % (asked_.size() - 1)];
+  if (holder.family && asked <= budget_.limit() / 256) {
+    uint64_t& byFamily = askedByFamily_[*holder.family % askedByFamily_.size()];
+    byFamily = std::min(byFamily + bytes, budget_.limit());
+    if (isTight() && byFamily > budget_.limit() / 8) return false;
+  }
   asked = std::min(asked + bytes, budget_.limit());
   if (!isTight() || asked <= budget_.room() / 8) return true;
   if (entry == Entry::isNew || asked > budget_.limit() / 128) return false;

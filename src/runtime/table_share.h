@@ -6,6 +6,7 @@
 #pragma once
 #include <array>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -23,14 +24,21 @@ class TableShare {
 
   // What continues an existing entry, such as a group's next member, also gets a little of a full table.
   enum class Entry : uint8_t { isNew, continues };
-  // `holder` is a hash of whoever asks (base/name_pattern.h).
-  bool admits(uint32_t holder, uint64_t bytes, Instant now, Entry entry = Entry::isNew);
+  // Hashes of whoever asks. Random names have no common pattern (base/name_pattern.h), so the first entries of each
+  // application also count for a family of applications.
+  struct Holder {
+    uint32_t application;
+    std::optional<uint32_t> family = {};
+    static Holder named(std::string_view name);  // its family has the names of the same length
+  };
+  bool admits(Holder holder, uint64_t bytes, Instant now, Entry entry = Entry::isNew);
   std::string whyRefused(std::string_view entries) const;
 
  private:
   Budget budget_;
   std::mutex mutex_;                    // for all below
-  std::array<uint64_t, 1021> asked_{};  // bytes by holder, granted or not
+  std::array<uint64_t, 1021> asked_{};  // bytes by application, granted or not
+  std::array<uint64_t, 251> askedByFamily_{};
   Instant halvedAt_;
 };
 

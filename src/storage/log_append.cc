@@ -140,8 +140,8 @@ void LogAppender::expireProducers(int64_t idempotentMs) {
 
 Result<void> LogAppender::admitsProducer(ProducerId producer, const AppendRequest& request) {
   if (request.origin != Origin::client || producers_.producers().contains(producer) ||
-      producerMemory_->admits(patternHash(log_.name.topic, request.client), ProducerState::kBytesPerProducer,
-                              log_.home->shard.now(), TableShare::Entry::continues))
+      producerMemory_->admits({patternHash(log_.name.topic, request.client), patternHash(log_.name.topic)},
+                              ProducerState::kBytesPerProducer, log_.home->shard.now(), TableShare::Entry::continues))
     return {};
   return Failure(Error::policyViolation, producerMemory_->whyRefused("producer ids"));
 }

@@ -2,6 +2,7 @@
 import contextlib
 import itertools
 import os
+import random
 import socket
 import ssl
 import struct
@@ -128,6 +129,21 @@ def test_leaked_transactional_ids_are_refused_and_those_of_others_are_not():
         assert error == POLICY_VIOLATION and count > 100 and "client.state.max.bytes" in node.log()
         Producer(node, "job-0").init()
         Producer(node, "billing").init()
+
+
+def test_random_names_do_not_keep_other_applications_out():
+    choices = random.Random(1).choices
+    names = ["".join(choices("ghijklmnopqrstuvwxyz", k=12)) for _ in range(6000)]
+    with Node(*SMALL) as node, Outsider(node, "billing", "t") as client:
+        for topic in "tu":
+            node.mq("topic", "create", topic)
+        Producer(node, "first").init()
+        assert {error_of(client, storms.commit(name, "t"), -2) for name in names} == {0, INVALID_COMMIT_SIZE}
+        assert {error_of(client, storms.init_transactions(name), 8) for name in names} == {0, POLICY_VIOLATION}
+        assert {error_of(client, storms.first_batches("t", 1, i, name.encode()), 19) for i, name in enumerate(names)} == {0, POLICY_VIOLATION}
+        client.commit({0: 1})
+        Producer(node, "billing").init()
+        assert error_of(client, storms.first_batches("u", 1, 1, b"billing"), 19) == 0
 
 
 def test_a_fetch_session_ends_with_its_connection_and_a_list_without_memory_is_still_served():
