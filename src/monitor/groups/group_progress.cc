@@ -21,7 +21,8 @@ std::vector<SkippedRecords> addSample(GroupProgress& progress, const admin::Lags
   for (const auto& [partition, lag] : lags) {
     const std::optional<PartitionOffsets>& offsets = reading.offsets.at(partition);
     if (!offsets) continue;
-    const PartitionProgress first{.committed = lag.committed, .firstEnd = offsets->lastStable};
+    const PartitionProgress first{
+        .committed = lag.committed, .end = offsets->lastStable, .firstEnd = offsets->lastStable};
     PartitionProgress& known = progress.try_emplace(partition, first).first->second;
     if (lag.committed != known.committed) {
       // Only the earlier start counts: Kafka Streams deletes records right after it has committed them.
@@ -33,6 +34,8 @@ std::vector<SkippedRecords> addSample(GroupProgress& progress, const admin::Lags
     }
     known.committed = lag.committed;
     known.start = offsets->start;
+    const int64_t arrived = offsets->lastStable - std::exchange(known.end, offsets->lastStable);
+    known.arrivals = 0.9 * known.arrivals + static_cast<double>(std::max<int64_t>(arrived, 0));
     const int64_t position = lag.committed.value_or(known.firstEnd);
     const bool hasOnlyMarker = lag.records == 1 && lag.ms == 0;
     if (position >= offsets->highWatermark || hasOnlyMarker || waitsForTransaction(position, *offsets))

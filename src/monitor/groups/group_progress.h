@@ -9,7 +9,8 @@ namespace mq::monitor {
 
 struct PartitionProgress {
   std::optional<int64_t> committed;
-  int64_t start = 0;
+  int64_t start = 0, end = 0;
+  double arrivals = 0;                       // new records; each sample makes the earlier ones count less
   int64_t firstEnd = 0;                      // at the first sample; a consumer without a commit may have begun there
   int64_t caughtUpMs = 0;                    // the last sample without a readable record that waited; 0: none
   int64_t movedMs = 0;                       // the last sample with a new committed offset; 0: none

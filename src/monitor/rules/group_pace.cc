@@ -7,13 +7,14 @@ namespace {
 constexpr int64_t kLatestRatesMs = 5000;
 constexpr double kUnevenLoad = 3;
 
-// Of the lag and of the new records. Its backlog has arrived while the oldest record waited.
+// Of the lag, and of its topic's new records.
 bool takesMost(const Backlog& backlog, const Lagging& one) {
-  const double rate = 1000 * static_cast<double>(one.records) / std::max(static_cast<double>(one.waitingMs), 1.0);
-  const auto isOfTopic = [&](const auto& each) { return each.first.topic == one.partition->topic; };
-  const auto others = static_cast<double>(std::ranges::count_if(backlog.group.view.lags(), isOfTopic) - 1);
-  return others > 0 && 4 * one.records > 3 * backlog.present.records &&
-         rate * others >= kUnevenLoad * (backlog.rates->produced - rate);
+  double own = 0, next = -1;
+  for (const auto& [partition, progress] : backlog.group.progress) {
+    double& most = partition == *one.partition ? own : next;
+    if (partition.topic == one.partition->topic) most = std::max(most, progress.arrivals);
+  }
+  return next >= 0 && own > kUnevenLoad * next && 4 * one.records > 3 * backlog.present.records;
 }
 
 void explainSlow(const Backlog& backlog, std::vector<Finding>& into) {

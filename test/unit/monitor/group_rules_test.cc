@@ -25,6 +25,7 @@ struct Workload {
   int64_t partitionAddedAt = kNever;  // the member does not notice it
   GroupType type = GroupType::classic;
   int64_t peerBatch = 0;  // in each second, to a second partition that has no lag
+  int64_t otherTopicBatch = 0;
 };
 
 class SimulatedGroup {
@@ -91,10 +92,13 @@ class SimulatedGroup {
       std::erase_if(positions, [](const auto& one) { return one.partition == 1; });
       positions.push_back({1, Offset(peerEnd), now(), now()});
     }
+    const int64_t otherEnd = second_ * work_.otherTopicBatch;
+    if (otherEnd > 0) group_.view.status.offsets["u"] = {{0, Offset(otherEnd), now(), now()}};
     LagReading& reading = group_.view.reading = {.groups = {committedOf(group_.status())}, .time = now()};
     for (auto& [partition, lag] : reading.groups.front().lags) {
-      const PartitionOffsets offsets =
+      PartitionOffsets offsets =
           peerEnd > 0 && partition.partition == 1 ? PartitionOffsets{0, peerEnd, peerEnd} : offsets_;
+      if (partition.topic == "u") offsets = {0, otherEnd, otherEnd};
       reading.offsets[partition] = offsets;
       lag.end = offsets.highWatermark;
       const std::optional<int64_t> from = admin::countUnread(lag, 0);
@@ -279,5 +283,7 @@ TEST_CASE("groups: records are skipped only if they were deleted before the comm
 
 TEST_CASE("groups: a slow group's partition is named only if it gets far more records than its peer") {
   CHECK(SimulatedGroup({.consumeRate = 5, .peerBatch = 2}).run(90).contains("consumer-slow+partition"));
+  CHECK(SimulatedGroup({.consumeRate = 5, .peerBatch = 2, .otherTopicBatch = 20}).run(90).contains("+partition"));
+  CHECK(SimulatedGroup({.consumeRate = 5, .peerBatch = 20, .otherTopicBatch = 1}).run(90) == "consumer-slow");
   CHECK(SimulatedGroup({.consumeRate = 5, .peerBatch = 20}).run(90) == "consumer-slow");
 }
