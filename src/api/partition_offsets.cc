@@ -105,18 +105,20 @@ Co<std::map<NodeId, LeaderQuestion>> questionsByLeader(admin::Context& context,
   co_return std::move(questions);
 }
 
-void takeAnswer(std::span<const int64_t> numbers, const std::vector<size_t>& positions, GatheredOffsets& into) {
+void takeAnswer(std::span<const int64_t> numbers, const std::vector<size_t>& positions, GatheredOffsets& into,
+                std::vector<size_t>& refused) {
   for (size_t i = 0; i < positions.size(); ++i) {
     const auto row = numbers.subspan(i * kNumbersPerPartition);
-    if (row[0] >= 0) into.partitions[positions[i]] = PartitionOffsets{row[0], row[1], row[2], row[3]};
+    if (row[0] >= 0)
+      into.partitions[positions[i]] = PartitionOffsets{row[0], row[1], row[2], row[3]};
+    else
+      refused.push_back(positions[i]);
   }
 }
 
-constexpr Route kPartitionOffsetRoutes[] = {{.name = kOffsetsRoute, .handle = answerOffsets}};
-
-}  // namespace
-
-Co<GatheredOffsets> gatherOffsets(Service& service, std::vector<TopicPartition> partitions, Duration limit) {
+// `refused` gets the positions of the partitions whose leader answers without offsets.
+Co<GatheredOffsets> askLeaders(Service& service, const std::vector<TopicPartition>& partitions, Duration limit,
+                               std::vector<size_t>& refused) {
   std::map<NodeId, LeaderQuestion> questions = co_await questionsByLeader(service.context(), partitions);
   std::vector<kj::Promise<Result<Json>>> pending;
   pending.reserve(questions.size());
@@ -131,10 +133,30 @@ Co<GatheredOffsets> gatherOffsets(Service& service, std::vector<TopicPartition> 
   for (const auto& asked : questions) {
     const auto numbers = decoded<std::vector<int64_t>>(co_await *reply++, "offsets");
     if (numbers && numbers->size() == asked.second.positions.size() * kNumbersPerPartition)
-      takeAnswer(*numbers, asked.second.positions, gathered);
+      takeAnswer(*numbers, asked.second.positions, gathered, refused);
     else
       gathered.unavailableBrokers.push_back(asked.first);
   }
+  co_return std::move(gathered);
+}
+
+constexpr Route kPartitionOffsetRoutes[] = {{.name = kOffsetsRoute, .handle = answerOffsets}};
+
+}  // namespace
+
+// During a hand-over, neither the former leader nor the new one tells its offsets for a moment.
+Co<GatheredOffsets> gatherOffsets(Service& service, std::vector<TopicPartition> partitions, Duration limit) {
+  constexpr Duration kHandOverWithin = 300ms;
+  std::vector<size_t> refused, refusedAgain;
+  GatheredOffsets gathered = co_await askLeaders(service, partitions, limit, refused);
+  if (refused.empty() || !gathered.unavailableBrokers.empty()) co_return std::move(gathered);
+  co_await service.context().shard().after(kHandOverWithin);
+  std::vector<TopicPartition> moving;
+  moving.reserve(refused.size());
+  for (const size_t position : refused) moving.push_back(partitions[position]);
+  GatheredOffsets again = co_await askLeaders(service, moving, limit, refusedAgain);
+  for (size_t i = 0; i < refused.size(); ++i) gathered.partitions[refused[i]] = again.partitions[i];
+  gathered.unavailableBrokers = std::move(again.unavailableBrokers);
   co_return std::move(gathered);
 }
 
