@@ -60,6 +60,9 @@ const brokerLanes = (changes, brokers) =>
     bars: syncBars(changes, id, replicas_out_of_sync > replicas_adding),
   }));
 
+/** @type {(leader: number | null | undefined, broker: number) => string} The ISR of an offline partition keeps its last member. */
+const roleUnder = (leader, broker) => ((leader ?? -1) < 0 ? "bad" : leader === broker ? "leader" : "");
+
 /** @type {(changes: Fields[], row: Fields) => Lane[]} */
 function replicaLanes(changes, row) {
   const { partition, leader, replicas } = row;
@@ -72,7 +75,7 @@ function replicaLanes(changes, row) {
     label: html`<b>${at === 0 && `Partition ${partition}`}</b><${Muted}>broker ${broker}<//>`,
     bars: [
       ...replicaBars(own, broker, row),
-      ...barsOf(elections, (index) => (leaderBefore(index) === broker ? "leader" : "")).filter(({ kind }) => kind),
+      ...barsOf(elections, (index) => roleUnder(leaderBefore(index), broker)).filter(({ kind }) => kind),
     ],
   }));
 }
@@ -104,7 +107,7 @@ export function IsrTimeline({ topic, partition, rows }) {
       ${history}`;
   };
   const legend = topic
-    ? { Leader: "leader", "In sync": "in-sync", "Out of sync": "bad" }
+    ? { Leader: "leader", "In sync": "in-sync", "Out of sync or offline": "bad" }
     : { "All replicas in sync": "in-sync", "Some out of sync": "bad" };
   return html`<${Card} title="Leaders and ISRs"
     actions=${html`<${Legend} entries=${legend} /><${WindowSwitch} choices=${TIMELINE_WINDOWS} />`}>
