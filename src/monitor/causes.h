@@ -12,6 +12,7 @@ struct Cause {
     plain,
     risk,    // does no harm until something else fails
     hidden,  // its rule cannot see the harm, so it takes the severity of its symptoms
+    global,  // explains its symptoms whatever their subject is
     effect,  // a measurement that does not tell why
   };
   std::string_view names, severities;

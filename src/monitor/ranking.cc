@@ -56,7 +56,8 @@ Finding* findCause(const Finding& symptom, const std::vector<std::pair<Finding*,
     const auto cause = std::ranges::find_if(causes, [&](const auto& entry) {
       const auto& [one, row] = entry;
       return hasWord(row.explains, name) && (row.role == Cause::Role::hidden || one->severity <= symptom.severity) &&
-             (one->affects.empty() ? isInvolved(*one, subject) : isAffectedBy(*one, keys));
+             (row.role == Cause::Role::global ||
+              (one->affects.empty() ? isInvolved(*one, subject) : isAffectedBy(*one, keys)));
     });
     if (cause == causes.end()) return nullptr;
     found = cause->first;
@@ -119,8 +120,7 @@ void sortByUrgency(std::vector<Finding>& findings) {
     const Rank rank = one.isConcern() ? rankOf(one) : rankOf({.severity = Severity::info});
     ranked.emplace(rank, std::move(one));
   }
-  findings.clear();
-  for (auto& entry : ranked) findings.push_back(std::move(entry.second));
+  std::ranges::move(std::views::values(ranked), findings.begin());
 }
 
 size_t rankConcerns(std::vector<Finding>& findings, size_t limit) {

@@ -79,6 +79,10 @@ def test_a_stopped_broker_is_one_finding():
         assert of_symptom not in shown and of_symptom in one.mq("explain", "--all", check=False).stdout
         assert wait_for(one, "", "min-isr-is-all")["next"] == "mq explain topic strict"
         wait_for(one, "group g", "follower-stopped", "__consumer_offsets")
+        place(one, "lone", [1])
+        assert "reassign" not in str(wait_for(one, "", "single-replica", "once 3 brokers are running"))
+        cluster[2].kill()
+        wait_for(one, "", "broker-unreachable", '"symptom_of": "quorum-lost"')
 
 
 def test_no_advice_works_against_a_drain_a_restart_or_a_decommission():

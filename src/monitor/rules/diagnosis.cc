@@ -545,14 +545,14 @@ class Doctor {
   void topics() {
     std::vector<std::string> single, strict, strictTopics, internal;
     std::string internalNames, loosen;
-    const auto brokers =
-        static_cast<size_t>(std::ranges::count_if(facts_.nodes, [&](const auto& node) { return !isLeaving(node); }));
+    const size_t brokers = std::ranges::count_if(facts_.nodes, [&](const auto& node) { return !isLeaving(node); });
+    const size_t wanted = std::min(brokers, kInternalReplicas);
     for (const TopicFacts& topic : facts_.topics) {
       if (topic.partitions.empty()) continue;
       size_t replicas = SIZE_MAX;  // a reassignment can give each partition another number
       for (const PartitionFacts& partition : topic.partitions) replicas = std::min(replicas, partition.replicas.size());
       if (topic.isInternal) {
-        if (replicas < std::min(brokers, kInternalReplicas)) {
+        if (replicas < wanted) {
           internal.push_back(
               fmt::format("{}: {} in a cluster of {} brokers", topic.name, counted(replicas, "replica"), brokers));
           internalNames += " " + topic.name;
@@ -568,20 +568,20 @@ class Doctor {
             fmt::format("{}: min.insync.replicas is {} with {} replicas", topic.name, topic.minInSync, replicas));
       }
     }
-    auto widen = [&](const std::string& names) {
-      return suggest(fmt::format("reassign plan{} --replicas {}", names, std::min(brokers, kInternalReplicas))) +
-             " | " + suggest("reassign apply");
+    auto widen = [&](const std::string& advice, const std::string& names) -> Advice {
+      if (live_.size() < wanted) return {fmt::format("once {} brokers are running, {}", wanted, advice)};
+      return {advice,
+              suggest(fmt::format("reassign plan{} --replicas {}", names, wanted)) + " | " + suggest("reassign apply")};
     };
     if (!internal.empty())
       add("internal-replicas",
           "internal topics have too few replicas: losing a broker can block or lose groups and transactions",
-          std::move(internal), {"raise their replication factor", widen(internalNames)});
+          std::move(internal), widen("raise their replication factor", internalNames));
     if (!single.empty())
       add("single-replica",
           fmt::format("{} partitions with only one replica, so a failed disk loses data",
                       counted(single.size(), "topic has", "topics have")),
-          std::vector(single),
-          {"raise their replication factor, starting with the first", widen(" " + single.front())});
+          std::vector(single), widen("raise their replication factor, starting with the first", " " + single.front()));
     if (strict.empty()) return;
     add("min-isr-is-all",
         fmt::format("{} acks=all as soon as one broker is down",
