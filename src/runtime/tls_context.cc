@@ -63,7 +63,7 @@ std::string whyRefused(const X509& certificate, int error, const std::string& ho
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
-    case X509_V_ERR_CERT_SIGNATURE_FAILURE: return fmt::format("no trusted authority issued it ({})", reason);
+    case X509_V_ERR_CERT_SIGNATURE_FAILURE: return fmt::format("no trusted CA issued it ({})", reason);
     default: return reason;
   }
 }
@@ -147,8 +147,8 @@ Result<void> TlsContext::useAuthorities(const TlsOptions& options) {
   for (const Certificate& certificate : certificates_->authorities) {
     authorityFacts_.push_back(factsOf(*certificate));
     if (X509_STORE_add_cert(SSL_CTX_get_cert_store(native_), certificate.get()) != 1) {
-      return failure(Error::invalidConfig, "the authority {} cannot be used ({})",
-                     quoteShort(authorityFacts_.back().subject), takeOpenSslError());
+      return failure(Error::invalidConfig, "the CA {} cannot be used ({})", quoteShort(authorityFacts_.back().subject),
+                     takeOpenSslError());
     }
   }
   nameAuthorities(native_, certificates_->authorities);
@@ -169,8 +169,7 @@ Result<TlsName> TlsContext::judge(X509_STORE_CTX& verification, bool isValid, co
   for (const Certificate& authority : certificates_->excluded) {
     for (int i = 0; i < sk_X509_num(path); ++i) {
       if (haveSameKey(*authority, *sk_X509_value(path, i)))
-        return refuse(
-            fmt::format("its authority {} issues the certificates of clients", quoteShort(titleOf(*authority))));
+        return refuse(fmt::format("its CA {} issues the certificates of clients", quoteShort(titleOf(*authority))));
     }
   }
   if (!userOf_) return TlsName();

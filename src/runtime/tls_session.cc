@@ -40,11 +40,11 @@ std::string_view notTls(Bytes first) {
 std::string_view meaningOfAlert(int alert) {
   switch (alert) {
     case SSL_AD_CERTIFICATE_EXPIRED: return "the other side refused our certificate as expired";
-    case SSL_AD_UNKNOWN_CA: return "the other side does not trust the authority of our certificate";
+    case SSL_AD_UNKNOWN_CA: return "the other side does not trust the CA of our certificate";
     case SSL_AD_CERTIFICATE_REQUIRED: return "the other side requires a client certificate";
     case SSL_AD_BAD_CERTIFICATE:
     case SSL_AD_CERTIFICATE_UNKNOWN:
-      return "the other side refused our certificate; check its host names, subject, dates and authority";
+      return "the other side refused our certificate; check its host names, subject, dates and CA";
     case SSL_AD_UNSUPPORTED_CERTIFICATE: return "the other side refused our certificate for this purpose";
     case SSL_AD_PROTOCOL_VERSION: return "the other side accepts none of our TLS versions";
     default: return "the other side ended the TLS connection";

@@ -126,7 +126,7 @@ def test_two_requests_in_one_record_are_both_answered():
 def test_both_sides_name_the_fault_of_a_server_certificate():
     for make, on_client, on_broker in [
         (lambda site: site.authority.issue(days=-1), "it expired at", "refused our certificate as expired"),
-        (lambda site: self_signed(site.sh.home), "self-signed", "does not trust the authority"),
+        (lambda site: self_signed(site.sh.home), "self-signed", "does not trust the CA"),
         (lambda site: site.authority.issue(hosts="DNS:elsewhere"), "not for the host 127.0.0.1", "check its host names"),
     ]:
         with Site() as site:
@@ -157,7 +157,7 @@ def test_client_certificates_become_users():
         for certificate, on_client, on_broker in [
             (None, "requires a client certificate", "presented no certificate"),
             (issue("/OU=apps/CN=ann", days=-1), "as expired", "it expired at"),
-            (self_signed(sh.home, "/OU=apps/CN=ann"), "does not trust the authority", "self-signed"),
+            (self_signed(sh.home, "/OU=apps/CN=ann"), "does not trust the CA", "self-signed"),
             (issue("/OU=other/CN=ann"), "refused our certificate", "no rule of ssl.principal.mapping.rules"),
         ]:
             sh.refuses(create("d", certificate), 4, on_client)
@@ -321,7 +321,7 @@ def test_only_a_peer_certificate_makes_a_node():
         trusted = {"peer.tls": "require", "peer.ssl.keystore.location": peers.issue(), "peer.ssl.truststore.location": peers.path}
         with Quorum(1, *as_flags(trusted)) as cluster:
             for number, (settings, on_caller, on_node) in enumerate([
-                ({"peer.ssl.keystore.location": clients.issue("/CN=mallory")}, "does not trust the authority", "CN=mallory"),
+                ({"peer.ssl.keystore.location": clients.issue("/CN=mallory")}, "does not trust the CA", "CN=mallory"),
                 ({"peer.ssl.keystore.location": peers.issue(days=-1)}, "refused our certificate as expired", "it expired at"),
                 ({"peer.tls": "accept"}, "this port requires TLS", "this port requires TLS"),
             ], 2):
