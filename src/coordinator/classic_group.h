@@ -132,6 +132,7 @@ class ClassicGroup {
   const std::string& protocolType() const { return protocolType_; }  // empty: offsets only
   WallMs stateSince() const { return stateSince_; }
   size_t memberCount() const { return members_.size(); }
+  uint64_t memberMemory() const;  // of subscriptions and assignments
   size_t pendingCount() const { return pending_.size(); }
   bool hasInstance(const std::string& instance) const { return instances_.contains(instance); }
   bool subscribes(std::string_view topic) const;  // as far as members say what they read

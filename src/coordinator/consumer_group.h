@@ -55,6 +55,7 @@ class ConsumerGroup {
   virtual GroupState reportedState() const { return state(); }
   bool isEmpty() const { return members_.empty(); }
   virtual uint64_t stateMemory() const { return 0; }  // besides its members
+  uint64_t memberMemory() const;                      // of subscriptions and assignments
   size_t memberCount() const { return members_.size(); }
   int32_t epoch() const { return epoch_; }
   WallMs emptySince() const { return emptySince_; }  // only while it is empty
@@ -138,6 +139,7 @@ class ConsumerGroup {
   enum class MemberState : int8_t { stable = 0, unrevoked = 1, unreleased = 2 };
   struct Member {
     wire::ConsumerGroupMemberMetadataValue wants;
+    uint64_t wantsMemory = 0;
     int32_t epoch = 0;
     int32_t previousEpoch = 0;
     MemberState state = MemberState::stable;
@@ -161,6 +163,7 @@ class ConsumerGroup {
   // Who heartbeats; its member exists afterwards, unless it is new.
   Result<void> identify(const wire::ConsumerGroupHeartbeatRequest& asked, const Write& write, Effects& effects);
   void replace(const std::string& oldId, const std::string& newId, const Write& write, Effects& effects);
+  static uint64_t memoryOf(const wire::ConsumerGroupMemberMetadataValue& wants);
   static bool isClassic(const Member& member);
   static wire::ConsumerGroupMemberMetadataValue noWishes();
   bool supportsClassic(const wire::JoinGroupRequest& asked) const;

@@ -146,6 +146,7 @@ void ConsumerGroup::applyMember(const std::string& id, const wire::ConsumerGroup
   }
   Member& member = members_[id];
   auto& wants = member.wants = *value;
+  member.wantsMemory = memoryOf(wants);
   security::Principal principal{.host = wants.clientHost.substr(wants.clientHost.starts_with('/') ? 1 : 0)};
   if (!wants.regexPrincipal.empty()) principal.name = wants.regexPrincipal;
   principal.alias = wants.regexPrincipalAlias;

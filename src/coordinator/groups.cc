@@ -49,7 +49,7 @@ void Groups::settle(const std::string& id, Effects& effects) {
   Group& group = found->second;
   effects.after = std::max(effects.after, group.written);
   if (isNothing(id, group) && effects.records.size() == effects.applied) return drop(found);
-  weigh(id, group);
+  weighMembers(id, group);
   std::optional<Instant> next = group.consumer ? group.consumer->deadline() : group.classic->deadline();
   if (!next || (group.wake && *group.wake <= *next)) return;  // being woken too early costs little
   if (group.wake) wakes_.erase({*group.wake, id});
@@ -76,9 +76,7 @@ void Groups::join(const Caller& caller, wire::JoinGroupRequest asked, const Now&
   if (!asked.memberId.empty() && find(asked.groupId) == nullptr)
     return effects.answer(std::move(answer), Error::unknownMemberId);
   std::string id = asked.groupId;
-  uint64_t subscriptionBytes = 0;
-  for (const auto& protocol : asked.protocols) subscriptionBytes += protocol.metadata.view().size();
-  if (auto may = asked.memberId.empty() ? admitMember(id, subscriptionBytes, now, effects) : Result<void>(); !may)
+  if (auto may = asked.memberId.empty() ? admitMember(id, now, effects) : Result<void>(); !may)
     return effects.answer(std::move(answer), may.failure());
   if (!becomeClassic(id, effects)) {
     ConsumerGroup& consumer = *find(id)->consumer;
@@ -95,7 +93,6 @@ void Groups::join(const Caller& caller, wire::JoinGroupRequest asked, const Now&
     return settle(id, effects);
   }
   ClassicGroup& group = *findOrMake(id).classic;
-  find(id)->memberBytes = subscriptionBytes;
   int32_t generation = group.generation();
   bool wasRebalancing = group.state() == ClassicGroup::State::preparingRebalance;
   group.join(caller, std::move(asked), now, std::move(answer), effects);
@@ -112,10 +109,6 @@ void Groups::sync(wire::SyncGroupRequest asked, const Now& now, Answer<wire::Syn
   if (group->consumer) {
     effects.answer(std::move(answer), group->consumer->syncClassic(asked, now));
   } else {
-    uint64_t bytes = 0;
-    for (const auto& member : asked.assignments) bytes += member.assignment.view().size();
-    if (asked.generationId == group->classic->generation() && bytes > 0)
-      group->memberBytes = std::max(group->memberBytes, bytes / asked.assignments.size());
     group->classic->sync(std::move(asked), now, std::move(answer), effects);
   }
   settle(id, effects);
@@ -245,7 +238,7 @@ void Groups::consumerHeartbeat(const Caller& caller, wire::ConsumerGroupHeartbea
                                                      asked.memberId, id));
   }
   if (asked.memberEpoch == kJoin) {
-    if (auto may = admitMember(id, 0, now, effects); !may) return effects.answer(std::move(answer), may.failure());
+    if (auto may = admitMember(id, now, effects); !may) return effects.answer(std::move(answer), may.failure());
     if (auto changed = becomeConsumer(id, asked.instanceId, now, effects); !changed) {
       effects.answer(std::move(answer), changed.failure());
       return settle(id, effects);
@@ -536,6 +529,7 @@ void Groups::loaded(const Now& now) {
   loadedAt_ = now.wall;
   nextSweep_ = saturatingAdd(now.instant, settings_.offsetsCheckEvery);
   for (auto& [id, group] : groups_) {
+    group.memberBytesMax = group.memberBytes = group.memberMemory();
     weigh(id, group);
     group.classic->restart(now);
     if (group.consumer) group.consumer->restart(now);

@@ -157,7 +157,8 @@ class Groups final : public StateMachine {
     Revision written = 0;         // of its latest record
     std::optional<Instant> wake;  // its entry in wakes_
     Loan memory;
-    uint64_t memberBytes = 0;  // of the subscription of the member that joined last
+    uint64_t memberBytes = 0, memberBytesMax = 0;  // memberMemory() after the last step, and after any
+    uint64_t memberMemory() const { return consumer ? consumer->memberMemory() : classic->memberMemory(); }
   };
 
   static GroupSummary summaryOf(const std::string& id, const Group& group, const metadata::Image& image);
@@ -189,8 +190,9 @@ class Groups final : public StateMachine {
   void settle(const std::string& id, Effects& effects);
   // The node's memory for groups, in groups_memory.cc. The sizes are estimates.
   void weigh(const std::string& id, Group& group);
+  void weighMembers(const std::string& id, Group& group);
   Result<void> admitGrowth(const std::string& id, uint64_t bytes, const Now& now, Effects& effects);
-  Result<void> admitMember(const std::string& id, uint64_t subscriptionBytes, const Now& now, Effects& effects);
+  Result<void> admitMember(const std::string& id, const Now& now, Effects& effects);
   void drop(std::map<std::string, Group>::iterator at);
   bool isNothing(const std::string& id, const Group& group) const;
   void setOffset(const PendingOffsets::Place& place, const TopicId& topic, const CommittedOffset& offset,

@@ -6,38 +6,77 @@
 namespace mq::coordinator {
 namespace {
 
-constexpr uint64_t kMemberMemory = 1000, kPendingOffsetMemory = 400;
+constexpr uint64_t kMemberMemory = 1000, kPendingOffsetMemory = 400, kAssignedPartitionMemory = 250;
 
 uint64_t emptyGroupMemory(const std::string& id) { return 2500 + 3 * id.size(); }
 
+// It is judged by itself, and not with new groups of similar names.
+TableShare::Holder existingGroup(const std::string& id) { return {crc32c(asBytes(id), 1)}; }
+
+template <class Protocols>
+uint64_t memoryOfProtocols(const Protocols& protocols) {
+  uint64_t bytes = 0;
+  for (const auto& protocol : protocols) bytes += 100 + 2 * protocol.name.size() + protocol.metadata.view().size();
+  return bytes;
+}
+
 }  // namespace
+
+uint64_t ClassicGroup::memberMemory() const {
+  uint64_t bytes = 0;
+  for (const auto& [id, member] : members_)
+    bytes += 3 * id.size() + memoryOfProtocols(member.protocols) + member.assignment.view().size();
+  return bytes;
+}
+
+uint64_t ConsumerGroup::memoryOf(const wire::ConsumerGroupMemberMetadataValue& wants) {
+  uint64_t bytes = wants.classicMemberMetadata ? memoryOfProtocols(wants.classicMemberMetadata->supportedProtocols) : 0;
+  for (const std::string& topic : wants.subscribedTopicNames) bytes += 120 + 3 * topic.size();
+  return bytes + wants.clientId.size();
+}
+
+uint64_t ConsumerGroup::memberMemory() const {
+  uint64_t bytes = 0;
+  for (const auto& [id, member] : members_)
+    bytes += 3 * id.size() + member.wantsMemory + member.assignedAt.size() * kAssignedPartitionMemory;
+  return bytes;
+}
 
 void Groups::weigh(const std::string& id, Group& group) {
   const size_t members =
       group.consumer ? group.consumer->memberCount() : group.classic->memberCount() + group.classic->pendingCount();
-  if (members == 0) group.memberBytes = 0;
   if (!group.memory) group.memory = account_.overdraw(0);
   group.memory.resize(emptyGroupMemory(id) * (group.consumer ? 2 : 1) + group.offsets.bytes() +
-                      (group.consumer ? group.consumer->stateMemory() : 0) +
-                      members * (kMemberMemory + group.memberBytes));
-  pendingMemory_.resize(pending_.size() * kPendingOffsetMemory);
+                      (group.consumer ? group.consumer->stateMemory() : 0) + members * kMemberMemory +
+                      group.memberBytes);
+  pendingMemory_.resize(pending_.size() * kPendingOffsetMemory + pending_.metadataBytes());
+}
+
+// What members subscribe to and are assigned is known only after their admission, so it counts against the next one.
+void Groups::weighMembers(const std::string& id, Group& group) {
+  group.memberBytes = group.memberMemory();
+  if (group.memberBytes > group.memberBytesMax) {
+    const uint64_t growth = group.memberBytes - std::exchange(group.memberBytesMax, group.memberBytes);
+    settings_.memory->charge(TableShare::Holder::named(id), growth);
+    settings_.memory->charge(existingGroup(id), growth);
+  }
+  weigh(id, group);
 }
 
 Result<void> Groups::admitGrowth(const std::string& id, uint64_t bytes, const Now& now, Effects& effects) {
   const Group* group = find(id);
   const bool isNew = group == nullptr || isNothing(id, *group);
-  // An existing group is judged by itself, and not with new ones of similar names.
   const bool isAdmitted =
       isNew ? settings_.memory->admits(TableShare::Holder::named(id), emptyGroupMemory(id) + bytes, now.instant)
-            : settings_.memory->admits({crc32c(asBytes(id), 1)}, bytes, now.instant, TableShare::Entry::continues);
+            : settings_.memory->admits(existingGroup(id), bytes, now.instant, TableShare::Entry::continues);
   if (isAdmitted) return {};
   const std::string why = settings_.memory->whyRefused("groups");
   effects.notes.push_back({"client-state-full", fmt::format("group {}: {}", quoteShort(id), why)});
   return Failure(Error::groupMaxSizeReached, why);
 }
 
-Result<void> Groups::admitMember(const std::string& id, uint64_t subscriptionBytes, const Now& now, Effects& effects) {
-  return admitGrowth(id, kMemberMemory + subscriptionBytes, now, effects);
+Result<void> Groups::admitMember(const std::string& id, const Now& now, Effects& effects) {
+  return admitGrowth(id, kMemberMemory, now, effects);
 }
 
 }  // namespace mq::coordinator

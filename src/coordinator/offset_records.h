@@ -35,8 +35,12 @@ Response Groups::recordOffsets(Asked& asked, int64_t expireTimestamp, const Now&
       if (refused != Error::none) continue;
       // A group that replaces its offsets by others of about their size is never refused.
       const auto* old = stored.find(topic.name, partition.partitionIndex);
-      if (old == nullptr || metadata.size() > old->metadataText().size() + CommittedOffsets::bytesOf(""))
-        growth += CommittedOffsets::bytesOf(metadata);
+      constexpr size_t kSameSizeBytes = 128;
+      bool grows = old == nullptr || metadata.size() / kSameSizeBytes > old->metadataText().size() / kSameSizeBytes;
+      if constexpr (requires { asked.producerId; })  // each open transaction has a copy
+        grows |= pending_.isHeldOnlyByOthers({asked.groupId, topic.name, partition.partitionIndex},
+                                             ProducerId(asked.producerId));
+      if (grows) growth += CommittedOffsets::bytesOf(metadata);
       wire::OffsetCommitValue value;
       value.offset = partition.committedOffset;
       value.leaderEpoch = partition.committedLeaderEpoch;

@@ -4,7 +4,9 @@ namespace mq::coordinator {
 
 void PendingOffsets::add(ProducerId producer, const Place& place, Offset offset) {
   offset.order = ++lastOrder_;
-  auto [at, isNew] = byProducer_[producer].insert_or_assign(place, std::move(offset));
+  auto [at, isNew] = byProducer_[producer].try_emplace(place);
+  metadataBytes_ += offset.offset.metadata.size() - at->second.offset.metadata.size();
+  at->second = std::move(offset);
   if (isNew) ++size_;
   byPlace_[place].insert(producer);
 }
@@ -23,6 +25,7 @@ void PendingOffsets::remove(const Place& place) {
   if (found == byPlace_.end()) return;
   for (ProducerId producer : found->second) {
     auto of = byProducer_.find(producer);
+    metadataBytes_ -= of->second.at(place).offset.metadata.size();
     size_ -= of->second.erase(place);
     if (of->second.empty()) byProducer_.erase(of);
   }
@@ -36,6 +39,7 @@ PendingOffsets::Offsets PendingOffsets::take(ProducerId producer) {
   byProducer_.erase(found);
   size_ -= taken.size();
   for (const auto& [place, offset] : taken) {
+    metadataBytes_ -= offset.offset.metadata.size();
     auto at = byPlace_.find(place);
     at->second.erase(producer);
     if (at->second.empty()) byPlace_.erase(at);
@@ -50,6 +54,11 @@ PendingOffsets::Places::const_iterator PendingOffsets::firstOf(const std::string
 bool PendingOffsets::has(const std::string& group) const {
   auto first = firstOf(group);
   return first != byPlace_.end() && first->first.group == group;
+}
+
+bool PendingOffsets::isHeldOnlyByOthers(const Place& place, ProducerId producer) const {
+  const auto found = byPlace_.find(place);
+  return found != byPlace_.end() && !found->second.contains(producer);
 }
 
 std::vector<PendingOffsets::Place> PendingOffsets::placesOf(const std::string& group) const {

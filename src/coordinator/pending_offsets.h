@@ -39,8 +39,10 @@ class PendingOffsets {
 
   bool has(const std::string& group) const;
   bool has(const Place& place) const { return byPlace_.contains(place); }
+  bool isHeldOnlyByOthers(const Place& place, ProducerId producer) const;
   std::vector<Place> placesOf(const std::string& group) const;
   size_t size() const { return size_; }
+  size_t metadataBytes() const { return metadataBytes_; }
 
  private:
   using Places = std::map<Place, std::set<ProducerId>>;
@@ -48,7 +50,7 @@ class PendingOffsets {
 
   std::map<ProducerId, Offsets> byProducer_;
   Places byPlace_;  // in the order of groups
-  size_t size_ = 0;
+  size_t size_ = 0, metadataBytes_ = 0;
   uint64_t lastOrder_ = 0;
 };
 

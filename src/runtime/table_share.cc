@@ -15,19 +15,25 @@ TableShare::Holder TableShare::Holder::named(std::string_view name) {
 bool TableShare::admits(Holder holder, uint64_t bytes, Instant now, Entry entry) {
   constexpr Duration kHalvedEvery = 10min;
   const std::lock_guard lock(mutex_);
-  if (const int64_t halvings = (now - halvedAt_) / kHalvedEvery; halvings > 0) {
-    for (uint64_t& each : asked_) each >>= std::min<int64_t>(halvings, 63);
-    for (uint64_t& each : askedByFamily_) each >>= std::min<int64_t>(halvings, 63);
+  if (const int64_t halvings = std::min<int64_t>((now - halvedAt_) / kHalvedEvery, 63); halvings > 0) {
+    for (uint64_t& each : asked_) each >>= halvings;
+    for (uint64_t& each : askedByFamily_) each >>= halvings;
+    askedMost_ >>= halvings;
     halvedAt_ = now;
   }
+  const auto add = [&](uint64_t& sum) {
+    sum = std::min(sum + bytes, budget_.limit());
+    askedMost_ = std::max(askedMost_, sum);
+  };
   uint64_t& asked = asked_[holder.application % (asked_.size() - 1)];
   if (holder.family && asked <= budget_.limit() / 256) {
     uint64_t& byFamily = askedByFamily_[*holder.family % askedByFamily_.size()];
-    byFamily = std::min(byFamily + bytes, budget_.limit());
-    if (isTight() && byFamily > budget_.limit() / 8) return false;
+    add(byFamily);
+    if (isTight() && byFamily > std::max(budget_.room() / 2, budget_.limit() / 64)) return false;
   }
-  asked = std::min(asked + bytes, budget_.limit());
+  add(asked);
   if (!isTight() || asked <= budget_.room() / 8) return true;
+  if (asked <= askedMost_ / 4 && budget_.room() > budget_.limit() / 16) return true;
   if (entry == Entry::isNew || asked > budget_.limit() / 128) return false;
   if (budget_.room() >= bytes) return true;
   uint64_t& overdrawn = asked_.back();  // by all holders together

@@ -32,6 +32,7 @@ class TableShare {
     static Holder named(std::string_view name);  // its family has the names of the same length
   };
   bool admits(Holder holder, uint64_t bytes, Instant now, Entry entry = Entry::isNew);
+  void charge(Holder holder, uint64_t bytes) { admits(holder, bytes, Instant()); }  // for what it has taken already
   std::string whyRefused(std::string_view entries) const;
 
  private:
@@ -39,6 +40,7 @@ class TableShare {
   std::mutex mutex_;                    // for all below
   std::array<uint64_t, 1021> asked_{};  // bytes by application, granted or not
   std::array<uint64_t, 251> askedByFamily_{};
+  uint64_t askedMost_ = 0;  // by one application or family
   Instant halvedAt_;
 };
 

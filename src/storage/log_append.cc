@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/crc32c.h"
 #include "base/name_pattern.h"
 #include "base/wording.h"
 #include "record/recompress.h"
@@ -140,7 +141,7 @@ void LogAppender::expireProducers(int64_t idempotentMs) {
 
 Result<void> LogAppender::admitsProducer(ProducerId producer, const AppendRequest& request) {
   if (request.origin != Origin::client || producers_.producers().contains(producer) ||
-      producerMemory_->admits({patternHash(log_.name.topic, request.client), patternHash(log_.name.topic)},
+      producerMemory_->admits({patternHash(log_.name.topic, request.client), crc32c(asBytes(log_.name.topic))},
                               ProducerState::kBytesPerProducer, log_.home->shard.now(), TableShare::Entry::continues))
     return {};
   return Failure(Error::policyViolation, producerMemory_->whyRefused("producer ids"));

@@ -11,7 +11,7 @@ import time
 import storms
 from certificates import Authority
 from disks import SYNCS, disk_node
-from group_members import ClassicMember, Outsider, until_ready
+from group_members import ClassicMember, Outsider, compact, until_ready
 from many_shards import Consumer, append, create_with_records
 from node import Node, free_port
 from records import Client, batch, produce, string
@@ -20,7 +20,7 @@ from wire import eventually, frame
 
 SMALL = ["--set=client.state.max.bytes=2097152", "--set=durability=page-cache", "--set=shards=2", "--set=group.initial.rebalance.delay.ms=0",
          "--set=offsets.topic.num.partitions=2", "--set=transaction.state.log.num.partitions=2"]
-INVALID_COMMIT_SIZE, POLICY_VIOLATION = 28, 44
+INVALID_COMMIT_SIZE, POLICY_VIOLATION, GROUP_MAX_SIZE = 28, 44, 81
 
 
 def answer(client, request):
@@ -55,8 +55,8 @@ def test_leaked_producer_ids_are_refused_and_those_of_others_are_not():
         assert error == POLICY_VIOLATION and count > 1000
         assert b"client.state.max.bytes" in answer(client, storms.first_batches("t", 1, 100_000))
         assert error_of(client, storms.first_batches("t", 1, 0), 19) == 0  # a retry
-        assert error_of(client, storms.first_batches("t", 1, 100_001, b"orders"), 19) == 0
-        assert client.offset("t", 0, -1) == (0, count + 1)
+        assert all(error_of(client, storms.first_batches("t", 1, 100_001 + number, b"orders"), 19) == 0 for number in range(200))
+        assert client.offset("t", 0, -1) == (0, count + 200)
         assert eventually(lambda: "has run out of producer ids" in node.mq("explain", check=False).stdout, 60, 0.5)
         node.mq("config", "set", "--broker", "1", "producer.id.expiration.ms=1")
         assert eventually(lambda: error_of(client, storms.first_batches("t", 1, 100_000), 19) == 0, 60)
@@ -73,6 +73,32 @@ def test_assignments_and_the_metadata_of_offsets_count_as_the_memory_of_groups()
             first.join(range(150_000))
             second.join(range(150_000))
             assert error_of(first, storms.commit("another", "t"), -2) == INVALID_COMMIT_SIZE
+
+
+def test_subscriptions_open_transactions_and_slowly_growing_metadata_count_too():
+    with Node(*SMALL) as node, Outsider(node, "billing", "t") as client:
+        node.mq("topic", "create", "t")
+        topics = b"\x65" + b"".join(compact(f"{number:0100}") for number in range(100))
+        rest = compact("member") + struct.pack(">ihi", 0, 0, 600_000) + topics + b"\0\1\0"
+        count, error = first_refusal(client, (frame(68, 0, compact(f"run-{n}") + rest, flexible=True) for n in itertools.count()), 9)
+        assert error == GROUP_MAX_SIZE and 5 < count < 30
+        client.commit({0: 1})
+    with Node(*SMALL) as node, Outsider(node, "billing", "t") as client:
+        node.mq("topic", "create", "t", "-p", "100")
+        growing = (storms.commit(f"run-{n}", "t", 100, "x" * size) for size in range(1, 4000, 50) for n in range(5))
+        assert first_refusal(client, growing, -2)[1] == INVALID_COMMIT_SIZE
+    with Node(*SMALL) as node, Outsider(node, "billing", "t") as client:
+        node.mq("topic", "create", "t", "-p", "20")
+        assert error_of(client, storms.commit("g", "t", 20, "x" * 4000), -2) == 0
+        Producer(node, "first").init()
+
+        def open_transaction(name):
+            assert error_of(client, storms.init_transactions(name), 8) == 0
+            producer = answer(client, storms.init_transactions(name))[10:20]
+            assert error_of(client, frame(25, 1, string(name) + producer + string("g")), 8) == 0
+            return frame(28, 1, string(name) + string("g") + producer + storms.each_partition("t", 20, bytes(8) + string("x" * 4000)))
+        assert first_refusal(client, (open_transaction(f"job-{n}") for n in range(20)), -2)[1] == INVALID_COMMIT_SIZE
+        client.commit({0: 1})
 
 
 def test_new_producers_on_a_hung_disk_leave_memory_to_a_producer_on_another():
@@ -133,7 +159,7 @@ def test_leaked_transactional_ids_are_refused_and_those_of_others_are_not():
 
 def test_random_names_do_not_keep_other_applications_out():
     choices = random.Random(1).choices
-    names = ["".join(choices("ghijklmnopqrstuvwxyz", k=12)) for _ in range(6000)]
+    names = ["".join(choices("ghijklmnopqrstuvwxyz", k=12 + number % 12)) for number in range(6000)]
     with Node(*SMALL) as node, Outsider(node, "billing", "t") as client:
         for topic in "tu":
             node.mq("topic", "create", topic)
