@@ -6,6 +6,7 @@ namespace {
 constexpr Duration kTurnMax = 2ms;
 // After so long the next listing begins anyway: this one may wait for a commit, and long polls may hold the memory.
 constexpr Duration kListingAwaitedFor = 100ms;
+constexpr size_t kLargeListingBytes = 256_KiB;  // after a smaller one, the wait for memory is shorter in proportion
 
 }  // namespace
 
@@ -49,7 +50,7 @@ Co<void> Admission::serveRequests() {
   while (!requests_.isEmpty()) {
     co_await yieldToOthers(shard_);
     for (const Instant end = shard_.now() + kTurnMax; !requests_.isEmpty() && shard_.now() < end;) {
-      requests_.grantNext(kj::newPromiseAndFulfiller<void>().fulfiller);  // a KJ promise cannot carry a null Own
+      requests_.grantNext(kj::newPromiseAndFulfiller<size_t>().fulfiller);  // a KJ promise cannot carry a null Own
       co_await kj::evalLater([] {});
     }
   }
@@ -65,11 +66,13 @@ kj::Promise<Admission::Permit> Admission::nextListing(int16_t api, uint32_t appl
 
 Co<void> Admission::serveListings(Queue& queue) {
   while (!queue.isEmpty()) {
-    for (const Instant end = shard_.now() + kListingAwaitedFor; pool_.spent() && shard_.now() < end;)
-      co_await shard_.after(kTurnMax);
-    auto done = kj::newPromiseAndFulfiller<void>();
+    auto done = kj::newPromiseAndFulfiller<size_t>();
     queue.grantNext(kj::mv(done.fulfiller));
-    co_await done.promise.catch_([](kj::Exception&&) {}).exclusiveJoin(shard_.after(kListingAwaitedFor));
+    const size_t bytes = co_await shard_.within(kListingAwaitedFor, kj::mv(done.promise)).catch_([](kj::Exception&&) {
+      return kLargeListingBytes;
+    });
+    const Duration wait = kListingAwaitedFor * std::min(bytes, kLargeListingBytes) / kLargeListingBytes;
+    for (const Instant end = shard_.now() + wait; pool_.spent() && shard_.now() < end;) co_await shard_.after(kTurnMax);
     co_await yieldToOthers(shard_);
   }
   queue.isServed = false;

@@ -23,8 +23,8 @@ class Admission {
   kj::Promise<void> nextTurn(uint32_t application);
 
   // A listing is a request whose response may be far larger than itself. The shard builds one of each API at a time,
-  // and only while the node has memory for responses. The caller fulfills the result once its response is encoded.
-  using Permit = kj::Own<kj::PromiseFulfiller<void>>;
+  // and only while the node has memory for responses. The caller fulfills the result with the size of its response.
+  using Permit = kj::Own<kj::PromiseFulfiller<size_t>>;
   kj::Promise<Permit> nextListing(int16_t api, uint32_t application);
 
   // Resolves when Pool::login has done the work of the logins that have begun.

@@ -476,7 +476,7 @@ void Connection::finished(Pending& pending, Response&& response) {
   pending.count(pending.response.bytes.capacity() + plainBytesOf(pending.response));
   unsentBytes_ += pending.response.bytes.size() + plainBytesOf(pending.response);
   --unanswered_;
-  if (pending.request.listing) pending.request.listing->fulfill();
+  if (pending.request.listing) pending.request.listing->fulfill(pending.response.bytes.size());
   if (const Request& request = pending.request; request.throttle > 0s) {  // the handler may have raised it
     throttledUntil_ = std::max(throttledUntil_.value_or(request.received), request.received + request.throttle);
     server_.metrics().quotaThrottled.add();

@@ -30,9 +30,9 @@ struct Request {
   Instant received;
   Duration throttle{0};  // imposed by a quota: the response reports it, and the connection is not read for so long
   security::QuotaKind throttledBy = security::QuotaKind::requestTime;
-  std::vector<std::string> throttledTopics = {};     // the first few of a throttled Produce
-  Duration pause{0};                                 // as `throttle`, but the client is not told
-  kj::Own<kj::PromiseFulfiller<void>> listing = {};  // see admitListing()
+  std::vector<std::string> throttledTopics = {};       // the first few of a throttled Produce
+  Duration pause{0};                                   // as `throttle`, but the client is not told
+  kj::Own<kj::PromiseFulfiller<size_t>> listing = {};  // see admitListing()
 
   // The longest delay counts.
   void throttleBy(security::QuotaKind quota, Duration delay) {
@@ -44,6 +44,7 @@ struct Request {
 
 // Before a handler builds a response that may be far larger than its request (admission.h). It frees the frame.
 Co<void> admitListing(Request& request);
+inline constexpr int64_t kUnlistedPartitionsMax = 100;  // a request about more is a listing
 
 struct PlainRange;
 

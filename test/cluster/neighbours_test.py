@@ -48,6 +48,17 @@ def test_a_burst_of_metadata_requests_takes_little_memory():
         assert node.rss_kb(peak=True) - before < 40_000
 
 
+def test_a_burst_of_requests_for_named_offsets_and_fetches_of_a_huge_name_take_little_memory():
+    with Node("--set=shards=2", "--set=queued.max.request.bytes=16777216") as node, Outsider(node, "g", "t") as client:
+        node.mq("topic", "create", "t", "-p", "200")
+        assert error_of(client, storms.commit("g", "t", 200, "x" * 4000), -2) == 0
+        before = node.rss_kb(peak=True)
+        offsets = frame(9, 5, string("g") + storms.each_partition("t", 200, b""))
+        assert storms.crowd(node.port, 300, lambda _: [frame(18, 0), offsets], 300) == 300
+        assert answer(client, storms.new_session("x" * 30_000, 3000))
+        assert node.rss_kb(peak=True) - before < 40_000
+
+
 def test_leaked_producer_ids_are_refused_and_those_of_others_are_not():
     with Node(*SMALL) as node, Client(node.port, 60) as client:
         node.mq("topic", "create", "t")

@@ -27,7 +27,8 @@ constexpr int16_t kCurrentLeaderFrom = 12;
 constexpr int16_t kEndpointsFrom = 16;
 constexpr int16_t kZstdFrom = 10;  // earlier clients cannot read it (KIP-110)
 constexpr Duration kPauseMax = 500ms;
-constexpr size_t kRackBytesMax = 255;  // it is kept with each partition of a session
+// Both are kept with each partition of a session. No topic has so long a name.
+constexpr size_t kRackBytesMax = 255, kTopicBytesMax = 500;
 
 struct Plan {
   int16_t version;
@@ -282,6 +283,8 @@ Co<Response> serveFetch(Request& request, Plan plan, Duration maxWait) {
 
 kj::Promise<Response> fetch(Request& request, wire::FetchRequest asked) {
   if (asked.isolationLevel < 0 || asked.isolationLevel > 1) return refuse(request, Error::invalidRequest);
+  if (std::ranges::any_of(asked.topics, [](const auto& each) { return each.topic.size() > kTopicBytesMax; }))
+    return refuse(request, Error::invalidRequest);
   auto bytesMax = std::min(std::max(asked.maxBytes, 0), request.server.settings().fetchBytesMax);
   Plan todo{.version = request.version,
             .lz4 = request.session.lz4Support(request.server.settings()),

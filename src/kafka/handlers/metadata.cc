@@ -72,7 +72,7 @@ Topic refused(const Request& request, const Asked& asked, Error error) {
 }
 
 bool hasManyPartitions(const metadata::Image& image, const std::vector<Asked>& topics) {
-  int64_t left = 100;
+  int64_t left = kUnlistedPartitionsMax;
   return std::ranges::any_of(topics, [&](const Asked& asked) {
     const metadata::TopicRef topic =
         asked.topicId.isZero() && asked.name ? image.topic(*asked.name) : image.topic(asked.topicId);

@@ -26,6 +26,16 @@ Co<Fetched> fetchGroup(Request& request, Group asked, bool stable) {
   return admin::fetchOffsets(request.server, request.session.principal, std::move(asked), by, stable);
 }
 
+bool asksForMany(const Asked& asked) {
+  int64_t left = kUnlistedPartitionsMax;
+  const auto exceeds = [&left](const auto& group) {
+    return !group.topics || std::ranges::any_of(*group.topics, [&left](const auto& topic) {
+      return (left -= std::ssize(topic.partitionIndexes)) < 0;
+    });
+  };
+  return exceeds(asked) || std::ranges::any_of(asked.groups, exceeds);
+}
+
 // The form of versions 1 to 7.
 Answered single(const Request& request, const Asked& asked, Fetched&& fetched) {
   Answered response;
@@ -71,8 +81,7 @@ Answered single(const Request& request, const Asked& asked, Fetched&& fetched) {
 }  // namespace
 
 Co<Answered> offsetFetch(Request& request, Asked asked) {
-  if (!asked.topics || std::ranges::any_of(asked.groups, [](const Group& group) { return !group.topics; }))
-    co_await admitListing(request);
+  if (asksForMany(asked)) co_await admitListing(request);
   if (request.version < kManyGroupsFrom) {
     Group group;
     group.groupId = asked.groupId;
