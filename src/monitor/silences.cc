@@ -1,5 +1,7 @@
 #include "monitor/silences.h"
 
+#include <ranges>
+
 #include "monitor/finding_json.h"
 #include "monitor/history/event_store.h"
 
@@ -34,10 +36,7 @@ const Silence* Silences::find(const std::string& cause, const Subject& subject) 
 }
 
 std::vector<Silence> Silences::all() const {
-  std::vector<Silence> silences;
-  silences.reserve(latest_.size());
-  for (const auto& [key, silence] : latest_) silences.push_back(silence);
-  return silences;
+  return {std::views::values(latest_).begin(), std::views::values(latest_).end()};
 }
 
 std::vector<Silence> Silences::inForce(WallMs now) const {

@@ -11,6 +11,7 @@ namespace mq::storage {
 class Waiters {
  public:
   kj::Promise<void> wait() {
+    while (!waiters_.empty() && !waiters_.back()->isWaiting()) waiters_.pop_back();
     auto waiter = kj::newPromiseAndFulfiller<void>();
     waiters_.push_back(kj::mv(waiter.fulfiller));
     return kj::mv(waiter.promise);

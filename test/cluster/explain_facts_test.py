@@ -129,6 +129,19 @@ def test_no_advice_works_against_a_decommission_that_still_copies():
         assert_it_may_go_on("broker-fenced")
 
 
+def test_a_topic_that_gets_more_replicas_is_not_said_to_refuse_writes_and_gets_no_second_plan():
+    with Quorum(3, "--set", "shards=1") as cluster, Shell(cluster[1].address) as sh:
+        one = cluster[1]
+        place(one, "t", [1], [1])
+        for _ in range(20):
+            assert eventually(lambda: send(one, "t", value=os.urandom(500_000)), 60)
+        sh("mq config set --all-brokers follower.replication.throttled.rate=1000")
+        plan = '{"version": 1, "partitions": [{"topic": "t", "partition": 0, "replicas": [1, 2, 3]}]}'
+        one.mq("reassign", "apply", input=plan)
+        wait_for(one, "", "reassignment-slow")
+        assert send(one, "t") and not {"single-replica", "partitions-under-min-isr"} & {each["cause"] for each in concerns(one)}
+
+
 def test_many_findings_fit_on_a_screen():
     with api_node(*flags(PATIENT)) as node:
         node.mq("topic", "create", "t")

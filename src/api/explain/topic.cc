@@ -136,7 +136,8 @@ Co<void> explainRetention(Call& call, TopicScope scope, Explanation& into) {
     const metadata::Partition* partition = topic->partition(index);
     if (auto answer = decoded<PartitionRetention>(answers[index - first]))
       partitions.push_back(std::move(*answer));
-    else if (partition != nullptr && partition->leader != kNoNode)
+    else if (partition != nullptr && partition->leader != kNoNode &&
+             answers[index - first].errorCode() != Error::offsetNotAvailable)
       into.unavailableBrokers.push_back(partition->leader);
   }
   if (!std::ranges::all_of(partitions, [](const PartitionRetention& one) { return one.lastRuns.has_value(); }))

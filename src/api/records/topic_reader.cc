@@ -162,7 +162,8 @@ Scanned TopicReader::takeScanned(const ScanRange& range, Result<Json>& answer) {
 void TopicReader::addUnavailableLeaders(std::vector<NodeId>& brokers) const {
   for (const Lane& lane : lanes_) {
     const metadata::Partition* partition = call_.context.image().partition({topic_->id, lane.partition});
-    if (lane.failure && partition != nullptr && partition->leader != kNoNode) brokers.push_back(partition->leader);
+    const bool isSilent = lane.failure && lane.failure->error != Error::offsetNotAvailable;
+    if (isSilent && partition != nullptr && partition->leader != kNoNode) brokers.push_back(partition->leader);
   }
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 
 #include "admin/group_members.h"
 
@@ -43,9 +44,7 @@ GroupHabit::GroupHabit(const GroupHistory& history) {
   lastRunMs_ = last.at - runBegan;
 
   // The second longest, so that one outage sets no standard.
-  std::vector<int64_t> lengths;
-  lengths.reserve(absences.size());
-  for (const auto& [end, length] : absences) lengths.push_back(length);
+  std::vector<int64_t> lengths(std::views::values(absences).begin(), std::views::values(absences).end());
   std::ranges::sort(lengths, std::greater());
   if (lengths.size() >= 2) usualAbsenceMs_ = lengths[1];
 }

@@ -65,22 +65,17 @@ Sampler::Sampler(admin::Context& context, std::vector<metrics::Registry*> regist
 kj::Promise<void> Sampler::refresh() {
   Shard& shard = context_.shard();
   if (collectedAt_ > startedAt_ && shard.now() - collectedAt_ < kSampleFreshFor) return kj::READY_NOW;
-  std::erase_if(waiting_, [](auto& waiter) { return !waiter->isWaiting(); });
-  auto collected = kj::newPromiseAndFulfiller<void>();
-  waiting_.push_back(kj::mv(collected.fulfiller));
-  if (wake_) wake_->fulfill();
-  return collected.promise.exclusiveJoin(shard.after(kRefreshTimeout));
+  wake_.notify();
+  return waiting_.wait().exclusiveJoin(shard.after(kRefreshTimeout));
 }
 
 Co<void> Sampler::run() {
   Shard& shard = context_.shard();
   while (true) {
-    auto woken = kj::newPromiseAndFulfiller<void>();
-    wake_ = kj::mv(woken.fulfiller);
     const int64_t leftMs = std::min(samples_.back().startMs + kSampleMs - shard.wallNow().value(), kSampleMs);
-    co_await woken.promise.exclusiveJoin(shard.after(std::max<int64_t>(leftMs, 1) * 1ms));
+    co_await wake_.wait().exclusiveJoin(shard.after(std::max<int64_t>(leftMs, 1) * 1ms));
     co_await collect();
-    for (auto& waiter : std::exchange(waiting_, {})) waiter->fulfill();
+    waiting_.notify();
   }
 }
 

@@ -14,6 +14,7 @@
 #include "replica/activity.h"
 #include "runtime/shard.h"
 #include "runtime/tasks.h"
+#include "storage/waiters.h"
 
 namespace mq::admin {
 class Context;
@@ -94,8 +95,7 @@ class Sampler {
   std::map<TopicIdPartition, Appended> appended_;
   Instant agedAt_;
 
-  kj::Own<kj::PromiseFulfiller<void>> wake_;
-  std::vector<kj::Own<kj::PromiseFulfiller<void>>> waiting_;
+  storage::Waiters wake_, waiting_;
   Tasks tasks_;
 };
 

@@ -131,11 +131,8 @@ ResourceWatch::ResourceWatch(admin::Context& context, Sampler& sampler, Resource
 kj::Promise<void> ResourceWatch::refresh() {
   Shard& shard = context_.shard();
   if (!table_.empty() && shard.now() - measuredAt_ < kTableFreshFor) return kj::READY_NOW;
-  std::erase_if(waiting_, [](auto& waiter) { return !waiter->isWaiting(); });
-  auto measured = kj::newPromiseAndFulfiller<void>();
-  waiting_.push_back(kj::mv(measured.fulfiller));
-  if (wake_) wake_->fulfill();
-  return measured.promise.exclusiveJoin(shard.after(kTableAwaitedFor));
+  wake_.notify();
+  return waiting_.wait().exclusiveJoin(shard.after(kTableAwaitedFor));
 }
 
 bool ResourceWatch::isStale() const {
@@ -153,14 +150,12 @@ Co<void> ResourceWatch::run() {
     } catch (...) {
       shard.log().warning("resources-not-measured", "{}", describe(caughtException()));
     }
-    for (auto& waiter : std::exchange(waiting_, {})) waiter->fulfill();
+    waiting_.notify();
     // A slow measurement of a small broker has only waited for a busy machine.
     const bool isLarge = std::ranges::any_of(
         table_, [](const ResourceUse& use) { return !rowOf(use.resource).isBytes && use.used > 10 * kLogsPerTurn; });
     const Duration pause = isLarge ? kPausePerMeasuring * (shard.now() - began) : kMeasureEvery;
-    auto woken = kj::newPromiseAndFulfiller<void>();
-    wake_ = kj::mv(woken.fulfiller);
-    co_await woken.promise.exclusiveJoin(nextTick(shard, std::clamp(pause, kMeasureEvery, kMeasureEveryMax)));
+    co_await wake_.wait().exclusiveJoin(nextTick(shard, std::clamp(pause, kMeasureEvery, kMeasureEveryMax)));
   }
 }
 

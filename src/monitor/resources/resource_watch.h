@@ -10,6 +10,7 @@
 #include "monitor/resources/resource_table.h"
 #include "runtime/process.h"
 #include "runtime/table_share.h"
+#include "storage/waiters.h"
 
 namespace mq::monitor {
 
@@ -78,8 +79,7 @@ class ResourceWatch {
   std::string inodePath_;              // of the disk that the trend of inodes is of
   Instant measuredAt_;
   std::optional<Instant> pendingSince_;  // of the first measurement that has not succeeded yet
-  kj::Own<kj::PromiseFulfiller<void>> wake_;
-  std::vector<kj::Own<kj::PromiseFulfiller<void>>> waiting_;
+  storage::Waiters wake_, waiting_;
   Tasks tasks_;
 };
 

@@ -173,13 +173,14 @@ std::vector<std::string> resourcesOfTrouble(const ClientTrouble& trouble) {
   return resources;
 }
 
+constexpr std::string_view kErrorsOfEveryRequest = "UNKNOWN_TOPIC_OR_PARTITION FENCED_INSTANCE_ID PRODUCER_FENCED";
+
 // The group or the consumers that cannot fetch or commit because of it.
 std::vector<std::string> consumersHeldBy(const Incident& incident, std::vector<std::string> keys) {
   const bool isOfGroup = incident.resource.starts_with("Group:");
   const bool isEvicted = hasWord(causeNamed("session-timed-out").explains, kafkaName(incident.error));
-  if (isEvicted ||
-      !hasWord("Read Fetch OffsetCommit TxnOffsetCommit consumer_byte_rate request_percentage", incident.action))
-    return {};
+  constexpr std::string_view kHolds = "Read Fetch OffsetCommit TxnOffsetCommit consumer_byte_rate request_percentage";
+  if (isEvicted || !(hasWord(kHolds, incident.action) || incident.error == Error::fencedInstanceId)) return {};
   std::erase_if(keys, [&](const std::string& key) {
     return !key.starts_with("client:") && !key.starts_with(isOfGroup ? "group:" : "topic:");
   });
@@ -265,7 +266,7 @@ std::vector<Finding> explainIncidents(std::vector<BrokerIncident> incidents, Wal
     const std::string clientId = std::exchange(incident.clientId, "");
     const std::string host = std::exchange(incident.host, "");
     auto key = std::tuple(incident, cure, severity);
-    if (incident.error == Error::unknownTopicOrPartition && severity != Severity::info)  // it fails every request
+    if (hasWord(kErrorsOfEveryRequest, kafkaName(incident.error)) && severity != Severity::info)
       key = {Incident{.resource = incident.resource, .error = incident.error}, cure, Severity::warning};
     const auto [known, isNew] = indexes.try_emplace(key, troubles.size());
     if (isNew) troubles.push_back({{broker, incident, tally, cure, remark, quota}, std::move(subject), severity});

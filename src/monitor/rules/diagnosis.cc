@@ -30,8 +30,7 @@ std::string list(const std::vector<int32_t>& nodes) { return fmt::format("{}", f
 
 std::vector<Subject> brokerSubjects(const std::set<int32_t>& ids) {
   std::vector<Subject> subjects;
-  subjects.reserve(ids.size());
-  for (const int32_t id : ids) subjects.push_back(Subject::broker(NodeId(id)));
+  std::ranges::transform(ids, std::back_inserter(subjects), [](int32_t id) { return Subject::broker(NodeId(id)); });
   return subjects;
 }
 
@@ -464,15 +463,16 @@ class Doctor {
         if (replicas == 0) continue;
         std::vector<int32_t> out = partition.replicas;
         std::erase_if(out, [&](int32_t node) { return has(partition.inSync, node); });
+        const size_t least = needed(topic, replicas - partition.adding.size());
         for (const int32_t node : out) {
-          if (has(partition.removing, node) && inSync >= needed(topic, replicas)) continue;  // nothing waits for it
+          if (has(partition.removing, node) && inSync >= least) continue;  // nothing waits for it
           isReplicaDown |= !live_.contains(node);
           isOnlyCopying &= live_.contains(node) && has(partition.adding, node);
         }
-        if (inSync < needed(topic, replicas)) {
+        if (inSync < least) {
           missed.insert(out.begin(), out.end());
           refusing.push_back({fmt::format("{} of {} replicas are in sync ({}), {} needed", inSync, replicas,
-                                          list(partition.inSync), needed(topic, replicas)),
+                                          list(partition.inSync), least),
                               topic.name, partition.index});
         } else if (inSync < replicas) {
           outOfSync.insert(out.begin(), out.end());
@@ -548,7 +548,8 @@ class Doctor {
     const size_t brokers = std::ranges::count_if(facts_.nodes, [&](const auto& node) { return !isLeaving(node); });
     const size_t wanted = std::min(brokers, kInternalReplicas);
     for (const TopicFacts& topic : facts_.topics) {
-      if (topic.partitions.empty()) continue;
+      const auto moves = [](const PartitionFacts& one) { return !one.adding.empty() || !one.removing.empty(); };
+      if (topic.partitions.empty() || std::ranges::any_of(topic.partitions, moves)) continue;
       size_t replicas = SIZE_MAX;  // a reassignment can give each partition another number
       for (const PartitionFacts& partition : topic.partitions) replicas = std::min(replicas, partition.replicas.size());
       if (topic.isInternal) {

@@ -52,7 +52,7 @@ void explainUnreadable(const Backlog& backlog, std::vector<Finding>& into) {
     into.push_back({.cause = "partitions-unavailable",
                     .summary = fmt::format("Group {} cannot read {}.", backlog.group.name(),
                                            counted(unavailable.size(), "partition")),
-                    .evidence = {fmt::format("{} has no leader, or its leader did not answer.",
+                    .evidence = {fmt::format("{} has no leader, or its leader did not tell its offsets.",
                                              partitionName(*unavailable.front()))},
                     .next = partitionCommand(*unavailable.front()),
                     .involves = {unavailableTopics.begin(), unavailableTopics.end()}});

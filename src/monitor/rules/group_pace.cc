@@ -14,7 +14,7 @@ bool takesMost(const Backlog& backlog, const Lagging& one) {
     double& most = partition == *one.partition ? own : next;
     if (partition.topic == one.partition->topic) most = std::max(most, progress.arrivals);
   }
-  return next >= 0 && own > kUnevenLoad * next && 4 * one.records > 3 * backlog.present.records;
+  return next >= 0 && own > kUnevenLoad * next + 1 && 4 * one.records > 3 * backlog.present.records;
 }
 
 void explainSlow(const Backlog& backlog, std::vector<Finding>& into) {
