@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/saturating.h"
+#include "storage/tail_file.h"
 
 namespace mq::broker {
 namespace {
@@ -42,7 +43,11 @@ storage::Options storageOptions(const config::BrokerSettings& settings, const st
   options.tailBytes = static_cast<uint64_t>(settings.tailBytes);
   options.journalBytes = static_cast<uint64_t>(settings.journalBytes);
   // Logs with journal entries keep a file open. They get as many descriptors as the cache of open files may.
-  if (descriptorLimit > 0) options.journaledLogsMax = std::max<uint64_t>(descriptorLimit / 4 / shards, 1);
+  if (descriptorLimit > 0) {
+    options.journaledLogsMax = std::max<uint64_t>(descriptorLimit / 4 / shards, 1);
+    constexpr uint64_t kTail = storage::TailFile::kBytesMin;  // each keeps its file open
+    if (options.tailBytes / kTail > descriptorLimit / 8) options.tailBytes = descriptorLimit / 8 * kTail;
+  }
   return options;
 }
 

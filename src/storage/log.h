@@ -5,7 +5,7 @@
 // Three moments of an append:
 //   accepted  append() was called: calls take effect in this order;
 //   written   the promise of append() resolves: the batch can be read here. It is in the page cache, or
-//             in the tail of its segment (tail/log_tail.h);
+//             in the tail of its segment (log_tail.h);
 //   durable   durableEnd() has passed it, whenDurable() resolves: under durability=fsync it survives power loss, under
 //             page-cache this is the same as written (flush.messages and flush.ms can only strengthen it).
 //

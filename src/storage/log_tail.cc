@@ -23,8 +23,9 @@ void LogTail::prepare(Segment& active, bool awaitsDurability, uint64_t bytes) {
   const bool defers = home.tails && countWrite() && awaitsDurability && bytes <= kDeferredBytesMax &&
                       log_.settings().durability == config::Durability::fsync && home.shortage == DiskShortage::none;
   if (defers && active.tail() && active.tail()->hasRoom(bytes)) {
-    // evalLast() runs the latest first, so a full tail is written while the disk has the journal's frame.
-    if (!active.tail()->hasRoom(2 * bytes)) log_.tasks.add(kj::evalLast([this] { end(); }));
+    // evalLast() runs the latest first, so a full tail is written while the disk has the journal's frame. It
+    // stays for the readers of this batch.
+    if (!active.tail()->hasRoom(2 * bytes)) log_.tasks.add(kj::evalLast([this] { write(false); }));
     return;
   }
   active.endTail();
@@ -37,10 +38,12 @@ void LogTail::prepare(Segment& active, bool awaitsDurability, uint64_t bytes) {
   }));
 }
 
-void LogTail::end() {
+void LogTail::write(bool ends) {
   if (log_.segments.empty() || log_.home->offline || log_.isRemoved()) return;
   try {
-    log_.segments.active().segment->endTail();
+    Segment& active = *log_.segments.active().segment;
+    if (ends) active.endTail();
+    if (active.tail()) active.tail()->writeOut();
   } catch (const kj::Exception& reason) {
     log_.home->diskFailed("writing a segment of " + log_.directory, reason);
   }

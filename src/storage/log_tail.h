@@ -1,7 +1,7 @@
 // LogTail: decides when the active segment of a log collects its appends in a TailFile.
 //
 // Only small appends of a busy log go there, and only those whose acknowledgement waits for the journal or for a sync.
-// The shard writes the tail before any other append, when it is full, and after a second. So nothing waits for a tail.
+// The shard writes the tail before any other append, when it is full, and after a second.
 #pragma once
 #include "storage/segment.h"
 
@@ -15,9 +15,10 @@ class LogTail {
 
   // Begins, keeps or ends the tail for the next Segment::append(). Throws as that does.
   void prepare(Segment& active, bool awaitsDurability, uint64_t bytes);
-  void end();  // before the file is opened by its path; a failure takes the directory offline
+  void end() { write(true); }  // before the file is opened by its path; a failure takes the directory offline
 
  private:
+  void write(bool ends);
   bool countWrite();  // true: the log is busy
 
   LogParts& log_;

@@ -310,7 +310,7 @@ bool Segment::fits(uint64_t bytes, Offset last) const {
 }
 
 // Fresh blocks, allocated a page at a time, are a fourth of what a write costs. A segment that shows that it grows gets
-// them in advance: at most a fourth of its size, so that many partitions do not fill a disk with what they do not use.
+// them in advance: a fourth of its size or one tail, so that many partitions do not fill a disk with unused blocks.
 bool Segment::reserve(uint64_t bytes) {
   const uint64_t end = facts_.size + bytes;
   if (end > reserved_ && facts_.size >= reservesFrom_ && context_.reservesAhead) {

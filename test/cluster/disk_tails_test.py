@@ -1,6 +1,7 @@
 """Moves and disk faults while a log has a journal and a tail in memory, which it never has on tmpfs."""
 import contextlib
 import os
+import struct
 import threading
 import time
 import urllib.request
@@ -8,7 +9,9 @@ import urllib.request
 import openmetrics
 from disks import WRITES, disk_cluster, disk_node
 from log_dirs import alter_log_dir
+from node import Node
 from records import Client, batch, produce, produced
+from storms import each_partition
 from tiered import WITHIN, settings
 from wire import eventually
 
@@ -71,7 +74,7 @@ def test_a_busy_log_survives_moves_a_kill_and_failed_writes():
         assert all(values[offset] == value for offset, value in writer.acknowledged.items())
 
 
-def test_a_repair_that_waits_for_a_hung_chunk_ends_the_node():
+def test_a_repair_beside_a_hung_write_does_not_wait_for_ever():
     with disk_cluster(2, *ONE_SHARD, size=None) as cluster:
         cluster.create("t", compression_type="producer")
         cluster.wait_in_sync("t", WITHIN)
@@ -83,10 +86,25 @@ def test_a_repair_that_waits_for_a_hung_chunk_ends_the_node():
             with open(disk.files / "t-0" / f"{0:020}.log", "r+b") as segment:
                 os.pwrite(segment.fileno(), b"XXXX", 500)
             disk.hang(WRITES)
-            time.sleep(1.2)  # until a thread has taken the tail
+            time.sleep(1.2)  # until the tail is due
             with contextlib.suppress(OSError), Client(node.port, timeout=3) as client:
                 for _ in range(12):  # a reader that repeats an offset has the batch checked
                     client.fetch("t", 0, 0, 100)
                     time.sleep(0.05)
         assert eventually(lambda: "directory-offline" in node.log() or not node.running(), WITHIN), node.log()
         node.kill()
+
+
+def test_the_tails_of_many_busy_logs_leave_descriptors_to_the_others():
+    with Node("--set=shards=2", start=False) as node:
+        node.prefix = ["prlimit", "--nofile=512:512"]
+        node.start()
+        data = batch([b"x"], int(time.time() * 1000))
+        topics = "abcdefghijklmnop"
+        for topic in topics:
+            node.mq("topic", "create", topic, "-p", "25")
+        with Client(node.port, 60) as client:
+            for _ in range(60):
+                for topic in topics:
+                    client.ask(0, 7, struct.pack(">hhi", -1, -1, 60_000) + each_partition(topic, 25, struct.pack(">i", len(data)) + data))
+                assert node.descriptors() < 350
