@@ -3,8 +3,8 @@
 
     test/sim/planted.py [--list] [--seeds 400] [--build build] [NAME...]        in a tree without changes
 
-Each fault is an edit of one source file. It is made, mq_sim is built and runs seeds until a check fails; where none does,
-the scenarios of groups and transactions are tried. The file is put back. Prints what found it and at which seed. Exit 1
+Each fault is an edit of one source file. It is made, and the scenarios of groups and transactions are tried; where none
+fails, mq_sim runs seeds until a check does. The file is put back. Prints what found it and at which seed. Exit 1
 if a fault went unnoticed or could not be planted. A check that has never failed proves nothing; this is the list for the
 checks of groups, commits and their storage.
 """
@@ -77,13 +77,15 @@ TARGETS = ["test/sim/cluster/mq_sim", "test/scenario/groups_scenario", "test/sce
 
 
 def hunt(directory, seeds):
+    if scenarios := planting.broken_scenarios(directory, "groups") + planting.broken_scenarios(directory, "transactions"):
+        return scenarios
     program = str(pathlib.Path(directory).resolve() / TARGETS[0])
     ran = planting.run([program, "--runs", str(seeds)], timeout=3600)
     if found := re.search(r"seed (\d+): BROKEN: (.*)", ran.stdout):
         return [f"seed {found[1]} ({found[2][:110]})"]
     if ran.returncode != 0:
         return [f"the end of the simulation itself, with {ran.returncode}: {ran.stderr[-200:]}"]
-    return planting.broken_scenarios(directory, "groups") + planting.broken_scenarios(directory, "transactions")
+    return []
 
 
 if __name__ == "__main__":

@@ -3,7 +3,7 @@
 
     test/sim/planted_raft.py [--list] [--seeds 1000] [--build build] [NAME...]        in a tree without changes
 
-Each fault is an edit of one file of src/raft/. It is made, random runs (mq_raft_sim), scenarios and unit tests are tried,
+Each fault is an edit of one file of src/raft/. It is made, scenarios, random runs (mq_raft_sim) and unit tests are tried,
 and the file is put back. Prints what found it. Exit 1 if a fault went unnoticed by all of them or could not be planted.
 """
 import pathlib
@@ -91,6 +91,8 @@ TARGETS = ["test/sim/raft/mq_raft_sim", "test/scenario/raft_scenario", "test/uni
 
 def hunt(directory, seeds):
     program = pathlib.Path(directory).resolve()
+    if scenarios := planting.broken_scenarios(directory, "raft"):
+        return scenarios
     ran = planting.in_time([str(program / TARGETS[0]), "--runs", str(seeds)], 600)
     found = []
     if ran is None:
@@ -100,7 +102,7 @@ def hunt(directory, seeds):
     elif ran.returncode:
         found.append(f"runs (ended with {ran.returncode})")
     unit = planting.in_time([str(program / TARGETS[2])], 60)
-    return found + planting.broken_scenarios(directory, "raft") + ["unit tests"] * (unit is None or unit.returncode != 0)
+    return found + ["unit tests"] * (unit is None or unit.returncode != 0)
 
 
 if __name__ == "__main__":

@@ -4,7 +4,7 @@
     test/sim/planted_replica.py [--list] [--seeds 40] [--build build] [NAME...]        in a tree without changes
 
 Each breaks one rule of src/replica/README.md or controller/elections.h. Hunted by random runs of four nodes, by the directed
-runs of test/unit/replica/ in the same simulated world, and by the controller's scenarios; all that find it are named. What
+runs of test/unit/replica/ in the same simulated world, and by the controller's scenarios; the quickest come first. What
 none of them finds is left to the processes of test/cluster/members_test.py.
 """
 import os
@@ -73,23 +73,22 @@ FAULTS = {
     "start: a log without files forgets where it began anew": ("src/storage/log_truncate.cc", "if (!failed) failed = co_await log_.start.store", "if (log_.durability.isListed()) failed = co_await log_.start.store"),
 }
 
-TARGETS = ["test/sim/cluster/mq_sim", "test/unit/replica/replica_test", "test/scenario/controller_scenario"]
+TARGETS = ["test/sim/cluster/mq_sim", "test/unit/replica/replica_test", "test/scenario/controller_scenario", "mq"]
 
 
 def hunt(directory, seeds):
-    sim, directed, _ = (str(pathlib.Path(directory).resolve() / target) for target in TARGETS)
-    found = []
+    sim, directed = (str(pathlib.Path(directory).resolve() / target) for target in TARGETS[:2])
+    if found := planting.broken_scenarios(directory, "controller"):
+        return found
+    if planting.run([directed, "--abort-after=1"], timeout=600).returncode != 0:
+        return ["directed runs"]
     if (ran := planting.run([sim, "--runs", str(seeds), "--nodes", "4"], timeout=3600)).returncode != 0:
         broken = re.search(r"seed (\d+): BROKEN: (.*)", ran.stdout)
-        found.append(f"seed {broken[1]} ({broken[2][:70]})" if broken else f"a failed check in a run ({ran.stderr[:100]!r})")
-    if planting.run([directed], timeout=600).returncode != 0:
-        found.append("directed runs")
-    return found + planting.broken_scenarios(directory, "controller") or with_processes(directory)
+        return [f"seed {broken[1]} ({broken[2][:70]})" if broken else f"a failed check in a run ({ran.stderr[:100]!r})"]
+    return with_processes(directory)
 
 
 def with_processes(directory):
-    if not planting.build(directory, ["mq"]):
-        return []
     environment = dict(os.environ, MQ_BIN=str(pathlib.Path(directory).resolve() / "mq"))
     ran = planting.run([sys.executable, "test/cluster/run.py", "test/cluster/members_test.py"], env=environment, timeout=600)
     return ["processes"] if ran.returncode != 0 else []

@@ -7,7 +7,10 @@ import pathlib
 import signal
 import subprocess
 import sys
+import tempfile
 import time
+
+from relinking import Relinker
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
@@ -63,8 +66,19 @@ def main(doc, faults, targets, seeds, hunt):
         print(f"src/ has changes, and would be put back without them:\n{changed}", file=sys.stderr)
         return 2
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # the file is put back on the way
+    if not build(options.build, targets):
+        return 2
+    with tempfile.TemporaryDirectory() as scratch:
+        relinker = Relinker(pathlib.Path(options.build).resolve(), pathlib.Path(scratch))
+        missed = plant_each({name: faults[name] for name in chosen}, relinker, targets, lambda: hunt(options.build, options.seeds))
+    build(options.build, targets)
+    print(f"{len(chosen)} faults, {missed} missed")
+    return 1 if missed else 0
+
+
+def plant_each(faults, relinker, targets, hunt):
     missed = 0
-    for name in chosen:
+    for name in faults:
         path, before, after = faults[name]
         file = ROOT / path
         if not is_there(faults[name]):
@@ -73,15 +87,18 @@ def main(doc, faults, targets, seeds, hunt):
             continue
         text = file.read_text()
         began = time.monotonic()
+        relinker.prepare(file)
         file.write_text(text.replace(before, after))
         try:
-            compiles = build(options.build, targets)
-            found = hunt(options.build, options.seeds) if compiles else []
+            relinker.link(targets)
+            compiles, found = True, hunt()
+        except subprocess.CalledProcessError:
+            compiles, found = False, []
         finally:
             file.write_text(text)
+            for target in targets:
+                (relinker.build / target).unlink(missing_ok=True)
         missed += not found
         said = f"found by {', '.join(found)}" if found else "MISSED" if compiles else "does not compile"
         print(f"{name}: {said} ({time.monotonic() - began:.0f} s)", flush=True)
-    build(options.build, targets)
-    print(f"{len(chosen)} faults, {missed} missed")
-    return 1 if missed else 0
+    return missed
