@@ -49,7 +49,7 @@ void Groups::settle(const std::string& id, Effects& effects) {
   Group& group = found->second;
   effects.after = std::max(effects.after, group.written);
   if (isNothing(id, group) && effects.records.size() == effects.applied) return drop(found);
-  weighMembers(id, group);
+  if (!group.consumer || !effects.records.empty()) weighMembers(id, group);
   std::optional<Instant> next = group.consumer ? group.consumer->deadline() : group.classic->deadline();
   if (!next || (group.wake && *group.wake <= *next)) return;  // being woken too early costs little
   if (group.wake) wakes_.erase({*group.wake, id});
@@ -76,8 +76,15 @@ void Groups::join(const Caller& caller, wire::JoinGroupRequest asked, const Now&
   if (!asked.memberId.empty() && find(asked.groupId) == nullptr)
     return effects.answer(std::move(answer), Error::unknownMemberId);
   std::string id = asked.groupId;
-  if (auto may = asked.memberId.empty() ? admitMember(id, now, effects) : Result<void>(); !may)
-    return effects.answer(std::move(answer), may.failure());
+  Result<void> may;
+  if (asked.memberId.empty()) {
+    may = admitMember(id, now, effects);
+  } else if (find(id)->isEmpty()) {  // only this second request of a first member is kept
+    uint64_t bytes = 0;
+    for (const auto& protocol : asked.protocols) bytes += protocol.metadata.view().size();
+    may = admitGrowth(id, bytes, now, effects);
+  }
+  if (!may) return effects.answer(std::move(answer), may.failure());
   if (!becomeClassic(id, effects)) {
     ConsumerGroup& consumer = *find(id)->consumer;
     if (consumer.type() != GroupType::consumer) {
@@ -126,7 +133,9 @@ void Groups::heartbeat(const std::string& id, const std::string& member, const s
     error = group->classic->heartbeat(member, instance, generation, now);
   }
   effects.answer(std::move(answer), error == Error::none ? Result<Left>() : Result<Left>(error));
-  settle(id, effects);
+  // A classic heartbeat only postpones a deadline, and settle() looks at every member.
+  if (group == nullptr || group->consumer || !group->wake) return settle(id, effects);
+  effects.after = std::max(effects.after, group->written);
 }
 
 void Groups::leave(const std::string& id, const MemberIdentities& members, const Now& now,

@@ -19,6 +19,10 @@ Response Groups::recordOffsets(Asked& asked, int64_t expireTimestamp, const Now&
   Response response;
   size_t bytes = 0, growth = 0;
   const CommittedOffsets& stored = findOrMake(asked.groupId).offsets;
+  // Metadata that varies in length must not add up, so it counts only where it endangers the table.
+  const Budget& table = settings_.memory->budget();
+  const bool countsMetadata =
+      table.room() == 0 || (settings_.memory->isTight() && stored.bytes() > table.limit() / 128);
   Error refused = Error::none;
   for (auto& topic : asked.topics) {
     auto& told = response.topics.emplace_back();
@@ -36,7 +40,8 @@ Response Groups::recordOffsets(Asked& asked, int64_t expireTimestamp, const Now&
       // A group that replaces its offsets by others of about their size is never refused.
       const auto* old = stored.find(topic.name, partition.partitionIndex);
       constexpr size_t kSameSizeBytes = 128;
-      bool grows = old == nullptr || metadata.size() / kSameSizeBytes > old->metadataText().size() / kSameSizeBytes;
+      bool grows = old == nullptr ||
+                   (countsMetadata && metadata.size() / kSameSizeBytes > old->metadataText().size() / kSameSizeBytes);
       if constexpr (requires { asked.producerId; })  // each open transaction has a copy
         grows |= pending_.isHeldOnlyByOthers({asked.groupId, topic.name, partition.partitionIndex},
                                              ProducerId(asked.producerId));

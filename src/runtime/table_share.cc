@@ -33,7 +33,7 @@ bool TableShare::admits(Holder holder, uint64_t bytes, Instant now, Entry entry)
   }
   add(asked);
   if (!isTight() || asked <= budget_.room() / 8) return true;
-  if (asked <= askedMost_ / 4 && budget_.room() > budget_.limit() / 16) return true;
+  if (asked <= askedMost_ / 4 && budget_.room() > budget_.limit() / (entry == Entry::isNew ? 8 : 16)) return true;
   if (entry == Entry::isNew || asked > budget_.limit() / 128) return false;
   if (budget_.room() >= bytes) return true;
   uint64_t& overdrawn = asked_.back();  // by all holders together

@@ -159,6 +159,13 @@ def test_leaked_groups_are_refused_and_all_stored_ones_load_under_a_lower_limit(
             assert error_of(member, storms.commit("another", "t"), -2) == 0
 
 
+def test_a_group_whose_metadata_varies_in_length_goes_on_beside_a_leak():
+    with Node(*SMALL) as node, Outsider(node, "billing", "t") as client:
+        node.mq("topic", "create", "t")
+        first_refusal(client, (storms.commit(f"run-{number}", "t") for number in itertools.count()), -2)
+        assert all(error_of(client, storms.commit("billing", "t", 1, "x" * size), -2) == 0 for size in [10, 4000] * 200)
+
+
 def test_leaked_transactional_ids_are_refused_and_those_of_others_are_not():
     with Node(*SMALL) as node, Client(node.port, 60) as client:
         Producer(node, "job-0").init()

@@ -36,6 +36,16 @@ bool asksForMany(const Asked& asked) {
   return exceeds(asked) || std::ranges::any_of(asked.groups, exceeds);
 }
 
+// A member's fetch waits for the latest records of its group. It must not keep the listings of others waiting
+// meanwhile.
+kj::Promise<void> whenGroupIsCommitted(Request& request, const Asked& asked) {
+  if (!asked.topics || (!asked.groups.empty() && !asked.groups.front().topics)) return kj::READY_NOW;
+  Group nothing;
+  nothing.groupId = asked.groups.empty() ? asked.groupId : asked.groups.front().groupId;
+  nothing.topics.emplace();
+  return fetchGroup(request, std::move(nothing), false).ignoreResult();
+}
+
 // The form of versions 1 to 7.
 Answered single(const Request& request, const Asked& asked, Fetched&& fetched) {
   Answered response;
@@ -81,7 +91,10 @@ Answered single(const Request& request, const Asked& asked, Fetched&& fetched) {
 }  // namespace
 
 Co<Answered> offsetFetch(Request& request, Asked asked) {
-  if (asksForMany(asked)) co_await admitListing(request);
+  if (asksForMany(asked)) {
+    co_await whenGroupIsCommitted(request, asked);
+    co_await admitListing(request);
+  }
   if (request.version < kManyGroupsFrom) {
     Group group;
     group.groupId = asked.groupId;
