@@ -135,7 +135,7 @@ class KafkaModule final : public Module {
   // The broker prepares its successors itself, because no controller may be left when the whole cluster stops. Then its
   // clients get a moment to learn of them from a response, which they handle better than a refused connection.
   Co<void> handOver() {
-    constexpr Duration kRedirectsFor = 1500ms;
+    constexpr Duration kRedirectsFor = 3500ms;  // consumers send a heartbeat every 3 s
     const Duration limit = durationOfMs(node_.settings.shutdownTimeoutMs);
     for (uint32_t i = 0; i < node_.servers.size(); ++i)
       node_.first.post(i, [server = node_.servers[i]] { server->beginStop(); });
@@ -152,7 +152,7 @@ class KafkaModule final : public Module {
                                 "acks=1 may be lost. It waits for a fifth of shutdown.timeout.ms",
                                 node_.id);
     co_await registration_->leave(limit / 3);
-    const Instant end = node_.first.now() + std::min(kRedirectsFor, limit / 10);
+    const Instant end = node_.first.now() + std::min(kRedirectsFor, limit / 8);
     const auto serves = [this](const auto& row) {
       return row.first != node_.id && node_.controller->image()->broker(row.first)->mayHold() &&
              !node_.neighbours->refusedAt(row.first);
