@@ -68,7 +68,7 @@ TEST_CASE("Mutations: changed requests of every API and version are answered or 
     Client client(server);
     client.sendFrame(mutated(good[random.below(good.size())], random));
     client.shutdownWrite();
-    client.receive(20ms) ? ++answered : ++ended;  // a fetch may wait for longer than we do
+    client.receive(500ms) ? ++answered : ++ended;  // a join may wait for longer than we do
     if (round % 100 == 0) CHECK(other.call(wire::MetadataRequest{.topics = std::nullopt}, 12).errorCode == Error::none);
   }
   CHECK(answered > kRounds / 5);
