@@ -267,6 +267,9 @@ Co<void> ActiveController::watch(int64_t term) {
 Co<void> ActiveController::moveLeaders(int64_t term) {
   const bool keepsInterval = options_.config.isSet("leader.imbalance.check.interval.seconds");
   ReturningLeaders returning;
+  // After a start of the whole cluster, clients reconnect and catch up before their leaders move again.
+  constexpr Duration kFirstReturnAfter = 10s;
+  const Instant returnsFrom = shard_.now() + kFirstReturnAfter;
   Instant balanceAt = shard_.now() + balanceEvery(), observeAt = shard_.now(), ratesSettledAt = shard_.now();
   int64_t drainedAt = -1;
   while (leadsIn_ == term && !local_.isStopping()) {
@@ -288,7 +291,7 @@ Co<void> ActiveController::moveLeaders(int64_t term) {
       returning.observe(*decided_, shard_.now());
       const std::set<TopicIdPartition> due = returning.due(shard_.now());
       auto giveBack = [&](Now now) { return planner_.returnLeaders(now, sessions_.loads(), due); };
-      if (!due.empty() && shard_.now() >= ratesSettledAt)
+      if (!due.empty() && shard_.now() >= std::max(returnsFrom, ratesSettledAt))
         std::ignore = co_await decide(giveBack, {}, Leaders::handOver);
       observeAt = shard_.now() + kReturnLeadersEvery;
     }
