@@ -31,6 +31,7 @@ constexpr uint64_t kSlowestBytesPerSecond = 64 << 10;  // a frame may take longe
 // While other clients wait for the memory that a response holds, its client has this long, plus a second per MiB.
 constexpr Duration kReadUnderPressureWithin = 5s;
 constexpr Duration kThrottleCheckEvery = 1s;  // a throttled client resumes this soon after its quota has changed
+constexpr Duration kResumeCheckEvery = 100ms;
 
 void nameApplication(Session& session) {
   session.application = patternHash(session.clientId, patternHash(session.principal.name));
@@ -272,6 +273,7 @@ Co<void> Connection::receive() {
     }
     if (auto key = isAdmitted ? std::nullopt : reader_.nextKey()) {
       while (!mayStart(*key)) co_await whenMayStart(*key);
+      while (server_.isResuming()) co_await server_.shard().after(kResumeCheckEvery);
       if (throttledUntil_) co_await whenUnthrottled();
       if (*key == wire::ProduceRequest::kApiKey && !mayProduce_) {
         updateQuotas();
@@ -503,6 +505,7 @@ Co<void> Connection::transmit() {
       co_await kj::mv(paf.promise);
       co_await kj::evalLast([] {});  // what else becomes ready in this turn goes out with it
     }
+    while (server_.isResuming()) co_await server_.shard().after(kResumeCheckEvery);
     size_t bytes = 0;
     while (!pending_.empty() && pending_.front()->done && bytes < kGatherBytesMax &&
            answers.size() < kGatherAnswersMax) {

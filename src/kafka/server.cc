@@ -154,11 +154,23 @@ void Server::requireCurrentLeaders(const Session& session, const metadata::Topic
     kj::throwFatalException(KJ_EXCEPTION(DISCONNECTED, "this broker is cut off from its cluster"));
 }
 
+bool Server::isResuming() {
+  constexpr Duration kLearnsWithin = 1s, kUnfencedWithin = 3s;
+  const Instant now = shard().now();
+  if (awakeAt_ && now - *awakeAt_ > kSweepEvery + durationOfMs(settings().brokerSessionTimeoutMs))
+    awakeAt_ = resumedAt_ = now;
+  if (!resumedAt_ || now - *resumedAt_ >= kUnfencedWithin || image().brokers().size() < 2) return false;
+  const metadata::Broker* self = image().broker(options().node);
+  return now - *resumedAt_ < kLearnsWithin || (self != nullptr && self->fenced);
+}
+
 Co<void> Server::sweep() {
   std::vector<const Api*> unused;
   for (const Api& api : apis())
     if (isShownOnceUsed(api)) unused.push_back(&api);
   for (;;) {
+    isResuming();
+    awakeAt_ = shard().now();
     co_await shard().after(kSweepEvery);
     std::erase_if(unused, [this](const Api* api) {
       if (metrics(*api).requests.value == 0) return false;

@@ -104,6 +104,10 @@ class Server : public admin::Context {
 
   // What handlers work with.
   const ServerOptions& options() const { return options_; }
+  // After a pause longer than its session, a broker of a cluster has lost its partitions and does not know it. Its
+  // clients wait until it has heard of that and is unfenced, for three seconds at most.
+  bool isResuming();
+
   BufferPool& pool() { return pool_; }
   Admission& admission() { return admission_; }
   Account& fetchSessionSlots() { return fetchSessionSlots_; }
@@ -149,6 +153,7 @@ class Server : public admin::Context {
     metrics::Registration shown;
   };
   std::map<TopicIdPartition, Fetched> fetched_;
+  std::optional<Instant> awakeAt_, resumedAt_;
   BufferPool pool_;
   Admission admission_{shard(), pool_, budgets_->logins};
   Account fetchSessionSlots_{budgets_->fetchSessions, nullptr}, fetchListMemory_{budgets_->fetchLists, nullptr};
