@@ -319,7 +319,7 @@ class QueueStory {
     const bool coordinatorMoves = random_.chance(1, 2);
     world_.network().cut(leader_->node.id(), 4);
     if (coordinatorMoves) cutOff(*leader_);
-    co_await world_.sleep(6s);
+    co_await world_.sleep(coordinatorMoves ? 4s : 6s);  // the stop must end before the leader knows that it is cut off
     if (coordinatorMoves) co_await fleet_.stop(*coordinator_);
     fleet_.startAll();
     ShareSession b = session(follower_);
