@@ -13,6 +13,7 @@
 #include "kafka/server.h"
 #include "runtime/tls_context.h"
 #include "security/refusal.h"
+#include "wire/fetch_request.h"
 #include "wire/produce_request.h"
 #include "wire/sasl_authenticate_request.h"
 #include "wire/sasl_handshake_request.h"
@@ -31,6 +32,7 @@ constexpr uint64_t kSlowestBytesPerSecond = 64 << 10;  // a frame may take longe
 // While other clients wait for the memory that a response holds, its client has this long, plus a second per MiB.
 constexpr Duration kReadUnderPressureWithin = 5s;
 constexpr Duration kThrottleCheckEvery = 1s;  // a throttled client resumes this soon after its quota has changed
+constexpr size_t kLargeFetchBytes = 4_KiB;
 constexpr Duration kResumeCheckEvery = 100ms;
 
 void nameApplication(Session& session) {
@@ -283,6 +285,11 @@ Co<void> Connection::receive() {
         backlog_ = server_.pool().tryBacklog(reader_.nextBytes());
         if (!backlog_ && unwritten_->needsLoan()) co_await whenBacklogHasRoom();
       }
+      // Most of the work for a new list of partitions follows on other shards, where no turn counts it.
+      if (*key == wire::FetchRequest::kApiKey && session_.fetch == nullptr && reader_.nextBytes() > kLargeFetchBytes) {
+        frameSince_.reset();
+        listing_ = co_await server_.admission().nextListing(*key, session_.application);
+      }
       if (!server_.admission().hasTime() && server_.shard().now() >= ownTurnEnd) {
         frameSince_.reset();
         co_await server_.admission().nextTurn(session_.application);
@@ -428,6 +435,7 @@ bool Connection::start(Frame frame) {
                   .correlationId = correlationId,
                   .body = reader,
                   .received = now};
+  request.listing = kj::mv(listing_);
   updateQuotas();
   // The client has not waited: it has gone, or this request is the first to tell its name.
   if (key == wire::ProduceRequest::kApiKey && !std::exchange(mayProduce_, true) && quotas_.produceArrears(now) > 0s) {

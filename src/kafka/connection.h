@@ -100,7 +100,8 @@ class Connection {
   Login login_;
   FrameReader reader_;
   kj::Own<UnwrittenFrames> unwritten_;
-  Loan backlog_;  // for the frame that is being read
+  Loan backlog_;                                   // for the frame that is being read
+  kj::Own<kj::PromiseFulfiller<size_t>> listing_;  // the permit of the next frame
 
   kj::Own<kj::PromiseFulfiller<void>> abort_;
   kj::Promise<void> aborted_;

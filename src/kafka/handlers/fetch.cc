@@ -258,6 +258,7 @@ Co<Response> serveFetch(Request& request, Plan plan, Duration maxWait) {
   FetchWait wait(plan.bytesMin, server.shard().now() + maxWait);
   for (replica::NewsList delivered;;) {
     co_await readPartitions(request, list, plan.bytesMax, std::exchange(delivered, {}));
+    if (request.listing) request.listing->fulfill(0);
     uint64_t bytes = bytesAvailable(list);
     if (bytes > 0 && bytes < plan.bytesMin && plan.lz4 != Lz4Support::yes) {
       co_await measureGrowth(server, list, plan.lz4);
