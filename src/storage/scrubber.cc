@@ -69,6 +69,7 @@ Co<void> Scrubber::run() {
     // Logs and segments come and go while this goes on: always the next by name.
     for (auto next = logAfter({"", -1}, active); next; next = logAfter(*next, active)) {
       const TopicPartition name = *next;
+      if (find(name) == nullptr) continue;  // it is not open
       for (auto base = find(name)->parts().segments.after(Offset(-1), active); base;) {
         const Instant due = logs_.shard.now() + kSegmentPause;
         try {
