@@ -68,7 +68,8 @@ kj::Promise<FollowerRole::Next> FollowerRole::replicate(Followed news, std::shar
       return Next::stay;
     }
     if (replica_.tiered_.isBehind(log(), news)) return Next::later;
-    if (!replica_.awaitsTierSeed(news.logStart)) beginAt(news.logStart, fateOf(news.logStart));
+    if (!replica_.awaitsTierSeed(news.logStart))
+      beginAt(news.logStart, fateOf(missedRecall ? news.highWatermark : news.logStart));
     return Next::stay;
   }
   if (news.diverging.end.value() >= 0) {
