@@ -171,8 +171,12 @@ void Elections::lead(Partition& partition, NodeId leader, std::vector<NodeId> is
 }
 
 bool Elections::elect(Partition& partition, const Judge& judge, const PartitionRules& rules) {
+  const NodeId leaderBefore = partition.leader;
+  std::vector<NodeId> secondCandidate = partition.eligibleLeaders;
+  std::erase_if(secondCandidate, [&](NodeId node) { return !isUnverified(partition, node); });
   const bool hasLeader = findLeader(partition, judge, rules);
   trimEligible(partition, rules);
+  if (partition.leader == leaderBefore) keepSecondCandidate(partition, secondCandidate);
   return hasLeader;
 }
 
