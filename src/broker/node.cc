@@ -115,6 +115,7 @@ class Node::Impl {
 
   Duration stopWithin() const { return durationOfMs(node_.settings.shutdownTimeoutMs); }
   storage::Disks& disks() { return *node_.disks; }
+  const controller::Controller& quorumMember() { return *node_.controller; }
   Shard& shard() { return node_.first; }
   controller::MetadataFeed& feed() { return node_.shards[0]->feed; }
 
@@ -165,6 +166,7 @@ kj::Own<void> Node::watchMetadata(controller::MetadataFeed::Subscriber subscribe
   return impl_->feed().subscribe(std::move(subscriber));
 }
 storage::Disks& Node::disks() { return impl_->disks(); }
+const controller::Controller& Node::quorumMember() { return impl_->quorumMember(); }
 kj::Promise<std::string> Node::failed() { return impl_->failed(); }
 
 }  // namespace mq::broker

@@ -17,6 +17,10 @@ namespace mq::admin {
 struct Declarations;
 }
 
+namespace mq::controller {
+class Controller;
+}
+
 namespace mq::storage {
 class Disks;
 }
@@ -77,7 +81,8 @@ class Node {
   kj::Promise<std::string> failed();
   // After start(); as MetadataFeed::subscribe.
   kj::Own<void> watchMetadata(controller::MetadataFeed::Subscriber subscriber);
-  storage::Disks& disks();  // between start() and stop()
+  storage::Disks& disks();                       // between start() and stop()
+  const controller::Controller& quorumMember();  // likewise
 
  private:
   class Impl;

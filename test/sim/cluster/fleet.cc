@@ -3,6 +3,7 @@
 #include <kj/debug.h>
 
 #include "broker/node.h"
+#include "controller/controller.h"
 
 namespace mq::sim {
 namespace {
@@ -90,6 +91,9 @@ Co<void> Fleet::process(Broker& broker, Shard& first, kj::Promise<void> stopped,
     ++marks["node-gave-up"];
   });
   broker.lastDisks = &node.disks();
+  broker.hasPendingMetadata = [&member = node.quorumMember()] {
+    return member.termAt(member.image()->offset() + 1).has_value();
+  };
   co_await signalled.addBranch().exclusiveJoin(kj::mv(failed));
   broker.lastDisks = nullptr;
   co_await node.stop();
@@ -130,7 +134,9 @@ bool Fleet::anyPartition(const std::function<bool(const metadata::Partition&)>& 
 
 bool Fleet::isSettled() const {
   for (const auto& broker : brokers)
-    if (!broker->isServing() || metadata.appliedBy(broker->id()) != metadata.latest().offset()) return false;
+    if (broker->disks() == nullptr || broker->hasPendingMetadata() ||
+        metadata.appliedBy(broker->id()) != metadata.latest().offset())
+      return false;
   return !anyPartition([](const metadata::Partition& partition) {
     return partition.leader == kNoNode || partition.isr.size() < partition.replicas.size();
   });

@@ -28,6 +28,7 @@ struct Broker {
   kj::Own<kj::PromiseFulfiller<void>> stop;
   std::vector<std::string> logDirs = {};  // of the next start; empty: the home alone
   storage::Disks* lastDisks = nullptr;
+  std::function<bool()> hasPendingMetadata = {};  // while disks() is not null
 
   NodeId id() const { return NodeId(static_cast<int32_t>(node.id())); }
   bool isServing() const { return ready && node.running(); }
@@ -54,7 +55,7 @@ class Fleet {
   Co<bool> stop(Broker& broker);  // false: it did not serve, or the stop was not clean
   void takeDown(Broker& broker, bool power);
 
-  // Heals the network, and waits until all brokers serve, all replicas are in sync and all nodes have applied the same
+  // Heals the network, and waits until all brokers serve, all replicas are in sync and all nodes have applied all their
   // metadata. That state holds until the caller next waits. False: it was not reached in time.
   Co<bool> settle();
   // Whether any partition of the newest metadata that a node has applied matches.
