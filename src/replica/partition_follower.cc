@@ -63,13 +63,11 @@ kj::Promise<FollowerRole::Next> FollowerRole::replicate(Followed news, std::shar
     leaderStart_ = news.logStart;
     const bool missedRecall =
         replica_.tierHead()->sequence > 0 && log().start() > std::max(news.logStart, replica_.tierHead()->end);
-    if (missedRecall && log().end() <= news.highWatermark) {
-      beginAt(news.logStart);  // the leader has all records of this log, and older ones that the store lacks
-      return Next::stay;
-    }
-    if (replica_.tiered_.isBehind(log(), news)) return Next::later;
-    if (!replica_.awaitsTierSeed(news.logStart))
-      beginAt(news.logStart, fateOf(missedRecall ? news.highWatermark : news.logStart));
+    // The leader then has older records that the store lacks, and all committed ones of a log that has not diverged.
+    const Offset lacksFrom = missedRecall && !replica_.isDiverged_ ? news.highWatermark : news.logStart;
+    const bool isCovered = missedRecall && log().end() <= news.highWatermark;
+    if (!isCovered && replica_.tiered_.isBehind(log(), news)) return Next::later;
+    if (isCovered || !replica_.awaitsTierSeed(news.logStart)) beginAt(news.logStart, fateOf(lacksFrom));
     return Next::stay;
   }
   if (news.diverging.end.value() >= 0) {
