@@ -157,8 +157,9 @@ void Server::requireCurrentLeaders(const Session& session, const metadata::Topic
 bool Server::isResuming() {
   constexpr Duration kLearnsWithin = 1s, kUnfencedWithin = 3s;
   const Instant now = shard().now();
-  if (awakeAt_ && now - *awakeAt_ > kSweepEvery + durationOfMs(settings().brokerSessionTimeoutMs))
-    awakeAt_ = resumedAt_ = now;
+  const Duration fencedAfter =
+      durationOfMs(settings().brokerSessionTimeoutMs) - durationOfMs(settings().brokerHeartbeatMs);
+  if (awakeAt_ && now - *awakeAt_ > std::max(fencedAfter, 2 * kSweepEvery)) awakeAt_ = resumedAt_ = now;
   if (!resumedAt_ || now - *resumedAt_ >= kUnfencedWithin || image().brokers().size() < 2) return false;
   const metadata::Broker* self = image().broker(options().node);
   return now - *resumedAt_ < kLearnsWithin || (self != nullptr && self->fenced);

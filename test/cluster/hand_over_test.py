@@ -109,22 +109,24 @@ def test_a_client_that_does_not_read_can_tell_that_its_broker_has_stopped():
         assert client.socket.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) != 0
 
 
-def error_after_a_pause():
+def error_after_a_pause(sent_before):
     with Quorum(3) as cluster:
         paused = cluster[3]
         place(cluster[1], "t", [3, 1, 2])
         assert eventually(lambda: send(paused, "t"), 60)
         with Client(paused.port, 60) as client:
-            client.ask(18, 0, b"")
+            request = produce("t", 0, batch([b"x"], int(time.time() * 1000)), 1, 1)
+            client.send(frame(18, 0) + request[:sent_before])
+            client.receive()
             paused.process.send_signal(signal.SIGSTOP)
             try:
                 assert eventually(lambda: "broker-fenced" in cluster[1].log() + cluster[2].log(), 90)
-                time.sleep(3)  # the pause is plainly longer than a session
-                client.send(produce("t", 0, batch([b"x"], int(time.time() * 1000)), 1, 1))
+                client.send(request[sent_before:])
             finally:
                 paused.process.send_signal(signal.SIGCONT)
             return produced(client.receive())[1]
 
 
 def test_a_broker_that_was_paused_sends_the_producers_of_its_lost_partitions_away():
-    assert any(error_after_a_pause() == NOT_LEADER for _ in range(3))  # on an overloaded machine, it may learn too late
+    assert error_after_a_pause(30) == NOT_LEADER
+    assert any(error_after_a_pause(0) == NOT_LEADER for _ in range(3))  # on an overloaded machine, it may learn too late

@@ -254,7 +254,7 @@ Co<Response> whenSettled(Request& request, kj::Promise<void> settled, kj::Own<Ap
 kj::Promise<Response> produce(Request& request, wire::ProduceRequest asked) {
   bool byId = request.version >= 13;
   bool acksValid = asked.acks >= -1 && asked.acks <= 1;
-  if (asked.acks == 1 && request.server.isStopping()) asked.acks = -1;
+  if (asked.acks == 1 && (request.server.isStopping() || request.server.isResuming())) asked.acks = -1;
 
   size_t count = 0;
   for (const auto& topic : asked.topicData) count += topic.partitionData.size();
