@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/escape.h"
 #include "kafka/server.h"
 #include "security/refusal.h"
 
@@ -83,8 +84,12 @@ class ErrorCounter {
     if (refusal.second.empty()) refusal.second = resourceOf(part);
     if (std::ranges::count(counted_, refusal) > 0) return;
     Server& server = request_.server;
+    std::string reason(part.text("errorMessage"));
+    if (const std::string& id = request_.session.activity.transactionalId;
+        error == Error::invalidProducerEpoch && reason.empty() && !id.empty())
+      reason = fmt::format("the transactional.id {} has a newer epoch", quoteShort(id));
     security::recordRefusal(server.audit().incidents(), request_.session.principal, request_.api.name, refusal.second,
-                            {error, std::string(part.text("errorMessage"))}, server.shard().wallNow());
+                            {error, std::move(reason)}, server.shard().wallNow());
     counted_.push_back(std::move(refusal));
   }
 

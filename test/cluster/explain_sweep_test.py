@@ -65,6 +65,9 @@ def test_every_view_shows_the_errors_of_clients():
         assert eventually(lambda: b'{group="far",topic="twin"} 10\n' in node.api.request("GET", "/metrics").body, 60)
         node.mq("group", "seek", "far", "twin=end")
         expect(node, "group far", "records-skipped", "15 records", "from 5 to 30", meanwhile=lambda: node.api.request("GET", "/metrics"))
+        with Outsider(node, "far", "twin") as outsider:
+            outsider.commit({0: 10})
+        assert eventually(lambda: "records-skipped" in [one.get("symptom_of") for one in node.api.get("/explain/group/far")["findings"]], 60)
 
 
 def test_a_single_error_is_shown_without_a_warning():

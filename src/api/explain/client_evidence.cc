@@ -7,7 +7,6 @@
 #include "api/cluster_access.h"
 #include "api/service.h"
 #include "base/wording.h"
-#include "controller/planner.h"
 #include "security/acl/acl_advice.h"
 #include "security/acl/acl_checks.h"
 #include "security/quota/quota_rules.h"
@@ -103,17 +102,15 @@ Cure cureOfFailedLogin(const Incident& incident, const IncidentTally& tally,
   return claimed.name == security::kAnonymous ? "mq help security" : "mq user list";
 }
 
-// Most commands only show something, because the client may be the one to change.
+// The commands only show something, because the client may be the one to change.
 Cure cureOfRefusal(Call& call, const Incident& incident) {
   const security::Resource resource = monitor::resourceOf(incident).value_or(security::Resource::cluster());
   const std::string name(resource.name);
   if (mayBeCut(incident.resource)) return "mq doctor";
   if (resource.type == security::ResourceType::topic) {
-    if (call.context.image().topic(name) == nullptr) {
-      const bool canExist = incident.error == Error::unknownTopicOrPartition && controller::checkTopicName(name);
-      return canExist ? "mq topic create " + monitor::operandWords({name}) : "mq topic list";
-    }
+    if (call.context.image().topic(name) == nullptr) return "mq topic list";
     if (incident.error == Error::unknownTopicOrPartition && incident.action == "Metadata") return std::nullopt;
+    if (incident.error == Error::invalidProducerEpoch) return "mq txn list";
     return "mq topic describe " + monitor::operandWords({name});
   }
   if (incident.error == Error::invalidSessionTimeout) return "mq config explain group.min.session.timeout.ms";
@@ -123,10 +120,13 @@ Cure cureOfRefusal(Call& call, const Incident& incident) {
   constexpr Error kOfExistingGroup[] = {Error::inconsistentGroupProtocol, Error::groupMaxSizeReached,
                                         Error::fencedInstanceId, Error::unreleasedInstanceId};
   if (resource.type == security::ResourceType::group)
-    return std::ranges::count(kOfExistingGroup, incident.error) > 0
+    return std::ranges::count(kOfExistingGroup, incident.error) > 0 ||
+                   (incident.error == Error::unknownMemberId && incident.action == "OffsetCommit")
                ? "mq group describe " + monitor::operandWords({name})
                : "mq group list";
-  return resource.type == security::ResourceType::transactionalId ? "mq txn list" : "mq doctor";
+  if (resource.type != security::ResourceType::transactionalId) return "mq doctor";
+  const bool isFenced = incident.error == Error::producerFenced || incident.error == Error::invalidProducerEpoch;
+  return isFenced ? "mq txn describe " + monitor::operandWords({name}) : "mq txn list";
 }
 
 Json evidenceOf(Call& call, const Incident& incident, const IncidentTally& tally,

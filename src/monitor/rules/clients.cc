@@ -35,8 +35,7 @@ struct ErrorRow {
   std::string_view advice = {};  // where to look, if the error's own text does not say it
 };
 constexpr std::string_view kSameInstance = "Look for two consumers with the same group.instance.id.";
-constexpr std::string_view kSameProducer =
-    "Two producers have the same transactional.id, or a transaction has timed out.";
+constexpr std::string_view kSameProducer = "Two producers have the same transactional.id, or a transaction timed out.";
 constexpr ErrorRow kErrorRows[] = {
     {Error::messageTooLarge, "max.message.bytes", "Send smaller batches, or raise max.message.bytes of the topic."},
     {Error::recordListTooLarge, "segment.bytes"},
@@ -46,6 +45,7 @@ constexpr ErrorRow kErrorRows[] = {
     {Error::inconsistentGroupProtocol, "", "All members need a common assignor in partition.assignment.strategy."},
     {Error::invalidSessionTimeout, "", "The limits are group.min.session.timeout.ms and group.max.session.timeout.ms."},
     {Error::invalidTransactionTimeout, "transaction.max.timeout.ms", "The limit is transaction.max.timeout.ms."},
+    {Error::unknownMemberId, "", "The group has removed the client, or the client uses its group.id without joining."},
     {Error::fencedInstanceId, "", kSameInstance},
     {Error::unreleasedInstanceId, "", kSameInstance},
     {Error::producerFenced, "transaction-ended", kSameProducer},
@@ -148,7 +148,7 @@ Finding describeThrottling(const ClientTrouble& trouble) {
             .summary = what + ", which has changed since.",
             .evidence = evidence,
             .next = "mq quota list"};
-  evidence.emplace_back("The quota may be meant. A higher one leaves less of the broker to other clients.");
+  evidence.emplace_back("The quota may be meant. Twice as much may not be enough, and leaves less to other clients.");
   return {.cause = "throttled", .summary = what + ".", .evidence = evidence, .basis = {trouble.quota}};
 }
 

@@ -68,9 +68,10 @@ std::vector<Finding> findingsOf(const GroupEvidence& group) {
   for (Finding& finding : findings) {
     finding.subject = {Subject::Kind::group, group.status().id};
     if (finding.next.empty()) finding.next = group.command("mq group lag");
-    finding.affects = {finding.subject->key()};
     finding.weight = admin::totalOf(group.view.lags()).records;
     if (finding.isConcern()) finding.resources = resourcesOfGroup(group, finding);
+    const bool isOfFetches = finding.cause == "records-skipped" && !group.status().members.empty();
+    finding.affects = isOfFetches ? finding.resources : std::vector{finding.subject->key()};
   }
   return findings;
 }

@@ -71,7 +71,8 @@ void explainPace(const Backlog& backlog, std::vector<Finding>& into) {
     patienceMs = std::max(patienceMs, backlog.patienceMsOf(one.owner));
   }
   const auto keepsUp = [&](std::string_view predicate) {
-    if (std::ranges::count(into, "partitions-unassigned", &Finding::cause) > 0) return;
+    for (const Finding& one : into)
+      if (one.cause == "partitions-unassigned" || (one.cause == "records-skipped" && records > 0)) return;
     into.push_back({.cause = "group-keeps-up",
                     .summary = fmt::format("Group {} {}.", backlog.group.name(), predicate),
                     .evidence = {backlog.lagText()}});

@@ -1,4 +1,5 @@
 // Why the offsets of a group stand still although it has consumers.
+#include "monitor/rules/clients.h"
 #include "monitor/rules/group_backlog.h"
 
 namespace mq::monitor {
@@ -40,6 +41,10 @@ void explainUnassigned(const Backlog& backlog, const LaggingList& partitions, st
                                          counted(partitions.size(), "partition")),
                   .evidence = backlog.evidenceFor(partitions),
                   .next = backlog.group.command("mq group describe")};
+  std::set<std::string> topics;
+  for (const auto& member : backlog.status.members) topics.insert(member.subscribed.begin(), member.subscribed.end());
+  if (!topics.empty() && !topics.contains(partitions.front().partition->topic))
+    finding.summary += fmt::format(" Its members subscribe to other topics: {}.", someNames(topics));
   std::map<std::string, std::vector<int32_t>> added;  // also the empty ones, which may get records meanwhile
   for (const auto& [partition, lag] : backlog.group.view.lags())
     if (!lag.committed && backlog.isPassedOver(partition)) added[partition.topic].push_back(partition.partition);
