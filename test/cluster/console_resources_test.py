@@ -2,11 +2,12 @@
 import contextlib
 import re
 
-from api import api_node
+from api import api_cluster, api_node
 from browser import chromium, expect, open_console
 from console_test import MARKUP, answering, expect_to_fit
 from logins import Client
 from shell import Shell
+from traffic import place
 
 
 def silence_the_leak(console):
@@ -67,6 +68,14 @@ def test_a_leak_is_shown_with_its_holder_and_silenced():
             expect_to_fit(console.main, "Use")
         silence_the_leak(console)
         silence_in_advance(console)
+
+
+def test_the_last_replica_of_an_offline_partition_is_not_drawn_as_in_sync():
+    with api_cluster() as cluster, chromium() as browser, open_console(browser, cluster[1]) as console:
+        place(cluster[1], "t", [3])
+        cluster[3].kill()
+        console.go("topics", "t")
+        expect(console.card("Leaders and ISRs").locator(".track .bad").first).to_be_visible()
 
 
 def test_samples_that_a_restart_has_lost_are_drawn_as_unknown():

@@ -93,9 +93,9 @@ export function Partition({ topic, partition }) {
           <${Stat} label="End offset" note="Last stable ${count(row.last_stable)}">${count(row.end)}<//>
           <${Stat} label="Size on the leader">${bytes(row.bytes)}<//>
         <//>
-        <${Segments} ...${fields} />
         <${Findings} route="GET /explain/partition/{topic}/{partition}" fields=${fields}
           command=${mq("explain partition", [`${topic}:${partition}`])} />
+        <${Segments} ...${fields} />
         <${IsrTimeline} ...${fields} rows=${[row]} />
       `}
     <//>
