@@ -58,13 +58,24 @@ Co<void> Admission::serveRequests() {
 }
 
 kj::Promise<Admission::Permit> Admission::nextListing(int16_t api, uint32_t application) {
-  Queue& queue = listings_[api];
+  return nextPermit(listings_[api], application);
+}
+
+kj::Promise<Admission::Permit> Admission::nextLargeRequest(uint32_t application) {
+  return nextPermit(largeRequests_, application);
+}
+
+kj::Promise<Admission::Permit> Admission::nextPermit(Queue& queue, uint32_t application) {
   kj::Promise<Permit> granted = queue.add(application);
-  if (!std::exchange(queue.isServed, true)) tasks_.add(serveListings(queue));
+  if (!std::exchange(queue.isServed, true)) tasks_.add(servePermits(queue));
   return granted;
 }
 
-Co<void> Admission::serveListings(Queue& queue) {
+Co<void> Admission::servePermits(Queue& queue) {
+  const auto lacksMemory = [&] {
+    const auto waits = [](const auto& entry) { return !entry.second.isEmpty(); };
+    return pool_.spent() || (&queue == &largeRequests_ && pool_.isHalfSpent() && std::ranges::any_of(listings_, waits));
+  };
   while (!queue.isEmpty()) {
     auto done = kj::newPromiseAndFulfiller<size_t>();
     queue.grantNext(kj::mv(done.fulfiller));
@@ -72,7 +83,7 @@ Co<void> Admission::serveListings(Queue& queue) {
       return kLargeListingBytes;
     });
     const Duration wait = kListingAwaitedFor * std::min(bytes, kLargeListingBytes) / kLargeListingBytes;
-    for (const Instant end = shard_.now() + wait; pool_.spent() && shard_.now() < end;) co_await shard_.after(kTurnMax);
+    for (const Instant end = shard_.now() + wait; lacksMemory() && shard_.now() < end;) co_await shard_.after(kTurnMax);
     co_await yieldToOthers(shard_);
   }
   queue.isServed = false;

@@ -27,6 +27,10 @@ class Admission {
   using Permit = kj::Own<kj::PromiseFulfiller<size_t>>;
   kj::Promise<Permit> nextListing(int16_t api, uint32_t application);
 
+  // A decoded request takes several times the memory of its frame. So the shard reads large requests one at a time,
+  // and leaves half of that memory to waiting listings. The caller fulfills the result with the decoded size.
+  kj::Promise<Permit> nextLargeRequest(uint32_t application);
+
   // Resolves when Pool::login has done the work of the logins that have begun.
   Co<void> nextLogin();
 
@@ -44,12 +48,13 @@ class Admission {
   };
 
   Co<void> serveRequests();
-  Co<void> serveListings(Queue& queue);
+  kj::Promise<Permit> nextPermit(Queue& queue, uint32_t application);
+  Co<void> servePermits(Queue& queue);
 
   Shard& shard_;
   const BufferPool& pool_;
   Account logins_;
-  Queue requests_;
+  Queue requests_, largeRequests_;
   std::map<int16_t, Queue> listings_;
   Tasks tasks_;
 };

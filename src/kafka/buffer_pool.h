@@ -104,6 +104,7 @@ class BufferPool {
   kj::Promise<BufferRef> acquire(size_t bytes, Claim claim);
   // At least `bytes`, or an empty reference if the read-ahead budget is spent.
   BufferRef takeReadAhead(size_t bytes);
+  bool hasMuchReadAhead() const { return readAhead_.budget().room() > readAhead_.budget().limit() / 2; }
 
   const Budget& dataBudget() const { return data_.budget(); }
   Loan tryBacklog(size_t frameBytes) { return backlog_.tryBorrow(backlogFor(frameBytes)); }
@@ -114,6 +115,7 @@ class BufferPool {
   void count(size_t bytes);
   void uncount(size_t bytes);
   bool spent() const { return messages_.budget().room() == 0; }
+  bool isHalfSpent() const { return messages_.budget().room() < messages_.budget().limit() / 2; }
   // The memory that one response may take for its decompressed records, up to `bytesWanted`.
   Loan lendToResponse(uint64_t bytesWanted);
 

@@ -32,7 +32,7 @@ constexpr uint64_t kSlowestBytesPerSecond = 64 << 10;  // a frame may take longe
 // While other clients wait for the memory that a response holds, its client has this long, plus a second per MiB.
 constexpr Duration kReadUnderPressureWithin = 5s;
 constexpr Duration kThrottleCheckEvery = 1s;  // a throttled client resumes this soon after its quota has changed
-constexpr size_t kLargeFetchBytes = 4_KiB;
+constexpr size_t kLargeRequestBytes = 4_KiB;
 constexpr Duration kResumeCheckEvery = 100ms;
 
 void nameApplication(Session& session) {
@@ -251,10 +251,11 @@ Connection::Overdue Connection::overdue(Instant now) const {
   return Overdue::no;
 }
 
-void Connection::reject(const std::string& mistake) {
-  security::recordRefusal(server_.audit().incidents(), session_.principal, security::kConnectionRequest,
-                          "Listener:" + session_.listener.name, {Error::invalidRequest, "the client " + mistake},
-                          server_.shard().wallNow());
+void Connection::reject(const std::string& mistake, bool isRecorded) {
+  if (!isRecorded)
+    security::recordRefusal(server_.audit().incidents(), session_.principal, security::kConnectionRequest,
+                            "Listener:" + session_.listener.name, {Error::invalidRequest, "the client " + mistake},
+                            server_.shard().wallNow());
   server_.shard().log().warning("bad-request", "{} {}; closing the connection (listener {}, {})", describePeer(),
                                 mistake, session_.listener.name, session_.listener.listen.toString());
 }
@@ -285,10 +286,14 @@ Co<void> Connection::receive() {
         backlog_ = server_.pool().tryBacklog(reader_.nextBytes());
         if (!backlog_ && unwritten_->needsLoan()) co_await whenBacklogHasRoom();
       }
-      // Most of the work for a new list of partitions follows on other shards, where no turn counts it.
-      if (*key == wire::FetchRequest::kApiKey && session_.fetch == nullptr && reader_.nextBytes() > kLargeFetchBytes) {
+      const bool isFetch = *key == wire::FetchRequest::kApiKey;
+      const bool isDataPath = *key == wire::ProduceRequest::kApiKey || (isFetch && session_.fetch != nullptr);
+      if (!isDataPath && reader_.nextBytes() > kLargeRequestBytes) {
         frameSince_.reset();
-        listing_ = co_await server_.admission().nextListing(*key, session_.application);
+        // Most of the work for a new list of partitions follows on other shards, where no turn counts it.
+        auto granted = isFetch ? server_.admission().nextListing(*key, session_.application)
+                               : server_.admission().nextLargeRequest(session_.application);
+        permit_ = co_await kj::mv(granted);
       }
       if (!server_.admission().hasTime() && server_.shard().now() >= ownTurnEnd) {
         frameSince_.reset();
@@ -308,6 +313,7 @@ Co<void> Connection::receive() {
       } else if (!start(std::move(frame))) {
         co_return;
       }
+      permit_ = nullptr;
       isLoggingIn_ |= !login_.isOpen();
       continue;
     }
@@ -337,6 +343,8 @@ Co<void> Connection::receive() {
       continue;
     }
     if (count == 0) {
+      // Other clients wait for a slow sender only while many frames have begun.
+      if (permit_ && server_.pool().hasMuchReadAhead()) permit_->fulfill(0);
       if (!open) break;
       if (reader_.partial() && !frameSince_) frameSince_ = server_.shard().now();
       count = co_await stream_->tryRead(space.data(), 1, space.size());
@@ -435,7 +443,7 @@ bool Connection::start(Frame frame) {
                   .correlationId = correlationId,
                   .body = reader,
                   .received = now};
-  request.listing = kj::mv(listing_);
+  if (key == wire::FetchRequest::kApiKey) request.listing = kj::mv(permit_);
   updateQuotas();
   // The client has not waited: it has gone, or this request is the first to tell its name.
   if (key == wire::ProduceRequest::kApiKey && !std::exchange(mayProduce_, true) && quotas_.produceArrears(now) > 0s) {
@@ -477,6 +485,7 @@ void Connection::serve(Request request, Serve handler) {
                      finished(pending, std::move(response));
                    }).eagerlyEvaluate([this](kj::Exception&& e) { abort_->reject(kj::mv(e)); });
   pending.count(pending.request.decodedBytes);
+  if (permit_) permit_->fulfill(size_t{pending.request.decodedBytes});
 }
 
 void Connection::finished(Pending& pending, Response&& response) {
@@ -527,7 +536,7 @@ Co<void> Connection::transmit() {
     co_await chargingTime([&] { return send(answers); });
     writingSince_.reset();
     if (!answers.back()->response.closeBecause.empty()) {
-      reject(answers.back()->response.closeBecause);
+      reject(answers.back()->response.closeBecause, answers.back()->response.isRefusalRecorded);
       abort_->fulfill();
       co_return;
     }

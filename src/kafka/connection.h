@@ -87,7 +87,7 @@ class Connection {
   auto chargingTime(Work work);
   void watchPeer();
   void endLongPolls();
-  void reject(const std::string& mistake);
+  void reject(const std::string& mistake, bool isRecorded = false);
   Co<void> send(std::vector<std::unique_ptr<Pending>>& answers);
   Co<void> sendWithSlices(Response& response);
   std::string describePeer() const;
@@ -100,8 +100,8 @@ class Connection {
   Login login_;
   FrameReader reader_;
   kj::Own<UnwrittenFrames> unwritten_;
-  Loan backlog_;                                   // for the frame that is being read
-  kj::Own<kj::PromiseFulfiller<size_t>> listing_;  // the permit of the next frame
+  Loan backlog_;                                  // for the frame that is being read
+  kj::Own<kj::PromiseFulfiller<size_t>> permit_;  // of the next frame, see admission.h
 
   kj::Own<kj::PromiseFulfiller<void>> abort_;
   kj::Promise<void> aborted_;

@@ -60,8 +60,9 @@ struct FileSlice {
 struct Response {
   Buffer bytes;  // with the length in front; empty: nothing is sent
   wire::Splices splices;
-  std::vector<FileSlice> slices;  // one per splice
-  std::string closeBecause;       // not empty: the connection closes instead, and the log says this
+  std::vector<FileSlice> slices;   // one per splice
+  std::string closeBecause;        // not empty: the connection closes instead, and the log says this
+  bool isRefusalRecorded = false;  // the close is no incident of its own
 
   static Response close(std::string because) { return {.closeBecause = std::move(because)}; }
 };

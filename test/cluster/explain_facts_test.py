@@ -5,6 +5,7 @@ import struct
 import time
 import uuid
 
+import records
 from api import api_node
 from api_users import cluster_with_users, login_of
 from explanations import concerns, screen, wait_for
@@ -13,7 +14,7 @@ from logins import Client, flags
 from quorum import Quorum
 from shell import Shell
 from traffic import place, send
-from transactional import text
+from transactional import Producer, text
 from wire import eventually
 
 
@@ -29,6 +30,37 @@ def test_only_the_quota_that_throttles_is_blamed():
             offsets = itertools.count(1)
             slow = wait_for(node, "group g", "consumer-slow", meanwhile=lambda: member.commit({0: next(offsets)}))
         assert "change" not in slow and "found no cause" in slow["evidence"][-1], slow
+
+
+def test_a_shared_transactional_id_and_misspelt_topics_are_named():
+    with api_node(*flags(PATIENT)) as node, Shell(node.address) as sh:
+        sh("mq topic create orders && mq topic create order && mq group seek g orders=0")
+        append(node, "orders", 0, 100, int(time.time() * 1000) - 3_600_000)
+        first, second = Producer(node, "pay"), Producer(node, "pay")
+        for producer in first, second:
+            producer.init()
+            producer.add("orders", [0])
+            assert producer.write("orders", 0, [b"x"]) == 0
+        second.end(True)
+        with ClassicMember(node, "g", "order").join():
+            def fail():
+                first.write("orders", 0, [b"x"])
+                send(node, "odrers")
+            fenced = wait_for(node, "", "request-refused", "transactional.id 'pay'", "mq txn list", meanwhile=fail)
+            sh(fenced["next"])
+            wait_for(node, "", "request-refused", "Topic:odrers", "mq topic list", meanwhile=fail)
+            wait_for(node, "group g", "partitions-unassigned", "subscribe to other topics: order.")
+
+
+def test_a_refused_produce_with_acks_0_is_one_finding():
+    with api_node(*flags(PATIENT)) as node:
+        node.mq("topic", "create", "t", "-c", "max.message.bytes=1000")
+        for _ in range(6):
+            with records.Client(node.port, 60) as client:
+                client.send(records.produce("t", 0, records.batch([os.urandom(5000)], int(time.time() * 1000)), 0, 1))
+                assert client.closed(60)
+        wait_for(node, "", "request-refused", "MESSAGE_TOO_LARGE")
+        assert [one["cause"] for one in concerns(node)].count("request-refused") == 1
 
 
 def test_a_slow_poll_is_no_reason_to_skip_a_record():

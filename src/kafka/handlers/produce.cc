@@ -220,7 +220,8 @@ Response answer(Request& request, int16_t acks, wire::ProduceResponse& response)
   if (first != Error::none) settleErrors(request, response);
   if (acks != 0) return respond(request, response);
   if (first == Error::none) return {};
-  return Response::close(fmt::format("sent a Produce with acks=0 that failed with {}", first));
+  return {.closeBecause = fmt::format("sent a Produce with acks=0 that failed with {}", first),
+          .isRefusalRecorded = true};
 }
 
 Co<Response> whenSettled(Request& request, kj::Promise<void> settled, kj::Own<Appends> appends, int16_t acks,
