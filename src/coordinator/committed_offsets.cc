@@ -68,4 +68,10 @@ const CommittedOffsets::Entry* CommittedOffsets::find(std::string_view name, int
   return at == found->second.entries.end() || at->partition != partition ? nullptr : &*at;
 }
 
+uint64_t CommittedOffsets::count() const {
+  uint64_t offsets = 0;
+  for (const auto& [name, topic] : topics_) offsets += topic.entries.size();
+  return offsets;
+}
+
 }  // namespace mq::coordinator

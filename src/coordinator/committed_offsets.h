@@ -52,6 +52,7 @@ class CommittedOffsets {
   WallMs lastCommit() const { return lastCommit_; }
   bool empty() const { return topics_.empty(); }
   uint64_t bytes() const { return bytes_; }  // of memory, roughly
+  uint64_t count() const;
   static uint64_t bytesOf(std::string_view metadata) { return 56 + (metadata.empty() ? 0 : 64 + metadata.size()); }
 
  private:

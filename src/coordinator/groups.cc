@@ -82,7 +82,7 @@ void Groups::join(const Caller& caller, wire::JoinGroupRequest asked, const Now&
   } else if (find(id)->isEmpty()) {  // only this second request of a first member is kept
     uint64_t bytes = 0;
     for (const auto& protocol : asked.protocols) bytes += protocol.metadata.view().size();
-    may = admitGrowth(id, bytes, now, effects);
+    if (bytes > find(id)->memberBytesMax) may = admitGrowth(id, bytes, now, effects);
   }
   if (!may) return effects.answer(std::move(answer), may.failure());
   if (!becomeClassic(id, effects)) {
@@ -539,6 +539,10 @@ void Groups::loaded(const Now& now) {
   nextSweep_ = saturatingAdd(now.instant, settings_.offsetsCheckEvery);
   for (auto& [id, group] : groups_) {
     group.memberBytesMax = group.memberBytes = group.memberMemory();
+    group.offsetBytesAdmitted = group.offsets.bytes();
+    // One open transaction may have a copy of each offset.
+    group.pendingBytesAdmitted =
+        group.offsets.bytes() + group.offsets.count() * static_cast<uint64_t>(PendingOffsets::bytesOf(""));
     weigh(id, group);
     group.classic->restart(now);
     if (group.consumer) group.consumer->restart(now);

@@ -158,6 +158,8 @@ class Groups final : public StateMachine {
     std::optional<Instant> wake;  // its entry in wakes_
     Loan memory;
     uint64_t memberBytes = 0, memberBytesMax = 0;  // memberMemory() after the last step, and after any
+    size_t membersMax = 0;
+    uint64_t offsetBytesAdmitted = 0, pendingBytesAdmitted = 0;
     uint64_t memberMemory() const { return consumer ? consumer->memberMemory() : classic->memberMemory(); }
   };
 
@@ -191,7 +193,10 @@ class Groups final : public StateMachine {
   // The node's memory for groups, in groups_memory.cc. The sizes are estimates.
   void weigh(const std::string& id, Group& group);
   void weighMembers(const std::string& id, Group& group);
-  Result<void> admitGrowth(const std::string& id, uint64_t bytes, const Now& now, Effects& effects);
+  Result<void> admitGrowth(const std::string& id, uint64_t bytes, const Now& now, Effects& effects,
+                           std::optional<uint32_t> family = {});
+  // A group that returns to a size which it has had is never refused.
+  bool admitOffsets(const std::string& id, uint64_t bytes, bool isPending, const Now& now, Effects& effects);
   Result<void> admitMember(const std::string& id, const Now& now, Effects& effects);
   void drop(std::map<std::string, Group>::iterator at);
   bool isNothing(const std::string& id, const Group& group) const;

@@ -1,17 +1,27 @@
 // Groups: their share of the node's memory.
 #include "base/crc32c.h"
 #include "base/escape.h"
+#include "base/name_pattern.h"
 #include "coordinator/groups.h"
 
 namespace mq::coordinator {
 namespace {
 
-constexpr uint64_t kMemberMemory = 1000, kPendingOffsetMemory = 400, kAssignedPartitionMemory = 250;
+constexpr uint64_t kMemberMemory = 1000, kAssignedPartitionMemory = 250;
 
 uint64_t emptyGroupMemory(const std::string& id) { return 2500 + 3 * id.size(); }
 
 // It is judged by itself, and not with new groups of similar names.
-TableShare::Holder existingGroup(const std::string& id) { return {crc32c(asBytes(id), 1)}; }
+TableShare::Holder existingGroup(const std::string& id, std::optional<uint32_t> family = {}) {
+  return {crc32c(asBytes(id), 1), family};
+}
+
+// Existing groups of similar names. The families of new groups are the lengths of their names, which are lower.
+uint32_t similarGroups(const std::string& id) { return 128 + patternHash(id) % 123; }
+
+size_t memberCountOf(const auto& group) {
+  return group.consumer ? group.consumer->memberCount() : group.classic->memberCount() + group.classic->pendingCount();
+}
 
 template <class Protocols>
 uint64_t memoryOfProtocols(const Protocols& protocols) {
@@ -43,13 +53,13 @@ uint64_t ConsumerGroup::memberMemory() const {
 }
 
 void Groups::weigh(const std::string& id, Group& group) {
-  const size_t members =
-      group.consumer ? group.consumer->memberCount() : group.classic->memberCount() + group.classic->pendingCount();
+  const size_t members = memberCountOf(group);
+  group.membersMax = std::max(group.membersMax, members);
   if (!group.memory) group.memory = account_.overdraw(0);
   group.memory.resize(emptyGroupMemory(id) * (group.consumer ? 2 : 1) + group.offsets.bytes() +
                       (group.consumer ? group.consumer->stateMemory() : 0) + members * kMemberMemory +
                       group.memberBytes);
-  pendingMemory_.resize(pending_.size() * kPendingOffsetMemory + pending_.metadataBytes());
+  pendingMemory_.resize(pending_.bytes());
 }
 
 // What members subscribe to and are assigned is known only after their admission, so it counts against the next one.
@@ -63,12 +73,13 @@ void Groups::weighMembers(const std::string& id, Group& group) {
   weigh(id, group);
 }
 
-Result<void> Groups::admitGrowth(const std::string& id, uint64_t bytes, const Now& now, Effects& effects) {
+Result<void> Groups::admitGrowth(const std::string& id, uint64_t bytes, const Now& now, Effects& effects,
+                                 std::optional<uint32_t> family) {
   const Group* group = find(id);
   const bool isNew = group == nullptr || isNothing(id, *group);
   const bool isAdmitted =
       isNew ? settings_.memory->admits(TableShare::Holder::named(id), emptyGroupMemory(id) + bytes, now.instant)
-            : settings_.memory->admits(existingGroup(id), bytes, now.instant, TableShare::Entry::continues);
+            : settings_.memory->admits(existingGroup(id, family), bytes, now.instant, TableShare::Entry::continues);
   if (isAdmitted) return {};
   const std::string why = settings_.memory->whyRefused("groups");
   effects.notes.push_back({"client-state-full", fmt::format("group {}: {}", quoteShort(id), why)});
@@ -76,7 +87,18 @@ Result<void> Groups::admitGrowth(const std::string& id, uint64_t bytes, const No
 }
 
 Result<void> Groups::admitMember(const std::string& id, const Now& now, Effects& effects) {
+  if (const Group* group = find(id); group != nullptr && memberCountOf(*group) < group->membersMax) return {};
   return admitGrowth(id, kMemberMemory, now, effects);
+}
+
+bool Groups::admitOffsets(const std::string& id, uint64_t bytes, bool isPending, const Now& now, Effects& effects) {
+  Group& group = *find(id);
+  const uint64_t wanted = (isPending ? pending_.bytesOfGroup(id) : group.offsets.bytes()) + bytes;
+  uint64_t& admitted = isPending ? group.pendingBytesAdmitted : group.offsetBytesAdmitted;
+  if (wanted <= admitted + admitted / 8) return true;  // metadata varies in length
+  if (!admitGrowth(id, wanted - admitted, now, effects, similarGroups(id))) return false;
+  admitted = wanted;
+  return true;
 }
 
 }  // namespace mq::coordinator

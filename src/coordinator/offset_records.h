@@ -16,13 +16,10 @@ std::vector<TopicIdPartition> committedPartitions(const Request& request) {
 
 template <class Asked, class Response>
 Response Groups::recordOffsets(Asked& asked, int64_t expireTimestamp, const Now& now, Effects& effects) {
+  constexpr bool kIsPending = requires { asked.producerId; };
   Response response;
-  size_t bytes = 0, growth = 0;
+  size_t bytes = 0, pending = 0, added = 0, replaced = 0;
   const CommittedOffsets& stored = findOrMake(asked.groupId).offsets;
-  // Metadata that varies in length must not add up, so it counts only where it endangers the table.
-  const Budget& table = settings_.memory->budget();
-  const bool countsMetadata =
-      table.room() == 0 || (settings_.memory->isTight() && stored.bytes() > table.limit() / 128);
   Error refused = Error::none;
   for (auto& topic : asked.topics) {
     auto& told = response.topics.emplace_back();
@@ -37,15 +34,12 @@ Response Groups::recordOffsets(Asked& asked, int64_t expireTimestamp, const Now&
         continue;
       }
       if (refused != Error::none) continue;
-      // A group that replaces its offsets by others of about their size is never refused.
-      const auto* old = stored.find(topic.name, partition.partitionIndex);
-      constexpr size_t kSameSizeBytes = 128;
-      bool grows = old == nullptr ||
-                   (countsMetadata && metadata.size() / kSameSizeBytes > old->metadataText().size() / kSameSizeBytes);
-      if constexpr (requires { asked.producerId; })  // each open transaction has a copy
-        grows |= pending_.isHeldOnlyByOthers({asked.groupId, topic.name, partition.partitionIndex},
-                                             ProducerId(asked.producerId));
-      if (grows) growth += CommittedOffsets::bytesOf(metadata);
+      if constexpr (kIsPending) {  // each open transaction has a copy
+        pending += static_cast<size_t>(PendingOffsets::bytesOf(metadata));
+      }
+      added += CommittedOffsets::bytesOf(metadata);
+      if (const auto* old = stored.find(topic.name, partition.partitionIndex))
+        replaced += CommittedOffsets::bytesOf(old->metadataText());
       wire::OffsetCommitValue value;
       value.offset = partition.committedOffset;
       value.leaderEpoch = partition.committedLeaderEpoch;
@@ -58,7 +52,10 @@ Response Groups::recordOffsets(Asked& asked, int64_t expireTimestamp, const Now&
       refused = effects.admit(bytes, Error::invalidCommitOffsetSize);
     }
   }
-  if (refused == Error::none && growth > 0 && !admitGrowth(asked.groupId, growth, now, effects))
+  const auto admits = [&](size_t growth, bool isPending) {
+    return growth == 0 || admitOffsets(asked.groupId, growth, isPending, now, effects);
+  };
+  if (refused == Error::none && (!admits(added - std::min(added, replaced), false) || !admits(pending, true)))
     refused = Error::invalidCommitOffsetSize;
   if (refused != Error::none) {  // a commit is atomic
     effects.records.clear();

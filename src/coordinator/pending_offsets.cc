@@ -5,7 +5,7 @@ namespace mq::coordinator {
 void PendingOffsets::add(ProducerId producer, const Place& place, Offset offset) {
   offset.order = ++lastOrder_;
   auto [at, isNew] = byProducer_[producer].try_emplace(place);
-  metadataBytes_ += offset.offset.metadata.size() - at->second.offset.metadata.size();
+  count(place.group, bytesOf(offset.offset.metadata) - (isNew ? 0 : bytesOf(at->second.offset.metadata)));
   at->second = std::move(offset);
   if (isNew) ++size_;
   byPlace_[place].insert(producer);
@@ -25,7 +25,7 @@ void PendingOffsets::remove(const Place& place) {
   if (found == byPlace_.end()) return;
   for (ProducerId producer : found->second) {
     auto of = byProducer_.find(producer);
-    metadataBytes_ -= of->second.at(place).offset.metadata.size();
+    count(place.group, -bytesOf(of->second.at(place).offset.metadata));
     size_ -= of->second.erase(place);
     if (of->second.empty()) byProducer_.erase(of);
   }
@@ -39,7 +39,7 @@ PendingOffsets::Offsets PendingOffsets::take(ProducerId producer) {
   byProducer_.erase(found);
   size_ -= taken.size();
   for (const auto& [place, offset] : taken) {
-    metadataBytes_ -= offset.offset.metadata.size();
+    count(place.group, -bytesOf(offset.offset.metadata));
     auto at = byPlace_.find(place);
     at->second.erase(producer);
     if (at->second.empty()) byPlace_.erase(at);
@@ -56,9 +56,16 @@ bool PendingOffsets::has(const std::string& group) const {
   return first != byPlace_.end() && first->first.group == group;
 }
 
-bool PendingOffsets::isHeldOnlyByOthers(const Place& place, ProducerId producer) const {
-  const auto found = byPlace_.find(place);
-  return found != byPlace_.end() && !found->second.contains(producer);
+uint64_t PendingOffsets::bytesOfGroup(const std::string& group) const {
+  const auto found = bytesByGroup_.find(group);
+  return found == bytesByGroup_.end() ? 0 : found->second;
+}
+
+void PendingOffsets::count(const std::string& group, int64_t bytes) {
+  bytes_ += static_cast<uint64_t>(bytes);
+  uint64_t& ofGroup = bytesByGroup_[group];
+  ofGroup += static_cast<uint64_t>(bytes);
+  if (ofGroup == 0) bytesByGroup_.erase(group);
 }
 
 std::vector<PendingOffsets::Place> PendingOffsets::placesOf(const std::string& group) const {

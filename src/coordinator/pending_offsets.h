@@ -39,18 +39,23 @@ class PendingOffsets {
 
   bool has(const std::string& group) const;
   bool has(const Place& place) const { return byPlace_.contains(place); }
-  bool isHeldOnlyByOthers(const Place& place, ProducerId producer) const;
   std::vector<Place> placesOf(const std::string& group) const;
   size_t size() const { return size_; }
-  size_t metadataBytes() const { return metadataBytes_; }
+  // Estimates of memory.
+  static int64_t bytesOf(std::string_view metadata) { return 400 + std::ssize(metadata); }
+  uint64_t bytes() const { return bytes_; }
+  uint64_t bytesOfGroup(const std::string& group) const;
 
  private:
   using Places = std::map<Place, std::set<ProducerId>>;
   Places::const_iterator firstOf(const std::string& group) const;
+  void count(const std::string& group, int64_t bytes);
 
   std::map<ProducerId, Offsets> byProducer_;
   Places byPlace_;  // in the order of groups
-  size_t size_ = 0, metadataBytes_ = 0;
+  std::map<std::string, uint64_t> bytesByGroup_;
+  uint64_t bytes_ = 0;
+  size_t size_ = 0;
   uint64_t lastOrder_ = 0;
 };
 

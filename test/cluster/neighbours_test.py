@@ -59,6 +59,53 @@ def test_a_burst_of_requests_for_named_offsets_and_fetches_of_a_huge_name_take_l
         assert node.rss_kb(peak=True) - before < 40_000
 
 
+def test_a_burst_of_large_requests_waits_in_its_sockets():
+    with Node("--set=shards=2", "--set=queued.max.request.bytes=16777216") as node, Outsider(node, "g", "t") as client:
+        node.mq("topic", "create", "t")
+        client.commit({0: 1})
+        before = node.rss_kb(peak=True)
+        topics = b"".join(string(f"orders.tenant-{number:06}") + struct.pack(">ii", 1, 0) for number in range(3000))
+        offsets = frame(9, 5, string("g") + struct.pack(">i", 3000) + topics)
+        assert storms.crowd(node.port, 300, lambda _: [frame(18, 0), offsets], 300) == 300
+        assert node.rss_kb(peak=True) - before < 50_000
+
+
+def test_similar_groups_that_all_grow_leave_room_to_others():
+    with Node(*SMALL) as node, Outsider(node, "billing", "t") as client:
+        node.mq("topic", "create", "t", "-p", "2")
+        assert {error_of(client, storms.commit(f"run-{number}", "t", 2), -2) for number in range(150)} == {0}
+        assert {error_of(client, storms.commit(f"run-{number}", "t", 2, "x" * 3000), -2) for number in range(150)} == {0, INVALID_COMMIT_SIZE}
+        assert error_of(client, storms.commit("run-149", "t", 2), -2) == 0
+        client.commit({0: 1})
+
+
+def test_transactions_of_existing_groups_go_on_beside_a_leak_after_a_restart():
+    with Node(*SMALL) as node:
+        node.mq("topic", "create", "t", "-p", "40")
+        with Outsider(node, "billing", "t") as client:
+            assert {error_of(client, storms.commit(f"app-{number}", "t", 40), -2) for number in range(30)} == {0}
+            first_refusal(client, (storms.commit(f"run-{number}", "t") for number in itertools.count()), -2)
+        assert node.stop() == 0
+        producer = Producer(node.start(), "job")
+        producer.init()
+        with Client(node.port, 60) as client:
+            for number in range(30):
+                who, group = struct.pack(">qh", producer.id, producer.epoch), string(f"app-{number}")
+                assert eventually(lambda: error_of(client, frame(25, 1, string("job") + who + group), 8) == 0, 60)
+                assert error_of(client, frame(28, 1, string("job") + group + who + storms.each_partition("t", 40, bytes(10))), -2) == 0
+                producer.end(True)
+
+
+def test_a_member_that_comes_and_goes_is_not_refused_beside_a_leak():
+    with Node(*SMALL) as node, Outsider(node, "billing", "t") as client:
+        node.mq("topic", "create", "t")
+        client.commit({0: 1})
+        first_refusal(client, (storms.commit(f"run-{number}", "t") for number in itertools.count()), -2)
+        for _ in range(300):
+            with ClassicMember(node, "billing", "t") as member:
+                member.join().leave()
+
+
 def test_leaked_producer_ids_are_refused_and_those_of_others_are_not():
     with Node(*SMALL) as node, Client(node.port, 60) as client:
         node.mq("topic", "create", "t")
