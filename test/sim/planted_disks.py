@@ -18,7 +18,7 @@ FAULTS = {
     "the directory of the copy is not synced": (COPY, "files.syncDirectory(path); });\n}", "files.exists(path); });\n}"),
     "the last records are not copied": (COPY, "  co_await copySegments(0);\n", ""),
     "the last snapshots are not copied": (COPY, "const bool isLast = static_cast<bool>(switching_);", "const bool isLast = false;"),
-    "journal entries are not released": (COPY, "kMoveDrainLimit; !isQuiet();", "kMoveDrainLimit; log_.hasJobs();"),
+    "journal entries are not released": (COPY, "kMoveDrainLimit; !isQuiet();", "kMoveDrainLimit; !switching_.mayRun();"),
     "a truncation goes unnoticed": (COPY, "!switching_ && moving_.isCancelled()", "false"),
     "a first write does not wait for its entry": (
         "src/storage/disks/placement.cc", "co_await directory.failureSignal.unlessRaised<void>(stored());", "tasks.add(stored());"),
