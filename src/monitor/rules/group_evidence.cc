@@ -71,7 +71,8 @@ std::vector<Finding> findingsOf(const GroupEvidence& group) {
     finding.weight = admin::totalOf(group.view.lags()).records;
     if (finding.isConcern()) finding.resources = resourcesOfGroup(group, finding);
     const bool isOfFetches = finding.cause == "records-skipped" && !group.status().members.empty();
-    finding.affects = isOfFetches ? finding.resources : std::vector{finding.subject->key()};
+    finding.affects = isOfFetches ? finding.keys() : std::vector{finding.subject->key()};
+    if (isOfFetches) std::erase(finding.affects, finding.subject->key());  // a Fetch names no group
   }
   return findings;
 }
