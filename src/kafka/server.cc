@@ -243,7 +243,8 @@ std::optional<Server::Endpoint> Server::endpoint(const metadata::Broker& broker,
 std::vector<Server::Endpoint> Server::endpoints(const Session& session) const {
   std::vector<Endpoint> all;
   for (const auto& [id, broker] : image().brokers()) {
-    if (broker->fenced) continue;
+    // Java's admin client waits a minute for a listed broker that then goes for good.
+    if (broker->fenced || (broker->stopping && image().replicaCount(id) == 0)) continue;
     if (auto found = endpoint(*broker, session)) all.push_back(std::move(*found));
   }
   return all;

@@ -12,7 +12,7 @@ from node import Node
 from quorum import Quorum
 from records import Client, batch, produce, produced, string
 from traffic import place, send
-from wire import eventually, frame
+from wire import eventually, frame, read_metadata
 
 NOT_LEADER, NOT_COORDINATOR, STORAGE_ERROR = 6, 16, 56
 PATIENT = ["--set=broker.session.timeout.ms=120000", "--set=replica.lag.time.max.ms=120000", "--set=shutdown.timeout.ms=120000"]
@@ -107,6 +107,15 @@ def test_a_client_that_does_not_read_can_tell_that_its_broker_has_stopped():
         assert node.stop() == 0
         assert client.receive() and client.socket.recv(1) == b""
         assert client.socket.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) != 0
+
+
+def test_a_broker_without_replicas_leaves_the_metadata_while_it_still_answers():
+    with Quorum(3) as cluster, Client(cluster[3].port, 60) as client:
+        assert eventually(lambda: len(read_metadata(cluster[3].port, [])[0]) == 3, 60)
+        client.ask(18, 0, b"")
+        cluster[3].process.send_signal(signal.SIGTERM)
+        assert eventually(lambda: client.ask(3, 1, bytes(4))[:4] == struct.pack(">i", 2), 60)
+        cluster[3].process.wait(60)
 
 
 def error_after_a_pause(sent_before):
