@@ -370,7 +370,7 @@ Plan<Result<void>> Planner::unregisterBroker(Now now, const UnregisterBrokerRequ
   const Broker* broker = now.image.broker(request.id);
   if (!broker)
     return {failure(Error::brokerIdNotRegistered, "Broker ID {} is not currently registered.", request.id), {}};
-  if (!broker->fenced)
+  if (!broker->fenced && !broker->stopping)
     return {failure(Error::invalidRequest, "broker {} is running and would register again; stop it first", request.id),
             {}};
   if (int64_t count = now.image.replicaCount(request.id); count > 0) {
