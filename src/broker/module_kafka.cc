@@ -183,7 +183,8 @@ class KafkaModule final : public Module {
     const Duration limit =
         2 * durationOfMs(node_.settings.brokerSessionTimeoutMs) + durationOfMs(node_.settings.replicaLagMaxMs);
     const bool isQuorumSilent = registration_->quorumSilence() >= limit;
-    if ((isQuorumSilent || node_.cutOffLeaders > 0) && tasks_.isEmpty()) tasks_.add(judgeLeaders(isQuorumSilent));
+    if (!tasks_.isEmpty()) return;
+    if (std::exchange(wasQuorumSilent_, isQuorumSilent) || isQuorumSilent) tasks_.add(judgeLeaders(isQuorumSilent));
   }
 
   // Whether this shard leads a partition that an in-sync replica still follows.
@@ -314,6 +315,7 @@ class KafkaModule final : public Module {
       std::make_shared<kafka::ServerBudgets>(node_.settings, node_.clientMemory.fetchListBytes);
   std::unique_ptr<kafka::Acceptor> acceptor_;
   std::pair<bool, bool> staleAndFenced_;  // as the servers were last told
+  bool wasQuorumSilent_ = false;          // as the partitions were last told
   Tasks tasks_{node_.first.log(), "leader-contact-failed"};
 };
 

@@ -30,6 +30,10 @@ Fetcher::Fetcher(Shard& shard, LeaderSessions& sessions, NodeId leader, Options 
 
 Fetcher::~Fetcher() { tasks_.cancelAll(); }
 
+bool Fetcher::hasSession() const {
+  return std::ranges::any_of(lines_, [](const auto& line) { return line->session.get() != nullptr; });
+}
+
 // --- what is followed
 
 Fetcher::Line* Fetcher::lineOf(const TopicIdPartition& id) {

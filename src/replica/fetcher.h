@@ -45,6 +45,7 @@ class Fetcher {
   void drop(const TopicIdPartition& id);
   void durable(const TopicIdPartition& id);  // its durable end moved
   bool isEmpty() const { return followed_.empty(); }
+  bool hasSession() const;
 
  private:
   struct Line {

@@ -16,6 +16,7 @@ class Following {
   void update(const Partition& partition, bool anew);
   void drop(const TopicIdPartition& id);
   void durable(const TopicIdPartition& id);
+  bool reaches(NodeId leader) const { return fetchers_.contains(leader) && fetchers_.at(leader)->hasSession(); }
 
  private:
   struct Followed {

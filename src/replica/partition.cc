@@ -352,10 +352,10 @@ Fetched Partition::fetch(const Fetch& request) {
   fetched.leaderEpoch = leaderEpoch_;
   fetched.leader = leader_;
   const bool follows =
-      ((request.followerMayServe && isInSync_) || request.isOfAnyReplica) && isFollower() && !isCutting_;
+      ((request.followerMayServe && isInSync_ && !isCutOff_) || request.isOfAnyReplica) && isFollower() && !isCutting_;
   fetched.error = epochProblem(request.currentLeaderEpoch);
   if (fetched.error == Error::none && leader_ != self_ && !follows) fetched.error = Error::notLeaderOrFollower;
-  if (fetched.error == Error::none && (needsTierSeed_ || isCutOff_ || isCutting_))
+  if (fetched.error == Error::none && (needsTierSeed_ || (isCutOff_ && !follows) || isCutting_))
     fetched.error = Error::notLeaderOrFollower;
   if (fetched.error == Error::none && log_->offlineReason())
     fetched.error = request.isOfAnyReplica ? Error::kafkaStorageError : storageError();

@@ -290,6 +290,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   bool isThrottled(NodeId replica) const;
 
   bool waitsForDisk() { return log_ != nullptr && !log_->admitsAppends(); }
+  DiskIndex disk() const { return log_ != nullptr ? log_->disk() : kHomeDisk; }
 
   // --- damage and lack of space (Healer)
 
@@ -309,11 +310,11 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   bool takeLackOfSpace() { return repair_.takeLackOfSpace(); }
   void withdrawalForSpaceAnswered(bool isGranted) { repair_.withdrawalAnswered(isGranted, shard_.now()); }
 
-  // --- a leader that is cut off
+  // --- a replica that is cut off
 
   // While the node hears nothing of the quorum, a leader that also hears no replica that could replace it serves no
-  // client. Returns whether that is so.
-  bool judgeContact(bool isQuorumSilent);
+  // client. Nor does a follower that cannot reach its leader. Returns whether this is such a leader.
+  bool judgeContact(bool isQuorumSilent, bool reachesLeader);
   bool isCutOff() const { return isCutOff_; }
 
   // --- tiered storage (tier/)

@@ -68,10 +68,10 @@ void Partition::noteLackOfSpace() {
   if (isInSync_ && repair_.noteLackOfSpace(isLeader(), shard_.now())) callHealer();
 }
 
-bool Partition::judgeContact(bool isQuorumSilent) {
-  const bool isCutOff = isQuorumSilent && !stopped_ && isLeader() && asLeader_.mayHaveBeenReplaced();
+bool Partition::judgeContact(bool isQuorumSilent, bool reachesLeader) {
+  const bool isCutOff = isQuorumSilent && !stopped_ && (isLeader() ? asLeader_.mayHaveBeenReplaced() : !reachesLeader);
   if (std::exchange(isCutOff_, isCutOff) != isCutOff && isCutOff) watcher_.changed(*this);
-  return isCutOff;
+  return isCutOff && isLeader();
 }
 
 kj::Promise<Result<Buffer>> Partition::copy(Offset from) {

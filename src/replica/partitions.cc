@@ -416,7 +416,8 @@ Co<bool> Partitions::prepareHandOvers(std::vector<controller::HandOver> handOver
 
 size_t Partitions::judgeContact(bool isQuorumSilent) {
   size_t cutOff = 0;
-  for (auto& [id, partition] : partitions_) cutOff += partition->judgeContact(isQuorumSilent);
+  for (auto& [id, partition] : partitions_)
+    cutOff += partition->judgeContact(isQuorumSilent, following_ && following_->reaches(partition->leader()));
   return cutOff;
 }
 

@@ -11,7 +11,7 @@ class Consumer(Client):
     """Reads topic t with Fetch v11. `offsets` has the next offset of each partition, in the order of its requests."""
 
     def __init__(self, node, partitions, has_session=True, rack=""):
-        super().__init__(node.port, timeout=60)
+        super().__init__(node.port, timeout=60, host=node.host)
         self.offsets, self.named, self.rack = dict.fromkeys(partitions, 0), {}, rack
         self.session, self.epoch = 0, 0 if has_session else -1
 

@@ -1,7 +1,9 @@
 """Three nodes, each in a network namespace of its own, between which packets vanish: both ways, or one. Clients reach all."""
+import struct
 import subprocess
 import sys
 
+from many_shards import Consumer
 from quorum import Quorum
 from quorum_test import Load, check, quorum_rows
 from replicas_test import send
@@ -27,6 +29,12 @@ def is_acknowledged(node, acks=-1):
         return False
 
 
+def serves_consumers(node, partition):
+    with Consumer(node, [partition], has_session=False) as consumer:
+        consumer.send_fetch(0)
+        return struct.unpack_from(">h", consumer.receive(), 29)[0] == 0
+
+
 def sees_all_in_sync(cluster, node):
     try:
         return len(cluster.describe("probe", node)[0]["isr"]) == 3
@@ -44,15 +52,19 @@ def main():
             victim = quorum_rows(cluster)[0] if ways == "from" else cluster.leader_id("probe")
             others = [n for n in cluster.nodes if n != victim]
             cuts = [(victim, n) if way == "from" else (n, victim) for way in ways.split() for n in others]
+            followed = next((index for index, row in cluster.describe("t").items() if row["leader"] != victim), 0)
+            assert eventually(lambda: serves_consumers(cluster[victim], followed), 60)
             # To a network card that is not there: unlike a missing route, that tells the sender nothing.
             ip(*(f"-n n{a} neighbour replace 10.9.0.{b} lladdr 02:00:00:00:00:99 dev eth0" for a, b in cuts))
             assert not is_acknowledged(cluster[victim]), ways
             assert eventually(lambda: any(is_acknowledged(cluster[n]) for n in others), 30), cluster.logs()
             if ways == "from to":  # it ends up refusing even what needs no follower
                 assert eventually(lambda: not is_acknowledged(cluster[victim], acks=1), 60, 0.5), cluster.logs()
+                assert eventually(lambda: not serves_consumers(cluster[victim], followed), 60, 0.5), cluster.logs()
             ip(*(f"-n n{a} neighbour delete 10.9.0.{b} dev eth0" for a, b in cuts))
             assert eventually(lambda: all(sees_all_in_sync(cluster, node) for node in cluster.nodes.values()), 40), cluster.logs()
             cluster.wait_in_sync("t")
+            assert eventually(lambda: serves_consumers(cluster[victim], followed), 60)
         check(cluster, "t", load.end())
         for topic in ("t", "probe"):
             cluster.wait_equal(topic)
