@@ -92,8 +92,8 @@ class Node::Impl {
   Co<bool> stop() {
     // A cancelled start may have left calls on other shards. Their results arrive before these do.
     if (!node_.hasServed) co_await node_.onShards(node_.shards, [](ShardBase&) {});
-    co_await inOrder(&Module::leave);
     node_.phase = Phase::stopping;
+    co_await inOrder(&Module::leave);
     co_await inOrder(&Module::interrupt);
     node_.options.plugins->stop();
     co_await inReverse(&Module::drain);

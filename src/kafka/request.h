@@ -44,7 +44,6 @@ struct Request {
 
 // Before a handler builds a response that may be far larger than its request (admission.h). It frees the frame.
 Co<void> admitListing(Request& request);
-inline constexpr int64_t kUnlistedPartitionsMax = 100;  // a request about more is a listing
 
 struct PlainRange;
 

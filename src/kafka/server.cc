@@ -23,6 +23,7 @@ bool isShownOnceUsed(const Api& api) {
   return api.name.contains("Telemetry") || api.name.contains("Share") || api.name.contains("Streams");
 }
 constexpr Duration kDrainAtMost = 2s;
+constexpr size_t kDeletedTopicsMax = 100;
 
 }  // namespace
 
@@ -67,7 +68,16 @@ void Server::imageChanged(const metadata::Delta& delta) {
   for (const metadata::TopicRef& topic : delta.deleted) {
     fetched_.erase(fetched_.lower_bound({topic->id, 0}), fetched_.upper_bound({topic->id, INT32_MAX}));
     registry_.forgetTopic(topic->name);
+    deletedTopics_.emplace_front(topic->id, topic->name);
+    if (deletedTopics_.size() > kDeletedTopicsMax) deletedTopics_.pop_back();
   }
+}
+
+std::optional<std::string> Server::nameOfTopic(const TopicId& id) const {
+  if (const metadata::TopicRef topic = image().topic(id)) return topic->name;
+  for (const auto& [deleted, name] : deletedTopics_)
+    if (deleted == id) return name;
+  return std::nullopt;
 }
 
 void Server::countFetched(const TopicIdPartition& id, uint64_t bytes) {
@@ -240,11 +250,21 @@ std::optional<Server::Endpoint> Server::endpoint(const metadata::Broker& broker,
   return endpoint;
 }
 
+// Java's admin client waits a minute for a listed broker that then goes for good.
+bool Server::isListed(const metadata::Broker& broker) const {
+  return !broker.fenced && !(broker.stopping && image().replicaCount(broker.id) == 0);
+}
+
+NodeId Server::brokerForAdmins(const std::vector<Endpoint>& listed) const {
+  const auto working =
+      std::ranges::find_if(listed, [this](const Endpoint& each) { return image().broker(each.node)->mayHold(); });
+  return working != listed.end() ? working->node : listed.empty() ? kNoNode : listed.front().node;
+}
+
 std::vector<Server::Endpoint> Server::endpoints(const Session& session) const {
   std::vector<Endpoint> all;
   for (const auto& [id, broker] : image().brokers()) {
-    // Java's admin client waits a minute for a listed broker that then goes for good.
-    if (broker->fenced || (broker->stopping && image().replicaCount(id) == 0)) continue;
+    if (!isListed(*broker)) continue;
     if (auto found = endpoint(*broker, session)) all.push_back(std::move(*found));
   }
   return all;

@@ -5,6 +5,7 @@
 // Handlers reach partitions of other shards through partitionsOf(), whose objects are touched only by tasks posted
 // there.
 #pragma once
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -134,7 +135,10 @@ class Server : public admin::Context {
     std::optional<std::string> rack;
   };
   std::optional<Endpoint> endpoint(const metadata::Broker& broker, const Session& session) const;
-  std::vector<Endpoint> endpoints(const Session& session) const;  // of all live brokers, by id
+  std::optional<std::string> nameOfTopic(const TopicId& id) const;  // also if it was deleted lately
+  bool isListed(const metadata::Broker& broker) const;
+  std::vector<Endpoint> endpoints(const Session& session) const;      // of all listed brokers, by id
+  NodeId brokerForAdmins(const std::vector<Endpoint>& listed) const;  // what clients take for the controller
 
  private:
   Co<void> sweep();
@@ -153,6 +157,7 @@ class Server : public admin::Context {
     metrics::Registration shown;
   };
   std::map<TopicIdPartition, Fetched> fetched_;
+  std::deque<std::pair<TopicId, std::string>> deletedTopics_;  // the latest first
   std::optional<Instant> awakeAt_, resumedAt_;
   BufferPool pool_;
   Admission admission_{shard(), pool_, budgets_->logins};

@@ -1,5 +1,7 @@
 """What clients see while leaders and coordinators move on purpose, or because a broker cannot serve."""
 import concurrent.futures
+import contextlib
+import http.client
 import json
 import signal
 import socket
@@ -8,7 +10,7 @@ import time
 
 from group_members import until_ready
 from many_shards import Consumer, append
-from node import Node
+from node import Node, free_port
 from quorum import Quorum
 from records import Client, batch, produce, produced, string
 from traffic import place, send
@@ -115,7 +117,22 @@ def test_a_broker_without_replicas_leaves_the_metadata_while_it_still_answers():
         client.ask(18, 0, b"")
         cluster[3].process.send_signal(signal.SIGTERM)
         assert eventually(lambda: client.ask(3, 1, bytes(4))[:4] == struct.pack(">i", 2), 60)
+        assert client.ask(60, 0, bytes(3)).count(b"127.0.0.1") == 2  # DescribeCluster
         cluster[3].process.wait(60)
+
+
+def test_a_stopping_broker_attracts_neither_admin_clients_nor_load_balancers():
+    port = free_port()
+    with Quorum(3, prepare=lambda number, node: number == 1 and node.arguments.extend(["--http-listen", f"127.0.0.1:{port}"])) as cluster:
+        cluster.create("t")
+        cluster.wait_in_sync("t")
+        with Client(cluster[1].port, 60) as client, contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=60)) as probe:
+            client.ask(18, 0, b"")
+            cluster[1].process.send_signal(signal.SIGTERM)
+            assert eventually(lambda: client.ask(3, 1, bytes(4))[-8:-4] == struct.pack(">i", 2), 60)  # the controller's id
+            probe.request("GET", "/readyz")
+            assert probe.getresponse().status == 503
+        cluster[1].process.wait(60)
 
 
 def error_after_a_pause(sent_before):

@@ -33,16 +33,16 @@ Co<wire::DescribeClusterResponse> describeCluster(Request& request, wire::Descri
   }
   response.clusterId = server.image().clusterId().toString();
   for (const auto& [id, broker] : server.image().brokers()) {
-    if (broker->fenced && !asked.includeFencedBrokers) continue;
+    if (!server.isListed(*broker) && !asked.includeFencedBrokers) continue;
     auto endpoint = server.endpoint(*broker, request.session);
     if (!endpoint) continue;
     response.brokers.push_back({.brokerId = id.value(),
                                 .host = endpoint->host,
                                 .port = endpoint->port,
                                 .rack = endpoint->rack,
-                                .isFenced = broker->fenced});
-    if (response.controllerId == -1 && !broker->fenced) response.controllerId = id.value();
+                                .isFenced = !server.isListed(*broker)});
   }
+  response.controllerId = server.brokerForAdmins(server.endpoints(request.session)).value();
   if (asked.includeClusterAuthorizedOperations)
     response.clusterAuthorizedOperations = authorizedOperations(request, security::Resource::cluster());
   if (asked.includeEvents) {

@@ -72,6 +72,7 @@ Topic refused(const Request& request, const Asked& asked, Error error) {
 }
 
 bool hasManyPartitions(const metadata::Image& image, const std::vector<Asked>& topics) {
+  constexpr int64_t kUnlistedPartitionsMax = 100;  // a request about more is a listing
   int64_t left = kUnlistedPartitionsMax;
   return std::ranges::any_of(topics, [&](const Asked& asked) {
     const metadata::TopicRef topic =
@@ -117,15 +118,13 @@ Co<wire::MetadataResponse> metadata(Request& request, wire::MetadataRequest aske
 
   const metadata::Image& image = server.image();
   wire::MetadataResponse response;
-  for (auto& endpoint : server.endpoints(request.session)) {
+  const auto endpoints = server.endpoints(request.session);
+  for (const auto& endpoint : endpoints) {
     response.brokers.push_back(
         {.nodeId = endpoint.node.value(), .host = endpoint.host, .port = endpoint.port, .rack = endpoint.rack});
   }
   response.clusterId = image.clusterId().toString();
-  response.controllerId = response.brokers.empty() ? -1 : response.brokers.front().nodeId;
-  const auto working = std::ranges::find_if(
-      response.brokers, [&](const auto& broker) { return image.broker(NodeId(broker.nodeId))->whyStalled.empty(); });
-  if (working != response.brokers.end()) response.controllerId = working->nodeId;
+  response.controllerId = server.brokerForAdmins(endpoints).value();
   if (asked.includeClusterAuthorizedOperations)
     response.clusterAuthorizedOperations = authorizedOperations(request, security::Resource::cluster());
   bool operations = asked.includeTopicAuthorizedOperations;

@@ -15,6 +15,7 @@ constexpr int16_t kLongMetadataFrom = 6;
 constexpr int16_t kManyGroupsFrom = 8;
 constexpr int16_t kTopicIdsFrom = 10;
 constexpr int64_t kNoOffset = -1;
+constexpr int64_t kUnlistedOffsetsMax = 16;  // a request for more is a listing, since each may have 4 KiB of metadata
 
 using Asked = wire::OffsetFetchRequest;
 using Answered = wire::OffsetFetchResponse;
@@ -27,7 +28,7 @@ Co<Fetched> fetchGroup(Request& request, Group asked, bool stable) {
 }
 
 bool asksForMany(const Asked& asked) {
-  int64_t left = kUnlistedPartitionsMax;
+  int64_t left = kUnlistedOffsetsMax;
   const auto exceeds = [&left](const auto& group) {
     return !group.topics || std::ranges::any_of(*group.topics, [&left](const auto& topic) {
       return (left -= std::ssize(topic.partitionIndexes)) < 0;
