@@ -23,7 +23,8 @@ BufferPool::BufferPool(RequestMemory& memory, Shard* shard)
       readAhead_(memory.readAhead, shard, Account::Portions::yes),
       messages_(memory.messages, shard, Account::Portions::yes),
       idle_(memory.idle, shard, Account::Portions::yes),
-      backlog_(memory.backlog, shard, Account::Portions::yes) {}
+      backlog_(memory.backlog, shard, Account::Portions::yes),
+      diskQueues_(memory.diskQueues) {}
 
 BufferPool::~BufferPool() {
   MQ_CHECK(used_ == 0, used_);

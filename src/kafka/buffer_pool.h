@@ -15,6 +15,8 @@
 // used for a while goes back to the system (trim()). Belongs to one shard; a buffer is freed there.
 #pragma once
 #include <algorithm>
+#include <array>
+#include <atomic>
 #include <utility>
 #include <vector>
 
@@ -22,12 +24,22 @@
 
 #include "base/bytes.h"
 #include "runtime/budget.h"
+#include "runtime/file.h"
 
 namespace mq::kafka {
 
 enum class Claim : uint8_t {
   data,   // frames of Produce, and anything large
   small,  // the rest
+};
+
+// The bytes of large Produce frames that wait for each disk. Any thread may call it.
+class DiskQueues {
+ public:
+  std::atomic<uint64_t>& bytesOf(DiskIndex disk) { return bytes_[disk % bytes_.size()]; }
+
+ private:
+  std::array<std::atomic<uint64_t>, 64> bytes_{};
 };
 
 // One for each node.
@@ -50,6 +62,7 @@ struct RequestMemory {
   Budget messages{64 << 20};
   Budget idle{8 << 20};  // free buffers that are kept for reuse
   Budget backlog{32 << 20};
+  DiskQueues diskQueues = {};
 };
 
 class BufferPool;
@@ -107,6 +120,8 @@ class BufferPool {
   bool hasMuchReadAhead() const { return readAhead_.budget().room() > readAhead_.budget().limit() / 2; }
 
   const Budget& dataBudget() const { return data_.budget(); }
+  DiskQueues& diskQueues() { return diskQueues_; }
+  bool isBehind(DiskIndex disk) const { return diskQueues_.bytesOf(disk) > data_.budget().limit() / 8; }
   Loan tryBacklog(size_t frameBytes) { return backlog_.tryBorrow(backlogFor(frameBytes)); }
   kj::Promise<Loan> awaitBacklog(size_t frameBytes) { return backlog_.borrow(backlogFor(frameBytes)); }
 
@@ -144,6 +159,7 @@ class BufferPool {
   void give(detail::PooledBuffer* buffer);
 
   Account data_, small_, oversized_, readAhead_, messages_, idle_, backlog_;
+  DiskQueues& diskQueues_;
   Loan counted_ = messages_.overdraw(0), kept_ = idle_.overdraw(0);
   size_t used_ = 0;
   std::vector<void*> free_[kClasses];

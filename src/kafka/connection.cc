@@ -86,7 +86,7 @@ Connection::Connection(Server& server, kj::Own<Stream> stream, const ListenerOpt
                .connected = server.shard().wallNow()},
       login_(server, session_),
       reader_(server.pool(), {}),
-      unwritten_(kj::refcounted<UnwrittenFrames>(server.shard(), server.pool().dataBudget())),
+      unwritten_(kj::refcounted<UnwrittenFrames>(server.shard(), server.pool(), session_.disk)),
       aborted_(nullptr),
       lastActive_(server.shard().now()) {
   auto paf = kj::newPromiseAndFulfiller<void>();

@@ -12,6 +12,7 @@
 #include "config/security_settings.h"
 #include "kafka/batches_in_flight.h"
 #include "kafka/recent_time.h"
+#include "runtime/file.h"
 #include "runtime/socket.h"
 #include "security/principal.h"
 #include "telemetry/pacing.h"
@@ -68,6 +69,7 @@ struct Session {
   kj::ForkedPromise<void> leaving;
   bool isLeaving = false;
   BatchesInFlight inFlight;
+  std::optional<DiskIndex> disk = {};  // of the last Produce; of several, one that was behind
   std::shared_ptr<ShareClient> share;  // from its first ShareFetch or ShareAcknowledge on
   Login* login = nullptr;              // the connection owns these two
   security::ClientQuotas* quotas = nullptr;

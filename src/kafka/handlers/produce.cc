@@ -14,6 +14,7 @@
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/lookup.h"
 #include "kafka/refusals.h"
+#include "kafka/unwritten_frames.h"
 #include "record/batch.h"
 #include "wire/produce_request.h"
 #include "wire/produce_response.h"
@@ -38,6 +39,7 @@ struct Append {
   MutableBytes batch;
   bool hasPredecessor = false, hasFollowers = false, awaitsFollowers = false;
   bool isWritten = false;
+  DiskIndex disk = kHomeDisk;
   std::atomic<bool> hasResult = false;  // for a request that times out before the whole part has ended
   std::optional<Result<replica::Produced>> result;
   std::vector<record::RecordError> recordErrors;
@@ -53,6 +55,7 @@ struct Appends : kj::Refcounted {
   };
 
   Frame frame;
+  DiskQueues* diskQueues = nullptr;  // null for a small frame
   std::vector<Append> all;
   std::vector<Part> parts;
   uint32_t home = 0;
@@ -105,13 +108,18 @@ struct OwnerOfPart {
 
   // This post arrives before the answer, and Appends lives until that has arrived.
   void written(Append& append) const {
-    if (std::exchange(append.isWritten, true) || --part.unwritten > 0) return;
+    if (std::exchange(append.isWritten, true)) return;
+    if (appends.diskQueues != nullptr) appends.diskQueues->bytesOf(append.disk) -= append.batch.size();
+    if (--part.unwritten > 0) return;
     if (std::ranges::all_of(part.appends, [](const Append* each) { return each->result.has_value(); })) return;
     if (shard.index() == appends.home) return appends.written(part);
     shard.post(appends.home, [&all = appends, &done = part] { all.written(done); });
   }
 
   kj::Promise<Result<replica::Produced>> begin(Append& append) const {
+    replica::Partition* partition = partitions.find(append.id);
+    if (partition != nullptr) append.disk = partition->disk();
+    if (appends.diskQueues != nullptr) appends.diskQueues->bytesOf(append.disk) += append.batch.size();
     replica::AppendOptions options = appends.options;
     options.recordErrors = &append.recordErrors;
     options.hasPredecessor = append.hasPredecessor;
@@ -127,7 +135,6 @@ struct OwnerOfPart {
                           .adds = appends.options.startsAtSequenceZero},
                          append.batch, appends.acks, std::move(options));
     }
-    replica::Partition* partition = partitions.find(append.id);
     if (partition == nullptr) return Result<replica::Produced>(partitions.whyMissing(append.id));
     return partition->append(append.batch, appends.acks, std::move(options));
   }
@@ -232,12 +239,14 @@ Co<Response> whenSettled(Request& request, kj::Promise<void> settled, kj::Own<Ap
     co_await settled;
   }
   size_t place = 0;
+  std::optional<DiskIndex> disk;
   for (auto& topic : response.responses) {
     for (auto& partition : topic.partitionResponses) {
       Append& outcome = appends->all[place];
       if (partition.errorCode != Error::none) {
         // refused before it was handed on
       } else if (outcome.hasResult) {
+        if (!disk || (*disk != outcome.disk && !request.server.pool().isBehind(*disk))) disk = outcome.disk;
         fill(request, partition, outcome);
       } else {
         fill(partition, {Error::requestTimedOut,
@@ -246,6 +255,7 @@ Co<Response> whenSettled(Request& request, kj::Promise<void> settled, kj::Own<Ap
       ++place;
     }
   }
+  if (disk) request.session.disk = disk;
   appends->settled = nullptr;
   co_return answer(request, acks, response);
 }
@@ -263,6 +273,7 @@ kj::Promise<Response> produce(Request& request, wire::ProduceRequest asked) {
   const MutableBytes frame = request.frame.bytes;
   const Duration timeout = durationOfMs(asked.timeoutMs);
   appends->frame = std::move(request.frame);
+  if (frame.size() > UnwrittenFrames::kSmallFrameBytes) appends->diskQueues = &request.server.pool().diskQueues();
   appends->all = std::vector<Append>(count);
   appends->home = request.server.shard().index();
   appends->acks = static_cast<replica::Acks>(asked.acks);
