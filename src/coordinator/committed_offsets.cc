@@ -13,8 +13,6 @@ auto placeOf(Entries& entries, int32_t partition) {
       [](const CommittedOffsets::Entry& entry, int32_t wanted) { return entry.partition < wanted; });
 }
 
-uint64_t topicBytes(std::string_view name) { return 128 + name.size(); }
-
 }  // namespace
 
 int64_t CommittedOffsets::set(std::string_view name, const TopicId& id, int32_t partition,

@@ -53,6 +53,7 @@ class CommittedOffsets {
   bool empty() const { return topics_.empty(); }
   uint64_t bytes() const { return bytes_; }  // of memory, roughly
   uint64_t count() const;
+  static uint64_t topicBytes(std::string_view name) { return 128 + name.size(); }
   static uint64_t bytesOf(std::string_view metadata) { return 56 + (metadata.empty() ? 0 : 64 + metadata.size()); }
 
  private:

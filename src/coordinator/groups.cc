@@ -540,9 +540,6 @@ void Groups::loaded(const Now& now) {
   for (auto& [id, group] : groups_) {
     group.memberBytesMax = group.memberBytes = group.memberMemory();
     group.offsetBytesAdmitted = group.offsets.bytes();
-    // One open transaction may have a copy of each offset.
-    group.pendingBytesAdmitted =
-        group.offsets.bytes() + group.offsets.count() * static_cast<uint64_t>(PendingOffsets::bytesOf(""));
     weigh(id, group);
     group.classic->restart(now);
     if (group.consumer) group.consumer->restart(now);

@@ -95,6 +95,9 @@ bool Groups::admitOffsets(const std::string& id, uint64_t bytes, bool isPending,
   Group& group = *find(id);
   const uint64_t wanted = (isPending ? pending_.bytesOfGroup(id) : group.offsets.bytes()) + bytes;
   uint64_t& admitted = isPending ? group.pendingBytesAdmitted : group.offsetBytesAdmitted;
+  if (isPending && wanted > admitted)  // one open transaction may have a copy of each offset
+    admitted = std::max(
+        admitted, group.offsets.bytes() + group.offsets.count() * static_cast<uint64_t>(PendingOffsets::bytesOf("")));
   if (wanted <= admitted + admitted / 8) return true;  // metadata varies in length
   if (!admitGrowth(id, wanted - admitted, now, effects, similarGroups(id))) return false;
   admitted = wanted;

@@ -154,6 +154,10 @@ void Groups::fetchPositions(const FetchGroup& query, const Now& now, Answer<Fetc
 
 void Groups::resetShareStarts(const std::string& id, const ShareStarts& starts, const Now& now, Answer<Left> answer,
                               Effects& effects) {
+  if (auto may = find(id) == nullptr ? admitGrowth(id, ShareGroup::memoryOfStates(starts.size()), now, effects)
+                                     : Result<void>();
+      !may)
+    return effects.answer(std::move(answer), may.failure());
   withGroup<ShareGroup>(id, IfMissing::create, std::move(answer), effects, [&](ShareGroup& group) -> Result<Left> {
     if (auto allowed = mayChangeStates(id, group, effects); !allowed) return allowed.failure();
     return group.reset(starts, now, writer(effects));

@@ -25,6 +25,8 @@ Response Groups::recordOffsets(Asked& asked, int64_t expireTimestamp, const Now&
     auto& told = response.topics.emplace_back();
     told.name = topic.name;
     told.topicId = topic.topicId;
+    if (!topic.partitions.empty() && !stored.topics().contains(topic.name))
+      added += CommittedOffsets::topicBytes(topic.name);
     for (auto& partition : topic.partitions) {
       auto& outcome = told.partitions.emplace_back();
       outcome.partitionIndex = partition.partitionIndex;

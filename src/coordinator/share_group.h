@@ -36,7 +36,8 @@ class ShareGroup final : public ConsumerGroup {
   std::pair<Offset, LeaderEpoch> checkedStartOf(const TopicIdPartition& partition) const;
   // The partitions that have a start, by the name of their topic.
   std::map<std::string, std::vector<GroupPosition>> positions(const metadata::Image& image) const;
-  uint64_t stateMemory() const override { return states_.size() * 2 * sizeof(*states_.begin()); }
+  uint64_t stateMemory() const override { return memoryOfStates(states_.size()); }
+  static uint64_t memoryOfStates(size_t count) { return count * 2 * sizeof(decltype(states_)::value_type); }
   WallMs storedAt() const { return storedAt_; }
 
  private:

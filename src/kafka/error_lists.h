@@ -78,6 +78,7 @@ inline constexpr ApiErrors kOffsetCommit = kOfCommit.with({staleMemberEpoch});
 inline constexpr ApiErrors kOffsetFetch =
     kOfOffsets.with({unknownMemberId, staleMemberEpoch, unstableOffsetCommit, offsetMetadataTooLarge});
 inline constexpr ApiErrors kChangeOffsets = kOfOffsets.with({nonEmptyGroup, groupSubscribedToTopic});
+inline constexpr ApiErrors kAlterShareGroupOffsets = kChangeOffsets.with({groupMaxSizeReached});
 
 // --- transactions
 

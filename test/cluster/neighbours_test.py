@@ -11,7 +11,7 @@ import time
 import storms
 from certificates import Authority
 from disks import SYNCS, disk_node
-from group_members import ClassicMember, Outsider, compact, until_ready
+from group_members import ClassicMember, Outsider, ShareAdmin, compact, until_ready
 from many_shards import Consumer, append, create_with_records
 from node import Node, free_port
 from records import Client, batch, produce, string
@@ -53,8 +53,9 @@ def test_a_burst_of_requests_for_named_offsets_and_fetches_of_a_huge_name_take_l
         node.mq("topic", "create", "t", "-p", "200")
         assert error_of(client, storms.commit("g", "t", 200, "x" * 4000), -2) == 0
         before = node.rss_kb(peak=True)
-        offsets = frame(9, 5, string("g") + storms.each_partition("t", 200, b""))
-        assert storms.crowd(node.port, 300, lambda _: [frame(18, 0), offsets], 300) == 300
+        for count in 200, 100:
+            requests = [frame(18, 0), frame(9, 5, string("g") + storms.each_partition("t", count, b""))]
+            assert storms.crowd(node.port, 300, lambda _, requests=requests: requests, 300) == 300
         assert answer(client, storms.new_session("x" * 30_000, 3000))
         assert node.rss_kb(peak=True) - before < 40_000
 
@@ -79,14 +80,18 @@ def test_similar_groups_that_all_grow_leave_room_to_others():
         client.commit({0: 1})
 
 
-def test_transactions_of_existing_groups_go_on_beside_a_leak_after_a_restart():
+def test_transactions_of_existing_groups_go_on_beside_a_leak():
+    transactions_beside_a_leak(lambda node: node)
+    transactions_beside_a_leak(lambda node: node.stop() == 0 and node.start())
+
+
+def transactions_beside_a_leak(meanwhile):
     with Node(*SMALL) as node:
         node.mq("topic", "create", "t", "-p", "40")
         with Outsider(node, "billing", "t") as client:
             assert {error_of(client, storms.commit(f"app-{number}", "t", 40), -2) for number in range(30)} == {0}
             first_refusal(client, (storms.commit(f"run-{number}", "t") for number in itertools.count()), -2)
-        assert node.stop() == 0
-        producer = Producer(node.start(), "job")
+        producer = Producer(meanwhile(node), "job")
         producer.init()
         with Client(node.port, 60) as client:
             for number in range(30):
@@ -94,6 +99,17 @@ def test_transactions_of_existing_groups_go_on_beside_a_leak_after_a_restart():
                 assert eventually(lambda: error_of(client, frame(25, 1, string("job") + who + group), 8) == 0, 60)
                 assert error_of(client, frame(28, 1, string("job") + group + who + storms.each_partition("t", 40, bytes(10))), -2) == 0
                 producer.end(True)
+
+
+def test_resets_of_share_groups_cannot_fill_the_table():
+    with Node(*SMALL) as node, ShareAdmin(node, "", "t") as client:
+        node.mq("topic", "create", "t")
+        errors = set()
+        for number in range(400):
+            client.group = f"run-{number}"
+            errors.add(until_ready(lambda: client.reset(0)))
+        assert errors == {0, GROUP_MAX_SIZE}
+        assert error_of(client, storms.commit("billing", "t"), -2) == 0
 
 
 def test_a_member_that_comes_and_goes_is_not_refused_beside_a_leak():
@@ -173,6 +189,24 @@ def test_new_producers_on_a_hung_disk_leave_memory_to_a_producer_on_another():
             stack.enter_context(Client(node.port, 60)).send(requests["a"])
         time.sleep(1)  # for the broker to read what it will
         assert all(error_of(client, requests["b"], 19) == 0 for _ in range(5))
+
+
+def test_established_producers_on_a_disk_that_hangs_leave_memory_to_a_producer_on_another():
+    settings = ["--set=shards=1", "--set=queued.max.request.bytes=16777216", "--set=log.dir.failure.timeout.ms=600000"]
+    with disk_node(2, *settings, size=None) as node, Client(node.port, 60) as client, contextlib.ExitStack() as stack:
+        requests = {topic: produce(topic, 0, batch([os.urandom(400_000)], int(time.time() * 1000)), -1, 1) for topic in "ab"}
+        for topic, request in requests.items():
+            node.mq("topic", "create", topic, "-p", "1")
+            assert eventually(lambda request=request: error_of(client, request, 19) == 0, 60)
+        assert node.disks.holding("a-0") is not node.disks.holding("b-0")
+        producers = [stack.enter_context(Client(node.port, 60)) for _ in range(300)]
+        assert all(error_of(producer, requests["a"], 19) == 0 for producer in producers)
+        node.disks.holding("a-0").hang(SYNCS)
+        stack.callback(node.kill)
+        for producer in producers:
+            producer.socket.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 1 << 20)
+            producer.send(requests["a"])
+            assert error_of(client, requests["b"], 19) == 0
 
 
 def test_a_start_loads_no_expired_producers():
