@@ -64,8 +64,10 @@ class UserLists {
 
   void readSettings(const KafkaKeys& keys) {
     for (const auto& [key, setting] : keys) {
-      if (!key.ends_with(kJaasKey) || !setting.value.contains(kPlainModuleEnd)) continue;
+      const bool isPlainModule = setting.value.contains(kPlainModuleEnd);
+      if (!key.ends_with(kJaasKey) || (!isPlainModule && !key.ends_with(fmt::format(".plain.{}", kJaasKey)))) continue;
       List& list = lists_[key] = {escapeText(setting.name)};
+      if (!isPlainModule) continue;  // it has no users, but hides those of other lists
       if (const std::optional<JaasLogin> login = parseJaasSetting(setting.value))
         addLogin(list, *login);
       else
@@ -92,10 +94,11 @@ class UserLists {
     return std::ranges::any_of(lists_, [](const auto& entry) { return !entry.second.passwords.empty(); });
   }
 
-  // As in Kafka, the most specific list hides the others.
-  Passwords takeForPlain(const std::string& listener) {
-    return takeFirst({fmt::format("{}{}.plain.{}", config::kListenerPrefix, listener, kJaasKey),
-                      fmt::format("{}.{}", listener, kServerSection), kBitnamiUsers, std::string(kServerSection),
+  // As in Kafka, the most specific list hides the others. A file that cannot be read may have one for the listener.
+  Passwords takeForPlain(const std::string& listener, bool isFileUnread) {
+    const std::string own = fmt::format("{}{}.plain.{}", config::kListenerPrefix, listener, kJaasKey);
+    if (isFileUnread) return takeFirst({own});
+    return takeFirst({own, fmt::format("{}.{}", listener, kServerSection), kBitnamiUsers, std::string(kServerSection),
                       std::string(kJaasKey)});
   }
   Passwords takeForScram() { return takeFirst({kBitnamiUsers}); }
@@ -161,6 +164,7 @@ security::GivenUsers usersOfKafkaSettings(const config::StartInput& input, const
     if (auto listener = settings.security.listener(endpoint.listenerName()); listener.usesSasl())
       listeners.push_back(std::move(listener));
   UserLists lists(notices);
+  bool isFileUnread = false;
   try {
     if (::access(jaasFile.c_str(), F_OK) == 0)
       lists.readFile(jaasFile);
@@ -168,6 +172,7 @@ security::GivenUsers usersOfKafkaSettings(const config::StartInput& input, const
       notices.push_back(fmt::format("KAFKA_OPTS names {}, which does not exist", quoteShort(jaasFile)));
   } catch (const CommandError& error) {
     if (listeners.empty()) throw;  // the file may ask for logins
+    isFileUnread = true;
     notices.push_back("the users of the JAAS file cannot log in: " + error.message);
   }
   if (listeners.empty() && lists.hasUsers()) {
@@ -183,7 +188,8 @@ security::GivenUsers usersOfKafkaSettings(const config::StartInput& input, const
   security::GivenUsers users;
   for (const config::ListenerSecurity& listener : listeners) {
     using enum config::SaslMechanism;
-    users.plain[listener.name] = listener.sasl.enables(plain) ? lists.takeForPlain(listener.name) : Passwords();
+    users.plain[listener.name] =
+        listener.sasl.enables(plain) ? lists.takeForPlain(listener.name, isFileUnread) : Passwords();
     if (listener.sasl.enables(scramSha256) || listener.sasl.enables(scramSha512)) users.scram = lists.takeForScram();
   }
   std::erase_if(users.scram, [](const auto& entry) { return entry.second.empty(); });

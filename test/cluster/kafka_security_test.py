@@ -135,6 +135,10 @@ def test_a_sole_voter_takes_its_users_from_jaas_and_opens_no_peer_port():
             assert not node.creates("admin", "new") and not node.creates("admin", "one; two") and not node.creates("ann", "hunter2")
             assert node.creates("di", "d") and not node.creates("quorum", "q") and not node.creates("gone", "g")
             assert all(unused in node.log() for unused in ("'KafkaServer'", "controller.KafkaServer", "NAME_GONE")), node.log()
+        (sh.home / "faulty.conf").write_text(f'in.KafkaServer {{ {PLAIN} user_di="d" }};')
+        for hides in {"KAFKA_OPTS": "-Djava.security.auth.login.config=faulty.conf"}, {setting: "org.apache.kafka.common.security.scram.ScramLoginModule required;"}:
+            with start(KAFKA_SASL_JAAS_CONFIG=f'{PLAIN} user_broker="b";', **hides) as node:
+                assert '"ready"' in node.log() and not node.creates("broker", "b"), node.log()
         with start(KAFKA_CLIENT_USERS="bo,cy", KAFKA_CLIENT_PASSWORDS="b,c", KAFKA_SASL_ENABLED_MECHANISMS="") as node:
             assert node.creates("cy", "c"), node.log()
         for more, saying, code in [({setting: f'{PLAIN} user_a="hunter2'}, setting, 2), ({setting: f'{PLAIN} user_a="";'}, "empty password", 2),
@@ -173,8 +177,9 @@ def test_jaas_users_are_for_plain_on_their_listener_and_leave_stored_users_alone
         with start(KAFKA_CLIENT_USERS="cy", KAFKA_CLIENT_PASSWORDS="c"):
             assert ways_in("cy", "c") == ways_in("ann", "stored") == "inner outer scram http"
             assert ways_in("bo", "in") == ways_in("cy", "wrong") == ""
-        with start(KAFKA_CLIENT_USERS="cy", KAFKA_CLIENT_PASSWORDS="c", KAFKA_LISTENER_NAME_IN_SASL_ENABLED_MECHANISMS="SCRAM-SHA-256"):
+        with start(KAFKA_CLIENT_USERS="cy,ann", KAFKA_CLIENT_PASSWORDS="c,old", KAFKA_LISTENER_NAME_IN_SASL_ENABLED_MECHANISMS="SCRAM-SHA-256"):
             assert ways_in("cy", "c") == "outer scram http"
+            assert (ways_in("ann", "old"), ways_in("ann", "stored")) == ("outer", "scram http")
 
 
 def test_following_the_advice_for_a_cluster_starts_it():

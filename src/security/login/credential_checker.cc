@@ -45,11 +45,13 @@ bool CredentialChecker::isRevoked(const Identity& identity) {
 }
 
 StoredCredential CredentialChecker::findCredential(const std::string& user, const ScramMechanism* mechanism) {
-  const metadata::ImageRef image = options_.image();
-  const auto given = givenCredentials_.find(user);
-  if (mechanism != nullptr && given != givenCredentials_.end() && image->security().users->find(user) == nullptr)
-    return {*mechanism, given->second.at(mechanism->id)};
-  return users_.find(image->security(), user, mechanism);
+  if (mechanism != nullptr && hasOnlyGivenScram(user))
+    return {*mechanism, givenCredentials_.at(user).at(mechanism->id)};
+  return users_.find(options_.image()->security(), user, mechanism);
+}
+
+bool CredentialChecker::hasOnlyGivenScram(const std::string& user) const {
+  return givenCredentials_.contains(user) && options_.image()->security().users->find(user) == nullptr;
 }
 
 JwksCache& CredentialChecker::jwksOf(const config::SaslSettings& settings) {
@@ -81,12 +83,10 @@ kj::Promise<Verdict> CredentialChecker::submit(Shard& here, LoginOrigin origin, 
   }
   const std::string* given = origin.isHttp ? options_.givenUsers.commonPassword(login.user)
                                            : options_.givenUsers.plainPassword(origin.listener, login.user);
-  if (origin.isHttp && given == nullptr && options_.givenUsers.scram.contains(login.user))
-    given = &options_.givenUsers.scram.at(login.user);  // such a user is for every listener
   login.clientAddress = std::move(origin.host);
   login.listener = std::move(origin.listener);
   auto isWithdrawn = std::make_shared<std::atomic<bool>>(false);
-  Check check{std::move(origin.settings), std::move(login), isWithdrawn, given};
+  Check check{std::move(origin.settings), std::move(login), isWithdrawn, given, origin.isHttp};
   return here.call(home_.index(), [this, check = std::move(check)]() mutable { return run(std::move(check)); })
       .attach(kj::defer([isWithdrawn] { isWithdrawn->store(true); }));
 }
@@ -136,6 +136,7 @@ Co<Verdict> CredentialChecker::verifyPassword(const Check& check) {
   const std::string& user = check.login.user;
   const StoredCredential stored = findCredential(user, nullptr);
   const std::string* given = check.givenPassword;
+  if (check.isHttp && given == nullptr && hasOnlyGivenScram(user)) given = &options_.givenUsers.scram.at(user);
   if (given != nullptr && equalInConstantTime(hash(Digest::sha256, *given), hash(Digest::sha256, check.login.secret)))
     co_return Identity{user};
   const std::string fingerprint = hmac(Digest::sha256, acceptedKey_, stored.credential.storedKey + check.login.secret);

@@ -62,7 +62,9 @@ class CredentialChecker {
     plugin::Login login;
     plugin::CancelFlag isWithdrawn;
     const std::string* givenPassword = nullptr;
+    bool isHttp = false;
   };
+  bool hasOnlyGivenScram(const std::string& user) const;
   kj::Promise<Verdict> submit(Shard& here, LoginOrigin origin, plugin::Login login);
   Co<Verdict> run(Check check);
   Co<std::optional<Verdict>> askPlugin(const Check& check);
