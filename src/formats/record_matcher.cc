@@ -57,6 +57,22 @@ std::string expressionOf(const std::string& glob) {
 
 }  // namespace
 
+std::optional<std::string> doubtAboutHeader(const std::string& text) {
+  const size_t at = text.find('=');
+  if (at == 0 || at == std::string::npos) return std::nullopt;
+  if (!std::string_view("!<> ").contains(text[at - 1]) && !std::string_view("=~").contains(text[at + 1]))
+    return std::nullopt;
+  return fmt::format("{} looks for the header {} with the value {}. Its only operator is the first =", quoteShort(text),
+                     quoteShort(text.substr(0, at)), quoteShort(text.substr(at + 1)));
+}
+
+std::optional<std::string> doubtAboutField(const std::string& text) {
+  if (!resemblesExpression(text)) return std::nullopt;
+  return quoteShort(text) +
+         " compares plain text, and its only operator is the first =. If you mean that, put the name or value in "
+         "double quotes; otherwise use == != < <= > >= or a regular expression";
+}
+
 Result<void> RecordMatcher::addKey(const std::string& glob) {
   const Result<Pattern> compiled = Pattern::compile(expressionOf(glob));
   if (!compiled) return compiled.failure();

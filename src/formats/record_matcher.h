@@ -1,6 +1,7 @@
 // RecordMatcher: tests of a record's key, headers and value. A record matches if it passes all of them.
 #pragma once
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,10 @@ class RecordMatcher {
   std::vector<Test> tests_;
   int programSize_ = 0;
 };
+
+// Warnings for filters that are valid, but look like an expression that means something else.
+std::optional<std::string> doubtAboutHeader(const std::string& text);
+std::optional<std::string> doubtAboutField(const std::string& text);
 
 std::string globOfLiteral(std::string_view text);  // matches only this text
 

@@ -39,7 +39,15 @@ def test_text_that_resembles_an_operator_matches_with_a_warning():
         for text in *warned, ".q='a'", ".p='paid'", '.h="~bob"', '."ok?"=true', '.l == "Java and .NET"', '.l="Java and .NET"':
             found = node.mq("consume", "t", "-e", "--jq-lite", text)
             assert found.stdout == line and found.stderr.count("warning: --jq-lite") == (text in warned), (text, found)
-            assert len(node.api.get("/topics/t/records", field=text)["records"]) == 1, text
+            for route in "records", "search":
+                page = node.api.get(f"/topics/t/{route}", field=text)
+                assert len(page["records"]) == 1 and ("warnings" in page) == (text in warned), (text, page)
+        for text in "$.p=paid", ".p=.q", ".n%2=0", ".p=paid AND .q=a":
+            found = node.mq("consume", "t", "-e", "--jq-lite", text, check=False)
+            assert found.returncode == 2 or "warning: --jq-lite" in found.stderr, (text, found)
+        for text, doubtful in {"type==paid": True, "type!=open": True, "type = paid": True, "type=paid": False, "type=": False, "type": False}.items():
+            assert ("warning: --header" in node.mq("consume", "t", "-e", "--header", text, check=False).stderr) == doubtful, text
+            assert ("warnings" in node.api.get("/topics/t/search", header=text)) == doubtful, text
 
 
 def test_other_expressions_are_refused_before_a_group_commits():

@@ -8,6 +8,13 @@ bool hasFilter(const Call& call) {
   return call.has("key") || call.has("header") || call.has("grep") || call.has("field") || call.flag("not");
 }
 
+void addFilterWarnings(const Call& call, Json& result) {
+  for (const auto& [name, doubtAbout] : {std::pair("header", &doubtAboutHeader), std::pair("field", &doubtAboutField)})
+    for (const Json& filter : call.has(name) ? call.at(name) : Json::array())
+      if (const auto doubt = doubtAbout(filter.get<std::string>()))
+        result["warnings"].push_back(fmt::format("The {} filter {}.", name, *doubt));
+}
+
 Co<Result<void>> applyFilter(TopicReader& reader, Json filter) {
   Call& call = reader.call();
   for (const char* name : {"key", "header", "grep", "field", "not"})

@@ -17,8 +17,11 @@ inline constexpr Field kFieldFilterArgument =
              "<= > >= with a JSON value work as in jq.");
 inline constexpr Field kNotFilterArgument =
     optional("not", boolean(), "Find the records that do not pass all of key, header, grep and field.", "false");
+inline constexpr Field kFilterWarningsResult =
+    optional("warnings", listOf(text()), "Present if a filter looks like an expression that it does not evaluate.");
 
 bool hasFilter(const Call& call);
+void addFilterWarnings(const Call& call, Json& result);
 // Checks the filters of the reader's call, and makes its scans apply them in addition to `filter`.
 Co<Result<void>> applyFilter(TopicReader& reader, Json filter);
 

@@ -34,6 +34,7 @@ Json recordPageJson(TopicReader& reader, std::vector<FoundRecord> records, const
                  {"deleted_offsets", reader.deletedOffsets()},
                  {"errors", reader.errors()}};
   for (FoundRecord& record : records) result["records"].push_back(std::move(record.json));
+  addFilterWarnings(reader.call(), result);
   return result;
 }
 
@@ -93,6 +94,7 @@ constexpr Field kReadResult[] = {
     kUndecodedResult,
     kDeletedResult,
     kPartitionErrorsResult,
+    kFilterWarningsResult,
 };
 constexpr Field kTailPosition[] = {kReadCursorResult, kUndecodedResult, kDeletedResult, kPartitionErrorsResult};
 constexpr Field kTailEvents[] = {

@@ -64,6 +64,7 @@ Reply Search::run() {
   result["stopped"] = stopReason();
   result["records"] = std::move(kept_);
   result["errors"] = reader_.errors();
+  addFilterWarnings(call_, result);
   co_return std::move(result);
 }
 
@@ -185,6 +186,7 @@ constexpr Field kSearchResult[] = {
     field("stopped", oneOf("end|hits|bytes|time"), "Whether the search reached the end, or which limit stopped it."),
     field("records", listOf(kRecordType), "The hits, in order within each partition. Empty in a stream."),
     kPartitionErrorsResult,
+    kFilterWarningsResult,
 };
 constexpr Field kSearchEvents[] = {
     field("record", kRecordType, "A hit."),

@@ -2,7 +2,6 @@
 
 #include "cli/client/admin.h"
 #include "cli/output.h"
-#include "formats/field_filter.h"
 
 namespace mq::cli {
 
@@ -11,15 +10,14 @@ RecordFilter::RecordFilter(const Arguments& arguments) : isInverted_(arguments.h
     if (!added) fail(exitUsage, "--{}: {}", flag, added.failure().message);
   };
   for (const std::string& glob : arguments.all("key")) check("key", tests_.addKey(glob));
-  for (const std::string& text : arguments.all("header")) check("header", tests_.addHeader(text));
+  for (const std::string& text : arguments.all("header")) {
+    check("header", tests_.addHeader(text));
+    if (const auto doubt = doubtAboutHeader(text)) printNote("warning: --header {}", *doubt);
+  }
   for (const std::string& expression : arguments.all("grep")) check("grep", tests_.addValue(expression));
   for (const std::string& text : arguments.all("jq-lite")) {
     check("jq-lite", tests_.addField(text));
-    if (resemblesExpression(text))
-      printNote(
-          "warning: --jq-lite {} compares plain text, and its only operator is the first =. If you mean that, put the "
-          "name or value in double quotes; otherwise use == != < <= > >= or --grep",
-          quoteShort(text));
+    if (const auto doubt = doubtAboutField(text)) printNote("warning: --jq-lite {}", *doubt);
   }
   if (isInverted_ && tests_.isEmpty()) fail(exitUsage, "--not needs a filter: --key, --header, --grep or --jq-lite");
 }

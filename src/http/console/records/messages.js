@@ -55,7 +55,7 @@ function whyEmpty(fields, hasOlder) {
 function Pages({ fields, start }) {
   const [page, setPage] = useState(/** @type {Fields} */ (start ? { ...start, limit: PAGE_RECORDS } : { last: PAGE_RECORDS }));
   const query = useQuery("GET /topics/{topic}/records", { ...fields, ...page }, { everyMs: 0 });
-  const show = ({ records, errors, previous, cursor, at_end, undecoded_records }) => {
+  const show = ({ records, errors, warnings, previous, cursor, at_end, undecoded_records }) => {
     const older = { label: "Older", disabled: previous === null, onClick: () => setPage({ last: PAGE_RECORDS, before: previous }) };
     const newer = { label: "Newer", disabled: at_end, onClick: () => setPage({ limit: PAGE_RECORDS, cursor }) };
     const [back, forward] = start ? [older, newer] : [newer, older];
@@ -68,7 +68,7 @@ function Pages({ fields, start }) {
           <${Button} class="button forward" icon=${ChevronRight} ...${forward}>${forward.label}<//>
         </div>
       </div>
-      <${Rows} records=${start ? records : records.toReversed()} errors=${errors} undecoded=${undecoded_records} />
+      <${Rows} records=${start ? records : records.toReversed()} errors=${errors} warnings=${warnings} undecoded=${undecoded_records} />
       ${!records.length && html`<${Empty} title=${whyEmpty(fields, previous !== null)} />`}
     `;
   };

@@ -25,8 +25,9 @@ const Row = ({ record: { partition, offset, ts, key, value, headers, cut, decode
     <td class="number muted">${headers?.length > 0 && count(cut?.header_count ?? headers.length)}</td>
   </tr>`;
 
-/** @param {{records: Fields[], errors?: Fields[], undecoded?: number}} props errors: the partitions that could not be read */
-export const Rows = ({ records, errors = [], undecoded }) => html`
+/** @param {{records: Fields[], errors?: Fields[], warnings?: string[], undecoded?: number}} props errors: the partitions that could not be read */
+export const Rows = ({ records, errors = [], warnings = [], undecoded }) => html`
+  ${warnings.map((text) => html`<${Notice}>${text}<//>`)}
   <${Decoding} records=${records} count=${undecoded} />
   ${
     errors.length > 0 &&

@@ -83,7 +83,7 @@ function SearchStep({ fields, onContinue }) {
       </div>
     </div>
     ${problem && html`<${Refusal} problem=${problem} />`}
-    <${Rows} records=${hits} errors=${cost.errors} undecoded=${cost.undecoded_records} />
+    <${Rows} records=${hits} errors=${cost.errors} warnings=${cost.warnings} undecoded=${cost.undecoded_records} />
     ${stopped === "end" && !hits.length && html`<${Empty} icon=${SearchX} title="No record matches" />`}
   `;
 }
