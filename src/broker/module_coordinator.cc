@@ -1,4 +1,5 @@
 // The module "coordinator": consumer groups, transactions, and the retention policies that read groups' offsets.
+#include "base/escape.h"
 #include "base/saturating.h"
 #include "broker/module.h"
 #include "broker/options.h"
@@ -50,18 +51,35 @@ std::vector<plugin::SegmentInfo> tieredObjectsOf(const tier::Tiering* tiering, c
   return objects;
 }
 
+// `mq explain` then tells a timeout from a second producer with the same id.
+coordinator::TransactionCoordinator::Options withTimeoutEvents(Shard& shard, NodeParts& node) {
+  auto options = transactionOptions(node.settings, node.clientMemory);
+  options.settings.onTimeout = [&shard, &node](const std::string& id, int32_t timeoutMs) {
+    controller::Event event{
+        .time = shard.wallNow(), .kind = "transaction-ended", .author = {fmt::format("Node:{}", node.id)}};
+    event.changes = {
+        {.subject = "transaction:" + id,
+         .summary = fmt::format(
+             "the transaction of {} was aborted, because it was open for longer than its transaction.timeout.ms of {}",
+             quoteShort(id), timeoutMs),
+         .note = "End transactions sooner, or raise that setting in the producer."}};
+    shard.post(0, [&node, event = std::move(event)] {
+      if (node.recordEvent) node.recordEvent(event);
+    });
+  };
+  return options;
+}
+
 struct ShardCoordinators {
-  ShardCoordinators(Shard& shard, ShardBase& base, replica::Partitions& partitions,
-                    const config::BrokerSettings& settings, std::shared_ptr<plugin::PluginSet> plugins,
-                    const ClientMemory& memory)
+  ShardCoordinators(Shard& shard, ShardBase& base, replica::Partitions& partitions, NodeParts& node)
       : index(shard.index()),
-        groups(shard, partitions, base.feed, coordinatorOptions(settings, memory)),
-        transactions(shard, partitions, base.feed, transactionOptions(settings, memory)),
+        groups(shard, partitions, base.feed, coordinatorOptions(node.settings, node.clientMemory)),
+        transactions(shard, partitions, base.feed, withTimeoutEvents(shard, node)),
         gate(shard, partitions, base.feed),
         retention(shard, partitions, base.feed,
-                  {.plugins = std::move(plugins),
-                   .interval = std::clamp<Duration>(durationOfMs(settings.retentionCheckMs), 10ms, 30s),
-                   .callTimeout = durationOfMs(settings.pluginCallTimeoutMs)}) {
+                  {.plugins = node.options.plugins,
+                   .interval = std::clamp<Duration>(durationOfMs(node.settings.retentionCheckMs), 10ms, 30s),
+                   .callTimeout = durationOfMs(node.settings.pluginCallTimeoutMs)}) {
     base.conditions.add([this](ConditionReport& report) {
       for (const auto& problems : {groups.loadProblems(), transactions.loadProblems()})
         for (const coordinator::LoadProblem& problem : problems)
@@ -88,8 +106,7 @@ class CoordinatorModule final : public Module {
 
   Co<void> build() override {
     co_await node_.buildOnShards(shards_, [this](Shard& shard, ShardBase& base) {
-      return std::make_unique<ShardCoordinators>(shard, base, *node_.partitions[shard.index()], node_.settings,
-                                                 node_.options.plugins, node_.clientMemory);
+      return std::make_unique<ShardCoordinators>(shard, base, *node_.partitions[shard.index()], node_);
     });
     for (size_t i = 0; i < shards_.size(); ++i)
       node_.coordinators.push_back(

@@ -452,6 +452,7 @@ void Transactions::abortTimedOut(const Now& now, Effects& effects) {
       return;
     }
     ++counters_.timedOut;
+    if (settings_.onTimeout) settings_.onTimeout(id, transaction.timeoutMs);
     effects.notes.push_back(
         {"transaction-timed-out",
          fmt::format("{}: aborting the transaction of producer {} epoch {}, which exceeded its timeout of {} ms", id,

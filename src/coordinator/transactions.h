@@ -35,7 +35,8 @@ struct TransactionSettings {
   Duration abortEvery = 10s;
   Duration idExpiration = std::chrono::hours(168);
   Duration idExpirationEvery = 3600s;
-  std::shared_ptr<TableShare> memory = std::make_shared<TableShare>();  // of the node
+  std::shared_ptr<TableShare> memory = std::make_shared<TableShare>();                // of the node
+  std::function<void(const std::string& id, int32_t timeoutMs)> onTimeout = nullptr;  // only for the history
 };
 
 // A transaction whose fate is committed: what its markers say, and where.

@@ -80,21 +80,23 @@ class ErrorCounter {
   // The partitions of one topic that have the same error count once.
   void count(const ResponsePart& part, Error error) {
     if (counted_.size() == kRefusalsPerResponseMax) return;
-    std::pair refusal(error, resourceOfRequest());
-    if (refusal.second.empty()) refusal.second = resourceOf(part);
+    std::pair refusal(error, resourceOf(part));
+    constexpr std::string_view kTopic = "Topic:";
+    const bool isOfTopic = (error == Error::unknownTopicOrPartition || error == Error::unknownTopicId) &&
+                           refusal.second.starts_with(kTopic);
+    // A missing topic is one incident, whether a request has its name or its id.
+    if (isOfTopic && request_.server.image().topic(refusal.second.substr(kTopic.size())) == nullptr)
+      refusal.first = error = Error::unknownTopicOrPartition;
+    if (std::string own = resourceOfRequest(error); !own.empty() && !isOfTopic) refusal.second = std::move(own);
     if (std::ranges::count(counted_, refusal) > 0) return;
     Server& server = request_.server;
-    std::string reason(part.text("errorMessage"));
-    if (const std::string& id = request_.session.activity.transactionalId;
-        error == Error::invalidProducerEpoch && reason.empty() && !id.empty())
-      reason = fmt::format("the transactional.id {} has a newer epoch", quoteShort(id));
     security::recordRefusal(server.audit().incidents(), request_.session.principal, request_.api.name, refusal.second,
-                            {error, std::move(reason)}, server.shard().wallNow());
+                            {error, std::string(part.text("errorMessage"))}, server.shard().wallNow());
     counted_.push_back(std::move(refusal));
   }
 
-  std::string resourceOfRequest() const {
-    if (request_.api.name == "Produce") return "";
+  std::string resourceOfRequest(Error error) const {
+    if (request_.api.name == "Produce" && error != Error::invalidProducerEpoch) return "";
     const SessionActivity& activity = request_.session.activity;
     for (const wire::Field& field : request_.api.request.body.fields) {
       const std::string_view name = field.name;
@@ -119,8 +121,8 @@ class ErrorCounter {
       if (const std::string_view name = part.text(field); !name.empty()) return fmt::format("{}:{}", type, name);
     const auto* id = static_cast<const Uuid*>(part.find(wire::Type::uuid, "topicId"));
     if (id == nullptr) return "";
-    const metadata::TopicRef topic = request_.server.image().topic(*id);
-    return topic != nullptr ? "Topic:" + topic->name : "TopicId:" + id->toString();
+    const std::optional<std::string> name = request_.server.nameOfTopic(*id);
+    return name ? "Topic:" + *name : "TopicId:" + id->toString();
   }
 
   const Request& request_;

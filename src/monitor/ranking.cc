@@ -51,10 +51,12 @@ bool isAffectedBy(const Finding& cause, const std::vector<std::string>& keys) {
 Finding* findCause(const Finding& symptom, const std::vector<std::pair<Finding*, Cause>>& causes) {
   const std::string name = errorOf(symptom).empty() ? symptom.cause : errorOf(symptom);
   const std::vector<std::string> keys = symptom.keys();
+  const auto isOfGroup = [](const Finding& one) { return one.subject && one.subject->kind == Subject::Kind::group; };
   Finding* found = nullptr;
   for (const Subject& subject : involvedIn(symptom)) {
     const auto cause = std::ranges::find_if(causes, [&](const auto& entry) {
       const auto& [one, row] = entry;
+      if (isOfGroup(*one) && isOfGroup(symptom) && one->subject != symptom.subject) return false;
       return hasWord(row.explains, name) && (row.role == Cause::Role::hidden || one->severity <= symptom.severity) &&
              (row.role == Cause::Role::global ||
               (one->affects.empty() ? isInvolved(*one, subject) : isAffectedBy(*one, keys)));

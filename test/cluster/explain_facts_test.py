@@ -1,4 +1,5 @@
 """`mq explain` blames only what a broker has seen, tells one cause once, and gives no advice that does harm."""
+import base64
 import itertools
 import os
 import struct
@@ -6,6 +7,7 @@ import time
 import uuid
 
 import records
+import storms
 from api import api_node
 from api_users import cluster_with_users, login_of
 from explanations import concerns, screen, wait_for
@@ -15,7 +17,7 @@ from quorum import Quorum
 from shell import Shell
 from traffic import place, send
 from transactional import Producer, text
-from wire import eventually
+from wire import eventually, frame
 
 
 def test_only_the_quota_that_throttles_is_blamed():
@@ -46,10 +48,52 @@ def test_a_shared_transactional_id_and_misspelt_topics_are_named():
             def fail():
                 first.write("orders", 0, [b"x"])
                 send(node, "odrers")
-            fenced = wait_for(node, "", "request-refused", "transactional.id 'pay'", "mq txn list", meanwhile=fail)
+            fenced = wait_for(node, "", "request-refused", "TransactionalId:pay", "mq txn describe pay", meanwhile=fail)
+            assert "change" not in fenced, fenced
             sh(fenced["next"])
             wait_for(node, "", "request-refused", "Topic:odrers", "mq topic list", meanwhile=fail)
             wait_for(node, "group g", "partitions-unassigned", "subscribe to other topics: order.")
+
+
+def test_a_transaction_that_timed_out_is_named_as_the_cause_of_its_fencing():
+    with api_node(*flags(PATIENT), "--set=transaction.abort.timed.out.transaction.cleanup.interval.ms=100") as node:
+        node.mq("topic", "create", "t")
+        producer = Producer(node, "pay", timeout_ms=1000).init()
+        assert producer.add("t", [0]) == 0
+        fenced = wait_for(node, "", "request-refused", "TransactionalId:pay", meanwhile=lambda: producer.write("t", 0, [b"x"]))
+        assert "transaction.timeout.ms of 1000" in fenced["change"], fenced
+
+
+def test_a_deleted_topic_is_one_finding():
+    with api_node(*flags(PATIENT)) as node, Client(node.port, "raw") as reader:
+        node.mq("topic", "create", "orders")
+        topic_id = base64.urlsafe_b64decode(node.api.get("/topics/orders")["id"] + "==")
+        partition = struct.pack(">iiqiqi", 0, -1, 0, -1, -1, 1000) + b"\0"
+        fetch = struct.pack(">iiiibii", -1, 0, 1, 1000, 0, 0, -1) + b"\2" + topic_id + b"\2" + partition + b"\0\1\1\0"
+        with ClassicMember(node, "g", "orders").join(()) as member:
+            node.mq("topic", "delete", "orders", "--yes")
+
+            def fail():
+                reader.send(frame(1, 13, fetch, flexible=True))
+                member.send(storms.commit("g", "orders"))
+                assert reader.receive() and member.receive()
+            assert "was deleted" in wait_for(node, "", "request-refused", "Requests of", "Topic:orders", meanwhile=fail)["change"]
+            wait_for(node, "", "nothing-assigned", "symptom_of", meanwhile=fail)
+            assert len([one for one in concerns(node) if not one.get("symptom_of")]) == 1, concerns(node)
+
+
+def test_the_skip_of_one_group_explains_nothing_about_another():
+    with api_node(*flags(PATIENT)) as node:
+        node.mq("topic", "create", "t")
+        append(node, "t", 0, 100, int(time.time() * 1000))
+        with ClassicMember(node, "etl", "t").join() as skips, ClassicMember(node, "billing", "t").join() as other:
+            skips.commit({0: 5})
+            node.mq("topic", "trim", "t", "--before", "20", "--yes")
+            assert eventually(lambda: b'{group="etl",topic="t"} 80\n' in node.api.request("GET", "/metrics").body, 60)
+            skips.commit({0: 100})
+            other.commit({0: 5000})
+            wait_for(node, "", "records-skipped", "longer retention")
+            assert not wait_for(node, "", "offset-out-of-range", "billing").get("symptom_of")
 
 
 def test_a_refused_produce_with_acks_0_is_one_finding():

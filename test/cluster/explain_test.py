@@ -100,7 +100,8 @@ def test_throttling_failed_logins_and_floods():
                 assert "throttled" in concerns(api, subject), subject
             assert "throttled" not in concerns(api, "topic/calm") and "throttled" not in concerns(api_of(node, "twin"), "topic/orders")
             assert all("\x1b" not in sh(f"mq explain client {shlex.quote(odd)} {form}", 10) for form in ("", "-J"))
-            sh(finding["next"])
+            assert "producer_byte_rate" in sh(finding["next"])
+            sh(f"mq quota set --user app --client-id {shlex.quote(odd)} producer_byte_rate=1M")
             assert eventually(lambda: "quota-changed" in api.causes("client/User:app")) and concerns(api, "client/User:app") == {}
             assert app.produce("orders", 19_000) == 0
             assert [row["value"] for row in api.get("/quotas/check", user="twin", client_id="twin-1")["quotas"]] == [1000]
@@ -162,8 +163,7 @@ def test_each_kind_of_quota_is_named():
             assert reader.fetch("t", 0)[0] > 0
             assert eventually(lambda: busy.call(3, 3, b"\xff" * 4)[:4] != bytes(4), 30, 0)
             maker.call(19, 4, struct.pack(">i", 1) + string("new") + struct.pack(">ihiiib", 3, 1, 0, 0, 30000, 0))
-        assert throttled("reader", "consumer_byte_rate") == "mq quota set --client-id reader consumer_byte_rate=2000"
-        assert throttled("busy", "request_percentage") == "mq quota set --client-id busy request_percentage=0.002"
+        assert throttled("reader", "consumer_byte_rate") == throttled("busy", "request_percentage") == "mq quota list"
         assert throttled("maker", "controller_mutation_rate") and not throttled("raw", "")
 
         sh("mq quota set --default-ip connection_creation_rate=2")
@@ -172,7 +172,7 @@ def test_each_kind_of_quota_is_named():
             for client in [Client(node.port) for _ in range(5)]:
                 client.close()
             return eventually(lambda: throttled("127.0.0.1", "connection_creation_rate"), 5, 1)
-        assert eventually(burst, 60) == "mq quota set --ip 127.0.0.1 connection_creation_rate=4"
+        assert eventually(burst, 60) == "mq quota list"
 
 
 def test_the_reference_lists_every_cause_and_resource():

@@ -69,8 +69,7 @@ Cure cureOfDenial(Call& call, const Incident& incident) {
   return fmt::format("mq {}", fmt::join(commands, " && mq "));
 }
 
-// The command doubles the quota. It names the client in place of a default, so that other clients keep their limit.
-// Sets `inForce` to KEY=VALUE.
+// The broker cannot see how much the client wants, so it proposes no value. Sets `inForce` to KEY=VALUE.
 Cure cureOfThrottling(Call& call, const Incident& incident, const IncidentTally& tally, std::string& inForce) {
   const security::Principal client = clientOf(incident);
   if (mayBeCut(client.name) || mayBeCut(client.clientId) || mayBeCut(tally.reason)) return "mq quota list";
@@ -80,13 +79,7 @@ Cure cureOfThrottling(Call& call, const Incident& incident, const IncidentTally&
   for (const auto& [key, quota] : security::quotasOf(*call.context.image().security().quotas, names)) {
     if (key != incident.action || quota.toString() != tally.reason) continue;
     inForce = fmt::format("{}={}", key, quota.value);
-    std::string command = "mq quota set";
-    for (const auto& [type, stored] : quota.entity) {
-      const std::string name = names.at(type).value_or("");
-      if (name.empty()) return "mq quota list";  // a command could only raise the default
-      command += fmt::format(" --{} {}", type, shellWord(name));
-    }
-    return fmt::format("{} {}={}", command, key, 2 * quota.value);
+    return "mq quota list";
   }
   return std::nullopt;
 }
@@ -110,7 +103,6 @@ Cure cureOfRefusal(Call& call, const Incident& incident) {
   if (resource.type == security::ResourceType::topic) {
     if (call.context.image().topic(name) == nullptr) return "mq topic list";
     if (incident.error == Error::unknownTopicOrPartition && incident.action == "Metadata") return std::nullopt;
-    if (incident.error == Error::invalidProducerEpoch) return "mq txn list";
     return "mq topic describe " + monitor::operandWords({name});
   }
   if (incident.error == Error::invalidSessionTimeout) return "mq config explain group.min.session.timeout.ms";

@@ -196,13 +196,10 @@ std::vector<ResourceUse> ResourceWatch::connectionRows(const PortUse& port, cons
   uint64_t anonymous = port.connections;
   for (const auto& [address, count] : port.byAddress) {
     anonymous = lessOrZero(anonymous, count);
+    if (count > busiest.used)
+      busiest.holders = {{"address " + address, count, Subject{Subject::Kind::client, address}}};
     busiest.used = std::max(busiest.used, count);
-    busiest.holders.push_back({"address " + address, count, Subject{Subject::Kind::client, address}});
-    keepLargest(busiest.holders);
   }
-  if (!all.holders.empty())
-    busiest.notes = {
-        fmt::format("Of all clients, {} holds the most: {}.", all.holders[0].label, all.holders[0].amount)};
   all.holders.push_back({"the queue of logins", anonymous});
   keepLargest(all.holders);
   if (all.limit) all.notes = {"The limit is max.connections."};

@@ -41,6 +41,7 @@ constexpr ErrorRow kErrorRows[] = {
     {Error::recordListTooLarge, "segment.bytes"},
     {Error::notEnoughReplicas, "min.insync.replicas"},
     {Error::unknownTopicOrPartition, "topic-deleted"},
+    {Error::unknownTopicId, "topic-deleted", "If this lasts, restart the client: it uses a deleted topic's id."},
     {Error::invalidTimestamp, "", "Check the producer's clock, and the topic's limits for timestamps."},
     {Error::inconsistentGroupProtocol, "", "All members need a common assignor in partition.assignment.strategy."},
     {Error::invalidSessionTimeout, "", "The limits are group.min.session.timeout.ms and group.max.session.timeout.ms."},
@@ -63,8 +64,7 @@ Finding describeRefusal(const ClientTrouble& trouble) {
                   .summary = incident.action == security::kConnectionRequest
                                  ? fmt::format("A broker closed or refused the connection of {}{}.", who, where)
                                  : fmt::format("{} of {}{} failed with {}: {}.", incident.action, who, where,
-                                               incident.error, meaningOf(incident.error)),
-                  .next = "mq topic list"};
+                                               incident.error, meaningOf(incident.error))};
   if (std::string_view reason = trouble.tally.reason; !reason.empty())
     finding.evidence.push_back(fmt::format("The reason was: {}{}", reason, reason.ends_with('.') ? "" : "."));
   if (!trouble.cure) finding.evidence.emplace_back("The topic exists now.");
@@ -91,10 +91,7 @@ Finding describeDenial(const ClientTrouble& trouble) {
       fmt::format("{} was denied {} on {}", incident.principal, incident.action, incident.resource);
   const std::string reason = fmt::format("The reason was: {}.", trouble.tally.reason);
   if (!trouble.cure)
-    return {.cause = "access-restored",
-            .summary = what + ", and is allowed now.",
-            .evidence = {reason},
-            .next = "mq acl list"};
+    return {.cause = "access-restored", .summary = what + ", and is allowed now.", .evidence = {reason}};
   Finding finding{.cause = "access-denied", .summary = what + ".", .evidence = {reason}, .basis = {incident.action}};
   if (incident.action == "IdempotentWrite") finding.basis.emplace_back("Write");
   finding.evidence.emplace_back(
@@ -120,10 +117,7 @@ Finding describeFailedLogin(const ClientTrouble& trouble) {
       fmt::format("The reason was: {}.", trouble.tally.reason),
       fmt::format("The attempt was {} on {}.", incident.action, incident.resource)};
   if (!trouble.cure)
-    return {.cause = "login-restored",
-            .summary = what + ", and the client has logged in since.",
-            .evidence = evidence,
-            .next = "mq user list"};
+    return {.cause = "login-restored", .summary = what + ", and the client has logged in since.", .evidence = evidence};
   // A person mistypes a password a few times. An application that is locked out keeps trying.
   const bool keepsTrying = trouble.tally.count >= kLoginsForRepeated &&
                            trouble.tally.last - trouble.tally.first >= kErrorLastingMs &&
@@ -144,11 +138,8 @@ Finding describeThrottling(const ClientTrouble& trouble) {
   if (!trouble.tally.topics.empty())
     evidence.push_back(fmt::format("It produced to {}.", someNames(trouble.tally.topics)));
   if (!trouble.cure)
-    return {.cause = "quota-changed",
-            .summary = what + ", which has changed since.",
-            .evidence = evidence,
-            .next = "mq quota list"};
-  evidence.emplace_back("The quota may be meant. Twice as much may not be enough, and leaves less to other clients.");
+    return {.cause = "quota-changed", .summary = what + ", which has changed since.", .evidence = evidence};
+  evidence.emplace_back("The quota may be meant. A higher one (mq quota set) leaves less to other clients.");
   return {.cause = "throttled", .summary = what + ".", .evidence = evidence, .basis = {trouble.quota}};
 }
 
@@ -180,7 +171,9 @@ std::vector<std::string> consumersHeldBy(const Incident& incident, std::vector<s
   const bool isOfGroup = incident.resource.starts_with("Group:");
   const bool isEvicted = hasWord(causeNamed("session-timed-out").explains, kafkaName(incident.error));
   constexpr std::string_view kHolds = "Read Fetch OffsetCommit TxnOffsetCommit consumer_byte_rate request_percentage";
-  if (isEvicted || !(hasWord(kHolds, incident.action) || incident.error == Error::fencedInstanceId)) return {};
+  const bool isMissing = incident.error == Error::unknownTopicOrPartition && incident.action != "Produce";
+  if (isEvicted || !(hasWord(kHolds, incident.action) || isMissing || incident.error == Error::fencedInstanceId))
+    return {};
   std::erase_if(keys, [&](const std::string& key) {
     return !key.starts_with("client:") && !key.starts_with(isOfGroup ? "group:" : "topic:");
   });
@@ -203,7 +196,10 @@ Finding findingOfTrouble(const ClientTrouble& trouble, WallMs now) {
   if (finding.isProblem() && now - tally.last >= security::quietAfter(ErrorWeight::always) / 1ms)
     finding.severity = Severity::warning;
   if (!trouble.cure || now - tally.last >= kRecentIncidentMs) finding.severity = Severity::info;
-  if (trouble.cure) finding.next = *trouble.cure;
+  finding.next = trouble.cure.value_or(kind == Incident::Kind::denied        ? "mq acl list"
+                                       : kind == Incident::Kind::loginFailed ? "mq user list"
+                                       : kind == Incident::Kind::throttled   ? "mq quota list"
+                                                                             : "mq topic list");
   finding.evidence.push_back(
       tally.count == 1 ? fmt::format("It happened once, {}, on broker {}.", ago(tally.last), someNames(trouble.brokers))
                        : fmt::format("It happened {} times on broker {}, first {} and last {}.", tally.count,

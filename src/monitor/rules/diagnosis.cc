@@ -371,8 +371,7 @@ class Doctor {
     const std::string start = wanted.empty() ? "" : fmt::format("start broker {}; ", fmt::join(wanted, " or "));
     if (std::ranges::any_of(facts_.nodes, lacksDisk))
       return {start + "repair or replace the disks that are offline; see: mq help disks"};
-    return {start + (wanted.empty() ? "" : "if it is permanently lost, ") +
-                "run an unclean election, which loses the records that the new leader lacks",
+    return {start + "only if the data is lost for good, run an unclean election, which loses what the new leader lacks",
             suggest(fmt::format("leader elect {} --unclean", partition))};
   }
 
@@ -548,8 +547,10 @@ class Doctor {
     const size_t brokers = std::ranges::count_if(facts_.nodes, [&](const auto& node) { return !isLeaving(node); });
     const size_t wanted = std::min(brokers, kInternalReplicas);
     for (const TopicFacts& topic : facts_.topics) {
-      const auto moves = [](const PartitionFacts& one) { return !one.adding.empty() || !one.removing.empty(); };
-      if (topic.partitions.empty() || std::ranges::any_of(topic.partitions, moves)) continue;
+      const auto isBusy = [](const auto& one) {
+        return one.leader < 0 || !one.adding.empty() || !one.removing.empty();
+      };
+      if (topic.partitions.empty() || std::ranges::any_of(topic.partitions, isBusy)) continue;
       size_t replicas = SIZE_MAX;  // a reassignment can give each partition another number
       for (const PartitionFacts& partition : topic.partitions) replicas = std::min(replicas, partition.replicas.size());
       if (topic.isInternal) {

@@ -84,6 +84,7 @@ void explainSkips(const Backlog& backlog, std::vector<Finding>& into) {
   }
   cutEvidence(evidence, kLaggingShown);
   evidence.emplace_back("With auto.offset.reset=latest, a consumer also skips the records that are still there.");
+  evidence.push_back(backlog.lagText() + " Faster consumers or a longer retention prevent further losses.");
   into.push_back(
       {.cause = "records-skipped",
        .severity = backlog.group.ageOf(skips.back().at) < kRecentSkipMs ? Severity::warning : Severity::info,

@@ -114,6 +114,8 @@ class ReplicationRules {
     const auto outside = outsideIsr(*topic_, scope);
     for (const auto& [follower, missed] : outside) {
       const metadata::Broker* broker = image_->broker(follower);
+      const auto hasLeader = [&](int32_t index) { return at(index).leader != kNoNode; };
+      if (broker != nullptr && broker->mayHold() && std::ranges::none_of(missed, hasLeader)) continue;
       const Event* shrink = latestAbout(shrinks, missed.front(), follower);
       if (hasNode(at(missed.front()).away, follower)) storageFaults[follower] = "one of its disks is offline";
       Finding finding =
