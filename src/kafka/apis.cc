@@ -231,7 +231,7 @@ constexpr std::array kServed = {
                               serve<SaslHandshakeRequest, saslHandshake>),
     row<ApiVersionsRequest>("ApiVersions", {.isOpen = true}, errors::kApiVersions, apiVersions),
     row<CreateTopicsRequest>("CreateTopics", {.topic = Op::create}, errors::kCreateTopics,
-                             serveListing<CreateTopicsRequest, createTopics>),
+                             serve<CreateTopicsRequest, createTopics>),
     row<DeleteTopicsRequest>("DeleteTopics", {.topic = Op::delete_}, errors::kDeleteTopics,
                              serve<DeleteTopicsRequest, deleteTopics>),
     row<DeleteRecordsRequest>("DeleteRecords", {.topic = Op::delete_}, errors::kDeleteRecords,

@@ -46,6 +46,8 @@ void describe(const Request& request, const controller::CreatedTopic& created,
 }  // namespace
 
 Co<wire::CreateTopicsResponse> createTopics(Request& request, wire::CreateTopicsRequest asked) {
+  constexpr size_t kUnlistedTopicsMax = 16;  // the response has all settings of each
+  if (asked.topics.size() > kUnlistedTopicsMax) co_await admitListing(request);
   controller::CreateTopicsRequest wish{.validateOnly = asked.validateOnly};
   for (auto& topic : asked.topics) wish.topics.push_back(wanted(std::move(topic)));
   MutationQuota quota(request, /*strictFrom=*/6);

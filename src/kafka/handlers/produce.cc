@@ -38,7 +38,7 @@ struct Append {
   metadata::TopicRef topic;  // only for a transaction
   MutableBytes batch;
   bool hasPredecessor = false, hasFollowers = false, awaitsFollowers = false;
-  bool isWritten = false;
+  bool isWritten = false, isInDiskQueue = false;
   DiskIndex disk = kHomeDisk;
   std::atomic<bool> hasResult = false;  // for a request that times out before the whole part has ended
   std::optional<Result<replica::Produced>> result;
@@ -98,6 +98,12 @@ bool isTransactional(Bytes batch) {
          record::BatchView(batch).isTransactional() && record::BatchView(batch).hasProducerId();
 }
 
+bool awaitsCoordinator(const Append& append, replica::Partition& partition) {
+  if (append.topic == nullptr) return false;
+  const record::BatchView view(append.batch);
+  return !partition.isInTransaction(view.producerId(), view.producerEpoch());
+}
+
 // One part of a request, on the shard that owns its partitions.
 struct OwnerOfPart {
   Shard& shard;
@@ -109,7 +115,7 @@ struct OwnerOfPart {
   // This post arrives before the answer, and Appends lives until that has arrived.
   void written(Append& append) const {
     if (std::exchange(append.isWritten, true)) return;
-    if (appends.diskQueues != nullptr) appends.diskQueues->bytesOf(append.disk) -= append.batch.size();
+    if (append.isInDiskQueue) appends.diskQueues->bytesOf(append.disk) -= append.batch.size();
     if (--part.unwritten > 0) return;
     if (std::ranges::all_of(part.appends, [](const Append* each) { return each->result.has_value(); })) return;
     if (shard.index() == appends.home) return appends.written(part);
@@ -119,7 +125,9 @@ struct OwnerOfPart {
   kj::Promise<Result<replica::Produced>> begin(Append& append) const {
     replica::Partition* partition = partitions.find(append.id);
     if (partition != nullptr) append.disk = partition->disk();
-    if (appends.diskQueues != nullptr) appends.diskQueues->bytesOf(append.disk) += append.batch.size();
+    append.isInDiskQueue =
+        appends.diskQueues != nullptr && partition != nullptr && !awaitsCoordinator(append, *partition);
+    if (append.isInDiskQueue) appends.diskQueues->bytesOf(append.disk) += append.batch.size();
     replica::AppendOptions options = appends.options;
     options.recordErrors = &append.recordErrors;
     options.hasPredecessor = append.hasPredecessor;
