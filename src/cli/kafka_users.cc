@@ -173,7 +173,10 @@ security::GivenUsers usersOfKafkaSettings(const config::StartInput& input, const
   } catch (const CommandError& error) {
     if (listeners.empty()) throw;  // the file may ask for logins
     isFileUnread = true;
-    notices.push_back("the users of the JAAS file cannot log in: " + error.message);
+    notices.push_back(
+        "the JAAS file cannot be read, so PLAIN takes only stored users and those of a listener's own "
+        "sasl.jaas.config: " +
+        error.message);
   }
   if (listeners.empty() && lists.hasUsers()) {
     fail(exitUsage,
