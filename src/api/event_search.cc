@@ -88,7 +88,7 @@ Co<std::vector<Event>> findRecentChanges(Call& call, std::vector<std::string> su
   });
   // Programs make many of these, which must not hide the others.
   EventQuery ofFrequent = query;
-  ofFrequent.kinds = {"topic-created", "offsets-changed"};
+  ofFrequent.kinds = {"topic-created", "offsets-changed", "offsets-expired", "transaction-expired"};
   std::erase_if(query.kinds, [&](const std::string& kind) { return std::ranges::count(ofFrequent.kinds, kind) > 0; });
   Co<FoundEvents> findingFrequent = findEvents(call, std::move(ofFrequent), silent);
   FoundEvents found = co_await findEvents(call, std::move(query), std::move(silent));

@@ -1,5 +1,4 @@
 // The module "coordinator": consumer groups, transactions, and the retention policies that read groups' offsets.
-#include "base/escape.h"
 #include "base/saturating.h"
 #include "broker/module.h"
 #include "broker/options.h"
@@ -51,18 +50,14 @@ std::vector<plugin::SegmentInfo> tieredObjectsOf(const tier::Tiering* tiering, c
   return objects;
 }
 
-// `mq explain` then tells a timeout from a second producer with the same id.
-coordinator::TransactionCoordinator::Options withTimeoutEvents(Shard& shard, NodeParts& node) {
-  auto options = transactionOptions(node.settings, node.clientMemory);
-  options.settings.onTimeout = [&shard, &node](const std::string& id, int32_t timeoutMs) {
+template <class Options>
+Options withExpiryEvents(Options options, Shard& shard, NodeParts& node) {
+  options.settings.onExpiry = [&shard, &node](std::string_view kind, controller::Changes changes) {
     controller::Event event{
-        .time = shard.wallNow(), .kind = "transaction-ended", .author = {fmt::format("Node:{}", node.id)}};
-    event.changes = {
-        {.subject = "transaction:" + id,
-         .summary = fmt::format(
-             "the transaction of {} was aborted, because it was open for longer than its transaction.timeout.ms of {}",
-             quoteShort(id), timeoutMs),
-         .note = "End transactions sooner, or raise that setting in the producer."}};
+        .time = shard.wallNow(), .kind = std::string(kind), .author = {fmt::format("Node:{}", node.id)}};
+    for (const controller::Change& change : changes)
+      if (!change.topic.empty()) event.topics.try_emplace(change.topic);
+    event.changes = std::move(changes);
     shard.post(0, [&node, event = std::move(event)] {
       if (node.recordEvent) node.recordEvent(event);
     });
@@ -73,8 +68,10 @@ coordinator::TransactionCoordinator::Options withTimeoutEvents(Shard& shard, Nod
 struct ShardCoordinators {
   ShardCoordinators(Shard& shard, ShardBase& base, replica::Partitions& partitions, NodeParts& node)
       : index(shard.index()),
-        groups(shard, partitions, base.feed, coordinatorOptions(node.settings, node.clientMemory)),
-        transactions(shard, partitions, base.feed, withTimeoutEvents(shard, node)),
+        groups(shard, partitions, base.feed,
+               withExpiryEvents(coordinatorOptions(node.settings, node.clientMemory), shard, node)),
+        transactions(shard, partitions, base.feed,
+                     withExpiryEvents(transactionOptions(node.settings, node.clientMemory), shard, node)),
         gate(shard, partitions, base.feed),
         retention(shard, partitions, base.feed,
                   {.plugins = node.options.plugins,

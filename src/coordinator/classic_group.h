@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "config/group_settings.h"
+#include "coordinator/expiry_listener.h"
 #include "coordinator/group_status.h"
 #include "coordinator/state_machine.h"
 #include "runtime/table_share.h"
@@ -65,6 +66,7 @@ struct GroupSettings {
   bool downgrades = true;
   security::AccessPolicy access;  // a regular expression matches only topics that its member may describe
   std::shared_ptr<TableShare> memory = std::make_shared<TableShare>();  // of the node
+  ExpiryListener onExpiry = nullptr;
 };
 
 inline constexpr size_t kHistoryMax = 32;  // rebalances that a group remembers

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/escape.h"
 #include "base/saturating.h"
 #include "base/wording.h"
 #include "coordinator/offset_records.h"
@@ -621,7 +622,9 @@ void Groups::sweep(const std::string& id, Group& group, const Now& now, Effects&
   const bool isSimple = !group.consumer && classic.protocolType().empty();
   const WallMs emptySince = group.consumer ? group.consumer->emptySince() : classic.stateSince();
   size_t kept = 0;
+  controller::Changes expired;
   for (const auto& [name, topic] : group.offsets.topics()) {
+    std::vector<controller::Change::Value> forgotten;
     bool isGone = !topic.id.isZero() && now.image.wasDeleted(topic.id);
     std::optional<bool> isUnused;
     for (const auto& entry : topic.entries) {
@@ -633,11 +636,18 @@ void Groups::sweep(const std::string& id, Group& group, const Now& now, Effects&
       if ((isGone || isLost || (isOld && *isUnused)) && !pending_.has({id, name, entry.partition})) {
         effects.records.push_back(offsetTombstone({id, name, entry.partition}));
         ++counters_.expired;
+        if (!isGone && !isLost && group.isEmpty())
+          forgotten.push_back({fmt::format("{}:{}", name, entry.partition), fmt::to_string(entry.offset.value()), {}});
       } else {
         ++kept;
       }
     }
+    if (forgotten.empty()) continue;
+    const std::string lead = fmt::format("offsets of group {} expired after offsets.retention.minutes", quoteShort(id));
+    expired.push_back(
+        {.subject = "group:" + id, .summary = controller::summaryOfValues(lead, forgotten), .topic = name});
   }
+  if (!expired.empty() && settings_.onExpiry) settings_.onExpiry(kOffsetsExpired, std::move(expired));
   bool isOver = group.isEmpty() && kept == 0 && !pending_.has(id) && hasExpired(emptySince);
   if (isOver && group.consumer) group.consumer->forget(effects.records);
   if (isOver && !group.consumer && classic.isRecorded()) effects.records.push_back(groupTombstone(id));

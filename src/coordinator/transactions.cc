@@ -452,7 +452,14 @@ void Transactions::abortTimedOut(const Now& now, Effects& effects) {
       return;
     }
     ++counters_.timedOut;
-    if (settings_.onTimeout) settings_.onTimeout(id, transaction.timeoutMs);
+    if (settings_.onExpiry) {
+      settings_.onExpiry(kTransactionExpired,
+                         {{.subject = "transaction:" + id,
+                           .summary = fmt::format("the transaction of {} was aborted, because it was open for longer "
+                                                  "than its transaction.timeout.ms of {}",
+                                                  quoteShort(id), transaction.timeoutMs),
+                           .note = "End transactions sooner, or raise that setting in the producer."}});
+    }
     effects.notes.push_back(
         {"transaction-timed-out",
          fmt::format("{}: aborting the transaction of producer {} epoch {}, which exceeded its timeout of {} ms", id,

@@ -21,6 +21,7 @@
 #include <string>
 #include <vector>
 
+#include "coordinator/expiry_listener.h"
 #include "coordinator/state_machine.h"
 #include "coordinator/transaction_records.h"
 #include "runtime/table_share.h"
@@ -35,8 +36,8 @@ struct TransactionSettings {
   Duration abortEvery = 10s;
   Duration idExpiration = std::chrono::hours(168);
   Duration idExpirationEvery = 3600s;
-  std::shared_ptr<TableShare> memory = std::make_shared<TableShare>();                // of the node
-  std::function<void(const std::string& id, int32_t timeoutMs)> onTimeout = nullptr;  // only for the history
+  std::shared_ptr<TableShare> memory = std::make_shared<TableShare>();  // of the node
+  ExpiryListener onExpiry = nullptr;
 };
 
 // A transaction whose fate is committed: what its markers say, and where.

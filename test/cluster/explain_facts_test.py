@@ -11,7 +11,7 @@ import storms
 from api import api_node
 from api_users import cluster_with_users, login_of
 from explanations import concerns, screen, wait_for
-from group_members import LONG_MS, PATIENT, ClassicMember, Outsider, append, blob
+from group_members import LONG_MS, PATIENT, ClassicMember, Outsider, append, blob, until_ready
 from logins import Client, flags
 from quorum import Quorum
 from shell import Shell
@@ -62,6 +62,20 @@ def test_a_transaction_that_timed_out_is_named_as_the_cause_of_its_fencing():
         assert producer.add("t", [0]) == 0
         fenced = wait_for(node, "", "request-refused", "TransactionalId:pay", meanwhile=lambda: producer.write("t", 0, [b"x"]))
         assert "transaction.timeout.ms of 1000" in fenced["change"], fenced
+
+
+def test_a_group_that_comes_back_after_its_offsets_expired_is_told_so():
+    with api_node(*flags(PATIENT), "--set=offsets.retention.check.interval.ms=100") as node:
+        node.mq("topic", "create", "t")
+        append(node, "t", 0, 100, int(time.time() * 1000))
+        with Outsider(node, "g", "t") as client:
+            expiring = records.string("g") + struct.pack(">ihq", -1, 0, 1) + storms.each_partition("t", 1, struct.pack(">qh", 7, 0))
+            assert until_ready(lambda: struct.unpack_from(">h", client.ask(10, 0, records.string("g")))[0]) == 0
+            assert until_ready(lambda: struct.unpack(">h", client.ask(8, 2, expiring)[-2:])[0]) == 0
+        assert eventually(lambda: "offsets-expired" in node.mq("cluster", "events").stdout, 60)
+        with ClassicMember(node, "g", "t").join() as member:
+            member.commit({0: 100})
+            assert "t:0 from 7" in wait_for(node, "group g", "offsets-expired")["change"]
 
 
 def test_a_deleted_topic_is_one_finding():

@@ -12,6 +12,7 @@
 #include "coordinator/group_offsets.h"
 #include "monitor/groups/group_watch.h"
 #include "monitor/rules/group_evidence.h"
+#include "monitor/rules/recent_changes.h"
 
 namespace mq::api {
 
@@ -33,6 +34,29 @@ inline constexpr auto kMembers<GroupAnswer> =
 namespace {
 
 constexpr std::string_view kExplainGroupRoute = "groups.explain";
+
+// The history has only expiries of topics for which the group has offsets again.
+void explainExpiry(const monitor::GroupEvidence& group, std::vector<Finding>& into) {
+  constexpr int64_t kReturnedWithinMs = 3'600'000;
+  const auto& rebalances = group.history.rebalances;
+  for (const monitor::Event& event : std::views::reverse(group.history.resets)) {
+    if (event.changes.empty()) continue;
+    if (event.kind != coordinator::kOffsetsExpired) return;  // somebody has chosen the offsets since
+    const auto first = std::ranges::find_if(rebalances, [&](const auto& one) { return one.began >= event.time; });
+    if (group.ageOf(first != rebalances.end() ? first->began : event.time) > kReturnedWithinMs) return;
+    return into.push_back(
+        {.cause = "offsets-expired",
+         .summary = fmt::format(
+             "Group {} came back after its offsets had expired, so it may have skipped or repeated records.",
+             group.name()),
+         .evidence = {"With auto.offset.reset=latest it has skipped what came while it was away. With earliest it "
+                      "reads all again.",
+                      "To go back, stop the consumers and seek to the former offsets."},
+         .next = group.command("mq group lag"),
+         .subject = Subject{Subject::Kind::group, group.status().id},
+         .change = monitor::datedChangeOf(event, group.status().now)});
+  }
+}
 
 Reply explainAtCoordinator(Call& call) {
   auto view = co_await call.service.groups().view(call.principal, call.text("group"));
@@ -57,8 +81,10 @@ Reply explainAtCoordinator(Call& call) {
   }
   std::vector<NodeId> unavailable = group.history.unavailableBrokers;
   std::ranges::copy(group.view.reading.unavailableBrokers, std::back_inserter(unavailable));
-  co_return encoded(GroupAnswer{findingsOf(group), unavailable, std::string(kafkaName(group.status().type)), clients,
-                                topics, group.topics()});
+  std::vector<Finding> findings = findingsOf(group);
+  explainExpiry(group, findings);
+  co_return encoded(
+      GroupAnswer{findings, unavailable, std::string(kafkaName(group.status().type)), clients, topics, group.topics()});
 }
 
 // The coordinator stores no commit while its partition of the offsets topic refuses writes.

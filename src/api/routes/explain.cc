@@ -151,7 +151,8 @@ class Inquiry {
     if (subject.kind == Subject::Kind::cluster) omitted += rankConcerns(findings, kFindingsMax);
     monitor::sortByUrgency(findings);
     for (Finding& finding : findings)
-      if (finding.symptomOf.empty() && monitor::causeNamed(finding.cause).role == monitor::Cause::Role::effect)
+      if (gaps_.empty() && finding.symptomOf.empty() &&
+          monitor::causeNamed(finding.cause).role == monitor::Cause::Role::effect)
         finding.evidence.emplace_back("These are only measurements: the checks found no cause in the brokers.");
     Json changes = co_await relateChanges(subject, findings, unavailable);
     if (!isAllowedOnCluster(call_, admin::Operation::describe)) {

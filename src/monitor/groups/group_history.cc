@@ -146,7 +146,7 @@ void recordSkippedRecords(EventStore& store, const std::string& group, const Ski
 
 EventQuery historyQuery(const std::string& group) {
   return {.kinds = {std::string(kRebalancedKind), std::string(kMemberLeftKind), std::string(kSkippedKind),
-                    std::string(admin::kOffsetsChanged), std::string(admin::kGroupDeleted)},
+                    std::string(admin::kOffsetsChanged), std::string(admin::kGroupDeleted), "offsets-expired"},
           .subject = "group:" + group,
           .limit = kGroupEventsMax};
 }

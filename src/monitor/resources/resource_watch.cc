@@ -196,9 +196,8 @@ std::vector<ResourceUse> ResourceWatch::connectionRows(const PortUse& port, cons
   uint64_t anonymous = port.connections;
   for (const auto& [address, count] : port.byAddress) {
     anonymous = lessOrZero(anonymous, count);
-    if (count > busiest.used)
+    if (count > std::exchange(busiest.used, std::max(busiest.used, count)))
       busiest.holders = {{"address " + address, count, Subject{Subject::Kind::client, address}}};
-    busiest.used = std::max(busiest.used, count);
   }
   all.holders.push_back({"the queue of logins", anonymous});
   keepLargest(all.holders);

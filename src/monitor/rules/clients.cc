@@ -6,6 +6,7 @@
 #include "base/escape.h"
 #include "base/wording.h"
 #include "monitor/causes.h"
+#include "monitor/history/reasons.h"
 #include "security/acl/acl_checks.h"
 #include "security/refusal.h"
 
@@ -49,8 +50,8 @@ constexpr ErrorRow kErrorRows[] = {
     {Error::unknownMemberId, "", "The group has removed the client, or the client uses its group.id without joining."},
     {Error::fencedInstanceId, "", kSameInstance},
     {Error::unreleasedInstanceId, "", kSameInstance},
-    {Error::producerFenced, "transaction-ended", kSameProducer},
-    {Error::invalidProducerEpoch, "transaction-ended", kSameProducer},
+    {Error::producerFenced, "transaction-ended|transaction-expired", kSameProducer},
+    {Error::invalidProducerEpoch, "transaction-ended|transaction-expired", kSameProducer},
     {Error::offsetOutOfRange, "", "auto.offset.reset decides where the consumer goes on, so it may skip records."},
     {Error::notLeaderOrFollower, "", "If this lasts, check that each advertised address leads to its own broker."},
 };
@@ -71,7 +72,7 @@ Finding describeRefusal(const ClientTrouble& trouble) {
   if (!trouble.remark.empty()) finding.evidence.push_back(trouble.remark);
   if (const auto* row = std::ranges::find(kErrorRows, incident.error, &ErrorRow::error); row != std::end(kErrorRows)) {
     if (!row->advice.empty()) finding.evidence.emplace_back(row->advice);
-    if (!row->basis.empty()) finding.basis.emplace_back(row->basis);
+    if (!row->basis.empty()) finding.basis = kindsIn(row->basis);
   }
   if (incident.error == Error::requestTimedOut) finding.involves = {Subject()};  // any broker may be the slow one
   if (const auto resource = resourceOf(incident); resource && incident.error == Error::offsetOutOfRange)
@@ -94,12 +95,10 @@ Finding describeDenial(const ClientTrouble& trouble) {
     return {.cause = "access-restored", .summary = what + ", and is allowed now.", .evidence = {reason}};
   Finding finding{.cause = "access-denied", .summary = what + ".", .evidence = {reason}, .basis = {incident.action}};
   if (incident.action == "IdempotentWrite") finding.basis.emplace_back("Write");
-  finding.evidence.emplace_back(
-      "The denial may be meant. Change the ACLs only if this principal should have that access.");
+  finding.evidence.emplace_back("The denial may be meant. Change the ACLs only if this principal should have access.");
   const auto resource = resourceOf(incident);
   if (incident.action == "Describe" && resource && resource->type != security::ResourceType::cluster)
-    finding.evidence.emplace_back(
-        "A client asks for Describe first. A consumer then needs Read, and a producer Write.");
+    finding.evidence.emplace_back("Clients ask for Describe first. Consumers then need Read, and producers Write.");
   if (incident.action == "DescribeConfigs") {
     finding.severity = Severity::warning;
     finding.evidence.emplace_back("Some clients ask for the settings, and work without them.");
@@ -139,7 +138,7 @@ Finding describeThrottling(const ClientTrouble& trouble) {
     evidence.push_back(fmt::format("It produced to {}.", someNames(trouble.tally.topics)));
   if (!trouble.cure)
     return {.cause = "quota-changed", .summary = what + ", which has changed since.", .evidence = evidence};
-  evidence.emplace_back("The quota may be meant. A higher one (mq quota set) leaves less to other clients.");
+  evidence.emplace_back("The quota may be meant. A higher one leaves less to other clients.");
   return {.cause = "throttled", .summary = what + ".", .evidence = evidence, .basis = {trouble.quota}};
 }
 

@@ -93,7 +93,8 @@ bool Backlog::isPassedOver(const TopicPartition& partition) const {
 
 std::string Backlog::lagText() const {
   const std::string age = present.lagMs >= 0 ? fmt::format(", and the oldest is {} old", spanText(present.lagMs)) : "";
-  return fmt::format("The lag is {}{}.", recordsText(present.records), age);
+  return fmt::format("The lag is {} in {}{}.", recordsText(present.records), counted(present.partitions, "partition"),
+                     age);
 }
 
 std::vector<std::string> Backlog::evidenceFor(const LaggingList& partitions) const {

@@ -1,5 +1,6 @@
 #include "monitor/rules/group_evidence.h"
 
+#include "monitor/causes.h"
 #include "monitor/rules/group_backlog.h"
 #include "share/view.h"
 
@@ -70,9 +71,9 @@ std::vector<Finding> findingsOf(const GroupEvidence& group) {
     if (finding.next.empty()) finding.next = group.command("mq group lag");
     finding.weight = admin::totalOf(group.view.lags()).records;
     if (finding.isConcern()) finding.resources = resourcesOfGroup(group, finding);
-    const bool isOfFetches = finding.cause == "records-skipped" && !group.status().members.empty();
-    finding.affects = isOfFetches ? finding.keys() : std::vector{finding.subject->key()};
-    if (isOfFetches) std::erase(finding.affects, finding.subject->key());  // a Fetch names no group
+    finding.affects = {finding.subject->key()};
+    if (hasWord("records-skipped partitions-unavailable", finding.cause) && !group.status().members.empty())
+      std::erase(finding.affects = finding.keys(), finding.subject->key());  // a Fetch names no group
   }
   return findings;
 }

@@ -152,9 +152,9 @@ std::optional<size_t> blameChange(Finding& finding, const std::vector<Event>& ev
   return std::nullopt;
 }
 
-// Programs create topics, move offsets forward and let transactions time out as part of their work.
+// Programs create topics, move offsets forward and let things expire as part of their work.
 bool isRoutine(const Event& event) {
-  if (event.kind != "offsets-changed") return event.kind == "topic-created" || event.kind == "transaction-ended";
+  if (event.kind != "offsets-changed") return event.kind == "topic-created" || event.kind.ends_with("-expired");
   return std::ranges::all_of(event.changes, [](const Change& change) {
     return std::ranges::all_of(change.values,
                                [](const auto& value) { return limitIn(value.to) > limitIn(value.from); });

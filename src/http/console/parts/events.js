@@ -39,6 +39,8 @@ export const EVENT_KINDS = {
   "tier-changed": "plain",
   "link-changed": "plain",
   "silence-changed": "plain",
+  "offsets-expired": "warn",
+  "transaction-expired": "warn",
   "group-rebalanced": "plain",
   "group-member-left": "plain",
 };
