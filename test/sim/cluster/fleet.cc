@@ -104,6 +104,9 @@ Co<void> Fleet::ensureServing() {
   for (auto& broker : brokers) {
     while (!broker->isServing()) {
       KJ_REQUIRE(world.now() < limit, "ready: a node does not start although no fault is left", broker->node.id());
+      // A broker stays fenced while its disk or the quorum's is slower than the load, so caps count as a fault.
+      if (limit - world.now() < kReadyWithin / 2)
+        for (auto& each : brokers) each->node.disk().setCaps(std::nullopt);
       startAll();
       co_await world.sleep(50ms);
     }
