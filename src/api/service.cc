@@ -9,6 +9,7 @@
 #include "api/sorted_page.h"
 #include "base/escape.h"
 #include "base/wording.h"
+#include "coordinator/expiry_listener.h"
 #include "link/cutover/jobs.h"
 #include "monitor/groups/group_watch.h"
 #include "security/refusal.h"
@@ -74,8 +75,11 @@ void Service::countFindings() {
 }
 
 void Service::copyToOtherBrokers(const monitor::Event& event) {
+  // Thousands of groups can expire at once, which must leave room for what an operator does.
+  const bool isExpiry = event.kind == coordinator::kOffsetsExpired || event.kind == coordinator::kTransactionExpired;
+  const size_t inFlightMax = isExpiry ? kCopiesInFlightMax / 2 : kCopiesInFlightMax;
   for (const auto& [id, broker] : context_.image().brokers()) {
-    if (id == context_.node() || broker->fenced || copiesInFlight_[id] >= kCopiesInFlightMax) continue;
+    if (id == context_.node() || broker->fenced || copiesInFlight_[id] >= inFlightMax) continue;
     ++copiesInFlight_[id];
     kj::Promise<Result<Json>> sent = callBroker(id, kCopyEventRoute, {}, {{"event", jsonOf(event)}}, kBrokerTimeout);
     changes_.add(sent.ignoreResult().then([this, to = id] { --copiesInFlight_[to]; }));

@@ -647,7 +647,8 @@ void Groups::sweep(const std::string& id, Group& group, const Now& now, Effects&
     expired.push_back(
         {.subject = "group:" + id, .summary = controller::summaryOfValues(lead, forgotten), .topic = name});
   }
-  if (!expired.empty() && settings_.onExpiry) settings_.onExpiry(kOffsetsExpired, std::move(expired));
+  if (!expired.empty() && settings_.onExpiry)
+    effects.deeds.emplace_back(std::bind_front(settings_.onExpiry, kOffsetsExpired, std::move(expired)));
   bool isOver = group.isEmpty() && kept == 0 && !pending_.has(id) && hasExpired(emptySince);
   if (isOver && group.consumer) group.consumer->forget(effects.records);
   if (isOver && !group.consumer && classic.isRecorded()) effects.records.push_back(groupTombstone(id));

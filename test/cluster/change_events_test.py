@@ -374,6 +374,26 @@ def test_a_reset_of_1000_partitions_is_taken_back_after_a_restart_and_a_flood():
         sh.refuses("mq group restore g --event 5", 5, "no broker has an event")
 
 
+def test_a_reset_is_copied_to_a_slow_broker_beside_many_expiries():
+    one_log = {"offsets.topic.replication.factor": 1, "offsets.topic.num.partitions": 1, "offsets.retention.check.interval.ms": 100}
+    with Quorum(1, *flags(one_log), "--set=broker.session.timeout.ms=60000", brokers=2) as cluster:
+        cluster.create("t", replicas=1)
+        cluster.mq("group", "seek", "g", "t:0=0")
+        coordinator = cluster.leader("__consumer_offsets")
+        slow = next(node for node in (cluster[2], cluster[3]) if node is not coordinator)
+        with Outsider(coordinator, "g", "t") as client, Outsider(coordinator, "", "t") as job:
+            client.commit({0: 7})
+            slow.process.send_signal(signal.SIGSTOP)
+            for number in range(100):
+                job.group = f"job-{number}"
+                job.commit({0: 1}, retention_ms=1)
+            assert eventually(lambda: (coordinator.data / "events.jsonl").read_text().count("offsets-expired") >= 100, 60)
+            client.commit({0: 3})
+            assert eventually(lambda: "from 7 to 3" in (coordinator.data / "events.jsonl").read_text(), 60)
+        slow.process.send_signal(signal.SIGCONT)
+        assert eventually(lambda: "from 7 to 3" in (slow.data / "events.jsonl").read_text(), 30)
+
+
 def test_a_restore_has_many_topics_and_leaves_out_those_that_were_deleted():
     with with_api(1, Node(*flags(PATIENT), start=False)).start() as node, Stage(node) as stage:
         topics = [f"{number:03}".ljust(249, "x") for number in range(600)]

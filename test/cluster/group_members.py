@@ -47,9 +47,9 @@ class Outsider(Client):
         self.group, self.topic, self.id, self.generation = group, topic, "", -1
         self.ask(10, 0, text(group))  # FindCoordinator creates __consumer_offsets
 
-    def commit(self, offsets):
+    def commit(self, offsets, retention_ms=-1):
         """By partition."""
-        body = text(self.group) + struct.pack(">i", self.generation) + text(self.id) + struct.pack(">qi", -1, 1) + text(self.topic)
+        body = text(self.group) + struct.pack(">i", self.generation) + text(self.id) + struct.pack(">qi", retention_ms, 1) + text(self.topic)
         body += struct.pack(">i", len(offsets)) + b"".join(struct.pack(">iq", *item) + text("") for item in offsets.items())
         assert until_ready(lambda: struct.unpack(">h", self.ask(8, 2, body)[-2:])[0]) == 0
         return self
