@@ -6,6 +6,19 @@
 namespace mq::coordinator {
 namespace {
 
+// An upper bound. A topic gets the states of all its partitions at once.
+size_t statesAddedBy(const ShareStarts& starts, const ShareGroup* group, const metadata::Image& image) {
+  std::set<TopicId> topics;
+  size_t states = 0;
+  for (const auto& [partition, start] : starts) {
+    const metadata::TopicRef topic = image.topic(partition.topic);
+    const bool hasStart = group != nullptr && group->checkedStartOf(partition).first >= Offset(0);
+    if (topic != nullptr && !hasStart && topics.insert(partition.topic).second)
+      states += static_cast<size_t>(topic->partitionCount());
+  }
+  return states;
+}
+
 Result<void> mayChangeStates(const std::string& id, const ShareGroup& group, const Effects& effects) {
   if (!group.isEmpty()) return failure(Error::nonEmptyGroup, "Group {} has members. Stop them first.", id);
   if (!effects.canWrite) return Error::coordinatorNotAvailable;
@@ -154,10 +167,12 @@ void Groups::fetchPositions(const FetchGroup& query, const Now& now, Answer<Fetc
 
 void Groups::resetShareStarts(const std::string& id, const ShareStarts& starts, const Now& now, Answer<Left> answer,
                               Effects& effects) {
-  if (auto may = find(id) == nullptr ? admitGrowth(id, ShareGroup::memoryOfStates(starts.size()), now, effects)
-                                     : Result<void>();
-      !may)
-    return effects.answer(std::move(answer), may.failure());
+  const Group* known = find(id);
+  const size_t added = statesAddedBy(starts, known != nullptr ? known->share() : nullptr, now.image);
+  if (known == nullptr || added > 0) {
+    if (auto may = admitGrowth(id, ShareGroup::memoryOfStates(added), now, effects); !may)
+      return effects.answer(std::move(answer), may.failure());
+  }
   withGroup<ShareGroup>(id, IfMissing::create, std::move(answer), effects, [&](ShareGroup& group) -> Result<Left> {
     if (auto allowed = mayChangeStates(id, group, effects); !allowed) return allowed.failure();
     return group.reset(starts, now, writer(effects));

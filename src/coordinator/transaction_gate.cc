@@ -42,8 +42,10 @@ kj::Promise<Result<replica::Produced>> TransactionGate::append(Asked asked, Muta
   if (line == lines_.end()) {
     replica::Partition* partition = partitions_.find(asked.id);
     if (partition == nullptr) return Result<replica::Produced>(partitions_.whyMissing(asked.id));
-    if (partition->isInTransaction(asked.producer.id, asked.producer.epoch))
+    if (partition->isInTransaction(asked.producer.id, asked.producer.epoch)) {
+      if (asked.onAdmitted) asked.onAdmitted();
       return partition->append(batch, acks, options);
+    }
   }
   auto paf = kj::newPromiseAndFulfiller<Result<replica::Produced>>();
   lines_[key].push_back({std::move(asked), batch, acks, options, kj::mv(paf.fulfiller)});
@@ -75,6 +77,7 @@ void TransactionGate::append(Waiting waiting, uint64_t guard) {
   if (partition == nullptr)
     return waiting.answer->fulfill(Result<replica::Produced>(partitions_.whyMissing(waiting.asked.id)));
   waiting.options.guard = guard;
+  if (waiting.asked.onAdmitted) waiting.asked.onAdmitted();
   auto appended = partition->append(waiting.batch, waiting.acks, waiting.options);
   // It is answered also when the node stops meanwhile.
   shard_.spawn(appended.then([&partitions = partitions_, id = waiting.asked.id, producer = waiting.asked.producer.id,

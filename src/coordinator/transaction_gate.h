@@ -6,6 +6,7 @@
 // waits for the answer. One per shard.
 #pragma once
 #include <deque>
+#include <functional>
 #include <map>
 #include <string>
 #include <utility>
@@ -30,7 +31,8 @@ class TransactionGate {
     std::string topic;
     std::string transactionalId;
     ProducerEpoch producer;
-    bool adds = false;  // the partition; else it must have been added
+    bool adds = false;                           // the partition; else it must have been added
+    std::function<void()> onAdmitted = nullptr;  // append() calls it when it hands the batch to the partition
   };
 
   // Partition::append for a batch of a transaction. The bytes live until it has resolved. Where the coordinator cannot

@@ -112,6 +112,19 @@ def test_resets_of_share_groups_cannot_fill_the_table():
         assert error_of(client, storms.commit("billing", "t"), -2) == 0
 
 
+def test_resets_of_one_share_group_cannot_fill_the_table():
+    with Node(*SMALL) as node, ShareAdmin(node, "greedy", "") as client:
+        topics = [f"t{number}" for number in range(20)]
+        node.mq("topic", "create", *topics, "-p", "200")
+        errors = []
+        for client.topic in topics:
+            errors.append(until_ready(lambda: client.reset(0)))
+        assert errors[0] == 0 and errors[-1] == GROUP_MAX_SIZE, errors
+        client.topic = topics[0]
+        assert client.reset(0) == 0
+        assert error_of(client, storms.commit("billing", "t0"), -2) == 0
+
+
 def test_a_member_that_comes_and_goes_is_not_refused_beside_a_leak():
     with Node(*SMALL) as node, Outsider(node, "billing", "t") as client:
         node.mq("topic", "create", "t")
@@ -207,6 +220,30 @@ def test_established_producers_on_a_disk_that_hangs_leave_memory_to_a_producer_o
             producer.socket.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 1 << 20)
             producer.send(requests["a"])
             assert error_of(client, requests["b"], 19) == 0
+
+
+def test_first_batches_of_transactions_on_a_disk_that_hangs_leave_memory_to_a_producer_on_another():
+    settings = ["--set=shards=1", "--set=queued.max.request.bytes=16777216", "--set=log.dir.failure.timeout.ms=600000",
+                "--set=transaction.state.log.num.partitions=1"]
+    with disk_node(2, *settings, size=None) as node, Client(node.port, 60) as client, contextlib.ExitStack() as stack:
+        producers = [Producer(node, f"job-{number}", 600_000).init() for number in range(100)]
+        topics = {}
+        for topic in "abc":
+            node.mq("topic", "create", topic, "-p", "1")
+            assert eventually(lambda topic=topic: append(client, 0, batch([b"x"], int(time.time() * 1000)), topic) == 0, 60)
+            topics[node.disks.holding(f"{topic}-0") is node.disks.holding("__transaction_state-0")] = topic
+        sound, hung, value = topics[True], topics[False], os.urandom(400_000)
+        request = produce(sound, 0, batch([value], int(time.time() * 1000)), -1, 1)
+        assert error_of(client, request, 19) == 0
+        for producer in producers:
+            stack.callback(producer.lost)
+            assert (producer.add(hung, [0]), producer.write(hung, 0, [b"x"]), producer.end(True), producer.add(hung, [0])) == (0, 0, 0, 0)
+        node.disks.holding(f"{hung}-0").hang(SYNCS)
+        stack.callback(node.kill)
+        for producer in producers:
+            producer.raw.socket.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 1 << 20)
+            producer.raw.send(frame(0, 7, producer.write_request(hung, 0, [value])))
+            assert error_of(client, request, 19) == 0
 
 
 def test_a_start_loads_no_expired_producers():

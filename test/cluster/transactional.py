@@ -68,11 +68,15 @@ class Producer:
         eventually(attempt, within=10, every=0.02)
         return self.error
 
+    def write_request(self, topic, partition, values):
+        """The body of a Produce v7."""
+        data = transactional(values, self.id, self.epoch, self.sequences.get((topic, partition), 0))
+        body = text(self.name) + struct.pack(">hi", -1, 10000) + struct.pack(">i", 1) + text(topic)
+        return body + struct.pack(">iii", 1, partition, len(data)) + data
+
     def write(self, topic, partition, values):
         sequence = self.sequences.get((topic, partition), 0)
-        data = transactional(values, self.id, self.epoch, sequence)
-        body = text(self.name) + struct.pack(">hi", -1, 10000) + struct.pack(">i", 1) + text(topic)
-        body += struct.pack(">iii", 1, partition, len(data)) + data
+        body = self.write_request(topic, partition, values)
 
         def attempt():
             answer = self.call(0, 7, body)

@@ -39,7 +39,7 @@ struct Append {
   MutableBytes batch;
   bool hasPredecessor = false, hasFollowers = false, awaitsFollowers = false;
   bool isWritten = false, isInDiskQueue = false;
-  DiskIndex disk = kHomeDisk;
+  std::optional<DiskIndex> disk;        // none: the partition is not here
   std::atomic<bool> hasResult = false;  // for a request that times out before the whole part has ended
   std::optional<Result<replica::Produced>> result;
   std::vector<record::RecordError> recordErrors;
@@ -98,12 +98,6 @@ bool isTransactional(Bytes batch) {
          record::BatchView(batch).isTransactional() && record::BatchView(batch).hasProducerId();
 }
 
-bool awaitsCoordinator(const Append& append, replica::Partition& partition) {
-  if (append.topic == nullptr) return false;
-  const record::BatchView view(append.batch);
-  return !partition.isInTransaction(view.producerId(), view.producerEpoch());
-}
-
 // One part of a request, on the shard that owns its partitions.
 struct OwnerOfPart {
   Shard& shard;
@@ -115,19 +109,22 @@ struct OwnerOfPart {
   // This post arrives before the answer, and Appends lives until that has arrived.
   void written(Append& append) const {
     if (std::exchange(append.isWritten, true)) return;
-    if (append.isInDiskQueue) appends.diskQueues->bytesOf(append.disk) -= append.batch.size();
+    if (append.isInDiskQueue) appends.diskQueues->bytesOf(*append.disk) -= append.batch.size();
     if (--part.unwritten > 0) return;
     if (std::ranges::all_of(part.appends, [](const Append* each) { return each->result.has_value(); })) return;
     if (shard.index() == appends.home) return appends.written(part);
     shard.post(appends.home, [&all = appends, &done = part] { all.written(done); });
   }
 
+  // A batch that waits for its transaction's coordinator does not count against its disk.
+  void enterDiskQueue(Append& append) const {
+    append.isInDiskQueue = appends.diskQueues != nullptr && append.disk;
+    if (append.isInDiskQueue) appends.diskQueues->bytesOf(*append.disk) += append.batch.size();
+  }
+
   kj::Promise<Result<replica::Produced>> begin(Append& append) const {
     replica::Partition* partition = partitions.find(append.id);
     if (partition != nullptr) append.disk = partition->disk();
-    append.isInDiskQueue =
-        appends.diskQueues != nullptr && partition != nullptr && !awaitsCoordinator(append, *partition);
-    if (append.isInDiskQueue) appends.diskQueues->bytesOf(append.disk) += append.batch.size();
     replica::AppendOptions options = appends.options;
     options.recordErrors = &append.recordErrors;
     options.hasPredecessor = append.hasPredecessor;
@@ -140,10 +137,12 @@ struct OwnerOfPart {
                           .topic = append.topic->name,
                           .transactionalId = appends.transactionalId,
                           .producer = {view.producerId(), view.producerEpoch()},
-                          .adds = appends.options.startsAtSequenceZero},
+                          .adds = appends.options.startsAtSequenceZero,
+                          .onAdmitted = [this, &append] { enterDiskQueue(append); }},
                          append.batch, appends.acks, std::move(options));
     }
     if (partition == nullptr) return Result<replica::Produced>(partitions.whyMissing(append.id));
+    enterDiskQueue(append);
     return partition->append(append.batch, appends.acks, std::move(options));
   }
 
@@ -254,7 +253,8 @@ Co<Response> whenSettled(Request& request, kj::Promise<void> settled, kj::Own<Ap
       if (partition.errorCode != Error::none) {
         // refused before it was handed on
       } else if (outcome.hasResult) {
-        if (!disk || (*disk != outcome.disk && !request.server.pool().isBehind(*disk))) disk = outcome.disk;
+        if (outcome.disk && disk != outcome.disk && !(disk && request.server.pool().isBehind(*disk)))
+          disk = outcome.disk;
         fill(request, partition, outcome);
       } else {
         fill(partition, {Error::requestTimedOut,
