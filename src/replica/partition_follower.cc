@@ -52,6 +52,8 @@ void FollowerRole::noteConsumer() {
 
 kj::Promise<FollowerRole::Next> FollowerRole::replicate(Followed news, std::shared_ptr<void> buffer) {
   if (!mayCopy()) return Next::stay;
+  // That node may lead no longer, so its last high watermark does not tell whether this replica has caught up.
+  if (news.error == Error::fencedLeaderEpoch || news.error == Error::notLeaderOrFollower) forgetLeader();
   switch (news.error) {
     case Error::none:
     case Error::offsetOutOfRange: break;
