@@ -4,7 +4,9 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <map>
+#include <set>
 
 #include "base/escape.h"
 #include "base/text_file.h"
@@ -73,19 +75,20 @@ class UserLists {
       else
         list.refusal = R"(expected MODULE required user_NAME="PASSWORD" ...;)";
       for (const auto& [user, password] : list.passwords)
-        if (password.empty()) list.refusal = fmt::format("user {} has an empty password", quoteShort(user));
+        if (password.empty() && !list.withPlaceholder.contains(user))
+          list.refusal = fmt::format("user {} has an empty password", quoteShort(user));
     }
   }
 
   void readBitnami(const config::KafkaVariable& users, const std::string& passwordList) {
     const std::vector<std::string> names = config::listItems(users.value), passwords = config::listItems(passwordList);
     if (names.empty()) return;
+    List& list = lists_[kBitnamiUsers] = {escapeText(users.name)};  // also a faulty list hides the others
     if (names.size() != passwords.size()) {
       notices_.push_back(escapeText(users.name) +
                          ": these users cannot log in until KAFKA_CLIENT_PASSWORDS lists one password for each");
       return;
     }
-    List& list = lists_[kBitnamiUsers] = {escapeText(users.name)};
     for (size_t i = 0; i < names.size(); ++i) addUser(list, names[i], passwords[i]);
   }
 
@@ -116,6 +119,7 @@ class UserLists {
     std::string origin;
     Passwords passwords = {};
     std::string refusal = {};  // it stops the start if a listener takes the list
+    std::set<std::string> withPlaceholder = {};
     bool isTaken = false;
   };
 
@@ -133,6 +137,12 @@ class UserLists {
     };
     if (!security::checkUserName(name) || name == "*" || name == security::Principal().user())
       return notice("cannot log in, because that name is invalid or stands for other clients in ACLs");
+    // Java would put a property or a provider's value there. As a password, the placeholder is easy to guess.
+    if (RE2::FullMatch(password, R"((\W*\$\{[^}]+\})+\W*)")) {
+      if (list.passwords.emplace(name, "").second) list.withPlaceholder.insert(name);
+      return notice("cannot log in, because mq does not expand ${...}; write the password itself there");
+    }
+    if (RE2::PartialMatch(password, R"(\$\{[^}]+\})")) notice("has a password with ${...}, which mq does not expand");
     if (password.empty()) notice("has an empty password, and cannot log in");
     if (const std::string edge = invisibleEdge(password); !edge.empty()) notice("has a password that " + edge);
     list.passwords.emplace(name, password);
@@ -166,10 +176,13 @@ security::GivenUsers usersOfKafkaSettings(const config::StartInput& input, const
   UserLists lists(notices);
   bool isFileUnread = false;
   try {
-    if (::access(jaasFile.c_str(), F_OK) == 0)
+    // Compose files for Bitnami's image name a file that only its scripts write, so a missing one hides no list.
+    if (::access(jaasFile.c_str(), F_OK) == 0 || (errno != ENOENT && errno != ENOTDIR))
       lists.readFile(jaasFile);
     else if (!jaasFile.empty())
-      notices.push_back(fmt::format("KAFKA_OPTS names {}, which does not exist", quoteShort(jaasFile)));
+      notices.push_back(fmt::format(
+          "KAFKA_OPTS names {}, which does not exist, so any users of KAFKA_CLIENT_USERS or sasl.jaas.config apply",
+          quoteShort(jaasFile)));
   } catch (const CommandError& error) {
     if (listeners.empty()) throw;  // the file may ask for logins
     isFileUnread = true;

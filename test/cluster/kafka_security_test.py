@@ -136,9 +136,15 @@ def test_a_sole_voter_takes_its_users_from_jaas_and_opens_no_peer_port():
             assert node.creates("di", "d") and not node.creates("quorum", "q") and not node.creates("gone", "g")
             assert all(unused in node.log() for unused in ("'KafkaServer'", "controller.KafkaServer", "NAME_GONE")), node.log()
         (sh.home / "faulty.conf").write_text(f'in.KafkaServer {{ {PLAIN} user_di="d" }};')
-        for hides in {"KAFKA_OPTS": "-Djava.security.auth.login.config=faulty.conf"}, {setting: "org.apache.kafka.common.security.scram.ScramLoginModule required;"}:
+        (sh.home / "loop").symlink_to("loop")  # whether it has the file cannot be told, as in a directory without access
+        for hides in ({"KAFKA_OPTS": "-Djava.security.auth.login.config=faulty.conf"}, {"KAFKA_OPTS": "-Djava.security.auth.login.config=loop/jaas.conf"},
+                      {setting: "org.apache.kafka.common.security.scram.ScramLoginModule required;"},
+                      {"KAFKA_CLIENT_USERS": "bo,cy", "KAFKA_CLIENT_PASSWORDS": "b"}):
             with start(KAFKA_SASL_JAAS_CONFIG=f'{PLAIN} user_broker="b";', **hides) as node:
                 assert '"ready"' in node.log() and not node.creates("broker", "b"), node.log()
+        with start(**{setting: PLAIN + ' user_shop="${env:PW}" user_bo="${a}:${b:-${c}}" user_ann="a${b}c";'}) as node:
+            assert not node.creates("shop", "${env:PW}") and not node.creates("bo", "${a}:${b:-${c}}") and node.creates("ann", "a${b}c"), node.log()
+            assert node.log().count("does not expand") == 3, node.log()
         with start(KAFKA_CLIENT_USERS="bo,cy", KAFKA_CLIENT_PASSWORDS="b,c", KAFKA_SASL_ENABLED_MECHANISMS="") as node:
             assert node.creates("cy", "c"), node.log()
         for more, saying, code in [({setting: f'{PLAIN} user_a="hunter2'}, setting, 2), ({setting: f'{PLAIN} user_a="";'}, "empty password", 2),

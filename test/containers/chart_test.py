@@ -79,7 +79,8 @@ def test_no_secret_is_in_a_config_map():
     assert ("Secret", "mq-settings") not in rendered("")
     for setting in ("config.link.old.sasl.password=hunter2", "config.link.old.ssl.key.pem=hunter2", "config.plugins.own.apiKey=hunter2",
                     "tieredStorage.url=s3://a,tieredStorage.settings.secret.access.key=hunter2",
-                    "config.plugins.schema-decoder.registry.url=https://ann:hunter2@registry"):
+                    "config.plugins.schema-decoder.registry.url=https://ann:hunter2@registry",
+                    "'config.plugins.schema-decoder.registry.url=https://registry/?sig=hunter2'"):
         objects = rendered(f"--set {setting}")
         settings = tomllib.loads(base64.b64decode(objects["Secret", "mq-settings"]["data"]["mq.toml"]).decode())
         assert "hunter2" in str(settings) and "controllers" in settings and "hunter2" not in str(objects), setting

@@ -66,11 +66,11 @@ http.api.allow.insecure: {{ .Values.console }}
   {{- end }}
 {{- end }}
 
-{{/* Not empty if the text of an mq.toml may hold a secret: by the name of a setting, or as a login in a URL. */}}
+{{/* Not empty if the text of an mq.toml may hold a secret: by the name of a setting, or as the login or query of a URL. */}}
 {{- define "mq.holdsSecret" }}
   {{- range splitList "\n" . }}
     {{- $isNamedSo := regexMatch `(?i)^"[^"]*(passw|passphrase|secret|token|credential|jaas|authorization|oauthbearer.config|key)` . }}
     {{- $isHarmless := regexMatch `^"[^"]*(\.(location|file|type|ms)" = |" = (""|true|false)$)` . }}
-    {{- if or (and $isNamedSo (not $isHarmless)) (regexMatch `://[^/"]*@` .) }}true{{ end }}
+    {{- if or (and $isNamedSo (not $isHarmless)) (regexMatch `://([^/"]*@|[^"]*\?)` .) }}true{{ end }}
   {{- end }}
 {{- end }}
