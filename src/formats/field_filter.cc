@@ -116,9 +116,9 @@ Result<FieldFilter> parseFieldFilter(const std::string& text) {
 }
 
 bool resemblesExpression(const std::string& filter) {
-  // JSONPath's root, a sign before or after the only "=", a path as the value, a stray quote, or a conjunction.
+  // JSONPath's root, arithmetic, a sign next to the only "=", a path as the value, a stray quote, or a conjunction.
   static const RE2 signs(
-      R"((?i)^\s*\$\.|^[^=<>!"]*(([?+*/~^$-]|%\d+)\s*=|=\s*([~<>]|\.[a-z_]|"[^"]*$|".*"\s*(or|and|[|,&])|)"
+      R"((?i)^\s*\$\.|^[^=<>!"]*(\s[-+*/%]\s|([?+*/~^$-]|%\d+)\s*=|=\s*([~<>]|\.[a-z_]|"[^"]*$|".*"\s*(or|and|[|,&])|)"
       R"([^="]*(\sand\s|\sor\s|&&|\|\|))))");
   return RE2::PartialMatch(filter, signs);
 }

@@ -78,6 +78,17 @@ def test_the_last_replica_of_an_offline_partition_is_not_drawn_as_in_sync():
         expect(console.card("Leaders and ISRs").locator(".track .bad").first).to_be_visible()
 
 
+def test_a_doubtful_filter_has_a_warning_in_a_search_and_in_the_tail():
+    with api_node() as node, chromium() as browser, open_console(browser, node) as console:
+        node.mq("produce", "t", "--create", input="x\n")
+        for button, result in ("Search", "No record matches"), ("Live tail", "Waiting for records"):
+            console.go("topics", "t", "messages")
+            console.fill({"Header": "type==paid"})
+            console.click(button)
+            expect(console.main).to_contain_text(result)
+            expect(console.main).to_contain_text("The header filter")
+
+
 def test_samples_that_a_restart_has_lost_are_drawn_as_unknown():
     with api_node() as node, chromium() as browser, open_console(browser, node) as console:
         node.mq("topic", "create", "t", "-c", "retention.policy=consumed:g")

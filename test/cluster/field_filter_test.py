@@ -42,7 +42,7 @@ def test_text_that_resembles_an_operator_matches_with_a_warning():
             for route in "records", "search":
                 page = node.api.get(f"/topics/t/{route}", field=text)
                 assert len(page["records"]) == 1 and ("warnings" in page) == (text in warned), (text, page)
-        for text in "$.p=paid", ".p=.q", ".n%2=0", ".p=paid AND .q=a":
+        for text in "$.p=paid", ".p=.q", ".n%2=0", ".n + .m = 8", ".p=paid AND .q=a":
             found = node.mq("consume", "t", "-e", "--jq-lite", text, check=False)
             assert found.returncode == 2 or "warning: --jq-lite" in found.stderr, (text, found)
         for text, doubtful in {"type==paid": True, "type!=open": True, "type = paid": True, "type=paid": False, "type=": False, "type": False}.items():

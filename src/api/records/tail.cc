@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "api/records/filter_arguments.h"
 #include "api/records/page.h"
 
 namespace mq::api {
@@ -60,6 +61,7 @@ Co<void> Tail::send(std::vector<FoundRecord> records) {
   position["undecoded_records"] = reader_.undecodedRecords();
   position["deleted_offsets"] = reader_.deletedOffsets();
   position["errors"] = reader_.errors();
+  addFilterWarnings(reader_.call(), position);
   co_await events_.send("position", std::move(position), after);
 }
 

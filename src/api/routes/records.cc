@@ -96,7 +96,8 @@ constexpr Field kReadResult[] = {
     kPartitionErrorsResult,
     kFilterWarningsResult,
 };
-constexpr Field kTailPosition[] = {kReadCursorResult, kUndecodedResult, kDeletedResult, kPartitionErrorsResult};
+constexpr Field kTailPosition[] = {kReadCursorResult, kUndecodedResult, kDeletedResult, kPartitionErrorsResult,
+                                   kFilterWarningsResult};
 constexpr Field kTailEvents[] = {
     field("record", kRecordType, "A record. Without a start, the stream begins at the end of each partition."),
     field("position", object(kTailPosition), "Sent at the beginning and after each group of records."),

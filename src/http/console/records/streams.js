@@ -95,7 +95,7 @@ export function Search({ fields }) {
   return html`<${SearchStep} key=${step.number} fields=${{ ...fields, cursor: step.cursor }} onContinue=${onContinue} />`;
 }
 
-/** @typedef {{records: Fields[] | null, errors: Fields[], undecoded?: number, isSkipping: boolean, problem: any}} TailState */
+/** @typedef {{records: Fields[] | null, errors: Fields[], warnings?: string[], undecoded?: number, isSkipping: boolean, problem: any}} TailState */
 
 /**
  * Follows the topic from its newest records, until the tab is hidden or the records come too fast to show.
@@ -116,7 +116,8 @@ async function follow(fields, state, signal, changed) {
       newestFirst.splice(TAIL_ROWS);
       state.isSkipping ||= ++second.records > TAIL_RATE_MAX;
     } else {
-      Object.assign(state, { records: newestFirst, errors: data.errors, undecoded: data.undecoded_records, problem: null });
+      const { errors, warnings, undecoded_records: undecoded } = data;
+      Object.assign(state, { records: newestFirst, errors, warnings, undecoded, problem: null });
       changed();
     }
     if (document.hidden || second.records > TAIL_RATE_MAX) leave.abort();
@@ -132,7 +133,7 @@ export function Tail({ fields }) {
   /** @type {TailState} */
   const initial = { records: null, errors: [], isSkipping: false, problem: null };
   const isFinal = (problem) => problem?.status >= 400 && problem.status < 500;
-  const [{ records, errors, undecoded, isSkipping, problem }] = useWork(initial, async (state, signal, changed) => {
+  const [{ records, errors, warnings, undecoded, isSkipping, problem }] = useWork(initial, async (state, signal, changed) => {
     while (!signal.aborted && !isFinal(state.problem)) {
       if (!document.hidden) await follow(fields, state, signal, changed);
       changed();
@@ -146,7 +147,7 @@ export function Tail({ fields }) {
       <div class="actions"><${Export} records=${records ?? []} /></div>
     </div>
     ${problem && html`<${Refusal} problem=${problem} />`}
-    ${records ? html`<${Rows} records=${records} errors=${errors} undecoded=${undecoded} />` : !problem && html`<${Loading} />`}
+    ${records ? html`<${Rows} records=${records} errors=${errors} warnings=${warnings} undecoded=${undecoded} />` : !problem && html`<${Loading} />`}
     ${records?.length === 0 && html`<${Empty} icon=${Radio} title="Waiting for records" />`}
   `;
 }
