@@ -9,9 +9,9 @@ import uuid
 import records
 import storms
 from api import api_node
-from api_users import cluster_with_users, login_of
+from api_users import cluster_with_users, connect, login_of
 from explanations import concerns, screen, wait_for
-from group_members import LONG_MS, PATIENT, ClassicMember, Outsider, append, blob, until_ready
+from group_members import LONG_MS, PATIENT, ClassicMember, Outsider, append, blob
 from logins import Client, flags
 from quorum import Quorum
 from shell import Shell
@@ -69,13 +69,46 @@ def test_a_group_that_comes_back_after_its_offsets_expired_is_told_so():
         node.mq("topic", "create", "t")
         append(node, "t", 0, 100, int(time.time() * 1000))
         with Outsider(node, "g", "t") as client:
-            expiring = records.string("g") + struct.pack(">ihq", -1, 0, 1) + storms.each_partition("t", 1, struct.pack(">qh", 7, 0))
-            assert until_ready(lambda: struct.unpack_from(">h", client.ask(10, 0, records.string("g")))[0]) == 0
-            assert until_ready(lambda: struct.unpack(">h", client.ask(8, 2, expiring)[-2:])[0]) == 0
+            client.commit({0: 7}, retention_ms=1)
         assert eventually(lambda: "offsets-expired" in node.mq("cluster", "events").stdout, 60)
         with ClassicMember(node, "g", "t").join() as member:
             member.commit({0: 100})
             assert "t:0 from 7" in wait_for(node, "group g", "offsets-expired")["change"]
+
+
+def test_a_group_that_is_emptied_by_a_denial_is_one_finding():
+    with cluster_with_users(1, "app") as cluster, Shell(cluster[1].address) as sh:
+        node = cluster[1]
+        sh("mq topic create t && mq acl add --allow-principal app --consumer -t t -g g")
+        append(node, "t", 0, 100, int(time.time() * 1000) - 3_600_000)
+        with ClassicMember(node, "g", "t") as member, connect(node, "app", "raw") as login:
+            member.socket, login.socket = login.socket, member.socket
+            member.join(session_ms=6000).commit({0: 5})
+            sh("mq acl remove --principal app -g g --yes")
+            append(node, "t", 0, 100, int(time.time() * 1000) - 3_600_000)
+            wait_for(node, "group g", "consumer-absent", "symptom_of", meanwhile=member.heartbeat)
+            assert [one["cause"] for one in concerns(node, "group g") if not one.get("symptom_of")] == ["access-denied"], concerns(node)
+
+
+def test_a_damaged_batch_is_not_blamed_on_its_consumer():
+    with api_node(*flags(PATIENT)) as node, Shell(node.address) as sh:
+        sh("mq topic create t -c compression.type=producer -c segment.bytes=1048576")
+        for _ in range(3):
+            send(node, "t", batches=1, value=b"v" * 600_000)
+        assert node.stop() == 0
+        log = min((node.data / "t-0").glob("*.log"))
+        log.write_bytes(log.read_bytes().replace(b"vv", b"vw", 1))
+        with records.Client(node.start().port) as reader:
+            damage = wait_for(node, "", "request-refused", "stored copy", meanwhile=lambda: reader.fetch("t", 0, 0))
+        assert damage["next"].startswith("mq topic verify t") and "offset 0" in "".join(sh.run(damage["next"], 10)), damage
+
+
+def test_a_group_without_lag_is_told_that_nothing_arrives():
+    with api_node(*flags(PATIENT)) as node:
+        node.mq("topic", "create", "t")
+        with ClassicMember(node, "g", "t").join() as member:
+            member.commit({0: 0})
+            assert eventually(lambda: "0.0 records/s were produced" in screen(node, "group g"), 90, 0.5), screen(node, "group g")
 
 
 def test_a_deleted_topic_is_one_finding():

@@ -26,8 +26,10 @@ bool isRareError(const monitor::BrokerIncident& one, WallMs now) {
          monitor::severityOfRefusal(one.incident, one.tally, now) == Severity::info;
 }
 
-// Why a topic that a client asks for stays missing. Empty for any other incident.
-std::string remarkOnMissingTopic(Call& call, const security::Incident& incident) {
+// Why a batch or a topic that a client asks for stays missing. Empty for any other incident.
+std::string remarkOn(Call& call, const security::Incident& incident) {
+  if (isOfDamagedBatch(incident))
+    return "The broker's stored copy is damaged, and its log names the file. Only another replica can repair it.";
   const auto resource = monitor::resourceOf(incident);
   if (incident.error != Error::unknownTopicOrPartition || !resource ||
       resource->type != security::ResourceType::topic || call.context.image().topic(std::string(resource->name)))
@@ -67,7 +69,7 @@ Co<ClientEvidence> gatherIncidents(Call& call, monitor::IncidentFilter filter, E
       incidents.push_back({broker, std::move(incident), std::move(tally)});
       if (!json.at("cure").is_null()) incidents.back().cure = json.at("cure").get<std::string>();
       incidents.back().quota = json.value("quota", "");
-      incidents.back().remark = remarkOnMissingTopic(call, incidents.back().incident);
+      incidents.back().remark = remarkOn(call, incidents.back().incident);
     }
   }
   evidence.findings = monitor::explainIncidents(incidents, now);

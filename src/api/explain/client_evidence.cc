@@ -103,7 +103,7 @@ Cure cureOfRefusal(Call& call, const Incident& incident) {
   if (resource.type == security::ResourceType::topic) {
     if (call.context.image().topic(name) == nullptr) return "mq topic list";
     if (incident.error == Error::unknownTopicOrPartition && incident.action == "Metadata") return std::nullopt;
-    return "mq topic describe " + monitor::operandWords({name});
+    return (isOfDamagedBatch(incident) ? "mq topic verify " : "mq topic describe ") + monitor::operandWords({name});
   }
   if (incident.error == Error::invalidSessionTimeout) return "mq config explain group.min.session.timeout.ms";
   if (incident.error == Error::invalidTransactionTimeout) return "mq config explain transaction.max.timeout.ms";
@@ -141,6 +141,10 @@ Json evidenceOf(Call& call, const Incident& incident, const IncidentTally& tally
 }  // namespace
 
 bool seesAllClients(Call& call) { return isAllowedOnCluster(call, security::Operation::describe); }
+
+bool isOfDamagedBatch(const Incident& incident) {
+  return incident.error == Error::corruptMessage && incident.action.ends_with("Fetch");
+}
 
 Co<std::vector<ClientConnection>> allConnections(Call& call) {
   Shard& shard = call.context.shard();

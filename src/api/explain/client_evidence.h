@@ -11,6 +11,7 @@
 namespace mq::api {
 
 bool seesAllClients(Call& call);
+bool isOfDamagedBatch(const security::Incident& incident);
 
 Co<std::vector<ClientConnection>> allConnections(Call& call);  // checks no access
 Co<std::vector<ClientConnection>> visibleConnections(Call& call);

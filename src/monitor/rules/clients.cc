@@ -16,7 +16,7 @@ namespace {
 using security::ErrorWeight;
 using security::Incident;
 
-constexpr uint64_t kErrorsForRepeated = 5, kLoginsForRepeated = 10;
+constexpr uint64_t kErrorsForRepeated = 5, kLoginsForRepeated = 10, kFailoverErrorsForRepeated = 10;
 constexpr int64_t kErrorLastingMs = 10'000;
 
 // The sum of the incidents that differ only in their client and broker.
@@ -245,9 +245,9 @@ Severity severityOfRefusal(const Incident& incident, const security::IncidentTal
   if (weight == ErrorWeight::always && now - tally.last < kRecentIncidentMs)
     return isPresent ? Severity::problem : Severity::warning;
   if (weight == ErrorWeight::routine || !isPresent || tally.count < kErrorsForRepeated) return Severity::info;
-  if (tally.last - tally.first >= kErrorLastingMs)
-    return isOwnTool(incident.clientId) ? Severity::warning : Severity::problem;
-  return weight == ErrorWeight::ifLasting ? Severity::info : Severity::warning;
+  const bool lasts = tally.last - tally.first >= kErrorLastingMs;
+  if (weight == ErrorWeight::ifLasting && (!lasts || tally.count < kFailoverErrorsForRepeated)) return Severity::info;
+  return lasts && !isOwnTool(incident.clientId) ? Severity::problem : Severity::warning;
 }
 
 std::vector<Finding> explainIncidents(std::vector<BrokerIncident> incidents, WallMs now) {

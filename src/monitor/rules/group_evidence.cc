@@ -7,15 +7,16 @@
 namespace mq::monitor {
 namespace {
 
-constexpr size_t kResourcesOfGroupMax = 200;
-
 std::vector<std::string> resourcesOfGroup(const GroupEvidence& group, const Finding& finding) {
+  constexpr size_t kResourcesOfGroupMax = 200;
   std::set<std::string> resources;
   if (std::ranges::count(finding.involves, Subject::Kind::topic, &Subject::kind) == 0)
     for (const std::string& topic : group.topics())
       if (resources.size() < kResourcesOfGroupMax) resources.insert("topic:" + topic);
   for (const coordinator::MemberStatus& member : group.status().members)
     if (resources.size() < kResourcesOfGroupMax) resources.insert("client:" + member.clientId);
+  for (const coordinator::Departure& gone : std::views::reverse(group.history.departures))
+    if (resources.size() < kResourcesOfGroupMax) resources.insert("client:" + gone.member.clientId);
   return {resources.begin(), resources.end()};
 }
 

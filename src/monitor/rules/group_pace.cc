@@ -75,7 +75,7 @@ void explainPace(const Backlog& backlog, std::vector<Finding>& into) {
       if (one.cause == "partitions-unassigned" || (one.cause == "records-skipped" && records > 0)) return;
     into.push_back({.cause = "group-keeps-up",
                     .summary = fmt::format("Group {} {}.", backlog.group.name(), predicate),
-                    .evidence = {backlog.lagText()}});
+                    .evidence = backlog.present.records ? std::vector{backlog.lagText()} : backlog.evidenceFor({})});
   };
   if (backlog.lagging.empty() && backlog.status.members.empty() && !backlog.neverCommitted().empty()) {
     into.push_back({.cause = "no-commits",

@@ -52,6 +52,11 @@ TEST_CASE("errors: one lost batch is a problem, but a failover and a typing erro
   CHECK(afterErrors("Produce", Error::messageTooLarge, 1).front().severity == Severity::problem);
   CHECK(afterErrors("Produce", Error::messageTooLarge, 1, 120'000).front().severity == Severity::warning);
   CHECK_FALSE(afterErrors("Produce", Error::notLeaderOrFollower, 8).front().isConcern());
+  const BrokerIncident ofRoll{NodeId(1),
+                              {.kind = security::Incident::Kind::retried, .error = Error::fencedLeaderEpoch},
+                              {6, WallMs(0), WallMs(15'000)},
+                              "mq doctor"};
+  CHECK_FALSE(explainIncidents({ofRoll}, WallMs(15'000)).front().isConcern());
   CHECK_FALSE(afterErrors("CreateTopics", Error::invalidPartitions, 2).front().isConcern());
   CHECK_FALSE(afterErrors("DescribeGroups", Error::groupIdNotFound, 30).front().isConcern());
 }
