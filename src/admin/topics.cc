@@ -111,15 +111,20 @@ Co<controller::CreateTopicsResponse> createTopics(Context& context, const Princi
 Co<std::map<std::string, Failure>> autoCreateTopics(Context& context, const Principal& principal,
                                                     std::vector<std::string> names, Admission admit) {
   std::map<std::string, Failure> failures;
-  std::erase_if(names, [&](const std::string& name) {
-    const Result<void> checked = checkTopicCreation(context, principal, {.name = name}, admit);
-    if (!checked) failures.emplace(name, checked.failure());
-    return !checked;
-  });
-  if (names.empty()) co_return failures;
+  controller::CreateTopicsRequest request;
+  for (const std::string& name : names) {
+    controller::NewTopic topic{.name = name};
+    takeBrokerDefaults(context.config(), topic);
+    if (const Result<void> checked = checkTopicCreation(context, principal, topic, admit))
+      request.topics.push_back(std::move(topic));
+    else
+      failures.emplace(name, checked.failure());
+  }
+  if (request.topics.empty()) co_return failures;
 
-  const auto created = co_await context.controllerFor(principal).ensureTopics({.names = std::move(names)});
+  const auto created = co_await context.controllerFor(principal).createTopics(std::move(request));
   for (const auto& topic : created.topics) {
+    if (topic.result.errorCode() == Error::topicAlreadyExists) continue;  // another client was faster
     context.audit().changed(principal, "CreateTopics", security::Resource::topic(topic.name).toString(),
                             topic.result.errorCode(), "auto.create.topics.enable");
     if (!topic.result) failures.emplace(topic.name, topic.result.failure());

@@ -418,7 +418,9 @@ def test_a_broker_applies_its_topic_defaults_and_names_the_settings_of_controlle
         file = cluster[2].base / "topics.toml"
         file.write_text('[[topic]]\nname = "declared"\n')
         own = cluster.add(3, "--set=num.partitions=6", "--set=default.replication.factor=1", f"--set=apply.files={file}",
-                          "--set=auto.leader.rebalance.enable=false")
+                          "--set=auto.leader.rebalance.enable=false", "--set=auto.create.topics.enable=true")
+        read_metadata(own.port, ["on-first-use"])
+        assert [len(row["replicas"]) for row in cluster.describe("on-first-use", own).values()] == [1] * 6
         assert "(2 partitions, 2 replicas)" in own.mq("topic", "create", "through-2").stdout  # clients ask the first broker
         assert "num.partitions applies only to requests that reach this broker" in own.log_path.read_text()
         cluster[2].stop()
