@@ -82,9 +82,12 @@ Co<void> Admission::servePermits(Queue& queue) {
     const size_t bytes = co_await shard_.within(kListingAwaitedFor, kj::mv(done.promise)).catch_([](kj::Exception&&) {
       return kLargeListingBytes;
     });
+    const bool tookLong = &queue != &largeRequests_ && !hasTime();
     const Duration wait = kListingAwaitedFor * std::min(bytes, kLargeListingBytes) / kLargeListingBytes;
     for (const Instant end = shard_.now() + wait; lacksMemory() && shard_.now() < end;) co_await shard_.after(kTurnMax);
     co_await yieldToOthers(shard_);
+    // A record needs several turns on its way, and should not wait for a listing in each.
+    if (tookLong && !queue.isEmpty()) co_await shard_.after(kTurnMax);
   }
   queue.isServed = false;
 }
