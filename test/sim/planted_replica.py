@@ -4,10 +4,9 @@
     test/sim/planted_replica.py [--list] [--seeds 40] [--build build] [NAME...]        in a tree without changes
 
 Each breaks one rule of src/replica/README.md or controller/elections.h. Hunted by random runs of four nodes, by the directed
-runs of test/unit/replica/ in the same simulated world, and by the controller's scenarios; the quickest come first. What
-none of them finds is left to the processes of test/cluster/members_test.py.
+runs of test/unit/replica/ in the same simulated world, by the controller's scenarios, and by the processes of
+test/cluster/members_test.py; the quickest come first.
 """
-import os
 import pathlib
 import re
 import sys
@@ -80,18 +79,14 @@ def hunt(directory, seeds):
     sim, directed = (str(pathlib.Path(directory).resolve() / target) for target in TARGETS[:2])
     if found := planting.broken_scenarios(directory, "controller"):
         return found
-    if planting.run([directed, "--abort-after=1"], timeout=600).returncode != 0:
-        return ["directed runs"]
+    if (ran := planting.run([directed, "--abort-after=1"], timeout=600, errors="replace")).returncode != 0:
+        return re.findall(r"TEST CASE: +(.*)", ran.stdout)[:1] or [f"a failed check in a directed run ({ran.stderr[:100]!r})"]
+    if found := planting.broken_processes(directory, "test/cluster/members_test.py"):
+        return found
     if (ran := planting.run([sim, "--runs", str(seeds), "--nodes", "4"], timeout=3600)).returncode != 0:
         broken = re.search(r"seed (\d+): BROKEN: (.*)", ran.stdout)
         return [f"seed {broken[1]} ({broken[2][:70]})" if broken else f"a failed check in a run ({ran.stderr[:100]!r})"]
-    return with_processes(directory)
-
-
-def with_processes(directory):
-    environment = dict(os.environ, MQ_BIN=str(pathlib.Path(directory).resolve() / "mq"))
-    ran = planting.run([sys.executable, "test/cluster/run.py", "test/cluster/members_test.py"], env=environment, timeout=600)
-    return ["processes"] if ran.returncode != 0 else []
+    return []
 
 
 if __name__ == "__main__":

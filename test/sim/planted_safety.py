@@ -40,14 +40,9 @@ FAULTS = {
 TARGETS = ["test/sim/cluster/mq_sim"]
 
 
-def planted_kind():
-    """The kind of the fault that is in the tree now."""
-    return next(name for name, fault in FAULTS.items() if not planting.is_there(fault)).partition(":")[0]
-
-
 def hunt(directory, seeds):
     program = str(pathlib.Path(directory).resolve() / TARGETS[0])
-    ran = planting.run([program, "--runs", str(seeds), "--fault", planted_kind()], timeout=3600)
+    ran = planting.run([program, "--runs", str(seeds), "--fault", planting.planted_name(FAULTS).partition(":")[0]], timeout=3600)
     if broken := re.search(r"seed (\d+): BROKEN: (.*)", ran.stdout):
         return [f"seed {broken[1]} ({broken[2][:110]})"]
     return [f"a failed check in a run ({ran.stderr[:100]!r})"] if ran.returncode != 0 else []

@@ -41,8 +41,7 @@ TARGETS = ["test/sim/cluster/mq_sim"]
 
 
 def hunt(directory, seeds):
-    name = next(name for name, fault in FAULTS.items() if not planting.is_there(fault))
-    kind = ["--fault", "share"] if name.startswith("random:") else ["--queues"]
+    kind = ["--fault", "share"] if planting.planted_name(FAULTS).startswith("random:") else ["--queues"]
     ran = planting.in_time([pathlib.Path(directory).resolve() / TARGETS[0], *kind, "--runs", str(seeds)], 3600)
     if ran is None:
         return ["a run that did not end"]

@@ -3,7 +3,9 @@
 A fault is name -> (file below the root, a text that is in it once, what takes its place).
 """
 import argparse
+import os
 import pathlib
+import re
 import signal
 import subprocess
 import sys
@@ -22,6 +24,14 @@ def run(command, **options):
 def is_there(fault):
     path, before, _ = fault
     return (ROOT / path).read_text().count(before) == 1
+
+
+def planted_name(faults):
+    """Of the fault that is in the tree now."""
+    def is_planted(path, before, after):
+        return (ROOT / path).read_text() == run(["git", "show", f"HEAD:{path}"], check=True).stdout.replace(before, after)
+
+    return next(name for name, fault in faults.items() if is_planted(*fault))
 
 
 def build(directory, targets):
@@ -47,6 +57,13 @@ def broken_scenarios(directory, folder):
         if ran is None or ran.returncode != 0:
             names.append(path.stem)
     return [f"scenarios ({' '.join(names)})"] if names else []
+
+
+def broken_processes(directory, file, *tests):
+    assert all(f"def {name}(" in (ROOT / file).read_text() for name in tests), tests  # a wrong name would fail too
+    environment = dict(os.environ, MQ_BIN=str(pathlib.Path(directory).resolve() / "mq"))
+    ran = run([sys.executable, "test/cluster/run.py", file, *tests], env=environment, timeout=600)
+    return re.findall(r"^FAILED +(\S+)", ran.stdout, re.M)
 
 
 def main(doc, faults, targets, seeds, hunt):

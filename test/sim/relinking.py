@@ -52,6 +52,8 @@ class Relinker:
         for target in targets:
             words = shlex.split(self.run(["ninja", "-t", "commands", "-s", target]))
             at = words.index("-o")
-            # A program that never uses the unit lacks the libraries that the unit needs.
-            lenient = "-Wl,--allow-multiple-definition,--unresolved-symbols=ignore-all,--strip-debug"
-            self.run([*words[:at], lenient, *self.objects, *words[at:]])
+            changed = [*words[:at], "-Wl,--allow-multiple-definition,--strip-debug", *self.objects, *words[at:]]
+            # A program that never uses the unit lacks the libraries that the unit needs. It stays as it is: with unresolved
+            # symbols it would crash at its start, which would look like a finding.
+            if subprocess.run(changed, cwd=self.build, stderr=subprocess.DEVNULL, check=False).returncode != 0:
+                self.run(words)
