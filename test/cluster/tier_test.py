@@ -49,8 +49,20 @@ class Store:
     def is_tidy(self):
         """One partition has one manifest and one snapshot, and objects that do not overlap."""
         offsets = [offset for offset, _, _ in self.records()]
-        manifests = [path for path in self.objects() if path.parent.name == "manifest"]
-        return len(manifests) == len(self.objects("*.snapshot")) == 1 and offsets == sorted(set(offsets))
+        return len(self.manifests()) == len(self.objects("*.snapshot")) == 1 and offsets == sorted(set(offsets))
+
+    def manifests(self):
+        return [path for path in self.objects() if path.parent.name == "manifest"]
+
+    def plant(self, ahead, epochs_ahead=0):
+        """Adds an object of an upload that is so far ahead of the only manifest."""
+        manifest, = self.manifests()
+        sequence, epoch, random = manifest.name.split("-")
+        attempt = f"{int(sequence) + ahead:0{len(sequence)}}-{int(epoch) + epochs_ahead:0{len(epoch)}}-{'0' * len(random)}"
+        path = manifest.parents[1] / "data" / attempt / self.objects("*.log")[0].name
+        path.parent.mkdir()
+        path.write_bytes(b"")
+        return path
 
     def __enter__(self):
         return self
@@ -207,22 +219,13 @@ def test_a_new_leader_sweeps_leftovers_and_stops_at_another_writer():
         wait_tiered(node, "t")  # the store is also tidy between two uploads
         assert eventually(store.is_tidy, WITHIN)
 
-        def plant(ahead):
-            manifest, = (path for path in store.objects() if path.parent.name == "manifest")
-            sequence, epoch, random = manifest.name.split("-")
-            attempt = f"{int(sequence) + ahead:0{len(sequence)}}-{epoch}-{'0' * len(random)}"
-            path = manifest.parents[1] / "data" / attempt / store.objects("*.log")[0].name
-            path.parent.mkdir()
-            path.write_bytes(b"")
-            return path
-
         node.stop()
-        leftovers = [plant(0), plant(1)]
+        leftovers = [store.plant(0), store.plant(1)]
         node.start()
         assert eventually(lambda: not any(path.exists() for path in leftovers) and store.is_tidy(), WITHIN), store.objects()
 
         node.stop()
-        foreign = plant(2)
+        foreign = store.plant(2)
         before = store.objects()
         node.start()
         fill(node, 100, 200)
@@ -231,6 +234,19 @@ def test_a_new_leader_sweeps_leftovers_and_stops_at_another_writer():
         foreign.unlink()
         wait_local_base(node, 150)
         assert_has(node, 0, 200)
+
+
+def test_the_upload_of_a_later_leader_stays_until_its_sequence_is_taken():
+    with Store() as store, Node(*store.arguments, "--set", "remote.log.sweep.interval.ms=1000") as node:
+        create(node)
+        fill(node, 0, 100)
+        wait_tiered(node, "t")
+        assert eventually(store.is_tidy, WITHIN)
+        node.stop()
+        upload = store.plant(1, epochs_ahead=100)
+        node.start()
+        assert eventually(lambda: not upload.exists(), WITHIN), store.objects()
+        assert store.manifests()[-1].name.partition("-")[0] >= upload.parent.name.partition("-")[0], store.objects()
 
 
 def test_a_damaged_segment_is_neither_uploaded_nor_deleted():

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Takes out the protections of tiered storage, one at a time; the simulation must notice.
+"""Takes out the protections of tiered storage, one at a time; the simulation or a process test must notice.
 
     test/sim/planted_tier.py [--list] [--seeds 100] [--build build] [NAME...]        in a tree without changes
 """
@@ -33,10 +33,14 @@ FAULTS = {
         PARTITION, "maxTimestamp = std::max(maxTimestamp, object.maxTimestamp);", "maxTimestamp = object.maxTimestamp;"),
 }
 
-TARGETS = ["test/sim/cluster/mq_sim"]
+TARGETS = ["test/sim/cluster/mq_sim", "mq"]
+# Random runs hardly ever let a deposed leader sweep while its successor uploads.
+DIRECTED = ["test/cluster/tier_test.py", "test_the_upload_of_a_later_leader_stays_until_its_sequence_is_taken"]
 
 
 def hunt(directory, seeds):
+    if found := planting.broken_processes(directory, *DIRECTED):
+        return found
     program = str(pathlib.Path(directory).resolve() / TARGETS[0])
     for kind in (["--tiers"], ["--fault", "tiered"]):
         ran = planting.run([program, "--runs", str(seeds), *kind], timeout=3600)
