@@ -413,6 +413,8 @@ class Cluster {
     co_await world_.sleep(fleet_.downTime());
     co_await fleet_.ensureServing();
     areCapsLifted_ = true;  // the load is more than a capped disk takes
+    // A replica that has fallen behind the local log must read every page of the manifest without damage.
+    if (tiering_) tiering_->endDamagedReads();
     co_await awaitInSync(*workload_, kInSyncWithin);
     areCapsLifted_ = false;
     if (kind == 0) ++marks["wiped-refilled"];

@@ -25,6 +25,7 @@ class Tiering {
   void configure(const std::function<void(std::string name, std::string value)>& set);
   Co<void> strike();  // one outage of the store
   void heal();
+  void endDamagedReads() { store_.faults.damageReadOneIn = 0; }
 
   Co<void> watch();  // never ends
   // Turns tiering on for topics that exist, recalls their records, and takes that back.
