@@ -28,12 +28,16 @@ FAULTS = {
     "a sync leaves the tail unwritten": (TAIL, "  writeOut();\n  file_->sync();", "  file_->sync();"),
     "a tail outgrows its reserved space": ("src/storage/segment.cc", "  if (!reserve(capacity)) return false;\n", ""),
     "an append that waits for nothing is deferred": ("src/storage/log_tail.cc", " && awaitsDurability", ""),
+    "a log without files forgets where it began anew": (
+        "src/storage/log_truncate.cc", "if (!failed) failed = co_await log_.start.store",
+        "if (log_.durability.isListed()) failed = co_await log_.start.store"),
 }
 TARGETS = ["test/unit/storage/storage_test"]
 
 
 def hunt(directory, _seeds):
-    ran = planting.run([str(pathlib.Path(directory).resolve() / TARGETS[0]), "-tc=journal*,tail*", "--abort-after=1"], timeout=600, errors="replace")
+    program = str(pathlib.Path(directory).resolve() / TARGETS[0])
+    ran = planting.run([program, "-tc=journal*,tail*,*begins anew*", "--abort-after=1"], timeout=600, errors="replace")
     return re.findall(r"TEST CASE: +(.*)", ran.stdout)[:1] if ran.returncode != 0 else []
 
 

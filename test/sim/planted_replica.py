@@ -69,7 +69,6 @@ FAULTS = {
     "reads: an unreadable replica stays": (HEALER, " || partition.isUnreadable()", ""),
     "healing: an offline leader drops its followers": (LEADER, "replica_.offlineReason() || ", ""),
     "full disk: a copy goes on behind a write that failed": ("src/storage/log_append.cc", " && next_ != before", " && next_ != before && false"),
-    "start: a log without files forgets where it began anew": ("src/storage/log_truncate.cc", "if (!failed) failed = co_await log_.start.store", "if (log_.durability.isListed()) failed = co_await log_.start.store"),
 }
 
 TARGETS = ["test/sim/cluster/mq_sim", "test/unit/replica/replica_test", "test/scenario/controller_scenario", "mq"]

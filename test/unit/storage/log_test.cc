@@ -283,6 +283,19 @@ TEST_CASE("Log: a new one that begins anew higher up is whole after every end, h
   }
 }
 
+TEST_CASE("Log: one that begins anew keeps its start through a kill, although it has never had a record") {
+  TestDirectory temp;
+  live(temp / "data", End::kill, keep([&](Life& life) -> Co<void> {
+         Log* log = co_await life.open("t", plainSettings());
+         CHECK((co_await log->restartAt(Offset(5))).has_value());
+       }));
+  live(temp / "data", End::close, keep([&](Life& life) -> Co<void> {
+         Log* log = co_await life.open("t", plainSettings());
+         CHECK(log->start() == Offset(5));
+         CHECK(log->end() == Offset(5));
+       }));
+}
+
 TEST_CASE("Log: a segment's age survives restarts, clean and not, and bogus file times count from the restart") {
   for (End end : {End::close, End::kill}) {
     for (auto [ageHours, dropped] :
