@@ -43,6 +43,7 @@ LOADS = {
     "requests": Load(producers=64, keys=MANY, window=1, linger=0, groups=0),
     "one-partition": Load(partitions=1, producers=1, members=1),
     "one-partition-acks-1": Load(partitions=1, producers=1, acks=1, members=1),
+    "one-partition-256k": Load(partitions=1, producers=1, batch=262_144, members=1),
     "transaction": Load(partitions=12, producers=1, keys=MANY, transaction=10, members=1),
     "transactions": Load(producers=16, keys=MANY, transaction=50),
     "zstd": Load(rate=20_000, batch=131_072, codec="zstd"),
