@@ -47,7 +47,7 @@ DurableBy LogJournal::take(const SegmentWrite& write) {
                    .isCatchUp = log_.appender.isCold(),
                    .isReplayable = isOn && !isStopped_ && !needsSync_ && !awaitsSync_ &&
                                    (log_.durability.isListed() || coversCreation_ || isFirst),
-                   .commitBytes = averageCommitBytes_,
+                   .hasLargeCommits = hasLargeCommits_,
                    .bypassFrom = log_.home->scheduler.bypassFrom()};
   if (durableBy(facts) == DurableBy::journal) facts.roundBytes = roundBytesOf(write);  // only these move the threshold
   DurableBy way = durableBy(facts);
@@ -91,6 +91,7 @@ void LogJournal::noteCommit() {
   if (commitBytes_ == 0) return;
   const uint64_t bytes = std::exchange(commitBytes_, 0);
   averageCommitBytes_ = (averageCommitBytes_ * (kCommitsAveraged - 1) + bytes) / kCommitsAveraged;
+  hasLargeCommits_ = areCommitsLarge(averageCommitBytes_, hasLargeCommits_);
 }
 
 void LogJournal::beginSync() {

@@ -89,6 +89,7 @@ class LogJournal {
   bool needsSync_ = false;
   bool isStopped_ = false;
   bool awaitsSync_ = false;  // that sync is running
+  bool hasLargeCommits_ = false;
   uint64_t commitBytes_ = 0;
   uint64_t averageCommitBytes_ = 0;
   double recentBytes_ = 0;  // counted while the disk is scarce; older ones count less

@@ -167,15 +167,25 @@ TEST_CASE("scheduler: a step that hangs holds up no other kind of work, and its 
 
 TEST_CASE("durableBy: the first row of the table that fits decides") {
   const std::pair<WriteFacts, DurableBy> rows[] = {
-      {{.mustSync = false, .isCatchUp = true, .isReplayable = false, .commitBytes = 1_MiB}, DurableBy::pageCache},
-      {{.isCatchUp = true, .isReplayable = false, .commitBytes = 1_MiB}, DurableBy::pacedSync},
+      {{.mustSync = false, .isCatchUp = true, .isReplayable = false, .hasLargeCommits = true}, DurableBy::pageCache},
+      {{.isCatchUp = true, .isReplayable = false, .hasLargeCommits = true}, DurableBy::pacedSync},
       {{.isReplayable = false}, DurableBy::sync},
-      {{.commitBytes = 256_KiB}, DurableBy::sync},
+      {{.hasLargeCommits = true}, DurableBy::sync},
       {{.roundBytes = 8_KiB, .bypassFrom = 8_KiB}, DurableBy::sync},
       {{.roundBytes = 8_KiB - 1, .bypassFrom = 8_KiB}, DurableBy::journal},
-      {{.commitBytes = 256_KiB - 1}, DurableBy::journal},
+      {{}, DurableBy::journal},
   };
   for (const auto& [write, way] : rows) CHECK(durableBy(write) == way);
+}
+
+TEST_CASE("a log leaves the journal at 256 KiB a commit, and returns below 64 KiB") {
+  const std::pair<uint64_t, bool> averages[] = {{256_KiB - 1, false}, {256_KiB, true},     {256_KiB - 1, true},
+                                                {64_KiB, true},       {64_KiB - 1, false}, {64_KiB, false}};
+  bool areLarge = false;
+  for (const auto& [bytes, expected] : averages) {
+    areLarge = areCommitsLarge(bytes, areLarge);
+    CHECK(areLarge == expected);
+  }
 }
 
 }  // namespace
