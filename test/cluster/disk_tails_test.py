@@ -95,16 +95,25 @@ def test_a_repair_beside_a_hung_write_does_not_wait_for_ever():
         node.kill()
 
 
+def check_descriptors_beside_many_busy_logs(node):
+    node.prefix = ["prlimit", "--nofile=512:512", *node.prefix]
+    node.start()
+    data = batch([b"x"], int(time.time() * 1000))
+    topics = "abcdefghijklmnop"
+    for topic in topics:
+        node.mq("topic", "create", topic, "-p", "25")
+    with Client(node.port, 60) as client:
+        for _ in range(60):
+            for topic in topics:
+                client.ask(0, 7, struct.pack(">hhi", -1, -1, 60_000) + each_partition(topic, 25, struct.pack(">i", len(data)) + data))
+            assert node.descriptors() < 350
+
+
 def test_the_tails_of_many_busy_logs_leave_descriptors_to_the_others():
     with Node("--set=shards=2", start=False) as node:
-        node.prefix = ["prlimit", "--nofile=512:512"]
-        node.start()
-        data = batch([b"x"], int(time.time() * 1000))
-        topics = "abcdefghijklmnop"
-        for topic in topics:
-            node.mq("topic", "create", topic, "-p", "25")
-        with Client(node.port, 60) as client:
-            for _ in range(60):
-                for topic in topics:
-                    client.ask(0, 7, struct.pack(">hhi", -1, -1, 60_000) + each_partition(topic, 25, struct.pack(">i", len(data)) + data))
-                assert node.descriptors() < 350
+        check_descriptors_beside_many_busy_logs(node)
+
+
+def test_several_disks_share_the_descriptors_of_tails():
+    with disk_node(6, "--set=shards=2", start=False, size=None) as node:
+        check_descriptors_beside_many_busy_logs(node)

@@ -12,7 +12,6 @@ namespace mq::storage {
 namespace {
 
 constexpr uint32_t kDiskOpenFilesMin = 16;  // of a shard
-constexpr uint64_t kDiskTailBytesMin = 8_MiB;
 constexpr Duration kReplacementAwaitedFor = 5s;
 
 // A fixed share, so that a slow disk cannot use up the memory or the descriptors of the others.
@@ -21,7 +20,7 @@ Options optionsOfDisk(const DisksOptions& all, const std::string& path) {
   Options own = all.home;
   own.path = path;
   own.openFilesMax = std::max(own.openFilesMax / count, std::min(own.openFilesMax, kDiskOpenFilesMin));
-  own.tailBytes = std::max(own.tailBytes / count, std::min(own.tailBytes, kDiskTailBytesMin));
+  own.tailBytes = (own.tailBytes + count - 1) / count;
   own.journaledLogsMax = std::max<size_t>(own.journaledLogsMax / count, 1);
   return own;
 }
