@@ -153,7 +153,6 @@ class ControllerClient {
   kj::Promise<CreatePartitionsResponse> createPartitions(CreatePartitionsRequest request);
   kj::Promise<AlterConfigsResponse> alterConfigs(AlterConfigsRequest request);
   kj::Promise<Result<void>> updateFeatures(UpdateFeaturesRequest request);
-  kj::Promise<EnsureTopicsResponse> ensureTopics(EnsureTopicsRequest request);
   kj::Promise<Result<ProducerIdBlock>> allocateProducerIds();
   kj::Promise<Result<RegisteredBroker>> registerBroker(BrokerRegistration registration);
   kj::Promise<Result<AlterPartitionsResponse>> alterPartitions(AlterPartitionsRequest request);

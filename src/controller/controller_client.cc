@@ -91,15 +91,6 @@ kj::Promise<AlterConfigsResponse> ControllerClient::alterConfigs(AlterConfigsReq
                                          });
 }
 
-kj::Promise<EnsureTopicsResponse> ControllerClient::ensureTopics(EnsureTopicsRequest request) {
-  std::vector<std::string> names = request.names;
-  return expecting<EnsureTopicsResponse>(ask(std::move(request)), [names = std::move(names)](const Failure& failure) {
-    EnsureTopicsResponse response;
-    for (const std::string& name : names) response.topics.push_back({name, failure});
-    return response;
-  });
-}
-
 kj::Promise<Result<AlterSecurityResponse>> ControllerClient::alterSecurity(AlterSecurityRequest request) {
   return resulting<AlterSecurityResponse>(ask(std::move(request)));
 }

@@ -171,15 +171,16 @@ TEST_CASE("Requests of one turn share a sync, and a thousand partitions are one 
 TEST_CASE("Many clients that use a topic first at once make exactly one") {
   Machine machine;
   auto body = [&](Shard& first, Parts& parts) -> Co<void> {
-    std::vector<kj::Promise<EnsureTopicsResponse>> answers;
+    std::vector<kj::Promise<Result<Answered>>> answers;
     for (uint32_t i = 0; i < 24; ++i) {
       answers.push_back(first.call(i % kShards, [&parts](Shard& there) {
         ControllerClient client(there, *parts.controller);
-        return client.ensureTopics({{"fresh"}});
+        return client.ask(EnsureTopicsRequest{{"fresh"}});
       }));
     }
     std::set<TopicId> ids;
-    for (auto& answer : answers) ids.insert(*(co_await answer).topics[0].result);
+    for (auto& answer : answers)
+      ids.insert(*std::get<EnsureTopicsResponse>((co_await answer)->response).topics[0].result);
     CHECK(ids.size() == 1);
     CHECK(parts.controller->image()->topics().size() == 1);
   };
