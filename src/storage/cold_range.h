@@ -32,7 +32,8 @@ struct ColdRange {  // may cross shards
 kj::Promise<bool> load(Shard& shard, std::vector<ColdRange> ranges);
 
 // The first `size` bytes of a file, to be read only. Where read() would wait it throws a ColdRange: the bytes asked
-// for, and `behind` before and `ahead` after them, which its reader is likely to want next.
+// for, and `behind` before and `ahead` after them, which its reader is likely to want next. The range also has
+// what the reader has skipped: a gap between two loads can escape probe(), and sendfile() would read it on the loop.
 class CachedFile final : public File {
  public:
   CachedFile(FileRef file, uint64_t size, uint64_t behind, uint64_t ahead)
@@ -55,6 +56,7 @@ class CachedFile final : public File {
 
   const FileRef file_;
   const uint64_t size_, behind_, ahead_;
+  mutable uint64_t readFrom_ = UINT64_MAX;
 };
 
 }  // namespace mq::storage

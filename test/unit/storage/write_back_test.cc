@@ -4,6 +4,7 @@
 #include "../seeds.h"
 #include "journal_site.h"
 #include "runtime/disk_scheduler.h"
+#include "storage/cold_range.h"
 #include "storage/durable_by.h"
 
 namespace mq::storage::test {
@@ -162,6 +163,41 @@ TEST_CASE("scheduler: a step that hangs holds up no other kind of work, and its 
     co_await shard.scheduler().turn(s.node.shard(1), DiskWork::coldRead, 1_MiB);
     CHECK(shard.now() - began >= 1s);
     CHECK(shard.now() - began < 3s);
+  }) == "");
+}
+
+// Reads a cold file as fetches do: the first header of a range, the header behind it, and samples between them.
+// Returns how many ranges still had a cold page after that.
+int rangesWithGaps(const FileRef& file, uint64_t rangeBytes) {
+  file->evict(0, file->size());
+  Buffer header(61), range(rangeBytes);
+  int gaps = 0;
+  for (uint64_t at = 0; at + rangeBytes < file->size();) {
+    try {
+      const CachedFile cached(file, file->size(), 0, rangeBytes + 64_KiB);
+      cached.read(at, header);
+      cached.read(at + rangeBytes, header);
+      cached.probe(at, rangeBytes);
+      gaps += file->readCached(at, range) < rangeBytes ? 1 : 0;
+      at += rangeBytes;
+    } catch (const ColdRange& cold) {
+      Buffer loaded(cold.length);
+      file->read(cold.position, loaded);
+    }
+  }
+  return gaps;
+}
+
+TEST_CASE("the loads of a reader leave no cold gap for the loop to read") {
+  CappedSite site(std::nullopt);
+  CHECK(site.live(JournalSite::Then::crash, [](JournalSite& s) -> Co<void> {
+    const FileRef file = s.node.shard(0).files().open("/old", OpenMode::create);
+    Buffer bytes(4_MiB);
+    file->write(0, bytes);
+    file->sync();
+    for (uint64_t rangeBytes = 20'000; rangeBytes < 1_MiB; rangeBytes += rangeBytes / 3)
+      CHECK_MESSAGE(rangesWithGaps(file, rangeBytes) == 0, rangeBytes);
+    co_return;
   }) == "");
 }
 
