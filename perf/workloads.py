@@ -171,7 +171,7 @@ def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="./dev bench workloads", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--targets", default="mq,kafka", help="[LABEL=]mq|kafka[:SETTING=VALUE...],... (default mq,kafka)")
     parser.add_argument("--only", default="", metavar="REGEX", help="run the loads whose name matches")
-    parser.add_argument("--readme", action="store_true", help="print the table of README.md; implies --seconds 3 --warm-up-seconds 210")
+    parser.add_argument("--readme", action="store_true", help="print the table of README.md; implies --seconds 3")
     parser.add_argument("--list", action="store_true", help="print the loads; perf/loads.py explains their fields")
     parser.add_argument("--rounds", type=int, default=3, help="runs of each load on each target (default 3)")
     parser.add_argument("--seconds", type=float, default=8, help="measured time of a run (default 8)")
@@ -180,7 +180,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--cloud", action="store_true", help="give each node a model of a cloud volume (needs root, FUSE and loop devices)")
     Model.add_options(parser, mb_s=125)
     if parser.parse_args().readme:
-        parser.set_defaults(seconds=3, warm_up_seconds=210)
+        parser.set_defaults(seconds=3)
     given = parser.parse_args()
     if min(given.rounds, given.seconds, given.nodes) <= 0 or given.warm_up_seconds < 0:
         parser.error("--rounds, --seconds and --nodes must be positive, and --warm-up-seconds must not be negative")
