@@ -260,9 +260,9 @@ constexpr Setting kLog[] = {
      .field = &kField<&B::tailBytes>,
      .min = 0,
      .doc = "Memory in which busy partitions collect their newest records, which the journal has made durable, before "
-            "they are written to their segments in large pieces. Followers and consumers read them from there. Values "
-            "below 65536 count as 65536. 0: each append is written to the page cache at once, as it always is on file "
-            "systems other than ext4 and XFS."},
+            "they are written to their segments in large pieces. Followers and consumers read them from there. Several "
+            "disks divide it, and each gets at least 65536. 0: each append is written to the page cache at once, as it "
+            "always is on file systems other than ext4 and XFS."},
     {.name = "log.open.files.max",
      .field = &kField<&B::openFilesMax>,
      .min = 16,
