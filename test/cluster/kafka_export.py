@@ -33,6 +33,7 @@ def test_an_export_of_kafka_leaves_no_drift_in_mq():
         apply(node, exported.stdout, "--dry-run")
         assert apply(node, SHOP).stdout == "created user billing (SCRAM-SHA-256, SCRAM-SHA-512)\n"
 
-        apply(kafka, topic("shop.orders", "partitions = 4", "config.retention.ms = '1h'"), f"--yes {PRUNE_ALL}")
+        scopes = ("topics=*", "settings=*", "users=billing", "acls=billing", "acls=CN=*", "quotas=billing", "quotas=10.*")
+        apply(kafka, topic("shop.orders", "partitions = 4", "config.retention.ms = '1h'"), " --prune ".join(["--yes", *scopes]))
         assert kafka.mq("export").stdout.split("\n\n")[1:-1] == [
             '[[topic]]\nname = "shop.orders"\npartitions = 4\nreplicas = 1\n[topic.config]\n"retention.ms" = "3600000"']
