@@ -64,6 +64,7 @@ def test_silent_connections_and_unread_tails_leave_room_and_memory():
 def test_probes_are_answered_when_descriptors_are_short():
     with with_api(1, SaslNode(start=False)) as node, contextlib.ExitStack() as stack:
         node.prefix = ["prlimit", "--nofile=256:256"]
+        node.arguments = [*node.arguments, "--set=shards=2"]  # each has descriptors of its own
         node.start()
         for _ in range(300):
             silent(stack, node)

@@ -110,7 +110,7 @@ def test_clients_cannot_take_the_descriptors_of_the_logs():
 
 
 def test_the_default_number_of_shards_follows_cpu_affinity():
-    with Node(start=False) as node:
+    with Node("--set=shards=0", start=False) as node:
         node.prefix = ["taskset", "-c", str(min(os.sched_getaffinity(0)))]
         node.start()
         for task in os.listdir(f"/proc/{node.process.pid}/task"):
