@@ -7,6 +7,7 @@ import struct
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
 
 from node import Node
 from quorum import Quorum
@@ -110,7 +111,7 @@ def test_clients_cannot_take_the_descriptors_of_the_logs():
 
 
 def test_the_default_number_of_shards_follows_cpu_affinity():
-    with Node("--set=shards=0", start=False) as node:
+    with mock.patch.dict(os.environ, MQ_TEST_SHARDS=""), Node(start=False) as node:
         node.prefix = ["taskset", "-c", str(min(os.sched_getaffinity(0)))]
         node.start()
         for task in os.listdir(f"/proc/{node.process.pid}/task"):
