@@ -113,6 +113,7 @@ def under_load(topic, stays_writable=True):
             wait_ready()
         finally:
             done.set()
+            attempt("kubectl uncordon node1")  # or one failure would fail all later tests
         assert producer.wait(600) == 0, sh("tail producer.log")
         acknowledged = sorted(sh("cat acknowledged").splitlines())
         assert len(acknowledged) == len(sent) and sorted(mq(f"consume {topic} -e -f '%p %o %v\\n'").splitlines()) == acknowledged
@@ -146,7 +147,7 @@ def test_a_roll_and_evictions_wait_for_a_node_that_catches_up():
         mq("reassign move single --to 0,1,2")
         before = containers()
         sh(f"kubectl cordon node1; {UPGRADE} --set config.num.partitions=2")
-        wait_ready("mq-2")
+        until("kubectl get pod mq-2 | grep Pending")  # a pod that is still stopping would copy the backlog
         mq("topic create backlog -r 3 -c 'follower.replication.throttled.replicas=*'")
         sh(f"head -c 9M /dev/urandom | mq produce backlog --chunk 500K {OUTSIDE}; kubectl uncordon node1")
         until("kubectl logs mq-2 | grep '\"event\":\"ready\"'")
