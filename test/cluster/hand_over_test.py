@@ -146,7 +146,7 @@ def error_after_a_pause(sent_before):
             client.receive()
             paused.process.send_signal(signal.SIGSTOP)
             try:
-                assert eventually(lambda: "broker-fenced" in cluster[1].log() + cluster[2].log(), 90)
+                assert eventually(lambda: cluster.describe("t", cluster[1])[0]["leader"] == 1, 90)
                 client.send(request[sent_before:])
             finally:
                 paused.process.send_signal(signal.SIGCONT)
