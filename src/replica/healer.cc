@@ -49,6 +49,7 @@ Co<void> Healer::serve() {
     try {
       for (auto& [id, ailing] : cases_) {
         Partition& partition = *ailing.partition;
+        if (home_.isOffline()) break;
         if (partition.absence() != storage::Absence::none) continue;  // see AwayReplicas
         if (partition.offlineReason() || partition.isUnreadable()) ailing.needsRefill = true;
         if (!ailing.needsRefill && !isEarly) co_await mend(ailing);

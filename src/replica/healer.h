@@ -31,6 +31,7 @@ class Healer {
     virtual ~Home() = default;
     virtual Partition* partitionOf(const TopicIdPartition& id) = 0;
     virtual const metadata::Image& image() const = 0;
+    virtual bool isOffline() const = 0;  // the data directory has failed, so the node stops and keeps its files
     virtual void refill(const TopicIdPartition& id) = 0;
   };
 

@@ -361,7 +361,7 @@ Co<void> Partitions::remove(TopicIdPartition id, TopicPartition name, storage::R
 
 // Of a directory that has failed nothing is trusted, and nothing is moved: the node ends.
 void Partitions::ails(Partition& partition) {
-  if (healer_ && !logs_.offlineReason()) healer_->ails(partition);
+  if (healer_ && !isOffline()) healer_->ails(partition);
 }
 
 void Partitions::refill(const TopicIdPartition& id) {

@@ -153,6 +153,7 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   void durableHere(Partition& partition) override;
 
   Partition* partitionOf(const TopicIdPartition& id) override { return find(id); }
+  bool isOffline() const override { return logs_.offlineReason().has_value(); }
   const metadata::Image& image() const override { return *image_; }
   const ShardMap& shardMap() const override { return shardMap_; }
   Throttle& sendThrottle() override { return peers_.throttles->leader; }

@@ -287,6 +287,22 @@ TEST_CASE("Healer: the last replica that was in sync gives up nothing") {
   });
 }
 
+TEST_CASE("Healer: a replica whose directory fails during a repair is not given up") {
+  withReplicas(2, [](ReplicaWorld& w) -> Co<void> {
+    co_await fill(w);
+    for (int node : {1, 2}) flip(w, node, 1);
+    w.partition(2).suspect(Offset(5));
+    REQUIRE(co_await w.within(5s, [&] { return w.partition(2).ails(); }));
+    w.machine->disk().setFault([](sim::DiskOperation operation, const std::string& path) {
+      return operation == sim::DiskOperation::write && path == segmentOf(2) ? EIO : 0;
+    });
+    w.produce(1, 5);
+    co_await w.sleep(2s);
+    REQUIRE(w.partition(2).offlineReason());
+    CHECK(w.isr() == "1 2");
+  });
+}
+
 TEST_CASE("Healer: a leader without space hands over, holds nobody up, and comes back with its log") {
   withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
     co_await fill(w);
