@@ -10,8 +10,9 @@ namespace mq::storage {
 namespace {
 constexpr uint64_t kPieceBytes = 256_KiB;
 constexpr uint64_t kProbeBytes = 120_KiB;  // no power of two, or the probes would find only the headers of full batches
-constexpr uint64_t kReadAheadBytes = 4_MiB;  // on a fast disk, for a reader of large ranges
-constexpr Duration kLoadWaitMax = 10s;       // the jobs of a hung disk never end, but the next read finds it offline
+constexpr uint64_t kSkippedBytesMax = 64_MiB;  // a reader with a wrong index walks through the whole file
+constexpr uint64_t kReadAheadBytes = 4_MiB;    // on a fast disk, for a reader of large ranges
+constexpr Duration kLoadWaitMax = 10s;         // the jobs of a hung disk never end, but the next read finds it offline
 
 Co<void> loadFromDisk(Shard& shard, DiskIndex disk, std::deque<ColdRange> ranges) {
   DiskScheduler& scheduler = shard.scheduler(disk);
@@ -66,7 +67,7 @@ size_t CachedFile::read(uint64_t offset, MutableBytes into) const {
   into = into.first(std::min<uint64_t>(into.size(), size_ - offset));
   const size_t got = file_->readCached(offset, into);
   if (isMissing(offset, got, into.size())) {
-    const uint64_t skipped = std::min(offset - std::min(offset, readFrom_), ahead_);
+    const uint64_t skipped = std::min(offset - std::min(offset, readFrom_), kSkippedBytesMax);
     const uint64_t first = offset - std::min(offset, std::max(behind_, skipped));
     throw ColdRange{file_, first, std::min(offset + into.size() + ahead_, size_) - first};
   }

@@ -168,13 +168,13 @@ TEST_CASE("scheduler: a step that hangs holds up no other kind of work, and its 
 
 // Reads a cold file as fetches do: the first header of a range, the header behind it, and samples between them.
 // Returns how many ranges still had a cold page after that.
-int rangesWithGaps(const FileRef& file, uint64_t rangeBytes) {
+int rangesWithGaps(const FileRef& file, uint64_t rangeBytes, uint64_t ahead) {
   file->evict(0, file->size());
   Buffer header(61), range(rangeBytes);
   int gaps = 0;
   for (uint64_t at = 0; at + rangeBytes < file->size();) {
     try {
-      const CachedFile cached(file, file->size(), 0, rangeBytes + 64_KiB);
+      const CachedFile cached(file, file->size(), 0, ahead);
       cached.read(at, header);
       cached.read(at + rangeBytes, header);
       cached.probe(at, rangeBytes);
@@ -196,7 +196,8 @@ TEST_CASE("the loads of a reader leave no cold gap for the loop to read") {
     file->write(0, bytes);
     file->sync();
     for (uint64_t rangeBytes = 20'000; rangeBytes < 1_MiB; rangeBytes += rangeBytes / 3)
-      CHECK_MESSAGE(rangesWithGaps(file, rangeBytes) == 0, rangeBytes);
+      for (const uint64_t fetchBytes : {rangeBytes, rangeBytes / 3, rangeBytes / 5})  // a batch may exceed the fetch
+        CHECK_MESSAGE(rangesWithGaps(file, rangeBytes, fetchBytes + 64_KiB) == 0, rangeBytes, " ", fetchBytes);
     co_return;
   }) == "");
 }
