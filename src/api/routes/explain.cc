@@ -26,7 +26,7 @@ namespace {
 
 constexpr Duration kRuleTimeout = 15s;
 constexpr std::string_view kErrorsMatter = "the errors and quotas of clients";
-constexpr std::string_view kLinksMatter = "the links to replicas that are out of sync";
+constexpr std::string_view kLinksMatter = "the connections to replicas that are out of sync";
 constexpr std::string_view kThrottlesMatter = "replication throttles";
 constexpr std::string_view kHeldMatter = "what it uses up in the brokers";
 
@@ -157,7 +157,7 @@ class Inquiry {
     Json changes = co_await relateChanges(subject, findings, unavailable);
     if (!isAllowedOnCluster(call_, admin::Operation::describe)) {
       cannotSee(
-          "The errors of other users' clients, and the links and resources of brokers. They need Describe on the "
+          "The errors of other users' clients, and the connections and resources of brokers. They need Describe on the "
           "cluster.");
       for (monitor::Silence& silence : silenced) silence.principal.clear();
     }

@@ -325,7 +325,7 @@ constexpr Field kTopicCreateArguments[] = {
     optional("settings", mapOf(text(0, kNameBytesMax), 0, 200),
              "Other topic settings, by their Kafka names. Times and sizes may have a unit, as in 7d or 1GiB.", "{}"),
     optional("replicas", integer(1, INT16_MAX), "Another name for `replication_factor`, as in declarations."),
-    optional("config", mapOf(text(0, kNameBytesMax), 0, 200), "Another name for `settings`, as in declarations."),
+    optional("config", mapOf(text(0, kNameBytesMax), 0, 200), "Another name for `settings`. The values are strings."),
     kDryRunArgument,
 };
 constexpr Field kTopicCreateResult[] = {
