@@ -23,16 +23,21 @@ def test_a_cluster_of_each_release_upgrades():
             subprocess.run([sys.executable, ROOT / "test/cluster/upgrade.py", old, *flags], check=True, timeout=1800)
 
 
-def go_back(old):
-    with Quorum(3) as cluster, Node() as single:
-        for target in cluster, single:
-            target.mq("topic", "create", "t")
+def go_back_node_by_node(old):
+    with Quorum(3) as cluster:
+        cluster.mq("topic", "create", "t")
         for count, node in enumerate(cluster.nodes.values(), 1):
             cluster.mq("produce", "t", input="a\n")
             assert node.stop() == 0
             node.binary = old
             cluster.start().wait_in_sync("t")
             assert cluster.mq("consume", "t", "-e").stdout == "a\n" * count
+
+
+def go_back(old):
+    go_back_node_by_node(old)
+    with Node() as single:
+        single.mq("topic", "create", "t")
 
         def assert_old_release_reads():
             assert single.stop() == 0
@@ -57,6 +62,10 @@ def go_back(old):
 
 def test_nodes_of_this_build_with_one_directory_go_back():
     go_back(str(built("b70eb6c")))
+
+
+def test_a_cluster_goes_back_to_the_release_with_its_levels():
+    go_back_node_by_node(str(built("f2527b9")))
 
 
 def test_kafka_and_the_last_release_read_deferred_records_after_a_clean_stop():
