@@ -20,6 +20,7 @@ std::vector<TopicIdPartition> awaitingComparison(const metadata::Image& image, N
 std::vector<controller::ReplicaLog> describeLogs(replica::Partitions& partitions, const metadata::Image& image,
                                                  const std::vector<TopicIdPartition>& ids) {
   std::vector<controller::ReplicaLog> logs;
+  if (partitions.isOffline()) return logs;  // the next start may find them whole
   for (const TopicIdPartition& id : ids) {
     const replica::Partition* partition = partitions.find(id);
     if (partition != nullptr && partition->absence() != storage::Absence::none) continue;  // unknown, not damaged

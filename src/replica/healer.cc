@@ -49,14 +49,13 @@ Co<void> Healer::serve() {
     try {
       for (auto& [id, ailing] : cases_) {
         Partition& partition = *ailing.partition;
-        if (home_.isOffline()) break;
         if (partition.absence() != storage::Absence::none) continue;  // see AwayReplicas
         if (partition.offlineReason() || partition.isUnreadable()) ailing.needsRefill = true;
         if (!ailing.needsRefill && !isEarly) co_await mend(ailing);
         if (ailing.needsRefill) partition.holdBack(true);
         if (partition.takeLackOfSpace() || ailing.needsRefill) request.partitions.push_back({id, ailing.needsRefill});
       }
-      if (!request.partitions.empty()) co_await withdraw(std::move(request));
+      if (!request.partitions.empty() && !home_.isOffline()) co_await withdraw(std::move(request));
     } catch (...) {
       shard_.log().warning("healing-failed", "{}", describe(caughtException()));
     }

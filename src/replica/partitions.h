@@ -67,6 +67,7 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   Partition* find(const TopicIdPartition& id);
   // Why find() was null: UNKNOWN_TOPIC_OR_PARTITION, NOT_LEADER_OR_FOLLOWER, KAFKA_STORAGE_ERROR (with the reason).
   Failure whyMissing(const TopicIdPartition& id) const;
+  bool isOffline() const override { return logs_.offlineReason().has_value(); }
   bool hasFailedToOpen(const TopicIdPartition& id) const {
     return failed_.contains(id) && failed_.at(id).error == Error::kafkaStorageError;
   }
@@ -153,7 +154,6 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   void durableHere(Partition& partition) override;
 
   Partition* partitionOf(const TopicIdPartition& id) override { return find(id); }
-  bool isOffline() const override { return logs_.offlineReason().has_value(); }
   const metadata::Image& image() const override { return *image_; }
   const ShardMap& shardMap() const override { return shardMap_; }
   Throttle& sendThrottle() override { return peers_.throttles->leader; }
