@@ -95,10 +95,11 @@ def test_a_slow_writer_is_closed_and_holds_nobody_up():
 
 def test_many_idle_connections_within_few_descriptors():
     with Node("--set", "max.connections=100") as node:
+        idle = node.descriptors()
         sockets = [socket.create_connection(("127.0.0.1", node.port)) for _ in range(300)]
         try:
             time.sleep(1)
-            assert node.descriptors() < 250, node.descriptors()
+            assert node.descriptors() < idle + 230, node.descriptors()
             # They sit in the slots; once they go, there is room again.
         finally:
             for s in sockets:
@@ -159,6 +160,7 @@ def test_a_request_that_decodes_to_far_more_than_its_bytes_costs_little():
 
 def test_clients_that_ask_and_never_read_cost_little_and_hold_nobody_up():
     with Node() as node:
+        idle = node.descriptors()
         node.mq("topic", "create", *[f"topic-{i}" for i in range(20)], "-p", "200")
         alive(node)
         before = node.rss_kb()
@@ -177,7 +179,7 @@ def test_clients_that_ask_and_never_read_cost_little_and_hold_nobody_up():
         finally:
             for client in clients:
                 client.close()
-        assert eventually(lambda: node.descriptors() < 60)
+        assert eventually(lambda: node.descriptors() < idle + 40)
 
 
 def zeros_by_gzip(megabytes):
