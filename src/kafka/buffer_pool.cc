@@ -1,5 +1,7 @@
 #include "kafka/buffer_pool.h"
 
+#include <sys/mman.h>
+
 #include <algorithm>
 #include <cstdlib>
 #include <new>
@@ -9,6 +11,29 @@
 namespace mq::kafka {
 
 using detail::PooledBuffer;
+
+namespace {
+
+// Once glibc has freed a block of up to 32 MiB, it keeps twice that much free memory in each thread.
+constexpr size_t kMappedFrom = 2 << 20;
+
+void* allocateMemory(size_t capacity) {
+  const size_t bytes = sizeof(PooledBuffer) + capacity;
+  void* memory = capacity < kMappedFrom
+                     ? std::malloc(bytes)
+                     : ::mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  if (memory == nullptr || memory == MAP_FAILED) throw std::bad_alloc();
+  return memory;
+}
+
+void freeMemory(void* memory, size_t capacity) {
+  if (capacity < kMappedFrom)
+    std::free(memory);
+  else
+    ::munmap(memory, sizeof(PooledBuffer) + capacity);
+}
+
+}  // namespace
 
 void BufferRef::reset() {
   if (buffer_ == nullptr) return;
@@ -28,8 +53,8 @@ BufferPool::BufferPool(RequestMemory& memory, Shard* shard)
 
 BufferPool::~BufferPool() {
   MQ_CHECK(used_ == 0, used_);
-  for (auto& buffers : free_) {
-    for (void* buffer : buffers) std::free(buffer);
+  for (int i = 0; i < kClasses; ++i) {
+    for (void* buffer : free_[i]) freeMemory(buffer, classBytes(i));
   }
 }
 
@@ -60,8 +85,7 @@ BufferRef BufferPool::allocate(size_t capacity, Loan loan) {
     kept_.resize(idle() - capacity);
     untouched_[index] = std::min(untouched_[index], free_[index].size());
   } else {
-    memory = std::malloc(sizeof(PooledBuffer) + capacity);
-    if (memory == nullptr) throw std::bad_alloc();
+    memory = allocateMemory(capacity);
   }
   used_ += capacity;
   return BufferRef(new (memory) PooledBuffer{this, 1, static_cast<uint32_t>(capacity), std::move(loan)});
@@ -98,7 +122,7 @@ void BufferPool::give(PooledBuffer* buffer) {
     free_[index].push_back(buffer);
     kept_.resize(idle() + capacity);
   } else {
-    std::free(buffer);
+    freeMemory(buffer, capacity);
   }
 }
 
@@ -125,7 +149,7 @@ void BufferPool::trim() {
   for (int i = 0; i < kClasses; ++i) {
     size_t surplus = std::min(untouched_[i], free_[i].size());
     for (size_t n = 0; n < surplus; ++n) {  // the front ones are the coldest
-      std::free(free_[i][n]);
+      freeMemory(free_[i][n], classBytes(i));
       kept_.resize(idle() - classBytes(i));
     }
     free_[i].erase(free_[i].begin(), free_[i].begin() + static_cast<ptrdiff_t>(surplus));

@@ -158,6 +158,17 @@ def test_a_request_that_decodes_to_far_more_than_its_bytes_costs_little():
             assert client.receive() is not None
 
 
+def test_a_shard_does_not_keep_the_memory_of_a_large_request():
+    with Node("--set", "shards=32") as node:
+        alive(node)
+        before = node.rss_kb()
+        for _ in range(24):
+            with Raw(node.port) as client:
+                client.send(frame(3, 9, b"\xff" * 40_000_000, flexible=True))
+                assert client.closed()
+        assert node.rss_kb() - before < 200_000, (before, node.rss_kb())
+
+
 def test_clients_that_ask_and_never_read_cost_little_and_hold_nobody_up():
     with Node() as node:
         idle = node.descriptors()
