@@ -148,7 +148,7 @@ kj::Promise<Result<void>> LinkRole::moveStart(Offset start) {
       isTiered ? kj::Promise<Result<Offset>>(replica_.deleteTieredRecords(start)) : log().deleteRecordsTo(start);
   return detached(Partition::orStorageError(kj::mv(moving)).then([this, isTiered](Result<Offset>&& moved) {
     isMovingStart_ = false;
-    if (moved && !isTiered) replica_.durableStart_ = std::max(replica_.durableStart_, *moved);
+    if (moved && !isTiered) replica_.startStored(*moved);
     return moved ? Result<void>() : Result<void>(moved.failure());
   }));
 }

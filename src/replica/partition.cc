@@ -332,6 +332,12 @@ void Partition::durable(Offset end) {
   asLeader_.advanceHighWatermark();
 }
 
+// The replica may have begun the deletion as the leader, and follow another by now.
+void Partition::startStored(Offset start) {
+  durableStart_ = std::max(durableStart_, start);
+  if (isFollower() && !isCutting_) watcher_.durableHere(*this);
+}
+
 void Partition::compacted() {
   if (isFollower()) return watcher_.durableHere(*this);
   if (isLeader()) asLeader_.advanceCompacted();
@@ -600,7 +606,7 @@ kj::Promise<Result<Offset>> Partition::deleteRecords(Offset before) {
         isTiered ? kj::Promise<Result<Offset>>(self->deleteTieredRecords(target)) : self->log_->deleteRecordsTo(target);
     Result<Offset> moved = co_await moving;
     if (!moved) co_return moved;
-    if (!isTiered) self->durableStart_ = std::max(self->durableStart_, *moved);
+    if (!isTiered) self->startStored(*moved);
     co_await self->asLeader_.whenAllBeginAt(*moved);
     if (auto why = self->lost(reign)) co_return *why;
     co_return moved;

@@ -385,6 +385,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   void appendFailed(const Failure& why);
   void noteLackOfSpace();
   void setHighWatermark(Offset next, NodeId reporter = kNoNode);
+  void startStored(Offset start);
   template <class T>
   static kj::Promise<Result<T>> orStorageError(kj::Promise<Result<T>> work) {
     return work.catch_([](kj::Exception&& e) -> Result<T> { return Failure(Error::kafkaStorageError, describe(e)); });

@@ -196,9 +196,8 @@ void FollowerRole::followStart() {
   shard_.spawn(Partition::orStorageError(log().deleteRecordsTo(start)).then([self](Result<Offset>&& moved) {
     self->asFollower_.isMovingStart_ = false;
     if (!moved || self->stopped_) return;  // without space: again with the next news
-    self->durableStart_ = std::max(self->durableStart_, *moved);
+    self->startStored(*moved);
     if (!self->isFollower() || self->isCutting_) return;
-    self->watcher_.durableHere(*self);
     self->asFollower_.followStart();  // it may have moved on meanwhile, and is not told twice
   }));
 }

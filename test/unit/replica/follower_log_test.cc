@@ -122,6 +122,21 @@ TEST_CASE("A follower keeps the producers of deleted records that are its leader
   }
 }
 
+TEST_CASE("A leader that is replaced while it deletes records tells the new leader its log start") {
+  for (int batches = 1; batches <= 20; ++batches) {  // each count gives the disk other delays
+    withReplicas(2, [&](ReplicaWorld& w) -> Co<void> {
+      for (int i = 0; i < batches; ++i) {
+        w.produce(1, 5);
+        co_await w.sleep(1s);
+      }
+      CHECK((co_await w.log(2).deleteRecordsTo(Offset(5))).has_value());
+      auto deleting = w.partition(1).deleteRecords(Offset(5)).eagerlyEvaluate(nullptr);
+      w.lead(2, {2});
+      CHECK(co_await w.within(5s, [&] { return w.state.isr.size() == 2; }));
+    });
+  }
+}
+
 TEST_CASE("Empty logs that ended in different epochs follow each other") {
   for (int leader : {1, 2}) {
     withReplicas(3, [&](ReplicaWorld& w) -> Co<void> {
