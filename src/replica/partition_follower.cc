@@ -211,6 +211,12 @@ storage::Removed FollowerRole::fateOf(Offset from) {
   // The high watermark of a replica may lag. Only a leader with all committed records proves the rest uncommitted.
   const Offset committedEnd = replica_.isDiverged_ ? log().end() : replica_.highWatermark_;
   if (from >= committedEnd) return storage::Removed::discard;
+  if (committedEnd <= leaderStart_) {
+    shard_.log().info("offsets-deleted",
+                      "{}: leader {} has deleted the offsets below {}. It may have lost records earlier, so this "
+                      "replica cannot tell whether it had the same records at those offsets",
+                      replica_.name_, replica_.leader_, leaderStart_);
+  }
   shard_.log().error("committed-records-lost",
                      "{}: leader {} lacks the {} offsets [{}, {}). This replica keeps them aside and truncates its log",
                      replica_.name_, replica_.leader_,

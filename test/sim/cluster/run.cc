@@ -222,8 +222,11 @@ class Cluster {
     if (event == "controller-leads" && ++leaderships_ > 1) ++marks["controller-change"];
     if (event == "leader-cut-off" && node <= fleet_.brokers.size()) ++fleet_.brokers[node - 1]->cutOffChanges;
     if (event == "raft-snapshot") ++marks["snapshot-installed"];
+    // A disk that returns cannot be told from an older copy, and deleted records cannot be compared.
+    hasAlteredDirectory_ |= event == "directory-altered";
+    const bool explains = event == "epoch-compacted" || (event == "offsets-deleted" && hasAlteredDirectory_);
     // Nothing tells an empty home whether its other disks missed an unclean election.
-    const bool isExplained = std::exchange(explainsNextLine_, event == "epoch-compacted") || wipedHomes_.contains(node);
+    const bool isExplained = std::exchange(explainsNextLine_, explains) || wipedHomes_.contains(node);
     if (event == "committed-records-lost" && lost_.empty() && !isExplained && !text.starts_with(kLooseTopic))
       lost_ = text;
   }
@@ -749,6 +752,7 @@ class Cluster {
   bool areCapsLifted_ = false;
   uint64_t leaderships_ = 0;  // of the quorum
   bool explainsNextLine_ = false;
+  bool hasAlteredDirectory_ = false;
   std::set<uint32_t> wipedHomes_;  // of nodes that kept other disks
   std::string lost_;               // what a node said that it lost
   kj::Own<Workload> workload_;
