@@ -2,10 +2,7 @@
 
 #include <algorithm>
 
-#include <kj/debug.h>
-
 #include "runtime/shortage.h"
-#include "storage/identity_file.h"
 #include "storage/shard_logs.h"
 
 namespace mq::storage {
@@ -24,15 +21,6 @@ bool isInPlace(FileSystem& files, const std::string& path, uint64_t bytesMin) tr
   return files.exists(path) && (bytesMin == 0 || files.open(path, OpenMode::read)->size() >= bytesMin);
 } catch (const kj::Exception& reason) {
   return isShortage(reason);
-}
-
-// The logs of a disk that has failed or is not mounted are not damaged, so their replicas must not be given up.
-Co<void> checkDirectory(ShardLogs& logs) {
-  const std::string path = fmt::format("{}/{}", logs.options.path, kIdentityFile);
-  auto isThere = [&files = logs.shard.files(), path] { return isInPlace(files, path, 0); };
-  if (co_await logs.shard.run(Pool::read, std::move(isThere))) co_return;
-  logs.diskFailed("checking its files",
-                  KJ_EXCEPTION(FAILED, "they have disappeared or cannot be read; is the disk mounted?"));
 }
 
 // An offline log cannot release its journal entries, and they would block every later checkpoint.
@@ -100,7 +88,7 @@ Co<void> LogWatch::lookFor(Paths paths) {
     return std::move(paths);
   };
   const Paths missing = co_await logs_.shard.run(Pool::read, std::move(findMissing));
-  if (!missing.empty() && !missing_.empty()) co_await checkDirectory(logs_);
+  if (!missing.empty() && !missing_.empty()) co_await logs_.checkDisk();
   const Paths before = std::exchange(missing_, {});
   for (const auto& [name, path] : missing) {
     const auto found = logs_.logs.find(name);

@@ -119,6 +119,7 @@ Co<void> Scrubber::scrub(TopicPartition name, Offset offset, Pace pace) {
     };
     auto piece = co_await runStep(logs_.shard, Pool::background, std::move(turn), std::move(check));
     lock.pause();
+    if (!piece) co_await logs_.checkDisk();
     if (!isUnchanged()) co_return;
     if (!piece) co_return log->parts().repair.unreadableFound(*target, piece.failure().message);
     for (const Damage& damage : piece->damage) log->parts().repair.damageFound(*target, damage);

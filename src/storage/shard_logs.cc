@@ -2,8 +2,11 @@
 
 #include <algorithm>
 
+#include <kj/debug.h>
+
 #include "base/check.h"
 #include "storage/compactor.h"
+#include "storage/disk_probe.h"
 #include "storage/file_names.h"
 #include "storage/recovery.h"
 #include "storage/scrubber.h"
@@ -65,7 +68,12 @@ kj::Promise<Result<Log*>> ShardLogs::open(TopicPartition name, TopicId topic, co
                                           WasDeleted wasDeleted) {
   auto paf = kj::newPromiseAndFulfiller<Result<Log*>>();
   auto& answer = *paf.fulfiller;
-  kj::Promise<void> opening = openNow(name, topic, settings, std::move(wasDeleted), answer);
+  auto checkAndFail = [this](kj::Exception&& reason) -> kj::Promise<void> {
+    if (isNoSpace(reason)) return kj::mv(reason);
+    return checkDisk().then([reason = kj::mv(reason)]() mutable { return kj::Promise<void>(kj::mv(reason)); });
+  };
+  kj::Promise<void> opening =
+      openNow(name, topic, settings, std::move(wasDeleted), answer).catch_(kj::mv(checkAndFail));
   if (disk != kHomeDisk) opening = failureSignal.unlessRaised(kj::mv(opening));
   tasks_.add(opening
                  .catch_([this, &answer, name, topic, settings](kj::Exception&& reason) {
@@ -94,7 +102,10 @@ Co<void> ShardLogs::openNow(TopicPartition name, TopicId topic, config::TopicSet
     answer.fulfill(Result<Log*>(failure(Error::notLeaderOrFollower, "{} was removed from this node", name)));
     co_return;
   }
-  if (offline) throw kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__, kj::str(offline->c_str()));
+  auto requireOnline = [this] {
+    if (offline) throw kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__, kj::str(offline->c_str()));
+  };
+  requireOnline();
   RecoveredLog recovered;
   recovered.start = recovered.end = ticket.start;
   recovered.isNew = ticket.isNew;
@@ -124,6 +135,10 @@ Co<void> ShardLogs::openNow(TopicPartition name, TopicId topic, config::TopicSet
     }
     if (ticket.listed && !recovered.exists) {
       recovered.damage = fmt::format("{} is missing, but its partition is in the list of partitions", directory);
+    }
+    if (recovered.damage) {
+      co_await checkDisk();
+      requireOnline();
     }
     recovered.listed = ticket.listed;
     // The journal may have acknowledged these records. Until the log is listed, its high watermark would hide them.
@@ -461,6 +476,19 @@ void ShardLogs::diskFailed(const std::string& what, const kj::Exception& reason)
   shard.log().error("directory-offline", "{}", text);
   goOffline(text);
   shard.post(0, [&directory = directory_, text] { directory.goOffline(text); });
+}
+
+Co<void> ShardLogs::checkDisk() {
+  if (offline) co_return;
+  auto check = [&system = shard.files(), path = options.path] {
+    if (!IdentityFile(system, path).exists()) throw KJ_EXCEPTION(FAILED, "they have disappeared; is the disk mounted?");
+    probeDirectory(system, path);
+  };
+  try {
+    co_await shard.run(Pool::sync, std::move(check));
+  } catch (const kj::Exception& reason) {
+    if (!isNoSpace(reason)) diskFailed("checking its files", reason);
+  }
 }
 
 void ShardLogs::goOffline(const std::string& reason) {

@@ -84,6 +84,9 @@ class ShardLogs {
   // An I/O error that is not lack of space: the directory goes offline, for all shards.
   void diskFailed(const std::string& what, const kj::Exception& reason);
   void goOffline(const std::string& reason);
+  // Takes the directory offline if its disk has failed or is not mounted. Call it before a log counts as damaged: the
+  // logs of such a disk may be whole, so their replicas must not be given up.
+  Co<void> checkDisk();
 
   void touch(LogParts& log);  // its stored offsets may have moved, or it may need a sync
   void refusedForSpace(uint64_t appends);

@@ -1,6 +1,7 @@
 // Disks: what a start finds at the paths of log.dirs, and the disk that replaces a forgotten one.
 #include <algorithm>
 
+#include "storage/disk_probe.h"
 #include "storage/disks/state.h"
 #include "storage/text_lines.h"
 

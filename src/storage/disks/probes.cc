@@ -2,13 +2,13 @@
 #include <algorithm>
 
 #include "runtime/disk_scheduler.h"
+#include "storage/disk_probe.h"
 #include "storage/disks/state.h"
 #include "storage/text_lines.h"
 
 namespace mq::storage {
 namespace {
 
-constexpr std::string_view kProbeFile = ".probe";
 constexpr Duration kHungProbedEvery = 1s;
 constexpr int kProbesToReturn = 3;  // in a row
 
@@ -35,14 +35,6 @@ struct ReturnStops {
 };
 
 }  // namespace
-
-void probeDirectory(FileSystem& files, const std::string& path) try {
-  const FileRef file = files.open(fmt::format("{}/{}", path, kProbeFile), OpenMode::create);
-  file->write(0, asBytes("\n"));
-  file->sync();
-} catch (const kj::Exception& reason) {
-  if (!isNoSpace(reason)) throw;  // a full disk has responded too
-}
 
 Co<void> Disks::State::probe(DiskParts& disk) {
   if (!disk.isOnline() || isClosing || std::exchange(disk.isProbing, true)) co_return;

@@ -42,8 +42,6 @@ struct DiskParts {
   }
 };
 
-void probeDirectory(FileSystem& files, const std::string& path);  // writes and syncs a byte; blocks
-
 struct Placed {
   DiskIndex disk = 0;
   CopyState copy = CopyState::none;

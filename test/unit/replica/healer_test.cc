@@ -303,6 +303,35 @@ TEST_CASE("Healer: a replica whose directory fails during a repair is not given 
   });
 }
 
+// The disk of node 2 fails at the first read of its log, and from then on. Names still come from the kernel's cache.
+static void failDiskAtFirstRead(ReplicaWorld& w) {
+  w.machine->disk().setFault([hasFailed = false](sim::DiskOperation operation, const std::string& path) mutable {
+    using enum sim::DiskOperation;
+    hasFailed |= operation == read && path.starts_with("/n2/t-0/");
+    return hasFailed && path.starts_with("/n2/") && (operation == read || operation == write) ? EIO : 0;
+  });
+}
+
+TEST_CASE("Healer: a replica is not given up if the scrubber or a recovery is the first to meet a failed disk") {
+  for (const bool restarts : {false, true}) {
+    withReplicas(2, [&](ReplicaWorld& w) -> Co<void> {
+      co_await fill(w);
+      co_await w.sleep(70s);  // the node has nothing left to write
+      failDiskAtFirstRead(w);
+      if (restarts) {
+        w.kill(2);
+        w.start(2);
+      } else {
+        w.partition(2).suspect(Offset(5));
+      }
+      co_await w.sleep(1s);
+      CHECK(w.node(2).partitions->isOffline());
+      CHECK_FALSE(w.events.contains(restarts ? "log-damaged" : "segment-unreadable"));
+      CHECK(w.isr() == "1 2");
+    });
+  }
+}
+
 TEST_CASE("Healer: a leader without space hands over, holds nobody up, and comes back with its log") {
   withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
     co_await fill(w);
