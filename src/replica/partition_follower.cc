@@ -7,6 +7,7 @@ namespace mq::replica {
 namespace {
 
 constexpr size_t kBacklogBytes = 512_KiB;  // in one answer
+constexpr Duration kStoreStartAgainAfter = 1s;
 
 template <class Matches>
 bool hasBatch(Bytes batches, Matches matches) {
@@ -192,14 +193,16 @@ void FollowerRole::followStart() {
   start = std::max(start, std::min(log().start(), replica_.tierHead()->discardedEnd));
   if (start <= replica_.durableStart_ || isMovingStart_) return;
   isMovingStart_ = true;
-  const auto self = replica_.shared_from_this();
-  shard_.spawn(Partition::orStorageError(log().deleteRecordsTo(start)).then([self](Result<Offset>&& moved) {
+  auto move = [](std::shared_ptr<Partition> self, Offset start) -> Co<void> {
+    const Result<Offset> moved = co_await Partition::orStorageError(self->log_->deleteRecordsTo(start));
+    if (!moved) co_await self->shard_.after(kStoreStartAgainAfter);
     self->asFollower_.isMovingStart_ = false;
-    if (!moved || self->stopped_) return;  // without space: again with the next news
-    self->startStored(*moved);
-    if (!self->isFollower() || self->isCutting_) return;
-    self->asFollower_.followStart();  // it may have moved on meanwhile, and is not told twice
-  }));
+    if (self->stopped_ || self->log_->offlineReason()) co_return;
+    if (moved) self->startStored(*moved);
+    // The start may have moved on, or the disk was full. The leader does not tell it twice.
+    if (self->asFollower_.mayCopy()) self->asFollower_.followStart();
+  };
+  shard_.spawn(move(replica_.shared_from_this(), start));
 }
 
 // --- cuts: the log does them by itself, and is not touched until they are done

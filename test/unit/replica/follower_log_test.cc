@@ -137,6 +137,22 @@ TEST_CASE("A leader that is replaced while it deletes records tells the new lead
   }
 }
 
+TEST_CASE("A follower of an idle partition stores the log start once its disk has space again") {
+  withReplicas(2, [](ReplicaWorld& w) -> Co<void> {
+    w.produce(1, 5);
+    co_await w.sleep(1s);
+    w.machine->disk().setFault([](sim::DiskOperation operation, const std::string& path) {
+      return operation == sim::DiskOperation::write && path.starts_with("/n2/") ? ENOSPC : 0;
+    });
+    bool isDone = false;
+    auto note = [&](const Result<Offset>& start) { isDone = start.has_value(); };
+    auto deleting = w.partition(1).deleteRecords(Offset(3)).then(note).eagerlyEvaluate(nullptr);
+    CHECK_FALSE(co_await w.within(3s, [&] { return isDone; }));
+    w.machine->disk().setFault(nullptr);
+    CHECK(co_await w.within(3s, [&] { return isDone; }));
+  });
+}
+
 TEST_CASE("Empty logs that ended in different epochs follow each other") {
   for (int leader : {1, 2}) {
     withReplicas(3, [&](ReplicaWorld& w) -> Co<void> {
