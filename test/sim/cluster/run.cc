@@ -223,8 +223,8 @@ class Cluster {
     if (event == "leader-cut-off" && node <= fleet_.brokers.size()) ++fleet_.brokers[node - 1]->cutOffChanges;
     if (event == "raft-snapshot") ++marks["snapshot-installed"];
     // A disk that returns cannot be told from an older copy, and deleted records cannot be compared.
-    hasAlteredDirectory_ |= event == "directory-altered";
-    const bool explains = event == "epoch-compacted" || (event == "offsets-deleted" && hasAlteredDirectory_);
+    hasAlteredDirectory_ |= disks_ && event == "directory-altered";
+    const bool explains = event == "offsets-deleted" && hasAlteredDirectory_;
     // Nothing tells an empty home whether its other disks missed an unclean election.
     const bool isExplained = std::exchange(explainsNextLine_, explains) || wipedHomes_.contains(node);
     if (event == "committed-records-lost" && lost_.empty() && !isExplained && !text.starts_with(kLooseTopic))
