@@ -73,6 +73,7 @@ LogWatch::Paths LogWatch::nextPaths(const std::map<TopicPartition, LogParts*>& w
 // A path must be missing twice, because the log may have been truncated or replaced during one look.
 Co<void> LogWatch::lookFor(Paths paths) {
   if (paths.empty()) co_return;
+  if (!missing_.empty()) co_await logs_.checkDisk();
   // A file that was replaced by a copy does not grow with its log.
   std::map<TopicPartition, uint64_t> sizes;
   for (const auto& [name, path] : paths) {
@@ -88,7 +89,6 @@ Co<void> LogWatch::lookFor(Paths paths) {
     return std::move(paths);
   };
   const Paths missing = co_await logs_.shard.run(Pool::read, std::move(findMissing));
-  if (!missing.empty() && !missing_.empty()) co_await logs_.checkDisk();
   const Paths before = std::exchange(missing_, {});
   for (const auto& [name, path] : missing) {
     const auto found = logs_.logs.find(name);

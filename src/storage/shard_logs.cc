@@ -128,10 +128,14 @@ Co<void> ShardLogs::openNow(TopicPartition name, TopicId topic, config::TopicSet
             return log;
           });
     } catch (...) {
+      const kj::Exception reason = caughtException();
+      if (isShortage(reason)) throw kj::cp(reason);
+      // Recovery works on a full disk, so a sync has failed.
+      if (isNoSpace(reason)) diskFailed("recovering " + directory, reason);
       recovered = {};
       recovered.start = recovered.end = ticket.start;
       recovered.exists = true;
-      recovered.damage = describe(caughtException());
+      recovered.damage = describe(reason);
     }
     if (ticket.listed && !recovered.exists) {
       recovered.damage = fmt::format("{} is missing, but its partition is in the list of partitions", directory);

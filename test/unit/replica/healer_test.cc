@@ -303,21 +303,33 @@ TEST_CASE("Healer: a replica whose directory fails during a repair is not given 
   });
 }
 
+struct DiskErrors {
+  int read = 0, write = 0, sync = 0;
+};
+
 // The disk of node 2 fails at the first read of its log, and from then on. Names still come from the kernel's cache.
-static void failDiskAtFirstRead(ReplicaWorld& w) {
-  w.machine->disk().setFault([hasFailed = false](sim::DiskOperation operation, const std::string& path) mutable {
-    using enum sim::DiskOperation;
-    hasFailed |= operation == read && path.starts_with("/n2/t-0/");
-    return hasFailed && path.starts_with("/n2/") && (operation == read || operation == write) ? EIO : 0;
-  });
+static void failDiskAtFirstRead(ReplicaWorld& w, DiskErrors errors) {
+  w.machine->disk().setFault(
+      [errors, hasFailed = false](sim::DiskOperation operation, const std::string& path) mutable {
+        hasFailed |= operation == sim::DiskOperation::read && path.starts_with("/n2/t-0/");
+        if (!hasFailed || !path.starts_with("/n2/")) return 0;
+        switch (operation) {
+          case sim::DiskOperation::read: return errors.read;
+          case sim::DiskOperation::write: return errors.write;
+          case sim::DiskOperation::sync: return errors.sync;
+          default: return 0;
+        }
+      });
 }
 
 TEST_CASE("Healer: a replica is not given up if the scrubber or a recovery is the first to meet a failed disk") {
-  for (const bool restarts : {false, true}) {
+  const DiskErrors dead{EIO, EIO, EIO}, fullAndDead{EIO, ENOSPC, EIO}, thinVolume{0, ENOSPC, ENOSPC};
+  for (const auto& [restarts, errors] :
+       {std::pair(false, dead), {true, dead}, {false, fullAndDead}, {true, thinVolume}}) {
     withReplicas(2, [&](ReplicaWorld& w) -> Co<void> {
       co_await fill(w);
       co_await w.sleep(70s);  // the node has nothing left to write
-      failDiskAtFirstRead(w);
+      failDiskAtFirstRead(w, errors);
       if (restarts) {
         w.kill(2);
         w.start(2);
