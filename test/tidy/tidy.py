@@ -27,6 +27,7 @@ BANNED = [
     (r"[^\w.>:](?:rand|srand|getenv|system|exit)\(", "no process-wide state above runtime/"),
 ]
 BANNED_EVERYWHERE = [
+    (r"\b(?:then|catch_|evalLater)\(\s*\w+\s*[,)]", "KJ keeps a reference to a named function; pass it with kj::mv"),
     (r"\bstrcpy\(|\bsprintf\(|\bgets\(", "unbounded C string call"),
     (r"\b(?:TO" r"DO|FIX" r"ME|XX" r"X)\b", "leftover: finish it or write it down in a README"),
 ]
