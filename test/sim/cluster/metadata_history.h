@@ -42,6 +42,7 @@ class MetadataHistory {
   }
 
   // The newest image that any node has applied. There is one as soon as a node serves.
+  bool isEmpty() const { return !latest_; }
   const metadata::Image& latest() const { return *latest_; }
   // The last entry that the node applied while it served; -1: none.
   int64_t appliedBy(NodeId node) const { return known_.contains(node) ? known_.at(node)->offset() : -1; }

@@ -223,12 +223,20 @@ class Cluster {
     if (event == "leader-cut-off" && node <= fleet_.brokers.size()) ++fleet_.brokers[node - 1]->cutOffChanges;
     if (event == "raft-snapshot") ++marks["snapshot-installed"];
     // A disk that returns cannot be told from an older copy, and deleted records cannot be compared.
-    hasAlteredDirectory_ |= disks_ && event == "directory-altered";
-    const bool explains = event == "offsets-deleted" && hasAlteredDirectory_;
+    if (disks_ && event == "directory-altered") noteAltered(NodeId(static_cast<int32_t>(node)));
+    const bool explains = event == "offsets-deleted" && altered_.contains(std::string(text.substr(0, text.find(':'))));
     // Nothing tells an empty home whether its other disks missed an unclean election.
     const bool isExplained = std::exchange(explainsNextLine_, explains) || wipedHomes_.contains(node);
     if (event == "committed-records-lost" && lost_.empty() && !isExplained && !text.starts_with(kLooseTopic))
       lost_ = text;
+  }
+
+  void noteAltered(NodeId node) {
+    if (fleet_.metadata.isEmpty()) return;
+    for (const auto& [name, topic] : fleet_.metadata.latest().topics())
+      for (int32_t index = 0; index < topic->partitionCount(); ++index)
+        if (std::ranges::count(topic->partition(index)->replicas, node) > 0)
+          altered_.insert(fmt::format("{}-{}", name, index));
   }
 
   // --- the faults
@@ -752,7 +760,7 @@ class Cluster {
   bool areCapsLifted_ = false;
   uint64_t leaderships_ = 0;  // of the quorum
   bool explainsNextLine_ = false;
-  bool hasAlteredDirectory_ = false;
+  std::set<std::string> altered_;  // partitions with a replica on a node that found its directory altered
   std::set<uint32_t> wipedHomes_;  // of nodes that kept other disks
   std::string lost_;               // what a node said that it lost
   kj::Own<Workload> workload_;
