@@ -62,11 +62,7 @@ void CommitMemoryFile::write(const raft::CommitMemory& memory) {
 }
 
 void CommitMemoryFile::sync() {
-  try {
-    if (file_) file_->sync();
-  } catch (const kj::Exception& error) {
-    if (!isNoSpace(error)) throw;
-  }
+  if (file_) file_->sync();
 }
 
 }  // namespace mq::controller

@@ -30,11 +30,11 @@ Cause causeOf(const kj::Exception& exception) {
 
 Cause causeOf(const char* operation, int errorNumber) {
   const std::string_view name(operation);
+  if (errorNumber == EMFILE || errorNumber == ENFILE) return Cause::shortage;
+  if (name == "sync" || name == "sync directory") return Cause::failedSync;
   switch (errorNumber) {
     case ENOSPC:
     case EDQUOT: return Cause::noSpace;
-    case EMFILE:
-    case ENFILE: return Cause::shortage;
     case ENOMEM: return name == "open" || name == "list" ? Cause::shortage : Cause::other;  // else data may be lost
     case EFBIG: return Cause::fileTooLarge;
     case EINVAL: return Cause::invalidArgument;

@@ -11,6 +11,7 @@ namespace mq {
 enum class Cause : uint8_t {
   other,
   noSpace,            // of a disk or a quota
+  failedSync,         // whatever the error: the kernel may have dropped the pages
   shortage,           // see shortage.h
   fileTooLarge,       // for the file system or for the process's limit
   invalidArgument,    // which is how a file system refuses direct I/O

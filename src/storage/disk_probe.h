@@ -3,20 +3,20 @@
 #include <fmt/format.h>
 
 #include "runtime/file.h"
+#include "runtime/shortage.h"
 
 namespace mq::storage {
 
-// Writes and syncs a byte; blocks.
-inline void probeDirectory(FileSystem& files, const std::string& path) try {
-  const FileRef file = files.open(fmt::format("{}/.probe", path), OpenMode::create);
+// Writes and syncs a byte; blocks. A full disk passes if it can sync.
+inline void probeDirectory(FileSystem& files, const std::string& path) {
+  FileRef file;
   try {
+    file = files.open(fmt::format("{}/.probe", path), OpenMode::create);
     file->write(0, asBytes("\n"));
   } catch (const kj::Exception& reason) {
-    if (!isNoSpace(reason)) throw;  // the sync still tests a full disk
+    if (!isNoSpace(reason) || isShortage(reason)) throw;
   }
-  file->sync();
-} catch (const kj::Exception& reason) {
-  if (!isNoSpace(reason)) throw;  // a full disk has responded too
+  file ? file->sync() : files.syncDirectory(path);
 }
 
 }  // namespace mq::storage

@@ -421,11 +421,16 @@ std::string keepCutTail(FileSystem& system, const std::string& directory, Offset
   std::string path = filePath(directory, offset, kCutSuffix);
   for (int n = 1; system.exists(path); ++n) path = filePath(directory, offset, fmt::format("-{}{}", n, kCutSuffix));
   FileRef cut = system.open(path, OpenMode::createNew);
-  for (uint64_t at = from; at < end;) {
-    size_t count = log->read(at, MutableBytes(piece.data(), std::min<uint64_t>(piece.size(), end - at)));
-    if (count == 0) break;
-    cut->write(at - from, Bytes(piece.data(), count));
-    at += count;
+  try {
+    for (uint64_t at = from; at < end;) {
+      size_t count = log->read(at, MutableBytes(piece.data(), std::min<uint64_t>(piece.size(), end - at)));
+      if (count == 0) break;
+      cut->write(at - from, Bytes(piece.data(), count));
+      at += count;
+    }
+  } catch (const kj::Exception& reason) {
+    if (isNoSpace(reason)) system.remove(path);  // the log still has these bytes, and the disk needs the space
+    throw;
   }
   cut->sync();
   system.syncDirectory(directory);

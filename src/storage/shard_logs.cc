@@ -5,6 +5,7 @@
 #include <kj/debug.h>
 
 #include "base/check.h"
+#include "runtime/cause.h"
 #include "storage/compactor.h"
 #include "storage/disk_probe.h"
 #include "storage/file_names.h"
@@ -130,8 +131,7 @@ Co<void> ShardLogs::openNow(TopicPartition name, TopicId topic, config::TopicSet
     } catch (...) {
       const kj::Exception reason = caughtException();
       if (isShortage(reason)) throw kj::cp(reason);
-      // Recovery works on a full disk, so a sync has failed.
-      if (isNoSpace(reason)) diskFailed("recovering " + directory, reason);
+      if (causeOf(reason) == Cause::failedSync) diskFailed("recovering " + directory, reason);
       recovered = {};
       recovered.start = recovered.end = ticket.start;
       recovered.exists = true;
@@ -489,9 +489,9 @@ Co<void> ShardLogs::checkDisk() {
     probeDirectory(system, path);
   };
   try {
-    co_await shard.run(Pool::sync, std::move(check));
+    co_await runRetrying(Pool::sync, std::move(check));
   } catch (const kj::Exception& reason) {
-    if (!isNoSpace(reason)) diskFailed("checking its files", reason);
+    diskFailed("checking its files", reason);
   }
 }
 

@@ -10,7 +10,7 @@ FILES = "src/storage/journal/files.cc"
 LOG = "src/storage/journal/log_journal.cc"
 TAIL = "src/storage/tail_file.cc"
 FAULTS = {
-    "a frame is not synced": (FILES, "  syncOrFail(*file_);\n", ""),
+    "a frame is not synced": (FILES, "  file_->sync();\n", ""),
     "a failed write of a shard counts": ("src/storage/journal/journal.cc", "  if (!failure) {", "  if (true) {"),
     "a checkpoint syncs no log": ("src/storage/journal/shard_journal.cc", "owed.emplace_back(key, log->entries())", "owed.emplace_back(key, 0)"),
     "an entry counts behind a write that bypassed": (LOG, " || entry->offsets.first > end", ""),

@@ -96,7 +96,7 @@ Co<void> Disks::State::awaitReturn(DiskParts& hung) {
           co_await hung.shard->run(Pool::sync, [files = hung.files, probeOwn] { return files->runAnyway(probeOwn); });
       passed = isThere && shard.now() - began < options.failureTimeout / 2 ? std::min(passed + 1, kProbesToReturn) : 0;
     } catch (const kj::Exception& reason) {
-      error = describe(reason);
+      if (!isShortage(reason)) error = describe(reason);
     }
   }
   if (hung.state != DiskState::hung) co_return;

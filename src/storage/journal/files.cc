@@ -20,15 +20,6 @@ constexpr uint64_t kZerosAheadMax = 1_MiB, kSlowZerosAheadMax = 128_KiB;
 constexpr uint64_t kLargeFrameBytes = 32_KiB;
 constexpr uint64_t kFramesAveraged = 32;
 
-// A sync that fails for lack of space has failed like any other: it must not be tried again.
-void syncOrFail(File& file) {
-  try {
-    file.sync();
-  } catch (const kj::Exception& reason) {
-    refuseDirectory("{}", describe(reason));
-  }
-}
-
 bool refusesDirectIo(const kj::Exception& reason, Logger& log) {
   if (!isDirectIoRefused(reason)) return false;
   log.info("journal-buffered", "the file system has no direct I/O, so the journal goes through the page cache ({})",
@@ -75,7 +66,7 @@ void JournalFiles::write(uint64_t number, size_t file, uint64_t position, Bytes 
     open(file);
     file_->write(position, pieces);
   }
-  syncOrFail(*file_);
+  file_->sync();
   allocated_[file] = std::max(allocated_[file], end);
   head_.written = number;
 }
@@ -98,7 +89,7 @@ void JournalFiles::create(size_t file) {
     if (causeOf(reason) != Cause::fileTooLarge) throw;
     throw withCause(kj::cp(reason), Cause::noSpace);
   }
-  syncOrFail(*made);
+  made->sync();
   if (headFile_ == nullptr)
     headFile_ = system_.open(fmt::format("{}/{}", directory_, kJournalHeadFile), OpenMode::create);
   system_.syncDirectory(directory_);
@@ -124,7 +115,7 @@ void JournalFiles::open(size_t file) {
 // One sector is written as a whole or not at all. Writing in place needs no free space and no descriptor.
 void JournalFiles::storeHead(JournalHead head) {
   headFile_->write(0, asBytes(head.encode()));
-  syncOrFail(*headFile_);
+  headFile_->sync();
   head_ = head;
   storedWritten_ = head.written;
 }

@@ -304,7 +304,7 @@ TEST_CASE("Healer: a replica whose directory fails during a repair is not given 
 }
 
 struct DiskErrors {
-  int read = 0, write = 0, sync = 0;
+  int read = 0, write = 0, sync = 0, openProbe = 0;
 };
 
 // The disk of node 2 fails at the first read of its log, and from then on. Names still come from the kernel's cache.
@@ -312,11 +312,13 @@ static void failDiskAtFirstRead(ReplicaWorld& w, DiskErrors errors) {
   w.machine->disk().setFault(
       [errors, hasFailed = false](sim::DiskOperation operation, const std::string& path) mutable {
         hasFailed |= operation == sim::DiskOperation::read && path.starts_with("/n2/t-0/");
-        if (!hasFailed || !path.starts_with("/n2/")) return 0;
+        if (!hasFailed || !path.starts_with("/n2")) return 0;
         switch (operation) {
           case sim::DiskOperation::read: return errors.read;
           case sim::DiskOperation::write: return errors.write;
-          case sim::DiskOperation::sync: return errors.sync;
+          case sim::DiskOperation::sync:
+          case sim::DiskOperation::syncDirectory: return errors.sync;
+          case sim::DiskOperation::open: return path.ends_with("/.probe") ? std::exchange(errors.openProbe, 0) : 0;
           default: return 0;
         }
       });
@@ -324,8 +326,14 @@ static void failDiskAtFirstRead(ReplicaWorld& w, DiskErrors errors) {
 
 TEST_CASE("Healer: a replica is not given up if the scrubber or a recovery is the first to meet a failed disk") {
   const DiskErrors dead{EIO, EIO, EIO}, fullAndDead{EIO, ENOSPC, EIO}, thinVolume{0, ENOSPC, ENOSPC};
-  for (const auto& [restarts, errors] :
-       {std::pair(false, dead), {true, dead}, {false, fullAndDead}, {true, thinVolume}}) {
+  const DiskErrors thinAndDead{EIO, 0, ENOSPC}, noInodes{EIO, EIO, EIO, ENOSPC}, noDescriptors{EIO, EIO, EIO, EMFILE};
+  for (const auto& [restarts, errors] : {std::pair(false, dead),
+                                         {true, dead},
+                                         {false, fullAndDead},
+                                         {true, thinVolume},
+                                         {false, thinAndDead},
+                                         {false, noInodes},
+                                         {false, noDescriptors}}) {
     withReplicas(2, [&](ReplicaWorld& w) -> Co<void> {
       co_await fill(w);
       co_await w.sleep(70s);  // the node has nothing left to write
@@ -342,6 +350,46 @@ TEST_CASE("Healer: a replica is not given up if the scrubber or a recovery is th
       CHECK(w.isr() == "1 2");
     });
   }
+}
+
+TEST_CASE("Healer: a failed sync in a recovery fails the disk, although the next sync would succeed") {
+  for (const int error : {EIO, ENOSPC}) {
+    withReplicas(2, [&](ReplicaWorld& w) -> Co<void> {
+      co_await fill(w);
+      co_await w.sleep(70s);  // the journal has nothing left to replay
+      w.kill(2);
+      w.machine->disk().setFault([next = error](sim::DiskOperation operation, const std::string& path) mutable {
+        return operation == sim::DiskOperation::sync && path == segmentOf(2) ? std::exchange(next, 0) : 0;
+      });
+      w.start(2);
+      co_await w.sleep(1s);
+      CHECK(w.node(2).partitions->isOffline());
+      CHECK_FALSE(w.events.contains("log-damaged"));
+    });
+  }
+}
+
+TEST_CASE("Healer: without space to keep a torn tail, only its log stays offline, and a later start opens it") {
+  withReplicas(1, [](ReplicaWorld& w) -> Co<void> {
+    co_await fill(w);
+    const std::string whole = bytesOf(w, 1);
+    w.kill(1);
+    w.shard.files().open(segmentOf(1), OpenMode::readWrite)->write(whole.size(), asBytes("torn"));
+    w.machine->disk().setFault([](sim::DiskOperation operation, const std::string& path) {
+      return operation == sim::DiskOperation::write && path.ends_with(".cut") ? ENOSPC : 0;
+    });
+    w.start(1);
+    co_await w.sleep(3s);
+    REQUIRE_FALSE(w.node(1).partitions->isOffline());
+    CHECK(w.events.contains("partition-offline"));
+    for (const DirectoryEntry& file : w.shard.files().list("/n1/t-0")) CHECK_FALSE(file.name.ends_with(".cut"));
+    co_await w.stop(1);
+    w.machine->disk().setFault(nullptr);
+    w.start(1);
+    co_await w.opened();
+    CHECK_FALSE(w.partition(1).offlineReason());
+    CHECK(bytesOf(w, 1) == whole);
+  });
 }
 
 TEST_CASE("Healer: a leader without space hands over, holds nobody up, and comes back with its log") {

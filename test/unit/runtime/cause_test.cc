@@ -23,6 +23,11 @@ TEST_CASE("Cause: a passed deadline is neither a full disk nor a shortage") {
   CHECK_FALSE(isNoSpace(ioError("sync", "f", ENOMEM)));
 }
 
+TEST_CASE("Cause: a sync that finds no space has failed, so that no caller waits for space and tries it again") {
+  for (const char* operation : {"sync", "sync directory"})
+    for (const int error : {ENOSPC, EDQUOT}) CHECK_FALSE(isNoSpace(ioError(operation, "f", error)));
+}
+
 TEST_CASE("Cause: the error number decides, and the text does not") {
   constexpr auto kType = kj::Exception::Type::DISCONNECTED;
   const kj::Exception refused = systemError(kType, "connect to", "host:1", ECONNREFUSED);
