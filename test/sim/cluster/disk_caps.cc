@@ -4,7 +4,7 @@
 
 namespace mq::sim {
 
-Co<void> changeDiskCaps(Fleet& fleet, const bool& areLifted) {
+Co<void> changeDiskCaps(Fleet& fleet) {
   KJ_DEFER(for (auto& broker : fleet.brokers) broker->node.disk().setCaps(std::nullopt));
   std::map<uint32_t, bool> hasLeft;
   for (;;) {
@@ -14,7 +14,7 @@ Co<void> changeDiskCaps(Fleet& fleet, const bool& areLifted) {
         const DiskCaps caps{fleet.random.between(60'000, 400'000), fleet.random.between(30, 300), 1ms};
         broker->node.disk().setCaps(fleet.random.chance(1, 4) ? std::nullopt : std::optional(caps));
       }
-      if (areLifted) broker->node.disk().setCaps(std::nullopt);
+      if (fleet.areCapsLifted) broker->node.disk().setCaps(std::nullopt);
       if (!broker->node.running()) continue;
       const bool leaves = broker->node.shard(0).scheduler().figures().bypassFromBytes > 0;
       if (std::exchange(hasLeft[broker->node.id()], leaves) != leaves)

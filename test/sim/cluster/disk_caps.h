@@ -4,7 +4,7 @@
 
 namespace mq::sim {
 
-// Never ends. The caps are lifted while `areLifted` is set, and when the promise is dropped.
-Co<void> changeDiskCaps(Fleet& fleet, const bool& areLifted);
+// Never ends. The caps are lifted while `fleet.areCapsLifted` is set, and when the promise is dropped.
+Co<void> changeDiskCaps(Fleet& fleet);
 
 }  // namespace mq::sim

@@ -316,7 +316,7 @@ Co<void> DiskFaults::swapMounts(Broker& broker) {
 Co<void> DiskFaults::drainAndRemove(Broker& broker, Workload& workload) {
   const std::string path = anyMount(broker);
   fleet_.world.tell("{} of node {} is drained", path, broker.id());
-  co_await drainDisk(workload, broker.node.id(), path).exclusiveJoin(keepOnline(broker));
+  co_await drainDisk(workload, broker.node.id(), path, fleet_.areCapsLifted).exclusiveJoin(keepOnline(broker));
   co_await endProcess(broker);
   fleet_.world.tell("{} of node {} is removed", path, broker.id());
   broker.node.disk().detach(path);

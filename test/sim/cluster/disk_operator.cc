@@ -41,11 +41,18 @@ class DiskClient {
       if (replica.path == path) remaining_ += fmt::format(" {}", replica.name);
     for (const Row& replica : replicas_) {
       const bool isMoving = std::ranges::count(replicas_, replica.name, &Row::name) > 1;
-      if (replica.path == path && !isMoving) co_await moveTo(replica.name, paths_.at(random_.below(paths_.size())));
+      if (isMoving) continue;
+      if (replica.path == path) {
+        asked_.insert(replica.name);
+        co_await moveTo(replica.name, paths_.at(random_.below(paths_.size())));
+      } else if (asked_.contains(replica.name)) {
+        hasMovedOne_ = true;
+      }
     }
   }
 
   const std::string& remaining() const { return remaining_; }
+  bool hasMovedOne() const { return hasMovedOne_; }
 
  private:
   struct Row {
@@ -96,6 +103,8 @@ class DiskClient {
   std::set<std::string> cordoned_;
   std::vector<Row> replicas_;  // one that moves has two rows
   std::string remaining_ = " no cordon";
+  std::set<TopicPartition> asked_;  // to leave the drained disk
+  bool hasMovedOne_ = false;
 };
 
 }  // namespace
@@ -109,11 +118,13 @@ Co<void> moveReplicasUntilStopped(Workload& workload, Marks& marks) {
   }
 }
 
-Co<void> drainDisk(Workload& workload, uint32_t node, std::string path) {
+Co<void> drainDisk(Workload& workload, uint32_t node, std::string path, bool& areCapsLifted) {
+  KJ_DEFER(areCapsLifted = false);
   DiskClient client(workload, node);
   const Instant limit = workload.shard.now() + kDiskEmptyWithin;
   while (!client.remaining().empty()) {
     if (workload.shard.now() > limit) violated("drain-ends: {} of node {} has{}", path, node, client.remaining());
+    areCapsLifted = client.hasMovedOne() && limit - workload.shard.now() < kDiskEmptyWithin / 2;
     co_await workload.shard.after(200ms);
     co_await attempted(client.drainStep(path));
   }

@@ -10,6 +10,7 @@ namespace mq::sim {
 // Begins, redirects and cancels moves between disks, and changes their rate, whatever is broken.
 Co<void> moveReplicasUntilStopped(Workload& workload, Marks& marks);
 // Cordons the disk, in place of any other of that node, and returns when it has no replica. The node may restart.
-Co<void> drainDisk(Workload& workload, uint32_t node, std::string path);
+// Lifts the caps in the second half of its time, but only after a replica has left the disk under them.
+Co<void> drainDisk(Workload& workload, uint32_t node, std::string path, bool& areCapsLifted);
 
 }  // namespace mq::sim

@@ -67,6 +67,8 @@ class Fleet {
   std::vector<std::unique_ptr<Broker>> brokers;
   MetadataHistory metadata;
   bool isSynced = true;  // durability=fsync is enforced, so a power cut loses no acknowledged record
+  // The load is more than a capped disk takes, so a copy that has a deadline needs time without caps.
+  bool areCapsLifted = false;
   uint32_t shardsMin = 1;
   uint32_t shardsMax = 3;  // each start draws its number of shards
   // Adds the settings that change from one start of a broker to the next. May be null.

@@ -423,11 +423,11 @@ class Cluster {
     }
     co_await world_.sleep(fleet_.downTime());
     co_await fleet_.ensureServing();
-    areCapsLifted_ = true;  // the load is more than a capped disk takes
+    fleet_.areCapsLifted = true;
     // A replica that has fallen behind the local log must read every page of the manifest without damage.
     if (tiering_) tiering_->endDamagedReads();
     co_await awaitInSync(*workload_, kInSyncWithin);
-    areCapsLifted_ = false;
+    fleet_.areCapsLifted = false;
     if (kind == 0) ++marks["wiped-refilled"];
   }
 
@@ -539,7 +539,7 @@ class Cluster {
 
     // A violation that a client meets ends the run at once.
     kj::Promise<void> troubles = faults();
-    if (has(FaultKind::caps)) troubles = troubles.exclusiveJoin(changeDiskCaps(fleet_, areCapsLifted_));
+    if (has(FaultKind::caps)) troubles = troubles.exclusiveJoin(changeDiskCaps(fleet_));
     co_await troubles.exclusiveJoin(clientsEnded.addBranch());
 
     world_.tell("all is healed");
@@ -756,8 +756,7 @@ class Cluster {
   GroupHistory groups_;
   TransactionHistory transactions_;
   std::vector<std::string> groupNames_;
-  bool isHarming_ = false;  // a disk will be wiped or damaged, and was not yet
-  bool areCapsLifted_ = false;
+  bool isHarming_ = false;    // a disk will be wiped or damaged, and was not yet
   uint64_t leaderships_ = 0;  // of the quorum
   bool explainsNextLine_ = false;
   std::set<std::string> altered_;  // partitions with a replica on a node that found its directory altered
