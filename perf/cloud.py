@@ -30,7 +30,6 @@ import concurrent.futures
 import contextlib
 import json
 import os
-import pathlib
 import re
 import signal
 import subprocess
@@ -39,12 +38,11 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent / "kafka"))
-import topics
-from brokers import LOADGEN, BenchError, Target, kafka_jars
-from load import Figures
-from report import number
-from volumes import CloudVolume, Model, prepare_process
+from support.bench import topics
+from support.bench.brokers import LOADGEN, BenchError, Target, kafka_jars
+from support.bench.formatting import number
+from support.bench.load import Figures
+from support.bench.volumes import CloudVolume, Model, prepare_process
 
 COLUMNS = ("mb_s", "disk_per_byte", "iops", "read_mb_s", "p50_ms", "p99_ms", "max_ms", "reader_mb_s", "errors")
 PIPELINED = "-X max.in.flight.requests.per.connection=1000"  # librdkafka sends one partition in each request

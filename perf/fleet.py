@@ -11,7 +11,6 @@ import contextlib
 import functools
 import json
 import os
-import pathlib
 import re
 import signal
 import struct
@@ -19,11 +18,11 @@ import sys
 import time
 from collections.abc import Callable, Iterator
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "test" / "cluster"))
-from node import Node  # noqa: E402
-from quorum import Quorum  # noqa: E402
-from records import Client, string  # noqa: E402
-from wire import eventually, read_metadata  # noqa: E402
+from support.bench.processes import cpu_seconds, pid_of
+from support.node import Node
+from support.quorum import Quorum
+from support.records import Client, string
+from support.wire import eventually, read_metadata
 
 PATIENCE_SECONDS = 600
 TOPICS_PER_REQUEST = 10
@@ -35,16 +34,6 @@ COORDINATOR_NOT_READY = {14, 15, 16}
 
 def array(items: list[bytes]) -> bytes:
     return struct.pack(">i", len(items)) + b"".join(items)
-
-
-def pid_of(node: Node) -> int:
-    assert node.process is not None
-    return node.process.pid
-
-
-def cpu_seconds(node: Node) -> float:
-    """Of all threads, in a finer unit than that of /proc/PID/stat. The number is what clock_getcpuclockid(3) returns."""
-    return time.clock_gettime(~pid_of(node) << 3 | 2)
 
 
 def wait_for(what: str, condition: Callable[[], bool], every: float = 1) -> None:

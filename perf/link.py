@@ -17,14 +17,13 @@ import sys
 import time
 from collections.abc import Callable, Iterator
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "test/cluster"))
-import links
-from api import api_node
-from fleet import pid_of
-from links import KafkaNode, create_link
-from node import Node
-from records import Client, batch, produce, produced
-from wire import eventually
+from support import links
+from support.api import api_node
+from support.bench.processes import pid_of
+from support.links import KafkaNode, create_link
+from support.node import Node
+from support.records import Client, batch, produce, produced
+from support.wire import eventually
 
 MIRROR_MAKER = "4.1.1"
 PARTITIONS = 6

@@ -15,12 +15,11 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 
-sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[1] / folder) for folder in ("perf/kafka", "test/cluster")]
-import brokers  # noqa: E402
-import storms  # noqa: E402
-from certificates import Authority  # noqa: E402
-from records import Client, batch, produce, produced, string  # noqa: E402
-from wire import fetch_request, frame  # noqa: E402
+from support import storms
+from support.bench import brokers
+from support.certificates import Authority
+from support.records import Client, batch, produce, produced, string
+from support.wire import fetch_request, frame
 
 LIMIT_BYTES, RECORDS_PER_SECOND, RECOVERY_SECONDS = 512 << 20, 100, 10
 Requests = Callable[[int], Iterator[bytes]]

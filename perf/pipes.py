@@ -1,14 +1,11 @@
 #!/usr/bin/env python3
 """mq produce and mq consume beside kcat on one node: medians of seconds, CPU seconds and peak memory. Needs kcat and GNU time."""
 import argparse
-import pathlib
 import random
 import statistics
 import subprocess
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "test/cluster"))
-from node import MQ, Node
+from support.node import MQ, Node
 
 
 def measure(node, command, source, lines_out):

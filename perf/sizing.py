@@ -5,11 +5,9 @@ The binary is MQ_BIN or build/mq. Each figure is the sum over the brokers, for o
 """
 import pathlib
 import random
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "test" / "cluster"))
-from fleet import cpu_seconds, pid_of  # noqa: E402
-from quorum import Quorum  # noqa: E402
+from support.bench.processes import cpu_seconds, pid_of
+from support.quorum import Quorum
 
 RECORDS, RECORD_BYTES = 200_000, 1000
 GIGABYTES = RECORDS * RECORD_BYTES / 1e9

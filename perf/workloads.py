@@ -16,7 +16,6 @@ import contextlib
 import dataclasses
 import json
 import os
-import pathlib
 import re
 import signal
 import statistics
@@ -25,16 +24,14 @@ import sys
 import time
 from collections.abc import Callable, Iterator
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent / "kafka"))
-import topics
-from brokers import BenchError, Target
 from cloud import STOP_SIGNALS, stop
-from compare import WARM_JIT_SHARE
-from helpers import ROOT
-from load import Figures, Usage, usage
 from loads import LOADS, README_ROWS, Load
-from report import number, ratio
-from volumes import CloudVolume, Model, prepare_process
+from support.bench import topics
+from support.bench.brokers import BenchError, Target
+from support.bench.formatting import number, ratio
+from support.bench.load import WARM_JIT_SHARE, Figures, Usage, usage
+from support.bench.volumes import CloudVolume, Model, prepare_process
+from support.node import ROOT
 
 CLIENTS = ROOT / "build/perf/clients"
 COLUMNS = ("records_s", "cpu_us", "p50_ms", "p99_ms", "max_ms", "rss_mb", "jit_share")

@@ -1,4 +1,4 @@
-// capped_disk: a model of a cloud volume, served through FUSE as one file in memory. perf/volumes.py puts a loop device
+// capped_disk: a model of a cloud volume, served through FUSE as one file in memory. volumes.py puts a loop device
 // on it.
 //
 // Reads and writes wait in one queue until both the cap of bytes and the cap of operations allow them, and then take

@@ -20,10 +20,10 @@ import sys
 import time
 
 import report
-from brokers import BenchError, Target, kafka_jars
 from scenarios import SCENARIOS, Run, Scenario, Sizes, warm_up
-
-WARM_JIT_SHARE = 0.05
+from support.bench.brokers import BenchError, Target, kafka_jars
+from support.bench.formatting import number
+from support.bench.load import WARM_JIT_SHARE
 
 
 class Comparison:
@@ -43,7 +43,7 @@ class Comparison:
     def measure(self, scenario: Scenario, target: Target, run: Run) -> None:
         try:
             figures = scenario.measure(run)
-            self.say(f"{scenario.name} {target.label}: " + " ".join(f"{name}={report.number(figures[name])}" for name in scenario.shown))
+            self.say(f"{scenario.name} {target.label}: " + " ".join(f"{name}={number(figures[name])}" for name in scenario.shown))
         except (BenchError, OSError) as error:
             figures = {}
             self.failures += 1

@@ -12,8 +12,8 @@ import statistics
 import sys
 import tempfile
 
-from brokers import BenchError, Cluster, Target
 from scenarios import FAILOVER_FAULTS, kill_leader
+from support.bench.brokers import BenchError, Cluster, Target
 
 
 def recovery_ms(cluster: Cluster) -> float:

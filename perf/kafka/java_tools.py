@@ -7,10 +7,9 @@ import string
 import subprocess
 import uuid
 
-from brokers import BenchError, Cluster, kafka_jars
-from helpers import Client
-from helpers import string as kafka_string
-from load import Figures
+from support.bench.brokers import BenchError, Cluster, kafka_jars
+from support.bench.load import Figures
+from support.records import Client, string as kafka_string
 
 RECORD_BYTES = 1024
 

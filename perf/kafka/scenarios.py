@@ -9,10 +9,9 @@ import time
 from collections.abc import Callable
 
 import java_tools
-import load
-import topics
-from brokers import BenchError, Cluster, Kafka
-from load import Figures
+from support.bench import load, topics
+from support.bench.brokers import BenchError, Cluster, Kafka
+from support.bench.load import Figures
 
 THROUGHPUT = ["mb_s", "server_cpu_s_per_gb", "client_cpu_s_per_gb", "server_rss_peak_mb", "server_write_per_byte", "server_jit_share"]
 LATENCY = ["ack_p50_us", "ack_p99_us", "ack_p999_us", "e2e_p50_us", "e2e_p99_us", "e2e_p999_us", "server_cpu_cores", "late_sends",

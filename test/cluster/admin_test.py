@@ -7,10 +7,10 @@ import signal
 import socket
 import tarfile
 
-from node import ROOT, Node, free_port
-from quorum import Quorum
-from shell import Shell, Terminal
-from wire import eventually
+from support.node import ROOT, Node, free_port
+from support.quorum import Quorum
+from support.shell import Shell, Terminal
+from support.wire import eventually
 
 
 def rows(text):

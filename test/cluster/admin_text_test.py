@@ -4,8 +4,8 @@ import io
 import json
 import re
 
-from node import ROOT, Node
-from transactional import Producer
+from support.node import ROOT, Node
+from support.transactional import Producer
 
 QUICK = ("--set", "offsets.topic.num.partitions=1", "--set", "transaction.state.log.num.partitions=1")
 NASTY = "a\x1b[2J\nb\x9b\u202e"

@@ -2,14 +2,14 @@
 import contextlib
 import json
 
-from api import Api, api_cluster, assert_no_api_fault, with_api
-from api_topics_test import SMALL, STEADY, WITHIN, complete
-from health_test import frozen
-from logins import SaslNode
-from quorum import Quorum
-from records import batch
-from tiered import TIERED, DirectoryStore, fill, rows, send, wait_tiered
-from wire import eventually
+from support.api import Api, api_cluster, assert_no_api_fault, with_api
+from support.api_data import STEADY, TWO_OFFSETS_PARTITIONS, WITHIN, complete
+from support.health import frozen
+from support.logins import SaslNode
+from support.quorum import Quorum
+from support.records import batch
+from support.tiered import TIERED, DirectoryStore, fill, rows, send, wait_tiered
+from support.wire import eventually
 
 ORDERS = [{"topic": "orders"}]
 
@@ -151,7 +151,7 @@ def check_a_stuck_reassignment(cluster):
 
 
 def test_a_running_cluster():
-    with api_cluster(*SMALL, *STEADY) as cluster:
+    with api_cluster(*TWO_OFFSETS_PARTITIONS, *STEADY) as cluster:
         check_description(cluster)
         check_features(cluster[3].api)
         check_leaders(cluster)
@@ -194,7 +194,7 @@ def check_a_broker_down(cluster):
 
 
 def test_a_broker_down_and_a_lost_quorum():
-    with api_cluster(*SMALL, *STEADY) as cluster:
+    with api_cluster(*TWO_OFFSETS_PARTITIONS, *STEADY) as cluster:
         check_a_broker_down(cluster)
         cluster[2].kill()
         api = cluster[1].api
@@ -242,7 +242,7 @@ def check_decommission(cluster):
 
 
 def test_a_dedicated_controller():
-    with Quorum(1, *SMALL, *STEADY, brokers=2, prepare=lambda number, node: number > 1 and with_api(number, node)) as cluster:
+    with Quorum(1, *TWO_OFFSETS_PARTITIONS, *STEADY, brokers=2, prepare=lambda number, node: number > 1 and with_api(number, node)) as cluster:
         api = cluster[2].api
         wait_for_health(api, lambda health: health["healthy"] and not health["unavailable_brokers"])
         wait_for(lambda: [(row["id"], row["state"], row["voter"]) for row in api.items("/brokers")] == [

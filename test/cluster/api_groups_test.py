@@ -3,12 +3,12 @@ import json
 import signal
 import time
 
-import openmetrics
-from api import Api, api_cluster, api_node, assert_no_api_fault, quoted, with_api
-from group_members import PATIENT, ClassicMember, ConsumerMember, Outsider, append
-from logins import ADMIN, SaslNode, flags
-from transactional import Producer, forget_transactions, settled, visible
-from wire import eventually
+from support import openmetrics
+from support.api import Api, api_cluster, api_node, assert_no_api_fault, quoted, with_api
+from support.group_members import PATIENT, ClassicMember, ConsumerMember, Outsider, append
+from support.logins import ADMIN, SaslNode, flags
+from support.transactional import Producer, forget_transactions, settled, visible
+from support.wire import eventually
 
 WITHIN = 60
 HOUR_MS = 3_600_000

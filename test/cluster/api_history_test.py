@@ -3,11 +3,11 @@ import json
 import os
 import time
 
-from api import api_cluster, api_node
-from api_users import api_of, cluster_with_users
-from records import Client
-from traffic import place, send
-from wire import eventually
+from support.api import api_cluster, api_node
+from support.api_users import api_of, cluster_with_users
+from support.records import Client
+from support.traffic import place, send
+from support.wire import eventually
 
 
 def created(api):

@@ -1,41 +1,21 @@
 """The HTTP front end of the API: when it is on, bad input, limits, streams, and the pages of other sites."""
 import contextlib
 import gzip
-import http.client
 import json
 import re
 import shlex
 import socket
 
-from api import Api, api_node, server_sent_events
-from node import Node, free_port
-from shell import Shell
-from wire import eventually
-
-JSON = "Content-Type: application/json"
-
-
-def problem(response, status, saying="", error=None):
-    assert (response.status, response.headers["Content-Type"]) == (status, "application/problem+json"), (response.status, response.body)
-    told = response.json
-    assert told["status"] == status and saying in told["detail"] and told["hint"] and error in (None, told["error"]), told
-    return told
+from support.api import Api, api_node, server_sent_events
+from support.node import Node, free_port
+from support.raw_http import JSON, head, problem, read_response
+from support.shell import Shell
+from support.wire import eventually
 
 
 def connect(node):
     host, port = node.http.split(":")
     return socket.create_connection((host, int(port)), timeout=60)
-
-
-def head(node, line, *headers):
-    return "\r\n".join([f"{line} HTTP/1.1", f"Host: {node.http}", *headers, "", ""]).encode()
-
-
-def read_response(connection):
-    """status, body"""
-    with contextlib.closing(http.client.HTTPResponse(connection)) as response:
-        response.begin()
-        return response.status, response.read().decode()
 
 
 def raw(node, data):

@@ -5,16 +5,15 @@ import struct
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from api import Api, api_node, assert_no_api_fault, with_api
-from api_http_test import JSON, head, problem, read_response
-from api_login_test import TlsApi
-from certificates import Authority
-from logins import ADMIN, SaslNode, flags
-from quorum import Quorum
-from records import string
-from settings_range_test import is_sanitized
-from shell import Shell
-from wire import Raw, eventually, frame
+from support.api import Api, TlsApi, api_node, assert_no_api_fault, with_api
+from support.certificates import Authority
+from support.logins import ADMIN, SaslNode, flags
+from support.quorum import Quorum
+from support.raw_http import JSON, head, problem, read_response
+from support.records import string
+from support.settings import is_sanitized
+from support.shell import Shell
+from support.wire import Raw, eventually, frame
 
 STREAM = "Accept: text/event-stream"
 

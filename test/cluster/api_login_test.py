@@ -1,30 +1,17 @@
 """The API's logins are those of the Kafka port: passwords, tokens and client certificates."""
-import http.client
 import re
-import ssl
 import time
 
-from api import Api, with_api
-from certificates import Authority
-from logins import ADMIN, Issuer, SaslNode, flags
-from node import Node, free_port
-from quorum import Quorum
-from secure_cluster import SecureCluster
-from shell import Shell
-from wire import eventually
+from support.api import Api, TlsApi, with_api
+from support.certificates import Authority
+from support.logins import ADMIN, Issuer, SaslNode, flags
+from support.node import Node, free_port
+from support.quorum import Quorum
+from support.secure_cluster import SecureCluster
+from support.shell import Shell
+from support.wire import eventually
 
 ACLS = {"authorizer.class.name": "StandardAuthorizer", "super.users": "User:admin"}
-
-
-class TlsApi(Api):
-    def __init__(self, node, authority, certificate=None, user=None, password=None):
-        super().__init__(node, user, password)
-        self.context = ssl.create_default_context(cafile=authority)
-        if certificate:
-            self.context.load_cert_chain(certificate)
-
-    def connect(self):
-        return http.client.HTTPSConnection(self.node.http, timeout=60, context=self.context)
 
 
 def with_header(node, authorization):

@@ -6,40 +6,17 @@ import os
 import signal
 import subprocess
 
-import openmetrics
-from api import Api, api_cluster, api_node, assert_no_api_fault, with_api
-from logins import ADMIN, SaslNode
-from tiered import DirectoryStore, fill, rows, settings, value, wait_tiered
-from transactional import Producer
-from wire import eventually
-
-SMALL = settings(offsets_topic_num_partitions=1, transaction_state_log_num_partitions=1, durability="page-cache", shards=2)
-# No leader moves unless a test moves it.
-STEADY = settings(broker_session_timeout_ms=120000, replica_lag_time_max_ms=120000, auto_leader_rebalance_enable="false")
-WITHIN = 60
+from support import openmetrics
+from support.api import Api, api_cluster, api_node, assert_no_api_fault, with_api
+from support.api_data import SMALL, STEADY, WITHIN, create, post_all, served
+from support.logins import ADMIN, SaslNode
+from support.tiered import DirectoryStore, fill, rows, settings, value, wait_tiered
+from support.transactional import Producer
+from support.wire import eventually
 
 
 def binary(data):
     return {"base64": base64.b64encode(data).decode()}
-
-
-def create(api, name, partitions=1, replicas=1, **configs):
-    api.post("/topics", {"name": name, "partitions": partitions, "replication_factor": replicas,
-                         "settings": {key.replace("_", "."): str(text) for key, text in configs.items()}})
-    return served(api, name)
-
-
-def served(api, name):
-    """Returns the path of the topic's records, once this broker can read them from every leader."""
-    path = f"/topics/{name}/records"
-    assert eventually(lambda: api.request("GET", path).json.get("errors") == [], WITHIN)
-    return path
-
-
-def post_all(api, path, records):
-    result = api.post(f"{path}/batch", {"records": records})
-    assert result["errors"] == [], result
-    return result["records"]
 
 
 def read_all(api, path, **query):

@@ -8,8 +8,8 @@ import random
 import subprocess
 import sys
 
-from api import api_node
-from pypi import environment_with
+from support.api import api_node
+from support.pypi import environment_with
 
 SCHEMATHESIS = ["schemathesis==4.32.5", "hypothesis==6.178.0", "jsonschema_rs==0.60.3"]
 CHECKS = "not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance"

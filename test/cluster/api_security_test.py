@@ -2,11 +2,11 @@
 import json
 import re
 
-from api import quoted
-from api_users import api_of, can_log_in, cluster_with_users, connect, login_of
-from shell import Shell
-from transactional import Producer
-from wire import eventually
+from support.api import quoted
+from support.api_users import api_of, can_log_in, cluster_with_users, connect, login_of
+from support.shell import Shell
+from support.transactional import Producer
+from support.wire import eventually
 
 
 def test_users():

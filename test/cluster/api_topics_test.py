@@ -1,26 +1,11 @@
 """The API's routes for topics, partitions and settings, asked at brokers that do not lead and compared with the CLI."""
-from api import Api, api_cluster, api_node, assert_no_api_fault, quoted, with_api
-from certificates import self_signed
-from logins import ADMIN, SaslNode
-from records import batch
-from tiered import rows, send, settings
-from wire import eventually
-
-SMALL = settings(offsets_topic_num_partitions=2, durability="page-cache", shards=2)
-# No leader moves unless a test moves it.
-STEADY = settings(broker_session_timeout_ms=120000, replica_lag_time_max_ms=120000, auto_leader_rebalance_enable="false")
-WITHIN = 60
-
-
-def complete(api, path, **query):
-    """The response, once every leader has reported its offsets."""
-    def known():
-        response = api.get(path, **query)
-        items = response.get("items", [response])
-        return all(item.get("records", item.get("offset")) is not None for item in items) and response
-    response = eventually(known, WITHIN)
-    assert response, api.get(path, **query)
-    return response
+from support.api import Api, api_cluster, api_node, assert_no_api_fault, quoted, with_api
+from support.api_data import STEADY, TWO_OFFSETS_PARTITIONS, WITHIN, complete
+from support.certificates import self_signed
+from support.logins import ADMIN, SaslNode
+from support.records import batch
+from support.tiered import rows, send
+from support.wire import eventually
 
 
 def setting(api, path, key):
@@ -169,7 +154,7 @@ def check_growth_and_deletion(cluster):
 
 
 def test_topics_at_any_broker():
-    with api_cluster(*SMALL, *STEADY) as cluster:
+    with api_cluster(*TWO_OFFSETS_PARTITIONS, *STEADY) as cluster:
         check_creation(cluster)
         check_offsets(cluster)
         check_trimming(cluster)

@@ -3,10 +3,10 @@ import contextlib
 import pathlib
 import subprocess
 
-from node import MQ, Node, free_port
-from plugins import directory, run
-from schemas import SHOWN, Serializers, consume, framed, store, values_of
-from wire import eventually
+from support.node import MQ, Node, free_port
+from support.plugins import directory, run
+from support.schemas import SHOWN, Serializers, consume, framed, store, values_of
+from support.wire import eventually
 
 VERSION = "2.3.1.Final"
 

@@ -2,11 +2,11 @@
 import json
 import subprocess
 
-from apply_test import SHOP, topic
-from node import Node, free_port
-from quorum import Quorum
-from secure_cluster import SecureCluster
-from wire import eventually
+from support.declarations import SHOP, topic
+from support.node import Node, free_port
+from support.quorum import Quorum
+from support.secure_cluster import SecureCluster
+from support.wire import eventually
 
 
 def test_a_single_node_creates_only_what_is_missing():

@@ -4,30 +4,13 @@ import json
 import re
 import subprocess
 
-from acl_test import PASSWORD, Guarded
-from certificates import Authority
-from manual import code_blocks, guide
-from node import MQ, ROOT, Node, free_port
-from session import Cue, Step, page_steps, run_session
-from shell import Shell
-
-SAMPLES = ROOT / "test/cluster/declarations"
-SHOP = (SAMPLES / "shop.toml").read_text()
-PRUNE_ALL = " ".join(f"--prune {kind}=*" for kind in ("topics", "settings", "users", "acls", "quotas"))
-DRIFT = 6
-
-
-def apply(node, text, flags="", code=0, **options):
-    if isinstance(node, Guarded):
-        result = node.run(f"apply - {flags}", input=text, check=False, **options)
-    else:
-        result = node.mq("apply", "-", *flags.split(), input=text, check=False)
-    assert result.returncode == code and PASSWORD not in result.stdout + result.stderr, result
-    return result
-
-
-def topic(name, *lines):
-    return "\n".join(["[[topic]]", f"name = '{name}'", *lines, ""])
+from support.acls import PASSWORD, Guarded
+from support.certificates import Authority
+from support.declarations import DRIFT, PRUNE_ALL, SAMPLES, SHOP, apply, topic
+from support.manual import code_blocks, guide
+from support.node import MQ, Node, free_port
+from support.session import Cue, Step, page_steps, run_session
+from support.shell import Shell
 
 
 def test_the_manual():

@@ -1,39 +1,14 @@
 """Commands keep the quorum, and a real node that cannot work gives its work up. `mq_sim --availability` has the variations."""
 import fcntl
 import shutil
-import subprocess
 
-from api import with_api
-from health_test import assert_reported, by_name, health, with_http
-from node import Node
-from quorum import Quorum
-from quorum_test import Load, check, quorum_rows, read_all
-from wire import eventually
-
-# Each sync waits while the test holds a lock on the file $GATE, and takes 1.6 s while the file $SLOW exists.
-GATED_SYNCS = r"""
-#define _GNU_SOURCE
-#include <dlfcn.h>
-#include <fcntl.h>
-#include <stdlib.h>
-#include <sys/file.h>
-#include <unistd.h>
-int fdatasync(int file) {
-  const int gate = open(getenv("GATE"), O_RDONLY);
-  flock(gate, LOCK_SH);
-  close(gate);
-  if (access(getenv("SLOW"), F_OK) == 0) usleep(1600000);
-  return ((int (*)(int))dlsym(RTLD_NEXT, "fdatasync"))(file);
-}
-"""
-
-
-def with_gated_syncs(_, node):
-    library = node.base / "gate.so"
-    subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", library, "-ldl"], input=GATED_SYNCS, text=True, check=True)
-    node.arguments += ["--set", "io.uring.enable=false"]
-    node.prefix = ["env", f"LD_PRELOAD={library}", f"GATE={node.base}/gate", f"SLOW={node.base}/slow",
-                   "ASAN_OPTIONS=verify_asan_link_order=0"]
+from support.api import with_api
+from support.disk_troubles import with_gated_syncs
+from support.health import assert_reported, by_name, health, with_http
+from support.node import Node
+from support.quorum import Quorum
+from support.replication import Load, check, quorum_rows, read_all
+from support.wire import eventually
 
 
 def test_a_producer_goes_on_while_the_disk_of_the_active_controller_hangs():

@@ -9,10 +9,10 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
-from node import Node
-from quorum import Quorum
-from records import Client, batch, produce, produced, string
-from wire import eventually, frame
+from support.node import Node
+from support.quorum import Quorum
+from support.records import Client, batch, produce, produced, string
+from support.wire import eventually, frame
 
 
 def noise(size):

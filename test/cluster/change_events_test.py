@@ -10,22 +10,21 @@ import signal
 import struct
 import time
 
-from api import assert_no_api_fault, quoted, with_api
-from api_users import api_of, cluster_with_users
-from disks import disk_node
-from group_members import PATIENT, ClassicMember, Outsider, append, compact
-from links import LINK, linked_topic, target_node, wait_topic
-from logins import flags
-from node import Node
-from quorum import Quorum
-from records import Client, batch
-from shell import Shell
-from tier_safety_test import tiered_topic
-from tier_test import Store
-from tiered import send
-from traffic import place
-from transactional import Producer, text
-from wire import eventually, frame, read_metadata
+from support.api import assert_no_api_fault, quoted, with_api
+from support.api_users import api_of, cluster_with_users
+from support.disks import disk_node
+from support.group_members import PATIENT, ClassicMember, Outsider, append, compact
+from support.links import LINK, linked_topic, target_node, wait_topic
+from support.logins import flags
+from support.node import Node
+from support.quorum import Quorum
+from support.records import Client, batch
+from support.shell import Shell
+from support.tier_topics import Store, tiered_topic
+from support.tiered import send
+from support.traffic import place
+from support.transactional import Producer, text
+from support.wire import eventually, frame, read_metadata
 
 READS = """ListOffsets Metadata OffsetFetch FindCoordinator DescribeGroups ListGroups ApiVersions OffsetForLeaderEpoch DescribeAcls DescribeConfigs
     DescribeLogDirs ListPartitionReassignments DescribeClientQuotas DescribeUserScramCredentials DescribeQuorum DescribeCluster DescribeProducers

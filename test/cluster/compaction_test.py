@@ -4,23 +4,13 @@ import random
 import threading
 import time
 
-from node import Node
-from records import Client, keyed, keyed_records, produce, produced
-from watch_test import Watched
-from wire import eventually
+from support.compacted import COMPACTED, QUICK, put
+from support.metrics import Watched
+from support.node import Node
+from support.records import Client, keyed_records
+from support.wire import eventually
 
-COMPACTED = dict(cleanup_policy="compact", compression_type="producer", min_cleanable_dirty_ratio="0.0", file_delete_delay_ms=100)
-QUICK = ("--set", "log.cleaner.backoff.ms=50")
 GONE = (ConnectionError, OSError, TimeoutError)
-
-
-def put(client, topic, pairs):
-    """error, base offset"""
-    client.send(produce(topic, 0, keyed(pairs, int(time.time() * 1000)), -1, 1))
-    answer = client.receive()
-    if answer is None:
-        raise ConnectionError("closed")
-    return produced(answer)[1:]
 
 
 def read(node, topic):

@@ -1,8 +1,8 @@
 """TAB in real shells, with the names of a real broker."""
 import socket
 
-from node import Node
-from shell import Shell, Terminal
+from support.node import Node
+from support.shell import Shell, Terminal
 
 SHELLS = {"bash --norc": "source <(mq completion bash)",
           "zsh -f": "autoload compinit; compinit -uD; source <(mq completion zsh)",

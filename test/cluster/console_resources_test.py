@@ -2,12 +2,11 @@
 import contextlib
 import re
 
-from api import api_cluster, api_node
-from browser import chromium, expect, open_console
-from console_test import MARKUP, answering, expect_to_fit
-from logins import Client
-from shell import Shell
-from traffic import place
+from support.api import api_cluster, api_node
+from support.browser import MARKUP, answering, chromium, expect, expect_to_fit, open_console
+from support.logins import Client
+from support.shell import Shell
+from support.traffic import place
 
 
 def silence_the_leak(console):

@@ -5,19 +5,18 @@ import json
 import re
 import shlex
 
-from api import api_node
-from api_users import cluster_with_users, connect, password_of
-from browser import chromium, expect, open_console
-from logins import password_flags
-from reporter import Reporter, metric
-from schemas import ID, Serializers, decoder_settings, framed, registry, store as store_records
-from share_test import ACCEPT, Worker
-from shell import Shell
-from tier_test import Store, create, fill, wait_local_base
-from transactional import Producer
-from wire import eventually
+from support.api import api_node
+from support.api_users import cluster_with_users, connect, password_of
+from support.browser import MARKUP, answering, chromium, expect, expect_to_fit, open_console
+from support.logins import password_flags
+from support.reporter import Reporter, metric
+from support.schemas import ID, Serializers, decoder_settings, framed, registry, store as store_records
+from support.share_groups import ACCEPT, Worker
+from support.shell import Shell
+from support.tier_topics import Store, create, fill, wait_local_base
+from support.transactional import Producer
+from support.wire import eventually
 
-MARKUP = "<img src=x onerror=alert(1)><script>alert(2)</script>"
 LONG_TOPIC = "web.clickstream.page-views.enriched.by-session.v2"
 
 
@@ -623,14 +622,6 @@ def finding(cause, severity, group, summary="It is behind.", evidence=()):
             "subject": {"kind": "group", "name": group}, "weight": 0}
 
 
-def answering(console, path, changes):
-    """The broker's results for this path get these fields, as they are at the time of each request."""
-    def answer(route):
-        route.fulfill(json=console.api.get(route.request.url.removeprefix(console.origin)) | changes)
-
-    return console.page.route(re.compile(re.escape(console.origin + path) + r"(\?|$)"), answer)
-
-
 def read_again(console):
     console.page.evaluate("document.dispatchEvent(new Event('visibilitychange'))")
 
@@ -740,11 +731,6 @@ def check_settings_and_delete(console):
         expect(console.dialog.locator(".notice")).to_contain_text(notice)
     console.confirm("Cancel")
     expect(console.main.locator(".page-head .apart .risky")).to_have_text(["Trim", "Delete"])
-
-
-def expect_to_fit(card, heading):
-    expect(card.get_by_role("columnheader", name=heading)).to_be_visible()
-    assert card.locator(".scroller").evaluate("(box) => box.scrollWidth <= box.clientWidth"), heading
 
 
 def check_phone(console):

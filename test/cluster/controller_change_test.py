@@ -3,11 +3,11 @@ import concurrent.futures
 import struct
 import time
 
-from health_test import frozen
-from quorum import Quorum
-from quorum_test import quorum_rows
-from records import Client, string
-from wire import eventually
+from support.health import frozen
+from support.quorum import Quorum
+from support.records import Client, string
+from support.replication import quorum_rows
+from support.wire import eventually
 
 PATIENT = ("--set", "controller.quorum.fetch.timeout.ms=120000")
 TOPIC_ALREADY_EXISTS = 36

@@ -4,13 +4,13 @@ import random
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from logins import SaslNode, password_flags
-from node import Node
-from pipeline_test import lines
-from quorum import Quorum
-from records import Client, batch, produce, produced
-from transactional import Producer
-from wire import eventually
+from support.logins import SaslNode, password_flags
+from support.node import Node
+from support.pipes import lines
+from support.quorum import Quorum
+from support.records import Client, batch, produce, produced
+from support.transactional import Producer
+from support.wire import eventually
 
 LARGE = "".join(f"row {number}," for number in range(300_000))
 

@@ -25,9 +25,8 @@ import sys
 import threading
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-from node import Node  # noqa: E402
-from records import Client, batch, batches, produce, produced  # noqa: E402
+from support.node import Node
+from support.records import Client, batch, batches, produce, produced
 
 IN_FLIGHT = 5
 GONE = (ConnectionError, OSError, TimeoutError)

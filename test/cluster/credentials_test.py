@@ -7,15 +7,14 @@ import socket
 import ssl
 import struct
 
-from api import Api, with_api
-from api_login_test import TlsApi
-from certificates import Authority
-from logins import ADMIN, Client, Issuer, SaslNode, flags, string
-from node import free_port
-from quorum import Quorum
-from shell import Shell
-from tls_test import certificate_flags
-from wire import eventually
+from support.api import Api, TlsApi, with_api
+from support.certificates import Authority
+from support.logins import ADMIN, Client, Issuer, SaslNode, flags, string
+from support.node import free_port
+from support.quorum import Quorum
+from support.shell import Shell
+from support.tls import certificate_flags
+from support.wire import eventually
 
 NODE = "a node"
 

@@ -6,10 +6,10 @@ import struct
 import time
 import urllib.request
 
-from node import Node, free_port
-from quorum import Quorum
-from records import Client, batch, batches, produce, produced, string
-from wire import eventually, frame
+from support.node import Node, free_port
+from support.quorum import Quorum
+from support.records import Client, batch, batches, produce, produced, string
+from support.wire import eventually, frame
 
 
 def text_batch(size=10):

@@ -4,14 +4,14 @@ import datetime
 import decimal
 import json
 
-from api import api_cluster, api_node
-from certificates import Authority
-from node import MQ, Node
-from plugins import changed, compiled, directory, loading, run
-from records import varint
-from schemas import (CUSTOMER, ID, ORDER, PROTOS, SHOWN, Serializers, avro_record, bytes_of, consume, decoder_settings, framed,
-                     logical, registry, store, values_of)
-from wire import eventually
+from support.api import api_cluster, api_node
+from support.certificates import Authority
+from support.node import MQ, Node
+from support.plugins import changed, compiled, directory, loading, run
+from support.records import varint
+from support.schemas import (CUSTOMER, ID, ORDER, PROTOS, SHOWN, Serializers, avro_record, bytes_of, consume, decoder_settings, framed,
+                             logical, registry, store, values_of)
+from support.wire import eventually
 
 
 def errors_of(records):

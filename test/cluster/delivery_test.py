@@ -1,5 +1,5 @@
 """The commands of mq-delivery.7 do what the page says."""
-from session import Cue, has_records, page_steps, run_session
+from support.session import Cue, has_records, page_steps, run_session
 
 
 def prints(count, command):

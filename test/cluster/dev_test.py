@@ -6,13 +6,13 @@ import re
 import signal
 import subprocess
 
-from kafka_settings_test import configuration
-from node import MQ, ROOT, Node, free_port
-from pypi import environment_with
-from session import page_steps, run_session
-from shell import Shell, Terminal
-from testing_page import code_under
-from wire import eventually
+from support.node import MQ, ROOT, Node, free_port
+from support.pypi import environment_with
+from support.session import page_steps, run_session
+from support.settings import configuration
+from support.shell import Shell, Terminal
+from support.testing_page import code_under
+from support.wire import eventually
 
 SERVE = "mq serve --dev --listen 127.0.0.1:0 --print-address"
 

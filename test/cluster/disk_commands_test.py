@@ -7,13 +7,13 @@ import tempfile
 import threading
 import urllib.request
 
-import openmetrics
-from browser import chromium, expect, open_console
-from disks import SYNCS, WRITES, disk_cluster, disk_node, fault_library
-from records import Client, batch, produce, produced
-from session import PACKAGED_CLUSTER, Cue, page_steps, run_session
-from traffic import place, send
-from wire import eventually
+from support import openmetrics
+from support.browser import chromium, expect, open_console
+from support.disks import SYNCS, WRITES, disk_cluster, disk_node, fault_library
+from support.records import Client, batch, produce, produced
+from support.session import PACKAGED_CLUSTER, Cue, page_steps, run_session
+from support.traffic import place, send
+from support.wire import eventually
 
 SMALL = ("--set", "disk.reserve.bytes=0", "--set", "log.journal.bytes=262144", "--set", "shards=2")
 VALUE = os.urandom(250_000).hex().encode()

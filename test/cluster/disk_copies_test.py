@@ -4,11 +4,11 @@ import os
 import shutil
 import signal
 
-from disk_withdrawal_test import create_on, health, is_acknowledged, two_brokers
-from records import batch
-from tiered import WITHIN, send, settings
-from traffic import place
-from wire import eventually
+from support.disk_clusters import create_on, health, is_acknowledged, two_brokers
+from support.records import batch
+from support.tiered import WITHIN, send, settings
+from support.traffic import place
+from support.wire import eventually
 
 BLOCK = batch([os.urandom(500_000)], 1000)
 FLOOR = settings(disk_free_min_bytes=4_000_000, disk_free_min_percent=50)

@@ -3,32 +3,19 @@ import os
 import shutil
 import subprocess
 
-from disks import SYNCS, disk_cluster, disk_node
-from log_dirs import alter_log_dir, describe_log_dirs, leader_and_offline
-from quorum_test import Load, check
-from records import Client, batch, produce, produced
-from tiered import STORAGE_ERROR, TIERED, WITHIN, DirectoryStore, create, fill, send, settings, wait_tiered
-from wire import eventually
+from support.disk_failures import SMALL, fail_leader_disk, read
+from support.disks import SYNCS, disk_cluster, disk_node
+from support.log_dirs import alter_log_dir, describe_log_dirs, leader_and_offline
+from support.records import batch
+from support.replication import Load, check
+from support.tiered import STORAGE_ERROR, TIERED, WITHIN, DirectoryStore, create, fill, send, settings, wait_tiered
+from support.wire import eventually
 
-SMALL = settings(shards=2, offsets_topic_num_partitions=1, group_initial_rebalance_delay_ms=0)
 NO_DELAY = settings(log_dir_refill_delay_ms=0)
 
 
 def write(node, topic, text):
     node.mq("produce", topic, input=text + "\n")
-
-
-def read(node, topic, *flags):
-    return node.mq("consume", topic, "-e", *flags).stdout.split()
-
-
-def fail_leader_disk(node, topic):
-    disk = node.disks.holding(f"{topic}-0")
-    disk.fail()
-    with Client(node.port, timeout=WITHIN) as client:
-        client.send(produce(topic, 0, batch([b"refused"], 1000), -1, 1))
-        assert produced(client.receive())[1] != 0
-    return disk
 
 
 def wait_state(node, topic, leader, offline):

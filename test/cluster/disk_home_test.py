@@ -5,10 +5,10 @@ import signal
 import struct
 import time
 
-from disks import SYNCS, disk_cluster
-from records import Client, batch, produce, produced, string
-from traffic import place, send
-from wire import eventually, frame
+from support.disks import SYNCS, disk_cluster
+from support.records import Client, batch, produce, produced, string
+from support.traffic import place, send
+from support.wire import eventually, frame
 
 
 def start_on_own_disks(cluster):

@@ -10,14 +10,14 @@ import threading
 import time
 import unittest
 
-import openmetrics
-from api import assert_no_api_fault, with_api
-from disks import disk_node
-from log_dirs import alter_log_dir
-from node import Node
-from records import Client, batch, batches, keyed, produce, produced
-from tiered import WITHIN, DirectoryStore, create, rows, send, settings
-from wire import eventually
+from support import openmetrics
+from support.api import assert_no_api_fault, with_api
+from support.disks import disk_node
+from support.log_dirs import alter_log_dir
+from support.node import Node
+from support.records import Client, batch, batches, keyed, produce, produced
+from support.tiered import WITHIN, DirectoryStore, create, rows, send, settings
+from support.wire import eventually
 
 EXT4, BTRFS = 0xEF53, 0x9123683E  # as statfs reports them
 UNCAPPED = 10**9

@@ -3,9 +3,9 @@ import os
 import shutil
 import subprocess
 
-from disks import ALL_CALLS, SYNCS, WRITES, disk_cluster, disk_node
-from node import MQ, Node
-from wire import eventually
+from support.disks import ALL_CALLS, SYNCS, WRITES, disk_cluster, disk_node
+from support.node import MQ, Node
+from support.wire import eventually
 
 RECORDS = "".join(f"{number}\n" for number in range(50))
 

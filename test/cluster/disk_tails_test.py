@@ -6,14 +6,14 @@ import threading
 import time
 import urllib.request
 
-import openmetrics
-from disks import WRITES, disk_cluster, disk_node
-from log_dirs import alter_log_dir
-from node import Node
-from records import Client, batch, produce, produced
-from storms import each_partition
-from tiered import WITHIN, settings
-from wire import eventually
+from support import openmetrics
+from support.disks import WRITES, disk_cluster, disk_node
+from support.log_dirs import alter_log_dir
+from support.node import Node
+from support.records import Client, batch, produce, produced
+from support.storms import each_partition
+from support.tiered import WITHIN, settings
+from support.wire import eventually
 
 ONE_SHARD = settings(shards=1, log_dir_failure_timeout_ms=8000)
 

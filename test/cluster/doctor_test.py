@@ -4,10 +4,10 @@ import re
 import shlex
 import subprocess
 
-from api_users import peer_tls
-from node import MQ, Node, free_port
-from quorum import Quorum
-from wire import eventually
+from support.api_users import peer_tls
+from support.node import MQ, Node, free_port
+from support.quorum import Quorum
+from support.wire import eventually
 
 
 def doctor(cluster, *arguments):

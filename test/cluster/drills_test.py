@@ -4,25 +4,17 @@ import os
 import re
 import shutil
 
-import records
-import tiered
-import transactional
-from node import Node
-from quorum import Quorum
-from restore_test import QUICK, assert_has, cold_backup, kill_all, produce, restore
-from wire import eventually
+from support import records, tiered, transactional
+from support.backups import (QUICK, SMALL_SEGMENTS, assert_has, cold_backup, get_back, kept, kill_all, produce, restore, stop_all)
+from support.node import Node
+from support.quorum import Quorum
+from support.wire import eventually
 
 
 def refusal(node):
     """What a start that fails prints."""
     assert node.spawn().process.wait(90) > 0, node.log()
     return node.log_path.read_bytes()[node.began:].decode()
-
-
-def stop_all(cluster):
-    for number in sorted(cluster.nodes, reverse=True):
-        if cluster[number].running():
-            cluster[number].stop()
 
 
 def keep_running(cluster, condition):
@@ -36,32 +28,11 @@ def keep_running(cluster, condition):
     assert eventually(holds, 90), cluster.logs()
 
 
-def kept(node, kind):
-    return re.findall(rf"^(\S+)\s+{kind}\s", node.mq("quarantine", "list", str(node.data)).stdout, re.M)
-
-
-def is_reported(cluster):
-    return "committed-records-set-aside" in cluster.mq("cluster", "health", "-J", check=False).stdout
-
-
-def get_back(cluster, node, kind, count):
-    assert eventually(lambda: is_reported(cluster), 60), cluster.logs()
-    [path] = kept(node, kind)
-    assert f"would append {count} records" in cluster.mq("quarantine", "restore", path, "--dry-run").stdout
-    node.mq("quarantine", "delete", path, "--dry-run")
-    cluster.mq("quarantine", "restore", path)
-    node.mq("quarantine", "delete", path, "--yes")
-    assert eventually(lambda: not is_reported(cluster), 60), cluster.logs()
-
-
 def fill_segments(cluster):
     """Ten records in each of three segments."""
     for first in (0, 10, 20):
         lines = "".join(f"{n:0150}\n" for n in range(first, first + 10))
         cluster.mq("produce", "t", "-X", "linger.ms=1000", input=lines)
-
-
-SMALL_SEGMENTS = ("-c", "internal.segment.bytes=2000", "-c", "compression.type=uncompressed")
 
 
 def numbers(cluster, topic="t"):

@@ -8,9 +8,9 @@ import subprocess
 import unittest
 
 import crash
-from node import Node
-from records import Client, batch, produce, produced
-from wire import eventually
+from support.node import Node
+from support.records import Client, batch, produce, produced
+from support.wire import eventually
 
 
 def read(node, topic="t"):

@@ -23,10 +23,9 @@ import sys
 import threading
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-from node import MQ, ROOT, Node  # noqa: E402
-from transactional import settled, text, visible  # noqa: E402
-from wire import Raw, eventually, frame  # noqa: E402
+from support.node import MQ, ROOT, Node
+from support.transactional import settled, text, visible
+from support.wire import Raw, eventually, frame
 
 KEYS, INPUT_PARTITIONS, OUTPUT_PARTITIONS = 50, 6, 4
 GROUP, INPUT, OUTPUT = "eos", "in", "out"

@@ -13,14 +13,14 @@ import signal
 import subprocess
 import sys
 
-from links import create_link, target_node, wait_copied
-from manual import code_blocks
-from node import ROOT, Node
-from quorum import Quorum
-from shell import Shell, Terminal
-from tier_test import Store
-from transactional import Producer
-from wire import eventually
+from support.links import create_link, target_node, wait_copied
+from support.manual import code_blocks
+from support.node import ROOT, Node
+from support.quorum import Quorum
+from support.shell import Shell, Terminal
+from support.tier_topics import Store
+from support.transactional import Producer
+from support.wire import eventually
 
 SETTINGS = ("--set", "group.initial.rebalance.delay.ms=0", "--set", "offsets.topic.num.partitions=1", "--set", "durability=page-cache")
 ACLS = ("--set", "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "--set", "super.users=User:ANONYMOUS")

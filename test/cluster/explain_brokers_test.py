@@ -7,12 +7,12 @@ import shutil
 import signal
 import subprocess
 
-from api import assert_no_api_fault, with_api
-from node import Node
-from quorum import Quorum
-from records import Client, batch, produce
-from traffic import place, send
-from wire import eventually
+from support.api import assert_no_api_fault, with_api
+from support.node import Node
+from support.quorum import Quorum
+from support.records import Client, batch, produce
+from support.traffic import place, send
+from support.wire import eventually
 
 POWERLOSS = pathlib.Path(os.environ["MQ_POWERLOSS"])
 OURS = ("broker-", "produce-", "follower-", "leader-", "partition-offline", "under-min-isr")

@@ -2,13 +2,13 @@
 import os
 import time
 
-from api import api_node
-from api_users import cluster_with_users, login_of
-from group_members import PATIENT, ClassicMember, append
-from logins import flags
-from records import Client, batch, produce, produced
-from shell import Shell
-from wire import eventually
+from support.api import api_node
+from support.api_users import cluster_with_users, login_of
+from support.group_members import PATIENT, ClassicMember, append
+from support.logins import flags
+from support.records import Client, batch, produce, produced
+from support.shell import Shell
+from support.wire import eventually
 
 
 def concern(node, subject, cause, meanwhile=lambda: None):

@@ -6,18 +6,17 @@ import struct
 import time
 import uuid
 
-import records
-import storms
-from api import api_node
-from api_users import cluster_with_users, connect, login_of
-from explanations import concerns, screen, wait_for
-from group_members import LONG_MS, PATIENT, ClassicMember, Outsider, append, blob
-from logins import Client, flags
-from quorum import Quorum
-from shell import Shell
-from traffic import place, send
-from transactional import Producer, text
-from wire import eventually, frame
+from support import records, storms
+from support.api import api_node
+from support.api_users import cluster_with_users, connect, login_of
+from support.explanations import concerns, screen, wait_for
+from support.group_members import LONG_MS, PATIENT, ClassicMember, Outsider, append, blob
+from support.logins import Client, flags
+from support.quorum import Quorum
+from support.shell import Shell
+from support.traffic import place, send
+from support.transactional import Producer, text
+from support.wire import eventually, frame
 
 
 def test_only_the_quota_that_throttles_is_blamed():

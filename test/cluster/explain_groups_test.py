@@ -11,11 +11,11 @@ import sys
 import threading
 import time
 
-from api import api_node, quoted
-from group_members import PATIENT, ClassicMember, ConsumerMember, Outsider, append
-from logins import flags
-from transactional import Producer, fetch, forget_transactions, settled
-from wire import eventually
+from support.api import api_node, quoted
+from support.group_members import PATIENT, ClassicMember, ConsumerMember, Outsider, append
+from support.logins import flags
+from support.transactional import Producer, fetch, forget_transactions, settled
+from support.wire import eventually
 
 WITHIN = 120
 PROTOCOLS = {"classic": ClassicMember, "consumer": ConsumerMember}

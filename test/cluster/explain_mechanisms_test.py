@@ -9,14 +9,14 @@ import threading
 import time
 from pathlib import Path
 
-from api import api_cluster, api_node, assert_no_api_fault, with_api
-from explain_sweep_test import expect, explain
-from group_members import PATIENT, ClassicMember, Outsider, append
-from logins import Client, flags
-from node import Node, free_port
-from quorum import Quorum
-from traffic import place, send
-from wire import eventually
+from support.api import api_cluster, api_node, assert_no_api_fault, with_api
+from support.explanations import expect, explain
+from support.group_members import PATIENT, ClassicMember, Outsider, append
+from support.logins import Client, flags
+from support.node import Node, free_port
+from support.quorum import Quorum
+from support.traffic import place, send
+from support.wire import eventually
 
 
 def concerns(node: Node, subject: str) -> list[str]:

@@ -2,12 +2,12 @@
 import shlex
 import time
 
-from api import Api, api_cluster, api_node, assert_no_api_fault, with_api
-from api_records_test import SMALL, STEADY, WITHIN, create, post_all
-from logins import ADMIN, SaslNode
-from tiered import DirectoryStore, fill, settings, wait_tiered
-from transactional import Producer
-from wire import eventually
+from support.api import Api, api_cluster, api_node, assert_no_api_fault, with_api
+from support.api_data import SMALL, STEADY, WITHIN, create, post_all
+from support.logins import ADMIN, SaslNode
+from support.tiered import DirectoryStore, fill, settings, wait_tiered
+from support.transactional import Producer
+from support.wire import eventually
 
 HOT = {"hot-key", "hot-partition"}
 DAY_MS = 86400000

@@ -2,10 +2,10 @@
 import json
 import struct
 
-from api import api_node
-from explain_sweep_test import expect, explain
-from share_test import ACCEPT, RELEASE, Worker, configure
-from wire import Raw, eventually, frame
+from support.api import api_node
+from support.explanations import expect, explain
+from support.share_groups import ACCEPT, RELEASE, Worker, configure
+from support.wire import Raw, eventually, frame
 
 SETTINGS = ("--set", "offsets.topic.num.partitions=1", "--set", "offsets.commit.timeout.ms=50000", "--set", "shards=2",
             "--set", "group.share.min.record.lock.duration.ms=1000", "--set", "group.share.max.record.lock.duration.ms=600000",

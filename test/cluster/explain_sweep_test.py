@@ -2,35 +2,18 @@
 import json
 import os
 import re
-import shlex
 import struct
 
-from api import api_node
-from group_members import LONG_MS, PATIENT, ClassicMember, Outsider, append
-from logins import flags
-from node import Node, free_port
-from quorum import Quorum
-from records import Client
-from traffic import place, send
-from transactional import Producer, text
-from wire import eventually, fetch_request
-
-
-def explain(node: Node, subject: str) -> list[dict]:
-    return json.loads(node.mq("explain", *subject.split(), "-J", check=False).stdout or '{"findings": []}')["findings"]
-
-
-def expect(node: Node, subject: str, cause: str, *words: str, meanwhile=lambda: None) -> dict:
-    """Waits for a problem or warning with these words, and runs its next command."""
-    def found():
-        meanwhile()
-        return next((one for one in explain(node, subject)
-                     if one["cause"] == cause and one["severity"] != "info" and all(word in json.dumps(one) for word in words)), None)
-    finding = eventually(found, 90, 0.2)
-    assert finding, (subject, cause, words, explain(node, subject))
-    result = node.mq(*shlex.split(finding["next"])[1:], check=False)
-    assert result.returncode in (0, 10), (finding, result)
-    return finding
+from support.api import api_node
+from support.explanations import expect, explain
+from support.group_members import LONG_MS, PATIENT, ClassicMember, Outsider, append
+from support.logins import flags
+from support.node import Node, free_port
+from support.quorum import Quorum
+from support.records import Client
+from support.traffic import place, send
+from support.transactional import Producer, text
+from support.wire import eventually, fetch_request
 
 
 def test_every_view_shows_the_errors_of_clients():

@@ -4,13 +4,13 @@ import re
 import shlex
 import struct
 
-from api import quoted
-from api_users import api_of, can_log_in, cluster_with_users, connect, login_of
-from logins import Client, flags, string
-from manual import REFERENCE
-from node import ROOT, Node
-from shell import Shell
-from wire import eventually, frame
+from support.api import quoted
+from support.api_users import api_of, can_log_in, cluster_with_users, connect, login_of
+from support.logins import Client, flags, string
+from support.manual import REFERENCE
+from support.node import ROOT, Node
+from support.shell import Shell
+from support.wire import eventually, frame
 
 EXPLAIN = 23001
 

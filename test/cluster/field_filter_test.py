@@ -3,8 +3,8 @@ import itertools
 import json
 import subprocess
 
-from api import with_api
-from node import Node
+from support.api import with_api
+from support.node import Node
 
 CONSTANTS = [None, False, True, -1, 7, 7.5, 10, "", "7", "paid", "a==b and .c", "é"]
 VALUES = [*({"a": {"b": value}} for value in [*CONSTANTS, 7.0, [1, 2], {"x": 1, "y": 2}]), {}, {"a": None}, {"a": 3}, {"a b": [5], "c=d": 1}, [4], 8]

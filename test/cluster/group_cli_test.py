@@ -7,59 +7,13 @@ import re
 import signal
 import subprocess
 import tempfile
-import threading
 import time
 
-from node import MQ, Node
-from wire import eventually
+from support.consumers import QUICK, committed, described, end, exists, lags, lines, member, numbers
+from support.node import MQ, Node
+from support.wire import eventually
 
-QUICK = ("--set", "group.initial.rebalance.delay.ms=0", "--set", "group.min.session.timeout.ms=500")
 SHORT = ("-X", "session.timeout.ms=1000", "-X", "heartbeat.interval.ms=200")  # what a member that dies costs the others
-
-
-def lines(first, end):
-    return "".join(f"{i}\n" for i in range(first, end))
-
-
-def numbers(text):
-    return sorted(map(int, text.split()))
-
-
-def member(node, *arguments, **options):
-    """A consumer that goes on; its stdout is a pipe."""
-    return subprocess.Popen([MQ, "consume", *arguments, "-b", node.address], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                            stderr=subprocess.PIPE, text=True, **options)
-
-
-def end(process, number=signal.SIGTERM, wait=20):
-    if process.poll() is None:
-        process.send_signal(number)
-    watchdog = threading.Timer(wait, process.kill)
-    watchdog.start()
-    out, err = process.stdout.read(), process.stderr.read()  # not communicate(): it forgets what readline() has buffered
-    process.wait(wait)
-    watchdog.cancel()
-    process.stdout.close()
-    process.stderr.close()
-    return out, err
-
-
-def lags(node, group):
-    """Rows of `mq group lag` by (topic, partition)."""
-    rows = [json.loads(line) for line in node.mq("group", "lag", group, "-J").stdout.splitlines()]
-    return {(row["topic"], row["partition"]): row for row in rows}
-
-
-def committed(node, group):
-    return sum(row["committed"] or 0 for row in lags(node, group).values())
-
-
-def exists(node, group):
-    return node.mq("group", "lag", group, check=False).returncode == 0
-
-
-def described(node, group):
-    return json.loads(node.mq("group", "describe", group, "-J").stdout)
 
 
 def test_a_group_goes_on_where_it_stopped():

@@ -2,16 +2,16 @@
 import contextlib
 import struct
 
-from api import Api, api_node
-from group_members import LONG_MS, PATIENT, Outsider, ShareAdmin, StreamsMember, until_ready
-from node import Node
-from quorum import Quorum
-from retention_policy_test import QUICK, fill, wait_for_starts
-from settings_range_test import GROUP, alter, flags
-from tier_restore_test import lost_cluster, restore
-from tiered import DirectoryStore
-from transactional import text
-from wire import eventually
+from support.api import Api, api_node
+from support.group_members import LONG_MS, PATIENT, Outsider, ShareAdmin, StreamsMember, until_ready
+from support.node import Node
+from support.quorum import Quorum
+from support.retention import QUICK, fill, wait_for_starts
+from support.settings import GROUP, alter, flags
+from support.tier_restores import lost_cluster, restore
+from support.tiered import DirectoryStore
+from support.transactional import text
+from support.wire import eventually
 
 SETTINGS = flags(PATIENT | {"group.streams.initial.rebalance.delay.ms": 0} |
                  {f"group.{kind}.{bound}session.timeout.ms": LONG_MS for kind in ("share", "streams") for bound in ("", "max.")})

@@ -3,13 +3,13 @@ import json
 import re
 import time
 
-from api import api_cluster, api_node
-from group_members import PATIENT, ClassicMember, Outsider, append
-from node import Node
-from records import Client
-from shell import Shell, Terminal
-from transactional import text
-from wire import eventually
+from support.api import api_cluster, api_node
+from support.group_members import PATIENT, ClassicMember, Outsider, append
+from support.node import Node
+from support.records import Client
+from support.shell import Shell, Terminal
+from support.transactional import text
+from support.wire import eventually
 
 # The topic's settings, the change (None unsets), and what it must say. The brokers keep records for 48 hours.
 CHANGES = [

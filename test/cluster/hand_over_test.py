@@ -8,13 +8,13 @@ import socket
 import struct
 import time
 
-from group_members import until_ready
-from many_shards import Consumer, append
-from node import Node, free_port
-from quorum import Quorum
-from records import Client, batch, produce, produced, string
-from traffic import place, send
-from wire import eventually, frame, read_metadata
+from support.group_members import until_ready
+from support.many_shards import Consumer, append
+from support.node import Node, free_port
+from support.quorum import Quorum
+from support.records import Client, batch, produce, produced, string
+from support.traffic import place, send
+from support.wire import eventually, frame, read_metadata
 
 NOT_LEADER, NOT_COORDINATOR, STORAGE_ERROR = 6, 16, 56
 PATIENT = ["--set=broker.session.timeout.ms=120000", "--set=replica.lag.time.max.ms=120000", "--set=shutdown.timeout.ms=120000"]

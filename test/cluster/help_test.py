@@ -1,8 +1,8 @@
 """The overview that `mq --help` prints."""
 import re
 
-from node import ROOT
-from shell import Shell
+from support.node import ROOT
+from support.shell import Shell
 
 
 def test_the_overview_begins_with_the_main_job_and_has_each_command_once():

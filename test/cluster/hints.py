@@ -1,7 +1,7 @@
 """The commands that the sources name, and those among them that a message suggests."""
 import re
 
-from node import ROOT
+from support.node import ROOT
 
 # What follows "mq" where it is a word of a sentence.
 PROSE = {"knows", "do", "does", "data", "can", "speaks", "remember", "that", "always", "and", "brokers", "cannot", "computes", "handshake",

@@ -7,22 +7,21 @@ import re
 import shutil
 import struct
 
-from disks import disk_node
-from hints import all_hints, hints, named_commands, sources, texts
-from journal_test import crash_with_records_only_in_the_journal, need_a_disk
-from links import create_link, target_cluster, wait_topic
-from manual import REFERENCE
-from node import Node, free_port
-from proxy import Proxy, Session, patched, with_versions
-from quorum import Quorum
-from records import Client
-from security_test import PASSWORD, PLAIN, guarded
-from shell import Shell, Terminal
-from tier_safety_test import tiered_topic, wait_reported
-from tier_test import Store, conditions, configure, fill
-from tiered import wait_tiered
-from transactional import Producer, forget_transactions
-from wire import eventually, read_metadata
+from support.disks import disk_node
+from support.hints import all_hints, hints, named_commands, sources, texts
+from support.journal import crash_with_records_only_in_the_journal, need_a_disk
+from support.links import create_link, target_cluster, wait_topic
+from support.login_proxy import PASSWORD, PLAIN, guarded
+from support.manual import REFERENCE
+from support.node import Node, free_port
+from support.proxy import Proxy, Session, patched, with_versions
+from support.quorum import Quorum
+from support.records import Client
+from support.shell import Shell, Terminal
+from support.tier_topics import Store, conditions, configure, fill, tiered_topic, wait_reported
+from support.tiered import wait_tiered
+from support.transactional import Producer, forget_transactions
+from support.wire import eventually, read_metadata
 
 QUICK = ("--set", "offsets.topic.num.partitions=1", "--set", "transaction.state.log.num.partitions=1")
 pasted = []  # messages

@@ -2,11 +2,11 @@
 import errno
 import signal
 
-from api import with_api
-from certificates import Authority
-from cold_reads import TOPIC_BYTES, read_cold
-from node import Node, free_port
-from shell import Shell
+from support.api import with_api
+from support.certificates import Authority
+from support.cold_reads import TOPIC_BYTES, read_cold
+from support.node import Node, free_port
+from support.shell import Shell
 from syscall_filter import ALLOW, ERRNO, KILL, FilteredNode, calls_of_the_unit
 
 

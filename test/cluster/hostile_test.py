@@ -5,9 +5,9 @@ import struct
 import time
 import zlib
 
-from node import Node
-from records import Client, produce, produced, sealed
-from wire import Raw, eventually, frame, metadata_request
+from support.node import Node
+from support.records import Client, produce, produced, sealed
+from support.wire import Raw, eventually, frame, metadata_request
 
 
 def alive(node):

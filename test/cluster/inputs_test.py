@@ -5,10 +5,10 @@ import pathlib
 import socket
 import subprocess
 
-from node import Node
-from security_test import PASSWORD, guarded
-from shell import Shell, Terminal
-from wire import eventually
+from support.login_proxy import PASSWORD, guarded
+from support.node import Node
+from support.shell import Shell, Terminal
+from support.wire import eventually
 
 QUICK = ("--set", "group.initial.rebalance.delay.ms=0", "--set", "offsets.topic.num.partitions=1")
 BOM = "\ufeff"

@@ -1,13 +1,10 @@
 """mq apply and mq export against a real Apache Kafka, which Maven fetches. Part of `./dev test long`."""
 import csv
-import sys
 
-from acl_test import AUTHORIZER, PASSWORD, Guarded
-from apply_test import DRIFT, PRUNE_ALL, SHOP, apply, topic
-from node import ROOT, Node
-
-sys.path.insert(0, str(ROOT / "perf/kafka"))
-from brokers import Kafka  # noqa: E402
+from support.acls import AUTHORIZER, PASSWORD, Guarded
+from support.bench.brokers import Kafka
+from support.declarations import DRIFT, PRUNE_ALL, SHOP, apply, topic
+from support.node import Node
 
 
 def test_an_export_of_kafka_leaves_no_drift_in_mq():

@@ -2,12 +2,12 @@
 import json
 import subprocess
 
-from disk_failures_test import SMALL, fail_leader_disk, read
-from disks import disk_cluster
-from links import JAVA, kafka_jars
-from log_dirs import describe_log_dirs
-from tiered import WITHIN, fill
-from wire import eventually
+from support.disk_failures import SMALL, fail_leader_disk, read
+from support.disks import disk_cluster
+from support.links import JAVA, kafka_jars
+from support.log_dirs import describe_log_dirs
+from support.tiered import WITHIN, fill
+from support.wire import eventually
 
 
 def tool(cluster, name, *arguments):

@@ -5,10 +5,10 @@ import random
 import subprocess
 import time
 
-from link_cutover_test import DENIED, SMALL, content, link, refused, rows, transaction, write
-from links import JAVA, WITHIN, KafkaNode, artifact_jars, linked_topic, target_cluster, target_node, wait_copied, wait_topic
-from transactional import Producer, committed_offset, visible
-from wire import eventually
+from support.link_cutover import DENIED, SMALL, content, link, refused, rows, transaction, write
+from support.links import JAVA, WITHIN, KafkaNode, artifact_jars, linked_topic, target_cluster, target_node, wait_copied, wait_topic
+from support.transactional import Producer, committed_offset, visible
+from support.wire import eventually
 
 PRODUCERS = ("producer1", "producer2")
 GROUPS = ("orders-classic", "orders-consumer", "counts-classic")

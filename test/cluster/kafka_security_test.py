@@ -6,11 +6,11 @@ import shlex
 import socket
 from pathlib import Path
 
-from certificates import Authority
-from kafka_settings_test import variable
-from node import ROOT, free_port
-from shell import Shell
-from wire import eventually
+from support.certificates import Authority
+from support.node import ROOT, free_port
+from support.settings import variable
+from support.shell import Shell
+from support.wire import eventually
 
 PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required"
 ENTRYPOINT = ROOT / "etc/image/entrypoint"

@@ -3,21 +3,12 @@ import re
 import socket
 from pathlib import Path
 
-from node import Node
-from shell import Shell
+from support.node import Node
+from support.settings import configuration, variable
+from support.shell import Shell
 
 LINES = (Path(__file__).parent.parent / "golden/kafka/broker-defaults.properties").read_text().splitlines()[1:]
 DEFAULTS = dict(line.split("=", 1) for line in LINES if not line.startswith("#"))
-
-
-def configuration(sh, flags="", variables=""):
-    """({key: (value, source)}, notices)"""
-    table, notices = sh.run(f"env {variables} mq serve --print-config {flags}")
-    return {key: (" ".join(value), source) for key, *value, source in map(str.split, table.splitlines())}, notices
-
-
-def variable(key):
-    return "KAFKA_" + key.upper().replace(".", "_")
 
 
 def test_every_key_at_its_default_is_applied_or_named():

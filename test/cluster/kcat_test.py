@@ -5,8 +5,8 @@ import re
 import shlex
 import subprocess
 
-from node import MQ, Node, free_port
-from wire import eventually
+from support.node import MQ, Node, free_port
+from support.wire import eventually
 
 
 def complaints(ran):

@@ -1,14 +1,14 @@
 """Keystores and truststores in the forms that issuers produce, and the trial of new ones."""
 import re
 
-from api import with_api
-from certificates import Authority, openssl, pkcs12, replace
-from logins import flags
-from node import free_port
-from quorum import Quorum
-from shell import Shell
-from tls_test import Site, certificate_flags, expect_log
-from wire import eventually
+from support.api import with_api
+from support.certificates import Authority, openssl, pkcs12, replace
+from support.logins import flags
+from support.node import free_port
+from support.quorum import Quorum
+from support.shell import Shell
+from support.tls import Site, certificate_flags, expect_log
+from support.wire import eventually
 
 
 def written(path, text):

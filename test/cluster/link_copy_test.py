@@ -3,20 +3,18 @@ import contextlib
 import shutil
 import struct
 import subprocess
-import time
 
-from links import JAVA, WITHIN, create_link, kafka_jars, linked_topic, target_cluster, target_node, wait_copied, wait_topic
-from many_shards import Consumer
-from node import Node
-from quorum import Quorum
-from records import Client, batch, keyed, produce, produced
-from tiered import DirectoryStore, Reader, create, expected, fill, send, settings, value, wait_tiered
-from transactional import Producer, committed_offset, settled, visible
-from wire import eventually, frame
+from support.link_copies import SMALL, contents, leader_of, now_ms, trim, wait_equal
+from support.links import JAVA, WITHIN, create_link, kafka_jars, linked_topic, target_cluster, target_node, wait_copied, wait_topic
+from support.many_shards import Consumer
+from support.node import Node
+from support.quorum import Quorum
+from support.records import Client, batch, keyed, produce, produced
+from support.tiered import DirectoryStore, Reader, create, expected, fill, send, value, wait_tiered
+from support.transactional import Producer, committed_offset, settled, visible
+from support.wire import eventually, frame
 
 NOT_LEADER, NOT_ENOUGH_REPLICAS, POLICY_VIOLATION, OFFSET_NOT_AVAILABLE = 6, 19, 44, 78
-SMALL = settings(shards=2, offsets_topic_num_partitions=1, transaction_state_log_num_partitions=1, group_initial_rebalance_delay_ms=0,
-                 log_retention_ms=-1, compression_type="producer", log_cleaner_backoff_ms=100)
 
 
 @contextlib.contextmanager
@@ -25,53 +23,8 @@ def linked_nodes(*arguments):
         yield source, target
 
 
-def leader_of(cluster, topic, partition=0):
-    if not isinstance(cluster, Quorum):
-        return cluster
-    def running():
-        with contextlib.suppress(AssertionError):  # the topic is not there yet
-            leader = cluster.leader(topic, partition)
-            return leader if leader and leader.running() else None
-    return eventually(running, WITHIN)
-
-
-def contents(cluster, topic, partition=0):
-    """The log start, the high watermark and all bytes between them; or the error."""
-    with Reader(leader_of(cluster, topic, partition)) as reader:
-        error, start = reader.offset(topic, partition, -2)
-        offset, held = start, b""
-        while not error:
-            error, high, *_, data = reader.wait_fetch(topic, offset, 1 << 24, partition=partition, wait_ms=50)
-            held += data
-            while data:
-                base, length, last_delta = struct.unpack_from(">qi11xi", data)
-                offset, data = base + last_delta + 1, data[12 + length:]
-            if not error and offset >= high:
-                return start, high, held
-        return error
-
-
-def wait_equal(source, target, topic, partition=0):
-    """Returns the log start and the high watermark."""
-    def equal():
-        wanted = contents(source, topic, partition)
-        return isinstance(wanted, tuple) and contents(target, topic, partition) == wanted and wanted[:2]
-    offsets = eventually(equal, WITHIN, 0.2)
-    assert offsets, (topic, partition, linked_topic(target, topic), leader_of(target, topic, partition).log())
-    return offsets
-
-
-def trim(node, topic, offset, partition=0):
-    with Client(node.port, timeout=WITHIN) as client:
-        return client.delete_records(topic, partition, offset)[0]
-
-
 def set_aside(node):
     return b"".join(path.read_bytes() for path in (node.data / "quarantine").rglob("*.log"))
-
-
-def now_ms():
-    return int(time.time() * 1000)
 
 
 def test_replicas_equal_the_source_through_kills_and_a_reassignment():

@@ -2,66 +2,25 @@
 import concurrent.futures
 import contextlib
 import itertools
-import json
 import re
 import signal
 import subprocess
-import threading
 import time
 
-from links import WITHIN, any_node, link_settings, linked_topic, target_cluster, target_node, wait_copied, wait_topic
-from manual import code_blocks, guide
-from node import MQ, Node
-from proxy import Proxy, Session, patched
-from quorum import Quorum
-from records import Client, batch, crc32c, keyed, produce, produced
-from session import Cue, has_records, page_steps, run_session
-from tiered import DirectoryStore, create, fill, wait_tiered
-from transactional import Producer, committed_offset, visible
-from wire import eventually
+from support.link_cutover import (AUTHORIZER, DENIED, FENCEABLE, NOT_ENOUGH_REPLICAS, SMALL, Interceptor, content, link, refused, rows,
+                                  send, transaction, write)
+from support.links import WITHIN, link_settings, linked_topic, target_cluster, target_node, wait_copied, wait_topic
+from support.manual import code_blocks, guide
+from support.node import MQ, Node
+from support.proxy import patched
+from support.quorum import Quorum
+from support.records import Client, batch, crc32c, keyed
+from support.session import Cue, has_records, page_steps, run_session
+from support.tiered import DirectoryStore, create, fill, wait_tiered
+from support.transactional import Producer, committed_offset, visible
+from support.wire import eventually
 
-SMALL = ("--set=offsets.topic.num.partitions=1", "--set=transaction.state.log.num.partitions=1", "--set=group.initial.rebalance.delay.ms=0")
-AUTHORIZER = "--set=authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
-FENCEABLE = (*SMALL, AUTHORIZER, "--set=allow.everyone.if.no.acl.found=true")
 PRODUCE, LIST_OFFSETS, DESCRIBE_ACLS, CREATE_ACLS, DELETE_ACLS, EXPLAIN = 0, 2, 29, 30, 31, 23001
-NOT_ENOUGH_REPLICAS, DENIED = 19, 29
-
-
-class Interceptor(Proxy):
-    """Stands before a source. It can hold the requests of one API back, and change responses."""
-
-    class Intercepted(Session):
-        def answer(self, api, version, request):
-            hold = self.server.holds.get(api)
-            if hold and hold["containing"] not in request:
-                hold = None
-            if hold:
-                hold["reached"].set()
-                hold["released"].wait(WITHIN)
-            response = self.server.change(api, super().answer(api, version, request))
-            if hold:
-                hold["answered"].set()
-            return response
-
-    def __init__(self, node):
-        super().__init__(node, self.Intercepted)
-        self.holds, self.change = {}, lambda api, response: response
-        node.start()
-
-    def hold(self, api, containing=b""):
-        hold = self.holds[api] = {"containing": containing, **{name: threading.Event() for name in ("reached", "released", "answered")}}
-        return hold
-
-
-def rows(cluster, *words, code=0):
-    result = cluster.mq(*words, "-J", check=False, timeout=3 * WITHIN)
-    assert result.returncode == code, (words, result, any_node(cluster).log())
-    return [json.loads(line) for line in result.stdout.splitlines()]
-
-
-def refused(cluster, line, code, saying):
-    result = cluster.mq("link", *line.split(), check=False)
-    assert result.returncode == code and saying in result.stderr, result
 
 
 def waits(cluster, line, saying):
@@ -70,31 +29,6 @@ def waits(cluster, line, saying):
         assert result.returncode == 3, result
         return saying in result.stderr
     assert eventually(is_named, WITHIN), saying
-
-
-def link(source, target, *topics):
-    target.mq("link", "create", "old", "--topics", ".*")
-    wait_copied(source, target, *topics)
-
-
-def send(node, data, topic="t"):
-    """The error code."""
-    with Client(node.port, timeout=WITHIN) as client:
-        client.send(produce(topic, 0, data, -1, 1))
-        return produced(client.receive())[1]
-
-
-def write(node, value=b"x", topic="t", **producer):
-    return send(node, batch([value], int(time.time() * 1000), **producer), topic)
-
-
-def transaction(producer, values, commits=None):
-    assert producer.add("t", [0]) == 0 and producer.write("t", 0, values) == 0
-    assert commits is None or producer.end(commits) == 0
-
-
-def content(cluster, topic="t"):
-    return sorted(cluster.mq("consume", topic, "-e", "-J").stdout.splitlines())
 
 
 @contextlib.contextmanager

@@ -2,14 +2,14 @@
 import contextlib
 import os
 
-from disks import SYNCS, disk_cluster, disk_node
-from link_copy_test import SMALL, leader_of, now_ms, trim, wait_equal
-from links import WITHIN, create_link, link_settings, linked_topic, wait_topic
-from log_dirs import alter_log_dir
-from node import Node
-from records import batch
-from tiered import DirectoryStore, Reader, create, expected, fill, send, settings, wait_tiered
-from wire import eventually
+from support.disks import SYNCS, disk_cluster, disk_node
+from support.link_copies import SMALL, leader_of, now_ms, trim, wait_equal
+from support.links import WITHIN, create_link, link_settings, linked_topic, wait_topic
+from support.log_dirs import alter_log_dir
+from support.node import Node
+from support.records import batch
+from support.tiered import DirectoryStore, Reader, create, expected, fill, send, settings, wait_tiered
+from support.wire import eventually
 
 
 @contextlib.contextmanager

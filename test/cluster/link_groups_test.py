@@ -5,13 +5,13 @@ import struct
 import subprocess
 import time
 
-from group_members import PATIENT, ClassicMember, ConsumerMember, Outsider, StreamsMember, append, until_ready
-from links import LINK, WITHIN, any_node, create_link, target_cluster, target_node, wait_copied, wait_topic
-from logins import flags
-from node import MQ, Node
-from records import Client, batch, produce, produced
-from transactional import Producer, committed_offset
-from wire import eventually
+from support.group_members import PATIENT, ClassicMember, ConsumerMember, Outsider, StreamsMember, append, until_ready
+from support.links import LINK, WITHIN, any_node, create_link, target_cluster, target_node, wait_copied, wait_topic
+from support.logins import flags
+from support.node import MQ, Node
+from support.records import Client, batch, produce, produced
+from support.transactional import Producer, committed_offset
+from support.wire import eventually
 
 LOAD_IN_PROGRESS = 14
 

@@ -6,13 +6,14 @@ import struct
 import subprocess
 import time
 
-from certificates import Authority
-from group_members import only_topic
-from links import JAVA, WITHIN, KafkaNode, create_link, kafka_jars, linked_topic, target_cluster, target_node, wait_copied, wait_topic
-from node import free_port
-from records import Client, batch, produce, produced, string
-from transactional import Producer
-from wire import eventually, frame
+from support.certificates import Authority
+from support.group_members import only_topic
+from support.links import (JAVA, WITHIN, KafkaNode, create_link, kafka_jars, linked_topic, target_cluster, target_node, wait_copied,
+                           wait_topic)
+from support.node import free_port
+from support.records import Client, batch, produce, produced, string
+from support.transactional import Producer
+from support.wire import eventually, frame
 
 OLDEST = "2.8.2"
 SMALL = ["--set=shards=1", "--set=offsets.topic.num.partitions=1", "--set=group.initial.rebalance.delay.ms=0"]

@@ -5,9 +5,9 @@ import shutil
 import subprocess
 
 from link_kafka_copy import SMALL, assert_same
-from links import WITHIN, KafkaNode, create_link, linked_topic, target_node
-from node import ROOT
-from wire import eventually
+from support.links import WITHIN, KafkaNode, create_link, linked_topic, target_node
+from support.node import ROOT
+from support.wire import eventually
 
 SAMPLES = ROOT / "test/golden/kafka-data"
 SOUND = ["plain", "txn", "compact-1-before", "compact-2-cleaned", "compact-3-tombstones-gone", "delrec", "epochs", "replicas-node1"]

@@ -2,12 +2,12 @@
 import shutil
 import time
 
-from link_cutover_test import AUTHORIZER, FENCEABLE, SMALL, Interceptor, link, refused, rows, write
-from links import WITHIN, create_link, linked_topic, target_node, wait_copied, wait_topic
-from node import Node
-from proxy import with_versions
-from transactional import committed_offset
-from wire import eventually
+from support.link_cutover import AUTHORIZER, FENCEABLE, SMALL, Interceptor, link, refused, rows, write
+from support.links import WITHIN, create_link, linked_topic, target_node, wait_copied, wait_topic
+from support.node import Node
+from support.proxy import with_versions
+from support.transactional import committed_offset
+from support.wire import eventually
 
 FETCH, METADATA, OFFSET_FETCH, LIST_GROUPS, API_VERSIONS, DESCRIBE_ACLS = 1, 3, 9, 16, 18, 29
 

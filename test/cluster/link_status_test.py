@@ -4,14 +4,13 @@ import random
 import struct
 import time
 
-import openmetrics
-from browser import chromium, expect, open_console
-from console_test import expect_to_fit
-from group_members import ClassicMember, append, until_ready
-from links import WITHIN, create_link, linked_topic, target_cluster, target_node, wait_copied, wait_topic
-from node import Node
-from records import Client, batch, produce, produced
-from wire import eventually
+from support import openmetrics
+from support.browser import chromium, expect, expect_to_fit, open_console
+from support.group_members import ClassicMember, append, until_ready
+from support.links import WITHIN, create_link, linked_topic, target_cluster, target_node, wait_copied, wait_topic
+from support.node import Node
+from support.records import Client, batch, produce, produced
+from support.wire import eventually
 
 SMALL = ["--set=shards=2", "--set=offsets.topic.num.partitions=1", "--set=group.initial.rebalance.delay.ms=0", "--set=durability=page-cache"]
 GROUP = "<b>billing"

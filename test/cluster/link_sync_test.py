@@ -2,11 +2,11 @@
 import os
 import time
 
-from certificates import Authority, replace
-from links import LINK, WITHIN, create_link, linked_topic, target_node, wait_copied, wait_topic
-from logins import ADMIN, Issuer, SaslNode, flags, password_flags, property_flags
-from node import Node
-from wire import eventually
+from support.certificates import Authority, replace
+from support.links import LINK, WITHIN, create_link, linked_topic, target_node, wait_copied, wait_topic
+from support.logins import ADMIN, Issuer, SaslNode, flags, password_flags, property_flags
+from support.node import Node
+from support.wire import eventually
 
 AUTHORIZER = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS;User:admin"}
 

@@ -3,7 +3,7 @@ import json
 import pathlib
 import subprocess
 
-from node import MQ, Node
+from support.node import MQ, Node
 
 
 def mq_log(*arguments):

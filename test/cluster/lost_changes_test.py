@@ -1,11 +1,10 @@
 """A rebuilt quorum has lost a change of the metadata. The operator repeats it, and each test counts the records."""
-import tiered
-from drills_test import SMALL_SEGMENTS, get_back, kept, stop_all
-from node import Node
-from quorum import Quorum
-from restore_test import assert_has, cold_backup, produce, restore
-from retention_policy_test import QUICK, starts, wait_for_more_calls, wait_for_starts
-from wire import eventually
+from support import tiered
+from support.backups import SMALL_SEGMENTS, assert_has, cold_backup, get_back, kept, produce, restore, stop_all
+from support.node import Node
+from support.quorum import Quorum
+from support.retention import QUICK, starts, wait_for_more_calls, wait_for_starts
+from support.wire import eventually
 
 
 def roll_back(cluster, backup, down=()):

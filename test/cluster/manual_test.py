@@ -5,11 +5,11 @@ import subprocess
 import sys
 import tempfile
 
-from hosts import brokers_replicate, hosts_start
-from manual import code_blocks, guide
-from node import ROOT, Node
-from session import PACKAGED_CLUSTER, Cue, Step, brokers_run, has_records, is_shown, page_steps, readme_steps, run_session
-from shell import Shell
+from support.hosts import brokers_replicate, hosts_start
+from support.manual import code_blocks, guide
+from support.node import ROOT, Node
+from support.session import PACKAGED_CLUSTER, Cue, Step, brokers_run, has_records, is_shown, page_steps, readme_steps, run_session
+from support.shell import Shell
 
 
 def test_a_page_that_shows_something_else_fails():

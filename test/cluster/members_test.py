@@ -2,10 +2,10 @@
 import shutil
 import time
 
-from node import Node, free_port
-from quorum import Quorum
-from quorum_test import Load, check, quorum_rows
-from wire import eventually, read_metadata
+from support.node import Node, free_port
+from support.quorum import Quorum
+from support.replication import Load, check, quorum_rows
+from support.wire import eventually, read_metadata
 
 
 def restart_all(cluster):

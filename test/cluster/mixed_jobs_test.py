@@ -14,9 +14,9 @@ import random
 import signal
 import time
 
-from quorum import Quorum
-from shell import Shell
-from wire import eventually
+from support.quorum import Quorum
+from support.shell import Shell
+from support.wire import eventually
 
 TOPICS = {"one": 1, "three": 3, "seven": 7}
 SLOTS = [1, 3, 4, 4]  # of each worker

@@ -1,8 +1,8 @@
 """A node builds the modules that its roles select, and names them at the start."""
 import json
 
-from node import Node
-from quorum import Quorum
+from support.node import Node
+from support.quorum import Quorum
 
 
 def modules_of(node):

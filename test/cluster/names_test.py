@@ -3,7 +3,7 @@ import contextlib
 import socket
 import subprocess
 
-from quorum import Quorum
+from support.quorum import Quorum
 
 # Every name under .invalid takes longer than a connection's deadline, and yields 127.0.0.2 before 127.0.0.1.
 RESOLVER = r"""

@@ -8,15 +8,15 @@ import ssl
 import struct
 import time
 
-import storms
-from certificates import Authority
-from disks import SYNCS, disk_node
-from group_members import ClassicMember, Outsider, ShareAdmin, compact, until_ready
-from many_shards import Consumer, append, create_with_records
-from node import Node, free_port
-from records import Client, batch, produce, string
-from transactional import Producer, committed_offset
-from wire import eventually, frame
+from support import storms
+from support.certificates import Authority
+from support.disks import SYNCS, disk_node
+from support.group_members import ClassicMember, Outsider, ShareAdmin, compact, until_ready
+from support.many_shards import Consumer, append, create_with_records
+from support.node import Node, free_port
+from support.records import Client, batch, produce, string
+from support.transactional import Producer, committed_offset
+from support.wire import eventually, frame
 
 SMALL = ["--set=client.state.max.bytes=2097152", "--set=durability=page-cache", "--set=shards=2", "--set=group.initial.rebalance.delay.ms=0",
          "--set=offsets.topic.num.partitions=2", "--set=transaction.state.log.num.partitions=2"]

@@ -4,11 +4,10 @@ import struct
 import subprocess
 import sys
 
-from many_shards import Consumer
-from quorum import Quorum
-from quorum_test import Load, check, quorum_rows
-from replicas_test import send
-from wire import eventually
+from support.many_shards import Consumer
+from support.quorum import Quorum
+from support.replication import Load, check, quorum_rows, send
+from support.wire import eventually
 
 QUICK = ["--set", "broker.session.timeout.ms=1500", "--set", "replica.lag.time.max.ms=2000"]
 

@@ -3,13 +3,13 @@ import concurrent.futures
 import os
 import struct
 
-import tiered
-from api import with_api
-from held_store import node_with_held_store
-from node import Node
-from records import Client, batch, keyed, string
-from tiered import NOT_LEADER
-from wire import eventually
+from support import tiered
+from support.api import with_api
+from support.held_store import node_with_held_store
+from support.node import Node
+from support.records import Client, batch, keyed, string
+from support.tiered import NOT_LEADER
+from support.wire import eventually
 
 NO_SESSION, NEW_SESSION = -1, 0
 CORRUPT = 2

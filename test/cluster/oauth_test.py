@@ -2,8 +2,8 @@
 import hmac
 import time
 
-from logins import ADMIN, SASL_AUTHENTICATION_FAILED, Issuer, SaslNode, encoded, openssl, property_flags
-from wire import eventually
+from support.logins import ADMIN, SASL_AUTHENTICATION_FAILED, Issuer, SaslNode, encoded, openssl, property_flags
+from support.wire import eventually
 
 
 def refusal(node, token, **options):

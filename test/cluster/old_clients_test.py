@@ -1,11 +1,11 @@
 """The versions of requests that Kafka 3.9 serves and Kafka 4 does not."""
 import struct
 
-from group_members import Outsider, until_ready
-from node import Node
-from records import Client, string
-from transactional import committed_offset
-from wire import eventually, frame
+from support.group_members import Outsider, until_ready
+from support.node import Node
+from support.records import Client, string
+from support.transactional import committed_offset
+from support.wire import eventually, frame
 
 ONE = struct.pack(">i", 1)
 PARTITION = ONE + string("t") + ONE + bytes(4)

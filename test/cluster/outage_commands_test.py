@@ -1,8 +1,8 @@
 """Commands show what they know while a leader cannot tell an offset."""
 import json
 
-from quorum import Quorum
-from wire import eventually
+from support.quorum import Quorum
+from support.wire import eventually
 
 
 def test_a_new_leader_without_its_end_offset():

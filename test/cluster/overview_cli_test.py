@@ -1,10 +1,10 @@
 """The commands that show all groups or clients, the live log level, and what `mq consume` says about records that it leaves out."""
 import json
 
-from api_users import cluster_with_users, connect, login_of
-from node import Node
-from proxy import Proxy, Session
-from workflows_test import SMALL, begin, rows, run
+from support.api_users import cluster_with_users, connect, login_of
+from support.node import Node
+from support.proxy import Proxy, Session
+from support.workflows import SMALL, begin, rows, run
 
 
 def test_the_lag_of_all_groups_and_the_log_level():

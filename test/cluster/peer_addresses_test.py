@@ -1,17 +1,11 @@
 """Brokers without a vote connect to each other only on demand, and must still know each other's address."""
 import shutil
 
-from health_test import frozen
-from node import MQ, Node, free_port
-from quorum import Quorum
-from wire import eventually
-
-
-def check_replication(cluster):
-    cluster.create("t", partitions=2, replicas=2, min_insync_replicas=2)
-    cluster.wait_in_sync("t", replicas=2)
-    for partition in "01":
-        cluster.mq("produce", "t", "-p", partition, input="copied\n")
+from support.health import frozen
+from support.node import MQ, Node
+from support.quorum import Quorum
+from support.replication import check_replication, move_a_broker
+from support.wire import eventually
 
 
 def test_a_copy_of_a_broker_does_not_take_over_its_address():
@@ -25,17 +19,6 @@ def test_a_copy_of_a_broker_does_not_take_over_its_address():
             copy.peer_host = "localhost"  # a broker with a host name has a reason to greet the others
             copy.spawn()
             assert eventually(lambda: "quorum-awaited" in copy.log(), 30), copy.log()
-        check_replication(cluster)
-
-
-def move_a_broker(binary):
-    """The cluster runs `binary`. One broker returns at another address, with the binary under test."""
-    with Quorum(1, brokers=2, prepare=lambda _, node: setattr(node, "binary", binary)) as cluster:
-        cluster.create("earlier", replicas=2)
-        cluster.wait_in_sync("earlier", replicas=2)
-        cluster[2].stop()
-        cluster[2].binary, cluster[2].peer_port = MQ, free_port()
-        cluster[2].start()
         check_replication(cluster)
 
 

@@ -10,23 +10,14 @@ import threading
 import time
 import unittest
 
-from compaction_test import COMPACTED, QUICK, put
-from node import MQ, Node
-from pipeline_test import lines, summary
-from quorum import Quorum
-from records import Client
-from storage_test import SmallDisk
-from transactional import Producer, settled
-from wire import Raw, eventually
-
-
-@contextlib.contextmanager
-def running(address, *words, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE):
-    with subprocess.Popen([MQ, *words, "-b", address], stdin=stdin, stdout=stdout, stderr=subprocess.PIPE, text=True) as process:
-        try:
-            yield process
-        finally:
-            process.kill()
+from support.compacted import COMPACTED, QUICK, put
+from support.disk_troubles import SmallDisk
+from support.node import MQ, Node
+from support.pipes import lines, running, summary
+from support.quorum import Quorum
+from support.records import Client
+from support.transactional import Producer, settled
+from support.wire import Raw, eventually
 
 
 def test_the_end_is_reached_behind_markers_aborted_open_and_compacted_records():

@@ -2,30 +2,19 @@
 import base64
 import json
 import random
-import re
 import signal
 import subprocess
 import tempfile
 import threading
 import time
 
-from node import MQ, Node, free_port
-from wire import eventually
-
-
-def summary(result):
-    """Counts of the line on stderr: read, acknowledged, failed."""
-    found = re.search(r"read (\d+), acknowledged (\d+), failed (\d+)", result.stderr)
-    assert found, result.stderr
-    return tuple(map(int, found.groups()))
+from support.node import MQ, Node, free_port
+from support.pipes import lines, summary
+from support.wire import eventually
 
 
 def produce_to(address, *arguments, input, timeout=60):
     return subprocess.run([MQ, "produce", *arguments, "-b", address], input=input, capture_output=True, text=True, timeout=timeout)
-
-
-def lines(count):
-    return "".join(f"{i}\n" for i in range(count))
 
 
 def test_what_cannot_be_delivered_is_told_by_the_exit_code():

@@ -3,9 +3,9 @@ import random
 import struct
 import time
 
-from node import Node
-from records import Client, batch, batches, produce, produced, string
-from wire import eventually, fetch_request
+from support.node import Node
+from support.records import Client, batch, batches, produce, produced, string
+from support.wire import eventually, fetch_request
 
 PARTITIONS = 10
 KB = 1000

@@ -5,10 +5,10 @@ import pathlib
 import shlex
 import shutil
 
-from manual import code_blocks, guide
-from node import MQ, ROOT, Node
-from plugins import FAULTY, SDK, SHIPPED, changed, compiled, directory, loading, run
-from wire import eventually
+from support.manual import code_blocks, guide
+from support.node import MQ, ROOT, Node
+from support.plugins import FAULTY, SDK, SHIPPED, changed, compiled, directory, loading, run
+from support.wire import eventually
 
 OFTEN = ("--set", "log.retention.check.interval.ms=100")
 

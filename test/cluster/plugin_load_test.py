@@ -5,8 +5,8 @@ import shutil
 import struct
 import unittest
 
-from node import MQ, Node
-from plugins import FAULTY, SHIPPED, changed, compiled, directory, loading, run
+from support.node import MQ, Node
+from support.plugins import FAULTY, SHIPPED, changed, compiled, directory, loading, run
 
 NOTE = struct.pack("=III4s", 3, 4, 1, b"mq")
 

@@ -1,13 +1,13 @@
 """Where commands start, what they commit and how groups are moved: no record is left out without a word."""
 import json
 
-from api import api_cluster, api_node
-from group_cli_test import end, lines, member
-from logins import flags
-from node import Node
-from shell import Shell, Terminal
-from transactional import Producer, settled
-from wire import eventually
+from support.api import api_cluster, api_node
+from support.consumers import end, lines, member
+from support.logins import flags
+from support.node import Node
+from support.shell import Shell, Terminal
+from support.transactional import Producer, settled
+from support.wire import eventually
 
 QUICK = flags({"group.initial.rebalance.delay.ms": 0, "offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1})
 PROTOCOLS = "classic", "consumer"

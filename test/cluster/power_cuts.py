@@ -21,14 +21,12 @@ import unittest
 import urllib.request
 
 import crash
-import openmetrics
-from node import ROOT, Node, free_port
 from power_loads import SHAPES, WAIT_SECONDS, Consumer, Producer
-from records import Client
-from wire import eventually
-
-sys.path.append(str(ROOT / "perf"))
-import volumes
+from support import openmetrics
+from support.bench import volumes
+from support.node import Node, free_port
+from support.records import Client
+from support.wire import eventually
 
 # The topics that each load writes. Most run alone, because the flushes of one load would hide a missing flush of another.
 LOADS = {name: [name] for name in SHAPES} | {"mixed": ["lone", "keyed", "busy"]}

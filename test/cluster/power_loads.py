@@ -6,8 +6,8 @@ import struct
 import time
 
 import crash
-from records import Client, batches, keyed, string
-from wire import frame
+from support.records import Client, batches, keyed, string
+from support.wire import frame
 
 WAIT_SECONDS = 120
 NOT_LEADER_OR_FOLLOWER, REQUEST_TIMED_OUT = 6, 7  # a node that gets too little CPU time may answer with these

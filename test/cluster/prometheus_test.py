@@ -9,11 +9,11 @@ import subprocess
 import urllib.parse
 import urllib.request
 
-from api import api_cluster
-from manual import guide
-from node import ROOT, free_port
-from traffic import send
-from wire import eventually
+from support.api import api_cluster
+from support.manual import guide
+from support.node import ROOT, free_port
+from support.traffic import send
+from support.wire import eventually
 
 RULES = ROOT / "etc/monitoring/alerts.yml"
 DASHBOARD = json.loads((ROOT / "etc/monitoring/grafana.json").read_text())

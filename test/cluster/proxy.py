@@ -4,8 +4,8 @@ import socketserver
 import struct
 import threading
 
-from node import free_port
-from wire import Raw
+from support.node import free_port
+from support.wire import Raw
 
 
 class Session(socketserver.StreamRequestHandler):

@@ -10,8 +10,8 @@ Leaders stay where a test has put them, unless it passes leaders_return=True for
 """
 import contextlib
 
-from node import Node
-from wire import eventually, read_metadata
+from support.node import Node
+from support.wire import eventually, read_metadata
 
 
 class Quorum:

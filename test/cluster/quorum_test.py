@@ -1,6 +1,5 @@
 """A cluster of real processes: it begins, replicates, and goes on when a node dies, is wiped, is added or restarted."""
 import concurrent.futures
-import contextlib
 import errno
 import json
 import re
@@ -8,58 +7,12 @@ import shutil
 import signal
 import socket
 import subprocess
-import threading
 import time
 
-from node import MQ, Node
-from quorum import Quorum
-from wire import eventually, read_metadata
-
-
-class Load:
-    """Numbered lines by one `mq produce`, acks=all; what was not acknowledged at the end is an error."""
-
-    def __init__(self, cluster, topic, per_second=200, flags=()):
-        self.cluster, self.topic, self.sent, self.stopping = cluster, topic, 0, False
-        self.process = subprocess.Popen([MQ, "produce", topic, "-b", cluster.brokers, "-X", "acks=all", "-X", "enable.idempotence=true",
-                                         "-X", "linger.ms=5", *flags], stdin=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-        self.thread = threading.Thread(target=self.run, args=(per_second,), daemon=True)
-        self.thread.start()
-
-    def run(self, per_second):
-        try:
-            while not self.stopping:
-                self.process.stdin.write(f"{self.sent:08d}\n")
-                self.process.stdin.flush()
-                self.sent += 1
-                time.sleep(1 / per_second)
-        except BrokenPipeError:
-            pass
-
-    def end(self, within=60):
-        self.stopping = True
-        self.thread.join(10)
-        with contextlib.suppress(BrokenPipeError):  # it has ended, and says why
-            self.process.stdin.close()
-        error = self.process.stderr.read()
-        code = self.process.wait(within)
-        assert code == 0, f"produce ended with {code}:\n{error}\n{self.cluster.logs()}"
-        return self.sent
-
-
-def read_all(cluster, topic):
-    return cluster.mq("consume", topic, "-e", timeout=60).stdout.split()
-
-
-def check(cluster, topic, count):
-    lines = sorted(read_all(cluster, topic))
-    wanted = [f"{n:08d}" for n in range(count)]
-    if lines != wanted:
-        lost = sorted(set(wanted) - set(lines))
-        time.sleep(2)
-        again = read_all(cluster, topic)
-        raise AssertionError(f"{len(lines)} lines of {count}, {len(lost)} lost ({lost[:3]}..{lost[-3:]}), {len(lines) - len(set(lines))} doubled; "
-                             f"2 s later {len(set(wanted) - set(again))} lost\n{cluster.logs()}")
+from support.node import MQ, Node
+from support.quorum import Quorum
+from support.replication import Load, check, quorum_rows, read_all
+from support.wire import eventually, read_metadata
 
 
 def test_begins_and_replicates():
@@ -336,13 +289,6 @@ def test_votes_come_and_go():
         cluster.mq("cluster", "leave", str(leader), "--yes")
         assert role(leader) == "observer"
         assert cluster.mq("cluster", "join", "9", check=False).returncode == 5
-
-
-def quorum_rows(cluster):
-    """The leader, and node -> role, as the brokers tell it."""
-    lines = cluster.mq("cluster", "quorum").stdout.splitlines()
-    rows = [line.split() for line in lines[2:]]
-    return int(re.match(r"leader (-?\d+)", lines[0]).group(1)), {int(row[0]): row[1] for row in rows}
 
 
 def test_controllers_of_their_own():

@@ -3,9 +3,9 @@ import json
 import struct
 import time
 
-from logins import Client, SaslNode, flags, string
-from node import Node
-from wire import read_metadata
+from support.logins import Client, SaslNode, flags, string
+from support.node import Node
+from support.wire import read_metadata
 
 THROTTLING_QUOTA_EXCEEDED = 89
 SHORT_WINDOW = {"quota.window.num": 2}  # a client may use one second's worth at once

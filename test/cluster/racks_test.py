@@ -2,8 +2,8 @@
 import json
 import signal
 
-from quorum import Quorum
-from wire import eventually
+from support.quorum import Quorum
+from support.wire import eventually
 
 RACKS = {1: "a", 2: "b", 3: "c", 4: "a"}
 

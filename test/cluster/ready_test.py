@@ -2,10 +2,10 @@
 import shutil
 import subprocess
 
-from node import Node, free_port
-from quorum import Quorum
-from shell import Shell
-from wire import eventually
+from support.node import Node, free_port
+from support.quorum import Quorum
+from support.shell import Shell
+from support.wire import eventually
 
 # moved.invalid has an address where nothing listens, and other names of that domain are unknown.
 STALE_RESOLVER = r"""

@@ -3,10 +3,10 @@ import contextlib
 import select
 import subprocess
 
-from group_cli_test import QUICK, committed, described, exists, lines, numbers
-from node import Node
-from pipe_faults_test import running
-from wire import eventually
+from support.consumers import QUICK, committed, described, exists, lines, numbers
+from support.node import Node
+from support.pipes import running
+from support.wire import eventually
 
 PROTOCOLS = {"eager": ("-X", "heartbeat.interval.ms=100"),
              "cooperative": ("-X", "heartbeat.interval.ms=100", "-X", "partition.assignment.strategy=cooperative-sticky"),

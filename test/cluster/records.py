@@ -4,7 +4,7 @@ import ctypes.util
 import gzip
 import struct
 
-from wire import Raw, frame
+from support.wire import Raw, frame
 
 _isal = ctypes.CDLL(ctypes.util.find_library("isal") or "libisal.so.2")
 _isal.crc32_iscsi.restype = ctypes.c_uint32

@@ -1,6 +1,5 @@
 """Replicas of real processes: damaged, throttled, paused, read by rack; and what the cluster tells of it."""
 import contextlib
-import json
 import os
 import pathlib
 import random
@@ -12,31 +11,18 @@ import time
 import unittest
 import urllib.request
 
-import openmetrics
-import records
-from node import Node, free_port
-from quorum import Quorum
-from quorum_test import Load, check, quorum_rows, read_all
-from wire import eventually, frame
+from support import openmetrics, records
+from support.node import Node
+from support.quorum import Quorum
+from support.replication import Load, busiest, check, quorum_rows, read_all, send, watched
+from support.wire import eventually, frame
 
 NOT_ENOUGH_REPLICAS = 19
-
-
-def watched(number, node):
-    node.http = f"127.0.0.1:{free_port()}"
-    node.arguments += ["--http-listen", node.http, "--set", f"broker.rack=rack{number}", "--set", f"shards={1 + number % 3}"]
 
 
 def metric(node, name):
     with urllib.request.urlopen(f"http://{node.http}/metrics", timeout=10) as answer:
         return openmetrics.total(openmetrics.parse(answer.read().decode()), name)
-
-
-def send(node, topic, value, acks=-1, partition=0, timeout=10):
-    """One record to one broker, without a retry: the error code."""
-    with records.Client(node.port, timeout, node.host) as client:
-        client.send(records.produce(topic, partition, records.batch([value], int(time.time() * 1000)), acks, 1))
-        return records.produced(client.receive())[1]
 
 
 def segment(node):
@@ -288,10 +274,6 @@ def test_a_controller_that_was_paused_blames_nobody():
         cluster[1].process.send_signal(signal.SIGCONT)
         cluster.create("t", replicas=2)
         assert cluster.events("fenced") == ""
-
-
-def busiest(cluster):
-    return [json.loads(line) for line in cluster.mq("leader", "hot", "-J").stdout.splitlines()]
 
 
 def test_a_consumer_reads_in_its_rack_and_nobody_is_sent_to_a_dead_replica():  # B77

@@ -5,45 +5,17 @@ import signal
 import struct
 import time
 
-from health_test import freeze, frozen
-from quorum import Quorum
-from session import PACKAGED_CLUSTER, Cue, has_records, on_packaged_node, page_steps, run_session
-from wire import eventually
-
-QUICK = ("--set", "broker.session.timeout.ms=2000")
-
-
-def produce(cluster, first, last, topic="t"):
-    cluster.mq("produce", topic, input="".join(f"{n}\n" for n in range(first, last)))
-
-
-def assert_has(cluster, count, topic="t"):
-    assert sorted(map(int, cluster.mq("consume", topic, "-e").stdout.split())) == list(range(count)), cluster.logs()
+from support.backups import QUICK, assert_has, cold_backup, kill_all, produce, restore
+from support.health import freeze, frozen
+from support.quorum import Quorum
+from support.session import PACKAGED_CLUSTER, Cue, has_records, on_packaged_node, page_steps, run_session
+from support.wire import eventually
 
 
 def snapshot(node):
     """A copy of the directory at one moment, while the node runs."""
     with frozen(node):
         return shutil.copytree(node.data, node.base / "backup")
-
-
-def cold_backup(cluster, number):
-    cluster[number].stop()
-    backup = shutil.copytree(cluster[number].data, cluster[number].base / "backup")
-    cluster.start()
-    return backup
-
-
-def restore(node, backup):
-    shutil.rmtree(node.data)
-    shutil.copytree(backup, node.data)
-
-
-def kill_all(cluster):
-    for node in cluster.nodes.values():
-        node.process.kill()
-    for node in cluster.nodes.values():
-        node.process.wait(10)
 
 
 def test_a_restarted_replica_is_shown_in_sync_only_when_it_can_lead():

@@ -7,7 +7,7 @@ import random
 import struct
 import subprocess
 
-from node import MQ, Node
+from support.node import MQ, Node
 
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 RECORDS = 1_000_000

@@ -7,10 +7,10 @@ import struct
 import subprocess
 import time
 
-from logins import (ADMIN, ILLEGAL_SASL_STATE, MECHANISMS, SASL_AUTHENTICATION_FAILED, UNSUPPORTED_SASL_MECHANISM, SaslNode,
-                    password_flags)
-from plugins import compiled
-from wire import eventually, frame, metadata_request
+from support.logins import (ADMIN, ILLEGAL_SASL_STATE, MECHANISMS, SASL_AUTHENTICATION_FAILED, UNSUPPORTED_SASL_MECHANISM, SaslNode,
+                            password_flags)
+from support.plugins import compiled
+from support.wire import eventually, frame, metadata_request
 
 
 def outcome(node, login):

@@ -9,14 +9,14 @@ import subprocess
 import time
 import unittest
 
-from node import MQ
-from quorum import Quorum
-from records import batch, keyed
-from s3 import Bucket
-from tier_s3_test import TIERED, digest, flags, has_stored, is_only_remote
-from tiered import send
-from transactional import Producer
-from wire import eventually
+from support.node import MQ
+from support.quorum import Quorum
+from support.records import batch, keyed
+from support.s3 import Bucket
+from support.tier_s3 import TIERED, digest, flags, has_stored, is_only_remote
+from support.tiered import send
+from support.transactional import Producer
+from support.wire import eventually
 
 TOPICS = {"aged": [], "table": ["-c", "cleanup.policy=compact", "-c", "min.cleanable.dirty.ratio=0"], "ledger": []}
 KEYS = 50

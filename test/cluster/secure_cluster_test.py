@@ -9,13 +9,13 @@ import re
 import stat
 import sys
 
-from node import MQ, free_port
-from quorum import Quorum
-from quorum_test import Load
-from secure_cluster import SecureCluster, Writer
-from session import Cue, brokers_run, has_records, page_steps, run_session
-from shell import Shell
-from wire import eventually
+from support.node import MQ, free_port
+from support.quorum import Quorum
+from support.replication import Load
+from support.secure_cluster import SecureCluster, Writer
+from support.session import Cue, brokers_run, has_records, page_steps, run_session
+from support.shell import Shell
+from support.wire import eventually
 
 # The shell lines of one kind of client: produce(user, topic) reads stdin, and consume(user, topic, count) prints, in the user's group.
 Client = collections.namedtuple("Client", "name produce consume")

@@ -11,8 +11,8 @@ import threading
 import time
 import unittest
 
-from node import MQ, Node, free_port
-from wire import Raw, eventually, fetch_request, metadata_request
+from support.node import MQ, Node, free_port
+from support.wire import Raw, eventually, fetch_request, metadata_request
 
 
 def serve(*arguments, timeout=20, environment=None):

@@ -13,14 +13,14 @@ import struct
 import sys
 import time
 
-from group_members import ShareAdmin, StreamsMember
-from node import MQ, Node
-from quorum import Quorum
-from records import Client, keyed, keyed_records, produce, produced, string
-from transactional import Producer, committed_offset
-from wire import eventually
+from support.group_members import ShareAdmin, StreamsMember
+from support.node import Node
+from support.quorum import Quorum
+from support.records import Client, keyed, keyed_records, produce, produced, string
+from support.settings import BROKER, GROUP, TOPIC, alter, flags, is_sanitized
+from support.transactional import Producer, committed_offset
+from support.wire import eventually
 
-TOPIC, BROKER, GROUP = 2, 4, 32
 INT_MAX, LONG_MAX = 2**31 - 1, 2**63 - 1
 TYPE_RANGES = {3: (-2**31, INT_MAX), 4: (-2**15, 2**15 - 1), 5: (-2**63, LONG_MAX),
                6: (-sys.float_info.max, sys.float_info.max)}  # by the type in DescribeConfigs
@@ -47,19 +47,6 @@ def describe(client, kind, name):
     assert error == 0, (error, message)
     rows = [(text(), text(), take("bbbib"), text()) for _ in range(take("i"))]
     return {setting: (value, type_) for setting, value, type_, _ in rows}
-
-
-def alter(client, kind, name, settings, validate_only=False):
-    """IncrementalAlterConfigs. Returns the error message, which is empty on success."""
-    body = struct.pack(">ib", 1, kind) + string(name) + struct.pack(">i", len(settings))
-    body += b"".join(string(key) + b"\0" + string(str(value)) for key, value in settings.items())
-    answer = client.ask(44, 0, body + bytes([validate_only]))
-    error, length = struct.unpack_from(">hh", answer, 8)
-    return f"error {error}: {answer[12:12 + max(length, 0)].decode()}" if error else ""
-
-
-def flags(settings):
-    return [f"--set={name}={value}" for name, value in settings.items()]
 
 
 def boundaries(described, complaints):
@@ -104,11 +91,6 @@ def under_quota(node):
     memory = [] if is_sanitized() else [f"--data={4 << 30}"]
     files = min(8192, resource.getrlimit(resource.RLIMIT_NOFILE)[1])
     node.prefix = ["prlimit", f"--fsize={16 << 20}", f"--nofile={files}", *memory]
-
-
-@functools.cache
-def is_sanitized():
-    return re.search(rb"__[at]san_init", pathlib.Path(MQ).read_bytes()) is not None
 
 
 def assert_idle(node):

@@ -6,15 +6,15 @@ import socket
 import struct
 import time
 
-import tiered
-from many_shards import Consumer, append, create_with_records, wake_ups, wake_ups_per_record
-from node import Node, free_port
-from quorum import Quorum
-from records import Client, batch, produce, produced, string
-from share_test import Worker
-from tiered import metric, settings
-from transactional import Producer
-from wire import eventually, frame
+from support import tiered
+from support.many_shards import Consumer, append, create_with_records, wake_ups, wake_ups_per_record
+from support.node import Node, free_port
+from support.quorum import Quorum
+from support.records import Client, batch, produce, produced, string
+from support.share_groups import Worker
+from support.tiered import metric, settings
+from support.transactional import Producer
+from support.wire import eventually, frame
 
 SMALL = batch([b"x"], 1000)
 

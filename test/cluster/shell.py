@@ -10,7 +10,7 @@ import tempfile
 import termios
 import time
 
-from node import MQ
+from support.node import MQ
 
 
 class Shell:

@@ -9,9 +9,9 @@ import struct
 import sys
 import time
 
-import storms
-from quorum import Quorum
-from records import Client, string
+from support import storms
+from support.quorum import Quorum
+from support.records import Client, string
 
 RECORDS = 300
 EXPIRY = {"producer.id.expiration.ms": 60000, "producer.id.expiration.check.interval.ms": 10000, "offsets.retention.minutes": 1,

@@ -3,14 +3,14 @@ import os
 import pathlib
 import random
 import subprocess
-import tempfile
 import threading
 import time
 import unittest
 
-from node import Node
-from records import Client, batch, batches, produce, produced
-from wire import eventually
+from support.disk_troubles import SmallDisk
+from support.node import Node
+from support.records import Client, batch, batches, produce, produced
+from support.wire import eventually
 
 STORAGE_ERROR = 56
 CORRUPT = 2
@@ -42,22 +42,6 @@ def read_values(client, topic, partition=0, offset=None):
             values += records[max(0, at - base):]
             at = base + len(records)
     return values
-
-
-class SmallDisk:
-    """A file system of its own of so many MB; None where it may not be mounted."""
-
-    def __init__(self, megabytes):
-        self.path = tempfile.mkdtemp(prefix="mq-disk-")
-        self.mounted = subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={megabytes}m", "tmpfs", self.path], capture_output=True).returncode == 0
-
-    def __enter__(self):
-        return self.path if self.mounted else None
-
-    def __exit__(self, *_):
-        if self.mounted:
-            subprocess.run(["umount", "-l", self.path], check=True)
-        os.rmdir(self.path)
 
 
 def test_a_full_disk_refuses_writes_serves_reads_restarts_and_recovers():

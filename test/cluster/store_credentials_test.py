@@ -8,9 +8,9 @@ import tempfile
 import time
 import urllib.parse
 
-from s3 import ISOLATED, Response, Server, error
-from store_host import REFUSED, TRY_AGAIN, Store, StoreError, fails
-from wire import eventually
+from support.s3 import ISOLATED, Response, Server, error
+from support.store_host import REFUSED, TRY_AGAIN, Store, StoreError, fails
+from support.wire import eventually
 
 
 class Cloud(contextlib.ExitStack):

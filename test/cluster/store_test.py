@@ -9,8 +9,8 @@ import subprocess
 import tempfile
 import time
 
-from s3 import CUT, SLOW_DOWN, Bucket, Response, Server, error, http_date
-from store_host import NOT_FOUND, REFUSED, TRY_AGAIN, Store, fails
+from support.s3 import CUT, SLOW_DOWN, Bucket, Response, Server, error, http_date
+from support.store_host import NOT_FOUND, REFUSED, TRY_AGAIN, Store, fails
 
 DATA = random.Random(1).randbytes(2_500_000)
 

@@ -8,7 +8,7 @@ import subprocess
 import sys
 import unittest
 
-from node import ROOT, Node
+from support.node import ROOT, Node
 
 KILL, ALLOW, ERRNO = 0x80000000, 0x7FFF0000, 0x50000  # libseccomp's actions; with ERRNO + 0, a call succeeds and does nothing
 

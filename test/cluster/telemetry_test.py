@@ -1,8 +1,8 @@
 """Client telemetry, from a subscription to the places that show the metrics."""
-import openmetrics
-from api_users import api_of, cluster_with_users, connect
-from reporter import Reporter, metric
-from wire import eventually
+from support import openmetrics
+from support.api_users import api_of, cluster_with_users, connect
+from support.reporter import Reporter, metric
+from support.wire import eventually
 
 INVALID_RECORD, THROTTLING_QUOTA_EXCEEDED, UNKNOWN_SUBSCRIPTION_ID = 87, 89, 117
 

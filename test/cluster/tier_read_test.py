@@ -4,12 +4,12 @@ import contextlib
 import random
 import shutil
 
-from node import Node, free_port
-from records import batch
-from tiered import (LOCAL, NOT_LEADER, OUT_OF_RANGE, STORAGE_ERROR, TIERED, TIMED_OUT, WITHIN, DirectoryStore, Reader, create, expected,
-                    fill, metric, rows, send, settings, wait_tiered)
-from transactional import Producer
-from wire import eventually
+from support.node import Node, free_port
+from support.records import batch
+from support.tiered import (LOCAL, NOT_LEADER, OUT_OF_RANGE, STORAGE_ERROR, TIERED, TIMED_OUT, WITHIN, DirectoryStore, Reader, create,
+                            expected, fill, metric, rows, send, settings, wait_tiered)
+from support.transactional import Producer
+from support.wire import eventually
 
 TWINS = ("tiered", "local")
 

@@ -1,34 +1,17 @@
 """mq tier restore: a new cluster gets topics, settings, ACLs and group offsets from the directory store alone."""
-import contextlib
 import json
 import shutil
 import time
 
-from node import Node
-from quorum import Quorum
-from records import Client, batch
-from tiered import LOCAL, TIERED, WITHIN, DirectoryStore, Reader, create, expected, fill, rows, send, settings, wait_tiered
-from transactional import Producer, visible
-from wire import eventually
+from support.node import Node
+from support.quorum import Quorum
+from support.records import Client, batch
+from support.tier_restores import lost_cluster, restore
+from support.tiered import LOCAL, TIERED, WITHIN, DirectoryStore, Reader, create, expected, fill, rows, send, settings, wait_tiered
+from support.transactional import Producer, visible
+from support.wire import eventually
 
 AUTHORIZER = settings(authorizer_class_name="org.apache.kafka.metadata.authorizer.StandardAuthorizer", super_users="User:ANONYMOUS")
-
-
-@contextlib.contextmanager
-def lost_cluster(store, *arguments):
-    """A node with the tiered topic t. At the end it stops, which writes its last copies, and its disk is erased."""
-    with Node(*store.arguments, *arguments) as node:
-        create(node, "t", **TIERED)
-        fill(node, "t", 0, 300)
-        node.tiered_end = wait_tiered(node, "t")[0]["tieredEnd"]
-        yield node
-        assert node.stop() == 0
-
-
-def restore(node, *words, code=0):
-    result = node.mq("tier", "restore", *words, "--yes", check=False)
-    assert result.returncode == code, (result.returncode, result.stderr, node.log())
-    return result.stderr
 
 
 def topics(node):

@@ -4,13 +4,12 @@ import os
 import shutil
 import signal
 
-import tiered
-from drills_test import stop_all
-from node import Node
-from quorum import Quorum
-from restore_test import cold_backup, restore
-from tier_test import conditions
-from wire import eventually
+from support import tiered
+from support.backups import cold_backup, restore, stop_all
+from support.node import Node
+from support.quorum import Quorum
+from support.tier_topics import conditions
+from support.wire import eventually
 
 
 def upload(node, topic, count=1):

@@ -4,31 +4,17 @@ import dataclasses
 import hashlib
 import json
 import shutil
-import struct
 import subprocess
-import sys
 import time
 
-import records
-from health_test import by_name, health, metric, with_http
-from node import MQ, ROOT, Node
-from quorum import Quorum
-from s3 import CUT, SLOW_DOWN, Bucket, Response, error
-from tiered import STORAGE_ERROR, send
-from wire import eventually, frame
-
-EARLIEST, LATEST, EARLIEST_LOCAL = -2, -1, -4
-QUICK = {"remote.log.manager.task.interval.ms": 100, "remote.log.manager.task.retry.backoff.ms": 50,
-         "remote.log.manager.task.retry.backoff.max.ms": 500, "remote.log.sweep.interval.ms": 2000,
-         "remote.log.metadata.backup.interval.ms": 300, "log.retention.check.interval.ms": 200, "offsets.topic.num.partitions": 1,
-         "group.initial.rebalance.delay.ms": 0}
-# Every record leaves the local disk soon, the last ones too.
-TIERED = ["-c", "remote.storage.enable=true", "-c", "local.retention.ms=1000", "-c", "internal.segment.bytes=100000"]
-
-
-def flags(bucket, **settings):
-    values = QUICK | {"remote.log.storage.url": bucket.url} | {name.replace("_", "."): value for name, value in settings.items()}
-    return [f"--set={name}={value}" for name, value in values.items()]
+from support import records
+from support.health import by_name, health, metric, with_http
+from support.node import MQ, Node
+from support.quorum import Quorum
+from support.s3 import CUT, SLOW_DOWN, Bucket, Response, error
+from support.tier_s3 import EARLIEST, EARLIEST_LOCAL, LATEST, TIERED, digest, flags, has_stored, is_only_remote, offset
+from support.tiered import STORAGE_ERROR, send
+from support.wire import eventually
 
 
 def node_on(bucket, environment=None, **settings):
@@ -37,20 +23,6 @@ def node_on(bucket, environment=None, **settings):
 
 def lines(count, name="line"):
     return "".join(f"{name} {number} {hashlib.sha512(str(number).encode()).hexdigest()}\n" for number in range(count))
-
-
-def offset(node, topic, which, partition=0):
-    """By ListOffsets v9, which knows the offsets of tiered storage. None after an error."""
-    name = bytes([len(topic) + 1]) + topic.encode()
-    with records.Client(node.port) as client:
-        client.send(frame(2, 9, struct.pack(">ibb", -1, 0, 2) + name + struct.pack(">biiq3x", 2, partition, -1, which), flexible=True))
-        code, _, found = struct.unpack_from(">hqq", client.receive(), 10 + len(name) + 5)
-    return None if code else found
-
-
-def is_only_remote(node, topic, partition=0):
-    end = offset(node, topic, LATEST, partition)
-    return bool(end) and offset(node, topic, EARLIEST_LOCAL, partition) == end
 
 
 def fill(node, topic, text, wait=True):
@@ -76,19 +48,13 @@ def assert_no_orphans(node):
 # --- a cluster is lost
 
 
-def digest(rows):
-    """Of lines with a partition, an offset and a value."""
-    return len(rows), hashlib.sha256("\n".join(sorted(rows)).encode()).hexdigest()
-
-
 def read_with_librdkafka(brokers, _count=None):
     command = ["kcat", "-C", "-b", brokers, "-t", "orders", "-e", "-q", "-X", "check.crcs=true", "-f", r"%p %o %s\n"]
     return subprocess.run(command, capture_output=True, text=True, check=True, timeout=180).stdout.splitlines()
 
 
 def read_with_java(brokers, count):
-    sys.path.insert(0, str(ROOT / "perf/kafka"))
-    from brokers import kafka_jars
+    from support.bench.brokers import kafka_jars
     command = ["java", "-Xmx256m", "-cp", f"{kafka_jars()}/*", "org.apache.kafka.tools.consumer.ConsoleConsumer", "--bootstrap-server", brokers,
                "--topic", "orders", "--from-beginning", "--max-messages", str(count), "--isolation-level", "read_committed",
                "--formatter-property", "print.partition=true", "--formatter-property", "print.offset=true"]
@@ -125,11 +91,6 @@ def produce_through_faults(cluster, bucket, text):
         assert producer.wait(120) == 0
     finally:
         producer.kill()
-
-
-def has_stored(bucket, word):
-    keys = tuple(bucket.keys())
-    return any(word in request.body and request.path.endswith(keys) for request in bucket.requests)
 
 
 def lose_and_restore(readers):

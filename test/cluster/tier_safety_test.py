@@ -1,33 +1,20 @@
 """A store that holds the only copy: wrong stores, lost objects, copies of the cluster, adopters, and the way out of each."""
-import json
 import shutil
 import time
 
-from node import Node
-from quorum import Quorum
-from records import Client, keyed
-from tier_test import TIERED, WITHIN, Store, assert_has, conditions, configure, create, fill, local_base, read, send, wait_local_base
-from tiered import STORAGE_ERROR, Reader, rows, wait_tiered
-from wire import eventually
+from support.node import Node
+from support.quorum import Quorum
+from support.records import Client, keyed
+from support.tier_topics import (TIERED, WITHIN, Store, assert_has, conditions, configure, create, fill, local_base, read, send,
+                                 tiered_topic, wait_local_base, wait_reported)
+from support.tiered import STORAGE_ERROR, Reader, rows, wait_tiered
+from support.wire import eventually
 
 POLICY_VIOLATION = 44
 
 
-def wait_reported(node, words):
-    assert eventually(lambda: words in json.dumps(conditions(node).get("tier-failing")), WITHIN, 0.1), (conditions(node), node.log())
-
-
 def wait_healthy(node):
     assert eventually(lambda: "tier-failing" not in conditions(node), WITHIN, 0.1), conditions(node)
-
-
-def tiered_topic(node, store):
-    """Returns the end of its tiered records."""
-    create(node)
-    fill(node, 0, 100)
-    end = wait_tiered(node, "t")[0]["tieredEnd"]
-    assert eventually(store.is_tidy, WITHIN), store.objects()
-    return end
 
 
 def test_an_empty_store_is_reported_and_is_used_once_the_records_are_given_up():

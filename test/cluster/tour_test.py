@@ -7,8 +7,8 @@
 """
 import pathlib
 
-from node import Node
-from shell import Shell
+from support.node import Node
+from support.shell import Shell
 
 
 def play(name):

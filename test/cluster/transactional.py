@@ -2,8 +2,8 @@
 import struct
 import time
 
-from records import batches, crc32c, varint
-from wire import Raw, eventually, frame
+from support.records import batches, crc32c, varint
+from support.wire import Raw, eventually, frame
 
 
 def text(value):

@@ -3,9 +3,9 @@ import random
 import subprocess
 import time
 
-from node import Node
-from transactional import Producer, committed_offset, fetch, settled, visible
-from wire import Raw, eventually
+from support.node import Node
+from support.transactional import Producer, committed_offset, fetch, settled, visible
+from support.wire import Raw, eventually
 
 ARGUMENTS = ["--set", "transaction.state.log.num.partitions=3", "--set", "offsets.topic.num.partitions=3",
              "--set", "transaction.abort.timed.out.transaction.cleanup.interval.ms=200"]

@@ -4,10 +4,10 @@ import signal
 import subprocess
 import threading
 
-from node import MQ, Node
-from quorum import Quorum
-from transactional import Producer, forget_transactions
-from wire import eventually
+from support.node import MQ, Node
+from support.quorum import Quorum
+from support.transactional import Producer, forget_transactions
+from support.wire import eventually
 
 QUICK = ("--set", "group.initial.rebalance.delay.ms=0", "--set", "offsets.topic.num.partitions=3", "--set",
          "transaction.state.log.num.partitions=3")

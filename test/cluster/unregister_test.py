@@ -1,9 +1,9 @@
 """UnregisterController, as Kafka's admin client sends it."""
 import struct
 
-from logins import Client
-from quorum import Quorum
-from wire import eventually
+from support.logins import Client
+from support.quorum import Quorum
+from support.wire import eventually
 
 INVALID_REQUEST, CONTROLLER_ID_NOT_REGISTERED = 42, 136
 

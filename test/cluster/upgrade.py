@@ -12,16 +12,14 @@ With --secure, OLD secures the cluster, and every user must have the same rights
 """
 import argparse
 import pathlib
-import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-from certificates import Authority  # noqa: E402
-from node import MQ, free_port  # noqa: E402
-from quorum import Quorum  # noqa: E402
-from quorum_test import Load, check  # noqa: E402
-from secure_cluster import SecureCluster  # noqa: E402
-from wire import eventually  # noqa: E402
+from support.certificates import Authority
+from support.node import MQ, free_port
+from support.quorum import Quorum
+from support.replication import Load, check
+from support.secure_cluster import SecureCluster
+from support.wire import eventually
 
 
 def upgrade(old, kill, order):

@@ -3,12 +3,12 @@ import signal
 import subprocess
 import time
 
-from availability_test import with_gated_syncs
-from journal_test import metric
-from node import Node, free_port
-from quorum import Quorum
-from records import Client
-from wire import eventually
+from support.disk_troubles import with_gated_syncs
+from support.journal import metric
+from support.node import Node, free_port
+from support.quorum import Quorum
+from support.records import Client
+from support.wire import eventually
 
 FULL = [f"disk.free.min.bytes={1 << 60}", "disk.free.min.percent=99"]
 

@@ -3,48 +3,17 @@ import contextlib
 import http.client
 import json
 import os
-import pathlib
 import re
 import signal
 import socket
 import struct
 import subprocess
-import time
-import urllib.error
-import urllib.request
 
-import openmetrics
-from node import MQ, Node, free_port
-from transactional import Producer
-from wire import Raw, eventually, fetch_request
-
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-
-
-class Watched(Node):
-    def __init__(self, *arguments, **options):
-        self.http = f"127.0.0.1:{free_port()}"
-        super().__init__("--http-listen", self.http, *arguments, **options)
-
-    def get(self, path, timeout=10):
-        """Status, content type, text."""
-        try:
-            with urllib.request.urlopen(f"http://{self.http}{path}", timeout=timeout) as answer:
-                return answer.status, answer.headers["Content-Type"], answer.read().decode()
-        except urllib.error.HTTPError as error:
-            return error.code, error.headers["Content-Type"], error.read().decode()
-
-    def metrics(self, detail=""):
-        status, kind, text = self.get("/metrics" + detail)
-        assert status == 200 and kind.startswith("application/openmetrics-text"), (status, kind)
-        return openmetrics.parse(text)
-
-    def total(self, name):
-        return openmetrics.total(self.metrics(), name)
-
-
-def produce(node, topic, lines, *arguments):
-    node.mq("produce", topic, *arguments, input="".join(f"{line}\n" for line in lines))
+from support import openmetrics
+from support.metrics import Watched, catalog, produce
+from support.node import Node, free_port
+from support.transactional import Producer
+from support.wire import Raw, eventually, fetch_request
 
 
 def listening_sockets(pid):
@@ -137,11 +106,6 @@ def test_readyz_tells_of_a_start_and_a_stop():
                     pass
         assert node.process.wait(20) == 0
         assert all(status == 200 or "stopping" in text for status, text in states), states
-
-
-def catalog():
-    text = (ROOT / "src/metrics/catalog.def").read_text()
-    return {name: kind for kind, name in re.findall(r'^MQ_\w+_METRIC\((\w+),\s*\w+,\s*"(\w+)"', text, flags=re.M)}
 
 
 # What a plain run does not move; each is told of by a test of its own.

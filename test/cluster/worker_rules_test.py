@@ -2,13 +2,13 @@
 import os
 import signal
 
-from acl_test import Guarded
-from explain_sweep_test import expect, explain
-from node import Node
-from shell import Shell
-from watch_test import Watched
-from wire import eventually
-from worker_test import GATED, SETTINGS, lines, queue
+from support.acls import Guarded
+from support.explanations import expect, explain
+from support.metrics import Watched
+from support.node import Node
+from support.queues import GATED, SETTINGS, lines, queue
+from support.shell import Shell
+from support.wire import eventually
 
 DEAD_LETTERS = """set -e; mq topic create dlq.$T -p 1 -c errors.deadletterqueue.group.enable=true
     mq config set --group $G errors.deadletterqueue.topic.name=dlq.$T errors.deadletterqueue.copy.record.enable=true"""

@@ -3,32 +3,18 @@ import json
 import re
 import shutil
 
-from api import api_node, assert_no_api_fault, with_api
-from api_users import api_of, cluster_with_users, login_of
-from group_members import PATIENT, ClassicMember
-from logins import flags
-from node import Node
-from proxy import Proxy, Session
-from quorum import Quorum
-from tier_safety_test import tiered_topic
-from tier_test import Store
-from tiered import wait_tiered
-from transactional import Producer, forget_transactions, visible
-from wire import eventually
-
-SMALL = flags({"offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1, "transaction.state.log.replication.factor": 1,
-               "offsets.topic.replication.factor": 1, "shards": 1, "durability": "page-cache", "broker.session.timeout.ms": 60000})
-
-
-def rows(result):
-    return [json.loads(line) for line in result.stdout.splitlines()]
-
-
-def run(node, line, **options):
-    """Repeats a step of the setup until every broker that it asks has seen the step before."""
-    results = []
-    assert eventually(lambda: results.append(node.mq(*line.split(), check=False, **options)) or results[-1].returncode == 0, 60), results[-1]
-    return results[-1]
+from support.api import api_node, assert_no_api_fault, with_api
+from support.api_users import api_of, cluster_with_users, login_of
+from support.group_members import PATIENT, ClassicMember
+from support.logins import flags
+from support.node import Node
+from support.proxy import Proxy, Session
+from support.quorum import Quorum
+from support.tier_topics import Store, tiered_topic
+from support.tiered import wait_tiered
+from support.transactional import forget_transactions, visible
+from support.wire import eventually
+from support.workflows import SMALL, begin, rows, run
 
 
 def compare(node, line, path, body, agree):
@@ -76,12 +62,6 @@ def decommission(broker):
 
 def abort(producer, topic):
     return f"txn abort --producer {producer.id} {topic}:0", f"/topics/{topic}/partitions/0/producers/{producer.id}/abort", {}
-
-
-def begin(node, topic):
-    producer = Producer(node, "x", timeout_ms=600_000).init()
-    assert producer.add(topic, [0]) == 0 and producer.write(topic, 0, [b"open"]) == 0
-    return producer
 
 
 def check_moves(node):

@@ -2,11 +2,10 @@
 """1,000 binary records of up to 2 MiB through `mq consume | mq produce`, written and compared by franz-go, which `go` fetches."""
 import pathlib
 import subprocess
-import sys
+
+from support.node import MQ, Node
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path.insert(0, str(TESTS / "cluster"))
-from node import MQ, Node  # noqa: E402
 
 
 def main():

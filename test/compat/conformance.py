@@ -17,10 +17,10 @@ import subprocess
 import sys
 import tempfile
 
+from support.node import Node
+from support.quorum import Quorum
+
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "cluster"))
-from node import Node  # noqa: E402
-from quorum import Quorum  # noqa: E402
 
 
 def exemptions(has_cluster):

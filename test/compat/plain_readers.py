@@ -15,9 +15,9 @@ import pathlib
 import subprocess
 import sys
 
+from support.node import Node
+
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "cluster"))
-from node import Node  # noqa: E402
 
 RECORDS = 2000
 PYTHON = r"""

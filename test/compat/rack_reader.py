@@ -3,14 +3,12 @@
 
     rack_reader.py DIR      DIR has the jars of Kafka's tools; java in PATH
 """
-import pathlib
 import subprocess
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "cluster"))
-from quorum import Quorum  # noqa: E402
-from replicas_test import busiest, watched  # noqa: E402
-from wire import eventually  # noqa: E402
+from support.quorum import Quorum
+from support.replication import busiest, watched
+from support.wire import eventually
 
 
 def main(jars):

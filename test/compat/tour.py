@@ -19,9 +19,9 @@ import sys
 import tempfile
 import time
 
+from support.node import MQ, Node
+
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "cluster"))
-from node import MQ, Node  # noqa: E402
 
 PIECE = 256 << 10
 LIMIT = 900  # seconds for one client

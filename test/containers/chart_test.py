@@ -5,11 +5,12 @@ import json
 import pathlib
 import tomllib
 
-import kubernetes_node
 import yaml
+
+import kubernetes_node
 from images import refused, sh, until
-from manual import code_blocks, guide
-from node import Node
+from support.manual import code_blocks, guide
+from support.node import Node
 
 RENDER = "helm template mq etc/helm --set image=mq"
 

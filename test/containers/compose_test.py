@@ -6,9 +6,10 @@ import pathlib
 import subprocess
 
 import yaml
+
 from images import attempt, refused, sh, until
-from node import ROOT
-from testing_page import code_under
+from support.node import ROOT
+from support.testing_page import code_under
 
 CLUSTER_ID = "bXEtdGVzdC1jbHVzdGVyMQ"
 COMPOSE = "podman-compose -p mq -f etc/compose.yaml"

@@ -8,8 +8,8 @@ import shutil
 import socket
 import subprocess
 
-from node import MQ, ROOT
-from wire import eventually
+from support.node import MQ, ROOT
+from support.wire import eventually
 
 assert os.getppid() == 1 and socket.gethostname() == "node1", "run this file through test/containers/isolated"
 

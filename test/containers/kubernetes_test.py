@@ -14,9 +14,9 @@ import time
 import kubernetes_node
 from images import attempt, refused, sh, until
 from kubernetes_node import HOST
-from manual import code_blocks, guide
-from node import ROOT
-from wire import eventually
+from support.manual import code_blocks, guide
+from support.node import ROOT
+from support.wire import eventually
 
 # A request of 0 CPUs fits any machine. The outside clients of these tests know the node by the name of the bootstrap Service.
 NAME = "mq.default.svc.cluster.local"

@@ -10,8 +10,8 @@ import tempfile
 import zipfile
 
 from machine import run
-from node import ROOT
 from packages import VERSION, Packages, check_symbol_versions
+from support.node import ROOT
 
 
 @functools.cache

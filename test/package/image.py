@@ -5,8 +5,8 @@ import sys
 import tempfile
 
 from machine import bootstrap, run
-from node import ROOT
 from packages import Packages
+from support.node import ROOT
 
 LIMITS = ["--ulimit=nofile=1024:1024", "--ulimit=nproc=1024:1024"]  # podman's own are more than some machines may grant
 

@@ -7,7 +7,7 @@ import signal
 import subprocess
 import tarfile
 
-from wire import eventually
+from support.wire import eventually
 
 RELEASES = ["bookworm", "trixie"]
 OWN_RELEASE = platform.freedesktop_os_release().get("VERSION_CODENAME")

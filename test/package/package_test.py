@@ -13,9 +13,9 @@ import unittest
 
 from image import LIMITS, build_image
 from machine import OWN_RELEASE, RELEASES, Machine, bootstrap, chroot, mmdebstrap, run
-from node import ROOT, free_port
 from packages import VERSION, Packages, check_symbol_versions
-from wire import eventually
+from support.node import ROOT, free_port
+from support.wire import eventually
 
 
 @functools.cache

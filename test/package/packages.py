@@ -4,7 +4,7 @@ import re
 import shutil
 
 from machine import OWN_RELEASE, run
-from node import MQ, ROOT
+from support.node import MQ, ROOT
 
 VERSION = run(ROOT / "etc/scripts/version").strip()
 

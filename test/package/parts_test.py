@@ -4,7 +4,7 @@ import pathlib
 import tempfile
 
 from machine import run
-from node import ROOT, free_port
+from support.node import ROOT, free_port
 
 
 def test_missing_parts_are_left_out_unless_they_are_required():

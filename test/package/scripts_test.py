@@ -6,8 +6,8 @@ import shutil
 import tempfile
 
 from machine import run
-from node import MQ, ROOT
 from packages import VERSION
+from support.node import MQ, ROOT
 
 GIB = 1 << 30
 

@@ -7,7 +7,7 @@ import tempfile
 import unittest
 
 from machine import RELEASES, chroot, mmdebstrap, run
-from node import ROOT, free_port
+from support.node import ROOT, free_port
 
 HOST_AUTHORITIES = "/etc/host-authorities.crt"  # npm and pip may have to trust this machine's proxy
 

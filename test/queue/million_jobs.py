@@ -17,13 +17,13 @@ import sys
 import tempfile
 import time
 
+from support.bench.brokers import kafka_jars
+from support.pypi import environment_with
+from support.quorum import Quorum
+from support.schemas import REQUIREMENTS
+from support.wire import eventually
+
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / "cluster"), str(HERE.parents[1] / "perf/kafka")]
-from brokers import kafka_jars  # noqa: E402
-from pypi import environment_with  # noqa: E402
-from quorum import Quorum  # noqa: E402
-from schemas import REQUIREMENTS  # noqa: E402
-from wire import eventually  # noqa: E402
 
 OFFSETS = "__consumer_offsets"
 

@@ -8,9 +8,9 @@ import tarfile
 import tempfile
 import time
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "cluster"))
 import release
+
+HERE = pathlib.Path(__file__).resolve().parent
 
 
 def fill(node, replicas):

@@ -4,9 +4,9 @@ import json
 import re
 import urllib.request
 
-from node import free_port
-from quorum import Quorum
-from wire import eventually, read_metadata
+from support.node import free_port
+from support.quorum import Quorum
+from support.wire import eventually, read_metadata
 
 TOPICS = ["plain", "zstd", "compacted", "trimmed", "txn"]
 JSON_COMMANDS = ["topic list", "topic describe plain", "topic offsets plain", "group list", "group describe readers",

@@ -6,8 +6,8 @@ import shutil
 import tempfile
 
 import release
+from support.releases import RELEASES
 
-RELEASES = sorted(path.parent for path in pathlib.Path(__file__).resolve().parent.glob("*/interface.txt"))
 assert RELEASES
 WITHOUT_SHARE_GROUPS = ("d99c0ba", "4f2b760")
 

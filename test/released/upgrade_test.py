@@ -3,14 +3,13 @@ import subprocess
 import sys
 import unittest
 
-from disks import Disks
-from journal_test import SEGMENT, defer_records, need_a_disk
-from links import JAVA, kafka_jars
-from node import MQ, ROOT, Node, free_port
-from peer_addresses_test import move_a_broker
-from quorum import Quorum
-from released_test import RELEASES
-from releases import built
+from support.disks import Disks
+from support.journal import SEGMENT, defer_records, need_a_disk
+from support.links import JAVA, kafka_jars
+from support.node import MQ, ROOT, Node, free_port
+from support.quorum import Quorum
+from support.releases import RELEASES, built
+from support.replication import move_a_broker
 
 
 def test_a_cluster_of_each_release_upgrades():

@@ -9,12 +9,10 @@ import tempfile
 import threading
 import time
 
-from node import MQ, ROOT
-from pypi import environment_with
-from wire import eventually
-
-sys.path.append(str(ROOT / "perf/kafka"))
-from brokers import artifact_jars  # noqa: E402
+from support.bench.brokers import artifact_jars
+from support.node import MQ
+from support.pypi import environment_with
+from support.wire import eventually
 
 HERE = pathlib.Path(__file__).resolve().parent
 BUILT = pathlib.Path(MQ).resolve().parent / "routine-applications"

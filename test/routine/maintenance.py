@@ -6,8 +6,8 @@ import tempfile
 import time
 
 from applications import ACKS_ONE, Applications
-from node import MQ
-from wire import eventually
+from support.node import MQ
+from support.wire import eventually
 
 
 def rows(cluster, *command):

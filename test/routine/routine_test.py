@@ -1,10 +1,10 @@
 """Real applications beside maintenance. The functions without `test_` are in the suite `long`."""
 import maintenance as m
 from applications import ALL, EXACTLY_ONCE
-from node import free_port
-from quorum import Quorum
-from releases import built
-from secure_cluster import SecureCluster
+from support.node import free_port
+from support.quorum import Quorum
+from support.releases import built
+from support.secure_cluster import SecureCluster
 
 MOVES = [m.drain, m.election, m.restart]
 

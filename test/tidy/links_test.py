@@ -3,15 +3,14 @@ import functools
 import os
 import pathlib
 import re
-import sys
 import tempfile
 import urllib.parse
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "src/cli/help"))
-from pages import parse, text_of  # noqa: E402
+from support.node import ROOT
+from support.scripts import import_file
 
-parsed = functools.cache(functools.partial(parse, "lowdown"))
+converter = import_file(ROOT / "src/cli/help/pages.py")
+parsed = functools.cache(functools.partial(converter.parse, "lowdown"))
 
 
 def markdown_files(root):
@@ -22,7 +21,7 @@ def markdown_files(root):
 
 def anchors(page):
     """As GitHub names them: a repeated heading gets -1, -2 and so on."""
-    headings = [text_of(block) for block in parsed(page) if re.fullmatch(r"h\d", block.tag)]
+    headings = [converter.text_of(block) for block in parsed(page) if re.fullmatch(r"h\d", block.tag)]
     names = [re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings]
     return {f"{name}-{names[:at].count(name)}" if name in names[:at] else name for at, name in enumerate(names)}
 

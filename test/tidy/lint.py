@@ -4,7 +4,8 @@
     lint.py                  all new files
     lint.py PATH...          the new files at or below these paths
 
-clang-tidy checks C and C++, ruff Python, mypy Python outside test/, shellcheck shell scripts and ESLint JavaScript.
+clang-tidy checks C and C++, ruff Python, shellcheck shell scripts and ESLint JavaScript.
+mypy checks the Python outside test/, and that of test/support/bench/.
 TypeScript's tsc checks the JSDoc types of the console.
 Tools that Debian lacks are installed into build-tools/, which also holds the cache of clean results.
 """
@@ -136,8 +137,7 @@ def mypy(paths, root, state):
     for folder in sorted({path.parent for path in paths}):
         problems += run(["mypy", "--strict", "--allow-untyped-calls", "--no-warn-return-any", "--follow-imports=silent",
                          "--scripts-are-modules", "--no-error-summary", "--cache-dir", state / "mypy-cache" / folder.relative_to(root),
-                         *(path for path in paths if path.parent == folder)], root,
-                        MYPYPATH=f"{root}/test/cluster:{root}/perf/kafka")
+                         *(path for path in paths if path.parent == folder)], root)
     return problems
 
 
@@ -165,7 +165,7 @@ def lint(root, build, state, below=(), jobs=1):
     """The problems of the new files at or below these paths (default: all)."""
     files = {kind: [path for path in paths if not below or any(path.is_relative_to(top) for top in below)]
              for kind, paths in new_files(root).items()}
-    typed = [path for path in files["python"] if not path.is_relative_to(root / "test")]
+    typed = [path for path in files["python"] if not path.is_relative_to(root / "test") or path.parent == root / "test/support/bench"]
     console = [path for path in files["javascript"] if path.is_relative_to(root / CONSOLE)]
     problems = []
     for linter, paths in ((ruff, files["python"]), (mypy, typed), (shellcheck, files["shell"]), (eslint, files["javascript"]),

@@ -11,11 +11,11 @@ import pathlib
 import re
 import shlex
 import subprocess
-import sys
 import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "etc/scripts"))
-import unity
+from support.scripts import import_file
+
+unity = import_file(pathlib.Path(__file__).resolve().parents[2] / "etc/scripts/unity.py")
 
 TOOL = "clang-tidy-19"
 FAST_ALLOCATOR = {"LD_PRELOAD": "libmimalloc.so"}  # saves a fifth of the time; the loader only warns if it is missing

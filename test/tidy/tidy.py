@@ -3,6 +3,7 @@
 
 `tidy.py` checks the tree; `tidy.py --self-test` plants one fault for each check and sees it found.
 """
+import ast
 import collections
 import os
 import pathlib
@@ -158,6 +159,28 @@ def check_dead_names(root):
             yield f"{header}: nothing uses {name}"
 
 
+def check_python_imports(root):
+    """Shared Python code is in the package test/support, and is imported only under that name."""
+    listed = root / "test/tidy/old_files.txt"
+    may_edit_path = {"test/support/pypi.py", *(listed.read_text().split() if listed.exists() else [])}  # pypi.py: for PyPI's packages
+    package = root / "test/support"
+    helpers = {path.stem for path in package.glob("*.py")} - sys.stdlib_module_names
+    for path in sorted([*(root / "test").rglob("*.py"), *(root / "perf").rglob("*.py")]):
+        relative = path.relative_to(root)
+        if path.is_symlink():
+            continue
+        for node in ast.walk(ast.parse(path.read_text(), path)):
+            if isinstance(node, ast.Attribute) and isinstance(node.value, ast.Name):
+                if (node.value.id, node.attr) in {("sys", "path"), ("site", "addsitedir")} and str(relative) not in may_edit_path:
+                    yield f"{relative}:{node.lineno}: leave Python's search path alone, and import from support (test/README.md)"
+            elif isinstance(node, (ast.Import, ast.ImportFrom)):
+                for module in [node.module or ""] if isinstance(node, ast.ImportFrom) else [alias.name for alias in node.names]:
+                    if module.endswith("_test"):
+                        yield f"{relative}:{node.lineno}: {module} is a test; move the shared code into test/support/"
+                    elif module in helpers:
+                        yield f"{relative}:{node.lineno}: import {module} as support.{module}"
+
+
 def check_machine(root):
     """The repository speaks of mq alone: no paths of one machine."""
     pattern = re.compile(r"(^|[^A-Za-z0-9_.])/(wor" r"k|roo" r"t|far" r"m)/")
@@ -188,7 +211,8 @@ def check_format(root):
             yield f"{found}: not formatted (./dev format)"
 
 
-CHECKS = [check_layers, check_banned, check_size, check_map, check_dead_files, check_dead_names, check_machine, check_format]
+CHECKS = [check_layers, check_banned, check_size, check_map, check_dead_files, check_dead_names, check_python_imports, check_machine,
+          check_format]
 
 
 def run(root, checks=CHECKS):
@@ -204,6 +228,7 @@ def self_test():
         check_map: ("src/storage/a.cc", "\n"),
         check_dead_files: ("src/storage/a.cc", "\n"),
         check_dead_names: ("src/storage/a.h", "int unused(int x);  // unused\n"),
+        check_python_imports: ("perf/a.py", "from quorum_test import Load\n"),
         check_machine: ("src/storage/README.md", "see /wor" + "k/main\n"),
         check_format: ("src/storage/a.cc", "int   x ;\n"),
     }

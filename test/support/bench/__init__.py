@@ -1,0 +1,1 @@
+"""Starts mq or Apache Kafka, puts it on a model of a disk, and measures it under load."""

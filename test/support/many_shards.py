@@ -1,0 +1,84 @@
+"""For tests and benchmarks of nodes with many shards: a raw consumer of many partitions, and counts of a node's work."""
+import pathlib
+import re
+import struct
+
+from support.records import Client, batch, produce, produced, string
+from support.wire import eventually, frame
+
+
+class Consumer(Client):
+    """Reads topic t with Fetch v11. `offsets` has the next offset of each partition, in the order of its requests."""
+
+    def __init__(self, node, partitions, has_session=True, rack=""):
+        super().__init__(node.port, timeout=60, host=node.host)
+        self.offsets, self.named, self.rack = dict.fromkeys(partitions, 0), {}, rack
+        self.session, self.epoch = 0, 0 if has_session else -1
+
+    def send_fetch(self, wait_ms=30_000, bytes_min=1, bytes_max=50 << 20, partition_bytes_max=1 << 20):
+        wanted = [struct.pack(">iiqqi", index, -1, offset, -1, partition_bytes_max) for index, offset in self.offsets.items()
+                  if not self.session or self.named.get(index) != (offset, partition_bytes_max)]
+        self.named = {index: (offset, partition_bytes_max) for index, offset in self.offsets.items()}
+        head = struct.pack(">4ib3i", -1, wait_ms, bytes_min, bytes_max, 0, self.session, self.epoch, 1) + string("t")
+        self.send(frame(1, 11, head + struct.pack(">i", len(wanted)) + b"".join(wanted) + bytes(4) + string(self.rack)))
+
+    def receive_fetch(self):
+        """{partition: the sizes of its batches}, for each partition of the response."""
+        data = self.receive()
+        error, self.session, topics = struct.unpack_from(">hii", data, 8)
+        assert error == 0, error
+        self.epoch += self.session != 0
+        found, at = {}, 18
+        for _ in range(topics):
+            at += 7
+            for _ in range(struct.unpack_from(">i", data, at - 4)[0]):
+                index, error, *_, length = struct.unpack_from(">ih3q3i", data, at)
+                assert error == 0, (index, error)
+                found[index], end, at = [], at + 42 + max(length, 0), at + 42
+                while at < end:
+                    base, size, last = struct.unpack_from(">qi11xi", data, at)
+                    assert base == self.offsets[index], (index, base, self.offsets[index])
+                    self.offsets[index] = base + last + 1
+                    found[index].append(size + 12)
+                    at += size + 12
+        return found
+
+    def fetch_all(self, **limits):
+        self.send_fetch(**limits)
+        return self.receive_fetch()
+
+
+def append(client, partition, data, topic="t"):
+    client.send(produce(topic, partition, data, -1, 1))
+    return produced(client.receive())[1]
+
+
+def create_with_records(node, partitions, data, times=1, topic="t"):
+    with Client(node.port, timeout=60) as client:
+        assert client.create_topic(topic, partitions, compression_type="producer", retention_ms=-1) == 0
+        for index in list(range(partitions)) * times:
+            assert eventually(lambda index=index: append(client, index, data, topic) == 0, 60)
+
+
+def wake_ups(node):
+    """How often the threads of the shards have slept."""
+    total = 0
+    for thread in pathlib.Path(f"/proc/{node.process.pid}/task").iterdir():
+        status = (thread / "status").read_text()
+        if thread.name == str(node.process.pid) or status.startswith("Name:\tmq-shard"):
+            total += int(re.search(r"^voluntary_ctxt_switches:\s+(\d+)", status, re.MULTILINE)[1])
+    return total
+
+
+def wake_ups_per_record(node, has_session, records=256):
+    """To produce and deliver one record. The node must be new."""
+    data = batch([b"x" * 100], 1000)
+    create_with_records(node, 64, data)
+    with Client(node.port, timeout=60) as producer, Consumer(node, range(64), has_session) as consumer:
+        consumer.fetch_all()
+        before = wake_ups(node)
+        for number in range(records):
+            consumer.send_fetch()
+            assert append(producer, number % 64, data) == 0
+            assert [index for index, sizes in consumer.receive_fetch().items() if sizes] == [number % 64]
+        return (wake_ups(node) - before) / records

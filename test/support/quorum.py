@@ -1,0 +1,1 @@
+../cluster/quorum.py

@@ -1,0 +1,19 @@
+"""The executables of releases, built from the git history."""
+import subprocess
+import unittest
+
+from support.node import ROOT
+
+RELEASES = sorted(path.parent for path in ROOT.glob("test/released/*/interface.txt"))
+
+
+def built(release):
+    folder = ROOT / "build-releases" / release
+    if not (folder / "dev").exists():
+        archive = subprocess.run(["git", "-C", ROOT, "archive", release], capture_output=True)
+        if archive.returncode != 0:
+            raise unittest.SkipTest(f"this clone lacks the commit {release}; run git fetch --unshallow")
+        folder.mkdir(parents=True, exist_ok=True)
+        subprocess.run(["tar", "x", "-C", folder], input=archive.stdout, check=True)
+    subprocess.run([folder / "dev", "build"], check=True, timeout=7200)
+    return folder / "build/mq"
