@@ -42,6 +42,7 @@ enum class ConditionId : uint8_t {
   linkLagging,
   settingsDisagree,
   cleanupPaused,
+  clientStateFilling,
   diskForgotten,
   diskMoveFailed,
   diskCopyPaused,

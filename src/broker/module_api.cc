@@ -110,10 +110,7 @@ class ApiModule final : public Module {
         .process = node_.options.process,
         .memoryBytesMax = node_.options.memoryBytesMax,
         .inodes = node_.options.inodeUse,
-        .shares = {{monitor::Resource::groups, node_.clientMemory.groups},
-                   {monitor::Resource::transactionalIds, node_.clientMemory.transactions},
-                   {monitor::Resource::producerIds, node_.clientMemory.producers}},
-        .connectionsMax = node_.clientMemory.connectionsMax};
+        .clientMemory = node_.clientMemory};
     auto resources = std::make_unique<monitor::ResourceWatch>(*node_.servers[0], *options.sampler, std::move(probes));
     options.resources = resources_ = resources.get();
     node_.first.atEnd([resources = std::move(resources)] {});

@@ -2,6 +2,7 @@
 #include "base/saturating.h"
 #include "broker/module.h"
 #include "broker/options.h"
+#include "controller/dynamic_config.h"
 #include "coordinator/group_coordinator.h"
 #include "coordinator/group_offsets.h"
 #include "coordinator/marker_writer.h"
@@ -77,6 +78,12 @@ struct ShardCoordinators {
                   {.plugins = node.options.plugins,
                    .interval = std::clamp<Duration>(durationOfMs(node.settings.retentionCheckMs), 10ms, 30s),
                    .callTimeout = durationOfMs(node.settings.pluginCallTimeoutMs)}) {
+    subscription = base.feed.subscribe([this, &node](const metadata::ImageRef& image, const metadata::Delta& delta) {
+      if (!controller::changesConfigOf(node.id, delta)) return;
+      const config::BrokerConfig config = controller::configOf(node.id, node.options.config, *image);
+      groups.setOffsetsRetention(durationOf(config.settings().offsetsRetentionMinutes, 1min));
+      transactions.setIdExpiration(durationOfMs(config.settings().transactionalIdExpirationMs));
+    });
     base.conditions.add([this](ConditionReport& report) {
       for (const auto& problems : {groups.loadProblems(), transactions.loadProblems()})
         for (const coordinator::LoadProblem& problem : problems)
@@ -95,6 +102,7 @@ struct ShardCoordinators {
   coordinator::TransactionCoordinator transactions;
   coordinator::TransactionGate gate;
   coordinator::PolicyRetention retention;
+  kj::Own<void> subscription;
 };
 
 class CoordinatorModule final : public Module {

@@ -94,7 +94,6 @@ class KafkaModule final : public Module {
                                                   node_.tlsPorts);
     node_.first.atEnd([shown = acceptor_->showMetrics(node_.shards[0]->metrics)] {});
     acceptor_->avoidShards([this](uint32_t shard) { return node_.watchdog.isLate(shard); });
-    acceptor_->limitByMemory(node_.clientMemory.connectionsMax);
     acceptor_->start();
     registration_->onState([this](const controller::BrokerState& state) { followState(state); });
     co_await registration_->serve(
@@ -312,7 +311,7 @@ class KafkaModule final : public Module {
   std::unique_ptr<Registration> registration_;
   const std::shared_ptr<kafka::PlainBatches> plainBatches_ = std::make_shared<kafka::PlainBatches>();
   std::shared_ptr<kafka::ServerBudgets> budgets_ =
-      std::make_shared<kafka::ServerBudgets>(node_.settings, node_.clientMemory.fetchListBytes);
+      std::make_shared<kafka::ServerBudgets>(node_.settings, node_.clientMemory);
   std::unique_ptr<kafka::Acceptor> acceptor_;
   std::pair<bool, bool> staleAndFenced_;  // as the servers were last told
   bool wasQuorumSilent_ = false;          // as the partitions were last told

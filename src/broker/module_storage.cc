@@ -55,6 +55,8 @@ class StorageModule final : public Module {
       if (shard.index() == 0) {
         base.conditions.add([this](ConditionReport& report) {
           if (isCleanupPaused_) report.add(ConditionId::cleanupPaused, "broker {}", node_.id);
+          if (node_.clientMemory->isFilling())
+            report.add(ConditionId::clientStateFilling, "{}", node_.clientMemory->describeUse());
         });
       }
       auto logs = std::make_unique<storage::LogShard>(shard, disks);
@@ -99,6 +101,7 @@ class StorageModule final : public Module {
   void applySettings(const metadata::Image& image) {
     const config::BrokerConfig config = controller::configOf(node_.id, node_.options.config, image);
     isCleanupPaused_ = config.settings().cleanupPaused;
+    node_.clientMemory->configure(config.settings().clientStateBytes);
     node_.disks->tune({storageTuning(config.settings(), node_.first.count()), config.settings().cordonedLogDirs.items,
                        static_cast<uint64_t>(config.settings().logDirMoveBytesPerSecond)});
   }

@@ -41,7 +41,7 @@ class Node::Impl {
     const uint64_t descriptors = node_.options.process ? node_.options.process().maxDescriptors : 0;
     const bool takesIdFromMetadata = node_.isClustered() || !node_.settings.clusterId.empty();
     storage::Options logs = storageOptions(node_.settings, node_.options.dataDirectory, first.count(), descriptors);
-    logs.producerMemory = node_.clientMemory.producers;
+    logs.producerMemory = node_.clientMemory;
     storage::DisksOptions disks{std::move(logs), node_.settings.logDirs.items,
                                 durationOfMs(node_.settings.logDirFailureTimeoutMs)};
     node_.disks = std::make_unique<storage::Disks>(

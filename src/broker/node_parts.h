@@ -10,7 +10,6 @@
 #include <type_traits>
 #include <vector>
 
-#include "broker/client_memory.h"
 #include "broker/conditions.h"
 #include "broker/gauges.h"
 #include "broker/neighbours.h"
@@ -19,6 +18,7 @@
 #include "controller/controller.h"
 #include "controller/metadata_feed.h"
 #include "coordinator/coordinator_shard.h"
+#include "runtime/client_memory.h"
 #include "runtime/coro.h"
 #include "runtime/tls_context.h"
 #include "storage/disks.h"
@@ -112,7 +112,8 @@ struct NodeParts {
   const config::BrokerSettings& settings;
   const NodeId id;
   const Uuid incarnation;
-  const ClientMemory clientMemory = ClientMemory::of(settings, options.memoryBytesMax);
+  const std::shared_ptr<ClientMemory> clientMemory =
+      std::make_shared<ClientMemory>(settings.clientStateBytes, options.memoryBytesMax);
   Phase phase = Phase::starting;
   bool hasServed = false;
   std::string applying;  // not empty: why the module "apply" holds up the start

@@ -52,7 +52,7 @@ storage::Options storageOptions(const config::BrokerSettings& settings, const st
 }
 
 coordinator::GroupCoordinator::Options coordinatorOptions(const config::BrokerSettings& settings,
-                                                          const ClientMemory& memory) {
+                                                          std::shared_ptr<ClientMemory> memory) {
   coordinator::GroupCoordinator::Options options;
   options.node = NodeId(settings.nodeId);
   options.commitWithin = durationOfMs(settings.offsetsCommitTimeoutMs);
@@ -68,7 +68,7 @@ coordinator::GroupCoordinator::Options coordinatorOptions(const config::BrokerSe
   options.settings.shareSizeMax = settings.shareSizeMax;
   options.settings.streamsSizeMax = settings.streamsSizeMax;
   options.settings.access = security::AccessPolicy::of(settings.security);
-  options.settings.memory = memory.groups;
+  options.settings.memory = std::move(memory);
   options.settings.sizeMax = settings.groupSizeMax;
   options.settings.offsetsRetention = durationOf(settings.offsetsRetentionMinutes, 1min);
   options.settings.offsetsCheckEvery = durationOfMs(settings.offsetsRetentionCheckMs);
@@ -77,10 +77,10 @@ coordinator::GroupCoordinator::Options coordinatorOptions(const config::BrokerSe
 }
 
 coordinator::TransactionCoordinator::Options transactionOptions(const config::BrokerSettings& settings,
-                                                                const ClientMemory& memory) {
+                                                                std::shared_ptr<ClientMemory> memory) {
   coordinator::TransactionCoordinator::Options options;
   options.node = NodeId(settings.nodeId);
-  options.settings.memory = memory.transactions;
+  options.settings.memory = std::move(memory);
   options.settings.timeoutMax = durationOfMs(settings.transactionTimeoutMaxMs);
   options.settings.abortEvery = durationOfMs(settings.transactionAbortCheckMs);
   options.settings.idExpiration = durationOfMs(settings.transactionalIdExpirationMs);

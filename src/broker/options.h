@@ -2,7 +2,6 @@
 #pragma once
 #include <string>
 
-#include "broker/client_memory.h"
 #include "config/broker_settings.h"
 #include "controller/controller.h"
 #include "coordinator/group_coordinator.h"
@@ -16,9 +15,9 @@ storage::Options storageOptions(const config::BrokerSettings& settings, const st
                                 uint32_t shards, uint64_t descriptorLimit);  // 0: unknown
 storage::Tuning storageTuning(const config::BrokerSettings& settings, uint32_t shards);
 coordinator::GroupCoordinator::Options coordinatorOptions(const config::BrokerSettings& settings,
-                                                          const ClientMemory& memory);
+                                                          std::shared_ptr<ClientMemory> memory);
 coordinator::TransactionCoordinator::Options transactionOptions(const config::BrokerSettings& settings,
-                                                                const ClientMemory& memory);
+                                                                std::shared_ptr<ClientMemory> memory);
 
 controller::ControllerOptions controllerOptions(const config::BrokerConfig& config, const std::string& dataDirectory,
                                                 const Uuid& clusterId, bool mustExist);

@@ -131,10 +131,11 @@ constexpr Setting kRequests[] = {
     {.name = "client.state.max.bytes",
      .field = &kField<&B::clientStateBytes>,
      .min = -1,
-     .doc = "Memory for what the broker remembers of clients: half for groups and their offsets, a quarter for "
-            "producer ids, and an eighth each for transactional ids and fetch sessions. It also allows one connection "
-            "for each 16 KiB. mq-sizing(7) says what happens at each limit. -1 or 0: half of the cgroup's memory "
-            "limit, or of the machine's memory."},
+     .change = Change::live,
+     .doc = "Memory for groups and their offsets, producer ids and transactional ids. At three quarters of it, the "
+            "broker refuses new ones of applications that hold much. It also limits fetch sessions to an eighth, and "
+            "allows one connection for each 16 KiB; see mq-sizing(7). -1 or 0: half of the cgroup's memory limit, or "
+            "of the machine's memory."},
     {.name = "request.read.timeout.ms",
      .field = &kField<&B::requestReadTimeoutMs>,
      .min = 100,
@@ -443,6 +444,7 @@ constexpr Setting kGroups[] = {
     {.name = "offsets.retention.minutes",
      .field = &kField<&B::offsetsRetentionMinutes>,
      .min = 1,
+     .change = Change::live,
      .doc =
          "A group's committed offsets are deleted this long after its last member has left, and never sooner than "
          "this long after their commit. A group with members loses only its old offsets in topics to which no member "
@@ -451,7 +453,7 @@ constexpr Setting kGroups[] = {
      .field = &kField<&B::offsetsRetentionCheckMs>,
      .min = 1,
      .sim = {1000, 600000},
-     .doc = "Interval at which expired offsets are deleted."},
+     .doc = "Interval at which expired offsets are deleted, and groups that have neither members nor offsets."},
     {.name = "offset.metadata.max.bytes",
      .field = &kField<&B::offsetMetadataBytesMax>,
      .min = 0,
@@ -548,6 +550,7 @@ constexpr Setting kTransactions[] = {
     {.name = "transactional.id.expiration.ms",
      .field = &kField<&B::transactionalIdExpirationMs>,
      .min = 1,
+     .change = Change::live,
      .doc = "A transactional ID is removed this long after its last transaction ended."},
     {.name = "transaction.remove.expired.transaction.cleanup.interval.ms",
      .field = &kField<&B::transactionalIdExpirationCheckMs>,

@@ -25,7 +25,7 @@
 #include "coordinator/expiry_listener.h"
 #include "coordinator/group_status.h"
 #include "coordinator/state_machine.h"
-#include "runtime/table_share.h"
+#include "runtime/client_memory.h"
 #include "security/access.h"
 #include "wire/describe_groups_response.h"
 #include "wire/group_metadata_value.h"
@@ -65,7 +65,7 @@ struct GroupSettings {
   bool upgrades = true;
   bool downgrades = true;
   security::AccessPolicy access;  // a regular expression matches only topics that its member may describe
-  std::shared_ptr<TableShare> memory = std::make_shared<TableShare>();  // of the node
+  std::shared_ptr<ClientMemory> memory = std::make_shared<ClientMemory>();  // of the node
   ExpiryListener onExpiry = nullptr;
 };
 

@@ -16,10 +16,17 @@ GroupCoordinator::GroupCoordinator(Shard& shard, replica::Partitions& partitions
   subscription_ = feed.subscribe([this](const metadata::ImageRef& image, const metadata::Delta& delta) {
     const int64_t before = std::exchange(imageOffset_, image->offset());
     led_.forEachActive<Groups>([&](Groups& groups) { groups.followTopics(before, *image, delta); });
-    if (delta.deleted.empty()) return;
-    for (int32_t index : led_.list())
-      led_.step<Groups>(index, [](Groups& groups, const Now& now, Effects&) { groups.sweepSoon(now); });
+    if (!delta.deleted.empty()) sweepSoon();
   });
+}
+
+void GroupCoordinator::sweepSoon() {
+  for (int32_t index : led_.list())
+    led_.step<Groups>(index, [](Groups& groups, const Now& now, Effects&) { groups.sweepSoon(now); });
+}
+
+void GroupCoordinator::setOffsetsRetention(Duration retention) {
+  if (retention < std::exchange(options_.settings.offsetsRetention, retention)) sweepSoon();
 }
 
 Error GroupCoordinator::whyNotServed(int32_t partition) const {

@@ -41,6 +41,8 @@ class GroupCoordinator {
   // Of all partitions here, for requests about all groups.
   std::vector<int32_t> led() const { return led_.list(); }
 
+  void setOffsetsRetention(Duration retention);
+
   // Answers all who wait and takes nothing any more.
   void stop() { led_.stop(); }
 
@@ -57,9 +59,10 @@ class GroupCoordinator {
   const Groups::Counters& counters() const { return counters_; }
 
  private:
+  void sweepSoon();
   Error whyNotServed(int32_t partition) const;
 
-  const Options options_;
+  Options options_;
   GroupListener listener_;
   Groups::Counters counters_;
   LedPartitions led_;

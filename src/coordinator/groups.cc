@@ -79,11 +79,11 @@ void Groups::join(const Caller& caller, wire::JoinGroupRequest asked, const Now&
   std::string id = asked.groupId;
   Result<void> may;
   if (asked.memberId.empty()) {
-    may = admitMember(id, now, effects);
+    may = admitMember(id, effects);
   } else if (find(id)->isEmpty()) {  // only this second request of a first member is kept
     uint64_t bytes = 0;
     for (const auto& protocol : asked.protocols) bytes += protocol.metadata.view().size();
-    if (bytes > find(id)->memberBytesMax) may = admitGrowth(id, bytes, now, effects);
+    may = admitGrowth(id, Growth::members, bytes, effects);
   }
   if (!may) return effects.answer(std::move(answer), may.failure());
   if (!becomeClassic(id, effects)) {
@@ -248,7 +248,7 @@ void Groups::consumerHeartbeat(const Caller& caller, wire::ConsumerGroupHeartbea
                                                      asked.memberId, id));
   }
   if (asked.memberEpoch == kJoin) {
-    if (auto may = admitMember(id, now, effects); !may) return effects.answer(std::move(answer), may.failure());
+    if (auto may = admitMember(id, effects); !may) return effects.answer(std::move(answer), may.failure());
     if (auto changed = becomeConsumer(id, asked.instanceId, now, effects); !changed) {
       effects.answer(std::move(answer), changed.failure());
       return settle(id, effects);
@@ -537,11 +537,9 @@ void Groups::applyConsumer(const ConsumerKey& key, std::optional<Bytes> value, R
 void Groups::loaded(const Now& now) {
   isLoaded_ = true;
   loadedAt_ = now.wall;
-  nextSweep_ = saturatingAdd(now.instant, settings_.offsetsCheckEvery);
+  nextSweep_ = nextCheck_ = saturatingAdd(now.instant, settings_.offsetsCheckEvery);
   for (auto& [id, group] : groups_) {
-    group.memberBytesMax = group.memberBytes = group.memberMemory();
-    group.offsetBytesAdmitted = group.offsets.bytes();
-    weigh(id, group);
+    weighMembers(id, group);
     group.classic->restart(now);
     if (group.consumer) group.consumer->restart(now);
     group.wake = group.consumer ? group.consumer->deadline() : group.classic->deadline();
@@ -593,13 +591,15 @@ void Groups::expire(const Now& now, Effects& effects) {
     return;
   }
   auto next = sweepAfter_ ? groups_.upper_bound(*sweepAfter_) : groups_.begin();
-  for (; next != groups_.end() && effects.records.empty(); ++next) {
+  constexpr size_t kSweptRecordsPerStep = 200;
+  for (; next != groups_.end() && effects.records.size() < kSweptRecordsPerStep; ++next) {
     sweepAfter_ = next->first;
     sweep(next->first, next->second, now, effects);
   }
   if (next != groups_.end()) return;
   sweepAfter_.reset();
-  nextSweep_ = saturatingAdd(now.instant, settings_.offsetsCheckEvery);
+  if (now.instant >= nextCheck_) nextCheck_ = saturatingAdd(now.instant, settings_.offsetsCheckEvery);
+  nextSweep_ = nextCheck_;
 }
 
 // An offset goes when its topic is gone, or offsets.retention.minutes after its commit if the group has no use for it:
@@ -622,6 +622,7 @@ void Groups::sweep(const std::string& id, Group& group, const Now& now, Effects&
   const bool isSimple = !group.consumer && classic.protocolType().empty();
   const WallMs emptySince = group.consumer ? group.consumer->emptySince() : classic.stateSince();
   size_t kept = 0;
+  const size_t ofOthers = effects.records.size();
   controller::Changes expired;
   for (const auto& [name, topic] : group.offsets.topics()) {
     std::vector<controller::Change::Value> forgotten;
@@ -649,13 +650,16 @@ void Groups::sweep(const std::string& id, Group& group, const Now& now, Effects&
   }
   if (!expired.empty() && settings_.onExpiry)
     effects.deeds.emplace_back(std::bind_front(settings_.onExpiry, kOffsetsExpired, std::move(expired)));
-  bool isOver = group.isEmpty() && kept == 0 && !pending_.has(id) && hasExpired(emptySince);
+  const bool losesOffsets = effects.records.size() > ofOthers;
+  bool isOver =
+      now.instant >= nextCheck_ && group.isEmpty() && classic.pendingCount() == 0 && kept == 0 && !pending_.has(id);
   if (isOver && group.consumer) group.consumer->forget(effects.records);
   if (isOver && !group.consumer && classic.isRecorded()) effects.records.push_back(groupTombstone(id));
-  if (effects.records.empty()) return;
+  if (!losesOffsets) return;
+  const size_t deleted = effects.records.size() - ofOthers;
   effects.notes.push_back(
-      {"offsets-expired", fmt::format("{}: deleted {} of {}, which expired or belong to deleted topics", id,
-                                      effects.records.size(), counted(effects.records.size() + kept, "record"))});
+      {"offsets-expired", fmt::format("{}: deleted {} of {}, which expired or belong to deleted topics", id, deleted,
+                                      counted(deleted + kept, "record"))});
 }
 
 }  // namespace mq::coordinator

@@ -118,7 +118,7 @@ class Groups final : public StateMachine {
   void followTopics(int64_t before, const metadata::Image& image, const metadata::Delta& delta) {
     matcher_.follow(before, image, delta);
   }
-  // Topics were deleted: what was committed for them goes soon.
+  // Topics were deleted, or the retention is shorter: their offsets go soon.
   void sweepSoon(const Now& now) { nextSweep_ = now.instant; }
 
   std::vector<GroupSize> sizes(const metadata::Image& image) const;
@@ -156,10 +156,8 @@ class Groups final : public StateMachine {
     bool isUnused() const { return classic->isUnused() && !consumer && offsets.empty(); }
     Revision written = 0;         // of its latest record
     std::optional<Instant> wake;  // its entry in wakes_
-    Loan memory;
-    uint64_t memberBytes = 0, memberBytesMax = 0;  // memberMemory() after the last step, and after any
-    size_t membersMax = 0;
-    uint64_t offsetBytesAdmitted = 0, pendingBytesAdmitted = 0;
+    ClientMemory::Holding memory;
+    uint64_t memberBytes = 0;  // memberMemory() after the last step
     uint64_t memberMemory() const { return consumer ? consumer->memberMemory() : classic->memberMemory(); }
   };
 
@@ -193,11 +191,10 @@ class Groups final : public StateMachine {
   // The node's memory for groups, in groups_memory.cc. The sizes are estimates.
   void weigh(const std::string& id, Group& group);
   void weighMembers(const std::string& id, Group& group);
-  Result<void> admitGrowth(const std::string& id, uint64_t bytes, const Now& now, Effects& effects,
-                           std::optional<uint32_t> family = {});
-  // A group that returns to a size which it has had is never refused.
-  bool admitOffsets(const std::string& id, uint64_t bytes, bool isPending, const Now& now, Effects& effects);
-  Result<void> admitMember(const std::string& id, const Now& now, Effects& effects);
+  enum class Growth : uint8_t { members, pendingOffsets, stored };
+  uint64_t heldAfter(const std::string& id, Growth growth, uint64_t bytes);
+  Result<void> admitGrowth(const std::string& id, Growth growth, uint64_t bytes, Effects& effects);
+  Result<void> admitMember(const std::string& id, Effects& effects);
   void drop(std::map<std::string, Group>::iterator at);
   bool isNothing(const std::string& id, const Group& group) const;
   void setOffset(const PendingOffsets::Place& place, const TopicId& topic, const CommittedOffset& offset,
@@ -206,8 +203,6 @@ class Groups final : public StateMachine {
 
   const GroupSettings& settings_;
   Counters& counters_;
-  Account account_{settings_.memory->budget(), nullptr};
-  Loan pendingMemory_ = account_.overdraw(0);
   int64_t offsets_ = 0;
   PendingOffsets pending_;
   TopicMatcher matcher_;  // outlives the groups
@@ -216,6 +211,7 @@ class Groups final : public StateMachine {
   bool isLoaded_ = false;
   WallMs recordTime_ = kNoTimestamp;
   WallMs loadedAt_ = kNoTimestamp;
+  Instant nextCheck_;                      // the next regular sweep, which also deletes empty groups
   std::optional<Instant> nextSweep_;       // of offsets that have expired or whose topic is gone
   std::optional<std::string> sweepAfter_;  // the last group that this sweep has seen
 };

@@ -47,7 +47,9 @@ void Groups::applyPending(ProducerId producer, Bytes key, std::optional<Bytes> v
     return;
   }
   pending_.add(producer, {of->group, of->topic, of->partition}, {offset->topicId, committedOffset(*offset)});
-  findOrMake(of->group).written = revision;
+  Group& group = findOrMake(of->group);
+  group.written = revision;
+  weigh(of->group, group);
 }
 
 void Groups::applyEnd(ProducerId producer, bool committed, Revision revision) {
@@ -60,6 +62,7 @@ void Groups::applyEnd(ProducerId producer, bool committed, Revision revision) {
     auto found = groups_.find(place.group);
     if (found == groups_.end()) continue;
     found->second.written = revision;
+    weigh(place.group, found->second);
     if (isNothing(place.group, found->second)) drop(found);
   }
 }

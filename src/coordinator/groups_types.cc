@@ -72,7 +72,7 @@ void Groups::withGroup(const std::string& id, IfMissing missing, Answer<Response
 void Groups::shareHeartbeat(const Caller& caller, const wire::ShareGroupHeartbeatRequest& request, const Now& now,
                             Answer<wire::ShareGroupHeartbeatResponse> answer, Effects& effects) {
   if (auto valid = ShareGroup::check(request); !valid) return effects.answer(std::move(answer), valid.failure());
-  if (auto may = request.memberEpoch == 0 ? admitMember(request.groupId, now, effects) : Result<void>(); !may)
+  if (auto may = request.memberEpoch == 0 ? admitMember(request.groupId, effects) : Result<void>(); !may)
     return effects.answer(std::move(answer), may.failure());
   withGroup<ShareGroup>(
       request.groupId, request.memberEpoch == 0 ? IfMissing::create : IfMissing::refuse, std::move(answer), effects,
@@ -89,7 +89,7 @@ void Groups::streamsHeartbeat(const Caller& caller, const wire::StreamsGroupHear
     return effects.answer(std::move(answer), failure(Error::unknownMemberId, "Member {} is not a member of group {}.",
                                                      request.memberId, request.groupId));
   }
-  if (auto may = request.memberEpoch == 0 ? admitMember(request.groupId, now, effects) : Result<void>(); !may)
+  if (auto may = request.memberEpoch == 0 ? admitMember(request.groupId, effects) : Result<void>(); !may)
     return effects.answer(std::move(answer), may.failure());
   withGroup<StreamsGroup>(request.groupId, request.memberEpoch == 0 ? IfMissing::create : IfMissing::refuse,
                           std::move(answer), effects, [&](StreamsGroup& group) {
@@ -170,7 +170,7 @@ void Groups::resetShareStarts(const std::string& id, const ShareStarts& starts, 
   const Group* known = find(id);
   const size_t added = statesAddedBy(starts, known != nullptr ? known->share() : nullptr, now.image);
   if (known == nullptr || added > 0) {
-    if (auto may = admitGrowth(id, ShareGroup::memoryOfStates(added), now, effects); !may)
+    if (auto may = admitGrowth(id, Growth::stored, ShareGroup::memoryOfStates(added), effects); !may)
       return effects.answer(std::move(answer), may.failure());
   }
   withGroup<ShareGroup>(id, IfMissing::create, std::move(answer), effects, [&](ShareGroup& group) -> Result<Left> {

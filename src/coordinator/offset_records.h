@@ -54,11 +54,10 @@ Response Groups::recordOffsets(Asked& asked, int64_t expireTimestamp, const Now&
       refused = effects.admit(bytes, Error::invalidCommitOffsetSize);
     }
   }
-  const auto admits = [&](size_t growth, bool isPending) {
-    return growth == 0 || admitOffsets(asked.groupId, growth, isPending, now, effects);
-  };
-  if (refused == Error::none && (!admits(added - std::min(added, replaced), false) || !admits(pending, true)))
-    refused = Error::invalidCommitOffsetSize;
+  if (refused == Error::none && added > replaced)
+    refused = admitGrowth(asked.groupId, Growth::stored, added - replaced, effects).errorCode();
+  if (refused == Error::none && pending > 0)
+    refused = admitGrowth(asked.groupId, Growth::pendingOffsets, pending, effects).errorCode();
   if (refused != Error::none) {  // a commit is atomic
     effects.records.clear();
     for (auto& topic : response.topics) {

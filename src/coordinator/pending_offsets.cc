@@ -62,7 +62,6 @@ uint64_t PendingOffsets::bytesOfGroup(const std::string& group) const {
 }
 
 void PendingOffsets::count(const std::string& group, int64_t bytes) {
-  bytes_ += static_cast<uint64_t>(bytes);
   uint64_t& ofGroup = bytesByGroup_[group];
   ofGroup += static_cast<uint64_t>(bytes);
   if (ofGroup == 0) bytesByGroup_.erase(group);

@@ -43,7 +43,6 @@ class PendingOffsets {
   size_t size() const { return size_; }
   // Estimates of memory.
   static int64_t bytesOf(std::string_view metadata) { return 400 + std::ssize(metadata); }
-  uint64_t bytes() const { return bytes_; }
   uint64_t bytesOfGroup(const std::string& group) const;
 
  private:
@@ -54,7 +53,6 @@ class PendingOffsets {
   std::map<ProducerId, Offsets> byProducer_;
   Places byPlace_;  // in the order of groups
   std::map<std::string, uint64_t> bytesByGroup_;
-  uint64_t bytes_ = 0;
   size_t size_ = 0;
   uint64_t lastOrder_ = 0;
 };

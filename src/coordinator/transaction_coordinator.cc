@@ -28,6 +28,13 @@ TransactionCoordinator::TransactionCoordinator(Shard& shard, replica::Partitions
                                                    std::make_unique<MarkerWriter>(shard, feed, node_, epoch, done));
            }) {}
 
+void TransactionCoordinator::setIdExpiration(Duration expiration) {
+  if (expiration >= std::exchange(options_.settings.idExpiration, expiration)) return;
+  for (int32_t index : led_.list())
+    led_.step<Transactions>(
+        index, [](Transactions& transactions, const Now& now, Effects&) { transactions.expireIdsSoon(now); });
+}
+
 TransactionCoordinator::Figures TransactionCoordinator::figures() const {
   Figures sum;
   sum.loading = led_.loading();

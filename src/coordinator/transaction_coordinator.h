@@ -36,6 +36,7 @@ class TransactionCoordinator {
   }
 
   std::vector<int32_t> led() const { return led_.list(); }
+  void setIdExpiration(Duration expiration);
   void stop() { led_.stop(); }
 
   struct Figures : Transactions::Figures {
@@ -46,7 +47,7 @@ class TransactionCoordinator {
   const Transactions::Counters& counters() const { return counters_; }
 
  private:
-  const Options options_;
+  Options options_;
   Transactions::Counters counters_;
   CoordinatorNode node_;
   LedPartitions led_;

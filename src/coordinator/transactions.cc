@@ -64,11 +64,13 @@ void Transactions::init(const Init& asked, const Now& now, Answer<GivenProducer>
   Entry* entry = find(asked.id);
   const bool isNew = entry == nullptr;
   const Transaction before = isNew ? Transaction{} : entry->transaction;
-  if (isNew && !asked.fresh &&
-      !settings_.memory->admits(TableShare::Holder::named(asked.id), memoryOf(asked.id, before), now.instant)) {
-    const std::string why = settings_.memory->whyRefused("transactional ids");
-    effects.notes.push_back({"client-state-full", fmt::format("transactional id {}: {}", quoteShort(asked.id), why)});
-    return effects.answer(std::move(answer), Failure(Error::policyViolation, why));
+  if (isNew && !asked.fresh) {
+    const uint64_t held = settings_.memory->heldBy({ClientMemory::Table::transactionalIds, asked.id});
+    if (auto may = settings_.memory->admit(held + memoryOf(asked.id, before), Error::coordinatorLoadInProgress); !may) {
+      effects.notes.push_back(
+          {"client-state-full", fmt::format("transactional id {}: {}", quoteShort(asked.id), may.failure().message)});
+      return effects.answer(std::move(answer), may.failure());
+    }
   }
   if (!isNew) {
     effects.after = entry->written;
@@ -366,7 +368,6 @@ void Transactions::list(const wire::ListTransactionsRequest& filter, const Now& 
 // --- log
 
 void Transactions::recount(const std::string& id, const Transaction& transaction, bool comes) {
-  bytes_.resize(comes ? bytes_.amount() + memoryOf(id, transaction) : bytes_.amount() - memoryOf(id, transaction));
   if (transaction.state == State::ongoing) {
     if (comes)
       ongoing_.insert(id);
@@ -391,7 +392,10 @@ void Transactions::apply(Bytes key, std::optional<Bytes> value, Revision revisio
     if (found != entries_.end()) entries_.erase(found);
     return;
   }
-  if (found == entries_.end()) found = entries_.emplace(*id, Entry{}).first;
+  if (found == entries_.end())
+    found = entries_.emplace(*id, Entry{.memory = settings_.memory->hold({ClientMemory::Table::transactionalIds, *id})})
+                .first;
+  found->second.memory.resize(memoryOf(*id, *transaction));
   recount(*id, *transaction, true);
   found->second.transaction = std::move(*transaction);
   found->second.written = revision;
@@ -471,10 +475,12 @@ void Transactions::abortTimedOut(const Now& now, Effects& effects) {
 void Transactions::forgetOld(const Now& now, Effects& effects) {
   nextForgetting_ = saturatingAdd(now.instant, settings_.idExpirationEvery);
   const int64_t expiration = settings_.idExpiration / 1ms;
-  for (const auto& [id, entry] : entries_) {
+  for (auto at = entries_.lower_bound(std::exchange(forgetsFrom_, {})); at != entries_.end(); ++at) {
+    const auto& [id, entry] = *at;
     if (!isForgettable(entry.transaction) || entry.transaction.updated > now.wall - expiration) continue;
     if (effects.records.size() >= kRecordsPerStep) {
       nextForgetting_ = now.instant;
+      forgetsFrom_ = id;
       return;
     }
     ++counters_.expired;

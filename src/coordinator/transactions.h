@@ -24,7 +24,7 @@
 #include "coordinator/expiry_listener.h"
 #include "coordinator/state_machine.h"
 #include "coordinator/transaction_records.h"
-#include "runtime/table_share.h"
+#include "runtime/client_memory.h"
 #include "wire/describe_transactions_response.h"
 #include "wire/list_transactions_request.h"
 #include "wire/list_transactions_response.h"
@@ -36,7 +36,7 @@ struct TransactionSettings {
   Duration abortEvery = 10s;
   Duration idExpiration = std::chrono::hours(168);
   Duration idExpirationEvery = 3600s;
-  std::shared_ptr<TableShare> memory = std::make_shared<TableShare>();  // of the node
+  std::shared_ptr<ClientMemory> memory = std::make_shared<ClientMemory>();  // of the node
   ExpiryListener onExpiry = nullptr;
 };
 
@@ -112,6 +112,8 @@ class Transactions final : public StateMachine {
   using Listed = std::vector<wire::ListTransactionsResponse::TransactionState>;
   void list(const wire::ListTransactionsRequest& filter, const Now& now, Answer<Listed> answer, Effects& effects);
 
+  void expireIdsSoon(const Now& now) { nextForgetting_ = now.instant; }
+
   struct Figures {
     size_t ids = 0;
     size_t ongoing = 0;
@@ -136,6 +138,7 @@ class Transactions final : public StateMachine {
     int16_t lastEpoch = -1;
     Revision written = 0;
     std::vector<Waiting> waiting;
+    ClientMemory::Holding memory;
   };
 
   Entry* find(const std::string& id);
@@ -153,8 +156,6 @@ class Transactions final : public StateMachine {
 
   const TransactionSettings& settings_;
   Counters& counters_;
-  Account account_{settings_.memory->budget(), nullptr};
-  Loan bytes_ = account_.overdraw(0);
   std::map<std::string, Entry> entries_;
   std::set<std::string> ongoing_;
   size_t ending_ = 0;
@@ -164,6 +165,7 @@ class Transactions final : public StateMachine {
   WallMs loadedAt_ = kNoTimestamp;
   std::optional<Instant> nextAborts_;
   std::optional<Instant> nextForgetting_;
+  std::string forgetsFrom_;  // where the last step of forgetOld() has stopped
   std::unique_ptr<MarkerOutbox> outbox_;
 };
 

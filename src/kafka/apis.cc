@@ -328,7 +328,7 @@ constexpr std::array kServed = {
                                           errors::kOfOffsets,
                                           serveListing<DescribeShareGroupOffsetsRequest, describeShareGroupOffsets>),
     row<AlterShareGroupOffsetsRequest>("AlterShareGroupOffsets", {.topic = Op::read, .group = Op::read},
-                                       errors::kAlterShareGroupOffsets,
+                                       errors::kChangeOffsets,
                                        serve<AlterShareGroupOffsetsRequest, alterShareGroupOffsets>),
     row<DeleteShareGroupOffsetsRequest>("DeleteShareGroupOffsets", {.topic = Op::read, .group = Op::delete_},
                                         errors::kChangeOffsets,

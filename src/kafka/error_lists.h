@@ -78,7 +78,6 @@ inline constexpr ApiErrors kOffsetCommit = kOfCommit.with({staleMemberEpoch});
 inline constexpr ApiErrors kOffsetFetch =
     kOfOffsets.with({unknownMemberId, staleMemberEpoch, unstableOffsetCommit, offsetMetadataTooLarge});
 inline constexpr ApiErrors kChangeOffsets = kOfOffsets.with({nonEmptyGroup, groupSubscribedToTopic});
-inline constexpr ApiErrors kAlterShareGroupOffsets = kChangeOffsets.with({groupMaxSizeReached});
 
 // --- transactions
 
@@ -88,7 +87,7 @@ inline constexpr ApiErrors kDescribeTransactions =
 inline constexpr ApiErrors kOfTransaction = kOfCoordinator.with(
     {transactionalIdAuthorizationFailed, concurrentTransactions, invalidProducerIdMapping, invalidTxnState});
 inline constexpr ApiErrors kInitProducerId =
-    kOfTransaction.with({clusterAuthorizationFailed, invalidTransactionTimeout, policyViolation})
+    kOfTransaction.with({clusterAuthorizationFailed, invalidTransactionTimeout})
         .since(4, producerFenced, invalidProducerEpoch);
 inline constexpr ApiErrors kEndTxn =
     kOfTransaction.since(2, producerFenced, invalidProducerEpoch).since(4, transactionAbortable, invalidTxnState);

@@ -128,7 +128,7 @@ std::optional<std::string> Acceptor::refusal(int descriptor, const std::string& 
   if (count_ >= static_cast<size_t>(settings().connectionsMax))
     return fmt::format("{} open, which is the limit of max.connections",
                        counted(count_, "connection is", "connections are"));
-  if (count_ >= connectionsInMemory_)
+  if (count_ >= connectionsInMemory())
     return fmt::format("{} connections are open, which is all that client.state.max.bytes allows", count_);
   const size_t fromHost = countOf(host);
   if (fromHost >= static_cast<size_t>(settings().connectionsPerAddressMax))

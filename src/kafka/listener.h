@@ -30,7 +30,6 @@ class Acceptor {
            std::vector<Server*> servers, const TlsPortsByName& tls = {});
   KJ_DISALLOW_COPY(Acceptor);
 
-  void limitByMemory(size_t connections) { connectionsInMemory_ = connections; }
   void start();
   // The acceptor's own shard takes the new connections of each shard for which this is true.
   void avoidShards(std::function<bool(uint32_t)> isAvoided) { isAvoided_ = std::move(isAvoided); }
@@ -58,6 +57,7 @@ class Acceptor {
   void greet(Server& server, int descriptor, Bound& bound, const std::string& host,
              ConnectionRates::Admission admission);  // on the server's shard
   const config::BrokerSettings& settings() const { return servers_[shard_.index()]->settings(); }
+  size_t connectionsInMemory() const { return servers_[shard_.index()]->clientMemory().connectionsMax(); }
   std::optional<std::string> refusal(int descriptor, const std::string& host) const;
   void release(Bound& bound, const std::string& host);
 
@@ -65,7 +65,7 @@ class Acceptor {
   std::vector<Server*> servers_;
   ConnectionRates rates_;
   std::vector<Bound> bound_;
-  size_t count_ = 0, connectionsInMemory_ = SIZE_MAX;
+  size_t count_ = 0;
   std::map<std::string, size_t> perAddress_;  // always kept, since a limit may be set later
   uint32_t nextShard_ = 0;
   Instant nextSearchForIdle_;

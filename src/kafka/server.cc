@@ -27,11 +27,11 @@ constexpr size_t kDeletedTopicsMax = 100;
 
 }  // namespace
 
-ServerBudgets::ServerBudgets(const config::BrokerSettings& settings, uint64_t fetchListBytes)
+ServerBudgets::ServerBudgets(const config::BrokerSettings& settings, std::shared_ptr<ClientMemory> memory)
     : requestMemory(RequestMemory::of(static_cast<uint64_t>(settings.requestMemoryBytes),
                                       static_cast<uint64_t>(settings.requestBytesMax))),
       fetchSessions(static_cast<uint64_t>(settings.fetchSessionsMax)),
-      fetchLists(fetchListBytes),
+      clientMemory(std::move(memory)),
       clientMetrics(telemetry::kReportBytesPerNodeMax) {}
 
 Server::Server(Shard& shard, ServerOptions options, controller::MetadataFeed& feed,

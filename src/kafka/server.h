@@ -19,6 +19,7 @@
 #include "metrics/condition.h"
 #include "metrics/registry.h"
 #include "replica/partitions.h"
+#include "runtime/client_memory.h"
 #include "runtime/shard.h"
 #include "runtime/tasks.h"
 
@@ -37,10 +38,12 @@ class PlainBatches;
 
 // One for each node.
 struct ServerBudgets {
-  explicit ServerBudgets(const config::BrokerSettings& settings, uint64_t fetchListBytes = INT64_MAX);
+  explicit ServerBudgets(const config::BrokerSettings& settings,
+                         std::shared_ptr<ClientMemory> memory = std::make_shared<ClientMemory>());
 
   RequestMemory requestMemory;
-  Budget fetchSessions, fetchLists;
+  Budget fetchSessions;
+  const std::shared_ptr<ClientMemory> clientMemory;
   Budget clientMetrics;
   Budget logins{2};  // Admission::nextLogin()
 };
@@ -109,6 +112,7 @@ class Server : public admin::Context {
   // clients wait until it has heard of that and is unfenced, for three seconds at most.
   bool isResuming();
 
+  const ClientMemory& clientMemory() const { return *budgets_->clientMemory; }
   BufferPool& pool() { return pool_; }
   Admission& admission() { return admission_; }
   Account& fetchSessionSlots() { return fetchSessionSlots_; }
@@ -161,7 +165,8 @@ class Server : public admin::Context {
   std::optional<Instant> awakeAt_, resumedAt_;
   BufferPool pool_;
   Admission admission_{shard(), pool_, budgets_->logins};
-  Account fetchSessionSlots_{budgets_->fetchSessions, nullptr}, fetchListMemory_{budgets_->fetchLists, nullptr};
+  Account fetchSessionSlots_{budgets_->fetchSessions, nullptr},
+      fetchListMemory_{budgets_->clientMemory->fetchLists(), nullptr};
   std::map<std::pair<std::string, std::string>, uint64_t> newProducers_;
   int64_t nextProducerId_ = 0;
   int64_t producerIdEnd_ = 0;

@@ -3,8 +3,6 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "base/crc32c.h"
-#include "base/name_pattern.h"
 #include "base/wording.h"
 #include "record/recompress.h"
 #include "storage/append_time.h"
@@ -123,29 +121,22 @@ LogAppender::LogAppender(LogParts& log, RecoveredLog& recovered)
       next_(recovered.end),
       announced_(recovered.end),
       producers_(std::move(recovered.producers)),
-      producerMemory_(log.home->options.producerMemory),
+      producerMemory_(log.home->options.producerMemory, log.name.topic),
       epochs_(std::move(recovered.epochs)),
       hasDirectory_(recovered.exists) {
   countProducers();
 }
 
-void LogAppender::expireProducers(int64_t idempotentMs) {
+void LogAppender::expireProducers(int64_t expirationMs) {
   constexpr size_t kRollsFrom = 1000;
   flush();  // a failed write takes its producers back
-  expiredProducers_ +=
-      producers_.expire(log_.home->wall.now(), log_.home->tuning.producerExpiration / 1ms, idempotentMs);
+  expiredProducers_ += producers_.expire(log_.home->wall.now(), expirationMs);
   countProducers();
   // A start after a crash reads the active segment, and would load its expired producers again.
   if (expiredProducers_ >= std::max(kRollsFrom, producers_.size()) && roll()) expiredProducers_ = 0;
 }
 
-Result<void> LogAppender::admitsProducer(ProducerId producer, const AppendRequest& request) {
-  if (request.origin != Origin::client || producers_.producers().contains(producer) ||
-      producerMemory_->admits({patternHash(log_.name.topic, request.client), crc32c(asBytes(log_.name.topic))},
-                              ProducerState::kBytesPerProducer, log_.home->shard.now(), TableShare::Entry::continues))
-    return {};
-  return Failure(Error::policyViolation, producerMemory_->whyRefused("producer ids"));
-}
+void LogAppender::countProducers() { producerMemory_.recount(producers_, log_.home->wall.now()); }
 
 kj::Promise<Result<Appended>> LogAppender::append(AppendRequest request) {
   if (auto failure = log_.unusable()) return Result<Appended>(std::move(*failure));
@@ -388,7 +379,13 @@ Result<void> LogAppender::queueBatch(std::unique_ptr<Pending>& pending, MutableB
                      data->producer, data->firstSequence);
     }
     if (!duplicate) return duplicate.failure();
-    if (auto admitted = admitsProducer(data->producer, pending->request); !admitted) return admitted;
+    if (origin == Origin::client && !producers_.producers().contains(data->producer)) {
+      if (auto admitted = producerMemory_.admit(pending->request.client); !admitted) {
+        log_.home->shard.log().info("client-state-full", "a new producer of {}: {}", log_.name,
+                                    admitted.failure().message);
+        return admitted;
+      }
+    }
     if (isDuplicate) {
       Appended first{.offsets = {(*duplicate)->firstOffset, (*duplicate)->lastOffset + 1}, .duplicate = true};
       if (log_.settings().timestampType == config::TimestampType::logAppendTime)
@@ -413,13 +410,15 @@ Result<void> LogAppender::queueBatch(std::unique_ptr<Pending>& pending, MutableB
   if (active.firstAppend == kNoTimestamp) active.firstAppend = appended;
   if (epochs_.assign(batch.leaderEpoch(), std::max(base, log_.start.offset()))) log_.derived.noteEpochsChanged();
   if (batch.hasProducerId()) guards_.erase(batch.producerId());
+  const size_t knownProducers = producers_.size();
   if (marker) {
     marker->offset = base;
     queued.undo = producers_.apply(*marker, &queued.aborted);
   } else if (auto data = producerBatch(batch, producedAt)) {
+    data->client = pending->request.client;
     queued.undo = producers_.apply(*data);
   }
-  countProducers();
+  if (producers_.size() > knownProducers) producerMemory_.add(pending->request.client);
   queued.bytes = bytes;
   queued.mark = {.last = lastOffset, .maxTimestamp = batch.maxTimestamp(), .size = static_cast<uint32_t>(bytes.size())};
   queued.records = batch.recordCount();
@@ -613,6 +612,7 @@ void LogAppender::truncateTo(Offset end) {
 void LogAppender::restartAt(Offset offset, ProducerState producers, LeaderEpochs epochs) {
   end_ = next_ = announced_ = offset;
   producers_ = std::move(producers);
+  countProducers();
   epochs_ = std::move(epochs);
   if (hasDirectory_) log_.derived.noteEpochsChanged();
 }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "storage/log.h"
+#include "storage/producer_memory.h"
 #include "storage/recovery.h"
 #include "storage/segment_list.h"
 #include "storage/sequence_gaps.h"
@@ -37,7 +38,9 @@ class LogAppender {
   Result<void> roll();
   Result<void> rollIfOlderThan(int64_t ms);
 
-  void expireProducers(int64_t idempotentMs);  // as ProducerState::expire()
+  void expireProducers(int64_t expirationMs);  // as ProducerState::expire()
+  void countProducers();                       // after a change through producers()
+  bool hasSilentProducers() const { return producerMemory_.hasSilent(); }
 
   void pump();      // queues the checked appends, as far as the locks and the disk admit them
   void flush();     // writes what is queued
@@ -80,8 +83,6 @@ class LogAppender {
     uint32_t holders;
   };
 
-  void countProducers() { producerBytes_.resize(producers_.size() * ProducerState::kBytesPerProducer); }
-  Result<void> admitsProducer(ProducerId producer, const AppendRequest& request);
   bool mayQueue(const Pending& pending);
   void check(Pending& pending);
   void checkCopied(Pending& pending);
@@ -100,9 +101,7 @@ class LogAppender {
   Offset next_;       // end_ plus what is queued
   Offset announced_;  // the end that the observer knows
   ProducerState producers_;
-  const std::shared_ptr<TableShare> producerMemory_;
-  Account producerAccount_{producerMemory_->budget(), nullptr};
-  Loan producerBytes_ = producerAccount_.overdraw(0);
+  ProducerMemory producerMemory_;
   size_t expiredProducers_ = 0;  // since the last roll
   LeaderEpochs epochs_;
   SequenceGaps sequenceGaps_;

@@ -195,6 +195,7 @@ Co<void> LogTruncation::truncateNow(Offset offset, Removed removed, Answer answe
     } else {
       log_.appender.producers().clear();
     }
+    log_.appender.countProducers();
     log_.appender.producers().onHighWatermark(log_.offsets.highWatermark());
     if (log_.appender.epochs().truncateFromEnd(log_.appender.end())) log_.derived.noteEpochsChanged();
     log_.durability.syncedByTruncation();

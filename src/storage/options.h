@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/types.h"
-#include "runtime/table_share.h"
+#include "runtime/client_memory.h"
 
 namespace mq::storage {
 
@@ -50,8 +50,8 @@ struct Options {
 
   Duration retentionInterval = 300s;  // Kafka's log.retention.check.interval.ms
   Duration producerCheckInterval = 600s;
-  std::shared_ptr<TableShare> producerMemory = std::make_shared<TableShare>();  // of the node
-  uint32_t openFilesMax = 512;                                                  // of one shard's logs
+  std::shared_ptr<ClientMemory> producerMemory = std::make_shared<ClientMemory>();  // of the node
+  uint32_t openFilesMax = 512;                                                      // of one shard's logs
 
   // The journal (journal/journal.h).
   uint64_t journalBytes = 0;         // at most; 0: there is none

@@ -96,6 +96,7 @@ ProducerState::Undo ProducerState::apply(const ProducerBatch& batch) {
   auto [place, isNew] = producers_.try_emplace(batch.producer);
   Producer& producer = place->second;
   if (!isNew) undo.before_ = producer;
+  if (isNew) producer.client = batch.client;
   setEpoch(producer, batch.epoch);
   addBatch(producer, {batch.lastSequence, static_cast<int32_t>(batch.lastOffset - batch.firstOffset), batch.lastOffset,
                       batch.timestamp});
@@ -145,11 +146,12 @@ void ProducerState::undo(Undo&& undo) {
   }
 }
 
-size_t ProducerState::expire(WallMs now, int64_t expirationMs, int64_t idempotentMs) {
-  return std::erase_if(producers_, [&](const auto& entry) {
-    const int64_t keptMs = entry.second.coordinatorEpoch < 0 ? std::min(expirationMs, idempotentMs) : expirationMs;
-    return !entry.second.inTransaction() && saturatingSub(now.value(), entry.second.timestamp.value()) >= keptMs;
-  });
+bool ProducerState::Producer::isSilent(WallMs now, int64_t forMs) const {
+  return !inTransaction() && saturatingSub(now.value(), timestamp.value()) >= forMs;
+}
+
+size_t ProducerState::expire(WallMs now, int64_t expirationMs) {
+  return std::erase_if(producers_, [&](const auto& entry) { return entry.second.isSilent(now, expirationMs); });
 }
 
 void ProducerState::clear() {

@@ -34,6 +34,7 @@ struct ProducerBatch {  // the part of a data batch that concerns its producer
   Offset lastOffset;
   WallMs timestamp = kNoTimestamp;  // what expiry counts from: the caller's choice of append time or batch time
   bool transactional = false;
+  uint32_t client = 0;  // whose memory a new producer takes; not stored
 };
 
 struct ProducerMarker {  // a control batch that ends a transaction
@@ -54,7 +55,6 @@ struct Duplicate {  // the batch is here already: what its first append answered
 class ProducerState {
  public:
   static constexpr size_t kBatchesKept = 5;
-  static constexpr size_t kBytesPerProducer = 240;  // of memory
 
   struct Batch {
     int32_t lastSequence = -1;
@@ -68,10 +68,12 @@ class ProducerState {
     int16_t epoch = -1;
     uint8_t batchCount = 0;
     int32_t coordinatorEpoch = -1;
+    uint32_t client = 0;
     Offset transactionFirst{-1};              // of the open transaction; -1: none
     WallMs timestamp = kNoTimestamp;          // of the last batch or marker
     std::array<Batch, kBatchesKept> batches;  // oldest first, batchCount of them
     bool inTransaction() const { return transactionFirst.value() >= 0; }
+    bool isSilent(WallMs now, int64_t forMs) const;  // and without an open transaction
     int32_t lastSequence() const { return batchCount == 0 ? -1 : batches[batchCount - 1].lastSequence; }
     Offset lastOffset() const { return batchCount == 0 ? Offset(-1) : batches[batchCount - 1].lastOffset; }
   };
@@ -103,8 +105,7 @@ class ProducerState {
   void undo(Undo&& undo);
 
   // Drops producers without an open transaction whose last timestamp is at or below now - expiration. Returns how many.
-  // Those that have never ended a transaction, and so fence nobody, go after `idempotentMs` at the latest.
-  size_t expire(WallMs now, int64_t expirationMs, int64_t idempotentMs = INT64_MAX);
+  size_t expire(WallMs now, int64_t expirationMs);
   void clear();
 
   // --- transactions

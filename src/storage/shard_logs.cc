@@ -6,6 +6,8 @@
 
 #include "base/check.h"
 #include "runtime/cause.h"
+#include "runtime/pace.h"
+#include "runtime/ticks.h"
 #include "storage/compactor.h"
 #include "storage/disk_probe.h"
 #include "storage/file_names.h"
@@ -410,22 +412,35 @@ Co<void> ShardLogs::enforceRetentionRegularly() {
 }
 
 Co<void> ShardLogs::expireProducersRegularly() {
-  while (true) {
-    co_await shard.after(std::max(options.producerCheckInterval, kIntervalMin));
-    expireProducers();
+  constexpr Duration kMemoryCheckedEvery = 1s, kTightInterval = 1min;
+  const Duration interval = std::max(options.producerCheckInterval, kIntervalMin);
+  for (Instant checkedAt = shard.now();;) {
+    co_await nextTick(shard, std::min(interval, kMemoryCheckedEvery));
+    const bool isTight = options.producerMemory->needsForgetting();
+    const bool isDue = shard.now() - checkedAt >= (isTight ? std::min(interval, kTightInterval) : interval);
+    if (isDue) checkedAt = shard.now();
+    if (isDue || isTight) co_await expireProducers(isDue);
   }
 }
 
-// While memory is tight, a log with many producers keeps only those that may still retry. They could not do that while
-// the broker was down.
-void ShardLogs::expireProducers() {
-  constexpr size_t kManyProducers = 100;
-  const bool isTight = options.producerMemory->isTight() && shard.now() - openedAt_ >= ProducerState::kRecentMs * 1ms;
-  for (auto& [name, log] : logs) {
-    LogParts& parts = log->parts();
+// While memory is tight, a log keeps only the producers that may still retry. They could not do that while the broker
+// was down, so after a start they stay for a while if they fit. A forgotten transactional producer stays fenced,
+// because its next batch needs its coordinator's consent.
+Co<void> ShardLogs::expireProducers(bool ofAllLogs) {
+  const ClientMemory& memory = *options.producerMemory;
+  const bool hasJustStarted = shard.now() - openedAt_ < ProducerState::kRecentMs * 1ms;
+  const bool forgets = hasJustStarted ? memory.usedWithSilent() > memory.level().limit : memory.needsForgetting();
+  Pace pace(shard);
+  for (auto at = logs.begin(); at != logs.end();) {
+    LogParts& parts = (at++)->second->parts();
+    if (!ofAllLogs && !(forgets && parts.appender.hasSilentProducers())) continue;
     if (parts.unusable() || !parts.locks.admits(LogOp::append)) continue;
-    const bool hasMany = parts.appender.producers().size() >= kManyProducers;
-    parts.appender.expireProducers(isTight && hasMany ? ProducerState::kRecentMs : INT64_MAX);
+    parts.appender.expireProducers(
+        std::min<int64_t>(tuning.producerExpiration / 1ms, forgets ? ProducerState::kRecentMs : INT64_MAX));
+    if (at == logs.end() || !pace.isDue()) continue;
+    const TopicPartition next = at->first;
+    co_await pace.pause();
+    at = logs.lower_bound(next);
   }
 }
 
@@ -433,7 +448,7 @@ void ShardLogs::tune(const Tuning& now) {
   bool rate = tuning.scrubBytesPerSecond != now.scrubBytesPerSecond;
   const bool expiresSooner = now.producerExpiration < tuning.producerExpiration;
   tuning = now;
-  if (expiresSooner) expireProducers();
+  if (expiresSooner) tasks_.add(expireProducers(true));
   compactor_->tuned();
   if (rate) scrubber_->restart();
 }

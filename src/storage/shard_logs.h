@@ -158,7 +158,7 @@ class ShardLogs {
   Co<void> syncPageCacheRegularly();
   Co<void> enforceRetentionRegularly();
   Co<void> expireProducersRegularly();
-  void expireProducers();
+  Co<void> expireProducers(bool ofAllLogs);
   Co<void> trimNow(uint64_t wanted);
   std::vector<MovedOffsets> takeMovedOffsets();
   void syncTouched(bool isUrgent);

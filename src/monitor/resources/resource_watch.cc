@@ -38,12 +38,13 @@ std::optional<uint64_t> limitOfSetting(int32_t value) {
   return value == INT32_MAX ? std::nullopt : std::optional<uint64_t>(value);
 }
 
-// Entries differ in size, so only a table that is well filled tells how many fit.
-void estimateLimit(ResourceUse& use, const Budget& memory) {
-  const double filled = static_cast<double>(memory.used()) / (0.75 * static_cast<double>(memory.limit()));
-  if (!(filled >= 0.8)) return;
+// Entries differ in size, so only a table that has nearly filled the memory tells how many fit.
+void estimateLimit(ResourceUse& use, const ClientMemory& memory) {
+  constexpr Resource kByTable[] = {Resource::groups, Resource::transactionalIds, Resource::producerIds};
+  const double filled = static_cast<double>(memory.level().used) / static_cast<double>(memory.level().fullAt());
+  if (!(filled >= 0.8) || use.resource != kByTable[std::to_underlying(memory.largestTable())]) return;
   use.limit = static_cast<uint64_t>(std::ceil(static_cast<double>(use.used) / filled));
-  use.notes.push_back("The limit is their share of client.state.max.bytes.");
+  use.notes.push_back("The limit follows from client.state.max.bytes.");
 }
 
 struct LogSample {
@@ -211,8 +212,8 @@ std::vector<ResourceUse> ResourceWatch::connectionRows(const PortUse& port, cons
     all.notes = {fmt::format("The limit is what logs and peers leave of {} file descriptors (ulimit -Hn, LimitNOFILE).",
                              process.maxDescriptors)};
   }
-  if (probes_.connectionsMax < *all.limit) {
-    all.limit = probes_.connectionsMax;
+  if (probes_.clientMemory->connectionsMax() < *all.limit) {
+    all.limit = probes_.clientMemory->connectionsMax();
     all.notes = {"The limit follows from client.state.max.bytes."};
   }
   return {all, busiest, {Resource::descriptors, others, lessOrZero(process.maxDescriptors, port.connections)}};
@@ -348,8 +349,7 @@ Co<void> ResourceWatch::measure() {
   table.push_back(pauseRow());
   if (inodes.path.empty()) inodes.holders = counts.fileHolders.largest();
   if (inodes.limit) table.push_back(inodes);
-  for (ResourceUse& use : table)
-    if (probes_.shares.contains(use.resource)) estimateLimit(use, probes_.shares.at(use.resource)->budget());
+  for (ResourceUse& use : table) estimateLimit(use, *probes_.clientMemory);
   forgetTrendsAfterTakeover(counts.isLoading);
   for (ResourceUse& use : table) trends_[use.resource].apply(shard.now(), use);
 

@@ -8,8 +8,8 @@
 #include "metrics/openmetrics.h"
 #include "monitor/resources/disk_watch.h"
 #include "monitor/resources/resource_table.h"
+#include "runtime/client_memory.h"
 #include "runtime/process.h"
-#include "runtime/table_share.h"
 #include "storage/waiters.h"
 
 namespace mq::monitor {
@@ -29,8 +29,7 @@ struct ResourceProbes {
   std::function<ProcessUsage()> process;                                                   // null in a simulation
   uint64_t memoryBytesMax = 0;                                                             // 0: unknown
   std::function<std::pair<uint64_t, uint64_t>(const std::string& path)> inodes = nullptr;  // used and all; blocks
-  std::map<Resource, std::shared_ptr<TableShare>> shares = {};
-  uint64_t connectionsMax = UINT64_MAX;  // that the memory allows
+  std::shared_ptr<ClientMemory> clientMemory = std::make_shared<ClientMemory>();
 };
 
 class ResourceWatch {
