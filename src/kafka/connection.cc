@@ -153,14 +153,6 @@ Co<void> Connection::whenUnthrottled() {
   throttledUntil_.reset();
 }
 
-// A quota holds across connections: the first Produce of a new one waits for the debt of the others.
-Co<void> Connection::whenArrearsArePaid() {
-  const Duration arrears = quotas_.produceArrears(server_.shard().now());
-  throttledUntil_ = server_.shard().now() + arrears;
-  co_await whenUnthrottled();
-  mayProduce_ = arrears > 0s ? !session_.isLeaving : !session_.clientId.empty();
-}
-
 // Counts the time of work(), up to its first wait, against request_percentage.
 template <class Work>
 auto Connection::chargingTime(Work work) {
@@ -278,10 +270,6 @@ Co<void> Connection::receive() {
       while (!mayStart(*key)) co_await whenMayStart(*key);
       while (server_.isResuming()) co_await server_.shard().after(kResumeCheckEvery);
       if (throttledUntil_) co_await whenUnthrottled();
-      if (*key == wire::ProduceRequest::kApiKey && !mayProduce_) {
-        updateQuotas();
-        if (quotas_.any()) co_await whenArrearsArePaid();
-      }
       if (*key == wire::ProduceRequest::kApiKey && unwritten_->isAhead(reader_.nextBytes())) {
         backlog_ = server_.pool().tryBacklog(reader_.nextBytes());
         if (!backlog_ && unwritten_->needsLoan()) co_await whenBacklogHasRoom();
@@ -445,18 +433,12 @@ bool Connection::start(Frame frame) {
                   .received = now};
   if (key == wire::FetchRequest::kApiKey) request.listing = kj::mv(permit_);
   updateQuotas();
-  // The client has not waited: it has gone, or this request is the first to tell its name.
-  if (key == wire::ProduceRequest::kApiKey && !std::exchange(mayProduce_, true) && quotas_.produceArrears(now) > 0s) {
-    const auto produce = wire::decode<wire::ProduceRequest>(reader, version);
-    if (produce && produce->acks != 0) {  // with acks=0 it would never send the records again
-      server_.shard().log().info("connection-closed", "{}: the client is over its producer_byte_rate", describePeer());
-      return false;
-    }
-  }
   if (quotas_.any() && login_.isOpen() && key != wire::SaslHandshakeRequest::kApiKey) {
     request.throttleBy(security::QuotaKind::requestTime, quotas_.requestDelay(now));
-    if (key == wire::ProduceRequest::kApiKey)
+    if (key == wire::ProduceRequest::kApiKey) {
+      inheritedDelay_ += quotas_.inheritedDelay(now);
       request.throttleBy(security::QuotaKind::produce, quotas_.chargeProduce(request.frame.bytes.size(), now));
+    }
     if (request.throttle > 0s) throttledUntil_ = now + request.throttle;
   }
   serve(std::move(request), api->serve);
@@ -523,6 +505,8 @@ Co<void> Connection::transmit() {
       co_await kj::evalLast([] {});  // what else becomes ready in this turn goes out with it
     }
     while (server_.isResuming()) co_await server_.shard().after(kResumeCheckEvery);
+    if (inheritedDelay_ > 0s)
+      co_await server_.shard().after(std::exchange(inheritedDelay_, 0s)).exclusiveJoin(session_.leaving.addBranch());
     size_t bytes = 0;
     while (!pending_.empty() && pending_.front()->done && bytes < kGatherBytesMax &&
            answers.size() < kGatherAnswersMax) {

@@ -38,7 +38,7 @@ class Connection {
   static constexpr size_t kInFlightMax = 1024;  // a slow disk needs several batches of each partition for a sync
 
   Connection(Server& server, kj::Own<Stream> stream, const ListenerOptions& listener);
-  ~Connection() noexcept(false) {}
+  ~Connection() noexcept(false) { quotas_.close(); }
   KJ_DISALLOW_COPY(Connection);
 
   // Resolves when the connection has ended, whatever the reason. Then destroy it, and the socket closes.
@@ -82,7 +82,6 @@ class Connection {
   bool updateQuotas();  // returns whether the client's quotas have changed
   Co<void> whenBacklogHasRoom();
   Co<void> whenUnthrottled();
-  Co<void> whenArrearsArePaid();
   template <class Work>
   auto chargingTime(Work work);
   void watchPeer();
@@ -110,12 +109,12 @@ class Connection {
   kj::Own<kj::PromiseFulfiller<void>> wakeEmpty_;     // waits for the last answer
 
   int16_t waitingKey_ = 0;
-  bool mayProduce_ = false;          // it has produced, or has waited for the debt of its quota
   bool isStopping_ = false;          // leave() was called
   bool isWaitingForMemory_ = false;  // the client is not idle meanwhile
   bool isLoggingIn_ = false;         // the login was not open when the last request started, or has been since
   Instant lastActive_;
   std::optional<Instant> throttledUntil_;
+  Duration inheritedDelay_{0};           // of the next response
   std::optional<Instant> frameSince_;    // half a frame is here, and the peer owes the rest since then
   std::optional<Instant> writingSince_;  // the peer owes us room in its window since then
 

@@ -343,22 +343,18 @@ def test_the_limits_of_a_fetch_count_about_the_produced_size():
                     assert max(sizes) < len(data) / 4 and 100_000 < len(sizes) * len(data) <= 400_000, (limits, len(sizes))
 
 
-def test_a_quota_holds_across_connections():
+def test_a_new_producer_is_served_while_others_have_used_up_its_quota():
     request = produce("t", 0, batch([os.urandom(50_000)], int(time.time() * 1000)), -1, 1)
     with Node() as node:
         node.mq("topic", "create", "t")
         node.mq("quota", "set", "--client-id", "raw", "producer_byte_rate=10")
         with Client(node.port, 60) as first:
             assert answer(first, request)
-        for greeting in b"", frame(18, 0):
-            with Client(node.port, 60) as client:
-                client.send(greeting + request)
-                client.socket.shutdown(socket.SHUT_WR)
-                assert client.closed(60)
-        with Client(node.port, 60) as waiting, Client(node.port, 60) as reader:
-            assert answer(waiting, frame(18, 0) + request) and reader.offset("t", 0, -1) == (0, 1)
-            node.mq("quota", "set", "--client-id", "raw", "producer_byte_rate=10000000")
-            assert waiting.receive() and reader.offset("t", 0, -1) == (0, 2)
+            for count, greeting in enumerate([[], [frame(18, 0)], []], 2):
+                with Client(node.port, 60) as client:
+                    response = [answer(client, each) for each in [*greeting, request]][-1]
+                    assert struct.unpack_from(">hq", response, 19) == (0, count - 1)
+                    assert int.from_bytes(response[-4:]) > count * 4_000_000  # the delay of all that they have sent
 
 
 def test_an_operator_gets_in_beside_a_leak_of_connections():

@@ -9,6 +9,7 @@ namespace {
 // A smaller debt is carried over to the next request. So a client that has waited as it was told is not delayed again
 // for its next small request.
 constexpr Duration kQuotaDelayMin = 100ms;
+constexpr Duration kInheritedDelayMax = 3s;
 
 Duration delayFor(Duration debt) { return debt < kQuotaDelayMin ? Duration(0) : debt; }
 
@@ -29,13 +30,21 @@ bool ClientQuotas::update(QuotaLedger& ledger, std::shared_ptr<const metadata::Q
 
 Duration ClientQuotas::chargeProduce(uint64_t bytes, Instant now) {
   QuotaMeter* produced = meter(QuotaKind::produce);
-  return produced ? delayFor(produced->charge(static_cast<double>(bytes), now)) : Duration(0);
+  if (produced == nullptr) return Duration(0);
+  const Duration delay = delayFor(produced->charge(static_cast<double>(bytes), now));
+  produceDelayEnd_ = now + delay;
+  return delay;
 }
 
-Duration ClientQuotas::produceArrears(Instant now) const {
+void ClientQuotas::close() {
+  if (QuotaMeter* produced = meter(QuotaKind::produce); produced && produceDelayEnd_)
+    produced->leaveUnserved(*produceDelayEnd_);
+}
+
+Duration ClientQuotas::inheritedDelay(Instant now) const {
   const QuotaMeter* produced = meter(QuotaKind::produce);
-  const Duration debt = produced ? produced->debt(now) : Duration(0);
-  return debt > sample_ ? debt : Duration(0);
+  if (produced == nullptr || produceDelayEnd_) return Duration(0);
+  return delayFor(std::min({produced->unservedUntil() - now, produced->debt(now), kInheritedDelayMax}));
 }
 
 Duration ClientQuotas::fetchDelay(Instant now) const {
