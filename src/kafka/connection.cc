@@ -216,7 +216,8 @@ void Connection::endIdleFetchSession(Instant now) {
 }
 
 Duration Connection::idleFor(Instant now) const {
-  return pending_.empty() && !writingSince_ && !reader_.partial() ? now - lastActive_ : 0s;
+  if (!pending_.empty() || writingSince_ || reader_.partial()) return 0s;
+  return now - std::max(lastActive_, throttledUntil_.value_or(lastActive_));
 }
 
 void Connection::abort(std::string reason) {

@@ -143,37 +143,45 @@ std::optional<std::string> Acceptor::refusal(int descriptor, const std::string& 
   return std::nullopt;
 }
 
-// At a limit, the address with the most connections loses one. It loses only idle ones to an address that has about as
-// many, and none if it has only a few.
+// At a limit, the connection that has been idle for longest gives way: of the broker, or of the address whose limit it
+// is.
 Co<bool> Acceptor::makeRoom(std::string host) {
-  constexpr size_t kManyConnections = 10;
-  constexpr Duration kClosedWithin = 100ms, kIdleFrom = 4s;  // consumers send a heartbeat every 3 s
-  if (perAddress_.empty() || count_ > static_cast<size_t>(settings().connectionsMax)) co_return false;
+  constexpr Duration kShardAnswersWithin = 100ms, kSearchesEvery = 100ms;
+  constexpr Duration kIdleFrom = 5500ms;  // consumers send a heartbeat every 3 or 5 s
   const auto ownLimit = static_cast<size_t>(settings().connectionsPerAddressMax);
-  const std::string holder =
-      countOf(host) >= ownLimit
-          ? host
-          : std::ranges::max_element(perAddress_, {}, [](const auto& each) { return each.second; })->first;
-  if (countOf(holder) < kManyConnections || countOf(host) > ownLimit) co_return false;
-  const Duration idleMin = 2 * countOf(host) < countOf(holder) ? 0s : kIdleFrom;
-  if (idleMin > 0s && shard_.now() < nextSearchForIdle_) co_return false;
-  const size_t before = count_;
-  const Instant end = shard_.now() + kClosedWithin;
-  for (size_t i = 0; i < servers_.size(); ++i) {
-    const auto index = static_cast<uint32_t>((nextShard_ + i) % servers_.size());
+  if (count_ > std::min<size_t>(settings().connectionsMax, connectionsInMemory()) || countOf(host) > ownLimit)
+    co_return false;
+  // An address with most of the connections replaces only a few at a time. A leak would otherwise never be refused.
+  const bool hasMost = 2 * countOf(host) > count_;
+  if (hasMost && shard_.now() < nextOwnClose_) co_return false;
+  if (countOf(host) < ownLimit) host.clear();
+  if (shard_.now() >= nextSearchForIdle_) searchedInVain_.clear();
+  if (searchedInVain_.contains(host)) co_return false;
+  const auto ask = [&](uint32_t index, auto question) {
+    return shard_.within(kShardAnswersWithin, shard_.call(index, std::move(question))).catch_([](kj::Exception&&) {
+      return std::invoke_result_t<decltype(question)>();
+    });
+  };
+  Server::Idlest idlest;
+  uint32_t owner = 0;
+  for (uint32_t index = 0; index < servers_.size(); ++index) {
     if (isAvoided_ && isAvoided_(index)) continue;
-    auto close = [server = servers_[index], holder, idleMin] { return server->closeConnectionOf(holder, idleMin); };
-    const bool isClosed =
-        co_await shard_.within(kClosedWithin, shard_.call(index, std::move(close))).catch_([](kj::Exception&&) {
-          return false;
-        });
-    while (isClosed && count_ >= before && shard_.now() < end) co_await shard_.after(1ms);
-    if (isClosed && idleMin > 0s)
-      nextSearchForIdle_ = std::max(nextSearchForIdle_, shard_.now() - kIdleFrom) + kClosedWithin;
-    if (isClosed) co_return true;
+    auto search = [server = servers_[index], host] { return server->idlest(host); };
+    const Server::Idlest found = co_await ask(index, std::move(search));
+    if (found.idleFor > idlest.idleFor) std::tie(idlest, owner) = std::pair(found, index);
   }
-  nextSearchForIdle_ = shard_.now() + kClosedWithin;
-  co_return false;
+  if (idlest.idleFor < kIdleFrom) {
+    if (searchedInVain_.empty()) nextSearchForIdle_ = shard_.now() + kSearchesEvery;
+    searchedInVain_.insert(host);
+    co_return false;
+  }
+  if (hasMost) nextOwnClose_ = std::max(nextOwnClose_, shard_.now() - kIdleFrom) + kSearchesEvery;
+  const size_t before = count_;
+  auto close = [server = servers_[owner], idlest] { return server->closeIfStillIdle(idlest); };
+  const bool isClosed = co_await ask(owner, std::move(close));
+  for (const Instant end = shard_.now() + kShardAnswersWithin; isClosed && count_ >= before && shard_.now() < end;)
+    co_await shard_.after(1ms);
+  co_return isClosed;
 }
 
 Co<void> Acceptor::admit(int descriptor, Bound& bound) {

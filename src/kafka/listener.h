@@ -1,5 +1,5 @@
 // Acceptor: the listening sockets, on shard 0. Spreads new connections over the shards in turn; refuses those over the
-// limits, politely (closed at once, one rate-limited line, a metric) unless a client with many can give one up.
+// limits, politely (closed at once, one rate-limited line, a metric) unless an idle one can be closed.
 // The limits are max.connections and max.connections.per.ip as they are at that moment, and the reserved descriptors.
 //
 //   accept on shard 0 -> count -> adopt on shard n -> TLS handshake -> Server::serve -> (ends) -> count down on shard 0
@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -68,7 +69,8 @@ class Acceptor {
   size_t count_ = 0;
   std::map<std::string, size_t> perAddress_;  // always kept, since a limit may be set later
   uint32_t nextShard_ = 0;
-  Instant nextSearchForIdle_;
+  Instant nextSearchForIdle_, nextOwnClose_;
+  std::set<std::string> searchedInVain_;  // addresses, until then; an empty one stands for all
   std::function<bool(uint32_t)> isAvoided_;
   Tasks tasks_;
 };

@@ -114,17 +114,25 @@ std::vector<const Session*> Server::sessions() const {
   return open;
 }
 
-bool Server::closeConnectionOf(const std::string& host, Duration idleMin) {
-  std::map<uint32_t, std::vector<Connection*>> byApplication;
-  for (const auto& [id, connection] : connections_)
-    if (connection->session().peer.host == host) byApplication[connection->session().application].push_back(connection);
-  if (byApplication.empty()) return false;
-  const auto largest = std::ranges::max_element(byApplication, {}, [](const auto& each) { return each.second.size(); });
-  const auto idleFor = [now = shard().now()](const Connection* each) { return each->idleFor(now); };
-  Connection* idlest = std::ranges::max(largest->second, {}, idleFor);
-  if (idleFor(idlest) < idleMin) return false;
-  idlest->abort(fmt::format("the broker is at its limit of connections, and client {} has the most",
-                            quoteShort(idlest->session().clientId)));
+Server::Idlest Server::idlest(const std::string& host) {
+  Idlest found;
+  const Instant now = shard().now();
+  for (const auto& [id, connection] : connections_) {
+    const Session& session = connection->session();
+    // A share consumer would lose the records that it is working on.
+    if (session.share == nullptr && connection->idleFor(now) > found.idleFor &&
+        (host.empty() || session.peer.host == host))
+      found = {id, connection->idleFor(now)};
+  }
+  return found;
+}
+
+bool Server::closeIfStillIdle(Idlest idlest) {
+  const auto found = connections_.find(idlest.connection);
+  if (found == connections_.end() || found->second->idleFor(shard().now()) < idlest.idleFor) return false;
+  found->second->abort(
+      fmt::format("the broker is at its limit of connections, and this one of client {} has been idle for longest",
+                  quoteShort(found->second->session().clientId)));
   return true;
 }
 

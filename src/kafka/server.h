@@ -100,9 +100,13 @@ class Server : public admin::Context {
   // requireCurrentLeaders() throws too. Admin tools are served, because an operator may have no other broker to ask.
   void setCutOff(bool is) { isCutOff_ = is; }
   void requireCurrentLeaders(const Session& session, const metadata::Topic& topic) const;
-  // Makes room for another client. Of the application with the most connections from that address, it closes the one
-  // that has been idle for longest, if that is at least `idleMin`.
-  bool closeConnectionOf(const std::string& host, Duration idleMin);
+  // The connection that has been idle for longest, of that address if one is given.
+  struct Idlest {
+    uint64_t connection = 0;
+    Duration idleFor{0};
+  };
+  Idlest idlest(const std::string& host);
+  bool closeIfStillIdle(Idlest idlest);
   size_t connectionCount() const { return connections_.size(); }
   std::vector<const Session*> sessions() const;  // of the clients that have logged in; valid until the next wait
 

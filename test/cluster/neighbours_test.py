@@ -362,15 +362,35 @@ def test_an_operator_gets_in_beside_a_leak_of_connections():
         with Node("--set=shards=2", *arguments, start=False) as node, contextlib.ExitStack() as leaked:
             node.prefix = prefix
             with Client(node.start().port, 60) as innocent:
-                innocent.ask(18, 0, b"")
+                node.mq("topic", "create", "t")
+                innocent.send(storms.new_session("t", 1, 600_000))
                 for _ in range(300):
                     with contextlib.suppress(OSError):
                         connection = leaked.enter_context(socket.create_connection(("127.0.0.1", node.port), 60, (source, 0)))
                         connection.sendall(frame(18, 0, client=storms.CULPRIT))
                         connection.recv(4096)
                 assert eventually(lambda: node.mq("topic", "list", check=False).returncode == 0, 60, 0.5)
-                assert innocent.ask(3, 1, struct.pack(">i", 1) + string("t"))
-                assert "'culprit' has the most" in node.log_path.read_text()
+                assert eventually(lambda: node.mq("produce", "t", input="news\n", check=False).returncode == 0, 60, 0.5)
+                assert b"news" in innocent.receive()
+                assert "'culprit' has been idle for longest" in node.log_path.read_text()
+
+
+def test_working_clients_of_one_address_may_use_nearly_all_connections_beside_a_leak():
+    with Node(*SMALL) as node, Client(node.port, 60) as producer, contextlib.ExitStack() as stack:  # for 128 connections
+        node.mq("topic", "create", "t")
+        consumers = [stack.enter_context(Client(node.port, 60)) for _ in range(120)]
+        for consumer in consumers:
+            consumer.send(storms.new_session("t", 1, 600_000))
+        sources = itertools.cycle(range(10, 30))
+
+        def leaks_until_one_gives_way():
+            assert answer(producer, frame(18, 0))
+            stack.enter_context(socket.create_connection(("127.0.0.1", node.port), 60, (f"127.0.0.{next(sources)}", 0)))
+            return "at its limit of connections" in node.log()
+
+        assert eventually(leaks_until_one_gives_way, 60, 0.1)
+        assert append(producer, 0, batch([b"news"], int(time.time() * 1000))) == 0
+        assert all(b"news" in consumer.receive() for consumer in consumers)
 
 
 def test_a_storm_of_tls_clients_gets_in_beside_silent_ones():
