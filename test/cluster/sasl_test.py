@@ -3,6 +3,7 @@ import base64
 import contextlib
 import json
 import resource
+import select
 import struct
 import subprocess
 import time
@@ -131,18 +132,37 @@ def test_a_login_expires_unless_the_client_logs_in_again():
         assert renews.plain(*ADMIN) == ILLEGAL_SASL_STATE and not renews.is_served()
 
 
+def has_response(client):
+    poll = select.poll()
+    poll.register(client.socket, select.POLLIN)
+    return bool(poll.poll(0))
+
+
+def test_a_refused_password_works_once_it_is_set():
+    with SaslNode() as node:
+        for _ in range(2):
+            assert outcome(node, lambda client: client.plain("alice", "alice-secret")) == REFUSED
+        assert node.add_user("alice") == ("alice", "alice-secret")
+        assert outcome(node, lambda client: client.plain("alice", "alice-secret")) == ACCEPTED
+        assert outcome(node, lambda client: client.plain("bob", "alice-secret")) == REFUSED
+
+
 def test_a_storm_of_logins_is_answered_and_established_clients_are_served_meanwhile():
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     with SaslNode({"connection.authentication.timeout.ms": 120000}) as node, node.client(*ADMIN) as established, \
             contextlib.ExitStack() as stack:
         node.mq("topic", "create", "t")
+        other = node.add_user("other")
+        node.add_user("stale", "--iterations", "8192")
         storm = [stack.enter_context(node.client(timeout=120)) for _ in range(1000)]
         for client in storm:
             client.handshake("PLAIN")
         for number, client in enumerate(storm):
-            client.send(frame(36, 1, struct.pack(">i", 11) + b"\0admin\0%04d" % number))
+            client.send(frame(36, 1, struct.pack(">i", 11) + b"\0stale\0%04d" % number))
         established.produce("t", 100)
+        assert outcome(node, lambda client: client.plain(*other)) == ACCEPTED
+        assert sum(map(has_response, storm)) < len(storm) - 100  # the other user did not wait behind them
         assert {client.receive()[4:6] for client in storm} == {struct.pack(">h", SASL_AUTHENTICATION_FAILED)}
         assert outcome(node, lambda client: client.plain(*ADMIN)) == ACCEPTED
 

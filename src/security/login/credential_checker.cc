@@ -10,7 +10,8 @@ namespace {
 
 constexpr size_t kCheckBytesMin = 4_KiB;
 constexpr size_t kLoginsPerPlugin = 4;
-constexpr size_t kAcceptedUsersMax = 10'000;
+constexpr long kChecksPerUserMax = 2000;  // about half of all that may wait
+constexpr size_t kKnownPasswordsMax = 10'000;
 
 Verdict refusedLogin(std::string reason, std::string detail = {}) {
   return std::unexpected(Refusal{std::move(reason), std::move(detail)});
@@ -94,6 +95,9 @@ kj::Promise<Verdict> CredentialChecker::submit(Shard& here, LoginOrigin origin, 
 Co<Verdict> CredentialChecker::run(Check check) {
   const size_t bytes = std::max(check.login.user.size() + check.login.secret.size(), kCheckBytesMin);
   if (waitingBytes_ + bytes > options_.waitingBytesMax) co_return overloadedLogin("too many logins are waiting");
+  if (const auto own = turns_.find({check.settings.plugin, check.login.user});
+      own != turns_.end() && own->second.use_count() > kChecksPerUserMax)
+    co_return overloadedLogin("too many logins of this user are waiting");
   waitingBytes_ += bytes;
   metrics_.loginsWaiting.add();
   KJ_DEFER({
@@ -107,12 +111,30 @@ Co<Verdict> CredentialChecker::run(Check check) {
   co_return co_await verifyPassword(check);
 }
 
+// The checks of one user queue up here, so that those of other users do not wait behind all of them.
+Co<kj::Own<Slots::Slot>> CredentialChecker::takeTurn(std::string plugin, std::string user, size_t turns) {
+  const auto queue = turns_.try_emplace({std::move(plugin), std::move(user)}).first;
+  if (queue->second == nullptr) queue->second = std::make_shared<Slots>(turns);
+  auto leave = kj::defer([this, queue, own = queue->second] {
+    if (own.use_count() == 2) turns_.erase(queue);
+  });
+  kj::Own<Slots::Slot> slot = co_await queue->second->take();
+  co_return slot.attach(kj::mv(leave));
+}
+
+std::optional<bool> CredentialChecker::knownOutcome(const std::string& user, const std::string& fingerprint) const {
+  const auto found = accepted_.find(user);
+  if (found != accepted_.end() && equalInConstantTime(found->second, fingerprint)) return true;
+  return refused_.contains(fingerprint) ? std::optional(false) : std::nullopt;
+}
+
 Co<std::optional<Verdict>> CredentialChecker::askPlugin(const Check& check) {
   const std::string& name = check.settings.plugin;
   const auto authenticator = options_.plugins->authenticator(name);
   if (!authenticator) co_return refusedLogin("the login cannot be checked", "plugin " + name + " is not loaded");
   if (!authenticator->checks(check.login.credential)) co_return std::nullopt;
 
+  const kj::Own<Slots::Slot> turn = co_await takeTurn(name, check.login.user, kLoginsPerPlugin);
   const kj::Own<Slots::Slot> slot = co_await pluginCalls_.try_emplace(name, kLoginsPerPlugin).first->second.take();
   const plugin::Call call{options_.pluginTimeout, check.isWithdrawn};
   plugin::Identity identity = co_await home_.run(
@@ -139,20 +161,29 @@ Co<Verdict> CredentialChecker::verifyPassword(const Check& check) {
   if (check.isHttp && given == nullptr && hasOnlyGivenScram(user)) given = &options_.givenUsers.scram.at(user);
   if (given != nullptr && equalInConstantTime(hash(Digest::sha256, *given), hash(Digest::sha256, check.login.secret)))
     co_return Identity{user};
-  const std::string fingerprint = hmac(Digest::sha256, acceptedKey_, stored.credential.storedKey + check.login.secret);
-  if (const auto found = accepted_.find(user);
-      given == nullptr && found != accepted_.end() && equalInConstantTime(found->second, fingerprint)) {
-    co_return Identity{.user = user, .storedKey = stored.credential.storedKey};
+  // A decoy's key is random, and all refusals must be remembered alike.
+  const std::string& key = stored.isDecoy || given != nullptr ? stored.credential.salt : stored.credential.storedKey;
+  const std::string fingerprint = hmac(Digest::sha256, acceptedKey_, user + '\0' + check.login.secret + '\0' + key);
+  kj::Own<Slots::Slot> turn;
+  if (!knownOutcome(user, fingerprint).has_value()) turn = co_await takeTurn("", user, 1);
+  std::optional<bool> matches = knownOutcome(user, fingerprint);
+  if (!matches.has_value()) {
+    matches = co_await home_.run(
+        Pool::login, [stored, password = check.login.secret, isWithdrawn = check.isWithdrawn]() -> std::optional<bool> {
+          if (isWithdrawn->load()) return std::nullopt;
+          return matchesPassword(stored.mechanism.digest, stored.credential, password);
+        });
+    if (!matches.has_value()) co_return overloadedLogin("the client has gone");
+    if (accepted_.size() >= kKnownPasswordsMax) accepted_.clear();
+    if (refused_.size() >= kKnownPasswordsMax) refused_.clear();
+    if (*matches && given == nullptr)
+      accepted_[user] = fingerprint;
+    else
+      refused_.insert(fingerprint);
   }
-  const bool matches =
-      co_await home_.run(Pool::login, [stored, password = check.login.secret, isWithdrawn = check.isWithdrawn] {
-        return !isWithdrawn->load() && matchesPassword(stored.mechanism.digest, stored.credential, password);
-      });
   // Only now, so that the refusal takes as long as that of an unknown user.
   if (given != nullptr) co_return refusedLogin(kInvalidCredentials, "the password is not that of the JAAS settings");
-  if (!matches) co_return refusedLogin(kInvalidCredentials, stored.mismatch());
-  if (accepted_.size() >= kAcceptedUsersMax) accepted_.clear();
-  accepted_[user] = fingerprint;
+  if (!*matches) co_return refusedLogin(kInvalidCredentials, stored.mismatch());
   co_return Identity{.user = user, .storedKey = stored.credential.storedKey};
 }
 

@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "config/security_settings.h"
@@ -66,6 +67,8 @@ class CredentialChecker {
   };
   bool hasOnlyGivenScram(const std::string& user) const;
   kj::Promise<Verdict> submit(Shard& here, LoginOrigin origin, plugin::Login login);
+  Co<kj::Own<Slots::Slot>> takeTurn(std::string plugin, std::string user, size_t turns);
+  std::optional<bool> knownOutcome(const std::string& user, const std::string& fingerprint) const;
   Co<Verdict> run(Check check);
   Co<std::optional<Verdict>> askPlugin(const Check& check);
   Co<Verdict> verifyPassword(const Check& check);
@@ -84,6 +87,8 @@ class CredentialChecker {
   // sends the password with every HTTP request.
   const std::string acceptedKey_ = secretBytes(32);
   std::map<std::string, std::string> accepted_;
+  std::set<std::string> refused_;  // likewise, for clients that repeat a wrong password
+  std::map<std::pair<std::string, std::string>, std::shared_ptr<Slots>> turns_;     // by plugin and user
   std::map<std::pair<std::string, std::string>, std::unique_ptr<JwksCache>> jwks_;  // by URL and authority
 };
 
