@@ -142,8 +142,10 @@ class KafkaModule final : public Module {
     for (const Instant end = node_.first.now() + limit / 5; !isReady && node_.first.now() < end;) {
       auto handOvers = controller::handOversAtStop(*node_.controller->image(), node_.id);
       std::erase_if(handOvers, [this](const auto& each) { return node_.neighbours->refusedAt(each.successor); });
-      isReady = co_await node_.neighbours->prepareHandOvers(node_.id, handOvers)
-                    .exclusiveJoin(node_.first.after(end - node_.first.now()).then([] { return false; }));
+      isReady =
+          co_await node_.neighbours->prepareHandOvers(node_.id, handOvers)
+              .then([&](const std::vector<controller::HandOver>& ready) { return ready.size() == handOvers.size(); })
+              .exclusiveJoin(node_.first.after(end - node_.first.now()).then([] { return false; }));
     }
     if (!isReady)
       node_.first.log().warning("successors-behind",

@@ -89,7 +89,8 @@ class ReplicationModule final : public Module {
       if (node_.neighbours) node_.neighbours->addShard(shard->links);
     }
     if (node_.neighbours)
-      node_.neighbours->setOwnLeaders([this](const auto& all) -> kj::Promise<bool> { return prepareHandOvers(all); });
+      node_.neighbours->setOwnLeaders(
+          [this](const auto& all) -> kj::Promise<HandOvers> { return prepareHandOvers(all); });
     node_.peerHandlers.on(peer::kCopy, [this](const replica::CopyRequest& request) {
       const uint32_t owner = shards_[0]->partitions.shardOf(request.id);
       return node_.first.call(owner, [shard = shards_[owner], request] { return shard->partitions.copy(request); });
@@ -163,22 +164,26 @@ class ReplicationModule final : public Module {
   }
 
  private:
-  Co<bool> prepareHandOvers(std::vector<controller::HandOver> handOvers) {
-    std::map<uint32_t, std::vector<controller::HandOver>> byShard;
+  using HandOvers = std::vector<controller::HandOver>;
+
+  Co<HandOvers> prepareHandOvers(HandOvers handOvers) {
+    std::map<uint32_t, HandOvers> byShard;
     for (const controller::HandOver& each : handOvers) byShard[shards_[0]->partitions.shardOf(each.id)].push_back(each);
-    std::vector<kj::Promise<bool>> asked;
+    std::vector<kj::Promise<HandOvers>> asked;
     asked.reserve(byShard.size());
     for (auto& [index, own] : byShard) {
-      asked.push_back(node_.first.call(index, [shard = shards_[index], own = std::move(own)]() -> kj::Promise<bool> {
+      auto prepare = [shard = shards_[index], own = std::move(own)]() -> kj::Promise<HandOvers> {
         return shard->partitions.prepareHandOvers(own);
-      }));
+      };
+      auto hangs = node_.first.after(3 * controller::kPrepareWithin / 2).then([] { return HandOvers(); });
+      asked.push_back(node_.first.call(index, std::move(prepare)).exclusiveJoin(kj::mv(hangs)));
     }
-    auto late = node_.first.after(2 * controller::kPrepareWithin).then([] { return false; }).fork();  // a shard hangs
-    for (kj::Promise<bool>& shard : asked) {
-      const bool isReady = co_await shard.exclusiveJoin(late.addBranch());
-      if (!isReady) co_return false;
+    HandOvers ready;
+    for (kj::Promise<HandOvers>& shard : asked) {
+      const HandOvers own = co_await shard;
+      ready.insert(ready.end(), own.begin(), own.end());
     }
-    co_return true;
+    co_return ready;
   }
 
   Co<void> watchDisks() {

@@ -50,18 +50,23 @@ void Neighbours::serve(kj::Own<Listener> socket, controller::Controller& control
     return controller.askHere(std::move(request), ticket);
   };
   handlers.on(peer::kPrepareHandOvers, [this](const std::vector<controller::HandOver>& handOvers) {
-    return prepareHandOvers(self_.node, handOvers).then([](bool isReady) {
-      return isReady ? Result<void>() : Result<void>(Error::requestTimedOut);
-    });
+    return prepareHandOvers(self_.node, handOvers)
+        .then([count = handOvers.size()](std::vector<controller::HandOver>&& ready) {
+          return Result<peer::ReadyHandOvers>(ready.size() == count ? peer::ReadyHandOvers() : std::move(ready));
+        });
   });
   server_ = std::make_unique<peer::Server>(first_, kj::mv(socket), self_, std::move(handlers), peer::ServerOptions());
 }
 
-kj::Promise<bool> Neighbours::prepareHandOvers(NodeId leader, const std::vector<controller::HandOver>& handOvers) {
-  if (leader == self_.node) return prepareHere_ ? prepareHere_(handOvers) : kj::Promise<bool>(true);
+kj::Promise<std::vector<controller::HandOver>> Neighbours::prepareHandOvers(
+    NodeId leader, const std::vector<controller::HandOver>& handOvers) {
+  if (leader == self_.node)
+    return prepareHere_ ? prepareHere_(handOvers) : kj::Promise<std::vector<controller::HandOver>>(handOvers);
   return call(peer::kPrepareHandOvers, leader, handOvers, 2 * controller::kPrepareWithin)
-      .then([this, leader](const Result<void>& result) {
-        return result || result.errorCode() == Error::unsupportedVersion || refusedAt(leader);
+      .then([this, leader, handOvers](const Result<peer::ReadyHandOvers>& result) {
+        if (result) return result->value_or(handOvers);
+        const bool cannotPrepare = result.errorCode() == Error::unsupportedVersion || refusedAt(leader);
+        return cannotPrepare ? handOvers : std::vector<controller::HandOver>();
       });
 }
 

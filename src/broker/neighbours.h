@@ -25,7 +25,8 @@ class Neighbours final : public controller::Peers, public coordinator::RemoteCoo
   // Once the controller is there; it outlives this->stop(). Whose log this is becomes known with it. `handlers` has
   // those of the other modules.
   void serve(kj::Own<Listener> socket, controller::Controller& controller, peer::Handlers handlers);
-  using PrepareHandOvers = std::function<kj::Promise<bool>(const std::vector<controller::HandOver>&)>;
+  using PrepareHandOvers =
+      std::function<kj::Promise<std::vector<controller::HandOver>>(const std::vector<controller::HandOver>&)>;
   void setOwnLeaders(PrepareHandOvers prepare) { prepareHere_ = std::move(prepare); }  // of a node that is a broker
   void setCluster(const Uuid& cluster);
   // A broker that has just started may be unable to resolve this broker's name. A greeting shows it the host.
@@ -39,7 +40,8 @@ class Neighbours final : public controller::Peers, public coordinator::RemoteCoo
   kj::Promise<controller::NodeStatus> join(NodeId node, controller::JoinRequest request, Duration limit) override;
   kj::Promise<Result<controller::Answered>> ask(NodeId node, const controller::Request& request, Duration limit,
                                                 controller::SignedTicket ticket) override;
-  kj::Promise<bool> prepareHandOvers(NodeId leader, const std::vector<controller::HandOver>& handOvers) override;
+  kj::Promise<std::vector<controller::HandOver>> prepareHandOvers(
+      NodeId leader, const std::vector<controller::HandOver>& handOvers) override;
   Buffer encode(const Result<controller::Answered>& answer) const override;
   Result<controller::Answered> decode(Bytes answer) const override;
   std::optional<Uuid> directoryOf(NodeId node) const override;

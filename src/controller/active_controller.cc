@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "base/check.h"
 #include "controller/live_majority.h"
 #include "controller/quorum.h"
 #include "controller/receipts.h"
@@ -19,7 +20,8 @@ constexpr Duration kWatchEvery = 100ms;
 constexpr Duration kReturnLeadersEvery = 500ms;
 constexpr Duration kRatesSettleWithin = 30s;  // at a new leader, which counts from nothing
 constexpr Duration kHandOverWithin = 1s;
-constexpr Duration kLeadersReadyWithin = 8s;  // by then a silent leader or successor is fenced
+constexpr Duration kReadyLeadersWaitFor = 3s;  // for the others of their decision
+constexpr Duration kLeadersReadyWithin = 8s;   // by then a silent leader or successor is fenced
 
 // A decision's response as an answer: what was refused as a whole is a failure.
 template <class T>
@@ -132,37 +134,43 @@ kj::Promise<Result<Answered>> ActiveController::decide(Decide decision, SignedTi
     const int64_t offset = made.records.empty() ? now.image.offset() : now.index;
     return {answerWith(offset, std::move(made.response)), std::move(made.records)};
   };
-  if (leaders == Leaders::handOver && peers_ != nullptr) return commitWhenPrepared(std::move(withAnswer), ticket);
-  return commit(std::move(withAnswer), ticket);
+  if (leaders == Leaders::replace || peers_ == nullptr) return commit(std::move(withAnswer), ticket);
+  return commitWhenPrepared(std::move(withAnswer), ticket, leaders == Leaders::handOver ? kLeadersReadyWithin : 0s);
 }
 
-// The decision is taken anew after each wait, because the cluster may have changed.
-Co<Result<Answered>> ActiveController::commitWhenPrepared(Decision decision, SignedTicket ticket) {
+// The decision is taken anew after each attempt, because the cluster may have changed. Once `patience` is over, it is
+// taken without the partitions that are not prepared.
+Co<Result<Answered>> ActiveController::commitWhenPrepared(Decision decision, SignedTicket ticket, Duration patience) {
   std::set<HandOver> prepared;
-  for (const Instant end = shard_.now() + kLeadersReadyWithin;;) {
-    std::map<NodeId, std::vector<HandOver>> unprepared;
+  std::optional<Instant> askedAt;
+  const auto isReady = [&](const auto& leader) {
+    return std::ranges::all_of(leader.second, [&](const HandOver& each) { return prepared.contains(each); });
+  };
+  for (const Instant began = shard_.now();;) {
+    const Instant end = began + (prepared.empty() ? patience : std::min(patience, kReadyLeadersWaitFor));
+    const bool isLast = local_.isStopping() || (askedAt && shard_.now() >= end);
+    std::map<NodeId, std::vector<HandOver>> wanted;
     const Decision ifPrepared = [&](Now now) {
+      if (askedAt && shard_.now() >= *askedAt + kPreparedFor) prepared.clear();
+      if (isLast) now.prepared = &prepared;
       auto made = decision(now);
-      if (shard_.now() >= end) prepared.clear();  // the leaders stop expecting it
-      unprepared = unpreparedHandOvers(now.image, made.records, prepared);
-      if (!unprepared.empty()) made.records.clear();
+      wanted = handOversOf(now.image, made.records);
+      if (!std::ranges::all_of(wanted, isReady)) made.records.clear();
       return made;
     };
     if (auto allowed = mayDecide(ticket); !allowed) co_return allowed.failure();
     Result<Answered> answer = co_await commit(ifPrepared, ticket);
-    if (!answer || unprepared.empty()) co_return answer;
-    if (shard_.now() >= end || local_.isStopping())
-      co_return failure(Error::requestTimedOut,
-                        "no leader has changed, because the new leaders have not copied all acknowledged records "
-                        "within {} s; try again when their brokers keep up",
-                        kLeadersReadyWithin / 1s);
-    std::map<NodeId, kj::Promise<bool>> asked;
-    for (const auto& [leader, handOvers] : unprepared)
-      asked.emplace(leader, peers_->prepareHandOvers(leader, handOvers));
+    if (!answer || std::ranges::all_of(wanted, isReady)) co_return answer;
+    MQ_CHECK(!isLast, wanted.size());
+    if (askedAt) co_await shard_.after(kRetryEvery);
+    askedAt = shard_.now();
+    prepared.clear();
+    std::vector<kj::Promise<std::vector<HandOver>>> asked;
+    asked.reserve(wanted.size());
+    for (const auto& [leader, handOvers] : wanted) asked.push_back(peers_->prepareHandOvers(leader, handOvers));
     for (auto& call : asked) {
-      const bool isReady = co_await call.second;
-      if (isReady) prepared.insert(unprepared[call.first].begin(), unprepared[call.first].end());
-      if (!isReady) co_await shard_.after(kRetryEvery);
+      const std::vector<HandOver> ready = co_await call;
+      prepared.insert(ready.begin(), ready.end());
     }
   }
 }
@@ -275,7 +283,11 @@ Co<void> ActiveController::moveLeaders(int64_t term) {
   while (leadsIn_ == term && !local_.isStopping()) {
     // Who is drained by now, or was and leads again since nobody else could.
     if (std::exchange(drainedAt, decided_->offset()) != decided_->offset() && planner_.hasDrained(*decided_)) {
-      const auto drained = co_await decide([&](Now now) { return planner_.drain(now); }, {}, Leaders::handOver);
+      auto drain = [&](Now now) {
+        if (now.prepared != nullptr) drainedAt = -1;  // it may leave some partitions out
+        return planner_.drain(now);
+      };
+      const auto drained = co_await decide(drain, {}, Leaders::handOverReady);
       if (!drained) drainedAt = -1;
     }
     if (settings_.leaderRebalance && shard_.now() >= std::max(balanceAt, ratesSettledAt)) {
@@ -292,7 +304,7 @@ Co<void> ActiveController::moveLeaders(int64_t term) {
       const std::set<TopicIdPartition> due = returning.due(shard_.now());
       auto giveBack = [&](Now now) { return planner_.returnLeaders(now, sessions_.loads(), due); };
       if (!due.empty() && shard_.now() >= std::max(returnsFrom, ratesSettledAt))
-        std::ignore = co_await decide(giveBack, {}, Leaders::handOver);
+        std::ignore = co_await decide(giveBack, {}, Leaders::handOverReady);
       observeAt = shard_.now() + kReturnLeadersEvery;
     }
     co_await shard_.after(kWatchEvery);
@@ -347,7 +359,7 @@ struct ActiveController::Dispatch {
     return plan(&Planner::heartbeat, r);
   }
   Answer operator()(const AlterPartitionsRequest& r) const {
-    return plan(&Planner::alterPartitions, r, Leaders::handOver);
+    return plan(&Planner::alterPartitions, r, Leaders::handOverReady);
   }
   Answer operator()(const WithdrawReplicasRequest& r) const { return plan(&Planner::withdrawReplicas, r); }
   Answer operator()(const AlterSecurityRequest& r) const { return plan(&Planner::alterSecurity, r); }

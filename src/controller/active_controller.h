@@ -51,7 +51,8 @@ class ActiveController final : private Members::Office {
   };
   struct Dispatch;
   using Decision = std::function<Plan<Result<Answered>>(Now)>;
-  enum class Leaders : uint8_t { replace, handOver };  // at once, or as hand_overs.h says
+  // At once, or as hand_overs.h says. A decision that is repeated anyway does not wait for slow successors.
+  enum class Leaders : uint8_t { replace, handOver, handOverReady };
 
   void beginLeading(int64_t term);
   Co<void> watch(int64_t term);
@@ -66,7 +67,7 @@ class ActiveController final : private Members::Office {
   template <class Decide>
   kj::Promise<Result<Answered>> decide(Decide decision, SignedTicket ticket = {}, Leaders leaders = Leaders::replace);
   Co<Result<Answered>> commit(Decision decision, SignedTicket ticket);
-  Co<Result<Answered>> commitWhenPrepared(Decision decision, SignedTicket ticket);
+  Co<Result<Answered>> commitWhenPrepared(Decision decision, SignedTicket ticket, Duration patience);
   kj::Promise<bool> committedUpTo(int64_t offset);
 
   RaftDriver* activeDriver() override;

@@ -3,10 +3,27 @@
 #include "controller/elections.h"
 
 namespace mq::controller {
+namespace {
 
-std::map<NodeId, std::vector<HandOver>> unpreparedHandOvers(const metadata::Image& image,
-                                                            const std::vector<metadata::Record>& records,
-                                                            const std::set<HandOver>& prepared) {
+bool needsHandOver(const metadata::Partition& present, NodeId successor) {
+  return present.leader != kNoNode && successor != kNoNode && successor != present.leader;
+}
+
+}  // namespace
+
+Result<void> checkHandOver(const std::set<HandOver>* prepared, const TopicIdPartition& id,
+                           const metadata::Partition& present, NodeId successor) {
+  if (prepared == nullptr || !needsHandOver(present, successor) ||
+      prepared->contains({id, present.leaderEpoch, successor}))
+    return {};
+  return failure(
+      Error::requestTimedOut,
+      "The leader has not changed, because broker {} has not copied all acknowledged records yet. Try again.",
+      successor);
+}
+
+std::map<NodeId, std::vector<HandOver>> handOversOf(const metadata::Image& image,
+                                                    const std::vector<metadata::Record>& records) {
   std::map<NodeId, std::vector<HandOver>> byLeader;
   for (const metadata::Record& record : records) {
     const auto* changed = std::get_if<metadata::PartitionsRecord>(&record);
@@ -16,10 +33,8 @@ std::map<NodeId, std::vector<HandOver>> unpreparedHandOvers(const metadata::Imag
       const TopicIdPartition id{changed->topicId, index++};
       const metadata::Partition* present = image.partition(id);
       const NodeId successor(next.leader);
-      if (present == nullptr || present->leader == kNoNode || successor == kNoNode || successor == present->leader)
-        continue;
-      const HandOver handOver{id, present->leaderEpoch, successor};
-      if (!prepared.contains(handOver)) byLeader[present->leader].push_back(handOver);
+      if (present != nullptr && needsHandOver(*present, successor))
+        byLeader[present->leader].push_back({id, present->leaderEpoch, successor});
     }
   }
   return byLeader;

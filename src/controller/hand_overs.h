@@ -5,12 +5,14 @@
 #include <set>
 #include <vector>
 
+#include "base/error.h"
 #include "metadata/image.h"
 #include "metadata/record.h"
 
 namespace mq::controller {
 
-inline constexpr Duration kPrepareWithin = 1s;  // one attempt of a leader
+inline constexpr Duration kPrepareWithin = 1s;  // one attempt of a leader; the next one continues it
+inline constexpr Duration kPreparedFor = 8s;    // the controller relies on an attempt for so long after its start
 
 struct HandOver {
   TopicIdPartition id;
@@ -19,10 +21,13 @@ struct HandOver {
   friend auto operator<=>(const HandOver&, const HandOver&) = default;
 };
 
-// The changes of leaders in a decision that are not prepared yet, by the present leader.
-std::map<NodeId, std::vector<HandOver>> unpreparedHandOvers(const metadata::Image& image,
-                                                            const std::vector<metadata::Record>& records,
-                                                            const std::set<HandOver>& prepared);
+// Fails if the change of the partition's leader needs a hand-over that is not among `prepared`. Null: it never fails.
+Result<void> checkHandOver(const std::set<HandOver>* prepared, const TopicIdPartition& id,
+                           const metadata::Partition& present, NodeId successor);
+
+// The changes of leaders in a decision, by the present leader.
+std::map<NodeId, std::vector<HandOver>> handOversOf(const metadata::Image& image,
+                                                    const std::vector<metadata::Record>& records);
 
 // All that the stop of a broker may cause.
 std::vector<HandOver> handOversAtStop(const metadata::Image& image, NodeId broker);

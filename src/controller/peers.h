@@ -28,9 +28,9 @@ class Peers {
   // unsupportedVersion: the node does not know tickets, and has done nothing.
   virtual kj::Promise<Result<Answered>> ask(NodeId node, const Request& request, Duration limit,
                                             SignedTicket ticket) = 0;
-  // The leader may be this node. False: it is not ready yet. One that cannot be reached, or runs an older release,
+  // The leader may be this node. It returns those that are ready. One that cannot be reached, or runs an older release,
   // cannot prepare anything, and counts as ready.
-  virtual kj::Promise<bool> prepareHandOvers(NodeId, const std::vector<HandOver>&) { return true; }
+  virtual kj::Promise<std::vector<HandOver>> prepareHandOvers(NodeId, const std::vector<HandOver>& all) { return all; }
   // A response in the form in which it travels between nodes. Both may throw kj::Exception.
   virtual Buffer encode(const Result<Answered>& answer) const = 0;
   virtual Result<Answered> decode(Bytes answer) const = 0;

@@ -12,6 +12,7 @@
 
 #include "base/random.h"
 #include "config/broker_settings.h"
+#include "controller/hand_overs.h"
 #include "controller/log_comparison.h"
 #include "controller/raft_log.h"
 #include "controller/requests.h"
@@ -37,11 +38,12 @@ using BrokerVitals = std::map<NodeId, Vitals>;  // from the brokers' last heartb
 // What a decision may look at.
 struct Now {
   const metadata::Image& image;
-  Prng& random;                          // for ids
-  Space space = Space::plenty;           // low: nothing that grows the cluster; none: nothing at all
-  int64_t index = image.offset() + 1;    // of the entry that the records will be in
-  const ReplicaLogs* logs = nullptr;     // null: none were reported
-  const BrokerVitals* vitals = nullptr;  // likewise
+  Prng& random;                                  // for ids
+  Space space = Space::plenty;                   // low: nothing that grows the cluster; none: nothing at all
+  int64_t index = image.offset() + 1;            // of the entry that the records will be in
+  const ReplicaLogs* logs = nullptr;             // null: none were reported
+  const BrokerVitals* vitals = nullptr;          // likewise
+  const std::set<HandOver>* prepared = nullptr;  // for checkHandOver()
 
   const Vitals* vitalsOf(NodeId broker) const {  // null: not reported
     return vitals != nullptr && vitals->contains(broker) ? &vitals->at(broker) : nullptr;

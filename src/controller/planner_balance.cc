@@ -71,6 +71,7 @@ class Balance {
     if (partition.leader == to || partition.leader == kNoNode || !partition.adding.empty()) return;
     if (Elections::isUnverified(partition, to) || !isUnimpaired(now_, to, id)) return;
     if (!brokers_.contains(to) || std::ranges::count(partition.isr, to) == 0 || moves_.size() >= kMovesMax) return;
+    if (!checkHandOver(now_.prepared, id, partition, to)) return;
     const double rate = rates_.contains(id) ? rates_.at(id) : 0;
     if (brokers_.at(to) + rate > limit_ || !moves_.emplace(id, to).second) return;
     brokers_.at(to) += rate;

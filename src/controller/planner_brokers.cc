@@ -408,9 +408,11 @@ Plan<std::monostate> Planner::drain(Now now) const {
   Plan<std::monostate> plan;
   plan.records = elections.change(
       [&](const Partition& partition) { return partition.leader != kNoNode && isDrained(now.image, partition.leader); },
-      [&](Partition& partition, const PartitionRules&, const TopicIdPartition&) {
+      [&](Partition& partition, const PartitionRules&, const TopicIdPartition& id) {
         for (const NodeId node : partition.replicas)
-          if (alive(node) == MayLead::yes && Elections::electThis(partition, node)) return;  // it stays in sync
+          if (alive(node) == MayLead::yes && checkHandOver(now.prepared, id, partition, node) &&
+              Elections::electThis(partition, node))
+            return;  // it stays in sync
       });
   return plan;
 }

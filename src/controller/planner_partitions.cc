@@ -95,6 +95,7 @@ Plan<AlterPartitionsResponse> Planner::alterPartitions(Now now, const AlterParti
       }
       Elections::setInSync(next, std::move(isr), rules);
       Elections::finishReassignment(next, [&](NodeId node) { return mayLead(now.image, node); }, rules);
+      if (auto ok = checkHandOver(now.prepared, asked.id, *present, next.leader); !ok) return ok;
       decided.emplace(std::move(key), std::move(next));
       return {};
     };
@@ -216,6 +217,7 @@ Plan<ElectLeadersResponse> Planner::electLeaders(Now now, const ElectLeadersRequ
                        preferred);
     }
     if (now.space == Space::none) return noSpace();
+    if (auto ok = checkHandOver(now.prepared, {topic.id, index}, present, next.leader); !ok) return ok;
     decided[{topic.name, index}] = std::move(next);
     return {};
   };
@@ -331,6 +333,7 @@ Plan<AlterReassignmentsResponse> Planner::alterReassignments(Now now, const Alte
       Partition next = *present;
       PartitionRules rules = elections.rulesOf(*topic, next.replicationFactor());
       if (auto ok = asked.replicas ? reassign(next, *asked.replicas, rules) : cancel(next, rules); !ok) return ok;
+      if (auto ok = checkHandOver(now.prepared, {topic->id, key.second}, *present, next.leader); !ok) return ok;
       decided.emplace(std::move(key), std::move(next));
       return {};
     };

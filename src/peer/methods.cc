@@ -67,6 +67,16 @@ void logSizesResults(Fields& field, Result<std::vector<int64_t>>& sizes) {
 }
 
 void handOverParameters(Fields& field, std::vector<controller::HandOver>& handOvers) { field("handOvers", handOvers); }
+void handOverResults(Fields& field, Result<ReadyHandOvers>& result) {
+  Result<void> status = !result               ? result.failure()
+                        : result->has_value() ? Result<void>(Error::requestTimedOut)
+                                              : Result<void>();
+  std::vector<controller::HandOver> ready =
+      result ? result->value_or(std::vector<controller::HandOver>()) : std::vector<controller::HandOver>();
+  field("status", status);
+  field("ready", ready);
+  if (field.isReading() && !status) result = ReadyHandOvers(std::move(ready));
+}
 
 void apiParameters(Fields& field, ApiCall& call) {
   field("route", call.route);
@@ -96,8 +106,8 @@ const Method<replica::CopyRequest, Buffer> kCopy = {"copy", Channel::bulk, Error
                                                     copyResults};
 const Method<std::vector<replica::CopyRequest>, std::vector<int64_t>> kLogSizes = {
     "logSizes", Channel::control, std::nullopt, logSizesParameters, logSizesResults};
-const Method<std::vector<controller::HandOver>, void> kPrepareHandOvers = {
-    "prepareHandOvers", Channel::control, std::nullopt, handOverParameters, statusField};
+const Method<std::vector<controller::HandOver>, ReadyHandOvers> kPrepareHandOvers = {
+    "prepareHandOvers", Channel::control, std::nullopt, handOverParameters, handOverResults};
 const Method<ApiCall, std::string> kCallApi = {"callApi", Channel::bulk, std::nullopt, apiParameters, apiResults};
 
 }  // namespace mq::peer

@@ -33,7 +33,8 @@ extern const Method<coordinator::ShareStateCalls, coordinator::ShareStateResults
 extern const Method<replica::CopyRequest, Buffer> kCopy;
 // About how many bytes each log has from that offset on; -1 if the node does not serve it.
 extern const Method<std::vector<replica::CopyRequest>, std::vector<int64_t>> kLogSizes;
-extern const Method<std::vector<controller::HandOver>, void> kPrepareHandOvers;  // requestTimedOut: not ready yet
+using ReadyHandOvers = std::optional<std::vector<controller::HandOver>>;  // none: all are ready
+extern const Method<std::vector<controller::HandOver>, ReadyHandOvers> kPrepareHandOvers;
 extern const Method<ApiCall, std::string> kCallApi;
 
 }  // namespace mq::peer

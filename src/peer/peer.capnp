@@ -67,5 +67,6 @@ interface Services {
   # About how many bytes each local log has from that offset on; -1 if the node does not serve it.
   logSizes @13 (partitions :List(Controller.TopicIdPartition), from :List(Int64))
       -> (status :Controller.Status, sizes :List(Int64));
-  prepareHandOvers @14 (handOvers :List(HandOver)) -> (status :Controller.Status);
+  # The status is an error unless all are ready. Then `ready` has those that are; an older node sends none.
+  prepareHandOvers @14 (handOvers :List(HandOver)) -> (status :Controller.Status, ready :List(HandOver));
 }

@@ -137,6 +137,9 @@ Co<void> InSync::propose() {
     if (partition == nullptr) continue;
     auto result = results.find(each.id);
     Outcome outcome = result == results.end() ? Outcome::unknown : *result->second ? Outcome::taken : Outcome::refused;
+    // The proposal waits for its hand-over. Commits must go on waiting for the new replica, or it falls behind again.
+    if (outcome == Outcome::refused && result->second->errorCode() == Error::requestTimedOut)
+      outcome = Outcome::unknown;
     if (outcome == Outcome::refused) {
       shard_.log().debug("in-sync-refused", "{}: {} {}", partition->name(), result->second->failure().error,
                          result->second->failure().message);

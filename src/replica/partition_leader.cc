@@ -215,11 +215,11 @@ NodeId LeaderRole::redirect(const std::string& rack, Offset from) {
 
 kj::Promise<void> LeaderRole::prepareHandOver(NodeId successor) {
   if (!isActive() || replica_.offlineReason()) return kj::READY_NOW;
-  successors_.add(successor, shard_.now());
+  const Offset end = successors_.add(successor, log().end(), shard_.now());
   shard_.spawn(shard_.after(Successors::kExpectedFor + 1s).then([weak = replica_.weak_from_this()] {
     if (const std::shared_ptr<Partition> self = weak.lock()) self->asLeader_.advanceHighWatermark();
   }));
-  return whenCopied(log().end(), successor);
+  return whenCopied(end, successor);
 }
 
 kj::Promise<void> LeaderRole::whenCopied(Offset end, NodeId by) {

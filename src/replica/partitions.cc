@@ -398,20 +398,26 @@ void Partitions::checkOpened() {
   whenOpened_.clear();
 }
 
-Co<bool> Partitions::prepareHandOvers(std::vector<controller::HandOver> handOvers) {
+Co<std::vector<controller::HandOver>> Partitions::prepareHandOvers(std::vector<controller::HandOver> handOvers) {
+  static_assert(Successors::kExpectedFor > controller::kPreparedFor);
   const Instant end = shard_.now() + controller::kPrepareWithin;
+  std::vector<controller::HandOver> ready;
   kj::Vector<kj::Promise<void>> copied;
-  for (const controller::HandOver& handOver : handOvers) {
-    if (failed_.contains(handOver.id)) continue;
-    while (find(handOver.id) == nullptr || find(handOver.id)->leaderEpoch() < handOver.leaderEpoch) {
-      if (shard_.now() >= end) co_return false;
-      co_await shard_.after(5ms);
+  const auto begins = [&](const controller::HandOver& handOver) {
+    kj::Promise<void> prepared = kj::READY_NOW;
+    if (!failed_.contains(handOver.id)) {
+      Partition* partition = find(handOver.id);
+      if (partition == nullptr || partition->leaderEpoch() < handOver.leaderEpoch) return false;
+      prepared = partition->asLeader().prepareHandOver(handOver.successor);
     }
-    copied.add(find(handOver.id)->asLeader().prepareHandOver(handOver.successor));
-  }
-  co_return co_await kj::joinPromises(copied.releaseAsArray())
-      .then([] { return true; })
-      .exclusiveJoin(shard_.after(std::max<Duration>(end - shard_.now(), 1ms)).then([] { return false; }));
+    copied.add(prepared.then([&ready, handOver] { ready.push_back(handOver); }).eagerlyEvaluate(nullptr));
+    return true;
+  };
+  for (std::erase_if(handOvers, begins); !handOvers.empty() && shard_.now() < end; std::erase_if(handOvers, begins))
+    co_await shard_.after(5ms);
+  co_await kj::joinPromises(copied.releaseAsArray())
+      .exclusiveJoin(shard_.after(std::max<Duration>(end - shard_.now(), 1ms)));
+  co_return ready;
 }
 
 size_t Partitions::judgeContact(bool isQuorumSilent) {

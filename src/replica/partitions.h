@@ -82,8 +82,8 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   size_t judgeContact(bool isQuorumSilent);
 
   // As LeaderRole::prepareHandOver(), once this shard knows their leader epochs.
-  // False: not within controller::kPrepareWithin.
-  Co<bool> prepareHandOvers(std::vector<controller::HandOver> handOvers);
+  // Returns those that are ready within controller::kPrepareWithin.
+  Co<std::vector<controller::HandOver>> prepareHandOvers(std::vector<controller::HandOver> handOvers);
 
   // Takes no more sessions of followers: the node is stopping.
   void stopServing() { stopping_ = true; }

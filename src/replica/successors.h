@@ -17,14 +17,19 @@ class Successors {
 
   explicit Successors(const Followers& followers) : followers_(followers) {}
 
-  void add(NodeId node, Instant now) { until_[node] = now + kExpectedFor; }
-  bool isEmpty() const { return until_.empty(); }
+  // Returns up to where the successor must copy: the log end of the first attempt, because later batches wait for it.
+  Offset add(NodeId node, Offset logEnd, Instant now);
+  bool isEmpty() const { return expected_.empty(); }
   // Resolves in a later release() or clear(). kNoNode: all successors.
   kj::Promise<void> whenCopied(Offset end, NodeId by);
   void release(Offset highWatermark, Instant now);
   void clear();  // each caller finds out why
 
  private:
+  struct Expected {
+    Offset firstEnd;
+    Instant until;
+  };
   struct Wait {
     Offset end;
     NodeId by;
@@ -32,7 +37,7 @@ class Successors {
   };
 
   const Followers& followers_;
-  std::map<NodeId, Instant> until_;
+  std::map<NodeId, Expected> expected_;
   std::vector<Wait> waits_;
 };
 

@@ -8,6 +8,7 @@ import socket
 import struct
 import time
 
+from support.disks import disk_cluster
 from support.group_members import until_ready
 from support.many_shards import Consumer, append
 from support.node import Node, free_port
@@ -59,6 +60,40 @@ def test_a_hand_over_passes_over_a_successor_that_hangs():
                     assert eventually(lambda: client.offset("t", 0, -1) == (0, 21), 60)
             finally:
                 cluster[3].process.send_signal(signal.SIGCONT)
+
+
+def test_a_successor_that_hangs_holds_back_only_its_own_partition():
+    with Quorum(1, *PATIENT, brokers=3) as cluster:
+        for topic, follower in ("t", 3), ("u", 4):
+            place(cluster[2], topic, [2, follower], min_insync_replicas=1)
+            assert eventually(lambda topic=topic: send(cluster[2], topic, batches=1), 60)
+        cluster[3].process.send_signal(signal.SIGSTOP)
+        try:
+            assert all(send(cluster[2], topic, batches=1, acks=1) for topic in "tu" * 20)
+            said = cluster[2].mq("broker", "drain", "2", "--wait", "2", check=False).stderr
+            assert "(t-0) until broker 3 has copied" in said, said
+            with Client(cluster[4].port, 60) as client:
+                assert eventually(lambda: client.offset("u", 0, -1) == (0, 21), 60)
+        finally:
+            cluster[3].process.send_signal(signal.SIGCONT)
+        with Client(cluster[3].port, 60) as client:
+            assert eventually(lambda: client.offset("t", 0, -1) == (0, 21), 60)
+
+
+def test_a_drain_ends_although_the_successor_is_always_behind():
+    with disk_cluster(1, *PATIENT) as cluster:
+        place(cluster[2], "t", [2, 3], min_insync_replicas=1)
+        assert eventually(lambda: send(cluster[2], "t", batches=1), 60)
+        cluster[3].disks.holding("t-0").slow(1.2)
+
+        def writes_and_has_moved():
+            with Client(cluster[2].port, 60) as client:
+                client.send(produce("t", 0, batch([b"x"], int(time.time() * 1000)), 1, 1))
+            return cluster.describe("t", cluster[2])[0]["leader"] == 3
+
+        assert not eventually(writes_and_has_moved, 2)
+        cluster[2].mq("config", "set", "--broker", "2", "broker.drained=true")
+        assert eventually(writes_and_has_moved, 60)
 
 
 def test_another_broker_answers_a_transactional_commit_with_not_coordinator():

@@ -167,6 +167,41 @@ int runDescribe(const Arguments& arguments) {
   return exitDone;
 }
 
+bool isKnownDrained(Client& client, int32_t id) try {
+  return brokerSetting(client, id, kDrained) == "true";
+} catch (const CommandError&) {
+  return false;  // a drain may well wait for a broker that does not answer
+}
+
+// Says for each partition that the broker still leads what its drain waits for.
+void noteUndrained(Client& client, int32_t id, const wire::MetadataResponse& metadata) {
+  std::map<int32_t, bool> mayLead = {{id, false}};
+  const auto isSuccessor = [&](int32_t node) {
+    if (!mayLead.contains(node)) mayLead[node] = !isKnownDrained(client, node);
+    return mayLead[node];
+  };
+  std::map<int32_t, std::vector<std::string>, std::greater<>> bySuccessor;  // -1: there is none
+  for (const auto& topic : metadata.topics) {
+    for (const auto& partition : topic.partitions) {
+      if (partition.leaderId != id) continue;
+      const auto successor = std::ranges::find_if(partition.replicaNodes, [&](int32_t node) {
+        return std::ranges::count(partition.isrNodes, node) > 0 && isSuccessor(node);
+      });
+      bySuccessor[successor == partition.replicaNodes.end() ? -1 : *successor].push_back(
+          fmt::format("{}-{}", topic.name.value_or(""), partition.partitionIndex));
+    }
+  }
+  for (const auto& [successor, names] : bySuccessor) {
+    if (successor < 0) {
+      printNote("broker {} still leads {} for which no other in-sync replica can take over; see: {}", id,
+                counted(names.size(), "partition"), client.suggest("cluster health"));
+    } else {
+      printNote("broker {} still leads {} ({}{}) until broker {} has copied the newest records; the drain goes on", id,
+                counted(names.size(), "partition"), names.front(), names.size() > 1 ? ", ..." : "", successor);
+    }
+  }
+}
+
 int runDrain(const Arguments& arguments) {
   const int32_t id = nodeIdOf(arguments);
   const auto wait = secondsFlag(arguments, "wait").value_or(std::chrono::seconds(10));
@@ -175,17 +210,16 @@ int runDrain(const Arguments& arguments) {
   setDrained(client, id, true, arguments.has("dry-run"));
   if (arguments.has("dry-run")) return exitDone;
   const Clock::time_point deadline = Clock::now() + wait;
-  int64_t leads = loadsOf(client.metadata(nullptr))[id].leaders;
-  while (leads > 0 && Clock::now() < deadline) {
+  wire::MetadataResponse metadata = client.metadata(nullptr);
+  while (loadsOf(metadata)[id].leaders > 0 && Clock::now() < deadline) {
     std::this_thread::sleep_for(kPause);
-    leads = loadsOf(retryDuringFailover(client, [&] { return client.metadata(nullptr); }))[id].leaders;
+    metadata = retryDuringFailover(client, [&] { return client.metadata(nullptr); });
   }
-  if (leads == 0) {
+  if (loadsOf(metadata)[id].leaders == 0) {
     printNote("broker {} is drained: it leads no partitions", id);
     return exitDone;
   }
-  printNote("broker {} still leads {} for which no other in-sync replica can take over; see: {}", id,
-            counted(leads, "partition"), client.suggest("cluster health"));
+  noteUndrained(client, id, metadata);
   return exitNothing;
 }
 

@@ -48,6 +48,11 @@ TEST_CASE("methods: parameters and results arrive in their fields") {
   CHECK(resultsText(kCopy, Buffer()) == "()");
   CHECK(parametersText(kLogSizes, {{id, Offset(4)}}).ends_with("partition = 3)], from = [4])"));
   CHECK(resultsText(kLogSizes, std::vector<int64_t>{7, -1}) == "(sizes = [7, -1])");
+  // An older controller reads only the status.
+  CHECK(resultsText(kPrepareHandOvers, ReadyHandOvers()).starts_with("(status = (error = 0"));
+  const std::string partly = resultsText(
+      kPrepareHandOvers, ReadyHandOvers(std::in_place, 1, controller::HandOver{id, LeaderEpoch(1), NodeId(2)}));
+  CHECK((partly.starts_with("(status = (error = 7") && partly.contains("successor = 2")));
   CHECK(parametersText(kCallApi, {"r", "p", "h", "a", "b"}) ==
         R"((route = "r", principal = "p", host = "h", arguments = "a", principalAlias = "b"))");
   CHECK(resultsText(kCallApi, std::string("{}")) == R"((result = "{}"))");
