@@ -36,6 +36,7 @@ foreach name, args : {
   'exactly once': [files('eos_loop.py'), '--seconds', '600', '--worker', eos_worker.full_path()],
   'fixtures': [files('run.py', 'dev_test.py'), 'the_fixture_for_pytest', 'the_fixture_for_go', 'the_fixture_for_junit'],
   'routine': [routine, 'all_operations', 'groups_of_three', 'tls_logins_and_acls', 'dedicated_controllers_and_two_disks', 'upgrade'],
+  'two weeks of clients': [files('run.py', 'client_state_test.py'), 'two_weeks_at_full_size'],
   'soak': files('soak.py'),
   'a million jobs': files('../queue/million_jobs.py'),
   'mixed jobs': [files('run.py', 'mixed_jobs_test.py'), 'long_mixed_workloads'],

@@ -2,7 +2,6 @@
 import contextlib
 import itertools
 import os
-import random
 import socket
 import ssl
 import struct
@@ -11,16 +10,13 @@ import time
 from support import storms
 from support.certificates import Authority
 from support.disks import SYNCS, disk_node
-from support.group_members import ClassicMember, Outsider, ShareAdmin, compact, until_ready
+from support.group_members import Outsider, until_ready
 from support.many_shards import Consumer, append, create_with_records
 from support.node import Node, free_port
 from support.records import Client, batch, produce, string
-from support.transactional import Producer, committed_offset
+from support.transactional import Producer
 from support.wire import eventually, frame
 
-SMALL = ["--set=client.state.max.bytes=2097152", "--set=durability=page-cache", "--set=shards=2", "--set=group.initial.rebalance.delay.ms=0",
-         "--set=offsets.topic.num.partitions=2", "--set=transaction.state.log.num.partitions=2"]
-INVALID_COMMIT_SIZE, POLICY_VIOLATION, GROUP_MAX_SIZE = 28, 44, 81
 
 
 def answer(client, request):
@@ -30,14 +26,6 @@ def answer(client, request):
 
 def error_of(client, request, at):
     return until_ready(lambda: struct.unpack_from(">h", answer(client, request), at)[0])
-
-
-def first_refusal(client, requests, at):
-    """How many were served, and the error of the next."""
-    for count, request in enumerate(itertools.islice(requests, 20_000)):
-        if error := error_of(client, request, at):
-            return count, error
-    raise AssertionError("nothing was refused")
 
 
 def test_a_burst_of_metadata_requests_takes_little_memory():
@@ -69,123 +57,6 @@ def test_a_burst_of_large_requests_waits_in_its_sockets():
         offsets = frame(9, 5, string("g") + struct.pack(">i", 3000) + topics)
         assert storms.crowd(node.port, 300, lambda _: [frame(18, 0), offsets], 300) == 300
         assert node.rss_kb(peak=True) - before < 50_000
-
-
-def test_similar_groups_that_all_grow_leave_room_to_others():
-    with Node(*SMALL) as node, Outsider(node, "billing", "t") as client:
-        node.mq("topic", "create", "t", "-p", "2")
-        assert {error_of(client, storms.commit(f"run-{number}", "t", 2), -2) for number in range(150)} == {0}
-        assert {error_of(client, storms.commit(f"run-{number}", "t", 2, "x" * 3000), -2) for number in range(150)} == {0, INVALID_COMMIT_SIZE}
-        assert error_of(client, storms.commit("run-149", "t", 2), -2) == 0
-        client.commit({0: 1})
-
-
-def test_transactions_of_existing_groups_go_on_beside_a_leak():
-    transactions_beside_a_leak(lambda node: node)
-    transactions_beside_a_leak(lambda node: node.stop() == 0 and node.start())
-
-
-def transactions_beside_a_leak(meanwhile):
-    with Node(*SMALL) as node:
-        node.mq("topic", "create", "t", "-p", "40")
-        with Outsider(node, "billing", "t") as client:
-            assert {error_of(client, storms.commit(f"app-{number}", "t", 40), -2) for number in range(30)} == {0}
-            first_refusal(client, (storms.commit(f"run-{number}", "t") for number in itertools.count()), -2)
-        producer = Producer(meanwhile(node), "job")
-        producer.init()
-        with Client(node.port, 60) as client:
-            for number in range(30):
-                who, group = struct.pack(">qh", producer.id, producer.epoch), string(f"app-{number}")
-                assert eventually(lambda: error_of(client, frame(25, 1, string("job") + who + group), 8) == 0, 60)
-                assert error_of(client, frame(28, 1, string("job") + group + who + storms.each_partition("t", 40, bytes(10))), -2) == 0
-                producer.end(True)
-
-
-def test_resets_of_share_groups_cannot_fill_the_table():
-    with Node(*SMALL) as node, ShareAdmin(node, "", "t") as client:
-        node.mq("topic", "create", "t")
-        errors = set()
-        for number in range(400):
-            client.group = f"run-{number}"
-            errors.add(until_ready(lambda: client.reset(0)))
-        assert errors == {0, GROUP_MAX_SIZE}
-        assert error_of(client, storms.commit("billing", "t"), -2) == 0
-
-
-def test_resets_of_one_share_group_cannot_fill_the_table():
-    with Node(*SMALL) as node, ShareAdmin(node, "greedy", "") as client:
-        topics = [f"t{number}" for number in range(20)]
-        node.mq("topic", "create", *topics, "-p", "200")
-        errors = []
-        for client.topic in topics:
-            errors.append(until_ready(lambda: client.reset(0)))
-        assert errors[0] == 0 and errors[-1] == GROUP_MAX_SIZE, errors
-        client.topic = topics[0]
-        assert client.reset(0) == 0
-        assert error_of(client, storms.commit("billing", "t0"), -2) == 0
-
-
-def test_a_member_that_comes_and_goes_is_not_refused_beside_a_leak():
-    with Node(*SMALL) as node, Outsider(node, "billing", "t") as client:
-        node.mq("topic", "create", "t")
-        client.commit({0: 1})
-        first_refusal(client, (storms.commit(f"run-{number}", "t") for number in itertools.count()), -2)
-        for _ in range(300):
-            with ClassicMember(node, "billing", "t") as member:
-                member.join().leave()
-
-
-def test_leaked_producer_ids_are_refused_and_those_of_others_are_not():
-    with Node(*SMALL) as node, Client(node.port, 60) as client:
-        node.mq("topic", "create", "t")
-        count, error = first_refusal(client, (storms.first_batches("t", 1, number) for number in itertools.count()), 19)
-        assert error == POLICY_VIOLATION and count > 1000
-        assert b"client.state.max.bytes" in answer(client, storms.first_batches("t", 1, 100_000))
-        assert error_of(client, storms.first_batches("t", 1, 0), 19) == 0  # a retry
-        assert all(error_of(client, storms.first_batches("t", 1, 100_001 + number, b"orders"), 19) == 0 for number in range(200))
-        assert client.offset("t", 0, -1) == (0, count + 200)
-        assert eventually(lambda: "has run out of producer ids" in node.mq("explain", check=False).stdout, 60, 0.5)
-        node.mq("config", "set", "--broker", "1", "producer.id.expiration.ms=1")
-        assert eventually(lambda: error_of(client, storms.first_batches("t", 1, 100_000), 19) == 0, 60)
-
-
-def test_assignments_and_the_metadata_of_offsets_count_as_the_memory_of_groups():
-    with Node(*SMALL) as node, Outsider(node, "billing", "t") as client:
-        node.mq("topic", "create", "t", "-p", "100")
-        assert all(error_of(client, storms.commit(f"run-{number}", "t", 100), -2) == 0 for number in range(10))
-        assert first_refusal(client, (storms.commit(f"run-{number}", "t", 100, "x" * 4000) for number in range(10)), -2)[1] == INVALID_COMMIT_SIZE
-    with Node(*SMALL) as node:
-        node.mq("topic", "create", "t")
-        with ClassicMember(node, "first", "t") as first, ClassicMember(node, "second", "t") as second:
-            first.join(range(150_000))
-            second.join(range(150_000))
-            assert error_of(first, storms.commit("another", "t"), -2) == INVALID_COMMIT_SIZE
-
-
-def test_subscriptions_open_transactions_and_slowly_growing_metadata_count_too():
-    with Node(*SMALL) as node, Outsider(node, "billing", "t") as client:
-        node.mq("topic", "create", "t")
-        topics = b"\x65" + b"".join(compact(f"{number:0100}") for number in range(100))
-        rest = compact("member") + struct.pack(">ihi", 0, 0, 600_000) + topics + b"\0\1\0"
-        count, error = first_refusal(client, (frame(68, 0, compact(f"run-{n}") + rest, flexible=True) for n in itertools.count()), 9)
-        assert error == GROUP_MAX_SIZE and 5 < count < 30
-        client.commit({0: 1})
-    with Node(*SMALL) as node, Outsider(node, "billing", "t") as client:
-        node.mq("topic", "create", "t", "-p", "100")
-        growing = (storms.commit(f"run-{n}", "t", 100, "x" * size) for size in range(1, 4000, 50) for n in range(5))
-        assert first_refusal(client, growing, -2)[1] == INVALID_COMMIT_SIZE
-    with Node(*SMALL) as node, Outsider(node, "billing", "t") as client:
-        node.mq("topic", "create", "t", "-p", "20")
-        assert error_of(client, storms.commit("g", "t", 20, "x" * 4000), -2) == 0
-        Producer(node, "first").init()
-
-        def open_transaction(name):
-            assert error_of(client, storms.init_transactions(name), 8) == 0
-            producer = answer(client, storms.init_transactions(name))[10:20]
-            assert error_of(client, frame(25, 1, string(name) + producer + string("g")), 8) == 0
-            return frame(28, 1, string(name) + string("g") + producer + storms.each_partition("t", 20, bytes(8) + string("x" * 4000)))
-        assert first_refusal(client, (open_transaction(f"job-{n}") for n in range(20)), -2)[1] == INVALID_COMMIT_SIZE
-        client.commit({0: 1})
 
 
 def test_new_producers_on_a_hung_disk_leave_memory_to_a_producer_on_another():
@@ -246,81 +117,6 @@ def test_first_batches_of_transactions_on_a_disk_that_hangs_leave_memory_to_a_pr
             assert error_of(client, request, 19) == 0
 
 
-def test_a_start_loads_no_expired_producers():
-    for stop in Node.stop, Node.kill:
-        with Node() as node:
-            node.mq("topic", "create", "t")
-            for expected in 1, 2:
-                with Client(node.port, 60) as client:
-                    assert error_of(client, storms.first_batches("t", 1, 7), 19) == 0
-                    assert client.offset("t", 0, -1) == (0, expected)
-                stop(node)
-                node.arguments = ["--set=producer.id.expiration.ms=1"]
-                node.start()
-
-
-def test_leaked_groups_are_refused_and_all_stored_ones_load_under_a_lower_limit():
-    with Node(*SMALL) as node:
-        node.mq("topic", "create", "t")
-        with Outsider(node, "billing", "t") as client:
-            count, error = first_refusal(client, (storms.commit(f"run-{number}", "t") for number in itertools.count()), -2)
-            assert error == INVALID_COMMIT_SIZE and count > 100 and "client.state.max.bytes" in node.log()
-            client.commit({0: 1})
-        assert node.stop() == 0
-        node.arguments[0] = "--set=client.state.max.bytes=1000000"
-        node.start()
-        assert all(eventually(lambda: committed_offset(node, f"run-{number}", "t") == 0, 60) for number in range(count))
-        with ClassicMember(node, "billing", "t") as member:
-            member.join().commit({0: 2})
-            assert error_of(member, storms.commit("another", "t"), -2) == INVALID_COMMIT_SIZE
-            node.mq("group", "delete", *(f"run-{number}" for number in range(count)), "--yes")
-            assert error_of(member, storms.commit("another", "t"), -2) == 0
-
-
-def test_a_group_whose_metadata_varies_in_length_goes_on_beside_a_leak():
-    with Node(*SMALL) as node, Outsider(node, "billing", "t") as client:
-        node.mq("topic", "create", "t")
-        first_refusal(client, (storms.commit(f"run-{number}", "t") for number in itertools.count()), -2)
-        assert all(error_of(client, storms.commit("billing", "t", 1, "x" * size), -2) == 0 for size in [10, 4000] * 200)
-
-
-def test_leaked_transactional_ids_are_refused_and_those_of_others_are_not():
-    with Node(*SMALL) as node, Client(node.port, 60) as client:
-        Producer(node, "job-0").init()
-        count, error = first_refusal(client, (storms.init_transactions(f"job-{number}") for number in itertools.count()), 8)
-        assert error == POLICY_VIOLATION and count > 100 and "client.state.max.bytes" in node.log()
-        Producer(node, "job-0").init()
-        Producer(node, "billing").init()
-
-
-def test_random_names_do_not_keep_other_applications_out():
-    choices = random.Random(1).choices
-    names = ["".join(choices("ghijklmnopqrstuvwxyz", k=12 + number % 12)) for number in range(6000)]
-    with Node(*SMALL) as node, Outsider(node, "billing", "t") as client:
-        for topic in "tu":
-            node.mq("topic", "create", topic)
-        Producer(node, "first").init()
-        assert {error_of(client, storms.commit(name, "t"), -2) for name in names} == {0, INVALID_COMMIT_SIZE}
-        assert {error_of(client, storms.init_transactions(name), 8) for name in names} == {0, POLICY_VIOLATION}
-        assert {error_of(client, storms.first_batches("t", 1, i, name.encode()), 19) for i, name in enumerate(names)} == {0, POLICY_VIOLATION}
-        client.commit({0: 1})
-        Producer(node, "billing").init()
-        assert error_of(client, storms.first_batches("u", 1, 1, b"billing"), 19) == 0
-
-
-def test_a_fetch_session_ends_with_its_connection_and_a_list_without_memory_is_still_served():
-    def session_of(partitions):
-        with Consumer(node, range(partitions)) as consumer:
-            assert sum(map(len, consumer.fetch_all().values())) == partitions
-            return consumer.session
-
-    with Node(*SMALL, "--set=max.incremental.fetch.session.cache.slots=1") as node:
-        create_with_records(node, 200, batch([b"x"], 1000))
-        assert session_of(200) == 0
-        for _ in range(5):
-            assert eventually(lambda: session_of(100) != 0, 30)
-
-
 def test_a_response_that_is_cut_short_serves_its_partitions_in_turn():
     with Node() as node:
         create_with_records(node, 3, batch([b"x" * 1000], 1000), times=10)
@@ -376,7 +172,7 @@ def test_an_operator_gets_in_beside_a_leak_of_connections():
 
 
 def test_working_clients_of_one_address_may_use_nearly_all_connections_beside_a_leak():
-    with Node(*SMALL) as node, Client(node.port, 60) as producer, contextlib.ExitStack() as stack:  # for 128 connections
+    with Node("--set=client.state.max.bytes=2097152", "--set=shards=2") as node, Client(node.port, 60) as producer, contextlib.ExitStack() as stack:  # for 128 connections
         node.mq("topic", "create", "t")
         consumers = [stack.enter_context(Client(node.port, 60)) for _ in range(120)]
         for consumer in consumers:

@@ -65,6 +65,17 @@ TEST_CASE("Quota: a new connection waits once and briefly, and only for what a c
   CHECK(stays.inheritedDelay(kQuotaStart) == 0s);
 }
 
+TEST_CASE("Quota: 100,000 names have an allowance each, and further ones share one") {
+  metadata::Quotas quotas;
+  quotas.set({{kClientIdEntity, std::nullopt}}, {{"producer_byte_rate", 1}});
+  QuotaLedger ledger({});
+  size_t undelayed = 0;
+  for (size_t name = 0; name < QuotaLedger::kMetersMax + 10; ++name)
+    undelayed += ledger.meterOfClient(quotas, QuotaKind::produce, "u", std::to_string(name), kQuotaStart)
+                     ->charge(10, kQuotaStart) == 0s;
+  CHECK(undelayed == 100'001);
+}
+
 TEST_CASE("Quota: the meters of departed clients are dropped, but not while they are in debt") {
   metadata::Quotas quotas;
   quotas.set({{kClientIdEntity, std::nullopt}}, {{"producer_byte_rate", 1}});

@@ -80,6 +80,16 @@ TEST_CASE("The values of a client, the reports of a shard and the series of a sc
   CHECK(reports.list(WallMs(900'001)).empty());
 }
 
+TEST_CASE("A node keeps the reports of 1,000 clients with 100 series each") {
+  std::string payload;
+  for (int i = 0; i < 100; ++i)
+    payload += otlpSample(fmt::format("org.apache.kafka.producer.request.latency.{}", i), 1);
+  Budget memory(kReportBytesPerNodeMax);
+  Reports reports(memory);
+  for (uint64_t instance = 0; instance < 1000; ++instance) reports.add(reportOf(instance, payload));
+  CHECK(reports.list(WallMs(0)).size() == 1000);
+}
+
 TEST_CASE("A connection gets one push in each interval, and one more when its client closes") {
   const Instant start;
   Pacing pacing;
