@@ -11,18 +11,6 @@ extern "C" const ElfW(Ehdr) __ehdr_start;
 namespace mq::plugin {
 namespace {
 
-bool liesInFile(Bytes file, uint64_t offset, uint64_t length) {
-  return offset <= file.size() && length <= file.size() - offset;
-}
-
-template <class T>
-std::optional<T> elfStructAt(Bytes bytes, uint64_t offset) {
-  if (!liesInFile(bytes, offset, sizeof(T))) return std::nullopt;
-  T value;
-  std::memcpy(&value, bytes.data() + offset, sizeof value);
-  return value;
-}
-
 std::optional<uint32_t> abiInNotes(Bytes notes, uint64_t alignment) {
   constexpr std::string_view kOwner("mq\0", 3);
   auto aligned = [&](uint64_t offset) { return (offset + alignment - 1) / alignment * alignment; };

@@ -14,7 +14,9 @@
 #include "plugin/caller.h"
 #include "plugin/crash_note.h"
 #include "plugin/elf_note.h"
+#include "plugin/file_state.h"
 #include "plugin/names.h"
+#include "plugin/private_copy.h"
 
 namespace mq::plugin {
 namespace {
@@ -28,7 +30,20 @@ constexpr size_t kDecoderBytesMin = offsetof(mq_record_decoder, decode) + sizeof
 
 Failure notLoadable(std::string reason) { return {Error::invalidConfig, std::move(reason)}; }
 
-Result<void> checkAbiOfFile(const std::string& path) {
+// Runs the library's constructors, unless this process has loaded the file before.
+Result<void*> openHandle(const std::string& path, Bytes content, Library& library) {
+  constexpr int kFlags = RTLD_NOW | RTLD_LOCAL;  // with lazy binding, a missing symbol would end the process later
+  const std::string name = path.contains('/') ? path : "./" + path;
+  if (void* handle = ::dlopen(name.c_str(), kFlags | RTLD_NOLOAD)) return handle;
+  if (void* handle = openPrivateCopy(path, content, kFlags)) return handle;
+  library.mapsFile = true;
+  if (void* handle = ::dlopen(name.c_str(), kFlags)) return handle;
+  std::string reason = lineFromPlugin(::dlerror());
+  if (reason.starts_with(path + ": ")) reason.erase(0, path.size() + 2);
+  return notLoadable(fmt::format("{}; install the libraries that it needs, or rebuild it", reason));
+}
+
+Result<void*> checkAndOpen(const std::string& path, Library& library) {
   const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);  // a FIFO must not block
   if (descriptor < 0) return notLoadable(std::strerror(errno));
   const kj::AutoCloseFd closer(descriptor);
@@ -39,10 +54,12 @@ Result<void> checkAbiOfFile(const std::string& path) {
   const auto size = static_cast<size_t>(file.st_size);
   void* mapped = ::mmap(nullptr, size, PROT_READ, MAP_PRIVATE, descriptor, 0);
   if (mapped == MAP_FAILED) return notLoadable(std::strerror(errno));
-  const Result<uint32_t> abi = readPluginAbi({static_cast<const uint8_t*>(mapped), size});
-  ::munmap(mapped, size);
+  KJ_DEFER(::munmap(mapped, size));
+  const Bytes content(static_cast<const uint8_t*>(mapped), size);
+  const Result<uint32_t> abi = readPluginAbi(content);
   if (!abi) return abi.failure();
-  if (*abi == MQ_PLUGIN_ABI) return {};
+  noteLoadedFile(path, file);
+  if (*abi == MQ_PLUGIN_ABI) return openHandle(path, content, library);
   return notLoadable(
       fmt::format("it is built for plugin ABI {}, but this mq needs ABI {}; rebuild it with this mq's "
                   "<mq/plugin.h>",
@@ -106,20 +123,15 @@ PluginInfo infoOfLibrary(const Library& library, const std::string& path) {
 
 // Runs the library's code.
 Result<Library> openLibrary(const std::string& path) {
-  // With lazy binding, a missing symbol would end the process at its first use.
-  void* handle = ::dlopen((path.contains('/') ? path : "./" + path).c_str(), RTLD_NOW | RTLD_LOCAL);
-  if (handle == nullptr) {
-    std::string reason = lineFromPlugin(::dlerror());
-    if (reason.starts_with(path + ": ")) reason.erase(0, path.size() + 2);
-    return notLoadable(fmt::format("{}; install the libraries that it needs, or rebuild it", reason));
-  }
-  const auto entry = reinterpret_cast<decltype(&mq_plugin_entry)>(::dlsym(handle, "mq_plugin_entry"));
+  Library library;
+  const Result<void*> handle = checkAndOpen(path, library);
+  if (!handle) return handle.failure();
+  const auto entry = reinterpret_cast<decltype(&mq_plugin_entry)>(::dlsym(*handle, "mq_plugin_entry"));
   if (entry == nullptr)
     return notLoadable("the symbol mq_plugin_entry is missing; MQ_PLUGIN() of <mq/plugin.h> defines it");
   const mq_plugin* plugin = entry();
   if (plugin == nullptr) return notLoadable("mq_plugin_entry() returned null");
 
-  Library library;
   Result<void> valid = copyTable(plugin, library.plugin, "mq_plugin", kPluginBytesMin);
   if (valid) valid = copyTable(library.plugin.segment_store, library.store, "mq_segment_store", kStoreBytesMin);
   if (valid) valid = copyTable(library.plugin.retention_policy, library.policy, "mq_retention_policy", kPolicyBytesMin);
@@ -137,7 +149,6 @@ Result<Library> openLibrary(const std::string& path) {
 Result<Library> loadLibrary(const std::string& path, Duration timeout) {
   const std::string shownPath = escapeText(path);
   auto explained = [&](std::string_view reason) { return fmt::format("cannot load plugin {}: {}", shownPath, reason); };
-  if (Result<void> abi = checkAbiOfFile(path); !abi) return notLoadable(explained(abi.failure().message));
 
   const auto library = std::make_shared<Result<Library>>();
   const auto caller = std::make_shared<Caller>(shownPath, nullptr);

@@ -10,7 +10,8 @@ namespace mq::plugin {
 
 // The tables have this version's size. What the plugin does not have is null, so an absent table has size 0.
 struct Library {
-  PluginInfo info;  // without stats
+  PluginInfo info;        // without stats
+  bool mapsFile = false;  // the system has refused a private copy
   mq_plugin plugin = {};
   mq_segment_store store = {};
   mq_retention_policy policy = {};

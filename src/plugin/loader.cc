@@ -17,6 +17,10 @@ class LoadedPlugins final : public PluginSet, public std::enable_shared_from_thi
   }
 
   Result<void> open(Library library, const LoadOptions& options) {
+    if (library.mapsFile && options.log)
+      options.log(Severity::warning, library.info.name,
+                  "the system refuses to load a copy from memory, so overwriting the plugin's file would crash mq; "
+                  "replace it only with install or mv");
     const auto table = options.settings.find(library.info.name);
     auto instance =
         Instance::open(std::move(library), table == options.settings.end() ? Settings() : table->second, options);

@@ -2,6 +2,7 @@
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
 #include "api/routes/tables.h"
+#include "plugin/file_state.h"
 #include "plugin/names.h"
 
 namespace mq::api {
@@ -20,6 +21,8 @@ Reply answerPlugins(Call& call) {
     row["version"] = info.version;
     row["description"] = info.description;
     row["path"] = info.path;
+    row["file_state"] =
+        co_await call.context.shard().run(Pool::plugin, [path = info.path] { return plugin::stateOfFile(path); });
     row["provides"] = plugin::providedBy(info);
     row["state"] = plugin::stateName(info.stats.hung > 0, info.stats.failing);
     row["calls"] = info.stats.calls;
@@ -56,6 +59,8 @@ constexpr Field kPluginRow[] = {
     field("version", text(), "Its version."),
     field("description", text(), "What it does."),
     field("path", text(), "Its file on the broker."),
+    optional("file_state", oneOf("unchanged|changed|deleted|unknown"),
+             "What has happened to that file since the broker started. A change takes effect at a restart."),
     field("provides", listOf(text()), "Its extension points, such as segment-store:s3."),
     field("state", oneOf("ok|failing|hung"), "Whether a recent call has failed, or a call is past its deadline."),
     field("calls", integer(0), "The calls since the broker started."),

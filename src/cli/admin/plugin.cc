@@ -43,6 +43,13 @@ std::string pluginState(const LoadedPlugin& loaded) {
   return std::string(plugin::stateName(loaded.hungCalls > 0, loaded.isFailing));
 }
 
+void noteChangedFile(int32_t broker, const LoadedPlugin& loaded) {
+  if (loaded.fileState == "changed")
+    printNote("{} has changed since broker {} loaded it; a restart loads the new file", loaded.path, broker);
+  if (loaded.fileState == "deleted")
+    printNote("{} was deleted after broker {} loaded it; the plugin runs until a restart", loaded.path, broker);
+}
+
 std::string providesCell(const std::vector<std::string>& words) { return fmt::format("{}", fmt::join(words, ",")); }
 
 bool isLocalPluginCommand(const Arguments& arguments) {
@@ -81,6 +88,7 @@ int runPluginList(const Arguments& arguments) {
                std::to_string(loaded.calls), std::to_string(loaded.failures)});
   }
   printTable(table, arguments);
+  for (const auto& [broker, loaded] : found.plugins) noteChangedFile(broker, loaded);
   if (found.plugins.empty() && found.exitCode == exitDone) complain("no broker reports a plugin");
   return found.exitCode;
 }
@@ -91,12 +99,14 @@ int showClusterPlugin(const Arguments& arguments, const std::string& name) {
   size_t shown = 0;
   for (const auto& [broker, loaded] : found.plugins) {
     if (loaded.name != name) continue;
+    noteChangedFile(broker, loaded);
     if (arguments.has("json")) {
       out.write(jsonLine({{"broker", broker},
                           {"name", loaded.name},
                           {"version", loaded.version},
                           {"description", loaded.description},
                           {"path", loaded.path},
+                          {"file_state", loaded.fileState.empty() ? "unknown" : loaded.fileState},
                           {"provides", loaded.provides},
                           {"state", pluginState(loaded)},
                           {"calls", loaded.calls},
@@ -181,7 +191,8 @@ std::vector<Command> pluginCommands() {
        .summary = "List the plugins of each broker, or of this machine",
        .details =
            "STATE is failing while the latest call of some operation has failed, and hung while a call is past its "
-           "deadline. With --local, a file that would stop a node's start is reported, and the exit code is 1.",
+           "deadline. A note on stderr names each file that has changed since its broker loaded it. With --local, a "
+           "file that would stop a node's start is reported, and the exit code is 1.",
        .flags = withBrokerFlags(withPluginFlags(withTableFlags({kLocal}))),
        .examples = {{"mq plugin list", "show what each broker has loaded"},
                     {"mq plugin list --local", "show what a node on this machine would load"}},

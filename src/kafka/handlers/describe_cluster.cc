@@ -1,6 +1,7 @@
 #include "admin/cluster.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/lookup.h"
+#include "plugin/file_state.h"
 #include "plugin/names.h"
 #include "wire/describe_cluster_request.h"
 #include "wire/describe_cluster_response.h"
@@ -71,6 +72,9 @@ Co<wire::DescribeClusterResponse> describeCluster(Request& request, wire::Descri
                                   .hungCalls = static_cast<int64_t>(info.stats.hung),
                                   .isFailing = info.stats.failing,
                                   .lastError = info.stats.lastError});
+    for (auto& loaded : response.plugins)
+      loaded.fileState =
+          co_await server.shard().run(Pool::plugin, [path = loaded.path] { return plugin::stateOfFile(path); });
   }
   co_return response;
 }
