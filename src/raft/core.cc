@@ -41,6 +41,12 @@ void Core::tick(Instant now) {
   if (state_ == State::leader) return tickLeader();
   // Nobody else can lead: no reason to wait.
   if (now_ < electionAt_ && !isAlone()) return;
+  if (isStoringVote()) {  // the back-off grows with the time of this write
+    constexpr Duration kSlowVoteMax = 30s;
+    electionAt_ = now_ + options_.electionTimeout;
+    if (electionBackoff_ < kSlowVoteMax) electionBackoff_ += options_.electionTimeout;
+    return;
+  }
   if (mayCampaign()) return beginPreVote();
   leader_ = Replica();
   setElectionTimer();
@@ -159,6 +165,11 @@ void Core::persisted(uint64_t write) {
   if (writing_->snapshot) snapshot_ = std::move(*writing_->snapshot);
   writing_.reset();
   log_.written();
+  // The others may need as long for their votes. Two candidates would otherwise start the next term before then.
+  if (electionBackoff_ > leaderTimeout() && isDurablyTermed()) {
+    if (state_ == State::candidate) setElectionTimer();
+    electionBackoff_ = leaderTimeout();
+  }
   if (state_ == State::candidate && isDurablyTermed()) {
     if (isVoter()) votes_[self_.id] = true;
     count();

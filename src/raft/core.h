@@ -5,6 +5,7 @@
 //   follower     -> preCandidate  nothing heard for an election timeout, and it may campaign
 //   follower     -> candidate     the leader hands over (TimeoutNow)
 //   preCandidate -> candidate     a majority would vote for it
+//   preCandidate -> candidate     in the same term: a vote of its last election arrives late
 //   preCandidate -> preCandidate  time is up: once more
 //   candidate    -> leader        a majority, which may be itself alone, voted for it durably
 //   candidate    -> preCandidate  time is up
@@ -162,6 +163,9 @@ class Core {
   void askForVotes(bool isPreVote, bool isTransfer);
   void count();
   void setElectionTimer();
+  bool isStoringVote() const {
+    return hard_.vote != kNoNode && leader_.id == kNoNode && !isDurablyTermed() && !isAlone();
+  }
   Duration electionTimeout() const { return options_.electionTimeout * timeoutFactor_; }
   Duration leaderTimeout() const {
     const Duration usual = std::max(options_.leaderTimeout, options_.electionTimeout);
@@ -240,6 +244,7 @@ class Core {
   Instant electionAt_;
   Instant graceEnd_ = Instant::min();  // after resumed()
   Duration electionBackoff_{0};        // doubles with each term without a leader
+  bool isElectionOpen_ = false;        // it has campaigned in this term since its start, and has neither won nor lost
   Duration leeway_{0};                 // added to the leader timeout under load
   Instant leewayEnd_;
   int timeoutFactor_ = 1;

@@ -73,6 +73,7 @@ void Core::becomeFollower(int64_t term, const Replica& leader) {
   if (wasLeader) stopLeading();
   if (term > hard_.term) beginTerm(term, kNoNode);
   state_ = State::follower;
+  isElectionOpen_ = false;
   leader_ = leader;
   votes_.clear();
   discounted_.clear();
@@ -102,6 +103,7 @@ void Core::beginElection(bool isTransfer) {
   beginTerm(hard_.term + 1 + (mayReuseTerm ? static_cast<int64_t>(random_.below(kTermsSkippedMax)) : 0), self_.id);
   discounted_.clear();
   state_ = State::candidate;
+  isElectionOpen_ = true;
   leader_ = Replica();
   votes_.clear();  // our own counts when it is durable: persisted()
   setElectionTimer();
@@ -131,6 +133,7 @@ void Core::count() {
 void Core::becomeLeader() {
   MQ_CHECK(isDurablyTermed() && state_ == State::candidate, hard_.term);
   state_ = State::leader;
+  isElectionOpen_ = false;
   leader_ = self_;
   heartbeatAt_ = now_;
   electionBackoff_ = 0s;
@@ -145,9 +148,11 @@ void Core::tellIfRemoved(const Replica& replica) {
 }
 
 void Core::on(const Message& message, VoteRequest& request) {
+  // The reply would leave together with the vote, and start a new term just when this one gets its leader.
+  if (request.isPreVote && isStoringVote()) return;
   bool isGranted = !hasForgotten(message.from, request.last.index) && isUpToDate(request.last, log_.last());
   if (!request.isPreVote) {
-    isGranted = isGranted && state_ == State::follower && (hard_.vote == kNoNode || hard_.vote == message.from.id);
+    isGranted = isGranted && (hard_.vote == kNoNode ? state_ == State::follower : hard_.vote == message.from.id);
     if (isGranted) {
       hard_.vote = message.from.id;
       setElectionTimer();
@@ -157,6 +162,15 @@ void Core::on(const Message& message, VoteRequest& request) {
 }
 
 void Core::on(const Message& message, VoteReply& reply) {
+  // A slow disk has delayed this vote. A new term would need the same syncs again, so the election goes on.
+  if (!reply.isPreVote && reply.isGranted && state_ == State::preCandidate && isElectionOpen_ && isDurablyTermed()) {
+    state_ = State::candidate;
+    votes_.clear();
+    discounted_.clear();
+    if (isVoter()) votes_[self_.id] = true;
+    setElectionTimer();
+    askForVotes(false, false);
+  }
   if (state_ != (reply.isPreVote ? State::preCandidate : State::candidate)) return;
   if (!members_.latest().isVoter(message.from)) return;
   if (!reply.isPreVote && !isDurablyTermed()) return;  // nobody has been asked yet

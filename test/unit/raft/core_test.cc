@@ -356,3 +356,12 @@ TEST_CASE("An overloaded leader repeats a lost append long before its leader tim
     return message.to == replicaOf(2) && std::holds_alternative<Append>(message.body);
   }));
 }
+
+TEST_CASE("Core: a late vote does not make a former leader lead its term again") {
+  Rig rig(3);
+  rig.becomeLeader();
+  const int64_t term = rig.core.term();
+  while (rig.core.state() != State::preCandidate) rig.tick(100ms);
+  rig.step(2, term, VoteReply{.isPreVote = false, .isGranted = true});
+  CHECK(rig.core.state() == State::preCandidate);
+}
