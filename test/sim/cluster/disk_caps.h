@@ -6,5 +6,7 @@ namespace mq::sim {
 
 // Never ends. The caps are lifted while `fleet.areCapsLifted` is set, and when the promise is dropped.
 Co<void> changeDiskCaps(Fleet& fleet);
+// Never ends. Lifts the caps from the moment when a segment of this broker has grown under them.
+Co<void> liftCapsAfterProgress(Fleet& fleet, Broker& broker);
 
 }  // namespace mq::sim

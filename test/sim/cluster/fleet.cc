@@ -39,7 +39,8 @@ Duration Fleet::downTime() {
 
 void Fleet::start(Broker& broker) {
   if (broker.node.running()) return;
-  broker.ready = false;
+  broker.ready = broker.hasOpenedLog = false;
+  broker.startedAtEntry = metadata.isEmpty() ? -1 : metadata.latest().offset();
   auto paf = kj::newPromiseAndFulfiller<void>();
   broker.stop = kj::mv(paf.fulfiller);
   ++broker.starts;
@@ -70,7 +71,8 @@ Co<void> Fleet::process(Broker& broker, Shard& first, kj::Promise<void> stopped,
   broker::Node node(first, std::move(options));
   auto signalled = stopped.fork();
   broker::Serving serving;
-  auto starting = node.start([](broker::RecoveryProgress) {}).then([&](broker::Serving&& started) {
+  const auto onProgress = [&broker](broker::RecoveryProgress now) { broker.hasOpenedLog |= now.opened > 0; };
+  auto starting = node.start(onProgress).then([&](broker::Serving&& started) {
     serving = std::move(started);
     return true;
   });
@@ -99,13 +101,19 @@ Co<void> Fleet::process(Broker& broker, Shard& first, kj::Promise<void> stopped,
   co_await node.stop();
 }
 
+bool Fleet::hasRegistered(const Broker& broker) const {
+  const metadata::Broker* registered = metadata.isEmpty() ? nullptr : metadata.latest().broker(broker.id());
+  return registered != nullptr && registered->epoch > broker.startedAtEntry;
+}
+
 Co<void> Fleet::ensureServing() {
   const Instant limit = world.now() + kReadyWithin;
   for (auto& broker : brokers) {
     while (!broker->isServing()) {
       KJ_REQUIRE(world.now() < limit, "ready: a node does not start although no fault is left", broker->node.id());
-      // A broker stays fenced while its disk or the quorum's is slower than the load, so caps count as a fault.
-      if (limit - world.now() < kReadyWithin / 2)
+      // A broker stays fenced while its disk or the quorum's is slower than the load. But the election and its
+      // registration must succeed under the caps.
+      if (limit - world.now() < kReadyWithin / 2 && (broker->hasOpenedLog || hasRegistered(*broker)))
         for (auto& each : brokers) each->node.disk().setCaps(std::nullopt);
       startAll();
       co_await world.sleep(50ms);

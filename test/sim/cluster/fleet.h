@@ -25,6 +25,8 @@ struct Broker {
   uint64_t starts = 0;
   uint64_t cutOffChanges = 0;  // a leader that is cut off forgets its share state, as at a start
   bool ready = false;
+  int64_t startedAtEntry = -1;  // of the metadata log
+  bool hasOpenedLog = false;    // since its start
   kj::Own<kj::PromiseFulfiller<void>> stop;
   std::vector<std::string> logDirs = {};  // of the next start; empty: the home alone
   storage::Disks* lastDisks = nullptr;
@@ -78,6 +80,7 @@ class Fleet {
  private:
   Co<void> process(Broker& broker, Shard& first, kj::Promise<void> stopped, uint64_t number);
   bool isSettled() const;
+  bool hasRegistered(const Broker& broker) const;  // since its start
 };
 
 }  // namespace mq::sim

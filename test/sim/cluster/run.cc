@@ -423,11 +423,11 @@ class Cluster {
     }
     co_await world_.sleep(fleet_.downTime());
     co_await fleet_.ensureServing();
-    fleet_.areCapsLifted = true;
     // A replica that has fallen behind the local log must read every page of the manifest without damage.
     if (tiering_) tiering_->endDamagedReads();
-    co_await awaitInSync(*workload_, kInSyncWithin);
-    fleet_.areCapsLifted = false;
+    kj::Promise<void> inSync = awaitInSync(*workload_, kInSyncWithin);
+    if (has(FaultKind::caps)) inSync = inSync.exclusiveJoin(liftCapsAfterProgress(fleet_, broker));
+    co_await inSync;
     if (kind == 0) ++marks["wiped-refilled"];
   }
 
