@@ -159,6 +159,8 @@ class HttpClient::Connection {
   void setTransport(const HttpRequest& request, const std::string& caFile) {
     set(CURLOPT_ERRORBUFFER, error_.data());
     set(CURLOPT_NOSIGNAL, 1L);
+    set(CURLOPT_TCP_KEEPALIVE, 1L);
+    set(CURLOPT_TCP_KEEPIDLE, 120L);
     set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
     set(CURLOPT_BUFFERSIZE, kSocketBufferBytes);
     set(CURLOPT_UPLOAD_BUFFERSIZE, kSocketBufferBytes);

@@ -148,21 +148,33 @@ int16_t Client::connectionTo(int32_t broker, int16_t apiKey, int16_t min, int16_
   return version;
 }
 
-Bytes Client::exchange(int16_t apiKey, int16_t version, const Buffer& body) try {
-  return current_->exchange(apiKey, version, body);
-} catch (const CommandError&) {
-  connections_.erase(where());  // a late answer would be taken for that of the next request
-  current_ = nullptr;
-  throw;
+namespace {
+bool onlyReads(int16_t apiKey) {
+  const wire::Api* api = wire::findApi(apiKey);
+  const std::string_view name = api != nullptr ? api->name : "";
+  return name == "Metadata" || name == "FindCoordinator" || name == "OffsetFetch" || name.contains("Describe") ||
+         name.starts_with("List");
+}
+}  // namespace
+
+Bytes Client::exchange(int16_t apiKey, int16_t version, const Buffer& body) {
+  // A gateway may have dropped a connection while the command waited, so its failure says nothing about the broker.
+  const bool mayRepeat = onlyReads(apiKey) && current_->idleFor() > std::chrono::milliseconds(500);
+  const std::string address = where();
+  try {
+    return current_->exchange(apiKey, version, body);
+  } catch (const CommandError& error) {
+    connections_.erase(address);  // a late answer would be taken for that of the next request
+    current_ = nullptr;
+    if (!mayRepeat || error.exitCode != exitFailed || Interrupts::any()) throw;
+  }
+  current_ = &open(address);
+  return exchange(apiKey, version, body);
 }
 
 bool Client::mayAskAnother(int16_t apiKey, Clock::time_point began) const {
-  const wire::Api* api = wire::findApi(apiKey);
-  const std::string_view name = api != nullptr ? api->name : "";
-  const bool onlyReads =
-      name == "Metadata" || name == "FindCoordinator" || name.starts_with("Describe") || name.starts_with("List");
-  return onlyReads && (options_.brokers.size() > 1 || addresses_.size() > 1) && Clock::now() - began < timeout() &&
-         !Interrupts::any();
+  return onlyReads(apiKey) && (options_.brokers.size() > 1 || addresses_.size() > 1) &&
+         Clock::now() - began < timeout() && !Interrupts::any();
 }
 
 void Client::throttled(int32_t milliseconds) { current_->throttled(std::chrono::milliseconds(milliseconds)); }

@@ -15,6 +15,7 @@
 #include "cli/client/security_errors.h"
 #include "cli/client/tls_properties.h"
 #include "cli/output.h"
+#include "runtime/keepalive.h"
 #include "runtime/tls_session.h"
 #include "security/client/sasl_client.h"
 #include "version.h"
@@ -153,6 +154,7 @@ int Connection::connectToAny(std::vector<const addrinfo*>& candidates) {
       }
       const int on = 1;
       setsockopt(attempts[i].fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+      enableKeepalive(attempts[i].fd);
       socket_ = kj::mv(sockets[i]);
       candidates.erase(candidates.begin() + static_cast<ptrdiff_t>(i));
       return 0;
@@ -281,6 +283,7 @@ Bytes Connection::exchange(int16_t key, int16_t version, Bytes body) {
   ByteReader reader(answer_);
   Result<int32_t> id = wire::decodeResponseHeader(key, version, reader);
   if (!id || *id != correlation_) broken("reading the response", kForeign);
+  answeredAt_ = Clock::now();
   return reader.rest();
 }
 

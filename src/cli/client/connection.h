@@ -25,6 +25,7 @@ class Connection {
   Bytes exchange(int16_t key, int16_t version, Bytes body);  // the answer's body, valid until the next
   // The broker will not read the next request for so long, which does not count against the timeout (KIP-219).
   void throttled(std::chrono::milliseconds time);
+  std::chrono::nanoseconds idleFor() const { return Clock::now() - answeredAt_; }
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -53,7 +54,7 @@ class Connection {
   kj::AutoCloseFd socket_;
   std::unique_ptr<TlsSession> tls_;  // null: plaintext
   int32_t correlation_ = 0;
-  Clock::time_point throttledUntil_;
+  Clock::time_point throttledUntil_, answeredAt_;
   Clock::time_point logInAgainAt_ = Clock::time_point::max();  // shortly before the login expires (KIP-368)
   bool mayLackLogin_ = false;                                  // the request under way is the first that would need one
   bool hasAsked_ = false;                                      // for more than versions

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <atomic>
 #include <csignal>
 #include <cstdlib>
@@ -12,6 +13,7 @@
 #include "cli/client/tls_properties.h"
 #include "cli/output.h"
 #include "cli/secrets.h"
+#include "runtime/keepalive.h"
 
 namespace mq::cli {
 namespace {
@@ -55,6 +57,37 @@ bool suppliesToken(rd_kafka_conf_t* conf) {
   rd_kafka_conf_set_oauthbearer_token_refresh_cb(conf, refreshToken);
   rd_kafka_conf_enable_sasl_queue(conf, 1);
   return true;
+}
+
+int openSocketWithKeepalive(int domain, int type, int protocol, void*) {
+  const int socket = ::socket(domain, type | SOCK_CLOEXEC, protocol);
+  if (socket >= 0) enableKeepalive(socket);
+  return socket;
+}
+
+// After socket.timeout.ms, librdkafka drops the connection and sends the request again.
+void setResponseTimeout(rd_kafka_conf_t* conf, const Arguments& arguments, bool isProducer) {
+  constexpr int64_t kShortestMs = 1000, kLongestMs = 300'000, kLibraryDefaultMs = 60'000;
+  const auto isGiven = [&](std::string_view prefix) {
+    return std::ranges::any_of(arguments.all("property"),
+                               [&](const std::string& text) { return text.starts_with(prefix); });
+  };
+  if (isGiven("socket.timeout.ms=")) return;
+  const auto numberOf = [conf](const char* key) -> int64_t { return std::stoll(propertyOf(conf, key).value_or("0")); };
+  int64_t ms = clientOptions(arguments).timeout.count();
+  if (isProducer) {
+    // Without idempotence, a broker that is only slow would store the records twice.
+    if (propertyOf(conf, "enable.idempotence") != "true") return;
+    // The records keep time for another attempt. A long limit for them may be meant for a slow network.
+    if (const int64_t deliveryMs = numberOf("message.timeout.ms"); deliveryMs > 0)
+      ms =
+          arguments.has("request-timeout") ? std::min(ms, deliveryMs / 2) : std::min(deliveryMs / 3, kLibraryDefaultMs);
+    if (propertyOf(conf, "transactional.id")) ms = std::min(ms, numberOf("transaction.timeout.ms"));
+  } else if (!isGiven("fetch.max.bytes=")) {
+    // The whole response must arrive in that time, also on a slow network.
+    setProperty(conf, "fetch.max.bytes", std::to_string(std::max<int64_t>(8_MiB, numberOf("message.max.bytes"))));
+  }
+  setProperty(conf, "socket.timeout.ms", std::to_string(std::clamp(ms, kShortestMs, kLongestMs)));
 }
 }  // namespace
 
@@ -116,6 +149,8 @@ Conf makeConf(const Arguments& arguments, const Properties& own) {
     auto [key, value] = keyValue(given, "-X");
     setProperty(conf.get(), key, value);
   }
+  setResponseTimeout(conf.get(), arguments,
+                     std::ranges::count(own, "enable.idempotence", &Properties::value_type::first) > 0);
   configureLibraryTls(securityOf(arguments), conf.get());
   rd_kafka_conf_set_log_cb(conf.get(), arguments.has("verbose") ? printLibraryLog : nullptr);
   return conf;
@@ -124,6 +159,7 @@ Conf makeConf(const Arguments& arguments, const Properties& own) {
 Handle openHandle(rd_kafka_type_t type, Conf conf) {
   char error[512];
   const bool hasTokenCallback = suppliesToken(conf.get());
+  rd_kafka_conf_set_socket_cb(conf.get(), openSocketWithKeepalive);
   Handle handle(rd_kafka_new(type, conf.get(), error, sizeof error));
   if (!handle) fail(exitUsage, "{}", error);
   conf.release();  // the handle has it now

@@ -105,7 +105,9 @@ void ClassicMember::commitSometimes() {
 
 rd_kafka_resp_err_t ClassicMember::commitNow() {
   if (!isCommitting_) return RD_KAFKA_RESP_ERR_NO_ERROR;
-  auto deadline = Clock::now() + kAnswerWait;
+  // A dropped connection takes a request timeout to be noticed.
+  const auto deadline =
+      Clock::now() + kAnswerWait + (Interrupts::any() ? milliseconds(0) : clientOptions(arguments_).timeout);
   while (isInFlight_ && Clock::now() < deadline) collect(milliseconds(100));
   if (isInFlight_) return RD_KAFKA_RESP_ERR__TIMED_OUT;
   if (!send()) return RD_KAFKA_RESP_ERR_NO_ERROR;

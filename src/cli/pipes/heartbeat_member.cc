@@ -93,7 +93,8 @@ class HeartbeatMember final : public Member {
     if (Clock::now() >= commitDue_) commitOnce();  // what fails is covered by the next, and the last one is reported
   }
   std::optional<std::string> commit() override {
-    for (auto deadline = Clock::now() + options_.timeout; !commitOnce();) {
+    // A dropped connection takes a request timeout to be noticed.
+    for (auto deadline = Clock::now() + (Interrupts::any() ? 1 : 2) * options_.timeout; !commitOnce();) {
       if (isFenced_ || Clock::now() >= deadline) return trouble_;
       std::this_thread::sleep_for(kShortWait);
       heartbeat();  // the epoch may be stale

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cli/client/kafka_client.h"
 #include "cli/client/share_starts.h"
 #include "cli/formats/record_text.h"
 #include "cli/output.h"
@@ -234,7 +235,14 @@ void ShareSession::send(const std::vector<LeaseRef>& leases, bool isRenewal) {
       batches.push_back({.firstOffset = lease->first, .acknowledgeTypes = {type}, .keepsAttempt = lease->keepsAttempt});
     batches.back().lastOffset = lease->last;
   }
-  const auto response = client_.call(request);
+  wire::ShareAcknowledgeResponse response;
+  try {
+    response = client_.call(request);
+  } catch (const CommandError& error) {
+    if (error.exitCode != exitFailed || Interrupts::any()) throw;
+    // The session outlives a connection that a gateway has dropped. Its epoch refuses a request that did arrive.
+    response = client_.call(request);
+  }
   failOnShareError(group_, response.errorCode, response.errorMessage);
   if (isRenewal) renewEvery_ = renewalIntervalOf(response).value_or(renewEvery_);
   for (const auto& topic : response.responses) {

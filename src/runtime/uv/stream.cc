@@ -18,6 +18,7 @@
 
 #include "base/check.h"
 #include "runtime/cause.h"
+#include "runtime/keepalive.h"
 
 namespace mq {
 
@@ -155,6 +156,7 @@ UvStream::UvStream(EventPort& port, int descriptor) : port_(port), fd_(descripto
   poll_->data = this;
   int on = 1;
   ::setsockopt(fd_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+  enableKeepalive(fd_);
 }
 
 UvStream::~UvStream() noexcept(false) {
@@ -266,7 +268,8 @@ int UvStream::sendRange(FileRange& range) {
                           : range.isCopied ? sendByCopy(fd_, descriptor, offset, front.onDisk)
                                            : ::sendfile(fd_, descriptor, &offset, front.onDisk);
     if (wrote < 0) {
-      if ((errno == EINVAL || errno == ENOSYS || errno == EOPNOTSUPP) && !std::exchange(range.isCopied, true)) continue;
+      const bool isRefused = errno == EINVAL || errno == ENOSYS || errno == EOPNOTSUPP || errno == EPERM;
+      if (isRefused && !std::exchange(range.isCopied, true)) continue;
       if (errno == EINTR) continue;
       return errno == EAGAIN ? 0 : errno;
     }

@@ -1,0 +1,100 @@
+"""A gateway forgets the connections of the commands, and sends no reset."""
+import contextlib
+import os
+import pathlib
+import subprocess
+import time
+
+from support.node import Node
+from support.proxy import Proxy, Session
+from support.shell import Shell
+from support.wire import eventually
+
+PRODUCE, SHARE_ACKNOWLEDGE = 0, 79
+SMALL = ["--set=offsets.topic.num.partitions=1", "--set=transaction.state.log.num.partitions=1", "--set=group.initial.rebalance.delay.ms=0"]
+
+
+class Forgotten(Session):
+    """The node still gets the first request after the drop, which is the case that could repeat a record."""
+
+    def setup(self):
+        super().setup()
+        self.drops = self.server.drops
+
+    def answer(self, api, version, request):
+        if self.drops != self.server.drops and api == SHARE_ACKNOWLEDGE:  # except this one, whose loss repeats a job
+            self.rfile.read()
+            time.sleep(60)  # the node does not learn of the close
+            return None
+        response = super().answer(api, version, request)
+        if api == PRODUCE:
+            time.sleep(self.server.delay)
+        if self.drops == self.server.drops:
+            return response
+        self.rfile.read()
+        return None
+
+
+@contextlib.contextmanager
+def behind_a_gateway():
+    with Node(*SMALL, start=False) as node, Proxy(node, Forgotten) as gateway, Shell(gateway.address) as sh:
+        gateway.drops = gateway.delay = 0
+        node.start().mq("topic", "create", "t", "-p", "1")
+        yield gateway, sh
+
+
+def test_produce_goes_on_and_repeats_nothing():
+    for flags in "--request-timeout 2s", "--timeout 15s", "--request-timeout 30s --timeout 15s", "--request-timeout 2s --txn a --txn-every 1":
+        with behind_a_gateway() as (gateway, sh):
+            producer = sh.start(f"mq produce t {flags}", stdin=subprocess.PIPE)
+            print("one", file=producer.stdin, flush=True)
+            assert sh("mq consume t -n 1") == "one\n"
+            gateway.drops += 1
+            said = producer.communicate("two\n", timeout=60)
+            assert producer.returncode == 0 and sh("mq consume t -e") == "one\ntwo\n", (flags, said)
+
+
+def test_without_idempotence_a_slow_broker_gets_a_record_once():
+    with behind_a_gateway() as (gateway, sh):
+        gateway.delay = 5
+        assert sh("echo one | mq produce t --acks 1 --request-timeout 2s && mq consume t -e") == "one\n"
+
+
+def test_consumers_go_on_and_keep_their_partitions():
+    with behind_a_gateway() as (gateway, sh):
+        sh("echo one | mq produce t")
+        consumers = [sh.start(f"mq consume t -n 2 --request-timeout 3s {flags}") for flags in ("", "-g a --protocol classic", "-g b --protocol consumer")]
+        assert [consumer.stdout.readline() for consumer in consumers] == ["one\n"] * 3
+        gateway.drops += 1
+        sh("echo two | mq produce t")
+        for consumer in consumers:
+            out, err = consumer.communicate(timeout=90)
+            assert (consumer.returncode, out) == (0, "two\n") and "lost" not in err, (consumer.args, out, err)
+        assert sh("mq consume t -e -g a && mq consume t -e -g b") == ""
+
+
+def test_a_worker_acknowledges_the_job_that_it_was_running():
+    with behind_a_gateway() as (gateway, sh):
+        sh("echo one | mq produce t")
+        worker = sh.start("mq consume t --share s -n 1 --request-timeout 3s --exec 'touch runs; until [ -e go ]; do sleep 0.1; done'")
+        assert eventually((sh.home / "runs").exists, 60)
+        gateway.drops += 1
+        (sh.home / "go").touch()
+        said = worker.communicate(timeout=90)
+        assert worker.returncode == 0 and sh("mq consume t --share s -e") == "", said
+
+
+def test_both_ends_of_each_connection_have_keepalive():
+    established, keepalive = "01", "02"
+    with Node(*SMALL) as node, Shell(node.address) as sh:
+        sh("mq topic create t")
+        consumer = sh.start("mq consume t")
+        print("one", file=sh.start("mq produce t", stdin=subprocess.PIPE).stdin, flush=True)
+        assert consumer.stdout.readline() == "one\n"
+
+        def all_have_it():
+            rows = [line.split() for line in pathlib.Path("/proc/net/tcp").read_text().splitlines()]
+            timers = [row[5].split(":") for row in rows if f":{node.port:04X}" in (row[1][-5:], row[2][-5:]) and row[3] == established]
+            return len(timers) >= 4 and all(kind == keepalive and int(ticks, 16) <= 120 * os.sysconf("SC_CLK_TCK") for kind, ticks in timers)
+
+        assert eventually(all_have_it, 20)
