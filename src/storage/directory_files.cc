@@ -26,7 +26,7 @@ bool isJournalFile(std::string_view name) {
   return name == kJournalHeadFile || parseNumber(name, INT32_MAX).has_value();
 }
 
-bool removeOwnDirectory(FileSystem& files, const std::string& path, IsOwnFile isOwn) {
+bool removeOwnFiles(FileSystem& files, const std::string& path, IsOwnFile isOwn) {
   if (files.isLink(path)) return false;
   bool isEmptied = true;
   for (const DirectoryEntry& entry : files.list(path)) {
@@ -35,6 +35,11 @@ bool removeOwnDirectory(FileSystem& files, const std::string& path, IsOwnFile is
     else
       isEmptied = false;
   }
+  return isEmptied;
+}
+
+bool removeOwnDirectory(FileSystem& files, const std::string& path, IsOwnFile isOwn) {
+  const bool isEmptied = removeOwnFiles(files, path, isOwn);
   if (isEmptied) files.removeDirectory(path);
   return isEmptied;
 }

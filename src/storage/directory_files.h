@@ -18,8 +18,10 @@ using IsOwnFile = bool (*)(std::string_view name);
 bool isPartitionFile(std::string_view name);
 bool isJournalFile(std::string_view name);
 
-// Deletes mq's own files in a directory, and then the directory. Returns false if the directory stays, because it holds
-// something else or is a symbolic link. Nothing behind a link is deleted.
+// Deletes mq's own files in a directory. Returns false if the directory holds something else or is a symbolic link.
+// Nothing behind a link is deleted.
+bool removeOwnFiles(FileSystem& files, const std::string& path, IsOwnFile isOwn);
+// The same, and deletes the directory if that has emptied it.
 bool removeOwnDirectory(FileSystem& files, const std::string& path, IsOwnFile isOwn);
 
 // Moves an entry of the data directory into quarantine/, under a name that is free there, and syncs nothing. Returns

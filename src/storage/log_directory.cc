@@ -122,11 +122,16 @@ Co<void> LogDirectory::State::writeChanges() {
   while (!waiting.empty() && !offline) {
     auto served = std::exchange(waiting, {});
     std::optional<kj::Exception> failed = co_await writeCatalog();
-    if (failed && giveUpReserve(*failed, "the checkpoint files")) {
+    for (int attempt = 0; failed && shortenReserve(*failed, "the checkpoint files", attempt); ++attempt) {
       std::optional<kj::Exception> again = co_await writeCatalog();
       failed.reset();
       if (again) failed.emplace(kj::mv(*again));
     }
+    if (!std::exchange(catalogLacksSpace, failed && !offline && !isShortage(*failed)) && catalogLacksSpace)
+      shard.log().error("disk-full",
+                        "{} has no space for the checkpoint files, so retention and trims cannot delete records. "
+                        "Delete a topic, or free other space",
+                        options.path);
     for (auto& waiter : served) failed ? waiter->reject(kj::cp(*failed)) : waiter->fulfill();
   }
   writing = false;

@@ -158,7 +158,8 @@ void LogDirectory::State::survey() {
 
 void LogDirectory::State::startTasks() {
   // A directory that is being deleted is the only evidence for the missing one in the list, so the list goes first.
-  kj::Promise<void> ready = catalog.hasChanges() ? stored() : kj::Promise<void>(kj::READY_NOW);
+  kj::Promise<void> ready =
+      catalog.hasChanges() ? kj::Promise<void>(storeRemoval(deleted)) : kj::Promise<void>(kj::READY_NOW);
   tasks.add(ready.then([this] {
     for (const std::string& name : std::exchange(deleted, {})) tasks.add(unlinkDirectory(name));
   }));

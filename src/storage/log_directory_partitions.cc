@@ -159,8 +159,40 @@ Co<std::string> LogDirectory::State::retire(std::string directory, TopicIdPartit
     co_return std::string();
   }
   std::string doomed = deletedName(id.topic, std::to_string(id.partition));
-  co_await renameDurably(directory, doomed);
-  co_return doomed;
+  for (int attempt = 0;; ++attempt) {
+    try {
+      co_await renameDurably(directory, doomed);
+      co_return doomed;
+    } catch (const kj::Exception& reason) {
+      if (shortenReserve(reason, "the name of a deleted partition", attempt)) continue;
+      if (isNoSpace(reason))
+        shard.log().warning("disk-full", "{} cannot be deleted until you free some space: {}", path(directory),
+                            describe(reason));
+      throw;
+    }
+  }
+}
+
+// Stores the list without these retired directories. Until then their names tell a start that the partitions were
+// deleted. Their files are not needed for that, so they make room if the list lacks it.
+Co<void> LogDirectory::State::storeRemoval(std::vector<std::string> doomed) {
+  try {
+    if (shortage == DiskShortage::none) co_return co_await stored();
+  } catch (const kj::Exception& reason) {
+    if (!isNoSpace(reason)) throw;
+  }
+  std::erase(doomed, "");
+  for (const std::string& name : doomed) {
+    try {
+      co_await runRetrying(Pool::background, [&files = shard.files(), directory = path(name)] {
+        if (files.exists(directory)) removeOwnFiles(files, directory, isPartitionFile);
+      });
+    } catch (const kj::Exception& reason) {
+      if (!isNoSpace(reason)) fail("deleting " + path(name), reason);
+      throw;
+    }
+  }
+  co_await stored();
 }
 
 // Removes a directory that no open log owns. The caller holds its name in `open`.
@@ -176,7 +208,9 @@ Co<void> LogDirectory::State::clearAway(TopicPartition name, std::optional<Topic
   catalog.remove(name, topic.value_or(TopicId()));
   // Without space the change stays pending, and is stored before the next log of this name is listed.
   bool isStored = true;
-  if (wasListed) isStored = co_await stored().then([] { return true; }, [](kj::Exception&&) { return false; });
+  if (wasListed)
+    isStored =
+        co_await storeRemoval(std::vector(1, doomed)).then([] { return true; }, [](kj::Exception&&) { return false; });
   if (!isStored || doomed.empty()) co_return;
   if (how == Removal::moved) co_return co_await unlinkDirectory(doomed);
   tasks.add(unlinkDirectory(doomed));
@@ -201,7 +235,7 @@ Co<void> LogDirectory::State::removePartition(TopicPartition name, TopicId topic
   }
   catalog.remove(name, topic);
   // An earlier attempt that found no space has left the list entry's removal pending.
-  if ((isListed || catalog.hasChanges()) && !offline) co_await stored();
+  if ((isListed || catalog.hasChanges()) && !offline) co_await storeRemoval(std::vector(1, doomed));
   if (how == Removal::moved) {
     co_await unlinkDirectory(doomed);  // the next move may need its name or its space
   } else if (!doomed.empty()) {

@@ -93,14 +93,28 @@ Co<void> LogDirectory::State::makeReserve(uint64_t bytes) {
   reserved = true;
 }
 
-// Returns whether the write that failed with `reason` is worth another attempt.
-bool LogDirectory::State::giveUpReserve(const kj::Exception& reason, std::string_view toWrite) {
-  if (!isNoSpace(reason) || isShortage(reason) || !std::exchange(reserved, false)) return false;
-  shard.log().warning("disk-full", "{} is full: deleting the reserve file to write {}", options.path, toWrite);
+// Returns whether the write that failed with `reason` is worth another attempt. Another program may take whatever the
+// write leaves over, so the first attempt gets little, and each further one twice as much.
+bool LogDirectory::State::shortenReserve(const kj::Exception& reason, std::string_view toWrite, int attempt) {
+  if (!isNoSpace(reason) || isShortage(reason)) return false;
+  const uint64_t step = uint64_t{8_KiB} << std::min(attempt, 30);
   try {
-    if (shard.files().exists(path(kReserveFile))) shard.files().remove(path(kReserveFile));
+    FileSystem& files = shard.files();
+    if (!files.exists(path(kReserveFile))) return false;
+    if (std::exchange(reserved, false))
+      shard.log().warning("disk-full", "{} is full: shortening the reserve file to write {}", options.path, toWrite);
+    const FileRef file = files.open(path(kReserveFile), OpenMode::readWrite);
+    try {
+      if (file->size() > step) {
+        file->truncate(file->size() - step);
+        return true;
+      }
+    } catch (const kj::Exception& refusal) {
+      if (!isNoSpace(refusal)) throw;  // with copy-on-write, a truncation needs space too
+    }
+    files.remove(path(kReserveFile));
   } catch (const kj::Exception& second) {
-    if (!isNoSpace(second)) fail("deleting " + path(kReserveFile), second);
+    if (!isNoSpace(second)) fail("shortening " + path(kReserveFile), second);
     return false;
   }
   return true;

@@ -121,7 +121,8 @@ struct LogDirectory::State {
   Co<void> renameDurably(std::string from, std::string to);
   kj::Promise<std::optional<TopicId>> topicOf(const std::string& directory);
   Co<void> makeReserve(uint64_t bytes);
-  bool giveUpReserve(const kj::Exception& reason, std::string_view toWrite);
+  bool shortenReserve(const kj::Exception& reason, std::string_view toWrite, int attempt);
+  Co<void> storeRemoval(std::vector<std::string> doomed);
   void tellJournalSpace();
   Co<void> watchJournal();
   Co<bool> checkpoint(Journal::Status status);
@@ -178,7 +179,8 @@ struct LogDirectory::State {
   FailureSignal failureSignal;
   DiskShortage shortage = DiskShortage::none;
   uint64_t severeBelow = 0;  // half of what was free when the space fell below the floor
-  bool reserved = false;
+  bool reserved = false;     // the reserve file has its full size
+  bool catalogLacksSpace = false;
   DiskSpace space;
   CopyRoom copyRoom;
   Tasks tasks;

@@ -237,13 +237,16 @@ void LogStart::enforceRetention() {
   sealDeletedOnFullDisk();
   const std::vector<SegmentInfo> segments = agedSegments(log_);
   const RetentionRules rules = retentionRules();
-  const auto [start, rollActive] = decideRetention(segments, rules);
+  auto [start, rollActive] = decideRetention(segments, rules);
+  if (start > start_ && rollActive && !log_.appender.roll()) {
+    if (log_.unusable()) return;
+    start = segments.back().base;  // on a full disk, the sealed segments make room for the roll
+  }
   if (start <= start_) {
     // What could not be stored before (the disk was full) still holds up the files below it.
     if (storedStart_ < start_ && !log_.locks.has(LogOp::storeStart)) storeStart({});
     return;
   }
-  if (rollActive && !log_.appender.roll()) return;
   log_.home->shard.log().info("retention", "{}: log start moves from {} to {}", log_.name, start_, start);
   log_.lastRuns.deletion = retentionRunOf(segments, rules, start);
   advanceStart(start, {});

@@ -445,7 +445,12 @@ constexpr std::array kSegmentSuffixes = {kOffsetIndexSuffix, kTimeIndexSuffix, k
 void markFilesDeleted(FileSystem& system, const std::string& directory, Offset base) {
   for (std::string_view suffix : kSegmentSuffixes) {
     std::string path = filePath(directory, base, suffix);
-    if (system.exists(path)) system.rename(path, path + std::string(kDeletedSuffix));
+    try {
+      if (system.exists(path)) system.rename(path, path + std::string(kDeletedSuffix));
+    } catch (const kj::Exception& reason) {
+      if (!isNoSpace(reason)) throw;
+      system.remove(path);  // the directory has no room for the longer name
+    }
   }
 }
 

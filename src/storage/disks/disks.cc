@@ -123,6 +123,7 @@ Co<void> Disks::State::storedOrFailed() {
 // One write at a time; what is requested meanwhile shares the next.
 Co<void> Disks::State::writeTable() {
   co_await kj::evalLater([] {});
+  int attempts = 0;
   while (!tableWaiters.empty() && !home().offline) {
     auto served = std::exchange(tableWaiters, {});
     try {
@@ -132,7 +133,7 @@ Co<void> Disks::State::writeTable() {
     } catch (const kj::Exception& reason) {
       table.writeFailed();
       if (!isNoSpace(reason)) home().fail("writing the list of disks", reason);
-      const bool repeats = home().giveUpReserve(reason, "the list of disks");
+      const bool repeats = home().shortenReserve(reason, "the list of disks", attempts++);
       for (auto& waiter : served) repeats ? tableWaiters.push_back(kj::mv(waiter)) : waiter->reject(kj::cp(reason));
     }
   }

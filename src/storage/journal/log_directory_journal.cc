@@ -28,7 +28,8 @@ void LogDirectory::State::openJournal() {
     shard.log().info("journal-replayed", "{}: {} bytes of {} were copied from the journal", options.path,
                      replayed.bytes, counted(replayed.logs, "partition"));
   }
-  reserved = reserved && files.exists(path(kReserveFile));
+  reserved =
+      files.exists(path(kReserveFile)) && files.open(path(kReserveFile), OpenMode::read)->size() >= reserveBytes(space);
   space = files.space(options.path);
   judgeSpace();
   if (options.journalBytes == 0 || space.isInMemory) return;
@@ -55,6 +56,7 @@ Co<void> LogDirectory::State::watchJournal() {
   Instant due = shard.now() + options.checkpointAge;
   Instant mayBeEarly;
   uint64_t writtenBefore = 0;
+  int attempts = 0;
   while (!offline && !journal->goIdle()) {
     if (!journal->status().isUrgent) {
       auto wake = kj::newPromiseAndFulfiller<void>();
@@ -79,13 +81,16 @@ Co<void> LogDirectory::State::watchJournal() {
     } catch (const kj::Exception& reason) {
       if (!isNoSpace(reason)) {
         fail("writing the head of the journal", reason);
-      } else if (!giveUpReserve(reason, "the head of the journal") && !isShortage(reason)) {
+      } else if (!shortenReserve(reason, "the head of the journal", attempts++) && !isShortage(reason)) {
         shard.log().warning("disk-full",
                             "{} has no space for the head of the journal; deletions wait until you free some",
                             options.path);
       }
     }
-    if (isDone) continue;
+    if (isDone) {
+      attempts = 0;
+      continue;
+    }
     due = shard.now();
     co_await shard.after(kJournalTick);
   }

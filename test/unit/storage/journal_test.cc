@@ -737,7 +737,7 @@ TEST_CASE("journal: a deletion on a full copy-on-write disk gives up the reserve
     co_await s.world.sleep(1s);
     co_await journalRecords(s);
     s.disk.setFault([&](DiskOperation operation, const std::string& path) {
-      const bool isFull = operation == DiskOperation::write && !s.lines.has("deleting the reserve file");
+      const bool isFull = operation == DiskOperation::write && !s.lines.has("shortening the reserve file");
       return isFull && path.starts_with("/data/journal/") ? ENOSPC : 0;
     });
     co_await s.remove(0).exclusiveJoin(s.world.sleep(30s));
