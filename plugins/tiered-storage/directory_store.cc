@@ -105,11 +105,10 @@ void visitFolder(const Descriptor& root, const std::string& folder, std::string_
 // The file of a put until it is complete. Where the file system allows, it has no name, so a crash leaves nothing.
 class TemporaryFile {
  public:
-  explicit TemporaryFile(const Descriptor& root) : root_(root) {
+  TemporaryFile(const Descriptor& root, bool needsName) : root_(root) {
     std::random_device random;
     name_ = fmt::format("{}{:08x}{:08x}", kTemporaryPrefix, random(), random());
-    if (::access("/proc/self/fd", F_OK) == 0)
-      file_ = Descriptor(::openat(root.get(), ".", O_TMPFILE | O_WRONLY | O_CLOEXEC, 0666));
+    if (!needsName) file_ = Descriptor(::openat(root.get(), ".", O_TMPFILE | O_WRONLY | O_CLOEXEC, 0666));
     if (file_) return;
     file_ = Descriptor(::openat(root.get(), name_.c_str(), O_CREAT | O_EXCL | O_WRONLY | O_CLOEXEC, 0666));
     if (!file_) failFromErrno("create a file");
@@ -128,12 +127,14 @@ class TemporaryFile {
     }
   }
 
-  // Makes the content and the name durable.
-  void publish(Deadline deadline, const std::string& key) {
+  // Makes the content and the name durable. False: the file has no name, and cannot be given one.
+  bool publish(Deadline deadline, const std::string& key) {
     if (::fsync(file_.get()) != 0) failFromErrno("sync the file");
     const std::string self = fmt::format("/proc/self/fd/{}", file_.get());
-    if (!hasName_ && ::linkat(AT_FDCWD, self.c_str(), root_.get(), name_.c_str(), AT_SYMLINK_FOLLOW) != 0)
-      failFromErrno("name the file");
+    if (!hasName_ && ::linkat(AT_FDCWD, self.c_str(), root_.get(), name_.c_str(), AT_SYMLINK_FOLLOW) != 0) {
+      if (errno == EIO || errno == ENOSPC || errno == EDQUOT) failFromErrno("name the file");
+      return false;
+    }
     hasName_ = true;
     // A remove deletes empty folders, and so may delete one that this put has just created.
     while (::renameat(root_.get(), name_.c_str(), root_.get(), key.c_str()) != 0) {
@@ -144,6 +145,7 @@ class TemporaryFile {
     hasName_ = false;
     // All the way up: another put may have created a folder and not synced it yet.
     for (std::string folder = key; !folder.empty();) syncFolder(root_, folder = folderOf(folder));
+    return true;
   }
 
  private:
@@ -168,7 +170,7 @@ class DirectoryStore final : public Store {
   void put(Deadline deadline, const std::string& key, const Content& content) override {
     const Descriptor root = openRoot();
     if (!hasRemovedTemporaries_.exchange(true)) removeOldTemporaries(root);
-    TemporaryFile file(root);
+    TemporaryFile file(root, refusesLinks_);
     std::vector<char> buffer(std::min<uint64_t>(content.size, kCopyBytes));
     for (uint64_t offset = 0; offset < content.size; offset += buffer.size()) {
       deadline.check();
@@ -176,7 +178,9 @@ class DirectoryStore final : public Store {
       content.read(offset, buffer);
       file.append(buffer);
     }
-    file.publish(deadline, key);
+    if (file.publish(deadline, key)) return;
+    refusesLinks_ = true;
+    put(deadline, key, content);
   }
 
   Copied get(Deadline deadline, const std::string& key, uint64_t offset, std::span<char> buffer) override {
@@ -249,6 +253,7 @@ class DirectoryStore final : public Store {
 
   const std::string path_;
   std::atomic<bool> hasSeenRoot_ = false;
+  std::atomic<bool> refusesLinks_ = false;
   std::atomic<bool> hasRemovedTemporaries_ = false;
 };
 

@@ -52,15 +52,17 @@ class Descriptor {
   int fd_;
 };
 
+// How a file system, an older kernel or a sandbox declines a call or a flag.
+bool isRefusal(int error) { return error == EINVAL || error == EOPNOTSUPP || error == ENOSYS || error == EPERM; }
+
+// After EINVAL, the user of a file with direct I/O repeats the call without it.
+int errorOfCall(bool isDirect) { return isDirect && isRefusal(errno) ? EINVAL : errno; }
+
 Descriptor openDescriptor(const std::string& path, int flags, mode_t mode = 0644) {
   for (;;) {
     int fd = ::open(path.c_str(), flags | O_CLOEXEC, mode);
     if (fd >= 0) return Descriptor(fd);
-    if (errno == EPERM && (flags & O_NOATIME) != 0) {
-      flags &= ~O_NOATIME;  // the file has another owner
-    } else if (errno != EINTR) {
-      throw ioError("open", path, errno);
-    }
+    if (errno != EINTR) throw ioError("open", path, errorOfCall((flags & O_DIRECT) != 0));
   }
 }
 
@@ -100,7 +102,7 @@ class RealFile final : public File {
         done += static_cast<size_t>(count);
       } else if (count == 0) {
         break;
-      } else if (errno == EAGAIN || errno == EOPNOTSUPP) {
+      } else if (errno == EAGAIN || isRefusal(errno)) {
         carefulReads_.store(kCarefulReads, kRelaxed);
         if (errno == EAGAIN) hasMissed_ = true;
         return errno == EAGAIN ? done : readCached(offset, into);
@@ -128,7 +130,7 @@ class RealFile final : public File {
       ssize_t wrote = ::pwritev(descriptor_.get(), vectors, static_cast<int>(count), static_cast<off_t>(offset));
       if (wrote < 0) {
         if (errno == EINTR) continue;
-        throw ioError("write", path_, errno);
+        throw ioError("write", path_, errorOfCall(isDirect_));
       }
       if (wrote == 0) throw ioError("write", path_, EIO);
       if (isCacheHidden_) recent_.add(offset, offset + static_cast<uint64_t>(wrote));
@@ -197,7 +199,7 @@ class RealFile final : public File {
   WallMs created() const override {
     struct statx status;
     if (::statx(descriptor_.get(), "", AT_EMPTY_PATH, STATX_BTIME, &status) != 0 ||
-        (status.stx_mask & STATX_BTIME) == 0)
+        (status.stx_mask & STATX_BTIME) == 0 || status.stx_btime.tv_sec == 0)
       return kNoTimestamp;
     return WallMs(status.stx_btime.tv_sec * 1000 + status.stx_btime.tv_nsec / 1'000'000);
   }
@@ -260,11 +262,14 @@ class RealLock final : public FileLock {
 class RealFileSystem final : public FileSystem {
  public:
   FileRef open(const std::string& path, OpenMode mode) override {
-    int flags = mode == OpenMode::read ? O_RDONLY : O_RDWR | O_NOATIME;
+    int flags = mode == OpenMode::read ? O_RDONLY : O_RDWR;
     if (mode == OpenMode::create) flags |= O_CREAT;
     if (mode == OpenMode::createNew) flags |= O_CREAT | O_EXCL;
     if (mode == OpenMode::direct) flags |= O_DIRECT;
-    return std::make_shared<RealFile>(path, openDescriptor(path, flags), mode == OpenMode::direct);
+    Descriptor descriptor = openDescriptor(path, flags);
+    // Only the file's owner may set this flag. open() would create the file before it refuses.
+    if (mode != OpenMode::read) ::fcntl(descriptor.get(), F_SETFL, (flags & O_DIRECT) | O_NOATIME);
+    return std::make_shared<RealFile>(path, std::move(descriptor), mode == OpenMode::direct);
   }
 
   FileRef createPrivate(const std::string& path) override {
@@ -381,7 +386,9 @@ class RealFileSystem final : public FileSystem {
   void setModified(const std::string& path, WallMs time) override {
     if (time < WallMs(0)) return;
     const timespec times[] = {{0, UTIME_OMIT}, {time.value() / 1000, time.value() % 1000 * 1'000'000}};
-    if (::utimensat(AT_FDCWD, path.c_str(), times, 0) != 0) throw ioError("set the time of", path, errno);
+    // Only the file's owner may choose the time. A later one can only delay retention.
+    if (::utimensat(AT_FDCWD, path.c_str(), times, 0) != 0 && !isRefusal(errno) && errno != EACCES)
+      throw ioError("set the time of", path, errno);
   }
 
   std::optional<std::unique_ptr<FileLock>> lock(const std::string& path, int64_t* holder) override {
