@@ -1,8 +1,11 @@
 #include "link/operations.h"
 
+#include <set>
+
 #include <fmt/ranges.h>
 
 #include "admin/changes.h"
+#include "link/selection.h"
 
 namespace mq::link {
 
@@ -36,13 +39,23 @@ Co<Result<void>> changeLink(admin::Context& context, const admin::Principal& pri
   if (auto allowed = context.authorize(principal, security::onCluster(admin::Operation::alter)); !allowed)
     co_return allowed.failure();
   const bool isAltered = action == kCreateAction && context.image().links().byName.find(request.link.name) != nullptr;
+  // The event names only the topics that a pause or a resume changes, so that its undo leaves the others alone.
+  using Kind = controller::AlterLinkRequest::Kind;
+  std::set<std::string> unchanged;
+  for (const auto& topic : request.topics) {
+    const metadata::LinkedTopicRef linked = topicOfLink(context.image(), request.link.name, topic.name);
+    if (linked && request.kind == (linked->state == metadata::LinkedState::following ? Kind::resume : Kind::pause))
+      unchanged.insert(topic.name);
+  }
   Result<void> changed = co_await context.controllerFor(principal).alterLink(request);
   if (request.validateOnly) co_return changed;
   std::vector<std::string> names = request.groups.empty() ? request.link.topics : request.groups;
   for (const auto& topic : request.topics) names.push_back(topic.name);
   context.audit().changed(principal, action, "Link:" + request.link.name, changed.errorCode(),
                           fmt::to_string(fmt::join(names, ", ")));
-  if (changed) admin::recordLinkChange(context, principal, isAltered ? "AlterLink" : action, request.link.name, names);
+  std::erase_if(names, [&](const std::string& name) { return unchanged.contains(name); });
+  if (changed && (unchanged.empty() || !names.empty()))
+    admin::recordLinkChange(context, principal, isAltered ? "AlterLink" : action, request.link.name, names);
   co_return changed;
 }
 

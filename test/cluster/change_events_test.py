@@ -358,6 +358,18 @@ def test_links():
         stage.route("links.delete", "link-changed", LINK, force=True)
 
 
+def test_the_undo_of_a_pause_or_resume_names_only_the_topics_that_changed():
+    with Node() as source, target_node(source) as target:
+        source.mq("topic", "create", "a", "b")
+        target.api.post("/links", {"link": LINK, "topics": ["a|b"]})
+        for topic in "ab":
+            wait_topic(target, topic, state="following")
+        for words in "pause a", "pause a b", "pause b", "resume b", "resume a b":
+            target.mq("link", *words.split())
+        undos = sorted(event["undo"] for event in target.api.items("/events", kind="link-changed"))
+        assert undos == [f"mq link {words}" for words in (f"delete {LINK}", "pause a", "pause b", "resume a", "resume b")], undos
+
+
 def test_a_reset_of_1000_partitions_is_taken_back_after_a_restart_and_a_flood():
     with with_api(1, Node(*flags(PATIENT), start=False)).start() as node, Shell(node.address) as sh:
         node.mq("topic", "create", "t", "-p", "1000")
