@@ -159,6 +159,26 @@ bool logsInAsAnother(const std::string& savedUser, const std::vector<std::string
   return !savedUser.empty() && !user.empty() && user != savedUser;
 }
 
+// The console's commands name a broker and a way to log in, but cannot know the user's password and certificates. The
+// profile in use supplies them if it is for the same broker and protocol.
+std::optional<std::string> profileForLogin(const std::string& broker, const std::vector<std::string>& typed) try {
+  Security wanted, saved;
+  for (const std::string& text : typed) {
+    const auto [key, value] = keyValue(text, "-X");
+    if (key != "security.protocol" && key != "sasl.mechanism" && key != "sasl.username") return std::nullopt;
+    wanted.take(key, value);
+  }
+  if (!wanted.logsIn() && !wanted.usesTls()) return std::nullopt;
+  const std::optional<Destination> used = savedDestination();
+  if (!used || std::ranges::count(brokerAddresses(used->profile.brokers), broker) == 0) return std::nullopt;
+  for (const auto& [key, value] : used->profile.properties) saved.take(key, value);
+  const bool isSameLogin = saved.protocol == wanted.protocol && saved.usesPassword() == wanted.usesPassword();
+  // PLAIN would reveal a password that the profile keeps off the network.
+  return isSameLogin && (wanted.mechanism != "PLAIN" || saved.mechanism == "PLAIN") ? used->name : std::nullopt;
+} catch (const CommandError&) {
+  return std::nullopt;  // the command does not need those files
+}
+
 void listProperties(bool withLibrary) {
   for (auto [property, flag] : kFlagProperties) std::printf("%-22s same as --%s\n", property, flag);
   std::printf("%-22s the client id that is sent to brokers (default mq)\n", "client.id");
@@ -286,10 +306,18 @@ bool applyDestination(Arguments& arguments, bool mayAsk) {
     std::erase_if(fromFile, [](const std::string& text) { return text.starts_with("sasl.password="); });
   typed.insert(typed.begin(), fromFile.begin(), fromFile.end());
   if (mayAsk && !arguments.has("brokers") && !arguments.has("profile")) warnIfVariableOverrides();
-  Destination destination = findDestination(arguments.text("brokers"), arguments.text("profile"));
+  std::optional<std::string> profile = arguments.text("profile");
+  if (!profile && arguments.has("brokers") && fromFile.empty())
+    profile = profileForLogin(*arguments.text("brokers"), typed);
+  const bool isProfileImplied = profile && !arguments.has("profile");
+  Destination destination = findDestination(arguments.text("brokers"), profile);
   arguments.set("brokers", {destination.profile.brokers});
   if (destination.name) arguments.set("profile", {*destination.name});
   auto& properties = destination.profile.properties;
+  // The console does not know for which SCRAM mechanisms the user has a password.
+  if (const auto saved = properties.find("sasl.mechanism");
+      isProfileImplied && saved != properties.end() && saved->second.starts_with("SCRAM-"))
+    std::erase_if(typed, [](const std::string& text) { return text.starts_with("sasl.mechanism=SCRAM-"); });
   if (properties.contains("sasl.username") && logsInAsAnother(properties["sasl.username"], typed))
     properties.erase("sasl.password");
   for (const auto& [key, value] : properties)

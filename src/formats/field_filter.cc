@@ -12,6 +12,8 @@
 namespace mq {
 namespace {
 
+using FieldTest = decltype(FieldFilter::test);
+
 // In jq's order.
 enum class JsonRank : uint8_t { null, no, yes, number, string, array, object };
 
@@ -68,27 +70,27 @@ Failure notOneValue(const std::string& value) {
       quoteShort(value));
 }
 
-Result<FieldFilter> textFilter(const JsonPath& path, const std::string& wanted) {
+Result<FieldTest> textFilter(const JsonPath& path, const std::string& wanted) {
   // A second comparison, or a pipe.
   static const RE2 expression(R"((\sand\s|\sor\s|&&|\|\||,)[\s(]*\.\w\S*\s*!?[=<>]|\|\s*not$)");
   static const RE2 singleQuoted("'([^']*)'");
   std::optional<std::string> plain = JsonPath(".").in(wanted);  // 1.50 is 1.5, "a" is a
   if (std::string inner; RE2::FullMatch(wanted, singleQuoted, &inner)) plain = inner;
   if (!plain && RE2::PartialMatch(wanted, expression)) return notOneValue(wanted);
-  return FieldFilter([path, wanted, plain](std::string_view json) {
+  return FieldTest([path, wanted, plain](std::string_view json) {
     const std::optional<std::string> found = path.in(json);
     return found && (found == wanted || found == plain);
   });
 }
 
-Result<FieldFilter> comparisonFilter(const JsonPath& path, const std::string& sign, const std::string& value) {
+Result<FieldTest> comparisonFilter(const JsonPath& path, const std::string& sign, const std::string& value) {
   const std::optional<std::string> compact = JsonPath(".").jsonIn(value);
   if (!compact) return notOneValue(value);
   const JsonRank rank = rankOfJson(*compact);
   if (rank >= JsonRank::array && sign != "==" && sign != "!=")
     return failure(Error::invalidRequest, "{} takes no array or object; compare one of its fields", sign);
   const auto wanted = std::make_shared<const nlohmann::json>(nlohmann::json::parse(*compact, nullptr, false));
-  return FieldFilter([path, sign, rank, wanted](std::string_view json) {
+  return FieldTest([path, sign, rank, wanted](std::string_view json) {
     const std::optional<std::string> found = path.jsonIn(json);
     if (!found) return false;
     const std::partial_ordering order = compareJson(*found, rank, *wanted);
@@ -112,7 +114,9 @@ Result<FieldFilter> parseFieldFilter(const std::string& text) {
         R"({} is not a path such as .items[0].id or ."first name"; functions, pipes and [] are not supported)",
         quoteShort(pathText));
   if (!blanks.empty()) value.erase(0, value.find_first_not_of(' '));
-  return sign == "=" ? textFilter(*path, value) : comparisonFilter(*path, sign, value);
+  const auto test = sign == "=" ? textFilter(*path, value) : comparisonFilter(*path, sign, value);
+  if (!test) return test.failure();
+  return FieldFilter{pathText, *path, *test};
 }
 
 bool resemblesExpression(const std::string& filter) {

@@ -7,10 +7,17 @@
 #include <string>
 
 #include "base/error.h"
+#include "formats/json_path.h"
 
 namespace mq {
 
-using FieldFilter = std::function<bool(std::string_view json)>;
+struct FieldFilter {
+  std::string name;  // the path as it was written
+  JsonPath path;
+  std::function<bool(std::string_view json)> test;
+
+  bool operator()(std::string_view json) const { return test(json); }
+};
 
 // Any other expression fails with INVALID_REQUEST, because a filter that matches nothing lets a group skip every
 // record.

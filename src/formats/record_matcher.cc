@@ -11,6 +11,22 @@
 namespace mq {
 namespace {
 
+constexpr size_t kMatchBytesMax = 100, kBeforeMatchBytes = 16;
+
+bool isInsideCharacter(std::string_view text, size_t at) { return at < text.size() && (text[at] & 0xC0) == 0x80; }
+
+// The whole characters that begin in [first, end).
+std::string charactersOf(std::string_view text, size_t first, size_t end) {
+  while (isInsideCharacter(text, first)) ++first;
+  while (isInsideCharacter(text, end)) ++end;
+  return std::string(text.substr(first, end - first));
+}
+
+std::string excerptOf(std::string_view text, size_t first, size_t end) {
+  const size_t shownEnd = std::min(end, first + kMatchBytesMax);
+  return charactersOf(text, first, shownEnd) + (shownEnd < end ? "..." : "");
+}
+
 // Searches text by characters and anything else by bytes. Null matches nothing.
 class Pattern {
  public:
@@ -28,6 +44,16 @@ class Pattern {
   bool finds(const std::optional<Bytes>& in) const {
     // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): the size is passed too
     return in && RE2::PartialMatch({asText(*in).data(), in->size()}, isUtf8(*in) ? *text_ : *bytes_);
+  }
+  std::optional<ValueMatch> matchIn(std::string_view text) const {
+    re2::StringPiece found;
+    // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): the size is passed too
+    if (!text_->Match({text.data(), text.size()}, 0, text.size(), RE2::UNANCHORED, &found, 1) || found.empty())
+      return std::nullopt;
+    const size_t at = static_cast<size_t>(found.data() - text.data()), end = at + found.size();
+    const size_t first = at - std::min(at, kBeforeMatchBytes);
+    return ValueMatch{(first > 0 ? "..." : "") + charactersOf(text, first, at), excerptOf(text, at, end),
+                      excerptOf(text, end, text.size())};
   }
   int programSize() const { return text_->ProgramSize(); }
 
@@ -103,6 +129,7 @@ Result<void> RecordMatcher::addValue(const std::string& expression) {
   if (!compiled) return compiled.failure();
   programSize_ += compiled->programSize();
   add([pattern = *compiled](const PrintedRecord& record) { return pattern.finds(record.value); });
+  finders_.emplace_back([pattern = *compiled](std::string_view value) { return pattern.matchIn(value); });
   return {};
 }
 
@@ -110,11 +137,24 @@ Result<void> RecordMatcher::addField(const std::string& text) {
   const Result<FieldFilter> parsed = parseFieldFilter(text);
   if (!parsed) return parsed.failure();
   add([filter = *parsed](const PrintedRecord& record) { return filter(asText(record.value.value_or(Bytes()))); });
+  finders_.emplace_back([filter = *parsed](std::string_view value) {
+    return filter.path.jsonIn(value).transform([&](const std::string& found) {
+      return ValueMatch{filter.name + ": ", excerptOf(found, 0, found.size()), ""};
+    });
+  });
   return {};
 }
 
 bool RecordMatcher::matches(const PrintedRecord& record) const {
   return std::ranges::all_of(tests_, [&](const Test& test) { return test(record); });
+}
+
+std::vector<ValueMatch> RecordMatcher::matchesIn(Bytes value) const {
+  std::vector<ValueMatch> all;
+  if (finders_.empty() || !isUtf8(value)) return all;
+  for (const auto& find : finders_)
+    if (auto match = find(asText(value))) all.push_back(std::move(*match));
+  return all;
 }
 
 std::string globOfLiteral(std::string_view text) {

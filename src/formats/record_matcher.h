@@ -9,6 +9,11 @@
 
 namespace mq {
 
+// What a test has found in a value: a match of an expression with the text around it, or a field after its name.
+struct ValueMatch {
+  std::string before, text, after;
+};
+
 class RecordMatcher {
  public:
   using Test = std::function<bool(const PrintedRecord&)>;
@@ -22,11 +27,14 @@ class RecordMatcher {
 
   bool isEmpty() const { return tests_.empty(); }
   bool matches(const PrintedRecord& record) const;
+  // For display, so each part is short. A value that is not UTF-8 has none.
+  std::vector<ValueMatch> matchesIn(Bytes value) const;
   // The instructions of all patterns. In the worst case a test takes that many steps for each byte.
   int programSize() const { return programSize_; }
 
  private:
   std::vector<Test> tests_;
+  std::vector<std::function<std::optional<ValueMatch>(std::string_view)>> finders_;
   int programSize_ = 0;
 };
 

@@ -35,7 +35,7 @@ def commit(api, group, topic, offset):
 def paste(console, *options):
     """Runs the command that the console shows, as the admin."""
     with Shell() as sh:
-        sh(f"{console.command()} {shlex.join([*options, *password_flags('admin', password_of('admin'))])}")
+        sh(f"export MQ_PASSWORD={shlex.quote(password_of('admin'))}; {console.command()} {shlex.join(options)}")
 
 
 def create_a_topic_and_produce(console):
@@ -195,8 +195,7 @@ def reassign_and_watch(console, cluster):
     console.fill({"Only to brokers": str(target), "Throttle": "10000"})
     expect(console.card("Preview")).to_contain_text("1 partition would change: 1 replica to copy and 1 to remove")
     console.photograph("reassign")
-    with Shell() as sh:
-        sh(console.command().replace(str(cluster[1].sasl_port), str(cluster[1].port)) + " --dry-run")
+    paste(console, "--dry-run")
     console.confirm("Start")
     expect(console.card("In progress").locator("tbody")).to_contain_text(re.compile("moving:0.* of 6.4 MB", re.S))
     console.photograph("reassigning")
@@ -503,6 +502,27 @@ def check_tiered_size_and_name(console, node):
     expect(console.page.locator(".side .cluster")).to_have_text("staging")
     expect(console.page).to_have_title("Topics · staging")
     console.photograph("topics")
+
+
+def test_several_filters_their_matches_and_the_command_with_a_profile():
+    with cluster_with_users(1) as cluster, chromium() as browser, open_console(browser, cluster[1]) as console, Shell() as sh:
+        orders = [{"note": "é" * 400 + "<b>needle</b>", "total": total, "state": state} for total in (5, 50) for state in ("open", "paid")]
+        cluster[1].mq("produce", "shop", "--create", input="".join(json.dumps(order, ensure_ascii=False) + "\n" for order in orders))
+        console.go("topics", "shop", "messages")
+        console.log_in("admin", password_of("admin"))
+        console.fill({"JSON field": ".total > 10", "Value contains": "<b>need"})
+        console.click("Add a filter: JSON field")
+        console.fill({"JSON field 2": ".state=paid"})
+        console.click("Search")
+        expect(console.records().locator("mark")).to_have_text(["<b>need", "50", '"paid"'])
+        console.photograph("matches")
+        console.page.reload()
+        expect(console.main.get_by_label("JSON field 2")).to_have_value(".state=paid")
+        login = shlex.join(password_flags("admin", password_of("admin")))
+        sh(f"mq profile add other -b {cluster[1].address} {login} && mq profile use other")
+        sh.refuses(console.command(), 2, "password is missing")  # a password goes only to the brokers of its profile
+        sh(f"mq profile add same -b 127.0.0.1:{cluster[1].sasl_port} {login} && mq profile use same")
+        assert json.loads(json.loads(sh(console.command()))["value"]) == orders[-1]
 
 
 def check_filter_export_and_resend(console, node):

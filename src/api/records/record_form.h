@@ -29,6 +29,11 @@ inline constexpr Field kRecordDecodedFields[] = {
     optional("key", object("DecodeNote", kDecodeNoteFields), "Present if the key has a decoder's format."),
     optional("value", object("DecodeNote", kDecodeNoteFields), "Present if the value has a decoder's format."),
 };
+inline constexpr Field kRecordMatchFields[] = {
+    field("before", text(), "The text just before the match, or the path of the field."),
+    field("text", text(), "The beginning of the match, or of the field as JSON."),
+    field("after", text(), "The text just after the match."),
+};
 inline constexpr Field kRecordFields[] = {
     field("topic", text(), "The name of the topic."),
     field("partition", integer(0), "The number of the partition."),
@@ -41,6 +46,8 @@ inline constexpr Field kRecordFields[] = {
     kRecordValueField,
     optional("decoded", object("RecordDecoded", kRecordDecodedFields), "With decode: what the decoders did."),
     optional("cut", object("RecordCut", kRecordCutFields), "Present only if cut_bytes has shortened the record."),
+    optional("matches", listOf(object("RecordMatch", kRecordMatchFields)),
+             "With cut_bytes: what grep and each field have found in a value that is text."),
 };
 inline constexpr Type kRecordType = object("Record", kRecordFields);
 

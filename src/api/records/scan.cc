@@ -155,6 +155,7 @@ Result<RecordFilter> filterOf(const Json& filter) {
   if (isInverted && patterns.isEmpty())
     return Failure(Error::invalidRequest, "The field 'not' needs a filter: key, header, grep or field.");
 
+  if (!isInverted) compiled.shown = patterns;
   RecordMatcher& matcher = compiled.matcher;
   if (filter.contains("time_ms"))
     matcher.add([from = filter.at("time_ms").get<int64_t>()](const auto& record) { return record.timestamp >= from; });
@@ -186,6 +187,12 @@ class RecordCollector final : public RecordVisitor {
     if (!filter_.matcher.matches(record)) return {};
     Result<ShownRecord> shown = showRecord(writer_, record, stored, cutBytes_);
     if (!shown) return shown.failure();
+    if (cutBytes_ && record.value) {
+      for (const auto& [before, text, after] : filter_.shown.matchesIn(*record.value)) {
+        shown->json["matches"].push_back({{"before", before}, {"text", text}, {"after", after}});
+        shown->bytes += before.size() + text.size() + after.size();
+      }
+    }
     records_.push_back(std::move(shown->json));
     sizes_.push_back(shown->bytes);
     allBytes_ += shown->bytes;

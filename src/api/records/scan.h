@@ -21,6 +21,7 @@ inline constexpr std::string_view kFieldScanRoute = "records.scan-fields";
 
 struct RecordFilter {
   RecordMatcher matcher;
+  RecordMatcher shown;  // the tests whose matches a record shows
   uint64_t keyInstructions = 0, headerInstructions = 0, valueInstructions = 0;  // of the patterns
   bool parsesJson = false;
 

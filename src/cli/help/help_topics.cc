@@ -47,7 +47,8 @@ const std::vector<Command>& helpTopics() {
        .details = "With -J, each record is one JSON object on one line. The format is lossless in both directions. "
                   "Bytes are written as a string, as null, or as {\"base64\":\"...\"} if they are not valid "
                   "UTF-8.\n\nInput may also be the JSON of kcat -J (payload, flat headers) or of rpk (timestamp, "
-                  "header objects). Unknown input fields are ignored. A key, value or payload that is a JSON object or "
+                  "header objects). Unknown input fields are ignored, and each is named once on stderr. A key, value "
+                  "or payload that is a JSON object or "
                   "array is "
                   "produced as its text, without blanks.",
        .positionals = {{"topic", "on input, used if the command line names no topic"},
@@ -79,7 +80,9 @@ const std::vector<Command>& helpTopics() {
                   "have a subtable named properties with the keys that -X takes.\n\nThe first source below that is set "
                   "chooses the cluster. A command warns if MQ_BROKERS overrides a source below it that says otherwise. "
                   "A profile's properties are sent to other brokers only if you pass both "
-                  "--profile and -b, so a password cannot reach the wrong cluster by accident.\n\n--command-config "
+                  "--profile and -b, so a password cannot reach the wrong cluster by accident. If -b names one of the "
+                  "brokers of the profile in use, and -X sets its security.protocol and at most a mechanism and a "
+                  "user, the profile supplies the rest.\n\n--command-config "
                   "FILE reads Java or librdkafka client properties. Its bootstrap.servers counts as -b. -X overrides "
                   "the file, and the file overrides the profile. A saved password is not used if another sasl.username "
                   "overrides its user.",

@@ -1,5 +1,5 @@
 // The `mq` command that does what a screen or a dialog does.
-import { session } from "./api.js";
+import { credentials, session } from "./api.js";
 
 const INVISIBLE = /[\p{Cc}\p{Cf}\u2028\u2029]/gu;
 
@@ -23,19 +23,32 @@ function optionWords([name, value]) {
   return [value].flat().flatMap((item) => (name.startsWith("--") && /^-/.test(String(item)) ? [`${name}=${item}`] : [name, String(item)]));
 }
 
-/** Undefined where the command line's default reaches this broker. */
-function brokerAddress() {
-  const address = session.value?.listener?.address.replace(/^:/, `${location.hostname}:`);
-  return ["localhost:9092", "127.0.0.1:9092"].includes(address) ? undefined : address;
+const PASSWORD_MECHANISMS = ["SCRAM-SHA-512", "SCRAM-SHA-256", "PLAIN"];
+
+/** @param {string[]} mechanisms Those of the listener. The result has no secret: the command takes it from a profile, or asks. */
+function loginProperties(mechanisms) {
+  const forPassword = PASSWORD_MECHANISMS.find((name) => mechanisms.includes(name));
+  if (!forPassword || credentials.value.startsWith("Bearer ")) return ["sasl.mechanism=OAUTHBEARER"];
+  return [`sasl.mechanism=${forPassword}`, `sasl.username=${session.value?.principal.replace(/^User:/, "")}`];
+}
+
+/** The flags that bring a command to this broker as this user. None where the command line's defaults do. */
+function connectionWords() {
+  if (!session.value?.listener) return [];
+  const { address, security_protocol: protocol, sasl_mechanisms: mechanisms } = session.value.listener;
+  const broker = address.replace(/^:/, `${location.hostname}:`);
+  if (protocol === "PLAINTEXT") return ["localhost:9092", "127.0.0.1:9092"].includes(broker) ? [] : ["-b", broker];
+  const login = protocol === "SSL" ? [] : loginProperties(mechanisms);
+  return ["-b", broker, ...optionWords(["-X", [`security.protocol=${protocol}`, ...login]])];
 }
 
 const SHELL_WORD = /(?:\$'(?:\\.|[^'\\])*'|'[^']*'|"(?:\\.|[^"\\])*"|\\.|[^\s'"\\])+/gs;
 const WITHOUT_BROKER = ["help", "log", "serve", "disk probe"];
 
-/** @param {string} line Commands that the broker has suggested. Each `mq` command in it gets this broker's address. */
+/** @param {string} line Commands that the broker has suggested. Each `mq` command in it gets connectionWords(). */
 export function withBroker(line) {
-  const address = brokerAddress();
-  if (!address) return line;
+  const connection = connectionWords();
+  if (!connection.length) return line;
   const commands = [/** @type {string[]} */ ([])];
   for (const word of line.match(SHELL_WORD) ?? []) {
     if (["&&", "||", "|", ";"].includes(word)) commands.push([word], []);
@@ -45,7 +58,7 @@ export function withBroker(line) {
     const end = [...words, "--"].indexOf("--");
     const isLocal = WITHOUT_BROKER.some((name) => `${words.join(" ")} `.startsWith(`mq ${name} `));
     const needsAddress = words[0] === "mq" && !isLocal && !words.slice(0, end).includes("-b");
-    if (needsAddress) words.splice(end, 0, "-b", shellWord(address));
+    if (needsAddress) words.splice(end, 0, ...connection.map(shellWord));
   }
   return commands.flat().join(" ");
 }
@@ -56,7 +69,7 @@ export function withBroker(line) {
  * @param {Record<string, OptionValue>} [options] true is a flag, a list repeats the option, and an empty value leaves it out
  */
 export function mq(name, operands = [], options = {}) {
-  const flags = Object.entries({ ...options, "-b": brokerAddress() }).flatMap(optionWords);
+  const flags = [...Object.entries(options).flatMap(optionWords), ...connectionWords()];
   const names = operands.map(String);
   const words = names.some((word) => word.startsWith("-")) ? [...flags, "--", ...names] : [...names, ...flags];
   return ["mq", name, ...words.map(shellWord)].join(" ");

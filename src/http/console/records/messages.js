@@ -1,5 +1,5 @@
 // The message browser: pages of records from a position, a search, or the live tail.
-import { ChevronLeft, ChevronRight, Pause, Radio, Search as SearchIcon, SlidersHorizontal } from "lucide";
+import { ChevronLeft, ChevronRight, Pause, Plus, Radio, Search as SearchIcon, SlidersHorizontal } from "lucide";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { mq } from "../lib/command.js";
 import { counted } from "../lib/format.js";
@@ -26,6 +26,7 @@ const CHOICE = {
 /** @typedef {typeof CHOICE} Choice */
 
 const FILTERS = ["key", "header", "grep", "field", "partition", "to", "uncommitted", "stored"];
+const FILTERS_MAX = { header: 8, field: 4 }; // as in the API
 const STARTS = { latest: "Newest", earliest: "Oldest", offset: "Offset", time: "Time" };
 
 /** @param {Fields} choice */
@@ -34,9 +35,21 @@ const isSearch = ({ key, header, grep, field }) => Boolean(key || header || grep
 /** @param {string} text It is literal, unless it begins with "re:". The API and --grep take an RE2 expression. */
 const expressionOf = (text) => (text.startsWith("re:") ? text.slice(3) : text.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"));
 
+/** @param {string} text Several filters of one kind, a line for each. */
+const filtersIn = (text) => text.split("\n").filter(Boolean);
+
+/** @param {Choice} choice The filters as the API takes them. */
+const filtersOf = ({ key, header, grep, field }) => ({
+  key: key || undefined,
+  header: header ? filtersIn(header) : undefined,
+  grep: expressionOf(grep) || undefined,
+  field: field ? filtersIn(field) : undefined,
+});
+
 /** @type {(topic: string, choice: Choice, decoders: string) => string} */
 function commandOf(topic, choice, decoders) {
-  const filters = { "--key": choice.key, "--header": choice.header, "--grep": expressionOf(choice.grep), "--jq-lite": choice.field };
+  const { key, header, grep, field } = filtersOf(choice);
+  const filters = { "--key": key, "--header": header, "--grep": grep, "--jq-lite": field };
   const reading = { "-p": choice.partition, "--read-uncommitted": Boolean(choice.uncommitted), "-J": true };
   const common = { ...decodeOptions(decoders), ...filters, ...reading };
   if (choice.live || choice.to === "latest")
@@ -78,13 +91,25 @@ function Pages({ fields, start }) {
 /** @param {{topic: string, choice: Choice}} props */
 function Results({ topic, choice }) {
   const isolation = choice.uncommitted ? "read_uncommitted" : undefined;
-  const asked = { ...choice, grep: expressionOf(choice.grep) };
-  const filters = Object.fromEntries(["key", "header", "grep", "field"].map((name) => [name, asked[name] || undefined]));
+  const filters = filtersOf(choice);
   const fields = { topic, ...filters, partition: choice.partition || undefined, isolation, cut_bytes: ROW_BYTES, decode: !choice.stored };
   if (choice.live) return html`<${Tail} fields=${fields} />`;
   const start = { earliest: {}, offset: { offset: choice.offset || 0 }, time: { time_ms: choice.time || 0 } }[choice.to] ?? null;
   if (!isSearch(choice) || !start) return html`<${Pages} fields=${fields} start=${start} />`;
   return html`<${Search} fields=${{ ...fields, ...start }} />`;
+}
+
+/** @param {{label: string, placeholder: string, max: number, value: string, onChange: (value: string) => void}} props */
+function FilterList({ label, placeholder, max, value, onChange }) {
+  const lines = value.split("\n");
+  const input = (line, at) =>
+    html`<${Input} wide label=${at ? `${label} ${at + 1}` : label} placeholder=${placeholder} value=${line}
+      onChange=${(text) => onChange(lines.with(at, text).join("\n"))} />`;
+  return html`
+    ${lines.map(input)}
+    <${Button} kind="quiet" icon=${Plus} label="Add a filter: ${label}" disabled=${lines.length >= max || !lines.at(-1)}
+      onClick=${() => onChange(`${value}\n`)} />
+  `;
 }
 
 /**
@@ -104,9 +129,9 @@ function Controls({ partitions, choice, command, onChoose }) {
   return html`<form class=${classes("record-filters", !isOpen && "folded")} onSubmit=${submit} onInvalidCapture=${() => setOpen(true)}>
     <div class="toolbar">
       <${Input} wide label="Key" placeholder="user-* or re:^user" ...${bind("key")} />
-      <${Input} wide label="Header" placeholder="NAME or NAME=GLOB" ...${bind("header")} />
+      <${FilterList} max=${FILTERS_MAX.header} label="Header" placeholder="NAME or NAME=GLOB" ...${bind("header")} />
       <${Input} wide label="Value contains" placeholder="text or re:^text" ...${bind("grep")} />
-      <${Input} wide label="JSON field" placeholder=".user.id=7" ...${bind("field")} />
+      <${FilterList} max=${FILTERS_MAX.field} label="JSON field" placeholder=".user.id=7" ...${bind("field")} />
     </div>
     <div class="toolbar">
       <${Input} label="Partition" type="number" min="0" max=${partitions - 1} placeholder="all ${partitions}" ...${bind("partition")} />
@@ -135,7 +160,7 @@ export function Messages({ topic: { name, partitions } }) {
   const [runs, setRuns] = useState(0);
   const [decoders, setDecoders] = useState("");
   const onChoose = (chosen) => {
-    setQuery(chosen);
+    setQuery({ ...chosen, header: filtersIn(chosen.header).join("\n"), field: filtersIn(chosen.field).join("\n") });
     setRuns(runs + 1);
   };
   const [partition, offset] = query.record?.split(":").map(Number) ?? [];

@@ -5,7 +5,7 @@ import { setQuery } from "../lib/router.js";
 import { Time } from "../ui/basics.js";
 import { Notice } from "../ui/states.js";
 import { Decoding } from "./decoded.js";
-import { Brief } from "./value.js";
+import { Brief, Matches } from "./value.js";
 
 /** @typedef {import("../lib/api.js").Fields} Fields */
 
@@ -13,7 +13,7 @@ export const PAGE_RECORDS = 50;
 export const ROW_BYTES = 300; // more than a row can show
 
 /** @param {{record: Fields}} props */
-const Row = ({ record: { partition, offset, ts, key, value, headers, cut, decoded } }) =>
+const Row = ({ record: { partition, offset, ts, key, value, headers, cut, decoded, matches } }) =>
   html`<tr onClick=${() => getSelection()?.isCollapsed !== false && setQuery({ record: `${partition}:${offset}` })}>
     <td><${Time} exact ms=${ts} /></td>
     <td class="number">${partition}</td>
@@ -21,7 +21,7 @@ const Row = ({ record: { partition, offset, ts, key, value, headers, cut, decode
       <button type="button" class="name" aria-label="Open offset ${offset} of partition ${partition}">${offset}</button>
     </td>
     <td><${Brief} value=${key} wholeBytes=${cut?.key_bytes} note=${decoded?.key} /></td>
-    <td><${Brief} value=${value} wholeBytes=${cut?.value_bytes} note=${decoded?.value} /></td>
+    <td><${Brief} value=${value} wholeBytes=${cut?.value_bytes} note=${decoded?.value} /><${Matches} matches=${matches} /></td>
     <td class="number muted">${headers?.length > 0 && count(cut?.header_count ?? headers.length)}</td>
   </tr>`;
 

@@ -24,6 +24,13 @@ export function Brief({ value, wholeBytes, note }) {
   </span>`;
 }
 
+/** @param {{matches?: Fields[]}} props What the filters have found in a value, which a row may be too short to show. */
+export const Matches = ({ matches = [] }) =>
+  matches.map(
+    ({ before, text, after }) =>
+      html`<span class="brief match"><code>${visible(before)}<mark>${visible(text)}</mark>${visible(after)}</code></span>`,
+  );
+
 /** @param {Bytes} value The ways to show it, the best first. */
 function viewsOf(value) {
   const json = typeof value === "string" ? indentedJson(value) : null;
