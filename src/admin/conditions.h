@@ -40,6 +40,7 @@ enum class ConditionId : uint8_t {
   pluginFailing,
   linkIncomplete,
   linkLagging,
+  voterAlone,
   settingsDisagree,
   cleanupPaused,
   clientStateFilling,

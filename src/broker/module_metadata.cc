@@ -24,6 +24,11 @@ void reportSharedAddresses(const metadata::Image& image, ConditionReport& report
       report.add(ConditionId::addressShared, "{}: brokers {}", address.first, fmt::join(brokers, ", "));
 }
 
+void reportLoneVoter(const metadata::Image& image, const config::BrokerSettings& settings, ConditionReport& report) {
+  if (image.voters().size() == 1 && settings.controllers.size() > 1)
+    report.add(ConditionId::voterAlone, "node {} is the only voter", image.voters().front().id);
+}
+
 void reportCluster(const controller::Controller& replica, NodeId self, ConditionReport& report) {
   const controller::ControllerHealth health = replica.health();
   if (health.noQuorum) report.add(ConditionId::noQuorum, "{}", *health.noQuorum);
@@ -92,8 +97,10 @@ class MetadataModule final : public Module {
                                                            node_.directory().clusterId(), hasPartitions || hasJoined),
                                          std::move(feeds), node_.neighbours.get());
     controller::Controller& replica = *node_.controller;
-    node_.shards[0]->conditions.add(
-        [&replica, self = node_.id](ConditionReport& report) { reportCluster(replica, self, report); });
+    node_.shards[0]->conditions.add([&replica, &node = node_](ConditionReport& report) {
+      reportCluster(replica, node.id, report);
+      reportLoneVoter(*replica.image(), node.settings, report);
+    });
     node_.shards[0]->gauges.add([&replica](metrics::ShardMetrics& shown, auto&) { showCluster(replica, shown); });
     if (node_.neighbours) node_.neighbours->serve(kj::mv(socket_), replica, std::move(node_.peerHandlers));
     co_await replica.start();

@@ -89,6 +89,14 @@ void readForeignTimestamp(Json json, RecordJson::TimeParser parseTime, JsonRecor
   record.hasUnreadableTimestamp = !record.timestamp && !json.is_null();
 }
 
+// Where mq, kcat or rpk has read a record is no part of it. In any other line, such a field is the user's own.
+bool isIgnoredField(std::string_view name, Json line) {
+  if (name == "offset" || name == "broker" || name == "leaderEpoch" || name == "decoded")
+    return !fieldOf(line, "tstype") &&
+           !(fieldOf(line, "offset") && (fieldOf(line, "partition") || fieldOf(line, "timestamp")));
+  return name != "payload" && name != "timestamp" && std::ranges::count(kJsonFieldNames, name) == 0;
+}
+
 // A field that could hold the value under another name.
 std::optional<std::string_view> foreignTextField(simdjson::dom::object object) {
   constexpr std::string_view kKnown[] = {"topic", "key", "headers", "timestamp", "tstype", "control"};
@@ -179,7 +187,8 @@ Result<void> RecordJson::parse(std::string_view line, JsonRecord& record) {
   record.partition.reset();
   record.timestamp.reset();
   record.headers.clear();
-  record.logAppendTime = record.hasUnreadableTimestamp = record.lacksValue = record.hasMiscasedKey = false;
+  record.logAppendTime = record.hasUnreadableTimestamp = record.lacksValue = false;
+  record.ignoredFields.clear();
   std::optional<Json> payload, timestamp;
   bool hasKey = false, hasValue = false;
   for (auto [name, field] : object) {
@@ -188,11 +197,13 @@ Result<void> RecordJson::parse(std::string_view line, JsonRecord& record) {
                          : readField(name, field, record);
     if (!done) return done;
     hasKey |= name == "key";
-    record.hasMiscasedKey |= name == "Key" || name == "KEY";
+    if (isIgnoredField(name, json)) record.ignoredFields.emplace_back(name);
     hasValue |= name == "value";
     if (name == "payload") payload = field;
     if (name == "timestamp") timestamp = field;
   }
+  if (payload && hasValue) record.ignoredFields.emplace_back("payload");
+  if (timestamp && record.timestamp) record.ignoredFields.emplace_back("timestamp");
   if (timestamp && !record.timestamp) readForeignTimestamp(*timestamp, parseTime_, record);
   if (!hasValue && payload) {
     const bool isNested = takesNested_ && isNestedJson(*payload);
@@ -201,7 +212,8 @@ Result<void> RecordJson::parse(std::string_view line, JsonRecord& record) {
     if (!done) return done;
   } else if (!hasValue) {
     if (const auto other = foreignTextField(object))
-      return failure(Error::invalidRecord, R"("value" is missing; if the field {} holds it, rename that field)",
+      return failure(Error::invalidRecord,
+                     R"("value" is missing; to send whole lines, including the field {}, leave out -J)",
                      quoteShort(*other));
     // With --meta-only, rpk writes "value_size" in place of a value that exists.
     record.lacksValue = timestamp && fieldOf(json, "offset") && !fieldOf(json, "value_size");

@@ -29,8 +29,8 @@ struct JsonRecord {
   MaybeBytes value;
   bool logAppendTime = false;           // "tstype" said so
   bool hasUnreadableTimestamp = false;  // "timestamp" is there but is no time; an error unless a flag replaces it
-  bool lacksValue = false;      // rpk leaves "value" out for a tombstone, and in old versions for an empty value too
-  bool hasMiscasedKey = false;  // "Key", which is ignored like any unknown field
+  bool lacksValue = false;  // rpk leaves "value" out for a tombstone, and in old versions for an empty value too
+  std::vector<std::string> ignoredFields;  // without those that only tell where a tool has read the record
 };
 
 // One that is printed; what it points at belongs to others.

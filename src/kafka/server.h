@@ -129,6 +129,7 @@ class Server : public admin::Context {
   metrics::ApiMetrics& metrics(const Api& api) { return apiMetrics_[indexOf(api)]; }
   telemetry::ShardState& clientMetrics() { return *clientMetrics_; }
   void countFetched(const TopicIdPartition& id, uint64_t bytes);
+  auto& loggedMissingTopics() { return loggedMissingTopics_; }  // with the time of the line
   // Work that outlives the connection that asked for it, such as an append.
   Tasks& tasks() { return tasks_; }
 
@@ -166,6 +167,7 @@ class Server : public admin::Context {
   };
   std::map<TopicIdPartition, Fetched> fetched_;
   std::deque<std::pair<TopicId, std::string>> deletedTopics_;  // the latest first
+  std::map<std::string, Instant> loggedMissingTopics_;
   std::optional<Instant> awakeAt_, resumedAt_;
   BufferPool pool_;
   Admission admission_{shard(), pool_, budgets_->logins};

@@ -6,9 +6,25 @@
 
 namespace mq::cli {
 
+std::optional<std::string> InputWarnings::checkFields(const JsonRecord& record) {
+  constexpr size_t kNamedFieldsMax = 30;
+  std::string names, aboutKey;
+  for (const std::string& name : record.ignoredFields) {
+    if ((name == "Key" || name == "KEY") && !record.key) {
+      if (!std::exchange(hasNamedKey_, true))
+        aboutKey = R"(the record gets no key, because the field must be spelled "key" in lower case)";
+    } else if (namedFields_.size() <= kNamedFieldsMax && namedFields_.insert(name).second) {
+      names +=
+          (names.empty() ? "" : ", ") + (namedFields_.size() > kNamedFieldsMax ? "further ones" : quoteShort(name));
+    }
+  }
+  if (names.empty()) return aboutKey.empty() ? std::nullopt : std::optional(aboutKey);
+  return fmt::format("{}{}these fields are ignored: {}; to send whole lines as values, leave out -J", aboutKey,
+                     aboutKey.empty() ? "" : "; also, ", names);
+}
+
 std::optional<std::string> InputWarnings::check(const InputRecord& record) {
-  if (record.json != nullptr && record.json->hasMiscasedKey && !record.json->key && !std::exchange(hasNamedKey_, true))
-    return R"(the record gets no key, because the field must be spelled "key" in lower case)";
+  if (options_.framing == Framing::json && record.json != nullptr) return checkFields(*record.json);
   if (options_.framing != Framing::delimited || record.raw.empty()) return std::nullopt;
   std::string message;
   auto add = [&](const std::string& warning) {

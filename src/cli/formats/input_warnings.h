@@ -1,7 +1,9 @@
 // Warns about input that is probably not what the user means but is sent as it is: a byte order mark or UTF-16 in
-// plain lines, CRLF or CR line ends, and blanks around a key. Each is named once per command, with its remedy.
+// plain lines, CRLF or CR line ends, blanks around a key, and ignored fields of JSON. Each is named once per command,
+// with its remedy.
 #pragma once
 #include <optional>
+#include <set>
 #include <string>
 
 #include "cli/formats/input.h"
@@ -18,12 +20,14 @@ class InputWarnings {
  private:
   std::string checkStart(std::string_view raw);
   std::string checkLineEnd(const InputRecord& record);
+  std::optional<std::string> checkFields(const JsonRecord& record);
   std::string checkKey(const InputRecord& record);
 
   const InputOptions& options_;
   bool hasNamedStart_ = false;
   bool hasNamedLineEnd_ = false;
   bool hasNamedKey_ = false;
+  std::set<std::string> namedFields_;
 };
 
 }  // namespace mq::cli

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "admin/topics.h"
+#include "base/escape.h"
 #include "controller/planner.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/lookup.h"
@@ -95,6 +96,18 @@ std::vector<std::string> missing(const Request& request, const std::vector<Asked
   return {names.begin(), names.end()};
 }
 
+// Some producers drop their records without telling their user. They ask again and again, so few requests get a line.
+void logMissingTopic(const Request& request, const std::string& topic, std::string_view reason) {
+  static constexpr Duration kRepeatAfter = 5min;
+  constexpr size_t kLoggedTopicsMax = 100;
+  Shard& shard = request.server.shard();
+  auto& logged = request.server.loggedMissingTopics();
+  std::erase_if(logged, [now = shard.now()](const auto& entry) { return now - entry.second >= kRepeatAfter; });
+  if (logged.size() == kLoggedTopicsMax || !logged.emplace(topic, shard.now()).second) return;
+  shard.log().warning("topic-missing", "client {} from {} asks for the missing topic '{}', which is not created: {}",
+                      quoteShort(request.session.clientId), request.session.principal.host, topic, reason);
+}
+
 }  // namespace
 
 Co<wire::MetadataResponse> metadata(Request& request, wire::MetadataRequest asked) {
@@ -103,12 +116,18 @@ Co<wire::MetadataResponse> metadata(Request& request, wire::MetadataRequest aske
   bool all = !asked.topics || (request.version == 0 && asked.topics->empty());
 
   std::map<std::string, Failure> notCreated;
-  if (!all && server.settings().autoCreateTopics && asked.allowAutoTopicCreation) {
-    if (auto names = missing(request, *asked.topics); !names.empty()) {
+  if (!all && asked.allowAutoTopicCreation) {
+    if (auto names = missing(request, *asked.topics); !server.settings().autoCreateTopics) {
+      for (const std::string& name : names) logMissingTopic(request, name, "auto.create.topics.enable is false");
+    } else if (!names.empty()) {
       MutationQuota quota(request, /*strictFrom=*/INT16_MAX);
       notCreated =
           co_await admin::autoCreateTopics(server, request.session.principal, std::move(names), quota.admission());
-      for (const auto& [name, why] : notCreated) quota.failed(name);
+      for (const auto& [name, why] : notCreated) {
+        quota.failed(name);
+        if (!isRetriable(why.error))
+          logMissingTopic(request, name, why.message.empty() ? meaningOf(why.error) : std::string_view(why.message));
+      }
       quota.settle();
     }
   }

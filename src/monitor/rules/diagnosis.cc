@@ -137,7 +137,8 @@ class Doctor {
       Finding& lost =
           add("quorum-lost", "the cluster has no controller quorum",
               told == conditions_.end() ? std::vector{*facts_.noQuorum} : told->items,
-              {"start a majority of the controllers; until then no topic can be created and no leader elected. If a "
+              {"a majority of the controllers must run and reach each other; until then no topic can be created and no "
+               "leader elected. If a "
                "majority is lost for good, run mq cluster recover offline on a surviving controller; see: mq help "
                "recovery"});
       listAs(admin::rowOf(ConditionId::noQuorum).name, lost);
@@ -163,7 +164,7 @@ class Doctor {
         add("voter-behind",
             fmt::format("voter {} is {} entries behind in the metadata log", voter.id,
                         quorum.highWatermark - voter.logEnd),
-            {}, {"the voter is catching up or its disk is slow; check its lag", suggest("cluster quorum")});
+            {}, {"watch its lag", suggest("cluster quorum")});
       }
     }
     const size_t voters = quorum.voters.size(), needed = voters / 2 + 1, present = voters - away.size();
@@ -177,7 +178,8 @@ class Doctor {
       finding.involves = brokerSubjects(awayIds);
       finding.next = kShowQuorum;  // the command of the advice is only for a node that is lost
     }
-    if (voters == 1 && facts_.nodes.size() > 1) {
+    const bool isReported = std::ranges::count(conditions_, ConditionId::voterAlone, conditionIdOf) > 0;
+    if (voters == 1 && facts_.nodes.size() > 1 && !isReported) {
       add("voter-alone",
           fmt::format("node {} is the only voter: while it is down, no topic can be created and no leader elected",
                       quorum.leader),
@@ -274,10 +276,10 @@ class Doctor {
       };
       if (!live_.contains(node.id)) {
         about(add("broker-fenced", fencedText(node), {},
-                  {node.isShutDown    ? "start the broker when its maintenance is finished"
-                   : node.isSilent    ? "check its machine and its network, and restart it if it hangs"
-                   : node.unreachable ? "start the broker, or check its log"
-                                      : "check its log for the events peer-unreachable and not-registered-yet"}));
+                  {node.isShutDown ? "start the broker when its maintenance is finished"
+                   : node.unreachable && !node.isSilent
+                       ? "start the broker, or check its log"
+                       : "check its log for the events peer-unreachable and not-registered-yet"}));
         findings_.back().failsHealth = result_.brokersDown.contains(node.id);
       }
       if (node.isDrained)
@@ -494,10 +496,9 @@ class Doctor {
                     fmt::format("{} no leader and cannot be read or written",
                                 counted(offline.size(), "partition has", "partitions have")),
                     offline, wanted, offlineAdvice(wanted, anyOffline));
-    const std::string repair =
-        isReplicaDown   ? "start the brokers that are down, after any maintenance"
-        : isOnlyCopying ? "let the reassignment copy its new replicas"
-                        : "all brokers of these partitions run; if this lasts, check their disks and their network";
+    const std::string repair = isReplicaDown   ? "start the brokers that are down, after any maintenance"
+                               : isOnlyCopying ? "let the reassignment copy its new replicas"
+                                               : "all brokers of these partitions run; if this lasts, read their logs";
     if (!refusing.empty())
       addPartitions("partitions-under-min-isr",
                     fmt::format("{} acks=all because fewer than min.insync.replicas replicas are in sync",
