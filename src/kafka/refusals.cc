@@ -87,11 +87,19 @@ class ErrorCounter {
     // A missing topic is one incident, whether a request has its name or its id.
     if (isOfTopic && request_.server.image().topic(refusal.second.substr(kTopic.size())) == nullptr)
       refusal.first = error = Error::unknownTopicOrPartition;
-    if (std::string own = resourceOfRequest(error); !own.empty() && !isOfTopic) refusal.second = std::move(own);
+    std::string resource = isOfTopic ? "" : resourceOfRequest(error);
+    std::set<std::string> topics;
+    if (resource.empty())
+      resource = refusal.second;
+    else if (resource.starts_with("TransactionalId:") && refusal.second.starts_with(kTopic))
+      topics.insert(refusal.second.substr(kTopic.size()));
+    else
+      refusal.second = resource;
     if (std::ranges::count(counted_, refusal) > 0) return;
     Server& server = request_.server;
-    security::recordRefusal(server.audit().incidents(), request_.session.principal, request_.api.name, refusal.second,
-                            {error, std::string(part.text("errorMessage"))}, server.shard().wallNow());
+    security::recordRefusal(server.audit().incidents(), request_.session.principal, request_.api.name, resource,
+                            {error, std::string(part.text("errorMessage"))}, server.shard().wallNow(),
+                            std::move(topics));
     counted_.push_back(std::move(refusal));
   }
 

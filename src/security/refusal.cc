@@ -63,12 +63,13 @@ ErrorWeight weightOf(std::string_view request, Error error) {
 Duration quietAfter(ErrorWeight weight) { return weight == ErrorWeight::ifLasting ? 10s : 60s; }
 
 void recordRefusal(IncidentLog& log, const Principal& client, std::string_view request, std::string_view resource,
-                   const Failure& why, WallMs now) {
+                   const Failure& why, WallMs now, std::set<std::string> topics) {
   const ErrorWeight weight = weightOf(request, why.error);
   if (weight == ErrorWeight::recordedElsewhere) return;
   // The message about a setting may quote its value, which other users must not see.
   log.record(weight == ErrorWeight::always ? Incident::Kind::refused : Incident::Kind::retried, client, request,
-             resource, {.reason = why.error == Error::invalidConfig ? "" : why.message}, now, why.error);
+             resource, {.reason = why.error == Error::invalidConfig ? "" : why.message, .topics = std::move(topics)},
+             now, why.error);
 }
 
 }  // namespace mq::security

@@ -22,8 +22,9 @@ ErrorWeight weightOf(std::string_view request, Error error);
 // After so long without the error, the client has recovered or given up.
 Duration quietAfter(ErrorWeight weight);
 
-// `resource` is "Topic:orders", "Group:billing", "TransactionalId:sink", or empty.
+// `resource` is "Topic:orders", "Group:billing", "TransactionalId:sink", or empty. `topics` are those of a request
+// whose resource is its transactional id.
 void recordRefusal(IncidentLog& log, const Principal& client, std::string_view request, std::string_view resource,
-                   const Failure& why, WallMs now);
+                   const Failure& why, WallMs now, std::set<std::string> topics = {});
 
 }  // namespace mq::security

@@ -87,7 +87,7 @@ def wait_for_explanation(node, *words):
 def test_a_cap_of_throughput_is_explained_and_other_work_goes_on():
     with modelled_node(*settings(shards=2, offsets_topic_num_partitions=2), bytes_per_second=8_000_000) as node:
         with flooded(node.start(), "flood", partitions=4, batch_bytes=65536):
-            wait_for_explanation(node, "limit of throughput", "Its users: ", "stores most for topic 'flood'", "more throughput")
+            wait_for_explanation(node, "limit of throughput", "Its users: ", "stores most for topic 'flood'")
             wait_above_zero(node, "mq_disk_throughput_limited", "mq_disk_throughput_max_bytes", "mq_disk_backlog_bytes",
                             "mq_disk_busy_seconds", "mq_disk_operations", "mq_disk_write_back_bytes")
 
@@ -101,7 +101,7 @@ def test_a_cap_of_throughput_is_explained_and_other_work_goes_on():
 def test_a_cap_of_operations_is_explained():
     with modelled_node(*settings(shards=2, log_journal_bytes=0), operations=400) as node:
         with flooded(node.start(), "flood", partitions=32, batch_bytes=500):
-            wait_for_explanation(node, "limit of operations per second", "Its users: syncs of segments", "more IOPS")
+            wait_for_explanation(node, "limit of operations per second", "Its users: syncs of segments")
             wait_above_zero(node, "mq_disk_iops_limited", "mq_disk_sync_bytes")
         node.kill()
 

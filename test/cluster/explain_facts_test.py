@@ -10,8 +10,9 @@ from support import records, storms
 from support.api import api_node
 from support.api_users import cluster_with_users, connect, login_of
 from support.explanations import concerns, screen, wait_for
-from support.group_members import LONG_MS, PATIENT, ClassicMember, Outsider, append, blob
-from support.logins import Client, flags
+from support.group_members import LONG_MS, PATIENT, ClassicMember, ConsumerMember, Outsider, append, blob, compact
+from support.logins import Client, flags, password_flags
+from support.node import Node
 from support.quorum import Quorum
 from support.shell import Shell
 from support.traffic import place, send
@@ -138,7 +139,7 @@ def test_the_skip_of_one_group_explains_nothing_about_another():
             assert eventually(lambda: b'{group="etl",topic="t"} 80\n' in node.api.request("GET", "/metrics").body, 60)
             skips.commit({0: 100})
             other.commit({0: 5000})
-            wait_for(node, "", "records-skipped", "longer retention")
+            wait_for(node, "", "records-skipped", "jumped from")
             assert not wait_for(node, "", "offset-out-of-range", "billing").get("symptom_of")
 
 
@@ -244,7 +245,7 @@ def test_no_advice_works_against_a_decommission_that_still_copies():
         def assert_it_may_go_on(cause):
             wait_for(one, "", cause)
             said = one.mq("explain", "--all", check=False).stdout + one.mq("doctor", check=False).stdout
-            assert not [words for words in ("broker resume", "start the broker", "check their disks") if words in said], said
+            assert not [words for words in ("broker resume", "start the broker", "read their logs") if words in said], said
         assert_it_may_go_on("reassignment-slow")
         assert wait_for(one, "", "partitions-under-replicated")["symptom_of"] == "reassignment-slow"
         cluster[3].stop()
@@ -314,3 +315,37 @@ def test_no_command_is_offered_that_lifts_a_fence():
         for words in "explain topic t", "acl check --as app --op Write -t t", "cluster events --changes":
             said = node.mq(*words.split(), check=False).stdout
             assert "fence of a promotion" in said and "remove --deny" not in said, said
+
+
+def test_a_topic_shows_the_refused_writes_of_a_fenced_producer():
+    with Node("--set=transaction.state.log.num.partitions=1") as node:
+        node.mq("topic", "create", "ledger")
+
+        def write_after_the_abort():
+            producer = Producer(node, "sink").init()
+            assert producer.add("ledger", [0]) == producer.write("ledger", 0, [b"a"]) == 0
+            Producer(node, "sink").init()
+            assert producer.write("ledger", 0, [b"b"]) != 0
+
+        wait_for(node, "topic ledger", "request-refused", "TransactionalId:sink", meanwhile=write_after_the_abort)
+
+
+def test_a_group_shows_idle_members_and_different_subscriptions():
+    with Node("--set=offsets.topic.num.partitions=1") as node, Shell(node.address) as sh:
+        sh("mq topic create a -p 1 && mq topic create b -p 1")
+        for topic in "a", "a", "b":
+            sh.start(f"mq consume {topic} -g g")
+        facts = "1 of 3 members has no partitions", "and 1 more subscribe to a.", "subscribes to b."
+        assert eventually(lambda: all(fact in " ".join(node.mq("explain", "group", "g", check=False).stdout.split()) for fact in facts), 60, 0.5), screen(node, "group g")
+        with ConsumerMember(node, "h", "a") as named, ConsumerMember(node, "h", "") as matching:
+            named.join()
+            body = compact("h") + compact("m") + struct.pack(">ihib", 0, 0, LONG_MS, 1) + compact("b.*") + b"\0\1"
+            assert matching.ask_past_throttle(68, 1, body)[:2] == bytes(2)
+            assert eventually(lambda: "subscribes to b." in " ".join(node.mq("explain", "group", "h", check=False).stdout.split()), 60, 0.5)
+
+
+def test_a_group_shows_the_failed_logins_of_its_consumer():
+    with cluster_with_users(1) as cluster, Shell(cluster[1].address) as sh:
+        sh("echo a | mq produce t --create && mq consume t -e -g g -X client.id=app")
+        sh(f"mq consume t -g g -X client.id=app -b 127.0.0.1:{cluster[1].sasl_port} {' '.join(password_flags('admin', 'stale'))}", 4)
+        wait_for(cluster[1], "group g", "login-failed")

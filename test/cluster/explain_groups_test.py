@@ -196,7 +196,7 @@ def check_at_once(stage):
 
 def check_lag(node, hung):
     for name in PROTOCOLS:
-        finding = expect(node, f"group/hung-{name}", "consumer-hung", hung[name].id, "lags by 45 records", "still runs")
+        finding = expect(node, f"group/hung-{name}", "consumer-hung", hung[name].id, "lags by 45 records", "last heartbeat came")
         assert "consumer-slow" not in findings(node, f"group/hung-{name}")
         assert "kick" not in finding["next"] and hung[name].id in follow(node, finding)  # its max.poll.interval.ms has not passed
         node.mq("group", "kick", "--yes", "--", f"hung-{name}", hung[name].id)
@@ -257,7 +257,7 @@ def test_incidents_and_their_twins():
 
             check_at_once(stage)
             for name in PROTOCOLS:
-                follow(node, expect(node, f"group/stuck-{name}", "rebalance-stuck", f"stuck on member '{stuck[name].id}'", "still runs"))
+                follow(node, expect(node, f"group/stuck-{name}", "rebalance-stuck", f"stuck on member '{stuck[name].id}'", "last heartbeat came"))
                 assert stuck[name].id not in [member["id"] for member in node.api.get(f"/groups/stuck-{name}")["members"]]
             for name in ("librdkafka", "consumer"):
                 follow(node, expect(node, f"group/poll-{name}", "poll-interval-exceeded", "max.poll.interval.ms of 1.0 s"))

@@ -62,7 +62,7 @@ def test_a_disk_that_another_program_fills():
 
             def fill():
                 other.write(bytes(max(0, int((time.monotonic() - began) * 600_000) - other.tell())))
-            finding = expect(node, "broker 1", "disk-filling", "data outside its logs grows fastest", "another program", meanwhile=fill)
+            finding = expect(node, "broker 1", "disk-filling", "data outside its logs grows fastest", "no logs of this broker", meanwhile=fill)
         assert finding["severity"] == "problem" and 10_000 < finding["harm_in_ms"] < 300_000, finding
         assert_no_api_fault(node)
 
@@ -213,7 +213,8 @@ def test_a_job_is_healthy_until_it_stops_or_dies_at_one_record():
             append(node, "t", 0, 5, int(time.time() * 1000))
             written += 5
         assert "is between two runs" in node.api.causes("group/job")["consumer-absent"]["summary"] and concerns(node, "group job") == []
-        finding = expect(node, "group dying", "consumer-crash-loop", "offset 0 of t:0", "3 members", "mq group seek dying 't:0=1'")
+        finding = expect(node, "group dying", "consumer-crash-loop", "offset 0 of t:0", "3 members")
+        assert "mq group seek" not in str(finding), finding
         assert json.loads(node.mq(*finding["next"].split()[1:]).stdout)["offset"] == 0
         expect(node, "group job", "consumer-absent", "usually pauses for up to", "has not run for")
         assert_no_api_fault(node)

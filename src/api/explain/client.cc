@@ -34,10 +34,9 @@ std::string remarkOn(Call& call, const security::Incident& incident) {
   if (incident.error != Error::unknownTopicOrPartition || !resource ||
       resource->type != security::ResourceType::topic || call.context.image().topic(std::string(resource->name)))
     return "";
-  return fmt::format("{} Create the topic, or correct its name in the client.",
-                     call.context.settings().autoCreateTopics
-                         ? "Brokers create a missing topic only if the client allows that."
-                         : "Brokers do not create a missing topic, because auto.create.topics.enable is false.");
+  return call.context.settings().autoCreateTopics
+             ? "Brokers create a missing topic only if the client allows that."
+             : "Brokers do not create a missing topic, because auto.create.topics.enable is false.";
 }
 
 struct ClientEvidence {

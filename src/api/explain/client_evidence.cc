@@ -38,7 +38,7 @@ monitor::IncidentFilter incidentFilterOf(const Call& call) {
 
 // A broker that does not ask for errors cannot read them, and expects only throttled producers of a topic or broker.
 bool isUnderstood(const Call& call, const Incident& incident, const IncidentTally& tally) {
-  return call.flag("errors") || (call.has("client") ? incident.error == Error::none : !tally.topics.empty());
+  return call.flag("errors") || (incident.error == Error::none && (call.has("client") || !tally.topics.empty()));
 }
 
 // An incident has only the start of a long name, which no command may use.

@@ -20,7 +20,7 @@ struct GroupAnswer {
   std::vector<Finding> findings;
   std::vector<NodeId> unavailableBrokers;
   std::optional<std::string> type;
-  std::optional<std::set<std::string>> memberClients, memberTopics, topics;
+  std::optional<std::set<std::string>> memberClients, memberTopics, topics, memberHosts;
 };
 template <>
 inline constexpr auto kMembers<GroupAnswer> =
@@ -29,7 +29,8 @@ inline constexpr auto kMembers<GroupAnswer> =
                member<&GroupAnswer::type>("type"),
                member<&GroupAnswer::memberClients>("member_clients"),
                member<&GroupAnswer::memberTopics>("member_topics"),
-               member<&GroupAnswer::topics>("topics")};
+               member<&GroupAnswer::topics>("topics"),
+               member<&GroupAnswer::memberHosts>("member_hosts")};
 
 namespace {
 
@@ -46,9 +47,7 @@ void explainExpiry(const monitor::GroupEvidence& group, std::vector<Finding>& in
     if (group.ageOf(first != rebalances.end() ? first->began : event.time) > kReturnedWithinMs) return;
     return into.push_back(
         {.cause = "offsets-expired",
-         .summary = fmt::format(
-             "Group {} came back after its offsets had expired, so it may have skipped or repeated records.",
-             group.name()),
+         .summary = fmt::format("Group {} came back after its offsets had expired.", group.name()),
          .evidence = {"With auto.offset.reset=latest it has skipped what came while it was away. With earliest it "
                       "reads all again.",
                       "To go back, stop the consumers and seek to the former offsets."},
@@ -73,18 +72,24 @@ Reply explainAtCoordinator(Call& call) {
   Explanation transactions;
   group.stalledTransactions = co_await explainTransactions(call, std::move(unstable), transactions);
 
-  std::set<std::string> clients, topics;
-  for (const coordinator::MemberStatus& member : group.status().members) {
+  std::set<std::string> clients, topics, hosts;
+  const auto addClient = [&](const coordinator::MemberProfile& member) {
     clients.insert(member.clientId.substr(0, security::kIncidentNameBytesMax));
+    hosts.insert(member.host.substr(member.host.starts_with('/') ? 1 : 0));
+  };
+  for (const coordinator::MemberStatus& member : group.status().members) {
+    addClient(member);
     topics.insert(member.subscribed.begin(), member.subscribed.end());
     for (const auto& assigned : member.assigned) topics.insert(assigned.first);
   }
+  if (clients.empty() && !group.history.departures.empty())  // a consumer that cannot log in is no member any more
+    addClient(group.history.departures.back().member);
   std::vector<NodeId> unavailable = group.history.unavailableBrokers;
   std::ranges::copy(group.view.reading.unavailableBrokers, std::back_inserter(unavailable));
   std::vector<Finding> findings = findingsOf(group);
   explainExpiry(group, findings);
-  co_return encoded(
-      GroupAnswer{findings, unavailable, std::string(kafkaName(group.status().type)), clients, topics, group.topics()});
+  co_return encoded(GroupAnswer{findings, unavailable, std::string(kafkaName(group.status().type)), clients, topics,
+                                group.topics(), hosts});
 }
 
 // The coordinator stores no commit while its partition of the offsets topic refuses writes.
@@ -117,6 +122,7 @@ Co<void> explainGroup(Call& call, std::string group, Explanation& into) {
   monitor::IncidentFilter filter{.group = group};
   if (answer && answer->memberClients) filter.memberClients = *answer->memberClients;
   if (answer && answer->memberTopics) filter.memberTopics = *answer->memberTopics;
+  if (answer && answer->memberHosts) filter.memberHosts = *answer->memberHosts;
   co_await explainClientErrors(call, std::move(filter), into);
   if (answer.errorCode() == Error::groupIdNotFound) co_return;
   co_await explainOffsetsLog(call, group, into);

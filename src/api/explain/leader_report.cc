@@ -62,10 +62,7 @@ Co<std::vector<Finding>> askLeadersAbout(Call& call, NodeId broker) {
       std::ranges::move(report->findings, std::back_inserter(findings));
   std::erase_if(findings, [&](const Finding& finding) { return finding.subject != Subject::broker(broker); });
   monitor::rankConcerns(findings, kWaitsShown);
-  for (Finding& finding : findings) {
-    finding.evidence.push_back(fmt::format("Check the disk, the CPU and the network of broker {}.", broker));
-    finding.next = fmt::format("mq broker describe {}", broker);
-  }
+  for (Finding& finding : findings) finding.next = fmt::format("mq broker describe {}", broker);
   co_return findings;
 }
 

@@ -153,7 +153,7 @@ constexpr Field kGroupMember[] = {
     field("instance", text().orNull(), "The group.instance.id of a static member."),
     field("client_id", text(), "The client id."),
     field("host", text(), "The address of the client."),
-    field("subscribed", listOf(text()), "The topics that it subscribes to by name."),
+    field("subscribed", listOf(text()), "The topics that it subscribes to."),
     field("assigned", listOf(object("AssignedTopic", kAssignedTopic)), "The partitions that it owns."),
     field("session_timeout_ms", integer(), "It is removed after this long without a heartbeat."),
     field("rebalance_timeout_ms", integer(), "For a consumer, its max.poll.interval.ms."),

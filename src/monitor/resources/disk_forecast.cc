@@ -119,10 +119,8 @@ std::vector<std::string> diskEvidence(const DiskForecast& forecast) {
                                                    humanBytes(forecast.freeBytes), humanBytes(forecast.totalBytes),
                                                    humanBytes(forecast.floorBytes))};
   if (forecast.otherBytesPerSecond > 0)
-    evidence.push_back(
-        fmt::format("Files that are no logs of this broker grow by {} per hour. Look for another "
-                    "program that writes to this file system.",
-                    bytesOfRate(forecast.otherBytesPerSecond * 3600)));
+    evidence.push_back(fmt::format("Files that are no logs of this broker grow by {} per hour.",
+                                   bytesOfRate(forecast.otherBytesPerSecond * 3600)));
   for (const TopicGrowth& growth : forecast.topics) evidence.push_back(growthLine(growth));
   if (forecast.bytesPerSecond > 0)
     evidence.push_back(fmt::format("The rates are those of the last {}.",

@@ -379,7 +379,7 @@ Co<std::vector<Finding>> ResourceWatch::findings() {
     findings.push_back(
         {.cause = "evidence-missing",
          .summary = fmt::format("Broker {} cannot measure its disk, connections and memory now.", broker),
-         .evidence = {"The measurement has not ended. Ask again; if this stays, a shard or a thread pool hangs."},
+         .evidence = {"The measurement has not ended."},
          .next = "mq doctor",
          .subject = Subject::broker(broker)});
   }

@@ -43,8 +43,7 @@ Finding stateFinding(const metadata::Broker& broker, const BrokerRoles& roles, b
   if (outage == Outage::died)
     return {.cause = "broker-dead", .summary = say("is down: its process ended without a shutdown")};
   if (outage == Outage::silent || outage == Outage::fenced)
-    return {.cause = "broker-unresponsive",
-            .summary = say("is fenced: it hangs, its machine is down, or the network to it is cut")};
+    return {.cause = "broker-unresponsive", .summary = say("is fenced: it has no session with the controller")};
   if (outage == Outage::stalled)
     return {.cause = "broker-unresponsive", .summary = say("is stalled: " + broker.whyStalled)};
   if (outage == Outage::stopped) return {.cause = "broker-stopped", .summary = say("was shut down")};
@@ -112,10 +111,8 @@ std::vector<Finding> judgeLinks(const std::vector<LinkOutcome>& outcomes) {
       if (other.failure.empty() && (isReverse || other.to == link.to))
         finding.evidence.push_back(fmt::format("Broker {} reaches broker {}.", other.from, other.to));
     }
-    finding.evidence.push_back(fmt::format(
-        "Until that is repaired, broker {0} cannot copy what broker {1} leads. Check the firewall, the route and the "
-        "name resolution from {0} to {1}.",
-        link.from, link.to));
+    finding.evidence.push_back(
+        fmt::format("Until that is repaired, broker {0} cannot copy what broker {1} leads.", link.from, link.to));
     findings.push_back(std::move(finding));
   }
   return findings;

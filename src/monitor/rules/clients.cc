@@ -32,28 +32,25 @@ bool isOwnTool(std::string_view clientId) { return clientId == "mq" || clientId 
 
 struct ErrorRow {
   Error error;
-  std::string_view basis;        // see Finding::basis
-  std::string_view advice = {};  // where to look, if the error's own text does not say it
+  std::string_view basis;      // see Finding::basis
+  std::string_view rule = {};  // what the broker has applied, if the error's own text does not say it
 };
-constexpr std::string_view kSameInstance = "Look for two consumers with the same group.instance.id.";
-constexpr std::string_view kSameProducer = "Two producers have the same transactional.id, or a transaction timed out.";
+constexpr std::string_view kSameInstance = "Another member has joined with the same group.instance.id.";
+constexpr std::string_view kNewerEpoch = "Its transactional.id has a newer epoch.";
 constexpr ErrorRow kErrorRows[] = {
-    {Error::messageTooLarge, "max.message.bytes", "Send smaller batches, or raise max.message.bytes of the topic."},
+    {Error::messageTooLarge, "max.message.bytes", "The limit is max.message.bytes of the topic."},
     {Error::recordListTooLarge, "segment.bytes"},
     {Error::notEnoughReplicas, "min.insync.replicas"},
     {Error::unknownTopicOrPartition, "topic-deleted"},
-    {Error::unknownTopicId, "topic-deleted", "If this lasts, restart the client: it uses a deleted topic's id."},
-    {Error::invalidTimestamp, "", "Check the producer's clock, and the topic's limits for timestamps."},
+    {Error::unknownTopicId, "topic-deleted"},
     {Error::inconsistentGroupProtocol, "", "All members need a common assignor in partition.assignment.strategy."},
     {Error::invalidSessionTimeout, "", "The limits are group.min.session.timeout.ms and group.max.session.timeout.ms."},
     {Error::invalidTransactionTimeout, "transaction.max.timeout.ms", "The limit is transaction.max.timeout.ms."},
-    {Error::unknownMemberId, "", "The group has removed the client, or the client uses its group.id without joining."},
     {Error::fencedInstanceId, "", kSameInstance},
     {Error::unreleasedInstanceId, "", kSameInstance},
-    {Error::producerFenced, "transaction-ended|transaction-expired", kSameProducer},
-    {Error::invalidProducerEpoch, "transaction-ended|transaction-expired", kSameProducer},
-    {Error::offsetOutOfRange, "", "auto.offset.reset decides where the consumer goes on, so it may skip records."},
-    {Error::notLeaderOrFollower, "", "If this lasts, check that each advertised address leads to its own broker."},
+    {Error::producerFenced, "transaction-ended|transaction-expired", kNewerEpoch},
+    {Error::invalidProducerEpoch, "transaction-ended|transaction-expired", kNewerEpoch},
+    {Error::offsetOutOfRange, "", "auto.offset.reset decides where the consumer goes on."},
 };
 
 Finding describeRefusal(const ClientTrouble& trouble) {
@@ -71,7 +68,7 @@ Finding describeRefusal(const ClientTrouble& trouble) {
   if (!trouble.cure) finding.evidence.emplace_back("The topic exists now.");
   if (!trouble.remark.empty()) finding.evidence.push_back(trouble.remark);
   if (const auto* row = std::ranges::find(kErrorRows, incident.error, &ErrorRow::error); row != std::end(kErrorRows)) {
-    if (!row->advice.empty()) finding.evidence.emplace_back(row->advice);
+    if (!row->rule.empty()) finding.evidence.emplace_back(row->rule);
     if (!row->basis.empty()) finding.basis = kindsIn(row->basis);
   }
   if (incident.error == Error::requestTimedOut) finding.involves = {Subject()};  // any broker may be the slow one
@@ -95,14 +92,11 @@ Finding describeDenial(const ClientTrouble& trouble) {
     return {.cause = "access-restored", .summary = what + ", and is allowed now.", .evidence = {reason}};
   Finding finding{.cause = "access-denied", .summary = what + ".", .evidence = {reason}, .basis = {incident.action}};
   if (incident.action == "IdempotentWrite") finding.basis.emplace_back("Write");
-  finding.evidence.emplace_back("The denial may be meant. Change the ACLs only if this principal should have access.");
+  finding.evidence.emplace_back("Change the ACLs only if this principal should have access.");
   const auto resource = resourceOf(incident);
   if (incident.action == "Describe" && resource && resource->type != security::ResourceType::cluster)
     finding.evidence.emplace_back("Clients ask for Describe first. Consumers then need Read, and producers Write.");
-  if (incident.action == "DescribeConfigs") {
-    finding.severity = Severity::warning;
-    finding.evidence.emplace_back("Some clients ask for the settings, and work without them.");
-  }
+  if (incident.action == "DescribeConfigs") finding.severity = Severity::warning;  // some clients work without it
   return finding;
 }
 
@@ -138,7 +132,6 @@ Finding describeThrottling(const ClientTrouble& trouble) {
     evidence.push_back(fmt::format("It produced to {}.", someNames(trouble.tally.topics)));
   if (!trouble.cure)
     return {.cause = "quota-changed", .summary = what + ", which has changed since.", .evidence = evidence};
-  evidence.emplace_back("The quota may be meant. A higher one leaves less to other clients.");
   return {.cause = "throttled", .summary = what + ".", .evidence = evidence, .basis = {trouble.quota}};
 }
 
@@ -233,6 +226,7 @@ bool IncidentFilter::matches(const Incident& incident, const security::IncidentT
   if (topic) return isOn(security::Resource::topic(*topic)) || tally.topics.contains(*topic);
   if (!group || isOn(security::Resource::group(*group))) return true;
   if (!memberClients.contains(incident.clientId)) return false;
+  if (incident.kind == Incident::Kind::loginFailed) return memberHosts.empty() || memberHosts.contains(incident.host);
   if (incident.kind == Incident::Kind::throttled) return tally.topics.empty();
   const auto resource = resourceOf(incident);
   return incident.action != "Produce" && incident.action != "Write" && resource &&

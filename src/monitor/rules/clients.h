@@ -15,6 +15,7 @@ struct IncidentFilter {
   std::optional<NodeId> broker = std::nullopt;
   // Of a group: the client ids of its members and their topics. A Fetch names no group.
   std::set<std::string> memberClients = {}, memberTopics = {};
+  std::set<std::string> memberHosts = {};  // for failed logins, which name no topic either; empty: any
 
   bool matches(const security::Incident& incident, const security::IncidentTally& tally) const;
 };

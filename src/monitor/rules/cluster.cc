@@ -51,7 +51,7 @@ std::vector<Finding> explainElections(const std::vector<Event>& events) {
   return {{.cause = "controller-unstable",
            .summary = fmt::format("A controller was elected {} times in the last {}.", elections,
                                   humanDuration(kElectionsWithinMs)),
-           .evidence = {"Voters that are overloaded, have slow disks or lose packets miss the election timeout."},
+           .evidence = {fmt::format("In that time, brokers started {}.", counted(starts, "time"))},
            .next = "mq cluster events --kind controller",
            .subject = Subject()}};
 }

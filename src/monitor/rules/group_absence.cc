@@ -47,11 +47,6 @@ Finding crashLoopFinding(const Backlog& backlog, const Lagging& one, const Depar
   const int64_t offset = *one.lag->committed;
   std::vector<std::string> evidence = {departureText(backlog.group, *departures.front())};
   addPartitions(backlog.lagging, evidence);
-  evidence.emplace_back(
-      "Only the consumer's log shows whether it fails on that record, on a later one, or for another reason.");
-  evidence.push_back(
-      fmt::format("If that record is at fault and may be lost, stop the consumers and run mq group seek {}",
-                  operandWords({backlog.status.id, fmt::format("{}={}", partitionName(partition), offset + 1)})));
   return {.cause = "consumer-crash-loop",
           .summary =
               fmt::format("Group {} is stuck at offset {} of {}: {} left or died without getting past it.",
@@ -113,8 +108,6 @@ void explainAbsent(const Backlog& backlog, std::vector<Finding>& into) {
   if (!departures.empty()) evidence.push_back(departureText(backlog.group, departures.back()));
   addPartitions(backlog.lagging, evidence);
   evidence.push_back(backlog.lagText());
-  if (severity != Severity::info && !backlog.replay)
-    evidence.emplace_back("Start its consumers. If the group is no longer needed, delete it with its offsets.");
   into.push_back(
       {.cause = "consumer-absent",
        .severity = severity,
@@ -141,8 +134,7 @@ void explainEmptyAssignment(const Backlog& backlog, std::vector<Finding>& into) 
       std::ranges::find_if(backlog.status.members, [](const MemberStatus& one) { return !one.subscribed.empty(); });
   if (member == backlog.status.members.end()) return;
   into.push_back({.cause = "nothing-assigned",
-                  .summary = fmt::format("No member of group {} has a partition. The subscribed topics may not exist.",
-                                         backlog.group.name()),
+                  .summary = fmt::format("No member of group {} has a partition.", backlog.group.name()),
                   .evidence = {fmt::format("Member {} subscribes to {}.", shortNameOf(*member),
                                            quoteShort(*member->subscribed.begin()))},
                   .next = "mq topic list"});

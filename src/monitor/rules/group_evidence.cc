@@ -1,6 +1,7 @@
 #include "monitor/rules/group_evidence.h"
 
 #include "monitor/causes.h"
+#include "monitor/rules/clients.h"
 #include "monitor/rules/group_backlog.h"
 #include "share/view.h"
 
@@ -49,6 +50,31 @@ void explainLag(const GroupEvidence& group, std::vector<Finding>& into) {
   if (!isExplained && backlog.present.partitions > 0) explainPace(backlog, into);
 }
 
+// Members without partitions, and topics that only some members subscribe to.
+void describeMembers(const coordinator::GroupStatus& status, std::vector<std::string>& evidence) {
+  std::vector<std::string> idle, lines;
+  std::map<std::set<std::string>, std::vector<const MemberStatus*>> bySubscription;
+  for (const MemberStatus& member : status.members) {
+    if (!member.subscribed.empty()) bySubscription[member.subscribed].push_back(&member);
+    if (std::ranges::all_of(member.assigned, [](const auto& topic) { return topic.second.empty(); }))
+      idle.push_back(shortNameOf(member));
+  }
+  if (status.isSettled() && !idle.empty() && idle.size() < status.members.size())
+    evidence.push_back(fmt::format("{} of {} members {} no partitions{}: {}.", idle.size(), status.members.size(),
+                                   idle.size() == 1 ? "has" : "have",
+                                   status.protocol.empty() ? "" : " from the assignor " + quoteShort(status.protocol),
+                                   someOf(idle)));
+  if (bySubscription.size() < 2) return;
+  for (const auto& [topics, members] : bySubscription)
+    lines.push_back(
+        fmt::format("Member {} {} to {}.", shortNameOf(*members.front()),
+                    members.size() > 1 ? fmt::format("and {} more subscribe", members.size() - 1) : "subscribes",
+                    escapeText(someNames(topics))));
+  cutEvidence(lines, kLaggingShown);
+  evidence.emplace_back("The subscriptions of the members differ.");
+  evidence.insert(evidence.end(), lines.begin(), lines.end());
+}
+
 }  // namespace
 
 std::set<std::string> GroupEvidence::topics() const {
@@ -67,6 +93,8 @@ std::vector<Finding> findingsOf(const GroupEvidence& group) {
   for (Finding& finding : findings)
     if (finding.next.empty()) finding.next = group.command("mq group history");
   explainLag(group, findings);
+  if (!findings.empty())
+    describeMembers(group.status(), std::ranges::min_element(findings, {}, &Finding::severity)->evidence);
   for (Finding& finding : findings) {
     finding.subject = {Subject::Kind::group, group.status().id};
     if (finding.next.empty()) finding.next = group.command("mq group lag");

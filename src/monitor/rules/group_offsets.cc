@@ -84,7 +84,7 @@ void explainSkips(const Backlog& backlog, std::vector<Finding>& into) {
   }
   cutEvidence(evidence, kLaggingShown);
   evidence.emplace_back("With auto.offset.reset=latest, a consumer also skips the records that are still there.");
-  evidence.push_back(backlog.lagText() + " Faster consumers or a longer retention prevent further losses.");
+  evidence.push_back(backlog.lagText());
   into.push_back(
       {.cause = "records-skipped",
        .severity = backlog.group.ageOf(skips.back().at) < kRecentSkipMs ? Severity::warning : Severity::info,
@@ -118,8 +118,7 @@ void explainRewind(const Backlog& backlog, std::vector<Finding>& into) {
   if (isStray && last->count >= kRewindsForConcern && agoMs < std::min(kBurstMs, backlog.assignedMs)) {
     finding.severity = Severity::problem;
     finding.evidence.push_back(fmt::format("Members have moved offsets back {} times.", last->count));
-    finding.evidence.emplace_back(
-        "This one does not own the partition. A consumer must not commit a partition after it was revoked.");
+    finding.evidence.emplace_back("This one does not own the partition.");
   }
   into.push_back(std::move(finding));
 }
@@ -143,8 +142,7 @@ Finding findingOfReplay(const GroupEvidence& group, const Replay& replay) {
           .summary = fmt::format("The offsets of group {} were moved back by a reset, so it reads {} again.",
                                  group.name(), counted(static_cast<uint64_t>(replay.records), "record")),
           .evidence = {"If the reset was a mistake, stop the consumers and restore the former offsets. The group then "
-                       "skips those records.",
-                       "If it was meant, the lag falls as the group works through those records."},
+                       "skips those records."},
           .next = admin::restoreCommand(group.status().id, replay.reset->time, " --dry-run"),
           .change = datedChangeOf(*replay.reset, group.status().now),
           .undo = undoOf(*replay.reset)};

@@ -22,7 +22,6 @@ void explainSlow(const Backlog& backlog, std::vector<Finding>& into) {
   const TopicPartition& worst = *backlog.lagging.front().partition;
   const std::optional<int64_t> catchUpMs = backlog.rates->catchUpMs(backlog.present.records);
   const bool isUneven = !backlog.isShare() && !catchUpMs && takesMost(backlog, backlog.lagging.front());
-  // More members would only deliver the duplicates sooner.
   const bool isReplay = backlog.replay && 2 * backlog.replay->records >= backlog.present.records;
   if (isReplay) {
     evidence.push_back(
@@ -30,17 +29,10 @@ void explainSlow(const Backlog& backlog, std::vector<Finding>& into) {
     std::erase_if(into, [](const Finding& one) { return one.cause == "offsets-rewound"; });
     into.push_back(findingOfReplay(backlog.group, *backlog.replay));
     into.back().severity = catchUpMs ? Severity::warning : Severity::problem;
-  } else if (backlog.isShare()) {
-    evidence.emplace_back("More members share the work, as long as the partitions have free locks.");
-  } else if (isUneven) {
-    evidence.emplace_back("Only one member can read a partition. Check the keys and the partitioner of the producers.");
-  } else if (const MemberStatus* owner = backlog.lagging.front().owner) {
+  } else if (const MemberStatus* owner = backlog.lagging.front().owner; owner != nullptr && !backlog.isShare()) {
     evidence.push_back(fmt::format("Member {} owns the partition with the most lag.", shortNameOf(*owner)));
-    const size_t partitions = backlog.owners.size();
-    evidence.push_back(fmt::format("The group has {} for {}, so {}.", counted(backlog.status.members.size(), "member"),
-                                   counted(partitions, "partition"),
-                                   backlog.status.members.size() < partitions ? "more members would share the work"
-                                                                              : "more members would not help"));
+    evidence.push_back(fmt::format("The group has {} for {}.", counted(backlog.status.members.size(), "member"),
+                                   counted(backlog.owners.size(), "partition")));
   }
   into.push_back(
       {.cause = "consumer-slow",

@@ -38,8 +38,7 @@ void addAwaitedEvidence(const MemberStatus& member, std::vector<std::string>& in
   into.push_back(fmt::format("The group has waited {} for member {} {}.", spanText(member.awaitedFor),
                              shortNameOf(member), awaitedText(member.awaited)));
   const bool isAlive = member.silentFor < member.awaitedFor;
-  into.push_back(fmt::format("Its last heartbeat came {} ago{}.", spanText(member.silentFor),
-                             isAlive ? ", so its process still runs" : ""));
+  into.push_back(fmt::format("Its last heartbeat came {} ago.", spanText(member.silentFor)));
   const Duration sessionLeft = member.sessionTimeout - member.silentFor;
   into.push_back(fmt::format("The coordinator removes it in {} if nothing changes.",
                              spanText(isAlive ? member.removedIn : std::min(member.removedIn, sessionLeft))));
@@ -160,13 +159,11 @@ Finding withDepartures(Finding finding, const GroupEvidence& group, const Depart
 
 Finding pollIntervalFinding(const GroupEvidence& group, const Departures& departures) {
   const bool isSure = std::ranges::any_of(departures, [](const Departure* one) { return isSurePollTimeout(*one); });
-  Finding finding{
-      .cause = "poll-interval-exceeded",
-      .summary =
-          fmt::format("A member of group {} {}exceeded its max.poll.interval.ms of {} and lost its partitions,",
-                      group.name(), isSure ? "" : "probably ", spanText(departures.front()->member.rebalanceTimeout)),
-      .evidence = {"Lower max.poll.records, process faster, or raise max.poll.interval.ms in the consumer."}};
-  if (!isSure) finding.evidence.emplace_back("The client gave no reason, so the cause is inferred from these times.");
+  Finding finding{.cause = "poll-interval-exceeded",
+                  .summary = fmt::format("A member of group {} {} its max.poll.interval.ms of {} and {},", group.name(),
+                                         isSure ? "exceeded" : "committed nothing for about",
+                                         spanText(departures.front()->member.rebalanceTimeout),
+                                         isSure ? "lost its partitions" : "left without a reason")};
   return withDepartures(std::move(finding), group, departures);
 }
 
@@ -174,19 +171,14 @@ Finding sessionTimeoutFinding(const GroupEvidence& group, const Departures& depa
   Finding finding{
       .cause = "session-timed-out",
       .summary = fmt::format("A member of group {} sent no heartbeat for its session timeout of {} and was removed,",
-                             group.name(), spanText(departures.front()->member.sessionTimeout)),
-      .evidence = {"Heartbeats stop when a process crashes, pauses or loses its network."}};
-  if (departures.front()->member.instance)
-    finding.evidence.emplace_back("A static member also stops them when it exceeds max.poll.interval.ms.");
+                             group.name(), spanText(departures.front()->member.sessionTimeout))};
   return withDepartures(std::move(finding), group, departures);
 }
 
 Finding churnFinding(const GroupEvidence& group, const Departures& departures) {
-  return withDepartures(
-      {.cause = "members-come-and-go",
-       .summary = fmt::format("Members keep joining and leaving group {}: one left", group.name()),
-       .evidence = {"Look for consumers that restart. With group.instance.id, a restart causes no rebalance."}},
-      group, departures);
+  return withDepartures({.cause = "members-come-and-go",
+                         .summary = fmt::format("Members keep joining and leaving group {}: one left", group.name())},
+                        group, departures);
 }
 
 // --- rebalances

@@ -62,10 +62,9 @@ void explainUnassigned(const Backlog& backlog, const LaggingList& partitions, st
 
 std::string heartbeatText(const MemberStatus& member) {
   if (member.silentFor / 1ms < kPatienceMinMs)
-    return fmt::format("Its last heartbeat came {} ago, so its process still runs.", spanText(member.silentFor));
-  return fmt::format(
-      "It has sent no heartbeat for {}, so its process is paused, dead or cut off. Its session ends in {}.",
-      spanText(member.silentFor), spanText(member.sessionTimeout - member.silentFor));
+    return fmt::format("Its last heartbeat came {} ago.", spanText(member.silentFor));
+  return fmt::format("It has sent no heartbeat for {}. Its session ends in {}.", spanText(member.silentFor),
+                     spanText(member.sessionTimeout - member.silentFor));
 }
 
 Finding stallFinding(const Backlog& backlog, const LaggingList& partitions) {
@@ -83,20 +82,16 @@ Finding stallFinding(const Backlog& backlog, const LaggingList& partitions) {
     if (reader.commitIntervalMs)
       evidence.push_back(fmt::format("It used to commit at least every {}.", spanText(*reader.commitIntervalMs)));
     evidence.emplace_back(backlog.group.activity.isComplete
-                              ? "Its client id still fetches. librdkafka does that in the background, also while the "
-                                "application is stuck."
+                              ? "Its client id still fetches."
                               : "Whether it fetches is unknown, because a broker did not answer.");
     return finding;
   }
   finding.cause = "consumer-hung";
-  evidence.insert(evidence.begin(),
-                  {heartbeatText(member), "It does not fetch. Its own log or a dump of its threads shows why."});
+  evidence.insert(evidence.begin(), {heartbeatText(member), "It does not fetch."});
   if (partitions.front().stalledMs >= member.rebalanceTimeout / 1ms)
     finding.next = kickCommand(backlog.group, member);
   else if (member.silentFor / 1ms < kPatienceMinMs)
-    evidence.push_back(fmt::format(
-        "A slow consumer looks the same until it has processed one poll. Its max.poll.interval.ms allows {}.",
-        spanText(member.rebalanceTimeout)));
+    evidence.push_back(fmt::format("Its max.poll.interval.ms allows {}.", spanText(member.rebalanceTimeout)));
   return finding;
 }
 
@@ -144,11 +139,9 @@ void explainUncommitted(const Backlog& backlog, std::vector<Finding>& into) {
   const bool isLate = late != partitions.end();
   const TopicPartition& shown = isLate ? *late : partitions.front();
   const MemberStatus& member = *backlog.owners.at(shown);
-  std::vector<std::string> evidence = {
-      fmt::format("The lag counts all records of {} without a commit, such as {}.",
-                  counted(partitions.size(), "partition"), partitionName(shown)),
-      heartbeatText(member),
-      "A consumer that began at the end, or that stores its offsets elsewhere, has less lag than that."};
+  std::vector<std::string> evidence = {fmt::format("The lag counts all records of {} without a commit, such as {}.",
+                                                   counted(partitions.size(), "partition"), partitionName(shown)),
+                                       heartbeatText(member)};
   into.push_back({.cause = "no-commits",
                   .severity = isLate ? Severity::warning : Severity::info,
                   .summary = isLate

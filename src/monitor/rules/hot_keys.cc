@@ -51,11 +51,8 @@ Finding hotFinding(const std::string& topic, const HotPartition& hot, Duration w
     finding.evidence.push_back(fmt::format("{} of its newest {} have no key.", keyless, counted(sampled, "record")));
   const double share = keys.empty() ? 0 : keys.front().share;
   if (share < kHotKeyShareMin) {
-    finding.evidence.emplace_back("No single key explains it. A producer may choose this partition itself.");
-    if (2 * keyless > sampled && hot.records < kStickyBurstRecordsMax) {
-      finding.severity = Severity::info;
-      finding.evidence.emplace_back("Producers send a burst without keys to one partition. That evens out over time.");
-    }
+    finding.evidence.emplace_back("No single key explains it.");
+    if (2 * keyless > sampled && hot.records < kStickyBurstRecordsMax) finding.severity = Severity::info;
     return finding;
   }
   finding.cause = "hot-key";

@@ -58,7 +58,7 @@ Finding copyFinding(const std::string& topic, NodeId target, const PendingCopy& 
     finding.resources = {Subject::broker(target).key()};
     finding.severity = Severity::warning;
     finding.summary = what + " is held back by its throttle.";
-    finding.evidence.emplace_back("Raise leader.replication.throttled.rate and follower.replication.throttled.rate.");
+    finding.evidence.emplace_back("leader.replication.throttled.rate and follower.replication.throttled.rate set it.");
   }
   return finding;
 }

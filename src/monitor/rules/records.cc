@@ -74,7 +74,7 @@ Finding keyNotFound(const TopicScope& scope, const std::string& key, const KeySe
           .summary = fmt::format("No {}record of {} has the key {}.", search.isComplete ? "" : "recent ", where,
                                  quoteShort(key)),
           .evidence = {fmt::format("{} searched.", counted(search.scannedRecords, "record was", "records were")),
-                       search.isComplete ? "The key was never written, or retention or compaction has removed it."
+                       search.isComplete ? "The search has reached the log start."
                                          : "The search has spent its budget before it reached the log start."},
           .next = search.isComplete ? fmt::format("mq topic keys {} -o -10000", shellWord(scope.topic))
                                     : fmt::format("mq consume {} -e -J --key {}", shellWord(scope.topic),

@@ -176,8 +176,6 @@ void addLastDeletion(const std::string& topic, const Retentions& partitions, con
     finding.evidence.push_back(
         fmt::format("Its timestamp was {}. Retention counts from that, in milliseconds since 1970, and allows {}.",
                     *run->timestampMs, spanText(settings.retentionMs)));
-    finding.evidence.emplace_back(
-        "Check the unit and the clock of the producer, or set message.timestamp.type=LogAppendTime.");
   }
   if (run->reason == Reason::request) finding.basis = {"records-deleted"};
   if (run->reason == Reason::time) finding.basis = {"retention.ms", "cleanup.policy"};

@@ -90,17 +90,15 @@ class ShareRules {
     const auto busiest = std::ranges::max_element(partition.sessions, {}, &share::SessionView::held);
     if (busiest->held < 2 || busiest->sinceAcquired < kSharePatience) return;
     // The member may run all its records at once, and then nothing is wrong.
-    into_.push_back(
-        {.cause = "share-members-idle",
-         .severity = busiest->held >= kHoardedMin ? Severity::warning : Severity::info,
-         .summary = "Some members get no records while another holds several. With share.acquire.mode=record_limit "
-                    "and a lower max.poll.records, a consumer takes fewer at once.",
-         .evidence = {fmt::format("Member {} of client {} has held {} records of {} for {}, and {}.",
-                                  quoteShort(busiest->client.member), quoteShort(busiest->client.clientId),
-                                  busiest->held, nameOf(partition.id), spanText(busiest->sinceAcquired),
-                                  counted(static_cast<uint64_t>(idle), "member waits", "members wait"))},
-         .next = locksCommand_,
-         .weight = busiest->held});
+    into_.push_back({.cause = "share-members-idle",
+                     .severity = busiest->held >= kHoardedMin ? Severity::warning : Severity::info,
+                     .summary = "Some members get no records while another holds several.",
+                     .evidence = {fmt::format("Member {} of client {} has held {} records of {} for {}, and {}.",
+                                              quoteShort(busiest->client.member), quoteShort(busiest->client.clientId),
+                                              busiest->held, nameOf(partition.id), spanText(busiest->sinceAcquired),
+                                              counted(static_cast<uint64_t>(idle), "member waits", "members wait"))},
+                     .next = locksCommand_,
+                     .weight = busiest->held});
   }
 
   std::set<std::string> findBusyMembers() const {
@@ -165,8 +163,7 @@ class ShareRules {
     if (ageOf(failed) >= kShareFailureRecentMs) return;
     into_.push_back(
         {.cause = "share-locks-expire",
-         .summary = fmt::format("Locks expire after {}, so work is repeated. Fetch fewer records at once, renew the "
-                                "locks, or raise share.record.lock.duration.ms.",
+         .summary = fmt::format("Locks expire after {} (share.record.lock.duration.ms), so work is repeated.",
                                 spanText(view_.rules.lock)),
          .evidence = {fmt::format("{} ago, member {} lost {}.", spanText(ageOf(failed)), quoteShort(failed.member),
                                   nameOf(failed.partition, failed.event.offsets))},

@@ -71,8 +71,7 @@ Finding openFinding(const OpenTransaction& open, const std::string& who, const C
       "It times out in {}, and broker {} then aborts it (transaction.timeout.ms={}).",
       spanText(transaction.startedMs + transaction.timeoutMs - nowMs), transaction.coordinator, transaction.timeoutMs));
   if (producer.isStalled)
-    finding.evidence.emplace_back(
-        "Restart the producer if it is down. An abort discards records that it may still commit, as Flink does.");
+    finding.evidence.emplace_back("An abort discards records that the producer may still commit, as Flink does.");
   finding.next = fmt::format("mq txn describe {}", operandWords({transaction.id}));
   return finding;
 }
