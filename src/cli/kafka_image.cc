@@ -17,6 +17,7 @@
 #include "cli/command.h"
 #include "cli/small_files.h"
 #include "config/kafka_security.h"
+#include "config/security_names.h"
 #include "config/text.h"
 
 namespace mq::cli {
@@ -98,6 +99,22 @@ std::string completeKafkaInput(config::StartInput& input) {
     if (trimBlanks(value).empty()) name.clear();
   }
   return jaasFile;
+}
+
+KafkaKeys kafkaKeysInUse(const config::StartInput& input) {
+  KafkaKeys keys;
+  if (const auto lines = config::linesOfProperties(input.tomlPath, input.toml);
+      lines && !input.tomlPath.ends_with(".toml"))
+    for (const config::KafkaVariable& line : *lines) keys[line.key] = line;
+  if (!input.usesKafkaEnvironment) return keys;
+  for (config::KafkaVariable& variable : config::kafkaVariables(input)) {
+    // Kafka's images write the value into a properties file, whose reader drops these backslashes.
+    if (variable.value.contains(R"(=\")")) RE2::GlobalReplace(&variable.value, R"(\\")", "\"");
+    if (variable.value.empty()) continue;
+    std::erase_if(keys, [&](const auto& entry) { return config::isSameListener(entry.first, variable.key); });
+    keys[variable.key] = variable;
+  }
+  return keys;
 }
 
 std::vector<config::Given> ownPeerAddress(const config::BrokerConfig& config, std::vector<std::string>& notices) {

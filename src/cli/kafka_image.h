@@ -1,13 +1,17 @@
 // The part of Kafka's settings that depends on the machine: its name and addresses, and the files and mounts that
 // Kafka's container images use. config/ translates the rest.
 #pragma once
-#include "config/broker_settings.h"
+#include "config/kafka_settings.h"
 
 namespace mq::cli {
 
 // Adds the host name, and replaces each variable that names a password file by one with the password. Takes the JAAS
 // file out of KAFKA_OPTS, and returns its path; empty: there is none.
 std::string completeKafkaInput(config::StartInput& input);
+
+// The lines of a server.properties and the variables that the node reads, by key.
+using KafkaKeys = std::map<std::string, config::KafkaVariable>;
+KafkaKeys kafkaKeysInUse(const config::StartInput& input);
 
 // Settings that replace a derived peer address which is not this machine's, such as that of the Docker host.
 std::vector<config::Given> ownPeerAddress(const config::BrokerConfig& config, std::vector<std::string>& notices);

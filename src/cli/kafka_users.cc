@@ -12,6 +12,7 @@
 #include "base/text_file.h"
 #include "cli/command.h"
 #include "cli/jaas.h"
+#include "cli/kafka_image.h"
 #include "cli/small_files.h"
 #include "config/kafka_security.h"
 #include "config/security_names.h"
@@ -26,23 +27,6 @@ constexpr std::string_view kPlainModuleEnd = ".PlainLoginModule";
 constexpr std::string_view kJaasKey = "sasl.jaas.config", kServerSection = "KafkaServer";
 constexpr const char* kBitnamiUsers = "client.users";
 using Passwords = security::GivenUsers::Passwords;
-using KafkaKeys = std::map<std::string, config::KafkaVariable>;
-
-KafkaKeys kafkaKeysInUse(const config::StartInput& input) {
-  KafkaKeys keys;
-  if (const auto lines = config::linesOfProperties(input.tomlPath, input.toml);
-      lines && !input.tomlPath.ends_with(".toml"))
-    for (const config::KafkaVariable& line : *lines) keys[line.key] = line;
-  if (!input.usesKafkaEnvironment) return keys;
-  for (config::KafkaVariable& variable : config::kafkaVariables(input)) {
-    // Kafka's images write the value into a properties file, whose reader drops these backslashes.
-    if (variable.value.contains(R"(=\")")) RE2::GlobalReplace(&variable.value, R"(\\")", "\"");
-    if (variable.value.empty()) continue;
-    std::erase_if(keys, [&](const auto& entry) { return config::isSameListener(entry.first, variable.key); });
-    keys[variable.key] = variable;
-  }
-  return keys;
-}
 
 // Lists of users, each under the key of its setting or the name of its section.
 class UserLists {

@@ -41,7 +41,6 @@ std::vector<config::Given> resolveDisks(const config::BrokerConfig& config) {
   if (paths != settings.logDirs.items)
     given.push_back({"log.dirs", fmt::format("{}", fmt::join(paths, ",")), "log.dirs"});
   if (!config.isSet("data.dir")) {
-    auto hasMetadata = [](const std::string& path) { return hasEntry(path, "metadata"); };
     // Other disks are not touched without need, because they may hang.
     const auto home = hasMetadata(settings.dataDir) ? paths.end() : std::ranges::find_if(paths, hasMetadata);
     if (home != paths.end()) given.push_back({"data.dir", *home, "log.dirs"});
@@ -59,6 +58,8 @@ std::vector<config::Given> resolveDisks(const config::BrokerConfig& config) {
 }
 
 }  // namespace
+
+bool hasMetadata(const std::string& directory) { return hasEntry(directory, "metadata"); }
 
 std::vector<config::Given> resolveLogDirectories(const config::BrokerConfig& config,
                                                  std::vector<std::string>& notices) {
@@ -87,7 +88,7 @@ void addDevDirectories(std::vector<config::Given>& flags, const std::string& tem
   std::vector<std::string> homes = itemsOf("metadata.log.dir");
   std::ranges::move(itemsOf("log.dirs"), std::back_inserter(homes));
   if (homes.empty()) homes.push_back(temporary);
-  const auto used = std::ranges::find_if(homes, [](const std::string& path) { return hasEntry(path, "metadata"); });
+  const auto used = std::ranges::find_if(homes, hasMetadata);
   flags.insert(flags.begin(), {{"data.dir", used != homes.end() ? *used : homes.front(), "--dev"},
                                {"log.dirs", "", "--dev"},
                                {"metadata.log.dir", "", "--dev"}});

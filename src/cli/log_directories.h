@@ -6,6 +6,8 @@
 
 namespace mq::cli {
 
+bool hasMetadata(const std::string& directory);  // a node has run with it as data.dir
+
 // The settings that make log.dirs absolute, and data.dir the entry with the metadata if it is not set. Throws a
 // CommandError for a list that cannot work.
 std::vector<config::Given> resolveLogDirectories(const config::BrokerConfig& config, std::vector<std::string>& notices);

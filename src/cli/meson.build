@@ -73,6 +73,7 @@ cli_sources = files(
   'json_output.cc',
   'kafka_image.cc',
   'kafka_users.cc',
+  'zookeeper_settings.cc',
   'kcat/kcat.cc',
   'kcat/kcat_list.cc',
   'pipes/classic_member.cc',

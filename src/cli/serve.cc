@@ -27,6 +27,7 @@
 #include "cli/log_directories.h"
 #include "cli/output.h"
 #include "cli/small_files.h"
+#include "cli/zookeeper_settings.h"
 #include "config/broker_settings.h"
 #include "config/http_api.h"
 #include "link/source_settings.h"
@@ -234,6 +235,7 @@ ServeConfig loadConfig(const Arguments& arguments, const std::string& temporary)
                                  !arguments.positionals().empty());
   }
   ServeConfig loaded{.config = loadOrComplain(input)};
+  const KafkaKeys kafkaKeys = kafkaKeysInUse(input);
   loaded.lowered = budgetsWithinLimits(loaded.config);
   input.flags.insert(input.flags.end(), loaded.lowered.begin(), loaded.lowered.end());
   const std::vector<config::Given> paths = resolveLogDirectories(loaded.config, loaded.notices);
@@ -241,6 +243,7 @@ ServeConfig loadConfig(const Arguments& arguments, const std::string& temporary)
   const std::vector<config::Given> peer = ownPeerAddress(loaded.config, loaded.notices);
   input.flags.insert(input.flags.end(), peer.begin(), peer.end());
   if (!loaded.lowered.empty() || !paths.empty() || !peer.empty()) loaded.config = loadOrComplain(input);
+  if (!arguments.has("dev") && !arguments.has("print-config")) refuseSplitCluster(loaded.config, kafkaKeys);
   loaded.notices.insert(loaded.notices.begin(), loaded.config.notices().begin(), loaded.config.notices().end());
   nameUnusedKafkaPaths(loaded.config, input.tomlPath, jaasFile, loaded.notices);
   nameControllerSettings(loaded.config, loaded.notices);

@@ -184,8 +184,7 @@ class SecurityChecks {
 
   void checkAuthorizer() {
     const std::string& name = security_.authorizer;
-    if (!name.empty() && name != "StandardAuthorizer" &&
-        name != "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
+    if (!name.empty() && !isBuiltInAuthorizer(name))
       refuse("authorizer.class.name: mq does not have {}; use StandardAuthorizer", quoted(name));
   }
 

@@ -376,7 +376,7 @@ constexpr Setting kAccessRows[] = {
             "exist, the active controller generates a password and writes the file. List the user in super.users."},
     {.name = "authorizer.class.name",
      .field = kSecurityField<&SecuritySettings::authorizer>,
-     .doc = "StandardAuthorizer, with or without the package org.apache.kafka.metadata.authorizer, turns ACLs on. "
+     .doc = "StandardAuthorizer or AclAuthorizer, with or without its Java package, turns ACLs on. "
             "Empty: every client may do everything."},
     {.name = "super.users",
      .field = kSecurityField<&SecuritySettings::superUsers>,
@@ -455,6 +455,12 @@ std::string_view nameOf(PeerTls step) { return Names<PeerTls>::names[static_cast
 std::optional<SecurityProtocol> protocolNamed(std::string_view name) {
   SecurityProtocol protocol{};
   return parseInAnyCase(name, protocol) ? std::nullopt : std::optional(protocol);
+}
+
+bool isBuiltInAuthorizer(std::string_view name) {
+  return name == "StandardAuthorizer" || name == "org.apache.kafka.metadata.authorizer.StandardAuthorizer" ||
+         name == "AclAuthorizer" || name == "kafka.security.authorizer.AclAuthorizer" ||
+         name == "kafka.security.auth.SimpleAclAuthorizer";
 }
 
 bool isSameListener(std::string_view a, std::string_view b) { return variableSpelling(a) == variableSpelling(b); }

@@ -30,6 +30,9 @@ std::string_view nameOf(SecurityProtocol protocol);  // "SASL_SSL"
 std::string_view nameOf(SaslMechanism mechanism);    // "SCRAM-SHA-256"
 std::string_view nameOf(PeerTls step);
 
+// Whether authorizer.class.name names one of Kafka's own authorizers, which all have the same rules.
+bool isBuiltInAuthorizer(std::string_view name);
+
 // A password or PEM text. It may span lines.
 struct Secret {
   std::string text;

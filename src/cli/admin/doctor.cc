@@ -1,6 +1,7 @@
 // `mq doctor`: looks at a cluster from here, as a client would, and says what is wrong, where, and what to do.
 #include <algorithm>
 
+#include "base/escape.h"
 #include "cli/admin/survey.h"
 #include "cli/client/cluster_admin.h"
 #include "cli/commands.h"
@@ -42,6 +43,22 @@ std::optional<std::vector<Finding>> requestSweep(Client& client) try {
   return std::nullopt;
 }
 
+void compareClusterIds(const ClientOptions& options, std::vector<Finding>& findings) {
+  if (options.brokers.size() < 2) return;
+  const auto clusters = surveyClusterIds(options);
+  if (clusters.size() < 2) return;
+  Finding finding{
+      .cause = "clusters-differ",
+      .summary = fmt::format("the addresses belong to {} clusters, and a client sees only the records of one",
+                             clusters.size()),
+      .advice =
+          "give clients the addresses of one cluster. To form one cluster, save the records that you need, and start "
+          "all nodes with the same voters and empty data directories"};
+  for (const auto& [id, addresses] : clusters)
+    finding.evidence.push_back(fmt::format("cluster {}: {}", escapeText(id), monitor::someOf(addresses)));
+  findings.insert(findings.begin(), std::move(finding));
+}
+
 int runDoctor(const Arguments& arguments) {
   const ClientOptions options = clientOptions(arguments);
   Client client(options);
@@ -50,6 +67,7 @@ int runDoctor(const Arguments& arguments) {
   std::vector<Finding> findings = monitor::diagnose(facts).findings;
   const auto sweep = monitor::canSweep(facts) ? requestSweep(client) : std::nullopt;
   if (sweep) monitor::addSweep(*sweep, facts.flags, findings);
+  compareClusterIds(options, findings);
   const bool isJson = arguments.has("json");
   if (!isJson) {
     out.line("cluster {}; {} advertises these brokers:", facts.clusterId, client.where());

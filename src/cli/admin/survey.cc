@@ -214,6 +214,24 @@ void surveyTopicDetails(Client& client, Facts& facts) {
 
 }  // namespace
 
+std::map<std::string, std::vector<std::string>> surveyClusterIds(const ClientOptions& options) {
+  const auto requestId = [&](const std::string& address) {
+    ClientOptions one = withSurveyTimeout(options);
+    one.brokers = {address};
+    const std::vector<std::string> noTopics;
+    std::string id;
+    std::ignore = errorMessageOf([&] { id = Client(one).metadata(&noTopics).clusterId.value_or(""); });
+    return id;
+  };
+  std::map<std::string, std::future<std::string>> running;
+  for (const std::string& address : options.brokers)
+    running[address] = std::async(std::launch::async, requestId, address);
+  std::map<std::string, std::vector<std::string>> addresses;
+  for (auto& [address, id] : running) addresses[id.get()].push_back(address);
+  addresses.erase("");
+  return addresses;
+}
+
 void surveyBrokers(const ClientOptions& options, SurveyDepth depth, Facts& facts) {
   const ClientOptions limited = withSurveyTimeout(options);
   std::vector<std::future<void>> running;

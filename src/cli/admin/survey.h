@@ -21,6 +21,9 @@ enum class SurveyDepth : uint8_t {
 // At the depth `everything`, it throws CommandError with exitDenied if the user may not describe the quorum.
 Facts surveyCluster(Client& client, const ClientOptions& options, SurveyDepth depth);
 
+// The addresses of `options` by the id of their cluster. One that does not answer is left out.
+std::map<std::string, std::vector<std::string>> surveyClusterIds(const ClientOptions& options);
+
 // Asks all of facts.nodes in parallel, so that a frozen broker does not delay the others.
 void surveyBrokers(const ClientOptions& options, SurveyDepth depth, Facts& facts);
 

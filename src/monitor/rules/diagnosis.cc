@@ -12,6 +12,7 @@
 #include "base/escape.h"
 #include "base/text_file.h"
 #include "base/wording.h"
+#include "config/security_settings.h"
 
 namespace mq::monitor {
 namespace {
@@ -36,7 +37,7 @@ std::vector<Subject> brokerSubjects(const std::set<int32_t>& ids) {
 
 // One spelling for the values that mean the same.
 std::string comparableSetting(std::string_view key, std::string_view value) {
-  if (key == "authorizer.class.name" && value.ends_with(".StandardAuthorizer")) return "StandardAuthorizer";
+  if (key == "authorizer.class.name" && config::isBuiltInAuthorizer(value)) return "StandardAuthorizer";
   if (key == "remote.log.storage.url" && value.ends_with('/')) value.remove_suffix(1);
   if (key != "super.users") return std::string(value);
   std::set<std::string_view> users;
