@@ -21,16 +21,41 @@ bool hasEntry(const std::string& directory, std::string_view name) {
   return ::access(fmt::format("{}/{}", directory, name).c_str(), F_OK) == 0;
 }
 
+// Kafka's log.dirs with one entry is translated into data.dir.
+bool isDataDirFromLogDirs(const config::BrokerConfig& config, const KafkaKeys& keys) {
+  const std::string source = config.synonyms(*config::find(config::brokerTable(), "data.dir")).front().where;
+  const auto isSource = [&](const char* key) { return keys.contains(key) && keys.at(key).name == source; };
+  return isSource("log.dirs") || isSource("log.dir");
+}
+
+// Without a list of log directories. Existing metadata stays where it is.
+std::vector<config::Given> resolveMetadataDirectory(const config::BrokerConfig& config, const KafkaKeys& keys) {
+  const config::BrokerSettings& settings = config.settings();
+  if (settings.metadataLogDir.empty()) return {};
+  const std::string named = absolutePath(settings.metadataLogDir), data = absolutePath(settings.dataDir);
+  const config::Given home{"data.dir", settings.metadataLogDir, "metadata.log.dir"};
+  const bool isUnreadable = ::access(data.c_str(), F_OK) == 0 && ::access(data.c_str(), X_OK) != 0;
+  if (hasMetadata(data) || isUnreadable) return {};
+  if (!config.isSet("data.dir")) return {home};
+  const bool overlaps = (named + "/").starts_with(data + "/") || data.starts_with(named + "/");
+  if (overlaps) return {};
+  if (!hasEntry(named, "disks") && !isDataDirFromLogDirs(config, keys)) return {};
+  return {{"log.dirs", data, "log.dirs"}, home};
+}
+
+void nameUnusedMetadataDirectory(const config::BrokerSettings& settings, const std::vector<config::Given>& resolved,
+                                 std::vector<std::string>& notices) {
+  const auto moved = std::ranges::find(resolved, "data.dir", &config::Given::name);
+  const std::string home = absolutePath(moved != resolved.end() ? moved->value : settings.dataDir);
+  if (settings.metadataLogDir.empty() || absolutePath(settings.metadataLogDir) == home) return;
+  notices.push_back(fmt::format("metadata.log.dir is not used, because {} {}; set it to that directory",
+                                hasMetadata(home) ? "the node already has its metadata in" : "data.dir is",
+                                quoteShort(home, 500)));
+}
+
 std::vector<config::Given> resolveDisks(const config::BrokerConfig& config) {
   const config::BrokerSettings& settings = config.settings();
   std::vector<config::Given> given;
-  // A server.properties with one entry sets data.dir, also after the node's other disks were drained and removed.
-  const bool hasOneDiskLeft = settings.logDirs.items.empty() && !settings.metadataLogDir.empty() &&
-                              hasEntry(settings.metadataLogDir, "disks") && !hasEntry(settings.dataDir, "metadata");
-  if (hasOneDiskLeft)
-    return {{"log.dirs", absolutePath(settings.dataDir), "log.dirs"},
-            {"data.dir", settings.metadataLogDir, "metadata.log.dir"}};
-  if (settings.logDirs.items.empty()) return given;
   std::vector<std::string> paths;
   for (const std::string& entry : settings.logDirs.items) {
     const std::string path = absolutePath(entry);
@@ -61,13 +86,15 @@ std::vector<config::Given> resolveDisks(const config::BrokerConfig& config) {
 
 bool hasMetadata(const std::string& directory) { return hasEntry(directory, "metadata"); }
 
-std::vector<config::Given> resolveLogDirectories(const config::BrokerConfig& config,
+std::vector<config::Given> resolveLogDirectories(const config::BrokerConfig& config, const KafkaKeys& keys,
                                                  std::vector<std::string>& notices) {
-  std::vector<config::Given> given = resolveDisks(config);
   const config::BrokerSettings& settings = config.settings();
+  std::vector<config::Given> given =
+      settings.logDirs.items.empty() ? resolveMetadataDirectory(config, keys) : resolveDisks(config);
+  nameUnusedMetadataDirectory(settings, given, notices);
   std::vector<std::string> disks, cordoned;
   for (const std::string& entry : settings.logDirs.items) disks.push_back(absolutePath(entry));
-  if (disks.empty()) disks.push_back(absolutePath(settings.dataDir));
+  if (disks.empty()) disks.push_back(absolutePath(given.empty() ? settings.dataDir : given.front().value));
   for (const std::string& entry : settings.cordonedLogDirs.items) {
     cordoned.push_back(entry == "*" ? entry : absolutePath(entry));
     if (const Result<void> known = storage::checkCordon(cordoned.back(), disks); !known)

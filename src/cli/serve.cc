@@ -238,7 +238,7 @@ ServeConfig loadConfig(const Arguments& arguments, const std::string& temporary)
   const KafkaKeys kafkaKeys = kafkaKeysInUse(input);
   loaded.lowered = budgetsWithinLimits(loaded.config);
   input.flags.insert(input.flags.end(), loaded.lowered.begin(), loaded.lowered.end());
-  const std::vector<config::Given> paths = resolveLogDirectories(loaded.config, loaded.notices);
+  const std::vector<config::Given> paths = resolveLogDirectories(loaded.config, kafkaKeys, loaded.notices);
   input.flags.insert(input.flags.end(), paths.begin(), paths.end());
   const std::vector<config::Given> peer = ownPeerAddress(loaded.config, loaded.notices);
   input.flags.insert(input.flags.end(), peer.begin(), peer.end());

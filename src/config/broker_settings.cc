@@ -48,7 +48,8 @@ constexpr Setting kNode[] = {
             "paths may change. Empty: data.dir."},
     {.name = "metadata.log.dir",
      .field = &kField<&B::metadataLogDir>,
-     .doc = "The default of data.dir if log.dirs is set and none of its entries has the metadata."},
+     .doc = "The default of data.dir. A node that already has its metadata in ./mq-data or in log.dirs keeps it there, "
+            "and warns."},
     {.name = "cordoned.log.dirs",
      .field = &kField<&B::cordonedLogDirs>,
      .change = Change::live,

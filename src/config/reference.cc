@@ -99,7 +99,7 @@ name, except one that ends in .toml, is recognized by Kafka's keys. It may also 
 Settings that it does not contain get mq's defaults; for example, auto.create.topics.enable is false.
 
 - process.roles is roles, and broker.id is node.id.
-- One directory in log.dirs or log.dir is data.dir. With several, metadata.log.dir is. mq does not read Kafka's data.
+- metadata.log.dir is data.dir, or else the first directory of log.dirs or log.dir. mq does not read Kafka's data.
 - controller.quorum.voters is controllers. controller.quorum.bootstrap.servers is accepted if it lists only this node.
 - The first listener in controller.listener.names is peer.listen. A node without such a listener uses port 9093 of the
   host that its inter-broker listener advertises, unless peer.listen is set. If a controller or a listener has that
@@ -107,6 +107,8 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 - With voters, a listener without an advertised host advertises that of the node's voter, or else the machine's name.
 - The only voter opens no peer port if it has a secure listener and no certificates for peers.
 - The PLAIN users of a sasl.jaas.config log in at its listener; see [mq-testing(7)](../mq-testing.7.md).
+- With zookeeper.connect, no voters and no data, a node does not start if it seems to be one of several: by a
+  replication factor or min.insync.replicas above 1, an id such as 2, 13 or 1002, or a host such as kafka-2.
 - Keys that have no meaning in mq are ignored and listed once at the start.
 - A controller listener with SSL means peer.tls=require, and its TLS settings apply to peer.listen.
 - A key that configures security or an access policy that mq does not have stops the start. Keys and certificates must
