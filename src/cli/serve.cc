@@ -41,6 +41,7 @@
 #include "runtime/uv/node.h"
 #include "runtime/uv/systemd.h"
 #include "security/tls_ports.h"
+#include "security/tls_trial.h"
 #include "version.h"
 
 extern char** environ;
@@ -258,6 +259,19 @@ ServeConfig loadConfig(const Arguments& arguments, const std::string& temporary)
   return loaded;
 }
 
+// Unusable key files are a mistake in the configuration, and are reported like one. Returns the notices.
+std::vector<std::string> checkKeyFiles(const config::BrokerSettings& settings) {
+  const auto ports = security::TlsPorts::load(settings, *realFileSystem());
+  if (!ports) fail(exitUsage, "{}", ports.failure().message);
+  std::vector<std::string> notices;
+  for (const security::TlsPorts::Entry& entry : ports->entries())
+    if (const std::string why = security::whyKeyIsUnusable(entry.port->context()); !why.empty())
+      notices.push_back(
+          fmt::format("every TLS handshake on {} will fail: {}; put an RSA or EC key that fits the suites into {}",
+                      security::portTitle(entry.name), why, escapeText(entry.inUse.key.origin)));
+  return notices;
+}
+
 LogLevel levelOf(config::LogDetail detail) {
   switch (detail) {
     case config::LogDetail::debug: return LogLevel::debug;
@@ -468,15 +482,14 @@ int runServe(const Arguments& arguments) {
   }
   if (!settings.roles.broker && (command || arguments.has("print-address")))
     fail(exitUsage, "a node without the broker role has no address for clients; add that role");
-  // Unusable key files are a mistake in the configuration, and are reported like one.
-  if (const auto ports = security::TlsPorts::load(settings, *realFileSystem()); !ports)
-    fail(exitUsage, "{}", ports.failure().message);
+  std::vector<std::string> fileNotices = checkKeyFiles(settings);
   if (const auto links = link::checkLinkTables(loaded, *realFileSystem()); !links)
     fail(exitUsage, "{}", links.failure().message);
   const LoadedDeclarations declarations =
       loadStartDeclarations(settings, arguments.has("dev") && settings.controllers.empty() ? 1 : INT32_MAX);
+  std::ranges::copy(declarations.notices, std::back_inserter(fileNotices));
   if (arguments.has("check-config")) {
-    std::ranges::for_each(declarations.notices, complain);
+    std::ranges::for_each(fileNotices, complain);
     fmt::print("the configuration is good\n");
     return exitDone;
   }
@@ -484,7 +497,7 @@ int runServe(const Arguments& arguments) {
   bool isThrownAway = temporary && settings.dataDir == temporary->path();  // --dev keeps a --data-dir
   auto log = stderrLogger(levelOf(settings.logDetail), styleOf(settings.logFormat));
   for (const std::string& notice : start.notices) log->warning("config-notice", "{}", notice);
-  for (const std::string& notice : declarations.notices) log->warning("config-notice", "{}", notice);
+  for (const std::string& notice : fileNotices) log->warning("config-notice", "{}", notice);
   for (const config::Given& given : start.lowered)
     log->info("budget-lowered", "{} is lowered to {} because of {}", given.name, given.value, given.where);
   std::vector<std::string> open;

@@ -66,7 +66,7 @@ what they mean for the commands ([mq-security(7)](../mq-security.7.md)):
 - sasl.mechanism: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512 with sasl.username and sasl.password, or OAUTHBEARER.
 - For OAUTHBEARER, after the prefix sasl.oauthbearer: token, token.file, or token.endpoint.url with client.id,
   client.secret, scope and token.endpoint.ca.location; and extensions.
-- To trust the source: ssl.ca.location (PEM, or PKCS12 with ssl.truststore.password) or ssl.ca.pem; by default the
+- To trust the source: ssl.ca.location (PEM, JKS, or PKCS12 with ssl.truststore.password) or ssl.ca.pem; by default the
   system's CAs. Also ssl.crl.location, ssl.endpoint.identification.algorithm and
   enable.ssl.certificate.verification.
 - For a client certificate: ssl.keystore.location and ssl.keystore.password, or ssl.certificate.location and
@@ -112,7 +112,7 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 - Keys that have no meaning in mq are ignored and listed once at the start.
 - A controller listener with SSL means peer.tls=require, and its TLS settings apply to peer.listen.
 - A key that configures security or an access policy that mq does not have stops the start. Keys and certificates must
-  be PEM or PKCS12. See [mq-security(7)](../mq-security.7.md).
+  be PEM, PKCS12 or JKS. See [mq-security(7)](../mq-security.7.md).
 )page";
 
 // Words in lines that fit `width`.

@@ -261,16 +261,16 @@ constexpr Setting kPortRows[] = {
 constexpr Setting kTlsRows[] = {
     {.name = "ssl.keystore.type",
      .field = kTlsField<&TlsSettings::keystoreType>,
-     .doc = "The content of the keystore tells whether it is PEM or PKCS12. For a true JKS file, the node "
-            "prints the command that converts it."},
+     .doc = "The content of the keystore tells its format."},
     {.name = "ssl.keystore.location",
      .field = kTlsField<&TlsSettings::keystoreLocation>,
-     .doc = "PEM or PKCS12 file with the private key and the certificate chain of this node. It is reloaded when it "
-            "changes."},
+     .doc =
+         "PEM, PKCS12 or JKS file with the private key and the certificate chain of this node. It is reloaded when it "
+         "changes."},
     {.name = "ssl.keystore.password",
      .field = kTlsField<&TlsSettings::keystorePassword>,
      .secret = true,
-     .doc = "Password of a PKCS12 keystore."},
+     .doc = "Password of a PKCS12 or JKS keystore."},
     {.name = "ssl.key.location",
      .field = kTlsField<&TlsSettings::keyLocation>,
      .doc = "File with the private key, if ssl.keystore.location has only the certificates. It is reloaded when it "
@@ -292,12 +292,12 @@ constexpr Setting kTlsRows[] = {
      .doc = "The content of the truststore tells its format."},
     {.name = "ssl.truststore.location",
      .field = kTlsField<&TlsSettings::truststoreLocation>,
-     .doc = "PEM or PKCS12 file with the CAs whose client certificates are accepted. It is reloaded when it "
+     .doc = "PEM, PKCS12 or JKS file with the CAs whose client certificates are accepted. It is reloaded when it "
             "changes."},
     {.name = "ssl.truststore.password",
      .field = kTlsField<&TlsSettings::truststorePassword>,
      .secret = true,
-     .doc = "Password of a PKCS12 truststore."},
+     .doc = "Password of a PKCS12 or JKS truststore."},
     {.name = "ssl.truststore.certificates",
      .field = kTlsField<&TlsSettings::truststoreCertificates>,
      .secret = true,

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/bytes.h"
 #include "base/error.h"
 #include "base/types.h"
 
@@ -25,6 +26,13 @@ template <class T, auto Free>
 using OpenSslOwned = std::unique_ptr<T, OpenSslDeleter<Free>>;
 using Certificate = OpenSslOwned<X509, X509_free>;
 using PrivateKey = OpenSslOwned<EVP_PKEY, EVP_PKEY_free>;
+
+// Null unless the bytes are the DER form of such an object.
+template <class T>
+T* fromDer(T* (*decode)(T**, const unsigned char**, long), std::string_view bytes) {
+  const unsigned char* begin = asBytes(bytes).data();
+  return decode(nullptr, &begin, std::ssize(bytes));
+}
 
 // The reason of the first error in this thread's OpenSSL error queue. Clears the queue.
 std::string takeOpenSslError();

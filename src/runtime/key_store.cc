@@ -13,6 +13,7 @@
 #include "base/escape.h"
 #include "base/text_file.h"
 #include "base/wording.h"
+#include "runtime/jks.h"
 
 namespace mq {
 namespace {
@@ -24,8 +25,14 @@ enum class StorePart : uint8_t { key, chain, authorities };
 struct StoreContent {
   PrivateKey key;
   std::vector<Certificate> certificates;
-  bool isPkcs12 = false;
+  bool hasEntries = false;  // PKCS12 or JKS
 };
+
+Failure missingKey(bool isEncrypted) {
+  return {Error::invalidConfig,
+          isEncrypted ? "has a private key that neither ssl.key.password nor ssl.keystore.password decrypts"
+                      : "contains no private key"};
+}
 
 // Java 8 encrypts certificates with RC2, which only OpenSSL's legacy provider has.
 bool loadLegacyCiphers() {
@@ -65,11 +72,7 @@ class Pkcs12Reader {
                      "is encrypted with a legacy cipher such as RC2, which this OpenSSL lacks; install its legacy "
                      "provider, or export the store again with AES");
     }
-    if (part_ == StorePart::key && content_.key == nullptr) {
-      return Failure(Error::invalidConfig,
-                     hasKey_ ? "has a private key that neither ssl.key.password nor ssl.keystore.password decrypts"
-                             : "contains no private key");
-    }
+    if (part_ == StorePart::key && content_.key == nullptr) return missingKey(hasKey_);
     if (part_ != StorePart::authorities || !hasKey_)
       std::ranges::move(unmarked_, std::back_inserter(content_.certificates));
     if (part_ != StorePart::key && content_.certificates.empty())
@@ -115,25 +118,58 @@ class Pkcs12Reader {
   const char* password_;
   const std::string& keyPassword_;
   const StorePart part_;
-  StoreContent content_{.isPkcs12 = true};
+  StoreContent content_{.hasEntries = true};
   std::vector<Certificate> unmarked_;  // neither a key's own certificate nor marked as trusted
   bool hasKey_ = false;
 };
 
-// Null unless the bytes are the DER form of such an object.
-template <class T>
-T* fromDer(T* (*decode)(T**, const unsigned char**, long), std::string_view bytes) {
-  const unsigned char* begin = asBytes(bytes).data();
-  return decode(nullptr, &begin, std::ssize(bytes));
+// The entries of a JKS store are in no order that its owner chooses, so keys that suit TLS come first, and of those the
+// one that expires last.
+PrivateKey chooseKey(JksStore& jks, const std::string& storePassword, const std::string& keyPassword) {
+  std::multimap<std::tuple<bool, bool, int64_t>, const JksStore::KeyEntry*> ranked;
+  for (const JksStore::KeyEntry& entry : jks.keys) {
+    X509& own = *entry.chain.front();
+    const EVP_PKEY* key = X509_get0_pubkey(&own);
+    ranked.emplace(std::tuple(key == nullptr || EVP_PKEY_is_a(key, "DSA") == 1, X509_self_signed(&own, 0) == 1,
+                              -validityOf(own).until.value()),
+                   &entry);
+  }
+  for (const std::string* password : {&keyPassword, &storePassword})
+    for (const auto& [rank, entry] : ranked)
+      if (PrivateKey key = entry->decrypt(*password)) return key;
+  return nullptr;
+}
+
+Result<StoreContent> decodeJks(const KeyStore& store, StorePart part, const std::string& keyPassword) {
+  Result<JksStore> jks = JksStore::parse(store.bytes);
+  if (!jks) return jks.failure();
+  // As in Java, the certificates can be read without a password.
+  if (!store.password.empty() && !jks->matchesPassword(store.password)) {
+    return failure(Error::invalidConfig, "is a JKS store, and ssl.{}store.password is wrong or the file is damaged",
+                   part == StorePart::authorities ? "trust" : "key");
+  }
+  StoreContent content{.hasEntries = true};
+  if (part == StorePart::key) {
+    content.key = chooseKey(*jks, store.password, keyPassword);
+    if (content.key == nullptr) return missingKey(!jks->keys.empty());
+    return content;
+  }
+  for (JksStore::KeyEntry& entry : jks->keys) {
+    if (part == StorePart::authorities) entry.chain.resize(1);
+    std::ranges::move(entry.chain, std::back_inserter(content.certificates));
+  }
+  std::ranges::move(jks->trusted, std::back_inserter(content.certificates));
+  if (content.certificates.empty()) return failure(Error::invalidConfig, "contains no certificate");
+  return content;
 }
 
 Result<StoreContent> decodeStore(const KeyStore& store, StorePart part, const std::string& keyPassword) {
-  if (const bool isJks = store.bytes.starts_with("\xfe\xed\xfe\xed");
-      isJks || store.bytes.starts_with("\xce\xce\xce\xce")) {
+  if (store.bytes.starts_with(kJksMagic)) return decodeJks(store, part, keyPassword);
+  if (store.bytes.starts_with("\xce\xce\xce\xce")) {
     return failure(Error::invalidConfig,
-                   "is a {0} store, but mq reads PEM and PKCS12; convert it with: keytool -importkeystore -srckeystore "
-                   "{1} -srcstoretype {0} -destkeystore {2} -deststoretype PKCS12",
-                   isJks ? "JKS" : "JCEKS", shellWord(store.origin), shellWord(store.origin + ".p12"));
+                   "is a JCEKS store, but mq reads PEM, PKCS12 and JKS (`keytool -importkeystore -srckeystore {} "
+                   "-srcstoretype JCEKS -destkeystore {} -deststoretype PKCS12` converts it)",
+                   shellWord(store.origin), shellWord(store.origin + ".p12"));
   }
   if (const OpenSslOwned<PKCS12, PKCS12_free> pkcs12{fromDer(d2i_PKCS12, store.bytes)})
     return Pkcs12Reader(store.password, keyPassword, part).read(*pkcs12);
@@ -188,8 +224,8 @@ Result<KeyAndChain> readKeyAndChain(const KeyStore& key, const KeyStore& chain, 
     std::erase_if(left, [&](const Certificate& each) { return X509_cmp(each.get(), &last) == 0; });
     next = std::ranges::find_if(left, [&](const Certificate& each) { return hasIssued(*each, last); });
   }
-  // The rest of a PEM file may be a second path to a root. The rest of a PKCS12 store belongs to other entries.
-  if (!ofChain->isPkcs12) std::ranges::move(left, std::back_inserter(own.chain));
+  // The rest of a PEM file may be a second path to a root. The rest of any other store belongs to other entries.
+  if (!ofChain->hasEntries) std::ranges::move(left, std::back_inserter(own.chain));
   return own;
 }
 

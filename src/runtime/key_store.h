@@ -1,4 +1,4 @@
-// Reads keys and certificates from a KeyStore. The content tells the format: PEM, PKCS12, or one DER certificate.
+// Reads keys and certificates from a KeyStore. The content tells the format: PEM, PKCS12, JKS, or one DER certificate.
 // A failure's message is a sentence that names the store.
 #pragma once
 #include "runtime/certificates.h"
@@ -11,10 +11,10 @@ struct KeyAndChain {
   std::vector<Certificate> chain;  // the key's certificate first
 };
 
-// `key` and `chain` may be the same store. Of several keys, the first is used.
+// `key` and `chain` may be the same store. Of several keys, one is used.
 Result<KeyAndChain> readKeyAndChain(const KeyStore& key, const KeyStore& chain, const std::string& keyPassword);
 
-// At least one. As in Java, the issuers that a PKCS12 store has only for its key are not among them.
+// At least one. As in Java, the issuers that a store has only for its key are not among them.
 Result<std::vector<Certificate>> readAuthorities(const KeyStore& store);
 
 }  // namespace mq

@@ -6,7 +6,7 @@ runtime_lib = static_library('runtime', custom_target(input: files('budget.cc', 
 runtime_dep = declare_dependency(link_with: runtime_lib, dependencies: [base_dep, metrics_dep, kj_dep])
 
 # TLS is apart, so that only its users link OpenSSL.
-tls_lib = static_library('tls', files('certificates.cc', 'key_store.cc', 'tls_context.cc', 'tls_session.cc', 'tls_stream.cc'),
+tls_lib = static_library('tls', files('certificates.cc', 'jks.cc', 'key_store.cc', 'tls_context.cc', 'tls_session.cc', 'tls_stream.cc'),
   include_directories: src_inc, dependencies: [hot_pch_dep, runtime_dep, ssl_dep])
 tls_dep = declare_dependency(link_with: tls_lib, dependencies: [runtime_dep, ssl_dep])
 

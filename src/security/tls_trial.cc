@@ -123,12 +123,7 @@ std::string issuerFlaw(const TlsTrial& trial, const ContextRef& context) {
       leafTitle(context));
 }
 
-std::string suitesFlaw(const TlsTrial& trial, const ContextRef& context) {
-  const std::string why = failedHandshake(context, context, trial.now, /*checksCertificate=*/false);
-  if (why.empty()) return "";
-  return fmt::format("the key of the certificate {} does not work with ssl.cipher.suites ({})", leafTitle(context),
-                     why);
-}
+std::string suitesFlaw(const TlsTrial& trial, const ContextRef& context) { return whyKeyIsUnusable(context); }
 
 // The context in use stands for the nodes whose files have not changed yet.
 std::string peersFlaw(const TlsTrial& trial, const ContextRef& context) {
@@ -146,6 +141,15 @@ std::string peersFlaw(const TlsTrial& trial, const ContextRef& context) {
 }
 
 }  // namespace
+
+std::string whyKeyIsUnusable(const ContextRef& context) {
+  const std::string why =
+      failedHandshake(context, context, context->chain().front().validFrom, /*checksCertificate=*/false);
+  if (why.empty()) return "";
+  const char* type = EVP_PKEY_get0_type_name(X509_get0_pubkey(&leafOf(context)));
+  return fmt::format("the {} key of the certificate {} does not work with ssl.cipher.suites ({})",
+                     type != nullptr ? type : "private", leafTitle(context), why);
+}
 
 std::string whyLockedOut(const TlsTrial& trial) {
   for (const auto flawOf : {datesFlaw, issuerDatesFlaw, authoritiesFlaw, usageFlaw, hostFlaw, chainFlaw, issuerFlaw,

@@ -19,6 +19,9 @@ struct TlsTrial {
 // Why `next` would lock out clients or peers; empty: it would not. It computes handshakes, so it runs in a pool.
 std::string whyLockedOut(const TlsTrial& trial);
 
+// Why no handshake can succeed with the context's key; empty: one can.
+std::string whyKeyIsUnusable(const std::shared_ptr<const TlsContext>& context);
+
 // An authority of `clients` whose certificates `peers` would accept too, through any number of the intermediate
 // authorities that the two contexts have; empty: there is none.
 std::string sharedAuthority(const TlsContext& peers, const TlsContext& clients);

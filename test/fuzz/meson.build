@@ -8,6 +8,7 @@ fuzz_targets = [
   ['cli_format_fuzz', [cli_dep]],
   ['plugin_note_fuzz', [plugin_dep, mq_plugin_dep]],
   ['principal_rules_fuzz', [security_dep]],
+  ['jks_fuzz', [tls_dep]],
   ['sasl_fuzz', [security_dep]],
   ['token_fuzz', [security_dep]],
   ['telemetry_fuzz', [telemetry_dep, record_dep]],
@@ -30,9 +31,10 @@ foreach target : fuzz_targets
   name = target[0]
   fuzz_args = target.length() > 2 ? target[2] : []
   pch = name in ['s3_response_fuzz', 'schema_decoder_fuzz'] ? [] : unoptimized_pch_dep  # plugins have a Failure of their own
+  runs = name == 'jks_fuzz' ? ['--runs', '5000'] : []  # OpenSSL decodes keys slowly
   source = files(name + '.cc')
   test('fuzz ' + name.replace('_fuzz', ''), executable(name + '_smoke', source, link_whole: fuzz_main, cpp_args: fuzz_args + ['-O0'],
-    dependencies: [pch, base_dep, target[1]]), suite: 'fuzz', timeout: 300)
+    dependencies: [pch, base_dep, target[1]]), args: runs, suite: 'fuzz', timeout: 300)
   if get_option('fuzzers')
     executable(name, source, 'libfuzzer_main.cc', dependencies: [base_dep, target[1]],
       cpp_args: fuzz_args + ['-fsanitize=fuzzer'], link_args: '-fsanitize=fuzzer')
