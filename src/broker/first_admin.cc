@@ -32,10 +32,8 @@ FirstAdmin::FirstAdmin(NodeParts& node)
       tasks_(node.first.log(), "first-admin-failed") {
   for (const config::Endpoint& endpoint : node.settings.listeners) {
     const config::ListenerSecurity listener = node.settings.security.listener(endpoint.listenerName());
-    wantsPasswords_ |= node.settings.roles.broker && listener.usesSasl() &&
-                       std::ranges::any_of(listener.sasl.mechanisms, [](config::SaslMechanism mechanism) {
-                         return mechanism != config::SaslMechanism::oauthBearer;
-                       });
+    wantsPasswords_ |=
+        node.settings.roles.broker && listener.usesSasl() && listener.sasl.takes(config::SaslCredential::password);
   }
   // The users of a JAAS setting are the first ones.
   if (!node.options.givenUsers.isEmpty()) wantsPasswords_ = false;

@@ -80,7 +80,7 @@ class LoginsModule final : public Module {
     };
     const auto plugin = node_.options.plugins->authenticator(sasl.plugin);
     if (!plugin) refuse("no loaded plugin of that name checks logins; see: mq plugin list");
-    if (sasl.enables(config::SaslMechanism::oauthBearer) && sasl.jwksUrl.empty() &&
+    if (sasl.takes(config::SaslCredential::token) && sasl.jwksUrl.empty() &&
         !plugin->checks(plugin::Credential::token)) {
       refuse("it does not check tokens, and sasl.oauthbearer.jwks.endpoint.url is not set");
     }

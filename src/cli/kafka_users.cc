@@ -187,10 +187,11 @@ security::GivenUsers usersOfKafkaSettings(const config::StartInput& input, const
   if (lists.isEmpty()) return {};
   security::GivenUsers users;
   for (const config::ListenerSecurity& listener : listeners) {
-    using enum config::SaslMechanism;
-    users.plain[listener.name] =
-        listener.sasl.enables(plain) ? lists.takeForPlain(listener.name, isFileUnread) : Passwords();
-    if (listener.sasl.enables(scramSha256) || listener.sasl.enables(scramSha512)) users.scram = lists.takeForScram();
+    users.plain[listener.name] = listener.sasl.receives(config::SaslCredential::password)
+                                     ? lists.takeForPlain(listener.name, isFileUnread)
+                                     : Passwords();
+    for (const config::SaslMechanism mechanism : listener.sasl.mechanisms)
+      if (security::findScramMechanism(config::nameOf(mechanism)) != nullptr) users.scram = lists.takeForScram();
   }
   std::erase_if(users.scram, [](const auto& entry) { return entry.second.empty(); });
   lists.nameUnused();

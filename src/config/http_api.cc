@@ -26,11 +26,9 @@ ApiLogins apiLoginsOf(const BrokerSettings& settings) {
     // A secret that this listener accepts only together with a certificate is not enough for the API either.
     if (!listener.usesSasl() || (listener.requiresCertificate() && certificates != ClientAuth::required)) continue;
     SaslSettings& sasl = listener.sasl;
-    if (!logins.tokens && sasl.enables(SaslMechanism::oauthBearer)) logins.tokens = listener;
-    const bool hasPlain = sasl.enables(SaslMechanism::plain);
-    const bool hasScram = sasl.enables(SaslMechanism::scramSha256) || sasl.enables(SaslMechanism::scramSha512);
-    if (!hasPlain) sasl.plugin.clear();  // the plugin checks no SCRAM login
-    if (!logins.passwords && (hasPlain || hasScram)) logins.passwords = std::move(listener);
+    if (!logins.tokens && sasl.takes(SaslCredential::token)) logins.tokens = listener;
+    if (!sasl.receives(SaslCredential::password)) sasl.plugin.clear();  // the plugin checks no SCRAM login
+    if (!logins.passwords && sasl.takes(SaslCredential::password)) logins.passwords = std::move(listener);
   }
   logins.acceptsCertificates =
       certificates != ClientAuth::none && (!logins.isRequired() || !logins.certificateListeners.empty());

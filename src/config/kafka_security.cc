@@ -104,9 +104,8 @@ std::vector<ListenerSecurity> clientListenersOf(const BrokerSettings& settings) 
 bool isSecureListener(const ListenerSecurity& listener) { return listener.protocol != SecurityProtocol::plaintext; }
 
 bool isJaasKeyOf(std::string_view key, std::string_view listener) {
-  using enum SaslMechanism;
-  return std::ranges::any_of(std::array{plain, scramSha256, scramSha512, oauthBearer}, [&](SaslMechanism mechanism) {
-    return isSameListener(key, fmt::format("{}{}.{}.sasl.jaas.config", kListenerPrefix, listener, nameOf(mechanism)));
+  return std::ranges::any_of(kSaslMechanisms, [&](const MechanismRow& mechanism) {
+    return isSameListener(key, fmt::format("{}{}.{}.sasl.jaas.config", kListenerPrefix, listener, mechanism.name));
   });
 }
 

@@ -98,7 +98,7 @@ class SecurityChecks {
 
   void checkSasl(std::string_view why, const SaslSettings& sasl) {
     if (sasl.mechanisms.empty()) refuse("{}, but sasl.enabled.mechanisms is empty", why);
-    if (!sasl.enables(SaslMechanism::oauthBearer) || (sasl.jwksUrl.empty() && !sasl.plugin.empty())) return;
+    if (!sasl.takes(SaslCredential::token) || (sasl.jwksUrl.empty() && !sasl.plugin.empty())) return;
     for (auto [isMissing, name] :
          {std::pair{sasl.jwksUrl.empty(), "jwks.endpoint.url"},
           {sasl.checksIssuer() && sasl.expectedIssuer.empty(), "expected.issuer"},

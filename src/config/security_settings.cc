@@ -28,7 +28,13 @@ struct Names<TlsVersion> {
 };
 template <>
 struct Names<SaslMechanism> {
-  static constexpr std::array<std::string_view, 4> names = {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER"};
+  static constexpr auto names = [] {
+    std::array<std::string_view, std::size(kSaslMechanisms)> all;
+    std::ranges::transform(kSaslMechanisms, all.begin(), &MechanismRow::name);
+    return all;
+  }();
+  static_assert(std::ranges::all_of(kSaslMechanisms,
+                                    [](const MechanismRow& row) { return &mechanismRow(row.id) == &row; }));
 };
 template <>
 struct Names<PeerTls> {
@@ -449,8 +455,16 @@ std::span<const Setting> accessRows() { return kAccessRows; }
 std::string_view nameOf(SecurityProtocol protocol) {
   return Names<SecurityProtocol>::names[static_cast<size_t>(protocol)];
 }
-std::string_view nameOf(SaslMechanism mechanism) { return Names<SaslMechanism>::names[static_cast<size_t>(mechanism)]; }
 std::string_view nameOf(PeerTls step) { return Names<PeerTls>::names[static_cast<size_t>(step)]; }
+
+std::string listMechanisms(std::optional<SaslCredential> credential, std::string_view MechanismRow::* column) {
+  std::vector<std::string_view> words;
+  for (const MechanismRow& row : kSaslMechanisms)
+    if (credential.value_or(row.credential) == row.credential && std::ranges::count(words, row.*column) == 0)
+      words.push_back(row.*column);
+  return fmt::format("{}{}{}", fmt::join(words.begin(), words.end() - 1, ", "), words.size() > 1 ? " or " : "",
+                     words.back());
+}
 
 std::optional<SecurityProtocol> protocolNamed(std::string_view name) {
   SecurityProtocol protocol{};
@@ -486,10 +500,12 @@ std::optional<PrefixedName> splitPrefix(std::string_view name) {
       if ((prefix == kPeerPrefix || prefix == kHttpPrefix) && row.name.starts_with("ssl."))
         return PrefixedName{&row, std::move(prefix), ""};
       // Kafka's files name the mechanism too: listener.name.NAME.oauthbearer.sasl.oauthbearer.expected.issuer.
-      constexpr std::string_view kMechanism = "oauthbearer.";
-      if (row.name.contains(kMechanism) && prefix.ends_with(".oauthbearer.") &&
-          prefix.size() > kListenerPrefix.size() + kMechanism.size())
-        prefix.resize(prefix.size() - kMechanism.size());
+      for (const MechanismRow& mechanism : kSaslMechanisms) {
+        const std::string part = fmt::format(".{}.", lowerCase(mechanism.name));
+        if (!mechanism.settingsPrefix.empty() && row.name.starts_with(mechanism.settingsPrefix) &&
+            prefix.ends_with(part) && prefix.size() > kListenerPrefix.size() + part.size())
+          prefix.resize(prefix.size() - part.size() + 1);
+      }
       if (prefix.starts_with(kListenerPrefix) && prefix.ends_with('.') && prefix.size() > kListenerPrefix.size() + 1)
         return PrefixedName{&row, prefix,
                             prefix.substr(kListenerPrefix.size(), prefix.size() - kListenerPrefix.size() - 1)};
@@ -510,6 +526,16 @@ std::optional<std::string> prefixedNameOfVariable(std::string_view variable) {
 
 bool SaslSettings::enables(SaslMechanism mechanism) const {
   return std::ranges::find(mechanisms, mechanism) != mechanisms.end();
+}
+
+bool SaslSettings::takes(SaslCredential credential) const {
+  return std::ranges::any_of(mechanisms, [&](SaslMechanism id) { return mechanismRow(id).credential == credential; });
+}
+
+bool SaslSettings::receives(SaslCredential credential) const {
+  return std::ranges::any_of(mechanisms, [&](SaslMechanism id) {
+    return mechanismRow(id).credential == credential && mechanismRow(id).sendsCredential;
+  });
 }
 
 int64_t SaslSettings::reauthMsOf(SaslMechanism mechanism) const {

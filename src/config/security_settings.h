@@ -6,10 +6,12 @@
 #include <cstdint>
 #include <limits>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "config/sasl_mechanisms.h"
 #include "config/setting.h"
 
 namespace mq::config {
@@ -18,7 +20,6 @@ enum class SecurityProtocol : uint8_t { plaintext, ssl, saslPlaintext, saslSsl }
 enum class ClientAuth : uint8_t { none, requested, required };
 enum class StoreType : uint8_t { pem, pkcs12, jks };
 enum class TlsVersion : uint8_t { tls12, tls13 };
-enum class SaslMechanism : uint8_t { plain, scramSha256, scramSha512, oauthBearer };
 // The steps from a plaintext peer port to mutual TLS. Nodes on neighbouring steps can talk to each other.
 enum class PeerTls : uint8_t {
   off,
@@ -27,8 +28,10 @@ enum class PeerTls : uint8_t {
   require,  // TLS only
 };
 std::string_view nameOf(SecurityProtocol protocol);  // "SASL_SSL"
-std::string_view nameOf(SaslMechanism mechanism);    // "SCRAM-SHA-256"
 std::string_view nameOf(PeerTls step);
+// For messages, as "A, B or C": a column of all mechanisms, or of those that take the credential.
+std::string listMechanisms(std::optional<SaslCredential> credential = {},
+                           std::string_view MechanismRow::* column = &MechanismRow::name);
 
 // Whether authorizer.class.name names one of Kafka's own authorizers, which all have the same rules.
 bool isBuiltInAuthorizer(std::string_view name);
@@ -92,6 +95,8 @@ struct SaslSettings {
   int32_t clockSkewSeconds = 30;
 
   bool enables(SaslMechanism mechanism) const;
+  bool takes(SaslCredential credential) const;
+  bool receives(SaslCredential credential) const;  // by a mechanism that sends the credential itself
   int64_t reauthMsOf(SaslMechanism mechanism) const;
   bool checksIssuer() const { return !expectedIssuer.empty() || !allowsAnyIssuer; }
   bool checksAudience() const { return !expectedAudience.items.empty() || !allowsAnyAudience; }

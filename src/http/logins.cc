@@ -71,10 +71,10 @@ Co<security::Verdict> verify(admin::Context& context, const Claim& claim, const 
 // HTTP names no mechanism, so a password gets the shortest lifetime of those that take one.
 std::optional<Duration> lifetimeOf(const security::Identity& identity, const Claim& claim, WallMs now) {
   const config::SaslSettings& sasl = claim.listener->sasl;
+  const auto credential = claim.user ? config::SaslCredential::password : config::SaslCredential::token;
   int64_t ms = INT64_MAX;
   for (const config::SaslMechanism mechanism : sasl.mechanisms) {
-    const bool takesPassword = mechanism != config::SaslMechanism::oauthBearer;
-    if (takesPassword == claim.user.has_value() && sasl.reauthMsOf(mechanism) > 0)
+    if (config::mechanismRow(mechanism).credential == credential && sasl.reauthMsOf(mechanism) > 0)
       ms = std::min(ms, sasl.reauthMsOf(mechanism));
   }
   if (identity.expires != kNoTimestamp) ms = std::min(ms, saturatingSub(identity.expires.value(), now.value()));

@@ -131,7 +131,9 @@ Login::Reply Login::succeed(const security::Identity& identity, std::string mess
   hasLoggedIn_ = true;
   exchange_.reset();
   server_.metrics().logins.add();
-  return {.text = std::move(message), .lifetime = lifetime};
+  return {.text = std::move(message),
+          .lifetime = lifetime,
+          .isOmittedIfBare = !config::mechanismRow(*mechanism_).endsWithReply};
 }
 
 }  // namespace mq::kafka

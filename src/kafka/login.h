@@ -44,6 +44,7 @@ class Login {
     std::string text;         // the next SASL message, or the error's message
     Duration lifetime{0};     // of a successful login; 0: it does not expire
     bool isWithheld = false;  // the connection closes without a response, which makes a client retry
+    bool isOmittedIfBare = false;
   };
   Co<Reply> authenticate(std::string message);
 

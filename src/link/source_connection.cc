@@ -128,7 +128,7 @@ Co<Result<void>> SourceConnection::logIn() {
                               ? "the listener has no SASL"
                               : fmt::format("the listener offers only {}", fmt::join(offer.mechanisms, ", ")));
   }
-  for (std::optional<std::string> message = client->first(); message;) {
+  for (std::optional<std::string> message = client->first; message;) {
     const Instant sent = shard_.now();
     const wire::SaslAuthenticateRequest request{.authBytes = asBytes(*message)};
     wire::SaslAuthenticateResponse response;

@@ -43,19 +43,25 @@ Result<void> readSourceLogin(const PropertyMap& table, SourceSettings& into) {
   into.mechanism = propertyValue(table, "sasl.mechanism");
   into.user = propertyValue(table, "sasl.username");
   into.password = propertyValue(table, "sasl.password");
-  if (into.mechanism == "OAUTHBEARER") {
-    if (security::namesToken(into.token) && into.user.empty() && into.password.empty())
-      return security::checkTokenProperties(into.token);
-    return failure(Error::invalidConfig,
-                   "OAUTHBEARER needs sasl.oauthbearer.token.file or sasl.oauthbearer.token.endpoint.url, and no user");
+  const config::MechanismRow* mechanism = config::findMechanism(into.mechanism);
+  if (mechanism == nullptr) return failure(Error::invalidConfig, "sasl.mechanism must be {}", config::listMechanisms());
+  for (const config::MechanismRow& other : config::kSaslMechanisms)
+    for (const auto& [key, value] : table)
+      if (&other != mechanism && !other.settingsPrefix.empty() && key.starts_with(other.settingsPrefix))
+        return failure(Error::invalidConfig, "{} needs sasl.mechanism={}", key, other.name);
+  const bool hasNoUser = into.user.empty() && into.password.empty();
+  std::string_view needed;
+  switch (mechanism->credential) {
+    case config::SaslCredential::password:
+      if (!into.user.empty() && !into.password.empty()) return {};
+      needed = "sasl.username and sasl.password";
+      break;
+    case config::SaslCredential::token:
+      if (security::namesToken(into.token) && hasNoUser) return security::checkTokenProperties(into.token);
+      needed = "sasl.oauthbearer.token.file or sasl.oauthbearer.token.endpoint.url, and no user";
+      break;
   }
-  if (!security::isPasswordMechanism(into.mechanism))
-    return failure(Error::invalidConfig, "sasl.mechanism must be PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER");
-  if (!into.token.empty())
-    return failure(Error::invalidConfig, "{} needs sasl.mechanism=OAUTHBEARER", into.token.begin()->first);
-  if (into.user.empty() || into.password.empty())
-    return failure(Error::invalidConfig, "{} needs sasl.username and sasl.password", into.mechanism);
-  return {};
+  return failure(Error::invalidConfig, "{} needs {}", into.mechanism, needed);
 }
 
 Result<void> readSourceTable(const PropertyMap& table, SourceSettings& into) {
@@ -109,12 +115,16 @@ Result<security::ClientTls> SourceSettings::loadTls(FileSystem& files) const try
 }
 
 Result<security::SaslClient> SourceSettings::beginLogin(FileSystem& files) const try {
-  if (token.empty()) return security::SaslClient(mechanism, user, password);
-  const Result<std::string> obtained = security::obtainToken(token, [&](const std::string& path) {
-    return decodeTextFile(files.readFile(path, security::kTokenFileBytesMax)).value_or("");  // refused as no token
-  });
-  if (!obtained) return obtained.failure();
-  return security::SaslClient(*obtained, *security::tokenExtensions(token));
+  security::ClientCredentials credentials{.user = user, .password = password};
+  if (!token.empty()) {
+    const Result<std::string> obtained = security::obtainToken(token, [&](const std::string& path) {
+      return decodeTextFile(files.readFile(path, security::kTokenFileBytesMax)).value_or("");  // refused as no token
+    });
+    if (!obtained) return obtained.failure();
+    credentials.token = *obtained;
+    credentials.extensions = *security::tokenExtensions(token);
+  }
+  return security::SaslClient::begin(config::findMechanism(mechanism)->id, credentials);
 } catch (const kj::Exception& unreadable) {
   return Failure(Error::invalidConfig, describe(unreadable));
 }

@@ -192,11 +192,11 @@ class JavaTranslation {
         R"(expected MODULE required username="NAME" password="SECRET"; end continued lines with a backslash)";
     const std::optional<JaasLogin> login = parseJaasSetting(jaas);
     if (!login) refuse(kExpected);
-    const std::string& module = login->module;
-    if (!RE2::PartialMatch(module, "(Plain|Scram|OAuthBearer)LoginModule$"))
-      refuse("only PlainLoginModule, ScramLoginModule and OAuthBearerLoginModule are supported");
+    const config::MechanismRow* mechanism = config::findLoginModule(login->module);
+    if (mechanism == nullptr)
+      refuse("the module must be " + config::listMechanisms({}, &config::MechanismRow::loginModule));
     using Names = std::map<std::string, std::string>;
-    const bool isBearer = module.ends_with("OAuthBearerLoginModule");
+    const bool isBearer = mechanism->credential == config::SaslCredential::token;
     const Names properties = isBearer ? Names{{"clientId", "sasl.oauthbearer.client.id"},
                                               {"clientSecret", "sasl.oauthbearer.client.secret"},
                                               {"scope", "sasl.oauthbearer.scope"}}

@@ -55,13 +55,8 @@ struct TlsRefusal : CommandError {
 
 Connection::Connection(std::string address, const ClientOptions& options)
     : address_(std::move(address)), options_(options) {
-  if (const Security& security = options.security;
-      security.logsIn() && !security.usesPassword() && !security.usesToken()) {
-    failSecurity(exitUsage, "{}; nothing was sent",
-                 security.mechanism == "OAUTHBEARER"
-                     ? fmt::format("the token is missing (set sasl.oauthbearer.token.file or {})", kTokenVariable)
-                     : "this command does not support sasl.mechanism=" + security.mechanism);
-  }
+  if (const std::string why = options.security.whyNoLogin(); !why.empty())
+    failSecurity(exitUsage, "{}; nothing was sent", why);
   open();
   if (options.security.logsIn()) logIn();
 }
@@ -325,10 +320,11 @@ void Connection::logIn() {
     failSecurity(exitDenied, "{} refused the login{}: {}", address_,
                  security.user.empty() ? "" : fmt::format(" of '{}'", security.user), describeError(error, why));
   };
-  using security::SaslClient;
-  SaslClient client = security.usesToken()
-                          ? SaslClient(security.token.token(), security.token.extensions())
-                          : SaslClient(security.mechanism, security.user, security.password.value_or(""));
+  security::ClientCredentials credentials{.user = security.user, .password = security.password.value_or("")};
+  if (security.takes(config::SaslCredential::token)) {
+    credentials.token = security.token.token();
+    credentials.extensions = security.token.extensions();
+  }
   wire::SaslHandshakeResponse offer{.errorCode = Error::illegalSaslState};
   if (versions_.contains(Handshake::kApiKey)) offer = call(Handshake{.mechanism = security.mechanism}, 1);
   if (offer.errorCode != Error::none)
@@ -336,13 +332,15 @@ void Connection::logIn() {
                                 ? "this listener does not support SASL"
                                 : fmt::format("it supports only {}", fmt::join(offer.mechanisms, ", ")));
 
+  const auto client = security::SaslClient::begin(config::findMechanism(security.mechanism)->id, credentials);
+  if (!client) failSecurity(exitDenied, "{}: the login failed: {}", address_, client.failure().message);
   using Authenticate = wire::SaslAuthenticateRequest;
   const auto served = versions_.find(Authenticate::kApiKey);
   const int16_t version = served != versions_.end() && served->second.contains(1) ? 1 : 0;
-  for (std::optional<std::string> message = client.first(); message;) {
+  for (std::optional<std::string> message = client->first; message;) {
     const auto reply = call(Authenticate{.authBytes = asBytes(*message)}, version);
     if (reply.errorCode != Error::none) refuse(reply.errorCode, reply.errorMessage);
-    auto next = client.next(asText(reply.authBytes));
+    auto next = client->next(asText(reply.authBytes));
     if (!next) failSecurity(exitDenied, "{}: the login failed: {}", address_, next.failure().message);
     message = std::move(*next);
     if (message || reply.sessionLifetimeMs <= 0) continue;

@@ -50,8 +50,8 @@ void refreshToken(rd_kafka_t* handle, const char* config, void*) try {
 bool suppliesToken(rd_kafka_conf_t* conf) {
   const std::string config = propertyOf(conf, kTokenConfig).value_or("");
   const TokenSource source = TokenSource::parse(config);
-  if (propertyOf(conf, "sasl.mechanisms") != "OAUTHBEARER" || !source.isGiven() ||
-      (!config.empty() && source.properties.empty()))
+  if (!config::mechanismTakes(propertyOf(conf, "sasl.mechanisms").value_or(""), config::SaslCredential::token) ||
+      !source.isGiven() || (!config.empty() && source.properties.empty()))
     return false;
   source.check();
   rd_kafka_conf_set_oauthbearer_token_refresh_cb(conf, refreshToken);

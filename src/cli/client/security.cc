@@ -14,6 +14,7 @@
 #include "cli/profiles.h"
 #include "cli/secrets.h"
 #include "cli/small_files.h"
+#include "config/security_settings.h"
 
 namespace mq::cli {
 
@@ -29,8 +30,16 @@ void Security::take(std::string_view key, std::string_view value) {
   if (key.starts_with("ssl.") || key == kVerifyProperty) tls.insert_or_assign(std::string(key), value);
 }
 
+std::string Security::whyNoLogin() const {
+  if (!logsIn()) return "";
+  if (config::findMechanism(mechanism) == nullptr) return "this command does not support sasl.mechanism=" + mechanism;
+  if (takes(config::SaslCredential::token) && !token.isGiven())
+    return fmt::format("the token is missing (set sasl.oauthbearer.token.file or {})", kTokenVariable);
+  return "";
+}
+
 bool Security::needsLibrary() const {
-  return (usesTls() && !libraryOnlyTlsProperty(*this).empty()) || (logsIn() && !usesPassword() && !usesToken());
+  return (usesTls() && !libraryOnlyTlsProperty(*this).empty()) || !whyNoLogin().empty();
 }
 
 bool isSecurityProperty(std::string_view text) {
@@ -66,14 +75,14 @@ void settleSecurity(Arguments& arguments, bool mayAsk) {
       refuseSecurityProperty(
           fmt::format("{} has no effect with security.protocol={}", keyValue(text, "-X").first, security.protocol));
   }
-  if (!security.token.properties.empty() && security.mechanism != "OAUTHBEARER")
+  if (!security.token.properties.empty() && !security.takes(config::SaslCredential::token))
     refuseSecurityProperty(
         fmt::format("{} needs sasl.mechanism=OAUTHBEARER", security.token.properties.begin()->first));
   security.token.check();
   if (!security.usesPassword()) {
     if (security.password || !security.user.empty())
-      refuseSecurityProperty(
-          "sasl.username and sasl.password need sasl.mechanism PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512");
+      refuseSecurityProperty("sasl.username and sasl.password need sasl.mechanism " +
+                             config::listMechanisms(config::SaslCredential::password));
     return;
   }
   if (const char* path = std::getenv("MQ_LOGIN_FILE"); path != nullptr && security.user.empty() && !security.password) {

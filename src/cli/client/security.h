@@ -7,6 +7,7 @@
 
 #include "cli/client/token_source.h"
 #include "cli/command.h"
+#include "config/sasl_mechanisms.h"
 
 namespace mq::cli {
 
@@ -24,9 +25,10 @@ struct Security {
   void take(std::string_view key, std::string_view value);  // any property; others change nothing
   bool logsIn() const { return protocol.starts_with("sasl_"); }
   bool usesTls() const { return protocol.ends_with("ssl"); }
-  bool usesPassword() const { return security::isPasswordMechanism(mechanism); }
-  bool usesToken() const { return mechanism == "OAUTHBEARER" && token.isGiven(); }
-  bool needsLibrary() const;  // the thin client cannot honor some property
+  bool takes(config::SaslCredential credential) const { return config::mechanismTakes(mechanism, credential); }
+  bool usesPassword() const { return takes(config::SaslCredential::password); }
+  std::string whyNoLogin() const;  // what keeps the thin client from logging in; empty: nothing
+  bool needsLibrary() const;       // the thin client cannot honor some property
   bool operator==(const Security&) const = default;
 };
 

@@ -49,7 +49,7 @@ kj::Promise<Response> saslAuthenticate(Request& request, wire::SaslAuthenticateR
 kj::Promise<Response> bareSaslMessage(Request& request) {
   return loginStep(request, request.frame.bytes).then([](Login::Reply&& reply) {
     Response response;
-    if (reply.isWithheld || reply.error != Error::none) return response;
+    if (reply.isWithheld || reply.isOmittedIfBare || reply.error != Error::none) return response;
     ByteWriter writer(response.bytes);
     writer.int32(static_cast<int32_t>(reply.text.size()));
     writer.text(reply.text);

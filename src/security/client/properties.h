@@ -19,8 +19,4 @@ inline std::string propertyValue(const PropertyMap& properties, std::string_view
   return found == properties.end() ? "" : found->second;
 }
 
-inline bool isPasswordMechanism(std::string_view name) {
-  return name == "PLAIN" || name == "SCRAM-SHA-256" || name == "SCRAM-SHA-512";
-}
-
 }  // namespace mq::security

@@ -1,27 +1,52 @@
 #include "security/client/sasl_client.h"
 
-namespace mq::security {
+#include <memory>
+#include <utility>
 
-SaslClient::SaslClient(std::string_view mechanism, const std::string& user, const std::string& password) {
-  const ScramMechanism* scram = findScramMechanism(mechanism);
-  first_ = scram != nullptr ? scram_.emplace(scram->digest, user, password).first() : plainMessage(user, password);
+namespace mq::security {
+namespace {
+
+using Answer = SaslClient::Answer;
+
+SaslClient plainClient(const ClientCredentials& credentials) {
+  return {plainMessage(credentials.user, credentials.password),
+          [](std::string_view) -> Result<Answer> { return Answer(); }};
 }
 
-Result<std::optional<std::string>> SaslClient::next(std::string_view message) {
-  using Answer = std::optional<std::string>;
-  const bool isFirst = !std::exchange(hasAnswered_, true);
-  if (scram_ && isFirst) {
-    auto answer = scram_->answer(message);
-    if (!answer) return answer.failure();
-    return Answer(std::move(*answer));
-  }
-  if (scram_ && !scram_->trusts(message)) {
+SaslClient scramClient(Digest digest, const ClientCredentials& credentials) {
+  const auto scram = std::make_shared<ScramClient>(digest, credentials.user, credentials.password);
+  auto next = [scram, hasAnswered = false](std::string_view message) mutable -> Result<Answer> {
+    if (!std::exchange(hasAnswered, true)) {
+      auto answer = scram->answer(message);
+      if (!answer) return answer.failure();
+      return Answer(std::move(*answer));
+    }
+    if (scram->trusts(message)) return Answer();
     return failure(Error::saslAuthenticationFailed,
                    "the broker's SCRAM signature is wrong, so it does not know this user");
+  };
+  return {scram->first(), std::move(next)};
+}
+
+// Any message of the broker is an error. It fails the login after that is acknowledged.
+SaslClient bearerClient(const ClientCredentials& credentials) {
+  auto next = [hasAnswered = false](std::string_view message) mutable -> Result<Answer> {
+    if (std::exchange(hasAnswered, true)) return failure(Error::saslAuthenticationFailed, "the token was rejected");
+    return message.empty() ? Answer() : Answer(kBearerAcknowledgement);
+  };
+  return {bearerMessage(credentials.token, credentials.extensions), next};
+}
+
+}  // namespace
+
+Result<SaslClient> SaslClient::begin(config::SaslMechanism mechanism, const ClientCredentials& credentials) {
+  switch (mechanism) {
+    case config::SaslMechanism::plain: return plainClient(credentials);
+    case config::SaslMechanism::scramSha256: return scramClient(Digest::sha256, credentials);
+    case config::SaslMechanism::scramSha512: return scramClient(Digest::sha512, credentials);
+    case config::SaslMechanism::oauthBearer: return bearerClient(credentials);
   }
-  if (isBearer_ && !isFirst) return failure(Error::saslAuthenticationFailed, "the token was rejected");
-  // With OAUTHBEARER any message is an error. The broker fails the login after it is acknowledged.
-  return isBearer_ && !message.empty() ? Answer(kBearerAcknowledgement) : Answer();
+  std::unreachable();
 }
 
 }  // namespace mq::security

@@ -1,28 +1,31 @@
-// SaslClient: a client's side of one login by PLAIN, SCRAM or OAUTHBEARER.
+// SaslClient: a client's side of one login, by any mechanism.
 #pragma once
+#include <functional>
 #include <optional>
 #include <string>
 
+#include "config/sasl_mechanisms.h"
+#include "security/client/properties.h"
 #include "security/login/sasl_messages.h"
 #include "security/login/scram.h"
 
 namespace mq::security {
 
-class SaslClient {
- public:
-  SaslClient(std::string_view mechanism, const std::string& user, const std::string& password);
-  SaslClient(const std::string& token, const BearerExtensions& extensions)
-      : first_(bearerMessage(token, extensions)), isBearer_(true) {}
+// Each mechanism reads its own part.
+struct ClientCredentials {
+  std::string user, password;
+  std::string token = {};
+  BearerExtensions extensions = {};
+};
 
-  const std::string& first() const { return first_; }
+struct SaslClient {
+  using Answer = std::optional<std::string>;
+
+  static Result<SaslClient> begin(config::SaslMechanism mechanism, const ClientCredentials& credentials);
+
+  std::string first;
   // The answer to the server's message; nothing when the login is complete. Fails if the server cannot be trusted.
-  Result<std::optional<std::string>> next(std::string_view message);
-
- private:
-  std::string first_;
-  std::optional<ScramClient> scram_;
-  bool isBearer_ = false;
-  bool hasAnswered_ = false;
+  std::function<Result<Answer>(std::string_view message)> next;
 };
 
 }  // namespace mq::security

@@ -33,7 +33,7 @@ CredentialChecker::CredentialChecker(Shard& home, Options options, metrics::Shar
 CredentialChecker::~CredentialChecker() noexcept(false) { stop(); }
 
 void CredentialChecker::prepare(const config::SaslSettings& settings) {
-  if (settings.enables(config::SaslMechanism::oauthBearer) && !settings.jwksUrl.empty()) jwksOf(settings);
+  if (settings.takes(config::SaslCredential::token) && !settings.jwksUrl.empty()) jwksOf(settings);
 }
 
 void CredentialChecker::stop() {

@@ -22,16 +22,12 @@ std::string bearerError(std::string reason) {
 }  // namespace
 
 Co<SaslExchange::Step> SaslExchange::step(std::string message) {
-  const bool isBearer = mechanism_ == config::SaslMechanism::oauthBearer;
   Step step;
-  if (isBearer) {
-    step = co_await bearer(message);
-  } else if (mechanism_ == config::SaslMechanism::plain) {
-    step = co_await plain(message);
-  } else if (!scram_) {
-    step = co_await beginScram(message);
-  } else {
-    step = finishScram(message);
+  switch (mechanism_) {
+    case config::SaslMechanism::plain: step = co_await plain(message); break;
+    case config::SaslMechanism::scramSha256:
+    case config::SaslMechanism::scramSha512: step = co_await scram(message); break;
+    case config::SaslMechanism::oauthBearer: step = co_await bearer(message); break;
   }
   if (!step.verdict) co_return step;
 
@@ -39,7 +35,8 @@ Co<SaslExchange::Step> SaslExchange::step(std::string message) {
     claimedUser_ = (*step.verdict)->user;
     step = refusedStep(fmt::format("a user cannot act as {}", quoteShort(authorizationId_)));
   }
-  if (isBearer && !*step.verdict) step.reply = bearerError(step.verdict->error().reason);
+  if (mechanism_ == config::SaslMechanism::oauthBearer && !*step.verdict)
+    step.reply = bearerError(step.verdict->error().reason);
   co_return step;
 }
 
@@ -59,7 +56,8 @@ Co<SaslExchange::Step> SaslExchange::bearer(std::string_view message) {
   co_return Step{.verdict = co_await checker_.checkToken(shard_, origin_, std::move(bearer->token), authorizationId_)};
 }
 
-Co<SaslExchange::Step> SaslExchange::beginScram(std::string_view message) {
+Co<SaslExchange::Step> SaslExchange::scram(std::string_view message) {
+  if (scram_) co_return finishScram(message);
   const ScramMechanism mechanism = *findScramMechanism(config::nameOf(mechanism_));
   auto server = ScramServer::begin(mechanism.digest, message);
   if (!server) co_return refusedStep(server.failure().message);

@@ -25,7 +25,7 @@ class SaslExchange {
  private:
   Co<Step> plain(std::string_view message);
   Co<Step> bearer(std::string_view message);
-  Co<Step> beginScram(std::string_view message);
+  Co<Step> scram(std::string_view message);
   Step finishScram(std::string_view message);
 
   Shard& shard_;
