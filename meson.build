@@ -86,6 +86,7 @@ cli11_dep = dependency('CLI11')
 ssl_dep = dependency('openssl')
 cjose_dep = [dependency('cjose'), dependency('jansson')]
 curl_dep = dependency('libcurl')  # loaded when needed
+cpp.has_header('gssapi/gssapi_ext.h', required: true)  # MIT Kerberos, loaded when needed
 mq_plugin_dep = subproject('mq-plugin').get_variable('mq_plugin_dep')
 plugin_install_dir = subproject('mq-plugin').get_variable('plugin_dir')
 

@@ -1,6 +1,7 @@
 #include "cli/jaas.h"
 
 #include <re2/re2.h>
+#include <unistd.h>
 
 namespace mq::cli {
 namespace {
@@ -62,6 +63,20 @@ class JaasScanner {
 };
 
 }  // namespace
+
+std::string JaasLogin::option(std::string_view name) const {
+  for (auto each = options.rbegin(); each != options.rend(); ++each)
+    if (each->first == name) return each->second;
+  return "";
+}
+
+std::string JaasLogin::keytab() const {
+  const auto is = [&](std::string_view name, const char* value) { return RE2::FullMatch(option(name), value); };
+  std::string path = is("useKeyTab", "(?i)false") ? "" : option("keyTab");
+  RE2::Replace(&path, "(?i)^file:", "");
+  const bool isUsable = is("useKeyTab", "(?i)true") && ::access(path.c_str(), R_OK) == 0;
+  return is("useTicketCache", "(?i)true") && !isUsable ? "" : path;
+}
 
 std::optional<JaasLogin> parseJaasSetting(std::string_view text) {
   JaasScanner scanner(text);

@@ -13,6 +13,9 @@ struct JaasLogin {
   std::string section;  // of a file
   std::string module;
   std::vector<std::pair<std::string, std::string>> options = {};
+
+  std::string option(std::string_view name) const;  // the last one of that name; empty: there is none
+  std::string keytab() const;                       // the path that a Krb5LoginModule reads, or empty
 };
 
 // The value of sasl.jaas.config, or a file of sections with such values. None: the text is not JAAS.

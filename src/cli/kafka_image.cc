@@ -40,6 +40,14 @@ void replaceCredentialsVariable(std::string& name, std::string& value) {
   value = readTextFile(path);
 }
 
+// Removes -DPROPERTY=PATH from Java's options, and returns the path.
+std::string takeJavaPath(std::string& options, const std::string& property) {
+  const RE2 option(R"(["']?-D)" + RE2::QuoteMeta(property) + R"re(=+["']?(?:file:)?([^\s"']+)["']?)re", RE2::Latin1);
+  std::string path;
+  if (RE2::PartialMatch(options, option, &path)) RE2::Replace(&options, option, "");
+  return path;
+}
+
 bool isAddressOfThisHost(const std::string& host) {
   const addrinfo hints{.ai_socktype = SOCK_STREAM};
   addrinfo* found = nullptr;
@@ -87,15 +95,15 @@ void nameUnreadProperties(const std::string& path, const std::string& configFile
 }  // namespace
 
 std::string completeKafkaInput(config::StartInput& input) {
-  static const RE2 jaasOption(R"re(["']?-Djava\.security\.auth\.login\.config=+["']?(?:file:)?([^\s"']+)["']?)re",
-                              RE2::Latin1);
   std::string jaasFile;
   input.environment.emplace_back(config::kHostNameVariable, nameOfThisHost());
   if (!input.usesKafkaEnvironment) return jaasFile;
   for (auto& [name, value] : input.environment) {
     replaceCredentialsVariable(name, value);
-    if (name != "KAFKA_OPTS" || !RE2::PartialMatch(value, jaasOption, &jaasFile)) continue;
-    RE2::Replace(&value, jaasOption, "");
+    if (name != "KAFKA_OPTS") continue;
+    jaasFile = takeJavaPath(value, "java.security.auth.login.config");
+    if (const std::string path = takeJavaPath(value, "java.security.krb5.conf"); !path.empty())
+      ::setenv("KRB5_CONFIG", path.c_str(), 1);
     if (trimBlanks(value).empty()) name.clear();
   }
   return jaasFile;
@@ -138,6 +146,7 @@ void nameUnusedKafkaPaths(const config::BrokerConfig& config, const std::string&
   const char* propertiesFiles = std::getenv("MQ_KAFKA_FILES");
   if (propertiesFiles == nullptr) return;
   std::vector<std::string> used = {configFile, jaasFile};
+  if (const char* path = std::getenv("KRB5_CONFIG")) used.emplace_back(path);
   for (const std::string& path : config::listItems(propertiesFiles)) {
     if (path != configFile) nameUnreadProperties(path, configFile, config.settings(), notices);
     used.push_back(path);

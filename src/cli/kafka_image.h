@@ -6,7 +6,7 @@
 namespace mq::cli {
 
 // Adds the host name, and replaces each variable that names a password file by one with the password. Takes the JAAS
-// file out of KAFKA_OPTS, and returns its path; empty: there is none.
+// file out of KAFKA_OPTS, and returns its path; empty: there is none. A krb5.conf there becomes KRB5_CONFIG.
 std::string completeKafkaInput(config::StartInput& input);
 
 // The lines of a server.properties and the variables that the node reads, by key.

@@ -43,7 +43,7 @@ class UserLists {
       if (isOfBroker) lists_[login.section].origin = origin;
       if (isOfBroker && login.module.ends_with(kPlainModuleEnd))
         addLogin(lists_[login.section], login);
-      else
+      else if (!isOfBroker || !login.module.ends_with(config::mechanismRow(config::SaslMechanism::gssapi).loginModule))
         notices_.push_back(fmt::format("{}: {} has no effect", origin, quoteShort(login.module)));
     }
   }

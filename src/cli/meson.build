@@ -73,6 +73,8 @@ cli_sources = files(
   'json_output.cc',
   'kafka_image.cc',
   'kafka_users.cc',
+  'kerberos_settings.cc',
+  'client/library_kerberos.cc',
   'zookeeper_settings.cc',
   'kcat/kcat.cc',
   'kcat/kcat_list.cc',

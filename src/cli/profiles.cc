@@ -182,8 +182,8 @@ std::optional<std::string> profileForLogin(const std::string& broker, const std:
 void listProperties(bool withLibrary) {
   for (auto [property, flag] : kFlagProperties) std::printf("%-22s same as --%s\n", property, flag);
   std::printf("%-22s the client id that is sent to brokers (default mq)\n", "client.id");
-  for (const char* key :
-       {"security.protocol", "sasl.mechanism", "sasl.username", "sasl.password", "sasl.oauthbearer.*"})
+  for (const char* key : {"security.protocol", "sasl.mechanism", "sasl.username", "sasl.password", "sasl.oauthbearer.*",
+                          "sasl.kerberos.*"})
     std::printf("%-22s for authentication (mq help security)\n", key);
   if (withLibrary) rd_kafka_conf_properties_show(stdout);
 }
@@ -271,7 +271,7 @@ std::string destinationText(const Destination& destination) {
 }
 
 void checkProperty(const std::string& key, const std::string& value) {
-  if (flagOf(key) || isTokenProperty(key) || isOwnTlsProperty(key)) return;
+  if (flagOf(key) || isTokenProperty(key) || isOwnSecurityProperty(key)) return;
   rd_kafka_conf_t* conf = rd_kafka_conf_new();
   KJ_DEFER(rd_kafka_conf_destroy(conf));
   char error[512];

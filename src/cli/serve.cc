@@ -24,6 +24,7 @@
 #include "cli/json_output.h"
 #include "cli/kafka_image.h"
 #include "cli/kafka_users.h"
+#include "cli/kerberos_settings.h"
 #include "cli/log_directories.h"
 #include "cli/output.h"
 #include "cli/small_files.h"
@@ -245,6 +246,10 @@ ServeConfig loadConfig(const Arguments& arguments, const std::string& temporary)
   input.flags.insert(input.flags.end(), peer.begin(), peer.end());
   if (!loaded.lowered.empty() || !paths.empty() || !peer.empty()) loaded.config = loadOrComplain(input);
   if (!arguments.has("dev") && !arguments.has("print-config")) refuseSplitCluster(loaded.config, kafkaKeys);
+  const std::vector<config::Given> kerberos =
+      resolveKerberos(loaded.config.settings(), kafkaKeys, jaasFile, loaded.notices);
+  input.flags.insert(input.flags.end(), kerberos.begin(), kerberos.end());
+  if (!kerberos.empty()) loaded.config = loadOrComplain(input);
   loaded.notices.insert(loaded.notices.begin(), loaded.config.notices().begin(), loaded.config.notices().end());
   nameUnusedKafkaPaths(loaded.config, input.tomlPath, jaasFile, loaded.notices);
   nameControllerSettings(loaded.config, loaded.notices);

@@ -35,7 +35,7 @@ constexpr std::pair<std::string_view, std::string_view> kSecurityOff[] = {
     {"ssl.endpoint.identification.algorithm", "https"},
 };
 
-// Keys for Kerberos, which no listener can enable, and for the logins of Kafka's brokers to each other.
+// Keys for the details of Kerberos, and for the logins of Kafka's brokers to each other.
 constexpr std::string_view kBrokerLoginPrefixes[] = {"sasl.client.",
                                                      "sasl.kerberos.",
                                                      "sasl.login.",
@@ -194,7 +194,8 @@ std::optional<SecurityDemand::Needs> needsOfKey(std::string_view key, std::strin
   if (value.empty()) return std::nullopt;
   if (key.ends_with("sasl.jaas.config")) {
     const bool isOfListener = key.starts_with(kListenerPrefix) && isJavaLoginDetail(key, value);
-    return isOfListener || value.contains(".PlainLoginModule") ? std::optional(login) : std::nullopt;
+    const bool isRead = value.contains(".PlainLoginModule") || value.contains(".Krb5LoginModule");
+    return isOfListener || isRead ? std::optional(login) : std::nullopt;
   }
   if (!asksForSecurity(key, value)) return std::nullopt;
   if (key == kBitnamiUsersKey) return login;

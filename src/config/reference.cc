@@ -63,7 +63,8 @@ what they mean for the commands ([mq-security(7)](../mq-security.7.md)):
 
 - client.id, by default mq-link-NAME.
 - security.protocol: plaintext (default), ssl, sasl_plaintext or sasl_ssl.
-- sasl.mechanism: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512 with sasl.username and sasl.password, or OAUTHBEARER.
+- sasl.mechanism: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512 with sasl.username and sasl.password; OAUTHBEARER; or GSSAPI.
+- For GSSAPI, after the prefix sasl.kerberos: keytab, and optionally principal and service.name.
 - For OAUTHBEARER, after the prefix sasl.oauthbearer: token, token.file, or token.endpoint.url with client.id,
   client.secret, scope and token.endpoint.ca.location; and extensions.
 - To trust the source: ssl.ca.location (PEM, JKS, or PKCS12 with ssl.truststore.password) or ssl.ca.pem; by default the
@@ -76,7 +77,7 @@ what they mean for the commands ([mq-security(7)](../mq-security.7.md)):
 In a server.properties, in --set and in the chart's config, a key is link.old.sasl.username. A variable such as
 MQ_CFG_LINK_OLD_SASL_PASSWORD keeps a secret out of the file; the chart's env can take it from a Secret.
 
-A change of the table needs a restart. Each new connection reads the certificates and the token file again. No request
+A change of the table needs a restart. Each new connection reads the certificates, keytab and token again. No request
 shows or changes a table, and the cluster's metadata does not contain it.
 
 ## Kafka's variables

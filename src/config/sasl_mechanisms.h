@@ -6,8 +6,8 @@
 
 namespace mq::config {
 
-enum class SaslMechanism : uint8_t { plain, scramSha256, scramSha512, oauthBearer };
-enum class SaslCredential : uint8_t { password, token };
+enum class SaslMechanism : uint8_t { plain, scramSha256, scramSha512, oauthBearer, gssapi };
+enum class SaslCredential : uint8_t { password, token, kerberosTicket };
 
 struct MechanismRow {
   SaslMechanism id;
@@ -40,6 +40,12 @@ inline constexpr MechanismRow kSaslMechanisms[] = {
      .loginModule = "OAuthBearerLoginModule",
      .settingsPrefix = "sasl.oauthbearer.",
      .sendsCredential = true},
+    {.id = SaslMechanism::gssapi,
+     .name = "GSSAPI",
+     .credential = SaslCredential::kerberosTicket,
+     .loginModule = "Krb5LoginModule",
+     .settingsPrefix = "sasl.kerberos.",
+     .endsWithReply = false},
 };
 
 constexpr const MechanismRow& mechanismRow(SaslMechanism id) { return kSaslMechanisms[static_cast<size_t>(id)]; }

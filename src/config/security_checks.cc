@@ -11,6 +11,11 @@
 namespace mq::config {
 namespace {
 
+// Kafka's files often have these without Kerberos. They ask for no protection.
+bool isKerberosNaming(const Setting& row) {
+  return row.name == "sasl.kerberos.service.name" || row.name == "sasl.kerberos.principal.to.local.rules";
+}
+
 class SecurityChecks {
  public:
   explicit SecurityChecks(const BrokerSettings& settings) : settings_(settings), security_(settings.security) {
@@ -207,7 +212,7 @@ class SecurityChecks {
       for (const Setting& row : rows) {
         // A size, a time, a format or a waiver alone asks for no protection.
         const bool isNumber = row.field->type == Type::int32 || row.field->type == Type::int64;
-        if (!isNumber && !row.name.ends_with(".type") && !row.name.contains(".allow.") &&
+        if (!isNumber && !isKerberosNaming(row) && !row.name.ends_with(".type") && !row.name.contains(".allow.") &&
             row.field->print(&settings_) != row.field->print(&defaults))
           reportUnused(
               fmt::format("{} is set, but no listener uses {}; remove it, or secure a listener in "
@@ -232,7 +237,8 @@ class SecurityChecks {
     }
     for (const auto& [name, value] : security_.prefixed) {
       const PrefixedName split = *splitPrefix(name);
-      if (split.listener.empty() || value == split.row->field->print(&defaults)) continue;
+      if (split.listener.empty() || isKerberosNaming(*split.row) || value == split.row->field->print(&defaults))
+        continue;
       auto listener = std::ranges::find_if(listeners_, [&](const ListenerSecurity& each) {
         return isSameListener(each.name, split.listener) || split.mechanismOn(each.name);
       });

@@ -373,6 +373,22 @@ constexpr Setting kSaslRows[] = {
      .field = kSaslField<&SaslSettings::clockSkewSeconds>,
      .min = 0,
      .doc = "Allowed difference between the clocks of the token's issuer and of this node."},
+    {.name = "sasl.kerberos.keytab",
+     .field = kSaslField<&SaslSettings::kerberosKeytab>,
+     .doc = "Keytab file with this broker's keys for GSSAPI. Each login reads it. Empty: keyTab of the listener's JAAS "
+            "entry."},
+    {.name = "sasl.kerberos.principal",
+     .field = kSaslField<&SaslSettings::kerberosPrincipal>,
+     .doc = "Principal of this broker, as in kafka/HOST@REALM. Empty: that of the JAAS entry, or else any principal of "
+            "the service in the keytab."},
+    {.name = "sasl.kerberos.service.name",
+     .field = kSaslField<&SaslSettings::kerberosService>,
+     .doc = "Service whose tickets are accepted if no principal is given. Empty: kafka."},
+    {.name = "sasl.kerberos.principal.to.local.rules",
+     .field = kSaslField<&SaslSettings::kerberosRules>,
+     .doc = "Rules that turn a Kerberos principal into a user name, as RULE:[N:FORMAT](PATTERN)s/FROM/TO/[g][L|U] or "
+            "DEFAULT (the first component, in the default realm only). The first rule that matches applies. If none "
+            "matches, the client is refused."},
 };
 
 constexpr Setting kAccessRows[] = {

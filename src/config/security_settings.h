@@ -93,6 +93,10 @@ struct SaslSettings {
   bool allowsAnyAudience = false;
   std::string subjectClaim = "sub";
   int32_t clockSkewSeconds = 30;
+  std::string kerberosKeytab;
+  std::string kerberosPrincipal;  // empty: any principal of the service in the keytab
+  std::string kerberosService;    // empty: kafka
+  Words kerberosRules = {{"DEFAULT"}};
 
   bool enables(SaslMechanism mechanism) const;
   bool takes(SaslCredential credential) const;

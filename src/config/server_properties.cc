@@ -134,13 +134,12 @@ class ServerProperties {
     if (paths.size() > 1) give("log.dirs", directories.value, directories);
   }
 
-  // Kafka's lists often offer old TLS versions or Kerberos beside what the clients use.
+  // Kafka's lists often offer old TLS versions beside what the clients use.
   void narrowSecurityLists() {
     for (auto& [key, property] : left_) {
       std::vector<std::string> items = listItems(property.value);
       const size_t given = items.size();
       if (key.ends_with("ssl.enabled.protocols")) items = listItems(withoutOldTlsVersions(property.value));
-      if (key.ends_with("sasl.enabled.mechanisms")) std::erase(items, "GSSAPI");
       if (items.empty() || items.size() == given) continue;
       property.value = joinList(items);
       file_.notices.push_back(fmt::format("{}: mq supports only {} of this list", quoted(key), quoted(property.value)));
@@ -254,7 +253,7 @@ class ServerProperties {
       return protocols[listener.first].starts_with("SASL") &&
              valueOf(fmt::format("{}{}.sasl.enabled.mechanisms", kListenerPrefix, lowerCase(listener.first))).empty();
     });
-    if (valueOf("sasl.enabled.mechanisms") == "GSSAPI" && !usesGeneralList)
+    if (valueOf("sasl.enabled.mechanisms") == nameOf(SaslMechanism::gssapi) && !usesGeneralList)
       file_.ignored.push_back(take("sasl.enabled.mechanisms").key);
     // Bitnami's image offers PLAIN to its users by default.
     if (const auto users = left_.find("client.users"); users != left_.end() && usesGeneralList)

@@ -128,7 +128,7 @@ bool FrameReader::checkHead() {
     if (framesRead_ == 0) {
       if (auto foreign = foreignProtocol(at); !foreign.empty()) return fail(fmt::format("sent {}", foreign));
     }
-    const int32_t least = limits_.isBare ? 1 : static_cast<int32_t>(kHeadBytes - kLengthBytes);
+    const int32_t least = limits_.isBare ? 0 : static_cast<int32_t>(kHeadBytes - kLengthBytes);
     if (length < least || static_cast<size_t>(length) > limits_.frameBytesMax) {
       return fail(fmt::format("sent a request of {} bytes; the size must be between {} and {} ({})", length, least,
                               limits_.frameBytesMax, limits_.limitSource));

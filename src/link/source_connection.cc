@@ -114,8 +114,11 @@ Co<Result<void>> SourceConnection::learnVersions() {
 }
 
 Co<Result<void>> SourceConnection::logIn() {
-  auto begin = [settings = settings_, &files = shard_.files()] { return settings.beginLogin(files); };
-  auto begun = co_await shard_.run(Pool::download, std::move(begin));  // it may wait for a token endpoint
+  auto begin = [settings = settings_, &files = shard_.files(), host = address_.host] {
+    return settings.beginLogin(files, host);
+  };
+  // It may wait for a token endpoint or a KDC. A silent KDC would occupy the few threads of tiered reads.
+  auto begun = co_await shard_.run(settings_.kerberos.empty() ? Pool::download : Pool::plugin, std::move(begin));
   if (!begun) co_return loginFailed(begun.failure().message);
   const auto client = std::make_shared<security::SaslClient>(std::move(*begun));
 
@@ -134,6 +137,8 @@ Co<Result<void>> SourceConnection::logIn() {
     wire::SaslAuthenticateResponse response;
     received = co_await sendSmall(request, response);
     if (!received) co_return received.failure();
+    if (response.errorCode != Error::none && client->afterRefusal)
+      co_await shard_.run(Pool::login, client->afterRefusal);
     if (response.errorCode != Error::none)
       co_return loginFailed(response.errorMessage.value_or(std::string(meaningOf(response.errorCode))));
     if (response.sessionLifetimeMs > 0)

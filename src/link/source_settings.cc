@@ -6,6 +6,7 @@
 #include "base/text_file.h"
 #include "config/text.h"
 #include "runtime/tasks.h"
+#include "security/client/client_kerberos.h"
 #include "security/client/client_token.h"
 
 namespace mq::link {
@@ -14,11 +15,18 @@ namespace {
 using security::PropertyMap;
 using security::propertyValue;
 
-constexpr std::string_view kSourceKeys[] = {"bootstrap.servers", "client.id",     "security.protocol",
-                                            "sasl.mechanism",    "sasl.username", "sasl.password"};
+constexpr std::string_view kSourceKeys[] = {"bootstrap.servers",
+                                            "client.id",
+                                            "security.protocol",
+                                            "sasl.mechanism",
+                                            "sasl.username",
+                                            "sasl.password",
+                                            security::kKeytabProperty,
+                                            security::kKerberosPrincipalProperty,
+                                            security::kKerberosServiceProperty};
 
 Failure unknownSourceKey(const std::string& key) {
-  const std::string meant = key == "sasl.jaas.config"          ? "sasl.username and sasl.password"
+  const std::string meant = key == "sasl.jaas.config" ? "sasl.username and sasl.password, or sasl.kerberos.keytab"
                             : key == "ssl.truststore.location" ? "ssl.ca.location"
                                                                : config::nearest(key, kSourceKeys);
   return failure(Error::invalidConfig, "the key {} is unknown; {}", quoteShort(key),
@@ -59,6 +67,12 @@ Result<void> readSourceLogin(const PropertyMap& table, SourceSettings& into) {
     case config::SaslCredential::token:
       if (security::namesToken(into.token) && hasNoUser) return security::checkTokenProperties(into.token);
       needed = "sasl.oauthbearer.token.file or sasl.oauthbearer.token.endpoint.url, and no user";
+      break;
+    case config::SaslCredential::kerberosTicket:
+      for (const auto& entry : table)
+        if (entry.first.starts_with(mechanism->settingsPrefix)) into.kerberos.insert(entry);
+      if (!propertyValue(table, security::kKeytabProperty).empty() && hasNoUser) return {};
+      needed = "sasl.kerberos.keytab, and no user";
       break;
   }
   return failure(Error::invalidConfig, "{} needs {}", into.mechanism, needed);
@@ -114,8 +128,8 @@ Result<security::ClientTls> SourceSettings::loadTls(FileSystem& files) const try
   return Failure(Error::invalidConfig, describe(unreadable));
 }
 
-Result<security::SaslClient> SourceSettings::beginLogin(FileSystem& files) const try {
-  security::ClientCredentials credentials{.user = user, .password = password};
+Result<security::SaslClient> SourceSettings::beginLogin(FileSystem& files, const std::string& host) const try {
+  security::ClientCredentials credentials{.user = user, .password = password, .kerberos = kerberos, .brokerHost = host};
   if (!token.empty()) {
     const Result<std::string> obtained = security::obtainToken(token, [&](const std::string& path) {
       return decodeTextFile(files.readFile(path, security::kTokenFileBytesMax)).value_or("");  // refused as no token
@@ -133,7 +147,11 @@ Result<void> checkLinkTables(const config::BrokerConfig& config, FileSystem& fil
   for (const auto& [link, table] : config.linkTables()) {
     const Result<SourceSettings> settings = SourceSettings::of(config, link);
     if (!settings) return settings.failure();
-    if (!settings->usesTls || !config.settings().roles.broker) continue;
+    if (!config.settings().roles.broker) continue;
+    if (!settings->kerberos.empty())
+      if (const auto keytab = checkKeytab(security::kerberosOptionsOf(settings->kerberos)); !keytab)
+        return inLinkTable(link, keytab.failure());
+    if (!settings->usesTls) continue;
     if (const auto tls = settings->loadTls(files); !tls) return inLinkTable(link, tls.failure());
   }
   return {};

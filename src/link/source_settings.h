@@ -17,17 +17,17 @@ struct SourceSettings {
   bool usesTls = false;
   std::string mechanism;  // empty: no login
   std::string user, password;
-  security::PropertyMap tls, token;
+  security::PropertyMap tls, token, kerberos;
 
   // RESOURCE_NOT_FOUND without such a table, or INVALID_CONFIG.
   static Result<SourceSettings> of(const config::BrokerConfig& config, const std::string& link);
 
   // Both block. They read their files anew, so a renewed certificate or token needs no restart.
   Result<security::ClientTls> loadTls(FileSystem& files) const;
-  Result<security::SaslClient> beginLogin(FileSystem& files) const;
+  Result<security::SaslClient> beginLogin(FileSystem& files, const std::string& host) const;
 };
 
-// Checks all tables and their key files. It does not contact a source or a token endpoint.
+// Checks all tables and their key files. It does not contact a source, a KDC or a token endpoint.
 Result<void> checkLinkTables(const config::BrokerConfig& config, FileSystem& files);
 
 }  // namespace mq::link

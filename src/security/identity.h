@@ -1,6 +1,7 @@
 // The result of a login.
 #pragma once
 #include <expected>
+#include <optional>
 #include <string>
 
 #include "base/types.h"
@@ -20,6 +21,11 @@ struct Refusal {
 };
 
 using Verdict = std::expected<Identity, Refusal>;
+
+struct SaslStep {
+  std::string reply;               // with a refusal: an error that the client must acknowledge before the login fails
+  std::optional<Verdict> verdict;  // none: the client sends another message
+};
 
 // The one reason that a client gets for an unknown user and for a wrong password.
 inline constexpr const char* kInvalidCredentials = "invalid user name or password";

@@ -86,7 +86,7 @@ class JavaTranslation {
     static const RE2 javaOnlyLine(
         R"(group\.protocol=(?i:classic)|transaction\.two\.phase\.commit\.enable=false|)"
         R"(client\.dns\.lookup=resolve_canonical_bootstrap_servers_only|auto\.offset\.reset=by_duration:.*|)"
-        R"(partitioner\.class=org\.apache\.kafka\..*|sasl\.kerberos\.kinit\.cmd=/usr/bin/kinit)");
+        R"(partitioner\.class=org\.apache\.kafka\..*|sasl\.kerberos\.kinit\.cmd=\S*/kinit)");
     if (value.empty())
       return key != "ssl.endpoint.identification.algorithm" && key != "sasl.password" && key != "security.protocol";
     if (RE2::FullMatch(key, javaOnly) || RE2::FullMatch(key + "=" + value, javaOnlyLine)) return true;
@@ -195,6 +195,8 @@ class JavaTranslation {
     const config::MechanismRow* mechanism = config::findLoginModule(login->module);
     if (mechanism == nullptr)
       refuse("the module must be " + config::listMechanisms({}, &config::MechanismRow::loginModule));
+    if (mechanism->credential == config::SaslCredential::kerberosTicket)
+      return addKerberosLogin(*login, mechanism->name);
     using Names = std::map<std::string, std::string>;
     const bool isBearer = mechanism->credential == config::SaslCredential::token;
     const Names properties = isBearer ? Names{{"clientId", "sasl.oauthbearer.client.id"},
@@ -217,6 +219,19 @@ class JavaTranslation {
     }
     if (!extensions.empty()) add("sasl.oauthbearer.extensions", fmt::format("{}", fmt::join(extensions, ",")));
     if (!hasUser) refuse(kExpected);
+  }
+
+  void addKerberosLogin(const JaasLogin& login, std::string_view mechanism) {
+    if (!last_.contains("sasl.mechanism")) add("sasl.mechanism", std::string(mechanism));
+    for (const auto& [key, value] : {std::pair{security::kKeytabProperty, login.keytab()},
+                                     {security::kKerberosPrincipalProperty, login.option("principal")},
+                                     {security::kKerberosServiceProperty, login.option("serviceName")},
+                                     {security::kTicketCacheProperty, login.option("ticketCache")}})
+      if (!value.empty()) add(key, value);
+    for (const auto& [name, value] : login.options)
+      if (!RE2::FullMatch(name,
+                          "keyTab|principal|serviceName|ticketCache|useKeyTab|useTicketCache|storeKey|doNotPrompt"))
+        result_.unused.push_back("the JAAS option " + quoteShort(name));
   }
 
   const std::string& path_;
@@ -286,7 +301,7 @@ Properties applyCommandConfig(Arguments& arguments) {
     if (setsFlag(arguments, key, entry.value)) continue;
     char error[512];
     const auto verdict =
-        key == "group.protocol" || isTokenProperty(key) || isOwnTlsProperty(key)  // not in librdkafka 2.0
+        key == "group.protocol" || isTokenProperty(key) || isOwnSecurityProperty(key)  // not in librdkafka 2.0
             ? RD_KAFKA_CONF_OK
             : rd_kafka_conf_set(trial.get(), key.c_str(), entry.value.c_str(), error, sizeof error);
     if (verdict == RD_KAFKA_CONF_UNKNOWN)

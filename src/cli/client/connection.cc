@@ -320,7 +320,10 @@ void Connection::logIn() {
     failSecurity(exitDenied, "{} refused the login{}: {}", address_,
                  security.user.empty() ? "" : fmt::format(" of '{}'", security.user), describeError(error, why));
   };
-  security::ClientCredentials credentials{.user = security.user, .password = security.password.value_or("")};
+  security::ClientCredentials credentials{.user = security.user,
+                                          .password = security.password.value_or(""),
+                                          .kerberos = security.kerberos,
+                                          .brokerHost = Address::parse(address_)->host};
   if (security.takes(config::SaslCredential::token)) {
     credentials.token = security.token.token();
     credentials.extensions = security.token.extensions();

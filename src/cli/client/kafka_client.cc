@@ -10,6 +10,7 @@
 
 #include "base/escape.h"
 #include "cli/client/admin.h"
+#include "cli/client/library_kerberos.h"
 #include "cli/client/tls_properties.h"
 #include "cli/output.h"
 #include "cli/secrets.h"
@@ -114,7 +115,7 @@ std::string brokerList(const Arguments& arguments) {
 }
 
 void setProperty(rd_kafka_conf_t* conf, const std::string& key, const std::string& value) {
-  if (isOwnTlsProperty(key)) return;  // for configureLibraryTls()
+  if (isOwnSecurityProperty(key)) return;
   if (isTokenProperty(key)) {
     TokenSource source = TokenSource::parse(propertyOf(conf, kTokenConfig).value_or(""));
     source.properties[key] = value;
@@ -152,6 +153,7 @@ Conf makeConf(const Arguments& arguments, const Properties& own) {
   setResponseTimeout(conf.get(), arguments,
                      std::ranges::count(own, "enable.idempotence", &Properties::value_type::first) > 0);
   configureLibraryTls(securityOf(arguments), conf.get());
+  configureLibraryKerberos(securityOf(arguments), conf.get());
   rd_kafka_conf_set_log_cb(conf.get(), arguments.has("verbose") ? printLibraryLog : nullptr);
   return conf;
 }

@@ -27,11 +27,17 @@ void Security::take(std::string_view key, std::string_view value) {
   if (key == "sasl.username") user = value;
   if (key == "sasl.password") password = value;
   if (isTokenProperty(key)) token.properties.insert_or_assign(std::string(key), value);
+  if (const auto& gssapi = config::mechanismRow(config::SaslMechanism::gssapi);
+      key.starts_with(gssapi.settingsPrefix)) {
+    kerberos.insert_or_assign(std::string(key), value);
+    if (mechanism.empty()) mechanism = gssapi.name;
+  }
   if (key.starts_with("ssl.") || key == kVerifyProperty) tls.insert_or_assign(std::string(key), value);
 }
 
 std::string Security::whyNoLogin() const {
   if (!logsIn()) return "";
+  if (mechanism.empty()) return fmt::format("sasl.mechanism is missing (set it to {})", config::listMechanisms());
   if (config::findMechanism(mechanism) == nullptr) return "this command does not support sasl.mechanism=" + mechanism;
   if (takes(config::SaslCredential::token) && !token.isGiven())
     return fmt::format("the token is missing (set sasl.oauthbearer.token.file or {})", kTokenVariable);
@@ -39,7 +45,8 @@ std::string Security::whyNoLogin() const {
 }
 
 bool Security::needsLibrary() const {
-  return (usesTls() && !libraryOnlyTlsProperty(*this).empty()) || !whyNoLogin().empty();
+  return (usesTls() && !libraryOnlyTlsProperty(*this).empty()) || !whyNoLogin().empty() ||
+         (takes(config::SaslCredential::kerberosTicket) && kerberos.contains(kKinitProperty));
 }
 
 bool isSecurityProperty(std::string_view text) {
@@ -49,6 +56,10 @@ bool isSecurityProperty(std::string_view text) {
 
 bool isThinClientProperty(std::string_view assignment) {
   return isSecurityProperty(assignment) || assignment.starts_with("client.id=");
+}
+
+bool isOwnSecurityProperty(std::string_view key) {
+  return isOwnTlsProperty(key) || key == security::kTicketCacheProperty;
 }
 
 Security securityOf(const Arguments& arguments) {
@@ -123,12 +134,15 @@ std::string loginFlags(const Arguments& arguments) {
     if (saved == security) return " --profile " + shellWord(*name);
   }
   std::string flags = " -X security.protocol=" + security.protocol;
-  if (security.logsIn()) flags += " -X sasl.mechanism=" + shellWord(security.mechanism);
+  if (!security.mechanism.empty()) flags += " -X sasl.mechanism=" + shellWord(security.mechanism);
   if (!security.user.empty()) flags += " -X sasl.username=" + shellWord(security.user);
   for (const auto& [key, value] : security.token.properties) {
     if (!key.ends_with(".token") && !key.ends_with(".secret"))
       flags += fmt::format(" -X {}={}", key, shellWord(scrubbed(value)));
   }
+  for (const auto& [key, value] : security.kerberos)
+    if (key != kKinitProperty)
+      flags += fmt::format(" -X {}={}", key, shellWord(value));  // a command may have a password
   for (const auto& [key, value] : security.tls) {
     const bool isShown = key.ends_with(".location") || !(isSecretName(key) || key.ends_with(".pem"));
     if (isShown) flags += fmt::format(" -X {}={}", key, shellWord(value));

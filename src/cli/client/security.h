@@ -12,15 +12,17 @@
 namespace mq::cli {
 
 inline constexpr const char* kPasswordVariable = "MQ_PASSWORD";
+inline constexpr const char* kKinitProperty = "sasl.kerberos.kinit.cmd";
 using security::kVerifyProperty;
 
 struct Security {
   std::string protocol = "plaintext";  // in lower case
-  std::string mechanism = "GSSAPI";    // librdkafka's default
+  std::string mechanism;               // a Kerberos property makes GSSAPI the default
   std::string user;
   std::optional<std::string> password;
   std::map<std::string, std::string, std::less<>> tls = {};  // the ssl.* properties and kVerifyProperty
   TokenSource token = {};
+  security::PropertyMap kerberos = {};  // the sasl.kerberos.* properties
 
   void take(std::string_view key, std::string_view value);  // any property; others change nothing
   bool logsIn() const { return protocol.starts_with("sasl_"); }
@@ -34,6 +36,8 @@ struct Security {
 
 bool isSecurityProperty(std::string_view text);          // a key, or KEY=VALUE
 bool isThinClientProperty(std::string_view assignment);  // KEY=VALUE that works without librdkafka
+
+bool isOwnSecurityProperty(std::string_view key);  // of TLS or Kerberos; mq applies it, because librdkafka lacks it
 
 // Of arguments that applyDestination() has seen.
 Security securityOf(const Arguments& arguments);

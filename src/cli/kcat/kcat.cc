@@ -10,6 +10,7 @@
 #include "base/units.h"
 #include "cli/client/admin.h"
 #include "cli/client/client_properties.h"
+#include "cli/client/library_kerberos.h"
 #include "cli/client/tls_properties.h"
 #include "cli/commands.h"
 #include "cli/flag_values.h"
@@ -131,6 +132,7 @@ int runMode(const Arguments& unparsed) {
   if (!configure(kcat)) return exitDone;
   if (!propertyOf(kcat.conf.get(), "metadata.broker.list")) fail(exitUsage, "-b HOST:PORT is missing");
   configureLibraryTls(kcat.security, kcat.conf.get());
+  configureLibraryKerberos(kcat.security, kcat.conf.get());
   if (kcat.verbosity == 0 && !kcat.arguments.has("debug")) rd_kafka_conf_set_log_cb(kcat.conf.get(), nullptr);
   if (!mode) {
     mode = ::isatty(STDIN_FILENO) ? 'C' : 'P';

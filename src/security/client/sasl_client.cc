@@ -3,6 +3,8 @@
 #include <memory>
 #include <utility>
 
+#include "security/client/client_kerberos.h"
+
 namespace mq::security {
 namespace {
 
@@ -45,6 +47,7 @@ Result<SaslClient> SaslClient::begin(config::SaslMechanism mechanism, const Clie
     case config::SaslMechanism::scramSha256: return scramClient(Digest::sha256, credentials);
     case config::SaslMechanism::scramSha512: return scramClient(Digest::sha512, credentials);
     case config::SaslMechanism::oauthBearer: return bearerClient(credentials);
+    case config::SaslMechanism::gssapi: return gssapiClient(credentials);
   }
   std::unreachable();
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/escape.h"
+#include "security/login/gssapi.h"
 #include "security/login/sasl_messages.h"
 
 namespace mq::security {
@@ -28,6 +29,7 @@ Co<SaslExchange::Step> SaslExchange::step(std::string message) {
     case config::SaslMechanism::scramSha256:
     case config::SaslMechanism::scramSha512: step = co_await scram(message); break;
     case config::SaslMechanism::oauthBearer: step = co_await bearer(message); break;
+    case config::SaslMechanism::gssapi: step = co_await gssapi(message); break;
   }
   if (!step.verdict) co_return step;
 
@@ -54,6 +56,17 @@ Co<SaslExchange::Step> SaslExchange::bearer(std::string_view message) {
   if (!bearer) co_return refusedStep(bearer.failure().message);
   authorizationId_ = bearer->authorizationId;
   co_return Step{.verdict = co_await checker_.checkToken(shard_, origin_, std::move(bearer->token), authorizationId_)};
+}
+
+Co<SaslExchange::Step> SaslExchange::gssapi(std::string_view message) {
+  if (!gssapi_) gssapi_ = std::make_shared<GssapiServer>(origin_.settings);
+  auto job = [weak = std::weak_ptr(gssapi_), token = std::string(message)] {
+    const std::shared_ptr<GssapiServer> server = weak.lock();  // null: the client has gone
+    return server ? server->step(token) : Step();
+  };
+  Step step = co_await shard_.run(Pool::login, std::move(job));
+  claimedUser_ = gssapi_->principal();
+  co_return step;
 }
 
 Co<SaslExchange::Step> SaslExchange::scram(std::string_view message) {

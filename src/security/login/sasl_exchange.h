@@ -8,12 +8,11 @@
 
 namespace mq::security {
 
+class GssapiServer;
+
 class SaslExchange {
  public:
-  struct Step {
-    std::string reply;               // with a refusal: an error that the client must acknowledge before the login fails
-    std::optional<Verdict> verdict;  // none: the client sends another message
-  };
+  using Step = SaslStep;
 
   SaslExchange(Shard& shard, CredentialChecker& checker, LoginOrigin origin, config::SaslMechanism mechanism)
       : shard_(shard), checker_(checker), origin_(std::move(origin)), mechanism_(mechanism) {}
@@ -25,6 +24,7 @@ class SaslExchange {
  private:
   Co<Step> plain(std::string_view message);
   Co<Step> bearer(std::string_view message);
+  Co<Step> gssapi(std::string_view message);
   Co<Step> scram(std::string_view message);
   Step finishScram(std::string_view message);
 
@@ -35,6 +35,7 @@ class SaslExchange {
   std::string claimedUser_, authorizationId_;
   std::optional<ScramServer> scram_;
   std::string scramMismatch_;
+  std::shared_ptr<GssapiServer> gssapi_;
 };
 
 }  // namespace mq::security

@@ -1,6 +1,7 @@
 test('unit security', executable('security_test',
   custom_target(kwargs: joined, input: files(
     'access_test.cc',
+    'kerberos_rules_test.cc',
     'quota_test.cc',
     'scram_test.cc',
     'principal_rules_test.cc',

@@ -1,0 +1,12 @@
+// The Kerberos settings of a broker's listeners, as they follow from Kafka's JAAS entries.
+#pragma once
+#include "cli/kafka_image.h"
+
+namespace mq::cli {
+
+// The settings that give each GSSAPI listener its keytab and principal. Kerberos that cannot work is a usage error. But
+// a listener with other mechanisms goes on with those if it has no keytab, or if the node has data to serve.
+std::vector<config::Given> resolveKerberos(const config::BrokerSettings& settings, const KafkaKeys& keys,
+                                           const std::string& jaasFile, std::vector<std::string>& notices);
+
+}  // namespace mq::cli

@@ -1,0 +1,271 @@
+#include "runtime/kerberos.h"
+
+#include <dlfcn.h>
+#include <gssapi/gssapi_ext.h>
+#include <gssapi/gssapi_krb5.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstring>
+#include <vector>
+
+#include <kj/common.h>
+
+#include "base/escape.h"
+
+namespace mq {
+namespace {
+
+// clang-format off
+#define MQ_KERBEROS_SYMBOLS(X) \
+  X(gss_import_name) X(gss_display_name) X(gss_release_name) X(gss_acquire_cred_from) X(gss_release_cred) \
+  X(gss_init_sec_context) X(gss_accept_sec_context) X(gss_inquire_context) X(gss_delete_sec_context) \
+  X(gss_inquire_cred) X(gss_wrap) X(gss_unwrap) X(gss_display_status) X(gss_release_buffer) \
+  X(gss_mech_krb5) X(GSS_KRB5_NT_PRINCIPAL_NAME) X(GSS_C_NT_HOSTBASED_SERVICE) \
+  X(krb5_init_context) X(krb5_free_context) X(krb5_get_default_realm) X(krb5_free_default_realm) \
+  X(krb5_cc_resolve) X(krb5_cc_destroy)
+// clang-format on
+
+struct KerberosLibrary {
+  void* handle = ::dlopen("libgssapi_krb5.so.2", RTLD_NOW | RTLD_LOCAL);
+  bool isLoaded = handle != nullptr;
+  void* find(const char* name) {
+    void* symbol = isLoaded ? ::dlsym(handle, name) : nullptr;
+    isLoaded = symbol != nullptr;
+    return symbol;
+  }
+// NOLINTNEXTLINE(bugprone-macro-parentheses): it declares a field
+#define MQ_KERBEROS_FIELD(name) decltype(&::name) name = reinterpret_cast<decltype(&::name)>(find(#name));
+  MQ_KERBEROS_SYMBOLS(MQ_KERBEROS_FIELD)
+};
+
+const KerberosLibrary& mit() {
+  static const KerberosLibrary library;
+  return library;
+}
+
+// The library reports an unreadable keytab as an empty one, or as a lack of tickets.
+Result<void> checkLibraryAndFile(const std::string& keytab) {
+  if (!mit().isLoaded)
+    return failure(Error::invalidConfig,
+                   "cannot load libgssapi_krb5.so.2; install MIT Kerberos 1.18 or later (Debian: libgssapi-krb5-2)");
+  if (keytab.empty() || keytab.starts_with("FILE:") || ::access(keytab.c_str(), R_OK) == 0) return {};
+  const char* why = std::strerror(errno);
+  return failure(Error::invalidConfig, "cannot read the keytab {}: {}", escapeText(keytab), why);
+}
+
+gss_buffer_desc bufferOf(std::string_view text) { return {text.size(), const_cast<char*>(text.data())}; }
+
+std::string takeBuffer(gss_buffer_desc& buffer) {
+  std::string text(std::string_view(static_cast<const char*>(buffer.value), buffer.length));
+  OM_uint32 ignored = 0;
+  mit().gss_release_buffer(&ignored, &buffer);
+  return text;
+}
+
+std::string statusText(OM_uint32 status, int type) {
+  OM_uint32 ignored = 0, more = 0;
+  gss_buffer_desc text{};
+  mit().gss_display_status(&ignored, status, type, GSS_C_NO_OID, &more, &text);
+  return escapeText(takeBuffer(text));
+}
+
+// Every function of GSS-API returns a general status, and has Kerberos's own as its first parameter.
+template <class Function, class... Arguments>
+Result<OM_uint32> callGss(Function function, Arguments... arguments) {
+  OM_uint32 minor = 0;
+  const OM_uint32 major = function(&minor, arguments...);
+  if (GSS_ERROR(major) == 0) return major;
+  const OM_uint32 error = GSS_ROUTINE_ERROR(major);
+  const bool hasDetail = minor != 0 && (error == GSS_S_FAILURE || error == GSS_S_NO_CRED);
+  return Failure(Error::saslAuthenticationFailed,
+                 hasDetail ? statusText(minor, GSS_C_MECH_CODE) : statusText(major, GSS_C_GSS_CODE));
+}
+
+struct GssName {
+  GssName() = default;
+  KJ_DISALLOW_COPY(GssName);
+  ~GssName() {
+    if (OM_uint32 ignored = 0; handle != nullptr) mit().gss_release_name(&ignored, &handle);
+  }
+
+  // An empty text leaves the choice of the name to the library.
+  Result<OM_uint32> parse(std::string_view text, gss_OID type) {
+    if (text.empty()) return OM_uint32{GSS_S_COMPLETE};
+    gss_buffer_desc buffer = bufferOf(text);
+    return callGss(mit().gss_import_name, &buffer, type, &handle);
+  }
+  std::string text() const {
+    gss_buffer_desc buffer{};
+    return callGss(mit().gss_display_name, handle, &buffer, nullptr) ? takeBuffer(buffer) : "";
+  }
+
+  gss_name_t handle = nullptr;
+};
+
+struct GssCredential {
+  using Store = std::vector<gss_key_value_element_desc>;
+
+  GssCredential() = default;
+  KJ_DISALLOW_COPY(GssCredential);
+  ~GssCredential() {
+    if (OM_uint32 ignored = 0; handle != nullptr) mit().gss_release_cred(&ignored, &handle);
+  }
+
+  // Without a principal, it takes any of `service`, or the default one.
+  Result<OM_uint32> acquire(const std::string& principal, const std::string& service, gss_cred_usage_t usage,
+                            Store store) {
+    GssName name;
+    Result<OM_uint32> parsed = principal.empty() ? name.parse(service, *mit().GSS_C_NT_HOSTBASED_SERVICE)
+                                                 : name.parse(principal, *mit().GSS_KRB5_NT_PRINCIPAL_NAME);
+    if (!parsed) return parsed;
+    std::erase_if(store, [](const gss_key_value_element_desc& element) { return *element.value == '\0'; });
+    const gss_key_value_set_desc set{static_cast<OM_uint32>(store.size()), store.data()};
+    gss_OID_set_desc onlyKerberos{1, *mit().gss_mech_krb5};
+    OM_uint32 seconds = 0;  // asking for the lifetime makes a client get its ticket now
+    return callGss(mit().gss_acquire_cred_from, name.handle, GSS_C_INDEFINITE, &onlyKerberos, usage,
+                   store.empty() ? nullptr : &set, &handle, nullptr, &seconds);
+  }
+
+  gss_cred_id_t handle = nullptr;
+};
+
+// In memory, as in Kafka: with the library's file, a full or read-only /var/tmp would fail every login. Empty: that
+// file.
+const std::string& replayCache() {
+  static const int descriptor = ::memfd_create("kerberos-replays", MFD_CLOEXEC);
+  static const std::string name = descriptor < 0 ? "" : fmt::format("file2:/proc/self/fd/{}", descriptor);
+  return name;
+}
+
+std::string serviceOf(const KerberosOptions& options) { return options.service.empty() ? "kafka" : options.service; }
+
+Failure unusableKeytab(const KerberosOptions& options, const Failure& cause) {
+  return failure(Error::invalidConfig, "cannot use the keytab {}: {}", escapeText(options.keytab), cause.message);
+}
+
+}  // namespace
+
+struct KerberosContext::State {
+  State() = default;
+  KJ_DISALLOW_COPY(State);
+  ~State() {
+    if (OM_uint32 ignored = 0; context != nullptr) mit().gss_delete_sec_context(&ignored, &context, nullptr);
+  }
+
+  GssCredential credential;
+  GssName target;  // only a client has one
+  gss_ctx_id_t context = nullptr;
+  bool isEstablished = false;
+  std::string client, server, ownCache;
+};
+
+KerberosContext::KerberosContext() : state_(std::make_shared<State>()) {}
+bool KerberosContext::isEstablished() const { return state_->isEstablished; }
+const std::string& KerberosContext::clientPrincipal() const { return state_->client; }
+const std::string& KerberosContext::serverPrincipal() const { return state_->server; }
+
+void KerberosContext::discardTickets() const {
+  krb5_context library = nullptr;
+  if (state_->ownCache.empty() || mit().krb5_init_context(&library) != 0) return;
+  if (krb5_ccache cache = nullptr; mit().krb5_cc_resolve(library, state_->ownCache.c_str(), &cache) == 0)
+    mit().krb5_cc_destroy(library, cache);
+  mit().krb5_free_context(library);
+}
+
+Result<KerberosContext> KerberosContext::forServer(const KerberosOptions& options) {
+  if (const Result<void> usable = checkLibraryAndFile(options.keytab); !usable) return usable.failure();
+  KerberosContext made;
+  const auto acquired =
+      made.state_->credential.acquire(options.principal, serviceOf(options), GSS_C_ACCEPT,
+                                      {{"keytab", options.keytab.c_str()}, {"rcache", replayCache().c_str()}});
+  if (!acquired) return unusableKeytab(options, acquired.failure());
+  return made;
+}
+
+Result<KerberosContext> KerberosContext::forClient(const KerberosOptions& options, const std::string& host) {
+  if (const Result<void> usable = checkLibraryAndFile(options.keytab); !usable) return usable.failure();
+  KerberosContext made;
+  State& state = *made.state_;
+  const std::string target = serviceOf(options) + "@" + host;
+  if (const auto parsed = state.target.parse(target, *mit().GSS_C_NT_HOSTBASED_SERVICE); !parsed)
+    return parsed.failure();
+  // The library fills the cache from the keytab, and again after half of the ticket's lifetime.
+  std::string cache = options.ticketCache;
+  if (cache.empty() && !options.keytab.empty())
+    cache = state.ownCache = fmt::format("MEMORY:{} {} {}", options.keytab, options.principal, target);
+  const auto acquired = state.credential.acquire(
+      options.principal, "", GSS_C_INITIATE, {{"client_keytab", options.keytab.c_str()}, {"ccache", cache.c_str()}});
+  if (acquired) {
+    if (GssName own; callGss(mit().gss_inquire_cred, state.credential.handle, &own.handle, nullptr, nullptr, nullptr))
+      state.client = own.text();
+    return made;
+  }
+  if (options.keytab.empty())
+    return failure(Error::saslAuthenticationFailed, "{}; run kinit, or set sasl.kerberos.keytab",
+                   acquired.failure().message);
+  if (const Result<void> checked = checkKeytab(options); !checked) return checked.failure();
+  return failure(Error::saslAuthenticationFailed, "cannot get a ticket with the keytab {}: {}",
+                 escapeText(options.keytab), acquired.failure().message);
+}
+
+Result<std::string> KerberosContext::step(std::string_view token) {
+  constexpr OM_uint32 kClientFlags = GSS_C_MUTUAL_FLAG | GSS_C_SEQUENCE_FLAG | GSS_C_INTEG_FLAG;
+  State& state = *state_;
+  gss_buffer_desc input = bufferOf(token), output{};
+  const Result<OM_uint32> status =
+      state.target.handle != nullptr
+          ? callGss(mit().gss_init_sec_context, state.credential.handle, &state.context, state.target.handle,
+                    *mit().gss_mech_krb5, kClientFlags, 0U, nullptr, &input, nullptr, &output, nullptr, nullptr)
+          : callGss(mit().gss_accept_sec_context, &state.context, state.credential.handle, &input, nullptr, nullptr,
+                    nullptr, &output, nullptr, nullptr, nullptr);
+  std::string reply = takeBuffer(output);
+  // After a failed renewal, the library would keep an expired ticket for half a minute.
+  if (!status) discardTickets();
+  if (!status) return status.failure();
+  if ((*status & GSS_S_CONTINUE_NEEDED) != 0) return reply;
+  GssName client, server;
+  const auto named = callGss(mit().gss_inquire_context, state.context, &client.handle, &server.handle, nullptr, nullptr,
+                             nullptr, nullptr, nullptr);
+  if (!named) return named.failure();
+  state.client = client.text();
+  state.server = server.text();
+  state.isEstablished = true;
+  return reply;
+}
+
+Result<std::string> KerberosContext::wrap(std::string_view message) {
+  gss_buffer_desc input = bufferOf(message), output{};
+  const auto status =
+      callGss(mit().gss_wrap, state_->context, 0, gss_qop_t{GSS_C_QOP_DEFAULT}, &input, nullptr, &output);
+  if (!status) return status.failure();
+  return takeBuffer(output);
+}
+
+Result<std::string> KerberosContext::unwrap(std::string_view token) {
+  gss_buffer_desc input = bufferOf(token), output{};
+  const auto status = callGss(mit().gss_unwrap, state_->context, &input, &output, nullptr, nullptr);
+  if (!status) return status.failure();
+  return takeBuffer(output);
+}
+
+std::string KerberosContext::defaultRealm() const {
+  krb5_context library = nullptr;
+  if (mit().krb5_init_context(&library) != 0) return "";
+  KJ_DEFER(mit().krb5_free_context(library));
+  char* realm = nullptr;
+  if (mit().krb5_get_default_realm(library, &realm) != 0) return state_->server.substr(state_->server.rfind('@') + 1);
+  KJ_DEFER(mit().krb5_free_default_realm(library, realm));
+  return realm;
+}
+
+Result<void> checkKeytab(const KerberosOptions& options) {
+  if (Result<void> usable = checkLibraryAndFile(options.keytab); !usable) return usable;
+  const auto acquired = GssCredential().acquire(options.principal, "", GSS_C_ACCEPT,
+                                                {{"keytab", options.keytab.c_str()}, {"rcache", "none:"}});
+  if (!acquired) return unusableKeytab(options, acquired.failure());
+  return {};
+}
+
+}  // namespace mq
