@@ -166,7 +166,7 @@ def test_properties_that_cannot_be_honoured_are_refused():
         file = sh.home / "p"
         for line, named in {"ssl.engine.factory.class=a.B": "ssl.engine", "ssl.provider=BCFIPS": "ssl.provider", "secruity.protocol=SSL": "secruity",
                             "bootstrap.controllers=a:1": "controllers", "partitioner.class=a.B": "Java classes", "value.serializer=a.AvroSerializer": "bytes",
-                            "sasl.jaas.config=a.Krb5LoginModule required;": "PlainLoginModule", "hunter2": "KEY=VALUE",
+                            "sasl.jaas.config=a.IAMLoginModule required;": "PlainLoginModule", "hunter2": "KEY=VALUE",
                             'sasl.jaas.config=a.PlainLoginModule required password="hunter2"': "username"}.items():
             file.write_text(f"client.id=a\n{line}\n")
             said = sh.refuses(f"mq {'produce t' if named in ('Java classes', 'bytes') else 'topic list'} --command-config p", 2, named)

@@ -54,7 +54,7 @@ def test_an_unusable_store_is_refused_with_its_cause():
         root = Authority(sh.home, "root")
         issuing = Authority(sh.home, "issuing", Authority(sh.home, "between", root))
         own = issuing.issue()
-        (sh.home / "java.p12").write_bytes(bytes.fromhex("feedfeed00000002"))
+        (sh.home / "java.p12").write_bytes(bytes.fromhex("cececece00000002"))
         (sh.home / "half.p12").write_bytes(pkcs12(own).read_bytes()[:500])
         serve = "mq serve --check-config --set listener.security.protocol.map=PLAINTEXT:SSL"
         for path, password, cause in [("java.p12", "hunter2", "keytool -importkeystore -srckeystore java.p12"), ("half.p12", "hunter2", "is incomplete"),

@@ -164,7 +164,9 @@ def test_a_wrong_table_stops_the_start_and_shows_no_secret():
             (start + 'sasl.password = "hunter2"', "no effect with security.protocol=plaintext"),
             (start + "sasl.password = hunter2", "mq.toml:3"),
             (start + 'sasl.jaas.config = "hunter2"', "use sasl.username"),
-            (start + 'security.protocol = "sasl_ssl"\nsasl.mechanism = "GSSAPI"', "must be PLAIN"),
+            (start + 'security.protocol = "sasl_ssl"\nsasl.mechanism = "AWS_MSK_IAM"', "must be PLAIN"),
+            (start + 'security.protocol = "sasl_ssl"\nsasl.mechanism = "GSSAPI"', "needs sasl.kerberos.keytab"),
+            (start + 'security.protocol = "sasl_ssl"\nsasl.mechanism = "GSSAPI"\nsasl.kerberos.keytab = "absent"', "cannot read the keytab"),
             (start + f'security.protocol = "ssl"\nssl.ca.location = "{node.base}/missing.pem"', "missing.pem"),
         ]:
             result = check("mq.toml", text)

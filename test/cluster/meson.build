@@ -44,6 +44,7 @@ foreach name, args : {
   'seaweedfs restores': files('run.py', 'seaweed_restore.py'),
   'export from kafka': files('run.py', 'kafka_export.py'),
   'link copies from kafka': files('run.py', 'link_kafka_copy.py'),
+  'link copies with kerberos': [files('run.py', 'kerberos_test.py'), 'a_link_copies_from_kafka'],
   'link copies samples': files('run.py', 'link_kafka_samples.py'),
   'link elections': [files('run.py', 'link_copy_test.py'), 'two_thousand_elections_at_the_source'],
   'kafka tools on disks': files('run.py', 'kafka_log_dirs.py'),

@@ -234,7 +234,7 @@ def test_incomplete_security_refuses_to_start():
             ({**tls, "ssl.cipher.suites": "TLS_RSA_WITH_NULL_SHA"}, "unknown or insecure"),
             ({**tls, "ssl.enabled.protocols": "TLSv1.1"}, "does not support"),
             ({**tls, "ssl.principal.mapping.rules": "RULE:(/x/"}, "is not valid"),
-            ({**sasl, "sasl.enabled.mechanisms": "GSSAPI"}, "does not support"),
+            ({**sasl, "sasl.enabled.mechanisms": "AWS_MSK_IAM"}, "does not support"),
             ({**sasl, "sasl.enabled.mechanisms": "OAUTHBEARER"}, "jwks.endpoint.url"),
             ({**sasl, **cluster}, "peer.tls is off"),
             ({**tls, **cluster, "peer.tls": "require"}, "peer.ssl.truststore.location"),

@@ -1,0 +1,198 @@
+"""Kerberos logins of Java, kcat, mq's commands and links, with a real KDC."""
+import signal
+import subprocess
+import time
+
+from support.certificates import Authority
+from support.kerberos import BROKER, PARTNER, REALM, Kdc, Ticket, jaas
+from support.links import JAVA, KafkaNode, create_link, kafka_jars, target_node
+from support.logins import Client, flags
+from support.node import MQ, Node, free_port
+from support.tls import expect_log
+from support.wire import eventually
+
+LOGIN = "-X security.protocol=sasl_plaintext -X sasl.mechanism=GSSAPI"
+
+
+def broker(kdc, settings=None):
+    """Kerberos is at `secure_port`, and node.mq() needs no login."""
+    node = Node(start=False)
+    node.secure_port = free_port()
+    node.arguments = ["--listen", f"SASL_PLAINTEXT=127.0.0.1:{node.secure_port}", "--advertise", f"SASL_PLAINTEXT=localhost:{node.secure_port}",
+                      *flags({"sasl.enabled.mechanisms": "GSSAPI", "sasl.kerberos.keytab": kdc.broker_keytab, **(settings or {})})]
+    kdc.sh.environment["MQ_BROKERS"] = f"localhost:{node.secure_port}"
+    return node.start()
+
+
+def write_properties(path, properties):
+    path.write_text("".join(f"{key}={value}\n" for key, value in properties.items()))
+    return path
+
+
+def link_table(port, keytab):
+    return {"bootstrap.servers": f"localhost:{port}", "security.protocol": "sasl_plaintext", "sasl.mechanism": "GSSAPI", "sasl.kerberos.keytab": keytab}
+
+
+def expect_records(node, text):
+    assert eventually(lambda: node.mq("consume", "t", "-e", check=False).stdout == text, 90, 0.3), node.log()
+
+
+def test_clients_produce_and_consume_under_acls_with_kafkas_settings():
+    with Kdc() as kdc, Node(start=False) as node:
+        sh, authority = kdc.sh, Authority(kdc.sh.home)
+        ports = {"SASL_PLAINTEXT": node.port, "SASL_SSL": free_port()}
+        listeners = ",".join(f"{name}://127.0.0.1:{port}" for name, port in ports.items())
+        (sh.home / "jaas.conf").write_text(f"KafkaServer {{ {jaas('absent', BROKER)} }};\nsasl_ssl.KafkaServer {{ {jaas(kdc.broker_keytab, BROKER)} }};")
+        file = write_properties(sh.home / "server.properties", {
+            "listeners": listeners, "advertised.listeners": listeners.replace("127.0.0.1", "localhost"), "log.dirs": node.data,
+            "sasl.enabled.mechanisms": "GSSAPI", "sasl.mechanism.inter.broker.protocol": "GSSAPI", "sasl.kerberos.service.name": "kafka",
+            "listener.name.sasl_plaintext.gssapi.sasl.jaas.config": jaas(kdc.broker_keytab, BROKER),
+            "sasl.kerberos.principal.to.local.rules": "RULE:[2:$1-$2](Shop-.*)s/-.*//L,DEFAULT",
+            "ssl.keystore.location": authority.issue(hosts="DNS:localhost"), "authorizer.class.name": "AclAuthorizer", "super.users": "User:admin",
+            "group.initial.rebalance.delay.ms": 0, "offsets.topic.num.partitions": 1})
+        node.environment |= {"KRB5_CONFIG": "absent",
+                             "KAFKA_OPTS": f"-Djava.security.auth.login.config={sh.home}/jaas.conf -Djava.security.krb5.conf={kdc.config}"}
+        node.command = lambda: [MQ, "serve", "--kafka-env", "--config", file]
+        node.start()
+        admin = f"-b localhost:{node.port} {LOGIN} -X sasl.kerberos.keytab={kdc.add('admin')}"
+        sh(f"mq topic create hidden {' '.join(ports)} -p 1 {admin}")
+        sh(f"mq acl add --allow-principal shop --producer --consumer --prefix --topic SASL --group g {admin}")
+        keytab = kdc.add("Shop/till")
+        java = f"{' '.join(JAVA)} -Djava.security.krb5.conf={kdc.config} -cp '{kafka_jars()}/*' org.apache.kafka.tools"
+        for name, port in ports.items():
+            address, has_tls = f"localhost:{port}", name == "SASL_SSL"
+            write_properties(sh.home / "p", {
+                "bootstrap.servers": address, "security.protocol": name, "sasl.kerberos.service.name": "kafka", "sasl.jaas.config": jaas(keytab, "Shop/till"),
+                **({"ssl.truststore.type": "PEM", "ssl.truststore.location": authority.path} if has_tls else {})})
+            cached = f"-b {address} -X security.protocol={name} -X sasl.mechanism=GSSAPI" + has_tls * f" -X ssl.ca.location={authority.path}"
+            kcat = f"kcat {cached} -X sasl.kerberos.min.time.before.relogin=0"
+            sh(f"echo 1 | {java}.ConsoleProducer --bootstrap-server {address} --topic {name} --command-config p")
+            sh(f"echo 2 | mq produce {name} --command-config p")
+            sh.refuses(f"mq topic list {cached}", 4, "run kinit")
+            sh(f"kinit -k -t {keytab} Shop/till && echo 3 | {kcat} -P -t {name} && echo 4 | mq produce {name} {cached}")
+            for reader in (f"{java}.consumer.ConsoleConsumer --bootstrap-server {address} --command-config p --group g1 --from-beginning --max-messages 4 --topic",
+                           f"{kcat} -C -e -t", f"mq consume -e {cached}", "mq consume -e -g g2 --command-config p", "mq kcat -F p -C -e -t"):
+                assert sh(f"{reader} {name}") == "1\n2\n3\n4\n", reader
+            sh(f"echo x | {kcat} -P -t hidden", 1)
+            sh(f"mv tickets other && echo 5 | mq produce {name} {cached} -X sasl.kerberos.ticket.cache=other")
+            sh.refuses("mq consume hidden -e --command-config p", 4, "TOPIC_AUTHORIZATION_FAILED")
+        assert not (node.data / "admin.password").exists()
+
+
+def test_who_is_admitted_and_what_the_log_says_of_the_others():
+    with Kdc() as kdc, broker(kdc, {"sasl.kerberos.principal.to.local.rules": f"RULE:[1:$1@$0](bob@{PARTNER})s/@.*//,DEFAULT"}) as node:
+        def expect_refusal(ticket, cause, **options):
+            assert not ticket.is_admitted(node.secure_port, **options)
+            expect_log(node, cause)
+
+        kdc.become("ann")
+        for version in 0, 1:
+            for is_mutual in False, True:
+                assert Ticket(is_mutual=is_mutual).is_admitted(node.secure_port, version=version), node.log()
+        for name in "ann", f"ann@{REALM}", "kafka@localhost":
+            assert Ticket().is_admitted(node.secure_port, act_as=name)
+        for name in "admin", f"kafka@{REALM}", f"kafka@{PARTNER}":
+            expect_refusal(Ticket(), f"cannot act as '{name}'", act_as=name)
+        expect_refusal(Ticket(), "security layer", layer=4)
+        ticket = Ticket()
+        assert ticket.is_admitted(node.secure_port)
+        expect_refusal(ticket, "replay")
+        kdc.add("web/localhost")
+        kdc.sh(f"kadmin.local ktadd -k {kdc.broker_keytab} web/localhost")
+        expect_refusal(Ticket("web/localhost"), "web/localhost")
+        kdc.become(f"bob@{PARTNER}")
+        assert Ticket().is_admitted(node.secure_port)
+        kdc.become(f"ann@{PARTNER}")
+        expect_refusal(Ticket(), f"'ann@{PARTNER}' no user name")
+        for token in b"", b"\0ann\0secret", ticket.token[:200]:
+            with Client(node.secure_port) as client:
+                assert client.handshake("GSSAPI") == 0 and client.step(token)[0] == 58 and not client.is_served()
+
+
+def test_an_expired_ticket_is_refused_and_keytabs_give_new_ones():
+    lifetime, skew = 10, 4
+    with Kdc(skew) as kdc, broker(kdc, {"sasl.kerberos.principal.to.local.rules": "RULE:[1:$1](brief|ann)"}) as source:
+        keytab, both = kdc.add("brief", lifetime), kdc.add("first")
+        kdc.sh(f"kadmin.local ktadd -norandkey -k {both} brief")
+        source.mq("topic", "create", "t", "-p", "1")
+        with target_node(source, table=link_table(source.secure_port, keytab)) as target:
+            create_link(target)
+            producer = kdc.sh.start(f"mq produce t {LOGIN} -X sasl.kerberos.keytab={both} -X sasl.kerberos.principal=brief", stdin=subprocess.PIPE)
+            print(1, file=producer.stdin, flush=True)
+            expect_records(target, "1\n")
+            kdc.become("ann", seconds=lifetime)
+            ticket = Ticket()
+            time.sleep(lifetime + skew + 2)
+            assert not ticket.is_admitted(source.secure_port)
+            expect_log(source, "Ticket expired")
+            kdc.sh.refuses(f"mq topic list {LOGIN}", 4, "expired")
+            source.stop()
+            source.start()
+            said = producer.communicate("2\n", timeout=90)
+            assert producer.returncode == 0, said
+            expect_records(target, "1\n2\n")
+
+
+def test_a_new_key_needs_no_restart_and_a_silent_kdc_stops_no_node():
+    with Kdc() as kdc, broker(kdc) as source, target_node(source, "--set=shards=1", table=link_table(source.secure_port, kdc.add("link"))) as target:
+        source.mq("produce", "t", "--create", input="1\n")
+        create_link(target)
+        expect_records(target, "1\n")
+        kdc.replace_broker_key()
+        kdc.become("ann")
+        ticket = Ticket()
+        kdc.process.send_signal(signal.SIGSTOP)
+        assert ticket.is_admitted(source.secure_port)
+        source.stop()
+        source.start()
+        expect_log(source, "audit-login-failed")  # the link's ticket is for the old key
+        for _ in range(10):
+            target.mq("topic", "list")
+            time.sleep(0.2)
+        kdc.process.send_signal(signal.SIGCONT)
+        source.mq("produce", "t", input="2\n")
+        expect_records(target, "1\n2\n")
+
+
+def test_a_command_never_logs_in_as_another_principal_of_its_caches():
+    with Kdc() as kdc, broker(kdc):
+        kdc.sh.environment["KRB5CCNAME"] = f"DIR:{kdc.sh.home}/caches"
+        kdc.become("ann")
+        kdc.become("admin")
+        produce = f"mq produce t --create -q {LOGIN} -X sasl.kerberos.principal=ann <<< x"
+        kdc.sh.refuses(produce, 2, "kswitch")
+        kdc.sh(f"kswitch -p ann && {produce}")
+
+
+def test_kerberos_is_off_unless_it_is_named_and_usable():
+    with Kdc() as kdc:
+        on, entry = {"sasl.enabled.mechanisms": "GSSAPI"}, "listener.name.sasl_plaintext.gssapi.sasl.jaas.config"
+        good = {entry: jaas(kdc.broker_keytab, BROKER)}
+        for settings, code, saying in [
+            (on, 2, "no keytab"),
+            ({"sasl.enabled.mechanisms": "GSSAPI,PLAIN"}, 0, "Only its other mechanisms"),
+            (good, 0, "configured, but off"),
+            (on | {entry: jaas("absent", BROKER)}, 2, "cannot read the keytab absent"),
+            (on | {entry: jaas(kdc.config, BROKER)}, 2, "cannot use the keytab"),
+            (on | {entry: jaas(kdc.broker_keytab, "kafka/other")}, 2, "kafka/other"),
+            (on | good | {"sasl.kerberos.principal.to.local.rules": "RULE:x"}, 2, "not 'RULE:x'"),
+            (good | {"listeners": "PLAINTEXT://127.0.0.1:9092"}, 2, "no listener uses SASL"),
+            ({"listeners": "PLAINTEXT://127.0.0.1:9092", "sasl.kerberos.service.name": "kafka"}, 0, ""),
+        ]:
+            write_properties(kdc.sh.home / "server.properties", {"listeners": "SASL_PLAINTEXT://127.0.0.1:9092", **settings})
+            said = kdc.sh.run("mq serve --config server.properties --check-config", code)[1]
+            assert saying in said, said
+
+
+def a_link_copies_from_kafka():
+    with Kdc() as kdc, KafkaNode(start=False, java=[*JAVA, f"-Djava.security.krb5.conf={kdc.config}"]) as kafka:
+        port = free_port()
+        kafka.properties |= {"listeners": f"{kafka.properties['listeners']},SASL_PLAINTEXT://localhost:{port}", "sasl.kerberos.service.name": "kafka",
+                             "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT",
+                             "listener.name.sasl_plaintext.gssapi.sasl.jaas.config": jaas(kdc.broker_keytab, BROKER)}
+        kafka.start()
+        keytab = kdc.add("link")
+        kdc.sh(f"seq 3 | mq produce t --create -b localhost:{port} {LOGIN} -X sasl.kerberos.keytab={keytab}")
+        with target_node(kafka, table=link_table(port, keytab)) as target:
+            create_link(target)
+            expect_records(target, "1\n2\n3\n")
