@@ -599,6 +599,7 @@ constexpr Setting kCluster[] = {
     {.name = "broker.drained",
      .field = &kField<&B::drained>,
      .change = Change::live,
+     .transient = true,
      .doc = "Whether this broker gives up every leadership that another in-sync replica can take, for example before "
             "maintenance. It can only be set for one broker while the cluster runs (mq broker drain)."},
     {.name = "auto.leader.rebalance.enable",

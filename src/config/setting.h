@@ -54,6 +54,22 @@ std::string_view nameOf(Source source);  // "dynamic topic", ..., "default", "dy
 
 enum class Change : uint8_t { live, restart };
 
+// How a topic setting decides which records the topic loses.
+enum class Deletes : uint8_t {
+  nothing,
+  withAnyPolicy,       // whatever cleanup.policy is
+  byRetention,         // if cleanup.policy has delete
+  byCompaction,        // if it has compact
+  byCompactingSooner,  // likewise, but only records that compaction may remove anyway
+};
+
+// Whether a link copies a topic setting from its source.
+enum class Copied : uint8_t {
+  yes,
+  no,      // it describes a cluster's replicas, disks or object store
+  always,  // even where it equals this broker's default, so that another broker's default deletes nothing
+};
+
 bool isTrue(std::string_view text);  // of a boolean value that was accepted
 
 // Values by name, as metadata holds them for a topic or a broker. Ordered, so that every node lists them alike.
@@ -87,9 +103,12 @@ struct Setting {
   int64_t floor = std::numeric_limits<int64_t>::min();
   int64_t ceiling = std::numeric_limits<int64_t>::max();
   Change change = Change::restart;
-  bool unused = false;                  // accepted because Kafka has it, but without effect; `doc` says so
-  bool secret = false;                  // its value is shown to nobody
-  bool hidden = false;                  // accepted, but listed nowhere (for tests)
+  Deletes deletes = Deletes::nothing;
+  Copied copied = Copied::yes;
+  bool transient = false;  // an operation sets it while it runs; never copied, exported, pruned or restored
+  bool unused = false;     // accepted because Kafka has it, but without effect; `doc` says so
+  bool secret = false;     // its value is shown to nobody
+  bool hidden = false;     // accepted, but listed nowhere (for tests)
   std::array<int64_t, 2> sim = {0, 0};  // the simulation draws from [first, second]; {0, 0}: keeps the default
   std::string_view doc = {};            // sentences for an operator
 };
@@ -102,6 +121,10 @@ struct Section {
 using Table = std::span<const Section>;
 
 const Setting* find(Table table, std::string_view name);  // by name only, not by alias; null: unknown
+inline bool isTransient(Table table, std::string_view name) {
+  const Setting* row = find(table, name);
+  return row != nullptr && row->transient;
+}
 // The known name nearest to a misspelt one, if near enough to be meant; else empty.
 std::string nearest(std::string_view misspelt, std::span<const std::string_view> known);
 

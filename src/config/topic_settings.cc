@@ -18,6 +18,7 @@ constexpr Setting kDurability[] = {
      .broker = "durability",
      .field = &kField<&T::durability>,
      .change = kLive,
+     .copied = Copied::no,
      .doc = "When a write is acknowledged. fsync: after the leader (acks=1) or every in-sync replica (acks=all) has "
             "synced it to disk; concurrent writes share one sync. page-cache: as in Kafka, once the operating system "
             "has the data, so a power loss or kernel crash can lose acknowledged records on that machine."},
@@ -109,6 +110,7 @@ constexpr Setting kReplicas[] = {
      .field = &kField<&T::minInSyncReplicas>,
      .min = 0,
      .change = kLive,
+     .copied = Copied::no,
      .doc = "A write with acks=all is refused while fewer replicas are in sync. The partition's number of replicas "
             "caps the value. 0 selects 2 for a partition with three or more replicas and 1 otherwise; DescribeConfigs "
             "shows the selected number."},
@@ -116,15 +118,18 @@ constexpr Setting kReplicas[] = {
      .broker = "unclean.leader.election.enable",
      .field = &kField<&T::uncleanLeaderElection>,
      .change = kLive,
+     .copied = Copied::no,
      .doc = "Whether an out-of-sync replica may become leader when no other replica is available. Such an election can "
             "lose acknowledged records."},
     {.name = "leader.replication.throttled.replicas",
      .field = &kField<&T::leaderThrottledReplicas>,
      .change = kLive,
+     .transient = true,
      .doc = "Replicas whose outgoing replication is throttled: a list of PARTITION:BROKER, or * for all."},
     {.name = "follower.replication.throttled.replicas",
      .field = &kField<&T::followerThrottledReplicas>,
      .change = kLive,
+     .transient = true,
      .doc = "Replicas whose incoming replication is throttled: a list of PARTITION:BROKER, or * for all."},
 };
 
@@ -192,6 +197,8 @@ constexpr Setting kCleanup[] = {
      .broker = "log.cleanup.policy",
      .field = &kField<&T::cleanup>,
      .change = kLive,
+     .deletes = Deletes::withAnyPolicy,
+     .copied = Copied::always,
      .doc = "How old records are removed. delete removes whole segments according to retention.ms and retention.bytes. "
             "compact keeps the latest record of each key. Both can be given. Empty: nothing is removed."},
     {.name = "retention.ms",
@@ -200,18 +207,23 @@ constexpr Setting kCleanup[] = {
      .field = &kField<&T::retentionMs>,
      .min = -1,
      .change = kLive,
+     .deletes = Deletes::byRetention,
+     .copied = Copied::always,
      .doc = "A segment is deleted when its newest record is older than this. -1: no time limit."},
     {.name = "retention.bytes",
      .broker = "log.retention.bytes",
      .field = &kField<&T::retentionBytes>,
      .floor = -1,
      .change = kLive,
+     .deletes = Deletes::byRetention,
+     .copied = Copied::always,
      .doc = "The oldest segment of a partition is deleted if the partition still has this size without it. The limit "
             "applies to each partition. -1 or any other negative value: no size limit."},
     {.name = "retention.policy",
      .field = &kField<&T::retentionPolicy>,
      .max = 4096,
      .change = kLive,
+     .deletes = Deletes::byRetention,
      .doc = "Retention policy of a plugin, as NAME or NAME:ARGUMENT. It can delete records earlier or keep them longer "
             "than retention.ms and retention.bytes. consumed:GROUP,GROUP deletes what all these groups have consumed. "
             "While the policy is missing or fails, retention deletes nothing. Empty: no policy."},
@@ -227,18 +239,21 @@ constexpr Setting kCleanup[] = {
      .field = &kField<&T::minCompactionLagMs>,
      .min = 0,
      .change = kLive,
+     .deletes = Deletes::byCompaction,
      .doc = "Minimum age of a record before compaction may remove it."},
     {.name = "max.compaction.lag.ms",
      .broker = "log.cleaner.max.compaction.lag.ms",
      .field = &kField<&T::maxCompactionLagMs>,
      .min = 1,
      .change = kLive,
+     .deletes = Deletes::byCompactingSooner,
      .doc = "Maximum time before a record becomes eligible for compaction."},
     {.name = "delete.retention.ms",
      .broker = "log.cleaner.delete.retention.ms",
      .field = &kField<&T::deleteRetentionMs>,
      .min = 0,
      .change = kLive,
+     .deletes = Deletes::byCompaction,
      .doc = "Time that compaction keeps tombstones and transaction markers, so that consumers can read them. They are "
             "also kept until every replica of the partition has compacted past them."},
 };
@@ -247,6 +262,8 @@ constexpr Setting kRemote[] = {
     {.name = "remote.storage.enable",
      .field = &kField<&T::remoteStorage>,
      .change = kLive,
+     .deletes = Deletes::withAnyPolicy,
+     .copied = Copied::no,
      .doc = "Whether sealed segments are copied to the store that remote.log.storage.url names. retention.ms and "
             "retention.bytes then apply to the whole partition, local and remote."},
     {.name = "local.retention.ms",
@@ -254,6 +271,7 @@ constexpr Setting kRemote[] = {
      .field = &kField<&T::localRetentionMs>,
      .min = -2,
      .change = kLive,
+     .copied = Copied::no,
      .doc = "In a tiered topic, the local copy of an uploaded segment is deleted when its newest record is older than "
             "this. -2: the value of retention.ms; -1: no time limit."},
     {.name = "local.retention.bytes",
@@ -261,20 +279,24 @@ constexpr Setting kRemote[] = {
      .field = &kField<&T::localRetentionBytes>,
      .min = -2,
      .change = kLive,
+     .copied = Copied::no,
      .doc = "In a tiered topic, the local copy of an uploaded segment is deleted if the replica still has this size "
             "without it. -2: the value of retention.bytes; -1: no size limit."},
     {.name = "remote.log.copy.disable",
      .field = &kField<&T::remoteCopyDisabled>,
      .change = kLive,
+     .copied = Copied::no,
      .doc = "Stops the uploads of a tiered topic. Records in the store stay readable until retention deletes them."},
     {.name = "remote.log.delete.on.disable",
      .field = &kField<&T::remoteDeleteOnDisable>,
      .change = kLive,
+     .copied = Copied::no,
      .doc = "Permits remote.storage.enable=false while the store holds records of the topic. Those that are not on the "
             "disk of every in-sync replica are then lost."},
     {.name = "remote.log.recall",
      .field = &kField<&T::remoteRecall>,
      .change = kLive,
+     .transient = true,
      .doc = "Stops the uploads of a tiered topic, copies its records back to every replica, and then deletes them from "
             "the store. mq tier recall sets it."},
     {.name = "remote.copy.lag.ms",
@@ -282,6 +304,7 @@ constexpr Setting kRemote[] = {
      .field = &kField<&T::remoteCopyLagMs>,
      .min = -1,
      .change = kLive,
+     .copied = Copied::no,
      .doc =
          "A sealed segment is uploaded when its newest record is this old, or when remote.copy.lag.bytes is reached. "
          "0: at once; -1: the local retention time."},
@@ -290,6 +313,7 @@ constexpr Setting kRemote[] = {
      .field = &kField<&T::remoteCopyLagBytes>,
      .min = -1,
      .change = kLive,
+     .copied = Copied::no,
      .doc = "A sealed segment is uploaded when this many bytes follow it, or when remote.copy.lag.ms is reached. 0: at "
             "once; -1: the local retention size."},
 };

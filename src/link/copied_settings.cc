@@ -1,26 +1,19 @@
 #include "link/copied_settings.h"
 
-#include <algorithm>
-
-#include "admin/plans/apply.h"
 #include "config/topic_settings.h"
 
 namespace mq::link {
 
 bool isCopiedSetting(std::string_view name) {
   const config::Setting* row = config::find(config::topicTable(), name);
-  return row != nullptr && !row->hidden && !admin::isTransientSetting(name) && !name.starts_with("remote.") &&
-         !name.starts_with("local.retention.") && name != "min.insync.replicas" &&
-         name != "unclean.leader.election.enable" && name != "durability";
-}
-
-bool isAlwaysSetOnCopy(std::string_view name) {
-  return name == "cleanup.policy" || name == "retention.ms" || name == "retention.bytes";
+  return row != nullptr && !row->hidden && !row->transient && row->copied != config::Copied::no;
 }
 
 bool decidesRetention(std::string_view name, bool isCompacted) {
-  if (name == "delete.retention.ms" || name.ends_with(".compaction.lag.ms")) return isCompacted;
-  return std::ranges::count(admin::kRetentionSettings, name) > 0;
+  using enum config::Deletes;
+  const config::Setting* row = config::find(config::topicTable(), name);
+  if (row == nullptr) return false;
+  return row->deletes == byCompaction || row->deletes == byCompactingSooner ? isCompacted : row->deletes != nothing;
 }
 
 std::string valueForMq(std::string_view name, const std::string& value) {

@@ -7,8 +7,6 @@ namespace mq::link {
 
 // False for unknown settings, and for those that describe a cluster's replicas, disks and object store.
 bool isCopiedSetting(std::string_view name);
-// It is set even where it equals this broker's default, so that another broker's default deletes nothing.
-bool isAlwaysSetOnCopy(std::string_view name);
 // Whether a copy without the source's value might delete records that the source keeps.
 bool decidesRetention(std::string_view name, bool isCompacted);
 // Other products write a negative number for a limit that is off.

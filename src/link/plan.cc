@@ -202,7 +202,7 @@ class LinkPlanner {
         continue;
       }
       const std::string value = row->field->print(&wanted);
-      const bool needsOverride = origin == config::Source::dynamicTopic || isAlwaysSetOnCopy(entry.name);
+      const bool needsOverride = origin == config::Source::dynamicTopic || row->copied == config::Copied::always;
       if (value != row->field->print(&here) || (needsOverride && !overrides->contains(entry.name)))
         topic.settings[entry.name] = value;
     }

@@ -34,7 +34,7 @@ bool isExported(Exported& out, std::string_view what, const Result<void>& checke
 Result<void> checkExportedSetting(const std::string& name, const std::string& value) {
   const config::Setting* row = config::find(config::topicTable(), name);
   if (row == nullptr || row->hidden) return failure(Error::invalidConfig, "mq has no such setting");
-  if (isTransientSetting(name)) return failure(Error::invalidConfig, "it belongs to a reassignment or a recall");
+  if (row->transient) return failure(Error::invalidConfig, "it belongs to a reassignment or a recall");
   if (auto writable = checkWritable({value}); !writable) return writable;
   config::TopicSettings scratch;
   return config::assign(*row, value, &scratch);

@@ -63,11 +63,6 @@ struct ClusterContents {
   bool hasAuthorizer = true;
 };
 
-// Whether a reassignment or a recall sets it while it runs. Such a setting is neither pruned nor exported.
-inline bool isTransientSetting(std::string_view name) {
-  return name.ends_with(".replication.throttled.replicas") || name == "remote.log.recall";
-}
-
 bool allowsChangingAcls(const metadata::Acl& acl);
 
 // Names, or prefixes that end with '*'.

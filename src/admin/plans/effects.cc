@@ -41,8 +41,12 @@ const config::Setting* guardedRow(std::string_view topicSetting, bool isOfBroker
 
 std::vector<const config::Setting*> guardedRows(bool isOfBrokers) {
   std::vector<const config::Setting*> rows = {guardedRow(kUncleanElections, isOfBrokers)};
-  for (const std::string_view name : kRetentionSettings)
-    if (const config::Setting* row = guardedRow(name, isOfBrokers)) rows.push_back(row);
+  for (const config::Section& section : config::topicTable()) {
+    for (const config::Setting& ofTopic : section.rows) {
+      if (ofTopic.deletes == config::Deletes::nothing) continue;
+      if (const config::Setting* row = guardedRow(ofTopic.name, isOfBrokers)) rows.push_back(row);
+    }
+  }
   return rows;
 }
 

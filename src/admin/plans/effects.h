@@ -14,11 +14,6 @@
 
 namespace mq::admin {
 
-// The settings that decide which records a topic keeps.
-inline constexpr std::string_view kRetentionSettings[] = {
-    "cleanup.policy",      "retention.ms",          "retention.bytes",       "retention.policy",
-    "delete.retention.ms", "min.compaction.lag.ms", "max.compaction.lag.ms", "remote.storage.enable"};
-
 struct Effect {
   enum class Kind : uint8_t {
     deletesRecords,

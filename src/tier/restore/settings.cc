@@ -2,6 +2,7 @@
 
 #include <fmt/ranges.h>
 
+#include "config/broker_settings.h"
 #include "tier/plans.h"
 
 namespace mq::tier {
@@ -9,16 +10,13 @@ namespace {
 
 using config::Overrides;
 
-// These name brokers of the source cluster, or an operation that was under way.
-bool isLeftOutOfRestore(std::string_view setting) {
-  return setting == "remote.log.recall" || setting == "broker.drained" || setting.ends_with(".throttled.replicas");
-}
-
-// Whether the setting decides which records a topic with this cleanup.policy loses.
+// Whether the setting has a broker default that decides which records a topic with this cleanup.policy loses.
 bool decidesDeletion(std::string_view setting, config::CleanupPolicy cleanup) {
-  return setting == "cleanup.policy" ||
-         (cleanup.deletes && (setting == "retention.ms" || setting == "retention.bytes")) ||
-         (cleanup.compacts && (setting == "min.compaction.lag.ms" || setting == "delete.retention.ms"));
+  using enum config::Deletes;
+  const config::Setting* row = config::find(config::topicTable(), setting);
+  if (row == nullptr || row->broker.empty()) return false;
+  return row->deletes == withAnyPolicy || (cleanup.deletes && row->deletes == byRetention) ||
+         (cleanup.compacts && row->deletes == byCompaction);
 }
 
 // The topic setting whose default the broker setting is; null if there is none.
@@ -136,7 +134,7 @@ Overrides restoredTopicSettings(const SettingsSource& source, const Overrides& d
   Overrides settings;
   if (source.topic != nullptr) {
     for (const auto& setting : source.topic->settings)
-      if (!isLeftOutOfRestore(setting.name)) settings[setting.name] = setting.value;
+      if (!config::isTransient(config::topicTable(), setting.name)) settings[setting.name] = setting.value;
   }
   Overrides inherited = inheritedSettings(source, settings, defaults);
   settings.insert(inherited.begin(), inherited.end());
@@ -202,7 +200,7 @@ std::vector<config::Alteration> restoredDynamicSettings(const MetadataCopy::Copi
       notes.push_back(
           fmt::format("{}={} of {} is not restored: {}", setting.name, setting.value, ownerName(owner), reason));
     };
-    if (isLeftOutOfRestore(setting.name)) continue;
+    if (config::isTransient(config::brokerTable(), setting.name)) continue;
     if (const auto set = present->find(setting.name); set != present->end()) {
       if (set->second != setting.value) leaveOut("this cluster has set its own value");
     } else if (const std::string topic = topicExposedTo(setting, image); !topic.empty()) {
