@@ -4,3 +4,4 @@ foreach name : ['messages', 'mutated', 'varint']
     command: [python, golden_unpack, '@INPUT@', '@OUTPUT@'])
 endforeach
 golden_wire_dir = meson.current_build_dir()
+test('long golden messages', python, args: [files('generate.py'), '--check'], suite: 'long', timeout: 600)

@@ -13,7 +13,7 @@ using namespace mq;
 using namespace mq::wire;
 
 TEST_CASE("Every golden message decodes to its fields and encodes back to its bytes") {
-  REQUIRE(goldenMessages().size() == 5507);
+  REQUIRE(goldenMessages().size() > 5000);
   for (const Vector& vector : goldenMessages()) {
     INFO(vector.title);
     Any message = makeAny(*vector.message);
