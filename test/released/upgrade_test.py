@@ -63,8 +63,9 @@ def test_nodes_of_this_build_with_one_directory_go_back():
     go_back(str(built("b70eb6c")))
 
 
-def test_a_cluster_goes_back_to_the_release_with_its_levels():
-    go_back_node_by_node(str(built("f2527b9")))
+def test_a_cluster_goes_back_to_the_releases_with_its_levels():
+    for release in "f2527b9", "1ffe871b":
+        go_back_node_by_node(str(built(release)))
 
 
 def test_kafka_and_the_last_release_read_deferred_records_after_a_clean_stop():

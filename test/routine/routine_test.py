@@ -47,6 +47,12 @@ def dedicated_controllers_and_two_disks():
         m.maintain(cluster, ALL, [m.drained_disk, *MOVES])
 
 
+def upgrade_from_the_last_release():
+    old = str(built("1ffe871b"))
+    with Quorum(3, leaders_return=True, prepare=lambda _, node: setattr(node, "binary", old)) as cluster:
+        m.maintain(cluster, ALL, [m.restart, m.drain])
+
+
 def upgrade():
     """A broker of that release ends or stalls transactional clients, and loses acks=1, when it hands over."""
     old = str(built("f2527b9"))
