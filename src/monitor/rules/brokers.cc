@@ -72,7 +72,7 @@ Finding conditionFinding(NodeId broker, admin::ConditionId id, const std::vector
                   .severity = condition.isProblem ? Severity::problem : Severity::warning,
                   .summary = fmt::format("Broker {} reports {}: {}.", broker, condition.name, condition.summary),
                   .evidence = condition.items,
-                  .next = std::string(admin::rowOf(id).next.empty() ? "mq help health" : admin::rowOf(id).next)};
+                  .next = std::string(admin::rowOf(id).next.empty() ? "mq help causes" : admin::rowOf(id).next)};
   if (admin::rowOf(id).isOfOfflineDisk) finding.next = fmt::format("mq disk list {}", broker);
   cutEvidence(finding.evidence, kConditionItemsShown);
   finding.evidence.push_back(fmt::format("{}{}", kAdviceLabel, admin::rowOf(id).advice));

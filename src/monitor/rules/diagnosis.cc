@@ -232,11 +232,11 @@ class Doctor {
         if (away->evidence.size() == condition.items.size()) away->evidence = condition.items;  // they say why
         continue;
       }
-      Advice todo = {fmt::format("{}; see: mq help health", admin::rowOf(id).advice)};
+      Advice todo = {fmt::format("{}; see: mq help causes", admin::rowOf(id).advice)};
       Finding& finding = add(condition.name, std::move(condition.summary), std::move(condition.items), std::move(todo));
       finding.severity = condition.isProblem ? Severity::problem : Severity::warning;
       listAs(condition.name, finding, condition.isProblem);
-      finding.next = admin::rowOf(id).next.empty() ? "mq help health" : admin::rowOf(id).next;
+      finding.next = admin::rowOf(id).next.empty() ? "mq help causes" : admin::rowOf(id).next;
       if (id == ConditionId::coordinatorNotLoaded)
         finding.resources = {"topic:__consumer_offsets", "topic:__transaction_state"};
       const bool isClusterWide = admin::rowOf(id).isClusterWide;
