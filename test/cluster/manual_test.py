@@ -8,7 +8,7 @@ import tempfile
 from support.hosts import brokers_replicate, hosts_start
 from support.manual import code_blocks, guide
 from support.node import ROOT, Node
-from support.session import PACKAGED_CLUSTER, Cue, Step, brokers_run, has_records, is_shown, page_steps, readme_steps, run_session
+from support.session import PACKAGED_CLUSTER, Cue, Step, brokers_run, has_records, is_shown, page_steps, readme_steps, run_session, steps_in
 from support.shell import Shell
 
 
@@ -26,20 +26,26 @@ def test_a_page_that_shows_something_else_fails():
 
 
 def test_readme():
-    run_session(readme_steps("Examples"),
-                Cue("mq log stat", settles=True, varies=True),
-                Cue("mq plugin new", before="mkdir -m 755 plugins"))  # a checkout has it
+    run_session(readme_steps("Examples"), Cue("mq log stat", settles=True, varies=True))
 
 
 def test_compression():
     run_session([Step("mq serve --data-dir mq-data"), *page_steps("compression")],
-                Cue("mq log stat", settles=True, varies=True),
-                Cue("seq 1000", after=has_records("logs", 101000)))
+                Cue("mq topic create", after="seq 1000 | mq produce logs; until mq log stat mq-data/logs-0 | grep zstd; do sleep 0.3; done"),
+                Cue("seq 1000", after=has_records("logs", 2000)))
+
+
+def outage(start):
+    """The cues of the section "Trying the cluster". `start` starts node 3 again."""
+    return [Cue("mq doctor", before=brokers_run(1, 2, 3), settles=True), Cue("seq 51", before="kill %3; wait $!"),
+            Cue("mq cluster health", before=f"{start} & NODE3=$!")]
 
 
 def test_three_hosts():
     settings, = code_blocks(guide("cluster", "On three hosts"), "toml")
-    run_session([*hosts_start(settings, 1, 2, 3), *brokers_replicate(1, 2, 3), Step("curl -fsS 127.0.0.1:9644/console/")])
+    steps = steps_in(guide("cluster", "On three hosts") + guide("cluster", "Trying the cluster"))
+    run_session([*hosts_start(settings, 1, 2, 3), *steps, Step("curl -fsS 127.0.0.1:9644/console/")],
+                *outage("mq serve --config 3.toml"))
 
 
 def test_dedicated_controllers():
@@ -48,9 +54,9 @@ def test_dedicated_controllers():
 
 
 def test_running_a_cluster():
-    run_session(page_steps("cluster"),
-                Cue("mq serve --node-id 3", after="NODE3=$!\n" + brokers_run(1, 2, 3) + "mq broker list"),
-                Cue("mq topic create", after="seq 100 | mq produce orders"),
+    steps = page_steps("cluster")
+    start_third, = (step.command.rstrip("&") for step in steps if step.command.startswith("mq serve --node-id 3"))
+    run_session(steps, *outage(start_third),
                 Cue("mq cluster balance", before=brokers_run(4)),
                 Cue("mq cluster join", settles=True),
                 Cue("mq broker decommission", after="kill $NODE3; wait $NODE3"),

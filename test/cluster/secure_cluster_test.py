@@ -9,11 +9,13 @@ import re
 import stat
 import sys
 
+from support.hosts import brokers_replicate, hosts_restart, hosts_start
+from support.manual import code_blocks, guide
 from support.node import MQ, free_port
 from support.quorum import Quorum
 from support.replication import Load
 from support.secure_cluster import SecureCluster, Writer
-from support.session import Cue, brokers_run, has_records, page_steps, run_session
+from support.session import Cue, Step, brokers_run, has_records, page_steps, run_session, steps_in
 from support.shell import Shell
 from support.wire import eventually
 
@@ -143,20 +145,19 @@ def test_a_plaintext_cluster_becomes_secure_under_load():
     migrate(MQ)
 
 
-PLAINTEXT_CLUSTER = """
-C=1@127.0.0.2:9193,2@127.0.0.2:9293,3@127.0.0.2:9393
-for n in 1 2 3; do
-  mq serve --node-id $n --data-dir old$n --listen 127.0.0.2:9${n}92 --peer-listen 127.0.0.2:9${n}93 --controllers $C & PID[n]=$!
-done
-""" + brokers_run(1, 2, 3, flags="-b 127.0.0.2:9192") + "seq 100 | mq produce events --create -b 127.0.0.2:9192"
-
-
-def rolled(client):
-    """Turns the guide's command for node 1 into a rolling restart."""
-    def roll(command):
-        command = command.replace("node-1", "node-$n").replace("old1", "old$n").replace(":919", ":9${n}9")
-        return f"for n in 1 2 3; do kill ${{PID[n]}}; wait ${{PID[n]}}; {command} & PID[n]=$!; mq cluster health --wait 60 {client}; done"
-    return roll
+def test_the_guide_secures_three_running_hosts():
+    plaintext, = code_blocks(guide("cluster", "On three hosts"), "toml")
+    section = guide("security", "Securing a running cluster")
+    init, *use_profile = steps_in(section)
+    lines, restarts = {}, []
+    for changes in code_blocks(section, "toml"):
+        lines |= {line.split()[0]: line for line in changes.splitlines() if " = " in line}
+        restarts.append(hosts_restart("\n".join(lines.values()), 1, 2, 3))
+    first, second, third = restarts
+    run_session([*hosts_start(plaintext, 1, 2, 3), *brokers_replicate(1, 2, 3), *steps_in(guide("cluster", "On three hosts")),
+                 init, Step("for n in 1 2 3; do cp -a move/node-$n etc$n; done"), *first, *second, *use_profile, *third,
+                 Step(has_records("orders", 100)), Step("mq topic list -b 10.0.0.1:9092")],
+                Cue("mq topic list", code=1))
 
 
 def test_the_commands_of_the_guide():
@@ -170,11 +171,7 @@ def test_the_commands_of_the_guide():
                 Cue("mq quota delete", before=rows(2, "quota check --user dora --client-id backfill")),
                 Cue("mq doctor", before="mq cluster health --wait 60"),
                 Cue("mq serve", before="kill $NODE1; wait $NODE1"),
-                Cue("mq profile check", settles=True),
-                Cue("mq security init", before=PLAINTEXT_CLUSTER),
-                Cue("mq serve", rewrite=rolled("-b 127.0.0.2:9192,127.0.0.2:9292")),
-                Cue("mq serve", rewrite=rolled("--profile moved")),
-                Cue("mq serve", rewrite=rolled("--profile moved"), after=has_records("events", 100, "--profile moved")))
+                Cue("mq profile check", settles=True))
 
 
 def test_init_keeps_secrets_private_and_replaces_nothing():

@@ -5,12 +5,28 @@ import shlex
 from support.session import Step, brokers_run, has_records
 
 
+def write_settings(settings, node):
+    """The command that writes a host's file. `settings` is the mq.toml of the first host."""
+    own = re.sub(r'(node\.id = |["=]10\.0\.0\.|"127\.0\.0\.)\d', rf"\g<1>{node}", settings)
+    own = own.replace("/var/lib/mq", f"n{node}").replace("/etc/mq", f"etc{node}")
+    return f"echo {shlex.quote(own)} > {node}.toml"
+
+
+def start(node):
+    return f"mq serve --config {node}.toml & PID[{node}]=$!"
+
+
 def hosts_start(settings, *ids):
-    """`settings` is the mq.toml of the first host."""
     for node in ids:
-        own = re.sub(r'(node\.id = |"10\.0\.0\.|"127\.0\.0\.)\d', rf"\g<1>{node}", settings).replace("/var/lib/mq", f"n{node}")
-        yield Step(f"ip address add 10.0.0.{node} dev lo; echo {shlex.quote(own)} > {node}.toml")
-        yield Step(f"mq serve --config {node}.toml &")
+        yield Step(f"ip address add 10.0.0.{node} dev lo; {write_settings(settings, node)}")
+        yield Step(start(node))
+
+
+def hosts_restart(settings, *ids):
+    for node in ids:
+        yield Step(f"{write_settings(settings, node)}; kill ${{PID[{node}]}}; wait ${{PID[{node}]}}")
+        yield Step(start(node))
+        yield Step("mq cluster health --wait 60")
 
 
 def brokers_replicate(*ids):
