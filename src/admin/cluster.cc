@@ -124,14 +124,16 @@ Co<Result<void>> updateFeatures(Context& context, const Principal& principal, co
                                 int32_t timeoutMs) {
   if (auto allowed = context.authorize(principal, security::onCluster(Operation::alter)); !allowed) co_return allowed;
   std::string detail = "levels:";
-  for (const auto& feature : request.features) {
-    detail += fmt::format(" {}={}", feature.name, feature.level);
-    if (feature.name != kMetadataVersion || feature.level == kMetadataLevel) continue;
-    co_return failure(Error::invalidUpdateVersion,
-                      "Invalid update version {} for feature {}: the controller supports only version {}.",
-                      feature.level, feature.name, kMetadataLevel);
+  for (const auto& feature : request.features) detail += fmt::format(" {}={}", feature.name, feature.level);
+  for (const FixedFeature& fixed : kFixedFeatures) {
+    for (const auto& feature : request.features) {
+      if (feature.name != fixed.name || feature.level == fixed.level) continue;
+      co_return failure(Error::invalidUpdateVersion,
+                        "Invalid update version {} for feature {}: the controller supports only version {}.",
+                        feature.level, feature.name, fixed.level);
+    }
+    std::erase_if(request.features, [&](const auto& feature) { return feature.name == fixed.name; });
   }
-  std::erase_if(request.features, [](const auto& feature) { return feature.name == kMetadataVersion; });
   if (request.features.empty()) co_return Result<void>();
   for (const std::string type : {"share", "streams"}) {
     const std::string name = type + ".version";

@@ -1,14 +1,17 @@
-// metadata.version: Kafka's own name for how far a cluster's metadata has come. Tools look for it, so the level of the
-// release whose protocol this is stands here; nothing depends on it. The features that do something are
-// metadata::kFeatures.
+// The features of Kafka that have one level in mq. Tools look for them. Those that can change are metadata::kFeatures.
 #pragma once
 #include <cstdint>
-#include <string_view>
 
 namespace mq::admin {
 
-inline constexpr std::string_view kMetadataVersion = "metadata.version";
-inline constexpr int16_t kMetadataLevel = 33;    // 4.4-IV2
-inline constexpr int16_t kMetadataLevelMin = 7;  // 3.3-IV3
+struct FixedFeature {
+  const char* name;
+  int16_t levelMin, level;
+};
+
+inline constexpr FixedFeature kFixedFeatures[] = {
+    {"metadata.version", 7, 33},                 // 3.3-IV3 and 4.4-IV2; nothing depends on it
+    {"eligible.leader.replicas.version", 1, 1},  // KIP-966 is always on
+};
 
 }  // namespace mq::admin

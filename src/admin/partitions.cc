@@ -147,13 +147,15 @@ Co<std::vector<Result<Offset>>> deleteRecords(Context& context, const Principal&
 }
 
 Co<std::vector<Result<Producers>>> describeProducers(Context& context, const Principal& principal, std::string topic,
-                                                     std::vector<int32_t> partitions) {
+                                                     std::vector<int32_t> partitions, ProducersOf source) {
+  const auto read = [source](replica::Partition& partition) -> Result<Producers> {
+    if (source == ProducersOf::leader && !partition.isLeader()) return Error::notLeaderOrFollower;
+    return partition.producers();
+  };
   auto found = findTopic(context, principal, Operation::read, topic);
   std::vector<kj::Promise<Result<Producers>>> pending;
   pending.reserve(partitions.size());
-  for (const int32_t index : partitions)
-    pending.push_back(atPartition<Producers>(context, found, index,
-                                             [](replica::Partition& partition) { return partition.producers(); }));
+  for (const int32_t index : partitions) pending.push_back(atPartition<Producers>(context, found, index, read));
   co_return co_await resultsInOrder(std::move(found), std::move(pending));
 }
 

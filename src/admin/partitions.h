@@ -35,8 +35,10 @@ Co<std::vector<Result<Offset>>> deleteRecords(Context& context, const Principal&
                                               std::vector<RecordDeletion> deletions, Duration timeout);
 
 using Producers = std::vector<replica::ActiveProducer>;
+enum class ProducersOf : uint8_t { leader, anyReplica };  // a follower may not have a transaction's marker yet
 // Needs Read on the topic.
 Co<std::vector<Result<Producers>>> describeProducers(Context& context, const Principal& principal, std::string topic,
-                                                     std::vector<int32_t> partitions);
+                                                     std::vector<int32_t> partitions,
+                                                     ProducersOf source = ProducersOf::leader);
 
 }  // namespace mq::admin

@@ -19,6 +19,8 @@ Result<metadata::QuotaEntity> entityOfFilter(const QuotaFilter& filter) {
       return failure(Error::invalidRequest, "the filter for {} must have a name exactly if its match type is 0",
                      quoteShort(type));
     }
+    if (const auto known = security::normalized({{type, std::nullopt}}); !known)
+      return Failure(Error::unsupportedVersion, known.failure().message);  // Kafka's code for an unknown type
     if (!entity.emplace(type, name).second) {
       return failure(Error::invalidRequest, "the filter names the entity type {} twice", quoteShort(type));
     }

@@ -153,7 +153,8 @@ Result<void> checkCordonedPaths(const Context& context, const config::Alteration
       settings.logDirs.items.empty() ? std::vector{context.logDirectory()} : settings.logDirs.items;
   for (const std::string& item : config::listItems(*change.value)) {
     if (std::ranges::count(settings.cordonedLogDirs.items, item) > 0) continue;
-    if (Result<void> known = storage::checkCordon(item, paths); !known) return known;
+    if (Result<void> known = storage::checkCordon(item, paths); !known)
+      return Failure(Error::invalidRequest, known.failure().message);
   }
   return {};
 }
@@ -219,6 +220,8 @@ Co<controller::AlterConfigsResponse> alterConfigs(Context& context, const Princi
   std::vector<controller::AlterConfigsResponse::Resource> decided;
   std::erase_if(request.resources, [&](const controller::AlterConfigsRequest::Resource& one) {
     Result<void> result = context.authorize(principal, {Operation::alterConfigs, guardOf(one.resource)});
+    if (result && one.resource == ConfigResource{ConfigType::topic, ""})
+      result = Failure(Error::invalidRequest, "the topic name is empty; the defaults of topics are broker settings");
     for (const config::Alteration& change : one.changes) {
       if (result && one.resource.type == ConfigType::topic && change.op == config::AlterOp::set)
         result = checkPolicyIsLoaded(context, change.name, change.value);

@@ -134,7 +134,8 @@ std::map<std::string, std::string> ownComparedSettings(Call& call) {
 
 Reply answerSurvey(Call& call) {
   Survey answer{.version = call.service.options().version};
-  answer.features[std::string(admin::kMetadataVersion)] = {admin::kMetadataLevelMin, admin::kMetadataLevel};
+  for (const admin::FixedFeature& fixed : admin::kFixedFeatures)
+    answer.features[fixed.name] = {fixed.levelMin, fixed.level};
   for (const metadata::Feature& feature : metadata::kFeatures)
     answer.features[std::string(feature.name)] = {0, feature.levelMax};
   if (call.flag("settings") && isAllowedOnCluster(call, admin::Operation::describeConfigs))

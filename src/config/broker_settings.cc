@@ -53,8 +53,8 @@ constexpr Setting kNode[] = {
     {.name = "cordoned.log.dirs",
      .field = &kField<&B::cordonedLogDirs>,
      .change = Change::live,
-     .doc =
-         "Absolute paths of the log directories that take no new replicas. With *, new partitions avoid this broker."},
+     .doc = "Absolute paths of the log directories that new replicas avoid. Only with * do new partitions avoid this "
+            "broker."},
     {.name = "log.dir.failure.timeout.ms",
      .field = &kField<&B::logDirFailureTimeoutMs>,
      .min = 1,

@@ -473,12 +473,22 @@ bool ClassicGroup::isOfConsumers() const {
          });
 }
 
+bool ClassicGroup::needsUserData() const {
+  if (protocol_ == "cooperative-sticky") return false;  // librdkafka only echoes the subscription's data
+  return std::ranges::any_of(members_, [](const auto& entry) {
+    const Member& member = entry.second;
+    // During a rebalance there may be no assignment to look at, so Kafka Streams is also known by its assignor's name.
+    return hasUserData(member.assignment.view()) ||
+           (!member.protocols.empty() && member.protocols.front().name == kStreamsAssignor);
+  });
+}
+
 bool ClassicGroup::subscribes(std::string_view topic) const {
   if (protocolType_ != kConsumerProtocol) return false;
   for (const auto& [id, member] : members_) {
     for (const auto& protocol : member.protocols) {
       auto read = readSubscription(protocol.metadata.view());
-      if (read && std::find(read->topics.begin(), read->topics.end(), topic) != read->topics.end()) return true;
+      if (!read || std::find(read->topics.begin(), read->topics.end(), topic) != read->topics.end()) return true;
     }
   }
   return false;

@@ -123,6 +123,8 @@ class ClassicGroup {
   Migrated release(Effects& effects);
   // Whether it can be read as one of consumers, as far as its members tell.
   bool isOfConsumers() const;
+  // Whether its members expect user data in their assignments, which the broker's assignors cannot give.
+  bool needsUserData() const;
 
   const std::string& id() const { return id_; }
   State state() const { return state_; }
@@ -137,7 +139,7 @@ class ClassicGroup {
   uint64_t memberMemory() const;  // of subscriptions and assignments
   size_t pendingCount() const { return pending_.size(); }
   bool hasInstance(const std::string& instance) const { return instances_.contains(instance); }
-  bool subscribes(std::string_view topic) const;  // as far as members say what they read
+  bool subscribes(std::string_view topic) const;  // an unreadable subscription may name any topic
   const std::deque<Rebalance>& history() const { return history_; }
 
   void join(const Caller& caller, wire::JoinGroupRequest&& asked, const Now& now,

@@ -38,6 +38,12 @@ bool ConsumerGroup::isClassic(const Member& member) { return member.wants.classi
 // All classic members have to share a protocol: they would be left with one group when the others go.
 bool ConsumerGroup::supportsClassic(const wire::JoinGroupRequest& asked) const {
   if (asked.protocolType != kConsumerProtocol) return false;
+  // Kafka Streams would fail on an assignment of the broker.
+  if (!asked.protocols.empty() && asked.protocols.front().name == kStreamsAssignor) return false;
+  // Without migration no group becomes mixed, but the members of a mixed one may restart.
+  if (!settings_.upgrades && !settings_.downgrades &&
+      std::ranges::none_of(members_, [](const auto& entry) { return isClassic(entry.second); }))
+    return false;
   return std::any_of(asked.protocols.begin(), asked.protocols.end(), [&](const auto& protocol) {
     return std::all_of(members_.begin(), members_.end(), [&](const auto& entry) {
       if (!isClassic(entry.second) || entry.first == asked.memberId) return true;
@@ -109,7 +115,7 @@ Result<wire::JoinGroupResponse> ConsumerGroup::joinClassic(const Caller& caller,
   if (isNew || !(wants == found->second.wants)) {
     LogRecord record = recordOf(Kind::member, id, memberValue(id, wants));
     if (record.sizeBytes() > effects.batchBytesMax) return Error::unknownServerError;
-    write(std::move(record));
+    changed |= writeMember(std::move(record), write);
   }
   const auto& reason = asked.reason;
   refresh(changed ? fmt::format("member {}{} {}{}", id, instance ? " (" + *instance + ")" : "",

@@ -13,6 +13,7 @@ using Response = wire::ConsumerGroupHeartbeatResponse;
 
 // Member epochs that are requests; -1 is to leave for good.
 constexpr int32_t kJoin = 0, kLeaveStatic = -2;
+constexpr int32_t kFirstEpoch = 2;  // in Kafka, 1 is the epoch of a group that nobody has joined yet
 constexpr int16_t kClientNamesMemberFrom = 1;
 constexpr Duration kHeartbeatWhileMoving = 1s;  // at most
 // An assignment costs time in proportion to the members and partitions. Above this many members it is computed at most
@@ -282,7 +283,7 @@ Result<bool> ConsumerGroup::updateMember(const Caller& caller, const wire::Consu
   if (asked.instanceId) wants.instanceId = asked.instanceId;
   if (asked.rackId) wants.rackId = asked.rackId;
   if (asked.rebalanceTimeoutMs != -1) wants.rebalanceTimeoutMs = asked.rebalanceTimeoutMs;
-  if (asked.serverAssignor) wants.serverAssignor = asked.serverAssignor;
+  if (asked.serverAssignor || asked.memberEpoch == kJoin) wants.serverAssignor = asked.serverAssignor;
   if (asked.subscribedTopicNames) {
     std::set<std::string> sorted(asked.subscribedTopicNames->begin(), asked.subscribedTopicNames->end());
     wants.subscribedTopicNames.assign(sorted.begin(), sorted.end());
@@ -302,8 +303,13 @@ Result<bool> ConsumerGroup::updateMember(const Caller& caller, const wire::Consu
     return failure(Error::invalidRequest, "The subscription needs {} bytes; the limit is {}.", record.sizeBytes(),
                    effects.batchBytesMax);
   }
+  return writeMember(std::move(record), write) || changed;
+}
+
+bool ConsumerGroup::writeMember(LogRecord record, const Write& write) const {
+  const std::string before = preferredAssignor();
   write(std::move(record));
-  return changed;
+  return preferredAssignor() != before;
 }
 
 // Members have gone.
@@ -317,7 +323,7 @@ void ConsumerGroup::lost(std::string reason, const Now& now, const Write& write,
 void ConsumerGroup::bump(std::string reason, int64_t hash, const Now& now, const Write& write, Effects& effects) {
   begin(reason, now, effects);
   bumped_ = now.instant;
-  write(recordOf(Kind::group, {}, groupValue(epoch_ + 1, hash)));
+  write(recordOf(Kind::group, {}, groupValue(std::max(epoch_ + 1, kFirstEpoch), hash)));
 }
 
 void ConsumerGroup::begin(const std::string& reason, const Now& now, Effects& effects) {

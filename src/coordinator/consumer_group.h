@@ -92,6 +92,7 @@ class ConsumerGroup {
   // Whether a commit, or a read of offsets, may be taken from that member at that epoch; -1 and no member: a tool.
   // A commit with an older epoch is valid for partitions that the member has owned since that epoch (KIP-1251).
   Error admitCommit(const std::string& member, int32_t epoch, const std::vector<TopicIdPartition>& partitions) const;
+  bool usesMemberEpochs(const std::string& member) const;  // it exists, and is not a classic member
   void noteCommit(const std::string& member, const Now& now);
   Error admitFetch(const std::optional<std::string>& member, int32_t epoch) const;
   wire::ConsumerGroupDescribeResponse::DescribedGroup describe(const metadata::Image& image) const;
@@ -175,9 +176,11 @@ class ConsumerGroup {
   // `batched`: a large group computes its target at intervals, not for each change.
   enum class Assigning : uint8_t { atOnce, batched };
   void refresh(std::string reason, Assigning assigning, const Now& now, const Write& write, Effects& effects);
-  // True if the subscription has changed.
+  // True if the subscription or the group's assignor has changed.
   Result<bool> updateMember(const Caller& caller, const wire::ConsumerGroupHeartbeatRequest& asked, const Write& write,
                             const Effects& effects);
+  // Returns whether the record changes the assignor that most members ask for.
+  bool writeMember(LogRecord record, const Write& write) const;
   void writeTargetEpoch(const Now& now, const Write& write);
   void writeCurrent(const std::string& id, const CurrentAssignment& next, const Write& write);
   void lost(std::string reason, const Now& now, const Write& write, Effects& effects);

@@ -41,6 +41,11 @@ bool changesTopics(Bytes before, Bytes after) {
   return std::set(was->topics.begin(), was->topics.end()) != std::set(is->topics.begin(), is->topics.end());
 }
 
+bool hasUserData(Bytes assignment) {
+  const auto decoded = read<wire::ConsumerProtocolAssignment>(assignment);
+  return decoded && decoded->userData && !decoded->userData->view().empty();
+}
+
 int16_t protocolVersionOf(Bytes metadata) {
   ByteReader reader(metadata);
   return std::clamp<int16_t>(reader.int16(), 0, wire::ConsumerProtocolAssignment::kVersionMax);

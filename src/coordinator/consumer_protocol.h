@@ -13,11 +13,13 @@
 namespace mq::coordinator {
 
 inline constexpr std::string_view kConsumerProtocol = "consumer";  // the protocol type
+inline constexpr std::string_view kStreamsAssignor = "stream";     // of Kafka Streams, which needs user data
 
 std::optional<wire::ConsumerProtocolSubscription> readSubscription(Bytes metadata);  // none: it is none
 int16_t protocolVersionOf(Bytes metadata);                                           // of what readSubscription read
 // Whether both are subscriptions, and to different topics.
 bool changesTopics(Bytes before, Bytes after);
+bool hasUserData(Bytes assignment);
 
 // Partitions of topics that the image does not know are left out.
 std::optional<Assignment> readAssignment(Bytes assignment, const metadata::Image& image);

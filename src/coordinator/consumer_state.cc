@@ -227,6 +227,11 @@ Error ConsumerGroup::admitCommit(const std::string& member, int32_t epoch,
   return isClassic(found->second) ? Error::illegalGeneration : Error::staleMemberEpoch;
 }
 
+bool ConsumerGroup::usesMemberEpochs(const std::string& member) const {
+  const auto found = members_.find(member);
+  return found != members_.end() && !isClassic(found->second);
+}
+
 void ConsumerGroup::noteCommit(const std::string& member, const Now& now) {
   if (auto found = members_.find(member); found != members_.end()) found->second.activity.committed = now.wall;
 }
@@ -262,10 +267,12 @@ wire::ConsumerGroupDescribeResponse::DescribedGroup ConsumerGroup::describe(cons
     told.clientId = member.wants.clientId;
     told.clientHost = member.wants.clientHost;
     told.subscribedTopicNames = member.wants.subscribedTopicNames;
-    const std::string expression = member.wants.subscribedTopicRegex.value_or("");
-    told.subscribedTopicRegex = expression.empty() ? std::nullopt : std::optional(expression);
+    told.subscribedTopicRegex = member.wants.subscribedTopicRegex.value_or("");
     told.memberType = isClassic(member) ? kClassicMember : kConsumerMember;
-    tell(member.assigned, told.assignment);
+    Assignment owned = member.assigned;
+    for (const auto& [topic, partitions] : member.pendingRevocation)
+      owned[topic].insert(partitions.begin(), partitions.end());
+    tell(owned, told.assignment);
     if (auto target = target_.find(id); target != target_.end()) tell(target->second, told.targetAssignment);
   }
   return group;

@@ -196,12 +196,14 @@ Result<void> Groups::becomeConsumer(const std::string& id, const std::optional<s
   if (group != nullptr && !group->classic->isEmpty()) {
     const ClassicGroup& classic = *group->classic;
     const size_t sizeAfter = classic.memberCount() + (instance && classic.hasInstance(*instance) ? 0 : 1);
-    if (!settings_.upgrades || !classic.isOfConsumers() || sizeAfter > static_cast<size_t>(settings_.consumerSizeMax)) {
-      return failure(Error::groupIdNotFound, "Cannot upgrade classic group {} while it has members: {}.", id,
-                     !settings_.upgrades        ? "group.consumer.migration.policy does not allow it"
-                     : !classic.isOfConsumers() ? "they are not consumers with valid subscriptions"
-                                                : "it would exceed group.consumer.max.size");
-    }
+    auto refusal = [&](std::string_view reason) {
+      return failure(Error::groupIdNotFound, "Cannot upgrade classic group {} while it has members: {}.", id, reason);
+    };
+    if (!settings_.upgrades) return refusal("group.consumer.migration.policy does not allow it");
+    if (!classic.isOfConsumers()) return refusal("they are not consumers with valid subscriptions");
+    if (classic.needsUserData()) return refusal("their assignor sends user data, which would be lost");
+    if (sizeAfter > static_cast<size_t>(settings_.consumerSizeMax))
+      return refusal("it would exceed group.consumer.max.size");
     members = group->classic->release(effects);
     effects.notes.push_back(
         {"group-upgraded",
@@ -290,6 +292,8 @@ void Groups::commit(wire::OffsetCommitRequest asked, int16_t version, const Now&
   }
   if (group == nullptr) group = &findOrMake(id);
   if (group->is(GroupType::share)) return effects.answer(std::move(answer), Error::groupIdNotFound);
+  if (version < kMemberEpochFrom && group->consumer && group->consumer->usesMemberEpochs(asked.memberId))
+    return effects.answer(std::move(answer), Error::unsupportedVersion);
   Error error = group->consumer ? group->consumer->admitCommit(asked.memberId, generation, committedPartitions(asked))
                                 : group->classic->admitCommit(asked.memberId, asked.groupInstanceId, generation, now);
   if (error != Error::none) {
@@ -360,6 +364,7 @@ void Groups::fetch(const FetchGroup& asked, bool stable, const Now& now, Answer<
 void Groups::deleteOffsets(const wire::OffsetDeleteRequest& asked, const Now& now,
                            Answer<wire::OffsetDeleteResponse> answer, Effects& effects) {
   Group* group = find(asked.groupId);
+  if (group == nullptr && asked.groupId.empty()) return effects.answer(std::move(answer), Error::invalidGroupId);
   if (group == nullptr || group->is(GroupType::share)) return effects.answer(std::move(answer), Error::groupIdNotFound);
   if (!group->isEmpty() && !group->consumer && group->classic->protocolType() != kConsumer)
     return effects.answer(std::move(answer), Error::nonEmptyGroup);

@@ -9,7 +9,7 @@ void Groups::commitPending(wire::TxnOffsetCommitRequest asked, const Now& now,
   const std::string id = asked.groupId;
   const int32_t generation = asked.generationIdOrMemberEpoch;
   Group* group = find(id);
-  if (group == nullptr && generation >= 0) return effects.answer(std::move(answer), Error::illegalGeneration);
+  if (group == nullptr && generation >= 0) return effects.answer(std::move(answer), Error::groupIdNotFound);
   if (group == nullptr) group = &findOrMake(id);
   if (group->is(GroupType::share)) return effects.answer(std::move(answer), Error::groupIdNotFound);
   Error error = Error::none;
@@ -18,7 +18,6 @@ void Groups::commitPending(wire::TxnOffsetCommitRequest asked, const Now& now,
                                         ClassicGroup::CommitKind::transactional);
   } else if (generation >= 0 || !asked.memberId.empty() || asked.groupInstanceId) {
     error = group->consumer->admitCommit(asked.memberId, generation, committedPartitions(asked));
-    if (error == Error::staleMemberEpoch) error = Error::illegalGeneration;  // clients know no other here
   }
   if (error != Error::none) {
     effects.answer(std::move(answer), error);

@@ -88,7 +88,8 @@ Result<StreamsHeartbeat> StreamsGroup::streamsHeartbeat(const Caller& caller, co
     response.warmupTasks.emplace();
   }
   response.endpointInformationEpoch = endpointEpoch_;
-  if (request.memberEpoch == 0 || request.endpointInformationEpoch != endpointEpoch_) addEndpoints(response);
+  if ((request.memberEpoch == 0 && endpointEpoch_ != 0) || request.endpointInformationEpoch != endpointEpoch_)
+    addEndpoints(response);
   std::vector<std::string> named;
   if (topology_ && (resolved_.problem || response.partitionsByUserEndpoint)) {
     for (const Topology::Subtopology& part : topology_->subtopologies)
@@ -266,6 +267,12 @@ void StreamsGroup::resolve(const metadata::Image& image) {
 int64_t StreamsGroup::metadataHash(const Now& now) {
   resolve(now.image);
   return resolved_.problem || isDelayed(now) ? kNoTasksHash : int64_t{resolvedHash_};
+}
+
+GroupState StreamsGroup::reportedState() const {
+  if (isEmpty()) return State::empty;
+  if (resolved_.problem) return State::notReady;
+  return hash_ == kNoTasksHash ? State::assigning : state();
 }
 
 Duration StreamsGroup::assignmentInterval(const metadata::Image&) {

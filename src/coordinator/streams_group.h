@@ -81,6 +81,7 @@ class StreamsGroup final : public ConsumerGroup {
   Buffer memberValue(const std::string& id, const wire::ConsumerGroupMemberMetadataValue& wants) const override;
   Buffer targetValue(const Assignment& target) const override;
   Buffer currentValue(const wire::ConsumerGroupCurrentMemberAssignmentValue& current) const override;
+  void changeEndpoint(const Profile& profile);  // if the member has one, all members get the list of endpoints again
   void applyProfile(const std::string& id, const Profile* profile);
 
   int64_t metadataHash(const Now& now) override;
@@ -119,7 +120,7 @@ class StreamsGroup final : public ConsumerGroup {
 
   Instant delayedUntil_;
   std::optional<std::string> shutdownBy_;  // a member id
-  int32_t endpointEpoch_ = 0;
+  int32_t endpointEpoch_ = 0;              // 0: no member has had an endpoint
 };
 
 }  // namespace mq::coordinator

@@ -21,7 +21,7 @@ void StreamsGroup::restart(const Now& now) {
   ConsumerGroup::restart(now);
   resolve(now.image);
   // The epoch is not stored, and must differ from the one that the members got from the last coordinator.
-  endpointEpoch_ = static_cast<int32_t>(now.random.below(INT32_MAX));
+  endpointEpoch_ = static_cast<int32_t>(now.random.between(1, INT32_MAX));
 }
 
 void StreamsGroup::forget(std::vector<LogRecord>& records) const {
@@ -57,7 +57,12 @@ Buffer StreamsGroup::currentValue(const wire::ConsumerGroupCurrentMemberAssignme
   return writeValue(value);
 }
 
+void StreamsGroup::changeEndpoint(const Profile& profile) {
+  if (profile.userEndpoint) endpointEpoch_ = endpointEpoch_ % INT32_MAX + 1;
+}
+
 void StreamsGroup::applyProfile(const std::string& id, const Profile* profile) {
+  changeEndpoint(clients_[id].profile);
   const std::string& before = clients_[id].profile.processId;
   processes_[before].erase(id);
   if (processes_[before].empty()) processes_.erase(before);
@@ -66,6 +71,7 @@ void StreamsGroup::applyProfile(const std::string& id, const Profile* profile) {
     return;
   }
   clients_[id].profile = *profile;
+  changeEndpoint(*profile);
   processes_[profile->processId].insert(id);
   wire::ConsumerGroupMemberMetadataValue wants = noWishes();
   wants.instanceId = profile->instanceId;
@@ -76,7 +82,8 @@ void StreamsGroup::applyProfile(const std::string& id, const Profile* profile) {
 }
 
 bool StreamsGroup::apply(const ConsumerKey& key, std::optional<Bytes> value) {
-  if (key.kind == Kind::member || key.kind == Kind::current) endpointEpoch_ = (endpointEpoch_ + 1) % INT32_MAX;
+  if (const auto client = clients_.find(key.member); key.kind == Kind::current && client != clients_.end())
+    changeEndpoint(client->second.profile);
   if (!value) {
     if (key.kind == Kind::member) applyProfile(key.member, nullptr);
     return ConsumerGroup::apply(key, value);
@@ -116,8 +123,6 @@ bool StreamsGroup::apply(const ConsumerKey& key, std::optional<Bytes> value) {
 }
 
 // --- descriptions
-
-GroupState StreamsGroup::reportedState() const { return !isEmpty() && resolved_.problem ? State::notReady : state(); }
 
 bool StreamsGroup::subscribes(const std::string& topic, const metadata::Image&) const {
   return !isEmpty() &&

@@ -60,7 +60,7 @@ class ApiErrors {
   constexpr bool isListed(Error error) const { return placeOf(error) < isListed_.size() && isListed_[placeOf(error)]; }
 
   std::array<bool, 160> isListed_{};
-  std::array<Addition, 2> additions_{};
+  std::array<Addition, 3> additions_{};
   size_t additionCount_ = 0;
 };
 

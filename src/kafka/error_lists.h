@@ -26,12 +26,11 @@ inline constexpr ApiErrors kProduce =
         .since(4, kafkaStorageError, notLeaderOrFollower)
         .since(11, transactionAbortable, invalidTxnState);
 // Java's consumer throws on a code that it does not expect here, even on a retriable one such as REQUEST_TIMED_OUT.
-inline constexpr ApiErrors kFetch =
-    kOfEpoch
-        .with({unknownTopicId, offsetOutOfRange, unsupportedCompressionType, fetchSessionIdNotFound,
-               invalidFetchSessionEpoch, fetchSessionTopicIdError})
-        .since(6, kafkaStorageError, notLeaderOrFollower)
-        .since(11, offsetNotAvailable, notLeaderOrFollower);
+inline constexpr ApiErrors kFetch = kOfEpoch
+                                        .with({unknownTopicId, offsetOutOfRange, fetchSessionIdNotFound,
+                                               invalidFetchSessionEpoch, fetchSessionTopicIdError})
+                                        .since(6, kafkaStorageError, notLeaderOrFollower)
+                                        .since(11, offsetNotAvailable, notLeaderOrFollower);
 inline constexpr ApiErrors kListOffsets = kOfEpoch.with({requestTimedOut})
                                               .since(3, kafkaStorageError, notLeaderOrFollower)
                                               .since(5, offsetNotAvailable, leaderNotAvailable);
@@ -48,7 +47,7 @@ inline constexpr ApiErrors kShareFetch =
 inline constexpr ApiErrors kDescribeTopicPartitions = kOfTopic.with({invalidTopicException, leaderNotAvailable});
 // The last four are for a topic that cannot be created automatically.
 inline constexpr ApiErrors kMetadata = kDescribeTopicPartitions.with(
-    {unknownTopicId, invalidReplicationFactor, invalidPartitions, invalidConfig, policyViolation});
+    {unknownTopicId, replicaNotAvailable, invalidReplicationFactor, invalidPartitions, invalidConfig, policyViolation});
 
 // --- groups
 
@@ -96,7 +95,9 @@ inline constexpr ApiErrors kAddPartitionsToTxn = kEndTxn.with(
     {clusterAuthorizationFailed, topicAuthorizationFailed, unknownTopicOrPartition, operationNotAttempted});
 inline constexpr ApiErrors kTxnOffsetCommit =
     kOfCommit.with({transactionalIdAuthorizationFailed, invalidProducerIdMapping, invalidProducerEpoch})
-        .since(4, transactionAbortable, invalidTxnState);
+        .since(4, transactionAbortable, invalidTxnState)
+        .since(6, staleMemberEpoch, illegalGeneration)
+        .since(6, groupIdNotFound, illegalGeneration);
 
 // --- administration. Admin clients retry on NOT_CONTROLLER, and hand the other errors to their caller.
 
@@ -135,7 +136,7 @@ inline constexpr ApiErrors kChangeVoter =
 
 // --- connections
 
-inline constexpr ApiErrors kApiVersions = kAny.with({rebootstrapRequired});
+inline constexpr ApiErrors kApiVersions = kAny.with({rebootstrapRequired, illegalSaslState});
 inline constexpr ApiErrors kSasl = kAny.with({unsupportedSaslMechanism, illegalSaslState, saslAuthenticationFailed});
 inline constexpr ApiErrors kTelemetry = kAny.with(
     {unknownSubscriptionId, telemetryTooLarge, unsupportedCompressionType, invalidRecord, throttlingQuotaExceeded});

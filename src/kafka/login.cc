@@ -30,7 +30,8 @@ bool Login::isLoginStep(const Api& api) const {
   const bool isHandshake = api.key == wire::SaslHandshakeRequest::kApiKey;
   switch (state_) {
     case State::anonymous: return isHandshake || api.key == wire::kApiVersionsKey;
-    case State::exchanging:
+    case State::exchanging:  // ApiVersions ends the login with an error
+      return api.key == wire::SaslAuthenticateRequest::kApiKey || api.key == wire::kApiVersionsKey;
     case State::refusing: return api.key == wire::SaslAuthenticateRequest::kApiKey;
     case State::open: return isHandshake;
     case State::failed: return false;

@@ -29,6 +29,7 @@ class Login {
 
   bool isOpen() const { return state_ == State::open; }
   bool hasFailed() const { return state_ == State::failed; }
+  bool isExchanging() const { return state_ == State::exchanging; }
   bool expectsBareMessage() const { return isBare_ && !isOpen(); }
 
   // Whether the client may send this request now. If it may not, the connection calls refuse() and closes.

@@ -16,7 +16,7 @@ Lz4Support Session::lz4Support(const config::BrokerSettings& settings) const {
     return name == "*" || softwareName.starts_with(name) || clientId.starts_with(name);
   };
   if (std::ranges::any_of(settings.plainClients.items, isNamed)) return Lz4Support::no;
-  if (softwareName == "mq" || std::ranges::any_of(settings.lz4Clients.items, isNamed) ||
+  if (isOwnClient() || std::ranges::any_of(settings.lz4Clients.items, isNamed) ||
       std::ranges::any_of(kNames, [&](std::string_view name) { return softwareName.starts_with(name); }))
     return Lz4Support::yes;
   return softwareName.starts_with("apache-kafka-java") ? Lz4Support::usually : Lz4Support::no;

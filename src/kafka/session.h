@@ -84,6 +84,7 @@ struct Session {
   // Whether the client is one of mq's commands or Kafka's admin client. They change groups and transactions with the
   // requests of consumers and producers, so only the client id tells such a change from ordinary work.
   bool isAdminTool() const;
+  bool isOwnClient() const { return softwareName == "mq"; }
 };
 
 }  // namespace mq::kafka

@@ -615,7 +615,10 @@ kj::Promise<Result<Offset>> Partition::deleteRecords(Offset before) {
 }
 
 Result<std::vector<ActiveProducer>> Partition::producers() {
-  if (Error error = unserved(kNoLeaderEpoch); error != Error::none) return error;
+  if (Error error = isLeader() ? unserved(kNoLeaderEpoch) : epochProblem(kNoLeaderEpoch); error != Error::none)
+    return error;
+  if (needsTierSeed_ || isCutting_) return Error::notLeaderOrFollower;
+  if (log_->offlineReason()) return storageError();
   std::vector<ActiveProducer> active;
   for (const storage::ProducerView& view : log_->producers()) {
     active.push_back(

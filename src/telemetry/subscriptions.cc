@@ -108,8 +108,12 @@ Result<Subscription> parseSubscription(const config::Overrides& settings) {
   for (const auto& [name, value] : settings) {
     const config::Setting* row = findSubscriptionRow(name);
     if (row == nullptr) return unknownSubscriptionSetting(name);
-    if (const Result<void> assigned = config::assign(*row, value, &subscription.settings); !assigned)
-      return Failure(Error::invalidRequest, assigned.failure().message);
+    if (const Result<void> assigned = config::assign(*row, value, &subscription.settings); !assigned) {
+      // Kafka has one code for a value of the wrong type, and another for all other mistakes.
+      const bool isWrongType =
+          name == "interval.ms" && trimBlanks(value).find_first_not_of("-0123456789") != std::string_view::npos;
+      return Failure(isWrongType ? Error::invalidConfig : Error::invalidRequest, assigned.failure().message);
+    }
   }
   int instructions = 0;
   for (const std::string& item : subscription.settings.match.items) {

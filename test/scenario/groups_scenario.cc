@@ -8,6 +8,7 @@
 //   join GROUP WHO [id=M] [instance=I] [session=MS] [rebalance=MS] [type=T] [v=N] [reason=R] PROTOCOL=DATA ...
 //                                      DATA @t,u or @t|t:0,1: a subscription of consumers, and what is owned
 //   sync GROUP WHO [id=M] [instance=I] [gen=N] [type=T] [protocol=P] [M=ASSIGNMENT ...]        ASSIGNMENT @t:0,1;u:2: one of consumers
+//                                      @t:0+DATA adds user data
 //   beat GROUP WHO [id=M] [instance=I] [gen=N]
 //   leave GROUP [id=M] [instance=I] [; ...]
 //   hb GROUP WHO [epoch=N] [instance=I] [rebalance=MS] [topics=T,...] [regex=R] [assignor=A] [owned=T:0,1;U:2] [v=N]
@@ -96,7 +97,9 @@ wire::Blob subscriptionOf(const std::string& data) {
 wire::Blob consumerAssignmentOf(const std::string& data) {
   if (!data.starts_with('@')) return wire::Blob::copyOf(data);
   wire::ConsumerProtocolAssignment message;
-  for (auto& [topic, partitions] : partitionsOf(data.substr(1)))
+  const size_t end = std::min(data.find('+'), data.size());
+  if (end < data.size()) message.userData = wire::Blob::copyOf(data.substr(end + 1));
+  for (auto& [topic, partitions] : partitionsOf(data.substr(1, end - 1)))
     message.assignedPartitions.push_back({topic, std::move(partitions)});
   return encoded(message);
 }
@@ -481,7 +484,7 @@ class GroupsWorld {
                                              member.instanceId ? "/" + *member.instanceId : "",
                                              member.memberType == 0 ? " (classic)" : "", member.memberEpoch,
                                              fmt::join(member.subscribedTopicNames, ","));
-              if (member.subscribedTopicRegex) line += " /" + *member.subscribedTopicRegex + "/";
+              if (!member.subscribedTopicRegex.value_or("").empty()) line += " /" + *member.subscribedTopicRegex + "/";
               line += " has";
               for (const auto& topic : member.assignment.topicPartitions) line += text(topic.topicId, topic.partitions);
               line += ", target";

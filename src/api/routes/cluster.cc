@@ -21,7 +21,7 @@ constexpr int32_t kControllerNamedWithinMs = 1000;
 std::map<std::string, int16_t> finalizedLevels(const metadata::Image& image) {
   std::map<std::string, int16_t> levels = image.features();
   for (const metadata::Feature& feature : metadata::kFeatures) levels.emplace(feature.name, 0);
-  levels.emplace(admin::kMetadataVersion, admin::kMetadataLevel);
+  for (const admin::FixedFeature& fixed : admin::kFixedFeatures) levels.emplace(fixed.name, fixed.level);
   return levels;
 }
 

@@ -16,13 +16,13 @@ Co<wire::AlterReplicaLogDirsResponse> alterReplicaLogDirs(Request& request, wire
       co_await admin::alterReplicaLogDirs(request.server, request.session.principal, moves);
 
   wire::AlterReplicaLogDirsResponse response;
-  auto result = results.begin();
-  for (const auto& directory : asked.dirs) {
-    for (const auto& topic : directory.topics) {
-      response.results.push_back({.topicName = topic.name});
-      for (int32_t index : topic.partitions)
-        response.results.back().partitions.push_back({.partitionIndex = index, .errorCode = (result++)->errorCode()});
-    }
+  std::map<std::string_view, size_t> positions;  // a topic is listed once, also if several directories name it
+  for (size_t i = 0; i < moves.size(); ++i) {
+    const auto& [topic, partition, path] = moves[i];
+    const auto [at, isNew] = positions.try_emplace(topic, response.results.size());
+    if (isNew) response.results.push_back({.topicName = std::string(topic)});
+    response.results[at->second].partitions.push_back(
+        {.partitionIndex = partition, .errorCode = results[i].errorCode()});
   }
   co_return response;
 }

@@ -4,6 +4,7 @@
 
 #include "admin/metadata_version.h"
 #include "kafka/handlers/handlers.h"
+#include "kafka/login.h"
 #include "kafka/server.h"
 #include "wire/api.h"
 #include "wire/api_versions_request.h"
@@ -38,6 +39,8 @@ Error check(Server& server, int16_t version, const wire::ApiVersionsRequest& ask
 
 kj::Promise<Response> apiVersions(Request& request) {
   wire::ApiVersionsResponse response;
+  const bool interruptsLogin = request.session.login->isExchanging();
+  if (interruptsLogin) request.session.login->fail("the client sent ApiVersions in the middle of its login");
   if (!request.api.versions.contains(request.version)) {
     response.errorCode = Error::unsupportedVersion;
     response.apiKeys.push_back(
@@ -47,24 +50,23 @@ kj::Promise<Response> apiVersions(Request& request) {
   auto asked = decodeBody<wire::ApiVersionsRequest>(request);
   if (!asked) return Response::close("sent a malformed ApiVersions: " + asked.failure().message);
 
-  response.errorCode = check(request.server, request.version, *asked);
+  response.errorCode = interruptsLogin ? Error::illegalSaslState : check(request.server, request.version, *asked);
   if (response.errorCode != Error::none) return respond(request, response);
   if (request.version >= 3) {
     request.session.softwareName = std::move(asked->clientSoftwareName);
     request.session.softwareVersion = std::move(asked->clientSoftwareVersion);
   }
   for (const Api& api : apis()) {
-    if (api.key >= wire::kOwnApiKeysFrom && request.session.softwareName != "mq") continue;
+    if (api.key >= wire::kOwnApiKeysFrom && !request.session.isOwnClient()) continue;
     response.apiKeys.push_back({.apiKey = api.key, .minVersion = api.listedFrom, .maxVersion = api.versions.last});
   }
   const metadata::Image& image = request.server.image();
   response.finalizedFeaturesEpoch = image.offset();
-  response.finalizedFeatures.push_back({.name = std::string(admin::kMetadataVersion),
-                                        .maxVersionLevel = admin::kMetadataLevel,
-                                        .minVersionLevel = admin::kMetadataLevel});
-  response.supportedFeatures.push_back({.name = std::string(admin::kMetadataVersion),
-                                        .minVersion = admin::kMetadataLevelMin,
-                                        .maxVersion = admin::kMetadataLevel});
+  for (const admin::FixedFeature& fixed : admin::kFixedFeatures) {
+    response.finalizedFeatures.push_back(
+        {.name = fixed.name, .maxVersionLevel = fixed.level, .minVersionLevel = fixed.level});
+    response.supportedFeatures.push_back({.name = fixed.name, .minVersion = fixed.levelMin, .maxVersion = fixed.level});
+  }
   for (const auto& [name, level] : image.features()) {
     response.finalizedFeatures.push_back({.name = name, .maxVersionLevel = level, .minVersionLevel = level});
   }

@@ -13,6 +13,11 @@ using Described = wire::ConsumerGroupDescribeResponse::DescribedGroup;
 Co<Described> describeGroup(Request& request, std::string id, bool operations, bool history) {
   Described described;
   described.groupId = id;
+  // Clients then send DescribeGroups. mq's commands still show the groups that are left.
+  if (!request.server.hasConsumerProtocol() && !request.session.isOwnClient()) {
+    described.errorCode = Error::unsupportedVersion;
+    co_return described;
+  }
   auto found = co_await admin::describeConsumerGroup(request.server, request.session.principal, id, history);
   if (found) {
     described = std::move(*found);

@@ -31,7 +31,8 @@ Co<wire::ConsumerGroupHeartbeatResponse> consumerGroupHeartbeat(Request& request
   }
   if (!request.server.hasConsumerProtocol()) {
     response.errorCode = Error::unsupportedVersion;
-    response.errorMessage = "The consumer protocol is disabled because the feature group.version is at level 0.";
+    if (request.session.isOwnClient())  // Kafka's clients have their own message
+      response.errorMessage = "The consumer protocol is disabled because the feature group.version is at level 0.";
     co_return response;
   }
   std::string group = asked.groupId;

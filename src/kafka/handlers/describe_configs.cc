@@ -24,6 +24,13 @@ std::string documentation(const config::Entry& entry) {
   return text;
 }
 
+// Tools that remove a throttle wait until it is no longer listed.
+bool isUnsetThrottle(const config::Entry& entry) {
+  return entry.source == config::Source::defaultValue &&
+         (entry.name.ends_with(".replication.throttled.rate") ||
+          entry.name == "replica.alter.log.dirs.io.max.bytes.per.second");
+}
+
 Entry describe(config::Entry&& from, const wire::DescribeConfigsRequest& asked) {
   Entry entry;
   entry.name = std::move(from.name);
@@ -72,6 +79,7 @@ wire::DescribeConfigsResponse describeConfigs(Request& request, wire::DescribeCo
     }
     into.errorMessage.reset();
     bool all = !resource.configurationKeys || resource.configurationKeys->empty();
+    if (!request.session.isOwnClient()) std::erase_if(*entries, isUnsetThrottle);
     for (auto& entry : *entries) {
       if (all || std::ranges::find(*resource.configurationKeys, entry.name) != resource.configurationKeys->end()) {
         into.configs.push_back(describe(std::move(entry), asked));

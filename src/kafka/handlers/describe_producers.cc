@@ -9,10 +9,12 @@
 namespace mq::kafka {
 
 Co<wire::DescribeProducersResponse> describeProducers(Request& request, wire::DescribeProducersRequest asked) {
+  // mq's commands mean the leader, and abort transactions by its answer.
+  const auto source = request.session.isOwnClient() ? admin::ProducersOf::leader : admin::ProducersOf::anyReplica;
   std::vector<Co<std::vector<Result<admin::Producers>>>> pending;
   for (const auto& topic : asked.topics)
-    pending.push_back(
-        admin::describeProducers(request.server, request.session.principal, topic.name, topic.partitionIndexes));
+    pending.push_back(admin::describeProducers(request.server, request.session.principal, topic.name,
+                                               topic.partitionIndexes, source));
   wire::DescribeProducersResponse response;
   for (size_t t = 0; t < pending.size(); ++t) {
     const auto found = co_await pending[t];

@@ -81,8 +81,10 @@ Co<Answered> describeQuorum(Request& request, Asked asked) {
     auto& node = response.nodes.emplace_back();
     node.nodeId = voter.id.value();
     const metadata::Broker* broker = server.image().broker(voter.id);
-    if (broker != nullptr && !broker->peer.host.empty())
-      node.listeners.push_back({.name = "PEER", .host = broker->peer.host, .port = broker->peer.port});
+    Address address = broker != nullptr ? broker->peer : Address();
+    for (const config::Voter& listed : server.settings().controllers)
+      if (address.host.empty() && listed.id == node.nodeId) address = listed.address;
+    if (!address.host.empty()) node.listeners.push_back({.name = "PEER", .host = address.host, .port = address.port});
   }
   co_return response;
 }

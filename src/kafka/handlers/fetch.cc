@@ -25,7 +25,6 @@ constexpr int16_t kTopicIdsFrom = 13;
 constexpr int16_t kFollowersFrom = 11;  // a client may be sent to a replica near it (KIP-392)
 constexpr int16_t kCurrentLeaderFrom = 12;
 constexpr int16_t kEndpointsFrom = 16;
-constexpr int16_t kZstdFrom = 10;  // earlier clients cannot read it (KIP-110)
 constexpr Duration kPauseMax = 500ms;
 // Both are kept with each partition of a session. No topic has so long a name.
 constexpr size_t kRackBytesMax = 255, kTopicBytesMax = 500;
@@ -180,7 +179,7 @@ Result<void> plan(Request& request, const wire::FetchRequest& asked, Plan& plan)
               .followerMayServe = plan.version >= kFollowersFrom,
               .isOfAnyReplica = std::min(asked.replicaId, asked.replicaState.replicaId) == kDebuggingReplicaId,
               .isDenied = std::max(asked.replicaId, asked.replicaState.replicaId) >= 0 && !authorizeCluster(request),
-              .countsProduced = plan.lz4 != Lz4Support::no && request.session.softwareName != "mq",
+              .countsProduced = plan.lz4 != Lz4Support::no && !request.session.isOwnClient(),
               .rack = asked.rackId.substr(0, kRackBytesMax)});
   if (!plan.fullAnswer) {
     for (const auto& topic : asked.forgottenTopicsData) {
@@ -224,13 +223,6 @@ void refuseNotReady(FetchList& list) {
   }
 }
 
-void refuseZstd(FetchList& list) {
-  for (FetchEntry* entry : list.active()) {
-    if (entry->found.length > 0 && entry->found.compression == config::CompressionType::zstd)
-      entry->fail(Error::unsupportedCompressionType);
-  }
-}
-
 void reportStall(Server& server, FetchList& list) {
   const bool isDisk = isPending(list, false);
   if (isDisk) server.metrics().fetchStalled.add();
@@ -271,7 +263,6 @@ Co<Response> serveFetch(Request& request, Plan plan, Duration maxWait) {
     KJ_DEFER(server.metrics().fetchesWaiting.subtract());
     delivered = co_await waitForNews(request, plan, wait.bytesMissing(found), left);
   }
-  if (plan.version < kZstdFrom) refuseZstd(list);
   if (plan.lz4 != Lz4Support::yes) co_await decompressRecords(server, list, plan.lz4, plan.bytesMax);
   if (std::ranges::none_of(list.active(), &FetchEntry::bytes)) {
     if (wait.isStalled(server.shard().now()) && isPending(list, maySkip)) reportStall(server, list);

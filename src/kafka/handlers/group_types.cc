@@ -16,8 +16,9 @@ Result<void> admitHeartbeat(const Request& request, const std::string& group, co
     if (auto topic = findTopic(request, name); topic.errorCode() == Error::topicAuthorizationFailed)
       return topic.failure();
   }
+  if (auto enabled = admin::requireFeature(request.server, feature); !enabled) return enabled;
   if (group.empty()) return Failure(Error::invalidRequest, "GroupId can't be empty.");
-  return admin::requireFeature(request.server, feature);
+  return {};
 }
 
 template <class Described, class Message, class Describe>

@@ -45,6 +45,11 @@ void describe(const Request& request, const metadata::Topic& topic, bool operati
     for (NodeId node : partition.replicas) {
       if (!isLive(image, node) || partition.isAway(node)) described.offlineReplicas.push_back(node.value());
     }
+    if (request.version == 0) {  // its clients look up each replica in the list of brokers
+      const auto isDown = [&](int32_t node) { return !isLive(image, NodeId(node)); };
+      std::erase_if(described.isrNodes, isDown);
+      if (std::erase_if(described.replicaNodes, isDown) > 0) described.errorCode = Error::replicaNotAvailable;
+    }
     if (partition.leader == kNoNode) described.errorCode = Error::leaderNotAvailable;
   }
 }

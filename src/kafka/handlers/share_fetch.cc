@@ -50,11 +50,13 @@ Result<share::SessionRequest> sessionRequestOf(Request& request, const Message& 
 template <class Message>
 SharedPartitions acknowledgementsOf(const Request& request, const Message& asked) {
   constexpr bool kAnswersAll = std::is_same_v<Message, wire::ShareAcknowledgeRequest>;
+  const bool opens = asked.shareSessionEpoch == share::kOpeningEpoch;  // the first response lists every partition
   SharedPartitions partitions;
   size_t rangesLeft = kAcknowledgedRangesMax;
   for (const auto& topic : asked.topics) {
     std::optional<Result<metadata::TopicRef>> found;
     for (const auto& named : topic.partitions) {
+      if (opens) partitions.try_emplace({topic.topicId, named.partitionIndex});
       if (!kAnswersAll && named.acknowledgementBatches.empty()) continue;
       if (!found) found = findTopic(request, topic.topicId);
       SharedPartition& partition = partitions[{topic.topicId, named.partitionIndex}];

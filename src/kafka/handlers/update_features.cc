@@ -1,5 +1,5 @@
 // UpdateFeatures (KIP-584): finalized levels of what a cluster can be told to do otherwise, all that are asked for or
-// none. metadata.version is ours alone to move: it can only be set to what it is.
+// none. A feature of admin::kFixedFeatures can only be set to its level.
 #include "admin/cluster.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/partition_results.h"

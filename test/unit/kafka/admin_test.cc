@@ -320,6 +320,29 @@ TEST_CASE("Configs: a dynamic broker value takes effect at once") {
   CHECK(config(client, kTopic, topic, "retention.ms")->value == "604800000");
 }
 
+TEST_CASE("DescribeConfigs: a throttle is listed only while it is set, except to mq's commands") {
+  TestServer server;
+  Client client(server), command(server);
+  command.call(wire::ApiVersionsRequest{.clientSoftwareName = "mq", .clientSoftwareVersion = "1"}, 4);
+  for (const std::string name : {"leader.replication.throttled.rate", "follower.replication.throttled.rate",
+                                 "replica.alter.log.dirs.io.max.bytes.per.second"}) {
+    CAPTURE(name);
+    auto isListed = [&](Client& to) {
+      const auto response =
+          to.call(wire::DescribeConfigsRequest{.resources = {{.resourceType = kBroker, .resourceName = "1"}}}, 4);
+      return std::ranges::any_of(response.results.at(0).configs, [&](const auto& entry) { return entry.name == name; });
+    };
+    for (const bool isSet : {true, false}) {
+      wire::IncrementalAlterConfigsRequest request{.resources = {{.resourceType = kBroker, .resourceName = "1"}}};
+      request.resources[0].configs = {
+          {.name = name, .configOperation = static_cast<int8_t>(isSet ? 0 : 1), .value = "1000"}};
+      REQUIRE(client.call(request, 1).responses.at(0).errorCode == Error::none);
+      CHECK(isListed(client) == isSet);
+      CHECK(isListed(command));
+    }
+  }
+}
+
 TEST_CASE("Configs: of a group, which need not exist") {
   constexpr int8_t kGroup = 32;
   TestServer server({{"group.consumer.min.heartbeat.interval.ms", "100"}});
@@ -393,6 +416,11 @@ TEST_CASE("UpdateFeatures: levels go up and down, all that are asked for or none
   CHECK(refused({{.feature = group, .maxVersionLevel = 0, .allowDowngrade = false}}, 0) == Error::invalidUpdateVersion);
   CHECK(refused({{.feature = "metadata.version", .maxVersionLevel = 7, .upgradeType = kDowngrade}}) ==
         Error::invalidUpdateVersion);
+  const std::string eligible = "eligible.leader.replicas.version";
+  CHECK(update({{.feature = eligible, .maxVersionLevel = 1, .upgradeType = kUpgrade}}).errorCode == Error::none);
+  CHECK(refused({{.feature = eligible, .maxVersionLevel = 0, .upgradeType = kDowngrade}}) ==
+        Error::invalidUpdateVersion);
+  CHECK(level(eligible) == 1);
   // One that is refused takes the others with it.
   CHECK(refused({{.feature = group, .maxVersionLevel = 0, .upgradeType = kDowngrade},
                  {.feature = "no.such", .maxVersionLevel = 1, .upgradeType = kUpgrade}}) ==
@@ -474,6 +502,9 @@ TEST_CASE("AlterReplicaLogDirs: a replica can only stay where it is") {
   CHECK(move(directory, 0) == Error::none);
   CHECK(move(directory, 1) == Error::unknownTopicOrPartition);
   CHECK(move("/elsewhere", 0) == Error::logDirNotFound);
+  const wire::AlterReplicaLogDirsRequest both{.dirs = {{.path = "/a", .topics = {{.name = topic, .partitions = {0}}}},
+                                                       {.path = "/b", .topics = {{.name = topic, .partitions = {1}}}}}};
+  CHECK(client.call(both, 2).results.at(0).partitions.size() == 2);
 }
 
 TEST_CASE("DescribeLogDirs: one directory, its space, and the bytes of the replicas asked for") {

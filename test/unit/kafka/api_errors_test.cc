@@ -22,6 +22,10 @@ TEST_CASE("ApiErrors: an old producer gets an error that it knows") {
   CHECK(errors.forVersion(Error::kafkaStorageError, 3) == Error::notLeaderOrFollower);
   CHECK(!errors.allows(Error::kafkaStorageError, 3));
   CHECK(errors.allows(Error::kafkaStorageError, 4));
+  for (const Error error : {Error::staleMemberEpoch, Error::groupIdNotFound}) {  // in TxnOffsetCommit
+    CHECK(findApi(28)->errors.forVersion(error, 5) == Error::illegalGeneration);
+    CHECK(findApi(28)->errors.allows(error, 6));
+  }
 }
 
 }  // namespace

@@ -418,14 +418,14 @@ TEST_CASE("ConsumerGroupHeartbeat, ConsumerGroupDescribe: a member's life in eac
     REQUIRE(joined.errorCode == Error::none);
     REQUIRE(joined.memberId);
     if (version >= 1) CHECK(*joined.memberId == "chosen-by-me");
-    CHECK(joined.memberEpoch == 1);
+    CHECK(joined.memberEpoch == 2);
     CHECK(joined.heartbeatIntervalMs == 1000);
     REQUIRE(joined.assignment);
     REQUIRE(joined.assignment->topicPartitions.size() == 1);
     CHECK(joined.assignment->topicPartitions[0].topicId == id);
     CHECK(joined.assignment->topicPartitions[0].partitions == std::vector<int32_t>{0, 1});
 
-    wire::ConsumerGroupHeartbeatRequest again{.groupId = group, .memberId = *joined.memberId, .memberEpoch = 1};
+    wire::ConsumerGroupHeartbeatRequest again{.groupId = group, .memberId = *joined.memberId, .memberEpoch = 2};
     auto alive = client.call(again, version);
     CHECK(alive.errorCode == Error::none);
     CHECK(!alive.assignment);
@@ -455,18 +455,19 @@ TEST_CASE("ConsumerGroupHeartbeat, ConsumerGroupDescribe: a member's life in eac
     // Offsets go with the member's epoch.
     auto commit = commitRequest(group, topic, id, 5);
     commit.memberId = *joined.memberId;
-    commit.generationIdOrMemberEpoch = 1;
-    CHECK(client.call(commit, 9).topics.at(0).partitions.at(0).errorCode == Error::none);
     commit.generationIdOrMemberEpoch = 2;
+    CHECK(client.call(commit, 8).topics.at(0).partitions.at(0).errorCode == Error::unsupportedVersion);
+    CHECK(client.call(commit, 9).topics.at(0).partitions.at(0).errorCode == Error::none);
+    commit.generationIdOrMemberEpoch = 3;
     CHECK(client.call(commit, 9).topics.at(0).partitions.at(0).errorCode == Error::staleMemberEpoch);
     wire::OffsetFetchRequest fetch;
     auto& one = fetch.groups.emplace_back();
     one.groupId = group;
     one.memberId = *joined.memberId;
-    one.memberEpoch = 2;
+    one.memberEpoch = 3;
     one.topics.reset();
     CHECK(client.call(fetch, 9).groups.at(0).errorCode == Error::staleMemberEpoch);
-    fetch.groups[0].memberEpoch = 1;
+    fetch.groups[0].memberEpoch = 2;
     CHECK(client.call(fetch, 9).groups.at(0).topics.at(0).partitions.at(0).committedOffset == 5);
 
     again.memberEpoch = -1;
