@@ -1,0 +1,36 @@
+"""The rules by which a run of Kafka's tests fails."""
+import contextlib
+import io
+import pathlib
+import unittest
+
+from results import Results, expected_failures, lines
+from run import select
+
+HERE = pathlib.Path(__file__).resolve().parent
+
+
+def totals(outcome, test, required=()):
+    results = Results({"4.4/A.listed": "a reason"})
+    with contextlib.redirect_stdout(io.StringIO()) as output:
+        results.add(outcome, test)
+        results.require(required)
+        return results.finish(), [int(count) for count in output.getvalue().splitlines()[-1].split()[::2]]
+
+
+class Rules(unittest.TestCase):
+    def test_only_a_listed_failure_is_excused(self):
+        self.assertEqual(totals("failed", "4.4/A.listed#2"), (0, [0, 0, 1]))
+        for outcome, test in [("failed", "4.4/A.listedToo"), ("failed", "4.0/A.listed"), ("passed", "4.4/A.listed"), ("broken", "4.4/A.listed")]:
+            self.assertEqual(totals(outcome, test), (1, [0, 1, 0]), (outcome, test))
+
+    def test_what_did_not_run_has_not_passed(self):
+        self.assertEqual(totals("n/a", "4.4/A.other"), (0, [0, 0, 1]))
+        self.assertEqual(totals("passed", "4.4/A.other#1", ["A", "A.other", "A.absent"]), (1, [1, 1, 0]))
+
+    def test_the_lists_name_known_classes(self):
+        self.assertTrue(list(select([*expected_failures(HERE / "expected_failures.txt"), *lines(HERE / "short.txt")])))
+
+
+if __name__ == "__main__":
+    unittest.main()
