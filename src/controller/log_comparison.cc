@@ -31,11 +31,6 @@ bool lacksCommittedRecordsOf(const ReplicaLog& log, const ReplicaLog& other) {
          other.highWatermark > log.lastEpochStart && log.lastEpochStart > log.start;
 }
 
-bool isMoreComplete(const ReplicaLog& one, const ReplicaLog& other, const PartitionRules& rules) {
-  const bool oneLacks = lacksCommittedRecordsOf(one, other), otherLacks = lacksCommittedRecordsOf(other, one);
-  return oneLacks != otherLacks ? otherLacks : contentOf(one, rules) > contentOf(other, rules);
-}
-
 // A log that cannot be compared may hold records, so it ranks above an empty one.
 enum class LogRank : uint8_t { empty, damaged, unknown, hasRecords };
 
@@ -48,6 +43,12 @@ LogRank rankOf(const ReplicaLog& log) {
 // An empty log that starts behind all records of another one has deleted or tiered them. It is the newer log.
 bool hasOutlived(const ReplicaLog& log, const ReplicaLog& other) {
   return rankOf(log) == LogRank::empty && rankOf(other) == LogRank::hasRecords && log.start >= other.end;
+}
+
+bool isMoreComplete(const ReplicaLog& one, const ReplicaLog& other, const PartitionRules& rules) {
+  if (!rules.wasTiered && (hasOutlived(one, other) || hasOutlived(other, one))) return hasOutlived(one, other);
+  const bool oneLacks = lacksCommittedRecordsOf(one, other), otherLacks = lacksCommittedRecordsOf(other, one);
+  return oneLacks != otherLacks ? otherLacks : contentOf(one, rules) > contentOf(other, rules);
 }
 
 bool isBetter(const ReplicaLog& one, const ReplicaLog& other, const PartitionRules& rules) {

@@ -16,7 +16,12 @@ TEST_CASE("comparison: of logs with the same end, the higher start wins unless t
                       .highWatermark = Offset(900),
                       .end = Offset(900)};
   };
-  const ReplicaLogs logs = {{whole, {{id, startingAt(0)}}}, {trimmed, {{id, startingAt(500)}}}};
+  ReplicaLogs logs = {{whole, {{id, startingAt(0)}}}, {trimmed, {{id, startingAt(500)}}}};
+  SUBCASE("some records were deleted") {}
+  SUBCASE("all were deleted, so the log has no epoch") {
+    logs[trimmed][id] = startingAt(900);
+    logs[trimmed][id].lastEpoch = kNoLeaderEpoch;
+  }
   for (const bool wasTiered : {false, true}) {
     metadata::Partition partition;
     partition.replicas = partition.isr = partition.unverified = {whole, trimmed};
