@@ -1,7 +1,6 @@
 #include "config/group_settings.h"
 
 #include <algorithm>
-#include <set>
 
 #include "config/broker_settings.h"
 #include "config/group_type_settings.h"
@@ -44,16 +43,6 @@ Result<void> checkRange(std::string_view name, int32_t value, int32_t least, int
   if (value >= least && value <= most) return {};
   return failure(Error::invalidConfig, "{}={} is outside the range that the broker allows, {} to {}", name, value,
                  least, most);
-}
-
-// Only a new value is checked, so that a stored one does not block other changes.
-Result<void> checkClientTags(const Alteration& change) {
-  if (change.name != "streams.rack.aware.assignment.tags" || change.op != AlterOp::set || !change.value) return {};
-  const std::vector<std::string> tags = listItems(*change.value);
-  const auto commas = static_cast<size_t>(std::ranges::count(*change.value, ','));
-  if (commas == 0 || std::set(tags.begin(), tags.end()).size() == commas + 1) return {};
-  return failure(Error::invalidConfig, "{} has an empty or repeated tag: {}", change.name,
-                 quoted(std::string_view(*change.value)));
 }
 
 AllGroupSettings defaultsOf(const GroupLimits& limits) {
@@ -120,8 +109,6 @@ Result<void> checkGroup(const GroupLimits& limits, const Overrides& overrides) {
 }
 
 Result<Overrides> alterGroup(const GroupLimits& limits, const Overrides& now, std::span<const Alteration> alterations) {
-  for (const Alteration& change : alterations)
-    if (Result<void> checked = checkClientTags(change); !checked) return checked.failure();
   auto effective = [defaults = defaultsOf(limits)](const Setting& row) { return row.field->print(&defaults); };
   Result<Overrides> altered =
       alter(usableOverrides(limits, now), alterations, findGroupRow, unknownGroupSetting, effective);

@@ -92,7 +92,6 @@ class ConsumerGroup {
   // Whether a commit, or a read of offsets, may be taken from that member at that epoch; -1 and no member: a tool.
   // A commit with an older epoch is valid for partitions that the member has owned since that epoch (KIP-1251).
   Error admitCommit(const std::string& member, int32_t epoch, const std::vector<TopicIdPartition>& partitions) const;
-  bool usesMemberEpochs(const std::string& member) const;  // it exists, and is not a classic member
   void noteCommit(const std::string& member, const Now& now);
   Error admitFetch(const std::optional<std::string>& member, int32_t epoch) const;
   wire::ConsumerGroupDescribeResponse::DescribedGroup describe(const metadata::Image& image) const;

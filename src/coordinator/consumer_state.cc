@@ -227,11 +227,6 @@ Error ConsumerGroup::admitCommit(const std::string& member, int32_t epoch,
   return isClassic(found->second) ? Error::illegalGeneration : Error::staleMemberEpoch;
 }
 
-bool ConsumerGroup::usesMemberEpochs(const std::string& member) const {
-  const auto found = members_.find(member);
-  return found != members_.end() && !isClassic(found->second);
-}
-
 void ConsumerGroup::noteCommit(const std::string& member, const Now& now) {
   if (auto found = members_.find(member); found != members_.end()) found->second.activity.committed = now.wall;
 }

@@ -292,8 +292,6 @@ void Groups::commit(wire::OffsetCommitRequest asked, int16_t version, const Now&
   }
   if (group == nullptr) group = &findOrMake(id);
   if (group->is(GroupType::share)) return effects.answer(std::move(answer), Error::groupIdNotFound);
-  if (version < kMemberEpochFrom && group->consumer && group->consumer->usesMemberEpochs(asked.memberId))
-    return effects.answer(std::move(answer), Error::unsupportedVersion);
   Error error = group->consumer ? group->consumer->admitCommit(asked.memberId, generation, committedPartitions(asked))
                                 : group->classic->admitCommit(asked.memberId, asked.groupInstanceId, generation, now);
   if (error != Error::none) {

@@ -110,13 +110,6 @@ class ConsumerMember(Outsider):
         assert until_ready(lambda: self.beat(0, wishes)) == 0
         return self
 
-    def commit(self, offsets):
-        """Only version 9 and later have the member epoch."""
-        partitions = [struct.pack(">iqi", *item, -1) + compact("") + b"\0" for item in offsets.items()]
-        body = compact(self.group) + struct.pack(">i", self.generation) + compact(self.id) + compact(None) + only_topic(self.topic, *partitions)
-        assert until_ready(lambda: struct.unpack(">h", self.ask_flexible(8, 9, body)[-5:-3])[0]) == 0
-        return self
-
     def heartbeat(self):
         self.beat(self.generation)
 

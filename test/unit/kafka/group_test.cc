@@ -456,7 +456,7 @@ TEST_CASE("ConsumerGroupHeartbeat, ConsumerGroupDescribe: a member's life in eac
     auto commit = commitRequest(group, topic, id, 5);
     commit.memberId = *joined.memberId;
     commit.generationIdOrMemberEpoch = 2;
-    CHECK(client.call(commit, 8).topics.at(0).partitions.at(0).errorCode == Error::unsupportedVersion);
+    CHECK(client.call(commit, 8).topics.at(0).partitions.at(0).errorCode == Error::none);
     CHECK(client.call(commit, 9).topics.at(0).partitions.at(0).errorCode == Error::none);
     commit.generationIdOrMemberEpoch = 3;
     CHECK(client.call(commit, 9).topics.at(0).partitions.at(0).errorCode == Error::staleMemberEpoch);
