@@ -55,11 +55,10 @@ void refuseSplitCluster(const config::BrokerConfig& config, const KafkaKeys& key
   const std::string& where = found->second.name;
   const bool isVariable = !where.contains(':');
   fail(exitUsage,
-       "{}: mq does not use ZooKeeper, and {} suggests several brokers. Each would become a separate cluster with a "
-       "part "
-       "of the records. Give every broker its own {}, an empty data directory, and this line with the ids and hosts of "
-       "all and a free port: {}=1@HOST1:9093,2@HOST2:9093,3@HOST3:9093. If this is the only broker, remove {}. See: mq "
-       "help image",
+       "{}: {} suggests several brokers, and mq does not use ZooKeeper. Each would become a separate cluster with "
+       "a part of the records. Give every broker its own {}, an empty data directory, and this line with the ids "
+       "and hosts of all and a free port: {}=1@HOST1:9093,2@HOST2:9093,3@HOST3:9093. If this is the only broker, "
+       "remove {}. See: mq help image",
        escapeText(where), sign, isVariable ? "KAFKA_BROKER_ID" : "broker.id",
        isVariable ? "KAFKA_CONTROLLER_QUORUM_VOTERS" : "controller.quorum.voters",
        isVariable ? escapeText(where) : found->first);

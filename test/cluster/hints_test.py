@@ -63,6 +63,8 @@ def test_wrong_words():
                       "serve --set zzzzzz=1", "serve --set broker.drained=true"):
             sh.follow(f"mq {words}", 2)
         sh.follow("MQ_CFG_ZZZZZZ=1 mq serve", 2)
+        sh.follow("mq serve --check-config --listen SASL_PLAINTEXT=127.0.0.1:9092 --set sasl.enabled.mechanisms=GSSAPI", 2)
+        sh.follow(r"printf 'zookeeper.connect=zk\nbroker.id=2\n' >zk.properties; mq serve --check-config --config zk.properties", 2)
         sh.follow("mq kcat -Y", 1)
         sh.follow("mq topic list --profile no", 5)
         sh.follow("mq profile add p -b a", 6)
