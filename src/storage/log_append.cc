@@ -343,7 +343,12 @@ Result<void> LogAppender::queueBatch(std::unique_ptr<Pending>& pending, MutableB
   }
   Queued queued;
   std::optional<ProducerMarker> marker = markerOf(batch, log_.home->workspace);
-  const WallMs producedAt = pending->request.isLinked ? appendTimeOf(batch.maxTimestamp(), pending->now) : pending->now;
+  // A long log may have more producers than the memory holds. Then a copy must trust their timestamps.
+  const bool trustsTimestamp =
+      pending->request.isLinked || (pending->request.isBacklog && producerMemory_.isExceeded());
+  const uint32_t client =
+      pending->request.isBacklog ? clientOfEarlierBatch(batch.maxTimestamp(), pending->now) : pending->request.client;
+  const WallMs producedAt = trustsTimestamp ? appendTimeOf(batch.maxTimestamp(), pending->now) : pending->now;
   if (marker) marker->timestamp = producedAt;
 
   if (origin == Origin::replica) {
@@ -415,10 +420,10 @@ Result<void> LogAppender::queueBatch(std::unique_ptr<Pending>& pending, MutableB
     marker->offset = base;
     queued.undo = producers_.apply(*marker, &queued.aborted);
   } else if (auto data = producerBatch(batch, producedAt)) {
-    data->client = pending->request.client;
+    data->client = client;
     queued.undo = producers_.apply(*data);
   }
-  if (producers_.size() > knownProducers) producerMemory_.add(pending->request.client);
+  if (producers_.size() > knownProducers) producerMemory_.add(client);
   queued.bytes = bytes;
   queued.mark = {.last = lastOffset, .maxTimestamp = batch.maxTimestamp(), .size = static_cast<uint32_t>(bytes.size())};
   queued.records = batch.recordCount();

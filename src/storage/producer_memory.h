@@ -5,9 +5,17 @@
 #include <string>
 
 #include "runtime/client_memory.h"
+#include "storage/append_time.h"
 #include "storage/producer_state.h"
 
 namespace mq::storage {
+
+// A copy of older records and a recovery do not know when a batch was appended, so its producer counts from a later
+// time. If the batch's own timestamp is old, the producer gets this client. It is kept as long, but causes no refusal.
+inline constexpr uint32_t kProbablyGone = UINT32_MAX;
+inline uint32_t clientOfEarlierBatch(WallMs timestamp, WallMs countedFrom) {
+  return countedFrom - appendTimeOf(timestamp, countedFrom) >= ProducerState::kRecentMs ? kProbablyGone : 0;
+}
 
 class ProducerMemory {
  public:
@@ -26,30 +34,30 @@ class ProducerMemory {
   }
 
   void recount(const ProducerState& state, WallMs now) {
-    std::map<uint32_t, uint64_t> active;
-    uint64_t silent = 0;
+    std::map<uint32_t, uint64_t> counted;
     for (const auto& [id, producer] : state.producers())
-      (producer.isSilent(now, ProducerState::kRecentMs) ? silent : active[producer.client]) += kProducerBytes;
-    std::erase_if(byClient_, [&](const auto& row) { return !active.contains(row.first); });
-    for (const auto& [client, bytes] : active) {
+      counted[producer.isSilent(now, ProducerState::kRecentMs) ? kProbablyGone : producer.client] += kProducerBytes;
+    std::erase_if(byClient_, [&](const auto& row) { return !counted.contains(row.first); });
+    for (const auto& [client, bytes] : counted) {
       if (!byClient_.contains(client)) add(client);
       byClient_.at(client).resize(bytes);
     }
-    if (silent > 0 && !silent_) silent_ = node_->hold({ClientMemory::Table::silentProducers, ""});
-    silent_.resize(silent);
   }
 
-  bool hasSilent() const { return silent_.bytes() > 0; }  // at the last recount()
+  bool hasSilent() const { return byClient_.contains(kProbablyGone); }
+  bool isExceeded() const { return node_->usedWithSilent() > node_->level().limit; }
 
  private:
   static constexpr uint64_t kProducerBytes = 240;
 
-  ClientMemory::Holder holderOf(uint32_t client) const { return {ClientMemory::Table::producerIds, topic_, client}; }
+  ClientMemory::Holder holderOf(uint32_t client) const {
+    if (client == kProbablyGone) return {ClientMemory::Table::silentProducers, ""};
+    return {ClientMemory::Table::producerIds, topic_, client};
+  }
 
   const std::shared_ptr<ClientMemory> node_;
   const std::string topic_;
   std::map<uint32_t, ClientMemory::Holding> byClient_;
-  ClientMemory::Holding silent_;
 };
 
 }  // namespace mq::storage

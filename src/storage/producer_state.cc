@@ -96,7 +96,7 @@ ProducerState::Undo ProducerState::apply(const ProducerBatch& batch) {
   auto [place, isNew] = producers_.try_emplace(batch.producer);
   Producer& producer = place->second;
   if (!isNew) undo.before_ = producer;
-  if (isNew) producer.client = batch.client;
+  producer.client = batch.client;
   setEpoch(producer, batch.epoch);
   addBatch(producer, {batch.lastSequence, static_cast<int32_t>(batch.lastOffset - batch.firstOffset), batch.lastOffset,
                       batch.timestamp});

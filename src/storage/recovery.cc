@@ -17,6 +17,7 @@
 #include "storage/clean_job.h"
 #include "storage/file_names.h"
 #include "storage/partition_metadata.h"
+#include "storage/producer_memory.h"
 
 namespace mq::storage {
 namespace {
@@ -43,6 +44,7 @@ class Replay {
     const WallMs appended = modified_;
     if (auto data = producerBatchOf(batch)) {
       if (!batch.isLogAppendTime()) data->timestamp = appended;
+      data->client = clientOfEarlierBatch(batch.maxTimestamp(), appended);
       producers_.apply(*data);
       return std::nullopt;
     }

@@ -15,6 +15,7 @@ from support.moved_clock import MovedClock, show_memory_limit
 from support.node import Node
 from support.quorum import Quorum
 from support.records import Client, batch, string
+from support.traffic import place
 from support.transactional import Producer, committed_offset, visible
 from support.wire import eventually, frame
 
@@ -319,6 +320,26 @@ def test_a_small_application_starts_after_a_failover_has_doubled_the_state():
         assert cluster[3].stop() == 0
         assert all(is_given(f"{name}-{number}", stays) for name in ("sink", "billing") for number in range(48))
         assert error_of(stays, storms.init_transactions("sink-9999"), 8) == LOADING
+
+
+def test_the_producers_of_old_records_cause_no_refusal_after_a_copy_or_a_crash():
+    def deploys(node, first, hours_ago):
+        with Client(node.port, 60) as client:
+            data = [batch([b"x"], int(time.time() - 3600 * hours_ago) * 1000, first + number, 0, 0) for number in range(2000)]
+            return not any(until_ready(lambda each=each: append(client, 0, each)) for each in data)
+
+    with Quorum(1, *SMALL, brokers=2) as cluster:
+        place(cluster[2], "t", [2], min_insync_replicas=1)
+        assert deploys(cluster[2], 10_000, 2)
+        plan = cluster[2].base / "plan.json"
+        plan.write_text(json.dumps({"version": 1, "partitions": [{"topic": "t", "partition": 0, "replicas": [3]}]}))
+        cluster[2].mq("reassign", "apply", str(plan))
+        assert deploys(cluster[3], 20_000, 0)
+    with small_node() as node:
+        node.mq("topic", "create", "t")
+        assert deploys(node, 10_000, 2)
+        node.kill()
+        assert deploys(node.start(), 20_000, 0)
 
 
 def test_one_application_may_fill_the_budget_with_groups_and_they_go_on_working():
