@@ -3,7 +3,6 @@
 #include "base/escape.h"
 #include "cli/command.h"
 #include "cli/jaas.h"
-#include "cli/log_directories.h"
 #include "cli/small_files.h"
 #include "config/security_names.h"
 #include "config/text.h"
@@ -29,7 +28,7 @@ class KerberosListeners {
     }
   }
 
-  void add(config::ListenerSecurity listener, const std::string& dataDir) {
+  void add(config::ListenerSecurity listener) {
     const config::SaslSettings& sasl = listener.sasl;
     const Entry* entry = entryOf(listener.name);
     if (!listener.usesSasl() || !sasl.enables(kGssapi.id)) {
@@ -43,8 +42,7 @@ class KerberosListeners {
     const std::string problem =
         fmt::format("listener {} has GSSAPI in sasl.enabled.mechanisms, but cannot use it: {}{}", listener.name,
                     usable.failure().message, fileProblem_);
-    if (sasl.mechanisms.size() == 1 || (!sasl.kerberosKeytab.empty() && !hasMetadata(dataDir)))
-      fail(exitUsage, "{}. See: mq help security", problem);
+    if (sasl.mechanisms.size() == 1) fail(exitUsage, "{}. See: mq help security", problem);
     notices_.push_back(problem + ". Only its other mechanisms work");
     if (!sasl.kerberosKeytab.empty()) return;  // a repaired keytab needs no restart
     std::vector<std::string> others;
@@ -115,7 +113,7 @@ std::vector<config::Given> resolveKerberos(const config::BrokerSettings& setting
   if (!settings.roles.broker) return {};
   KerberosListeners listeners(keys, jaasFile, notices);
   for (const config::Endpoint& endpoint : settings.listeners)
-    listeners.add(settings.security.listener(endpoint.listenerName()), settings.dataDir);
+    listeners.add(settings.security.listener(endpoint.listenerName()));
   return listeners.finish();
 }
 

@@ -38,6 +38,9 @@ std::vector<config::Given> resolveMetadataDirectory(const config::BrokerConfig& 
   if (hasMetadata(data) || isUnreadable) return {};
   if (!config.isSet("data.dir")) return {home};
   const bool overlaps = (named + "/").starts_with(data + "/") || data.starts_with(named + "/");
+  if (overlaps && hasMetadata(named) && isDataDirFromLogDirs(config, keys))
+    fail(exitUsage, "log.dirs overlaps {}, which has this node's data; choose another directory",
+         quoteShort(named, 500));
   if (overlaps) return {};
   if (!hasEntry(named, "disks") && !isDataDirFromLogDirs(config, keys)) return {};
   return {{"log.dirs", data, "log.dirs"}, home};

@@ -26,12 +26,12 @@ std::string signInReplicas(const KafkaKeys& keys) {
 
 // Brokers are numbered as 1 2 3, 11 12 13, 101 102 103 or 10 20 30. A single one may have an id such as 42 or 999.
 std::string signInId(int32_t id) {
-  return RE2::FullMatch(std::to_string(id), R"((\d*[0-2])?[2-6]|[23]0+)") ? fmt::format("the broker id {}", id) : "";
+  return RE2::FullMatch(std::to_string(id), R"((\d*0|[12])?[2-6]|[23]0+)") ? fmt::format("the broker id {}", id) : "";
 }
 
 // kafka2 with only zookeeper2 is the single broker of a second cluster.
 std::string signInHosts(const std::vector<config::Endpoint>& advertised, const std::string& zookeeper) {
-  static const RE2 numbered(R"((?i)^[a-z_-]*(?:kafka|broker|node)[_-]?0*([2-6])(?:\.|$))");
+  static const RE2 numbered(R"((?i)^[a-z_-]*(?:kafka|broker|node)[_-]?0*([2-6]|\b[bc])(?:\.|$))");
   for (const config::Endpoint& endpoint : advertised) {
     std::string number;
     if (RE2::PartialMatch(endpoint.address.host, numbered, &number) &&
@@ -51,6 +51,11 @@ void refuseSplitCluster(const config::BrokerConfig& config, const KafkaKeys& key
   std::string sign = signInReplicas(keys);
   if (sign.empty()) sign = signInId(config.settings().nodeId);
   if (sign.empty()) sign = signInHosts(config.settings().advertised, found->second.value);
+  if (const auto host = keys.find("advertised.host.name"); sign.empty() && host != keys.end()) {
+    config::Endpoint endpoint;
+    endpoint.address.host = host->second.value;
+    sign = signInHosts({endpoint}, found->second.value);
+  }
   if (sign.empty()) return;
   const std::string& where = found->second.name;
   const bool isVariable = !where.contains(':');

@@ -4,6 +4,7 @@
 #include <openssl/err.h>
 #include <openssl/pkcs12.h>
 #include <openssl/provider.h>
+#include <openssl/x509v3.h>
 
 #include <algorithm>
 
@@ -126,13 +127,15 @@ class Pkcs12Reader {
 // The entries of a JKS store are in no order that its owner chooses, so keys that suit TLS come first, and of those the
 // one that expires last.
 PrivateKey chooseKey(JksStore& jks, const std::string& storePassword, const std::string& keyPassword) {
-  std::multimap<std::tuple<bool, bool, int64_t>, const JksStore::KeyEntry*> ranked;
+  std::multimap<std::tuple<bool, bool, bool, bool, int64_t>, const JksStore::KeyEntry*> ranked;
   for (const JksStore::KeyEntry& entry : jks.keys) {
     X509& own = *entry.chain.front();
     const EVP_PKEY* key = X509_get0_pubkey(&own);
-    ranked.emplace(std::tuple(key == nullptr || EVP_PKEY_is_a(key, "DSA") == 1, X509_self_signed(&own, 0) == 1,
-                              -validityOf(own).until.value()),
-                   &entry);
+    const uint32_t usage = X509_get_extended_key_usage(&own);
+    ranked.emplace(
+        std::tuple(key == nullptr || EVP_PKEY_is_a(key, "DSA") == 1, X509_self_signed(&own, 0) == 1,
+                   (usage & XKU_SSL_SERVER) == 0, (usage & XKU_SSL_CLIENT) == 0, -validityOf(own).until.value()),
+        &entry);
   }
   for (const std::string* password : {&keyPassword, &storePassword})
     for (const auto& [rank, entry] : ranked)

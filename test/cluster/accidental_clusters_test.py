@@ -61,3 +61,10 @@ def test_existing_metadata_stays_with_a_warning():
             node.stop()
             assert configured(node, "metadata.log.dir=meta", *lines).start().mq("consume", "t", "-e").stdout == "x\n"
             assert "metadata.log.dir is not used" in node.log() and not (node.base / "meta").exists()
+
+
+def test_log_directories_inside_the_metadata_do_not_start_an_empty_node():
+    with configured(Node(start=False), "metadata.log.dir=meta") as node:
+        node.start().stop()
+        assert configured(node, "metadata.log.dir=meta", "log.dirs=meta/logs").spawn().process.wait(60) == 2
+        assert "has this node's data" in node.log()

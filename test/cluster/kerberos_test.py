@@ -161,6 +161,7 @@ def test_a_command_never_logs_in_as_another_principal_of_its_caches():
         kdc.become("admin")
         produce = f"mq produce t --create -q {LOGIN} -X sasl.kerberos.principal=ann <<< x"
         kdc.sh.refuses(produce, 2, "kswitch")
+        kdc.sh.refuses(f"KAFKA_OPTS=-Djava.security.auth.login.config=ann mq topic list {LOGIN}", 2, "KAFKA_OPTS")
         kdc.sh(f"kswitch -p ann && {produce}")
 
 
@@ -171,6 +172,7 @@ def test_kerberos_is_off_unless_it_is_named_and_usable():
         for settings, code, saying in [
             (on, 2, "no keytab"),
             ({"sasl.enabled.mechanisms": "GSSAPI,PLAIN"}, 0, "Only its other mechanisms"),
+            ({"sasl.enabled.mechanisms": "GSSAPI,PLAIN", entry: jaas("absent", BROKER)}, 0, "Only its other mechanisms"),
             (good, 0, "configured, but off"),
             (on | {entry: jaas("absent", BROKER)}, 2, "cannot read the keytab absent"),
             (on | {entry: jaas(kdc.config, BROKER)}, 2, "cannot use the keytab"),

@@ -222,6 +222,8 @@ class JavaTranslation {
   }
 
   void addKerberosLogin(const JaasLogin& login, std::string_view mechanism) {
+    if (login.keytab().empty() && !RE2::FullMatch(login.option("useTicketCache"), "(?i)true"))
+      fail(exitUsage, "{}: Krb5LoginModule needs keyTab or useTicketCache=true", escapeText(path_));
     if (!last_.contains("sasl.mechanism")) add("sasl.mechanism", std::string(mechanism));
     for (const auto& [key, value] : {std::pair{security::kKeytabProperty, login.keytab()},
                                      {security::kKerberosPrincipalProperty, login.option("principal")},

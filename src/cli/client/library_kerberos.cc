@@ -30,7 +30,7 @@ void requirePrimaryCache(const KerberosOptions& options, const std::string& prin
 void configureLibraryKerberos(const Security& security, rd_kafka_conf_t* conf) {
   if (!security.logsIn() || !security.takes(config::SaslCredential::kerberosTicket)) return;
   KerberosOptions options = security::kerberosOptionsOf(security.kerberos);
-  if (!security.kerberos.contains(kKinitProperty)) {
+  if (!options.keytab.empty() || !security.kerberos.contains(kKinitProperty)) {
     setProperty(conf, "sasl.kerberos.min.time.before.relogin", "0");
     if (!options.keytab.empty()) options.ticketCache = "MEMORY:librdkafka";
     // The first ticket selects the principal. Kerberos gets the later ones from the keytab by itself.

@@ -86,6 +86,14 @@ void settleSecurity(Arguments& arguments, bool mayAsk) {
       refuseSecurityProperty(
           fmt::format("{} has no effect with security.protocol={}", keyValue(text, "-X").first, security.protocol));
   }
+  if (const char* java = std::getenv("KAFKA_OPTS");
+      java != nullptr && std::string_view(java).contains("java.security.auth.login.config") && security.logsIn() &&
+      security.takes(config::SaslCredential::kerberosTicket) &&
+      !security.kerberos.contains(security::kKeytabProperty) &&
+      !security.kerberos.contains(security::kKerberosPrincipalProperty))
+    refuseSecurityProperty(
+        "commands do not read the JAAS file of KAFKA_OPTS, and the ticket cache may be another user's (name "
+        "sasl.kerberos.principal or sasl.kerberos.keytab)");
   if (!security.token.properties.empty() && !security.takes(config::SaslCredential::token))
     refuseSecurityProperty(
         fmt::format("{} needs sasl.mechanism=OAUTHBEARER", security.token.properties.begin()->first));
