@@ -168,9 +168,13 @@ Co<void> DiskFaults::endProcess(Broker& broker) {
 
 Co<void> DiskFaults::bringOnline(Broker& broker) {
   for (int restarts = 0;; ++restarts) {
+    const auto serves = [&, late = fleet_.world.now() + kDiskReactsWithin / 2] {
+      // As in Fleet::ensureServing(): a broker stays fenced while its capped disk is slower than the load.
+      if (fleet_.world.now() > late && broker.hasOpenedLog) broker.node.disk().setCaps(std::nullopt);
+      return broker.disks() != nullptr;
+    };
     while (broker.disks() == nullptr)
-      co_await waitUntil([&] { return broker.disks() != nullptr; },
-                         fmt::format("ready: node {} does not start", broker.id()));
+      co_await waitUntil(serves, fmt::format("ready: node {} does not start", broker.id()));
     std::string offline;
     for (const storage::DiskStatus& disk : broker.disks()->status()) {
       if (disk.state != storage::DiskState::online && disk.state != storage::DiskState::forgotten)
