@@ -109,7 +109,8 @@ Settings that it does not contain get mq's defaults; for example, auto.create.to
 - The only voter opens no peer port if it has a secure listener and no certificates for peers.
 - The PLAIN users of a sasl.jaas.config log in at its listener; see [mq-testing(7)](../mq-testing.7.md).
 - With zookeeper.connect, no voters and no data, a node does not start if it seems to be one of several: by a
-  replication factor or min.insync.replicas above 1, an id such as 2, 13 or 1002, or a host such as kafka-2.
+  replication factor or min.insync.replicas above 1, an id such as 2, 13 or 1002, or a host such as kafka-2. The id
+  does not count with one ZooKeeper server and the usual address of a single broker, such as kafka or localhost:9092.
 - Keys that have no meaning in mq are ignored and listed once at the start.
 - A controller listener with SSL means peer.tls=require, and its TLS settings apply to peer.listen.
 - A key that configures security or an access policy that mq does not have stops the start. Keys and certificates must
