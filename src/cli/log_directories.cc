@@ -46,10 +46,17 @@ std::vector<config::Given> resolveMetadataDirectory(const config::BrokerConfig& 
   return {{"log.dirs", data, "log.dirs"}, home};
 }
 
-void nameUnusedMetadataDirectory(const config::BrokerSettings& settings, const std::vector<config::Given>& resolved,
-                                 std::vector<std::string>& notices) {
+void nameUnusedDirectories(const config::BrokerConfig& config, const KafkaKeys& keys,
+                           const std::vector<config::Given>& resolved, std::vector<std::string>& notices) {
+  const config::BrokerSettings& settings = config.settings();
   const auto moved = std::ranges::find(resolved, "data.dir", &config::Given::name);
   const std::string home = absolutePath(moved != resolved.end() ? moved->value : settings.dataDir);
+  const std::string byDefault = config::BrokerSettings().dataDir;
+  if (!hasMetadata(home) && hasMetadata(byDefault) && (!config.isSet("data.dir") || isDataDirFromLogDirs(config, keys)))
+    notices.push_back(
+        fmt::format("the data in {} is not used: log.dirs makes this node start empty in {}. To go on with that data, "
+                    "remove log.dirs",
+                    quoteShort(absolutePath(byDefault), 500), quoteShort(home, 500)));
   if (settings.metadataLogDir.empty() || absolutePath(settings.metadataLogDir) == home) return;
   notices.push_back(fmt::format("metadata.log.dir is not used, because {} {}; set it to that directory",
                                 hasMetadata(home) ? "the node already has its metadata in" : "data.dir is",
@@ -94,7 +101,7 @@ std::vector<config::Given> resolveLogDirectories(const config::BrokerConfig& con
   const config::BrokerSettings& settings = config.settings();
   std::vector<config::Given> given =
       settings.logDirs.items.empty() ? resolveMetadataDirectory(config, keys) : resolveDisks(config);
-  nameUnusedMetadataDirectory(settings, given, notices);
+  nameUnusedDirectories(config, keys, given, notices);
   std::vector<std::string> disks, cordoned;
   for (const std::string& entry : settings.logDirs.items) disks.push_back(absolutePath(entry));
   if (disks.empty()) disks.push_back(absolutePath(given.empty() ? settings.dataDir : given.front().value));
