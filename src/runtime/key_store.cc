@@ -126,18 +126,22 @@ class Pkcs12Reader {
 
 // The entries of a JKS store are in no order that its owner chooses, so keys that suit TLS come first, and of those the
 // one that expires last.
-PrivateKey chooseKey(JksStore& jks, const std::string& storePassword, const std::string& keyPassword) {
+PrivateKey chooseKey(JksStore& jks, const KeyStore& store, const std::string& keyPassword) {
   std::multimap<std::tuple<bool, bool, bool, bool, int64_t>, const JksStore::KeyEntry*> ranked;
   for (const JksStore::KeyEntry& entry : jks.keys) {
     X509& own = *entry.chain.front();
     const EVP_PKEY* key = X509_get0_pubkey(&own);
     const uint32_t usage = X509_get_extended_key_usage(&own);
-    ranked.emplace(
-        std::tuple(key == nullptr || EVP_PKEY_is_a(key, "DSA") == 1, X509_self_signed(&own, 0) == 1,
-                   (usage & XKU_SSL_SERVER) == 0, (usage & XKU_SSL_CLIENT) == 0, -validityOf(own).until.value()),
-        &entry);
+    const bool isForServer = (usage & XKU_SSL_SERVER) != 0, isForClient = (usage & XKU_SSL_CLIENT) != 0;
+    const bool isUsable =
+        key != nullptr && EVP_PKEY_is_a(key, "DSA") != 1 && (store.isOfClient ? isForClient : isForServer);
+    // A node is also a client of its peers. A key for both uses in a client's store may be a broker's.
+    const bool isPreferred = store.isOfClient ? !isForServer : isForClient;
+    ranked.emplace(std::tuple(!isUsable, X509_cmp_current_time(X509_get0_notAfter(&own)) < 0,
+                              X509_self_signed(&own, 0) == 1, !isPreferred, -validityOf(own).until.value()),
+                   &entry);
   }
-  for (const std::string* password : {&keyPassword, &storePassword})
+  for (const std::string* password : {&keyPassword, &store.password})
     for (const auto& [rank, entry] : ranked)
       if (PrivateKey key = entry->decrypt(*password)) return key;
   return nullptr;
@@ -153,7 +157,7 @@ Result<StoreContent> decodeJks(const KeyStore& store, StorePart part, const std:
   }
   StoreContent content{.hasEntries = true};
   if (part == StorePart::key) {
-    content.key = chooseKey(*jks, store.password, keyPassword);
+    content.key = chooseKey(*jks, store, keyPassword);
     if (content.key == nullptr) return missingKey(!jks->keys.empty());
     return content;
   }

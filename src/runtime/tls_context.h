@@ -25,7 +25,8 @@ struct TlsCertificates;  // certificates.h
 struct KeyStore {
   std::string bytes;
   std::string origin;         // for messages: a path or the name of a setting; empty: not given
-  std::string password = {};  // of a PKCS12 store
+  std::string password = {};  // of a PKCS12 or JKS store
+  bool isOfClient = false;    // decides among several keys
   friend bool operator==(const KeyStore&, const KeyStore&) = default;
 };
 

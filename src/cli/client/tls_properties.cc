@@ -62,13 +62,13 @@ void configureLibraryTls(const Security& security, rd_kafka_conf_t* conf) {
   const bool namesCas = !security::propertyValue(security.tls, "ssl.ca.location").empty() ||
                         !security::propertyValue(security.tls, "ssl.ca.pem").empty();
   if (const char* file = security::caFileUnknownToOpenSsl(); file != nullptr && !namesCas) set("ssl.ca.location", file);
-  if (const std::string other = libraryOnlyTlsProperty(security); !other.empty()) {
-    for (const auto& [key, value] : security.tls)
-      if (isOwnTlsProperty(key))
-        refuseSecurityProperty(fmt::format("{} cannot be used with {}", key, quoteShort(other)));
-    return;
-  }
-  const std::shared_ptr<TlsContext> context = clientTlsOf(security).context;
+  Security own = security;
+  // These may need the provider or engine, which only librdkafka loads.
+  if (!libraryOnlyTlsProperty(security).empty())
+    for (const char* key : {"ssl.key.location", "ssl.key.pem", "ssl.certificate.location", "ssl.certificate.pem",
+                            "ssl.curves.list", "ssl.sigalgs.list"})
+      own.tls.erase(key);
+  const std::shared_ptr<TlsContext> context = clientTlsOf(own).context;
   const TlsCertificates& certificates = context->certificates();
   if (!certificates.chain.empty()) {
     for (const char* key : {"ssl.keystore.location", "ssl.key.location", "ssl.certificate.pem"}) set(key, nullptr);

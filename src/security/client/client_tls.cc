@@ -97,7 +97,7 @@ class ClientTlsBuilder {
   }
 
   KeyStore file(const std::string& key, std::string_view passwordKey) const {
-    return {read_(valueOf(key)), valueOf(key), valueOf(passwordKey)};
+    return {read_(valueOf(key)), valueOf(key), valueOf(passwordKey), /*isOfClient=*/true};
   }
   KeyStore text(const std::string& key) const {
     return has(key) ? KeyStore{rewrappedPem(valueOf(key)), key} : KeyStore();
