@@ -1,5 +1,7 @@
 #include "cli/kerberos_settings.h"
 
+#include <cstdlib>
+
 #include "base/escape.h"
 #include "cli/command.h"
 #include "cli/jaas.h"
@@ -51,7 +53,10 @@ class KerberosListeners {
     give(listener, "sasl.enabled.mechanisms", config::joinList(others), "GSSAPI has no keytab");
   }
 
-  std::vector<config::Given> finish() {
+  std::vector<config::Given> finish(const std::string& dataDir) {
+    // Without mutual authentication, which Java does not request, a recorded login is valid again in a new process.
+    if (isEnabled_)
+      ::setenv("KRB5RCACHENAME", fmt::format("file2:{}/.kerberos-replays", dataDir).c_str(), /*replace=*/0);
     if (isConfigured_ && !isEnabled_)
       notices_.emplace_back(
           "Kerberos is configured, but off; it needs a SASL listener with GSSAPI in sasl.enabled.mechanisms");
@@ -114,7 +119,7 @@ std::vector<config::Given> resolveKerberos(const config::BrokerSettings& setting
   KerberosListeners listeners(keys, jaasFile, notices);
   for (const config::Endpoint& endpoint : settings.listeners)
     listeners.add(settings.security.listener(endpoint.listenerName()));
-  return listeners.finish();
+  return listeners.finish(settings.dataDir);
 }
 
 }  // namespace mq::cli

@@ -79,7 +79,8 @@ Result<OM_uint32> callGss(Function function, Arguments... arguments) {
   if (GSS_ERROR(major) == 0) return major;
   const OM_uint32 error = GSS_ROUTINE_ERROR(major);
   const bool hasDetail = minor != 0 && (error == GSS_S_FAILURE || error == GSS_S_NO_CRED);
-  return Failure(Error::saslAuthenticationFailed,
+  const bool isErrno = hasDetail && minor < 256;  // the codes of Kerberos itself are far larger
+  return Failure(isErrno ? Error::kafkaStorageError : Error::saslAuthenticationFailed,
                  hasDetail ? statusText(minor, GSS_C_MECH_CODE) : statusText(major, GSS_C_GSS_CODE));
 }
 
@@ -131,9 +132,8 @@ struct GssCredential {
   gss_cred_id_t handle = nullptr;
 };
 
-// In memory, as in Kafka: with the library's file, a full or read-only /var/tmp would fail every login. Empty: that
-// file.
-const std::string& replayCache() {
+// It is used beside the library's file, so that a full or read-only disk fails no login. Empty: that file.
+const std::string& replayCacheInMemory() {
   static const int descriptor = ::memfd_create("kerberos-replays", MFD_CLOEXEC);
   static const std::string name = descriptor < 0 ? "" : fmt::format("file2:/proc/self/fd/{}", descriptor);
   return name;
@@ -154,8 +154,24 @@ struct KerberosContext::State {
     if (OM_uint32 ignored = 0; context != nullptr) mit().gss_delete_sec_context(&ignored, &context, nullptr);
   }
 
-  GssCredential credential;
-  GssName target;  // only a client has one
+  Result<OM_uint32> accept(gss_buffer_desc& input, gss_buffer_desc& output) {
+    const auto attempt = [&](gss_ctx_id_t& into, const GssCredential& with, gss_buffer_desc& reply) {
+      return callGss(mit().gss_accept_sec_context, &into, with.handle, &input, nullptr, nullptr, nullptr, &reply,
+                     nullptr, nullptr, nullptr);
+    };
+    const bool isFirstToken = context == nullptr;
+    Result<OM_uint32> status = attempt(context, withoutDisk, output);
+    if (!status || !isFirstToken || replayCacheInMemory().empty()) return status;
+    // The file also knows the tokens of earlier processes.
+    State spare;
+    gss_buffer_desc unused{};
+    Result<OM_uint32> byFile = attempt(spare.context, credential, unused);
+    takeBuffer(unused);
+    return byFile || byFile.errorCode() == Error::kafkaStorageError ? status : byFile;
+  }
+
+  GssCredential credential, withoutDisk;  // only a server has the second
+  GssName target;                         // only a client has one
   gss_ctx_id_t context = nullptr;
   bool isEstablished = false;
   std::string client, server, ownCache;
@@ -177,9 +193,12 @@ void KerberosContext::discardTickets() const {
 Result<KerberosContext> KerberosContext::forServer(const KerberosOptions& options) {
   if (const Result<void> usable = checkLibraryAndFile(options.keytab); !usable) return usable.failure();
   KerberosContext made;
-  const auto acquired =
-      made.state_->credential.acquire(options.principal, serviceOf(options), GSS_C_ACCEPT,
-                                      {{"keytab", options.keytab.c_str()}, {"rcache", replayCache().c_str()}});
+  const auto acquire = [&](GssCredential& credential, const char* replayCache) {
+    return credential.acquire(options.principal, serviceOf(options), GSS_C_ACCEPT,
+                              {{"keytab", options.keytab.c_str()}, {"rcache", replayCache}});
+  };
+  auto acquired = acquire(made.state_->credential, "");
+  if (acquired) acquired = acquire(made.state_->withoutDisk, replayCacheInMemory().c_str());
   if (!acquired) return unusableKeytab(options, acquired.failure());
   return made;
 }
@@ -218,8 +237,7 @@ Result<std::string> KerberosContext::step(std::string_view token) {
       state.target.handle != nullptr
           ? callGss(mit().gss_init_sec_context, state.credential.handle, &state.context, state.target.handle,
                     *mit().gss_mech_krb5, kClientFlags, 0U, nullptr, &input, nullptr, &output, nullptr, nullptr)
-          : callGss(mit().gss_accept_sec_context, &state.context, state.credential.handle, &input, nullptr, nullptr,
-                    nullptr, &output, nullptr, nullptr, nullptr);
+          : state.accept(input, output);
   std::string reply = takeBuffer(output);
   // After a failed renewal, the library would keep an expired ticket for half a minute.
   if (!status) discardTickets();
