@@ -12,6 +12,7 @@
 
 #include "base/address.h"
 #include "cli/client/failover.h"
+#include "cli/client/kdc_wait.h"
 #include "cli/client/security_errors.h"
 #include "cli/client/tls_properties.h"
 #include "cli/output.h"
@@ -335,7 +336,11 @@ void Connection::logIn() {
                                 ? "this listener does not support SASL"
                                 : fmt::format("it supports only {}", fmt::join(offer.mechanisms, ", ")));
 
-  const auto client = security::SaslClient::begin(config::findMechanism(security.mechanism)->id, credentials);
+  const auto begin = [mechanism = config::findMechanism(security.mechanism)->id, credentials] {
+    return security::SaslClient::begin(mechanism, credentials);
+  };
+  const auto client =
+      security.takes(config::SaslCredential::kerberosTicket) ? waitForKdc(options_.timeout, begin) : begin();
   if (!client) failSecurity(exitDenied, "{}: the login failed: {}", address_, client.failure().message);
   using Authenticate = wire::SaslAuthenticateRequest;
   const auto served = versions_.find(Authenticate::kApiKey);

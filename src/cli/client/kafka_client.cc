@@ -153,7 +153,7 @@ Conf makeConf(const Arguments& arguments, const Properties& own) {
   setResponseTimeout(conf.get(), arguments,
                      std::ranges::count(own, "enable.idempotence", &Properties::value_type::first) > 0);
   configureLibraryTls(securityOf(arguments), conf.get());
-  configureLibraryKerberos(securityOf(arguments), conf.get());
+  configureLibraryKerberos(securityOf(arguments), conf.get(), clientOptions(arguments).timeout);
   rd_kafka_conf_set_log_cb(conf.get(), arguments.has("verbose") ? printLibraryLog : nullptr);
   return conf;
 }

@@ -1,9 +1,12 @@
 #include "cli/client/library_kerberos.h"
 
+#include <re2/re2.h>
+
 #include <cstdlib>
 
 #include "base/escape.h"
 #include "cli/client/kafka_client.h"
+#include "cli/client/kdc_wait.h"
 #include "cli/client/security_errors.h"
 #include "security/client/client_kerberos.h"
 
@@ -27,14 +30,21 @@ void requirePrimaryCache(const KerberosOptions& options, const std::string& prin
 }  // namespace
 
 // librdkafka logs in through Cyrus SASL, which takes only the default credentials of the process.
-void configureLibraryKerberos(const Security& security, rd_kafka_conf_t* conf) {
+void configureLibraryKerberos(const Security& security, rd_kafka_conf_t* conf, std::chrono::milliseconds timeout) {
   if (!security.logsIn() || !security.takes(config::SaslCredential::kerberosTicket)) return;
   KerberosOptions options = security::kerberosOptionsOf(security.kerberos);
   if (!options.keytab.empty() || !security.kerberos.contains(kKinitProperty)) {
     setProperty(conf, "sasl.kerberos.min.time.before.relogin", "0");
     if (!options.keytab.empty()) options.ticketCache = "MEMORY:librdkafka";
+    std::string host;
+    RE2::PartialMatch(propertyOf(conf, "metadata.broker.list").value_or(""), R"((?:\w+://)?([^,:\s]+))", &host);
     // The first ticket selects the principal. Kerberos gets the later ones from the keytab by itself.
-    const auto context = KerberosContext::forClient(options, "");
+    const auto context = waitForKdc(timeout, [options, host] {
+      Result<KerberosContext> made = KerberosContext::forClient(options, host);
+      // librdkafka would wait for this ticket without a timeout. If the KDC refuses it, another broker may still work.
+      if (made) std::ignore = made->step("");
+      return made;
+    });
     if (!context) failSecurity(exitDenied, "the login failed: {}", context.failure().message);
     if (options.keytab.empty()) requirePrimaryCache(options, context->clientPrincipal());
     exportOnce("KRB5_CLIENT_KTNAME", options.keytab);

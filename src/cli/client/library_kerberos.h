@@ -3,11 +3,13 @@
 #pragma once
 #include <librdkafka/rdkafka.h>
 
+#include <chrono>
+
 #include "cli/client/security.h"
 
 namespace mq::cli {
 
-// Ends the command if it gets no ticket.
-void configureLibraryKerberos(const Security& security, rd_kafka_conf_t* conf);
+// Ends the command if it gets no ticket in time.
+void configureLibraryKerberos(const Security& security, rd_kafka_conf_t* conf, std::chrono::milliseconds timeout);
 
 }  // namespace mq::cli

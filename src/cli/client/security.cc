@@ -17,6 +17,18 @@
 #include "config/security_settings.h"
 
 namespace mq::cli {
+namespace {
+
+constexpr const char* kUnknownTicketOwner =
+    "the ticket cache may be another user's (name sasl.kerberos.principal or sasl.kerberos.keytab)";
+
+bool takesAnyCachedTicket(const Security& login) {
+  return login.logsIn() && login.takes(config::SaslCredential::kerberosTicket) &&
+         !login.kerberos.contains(security::kKeytabProperty) &&
+         !login.kerberos.contains(security::kKerberosPrincipalProperty);
+}
+
+}  // namespace
 
 void Security::take(std::string_view key, std::string_view value) {
   if (key == "security.protocol") {
@@ -41,6 +53,8 @@ std::string Security::whyNoLogin() const {
   if (config::findMechanism(mechanism) == nullptr) return "this command does not support sasl.mechanism=" + mechanism;
   if (takes(config::SaslCredential::token) && !token.isGiven())
     return fmt::format("the token is missing (set sasl.oauthbearer.token.file or {})", kTokenVariable);
+  if (takesAnyCachedTicket(*this) && kerberos.contains(kKinitProperty))
+    return fmt::format("this command does not run {}, and {}", kKinitProperty, kUnknownTicketOwner);
   return "";
 }
 
@@ -87,13 +101,10 @@ void settleSecurity(Arguments& arguments, bool mayAsk) {
           fmt::format("{} has no effect with security.protocol={}", keyValue(text, "-X").first, security.protocol));
   }
   if (const char* java = std::getenv("KAFKA_OPTS");
-      java != nullptr && std::string_view(java).contains("java.security.auth.login.config") && security.logsIn() &&
-      security.takes(config::SaslCredential::kerberosTicket) &&
-      !security.kerberos.contains(security::kKeytabProperty) &&
-      !security.kerberos.contains(security::kKerberosPrincipalProperty))
+      java != nullptr && std::string_view(java).contains("java.security.auth.login.config") &&
+      takesAnyCachedTicket(security))
     refuseSecurityProperty(
-        "commands do not read the JAAS file of KAFKA_OPTS, and the ticket cache may be another user's (name "
-        "sasl.kerberos.principal or sasl.kerberos.keytab)");
+        fmt::format("commands do not read the JAAS file of KAFKA_OPTS, and {}", kUnknownTicketOwner));
   if (!security.token.properties.empty() && !security.takes(config::SaslCredential::token))
     refuseSecurityProperty(
         fmt::format("{} needs sasl.mechanism=OAUTHBEARER", security.token.properties.begin()->first));

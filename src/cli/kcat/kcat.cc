@@ -132,7 +132,7 @@ int runMode(const Arguments& unparsed) {
   if (!configure(kcat)) return exitDone;
   if (!propertyOf(kcat.conf.get(), "metadata.broker.list")) fail(exitUsage, "-b HOST:PORT is missing");
   configureLibraryTls(kcat.security, kcat.conf.get());
-  configureLibraryKerberos(kcat.security, kcat.conf.get());
+  configureLibraryKerberos(kcat.security, kcat.conf.get(), std::chrono::milliseconds(kcat.timeoutMs()));
   if (kcat.verbosity == 0 && !kcat.arguments.has("debug")) rd_kafka_conf_set_log_cb(kcat.conf.get(), nullptr);
   if (!mode) {
     mode = ::isatty(STDIN_FILENO) ? 'C' : 'P';
