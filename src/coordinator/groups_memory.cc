@@ -55,16 +55,18 @@ void Groups::weighMembers(const std::string& id, Group& group) {
   weigh(id, group);
 }
 
-// What the holder of the growth would hold. A working group must go on, however many groups have similar names. So its
-// members, its open transactions and its offsets are each judged by their own size, and its first member and one
-// pending copy of its offsets are free.
+// What the holder of the growth would hold. A working group must go on beside a leak of similar names, and after a
+// failover. So its members, its open transactions and its offsets are each judged by their own size, and its first
+// member and one pending copy of its offsets count as nothing. It only stops widening its offsets, once the similar
+// groups exceed the whole limit.
 uint64_t Groups::heldAfter(const std::string& id, Growth growth, uint64_t bytes) {
   const Group* group = find(id);
-  const bool isNew = group == nullptr || isNothing(id, *group);
-  if (isNew || (growth == Growth::stored && group->isEmpty() && bytes > group->memory.bytes() / 8))
+  if (group == nullptr || isNothing(id, *group))
     return settings_.memory->heldBy({ClientMemory::Table::groups, id}) + bytes;
+  const uint64_t similar = group->memory.holderBytes(), offsets = group->offsets.bytes();
+  const bool widens = growth == Growth::stored && bytes > group->memory.bytes() / 8;
+  if (widens && (group->isEmpty() || similar > settings_.memory->level().limit)) return similar + bytes;
   const auto beyond = [bytes](uint64_t held, uint64_t free) { return held + bytes > free ? held + bytes : 0; };
-  const uint64_t offsets = group->offsets.bytes();
   if (growth == Growth::members)
     return beyond(memberCountOf(*group) * kMemberMemory + group->memberBytes, 2 * kMemberMemory);
   if (growth == Growth::stored) return offsets + (group->consumer ? group->consumer->stateMemory() : 0) + bytes;

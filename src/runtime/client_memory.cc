@@ -93,6 +93,15 @@ ClientMemory::Table ClientMemory::largestTable() const {
   return std::ranges::max(kKeptTables, {}, [this](Table table) { return bytesOf(table); });
 }
 
+std::vector<std::pair<std::string, size_t>> ClientMemory::holdingsByPattern(Table table) const {
+  const std::lock_guard lock(mutex_);
+  const auto& holders = holders_[std::to_underlying(table)];
+  std::vector<std::pair<std::string, size_t>> counts;
+  counts.reserve(holders.size());
+  for (const auto& [holder, tally] : holders) counts.emplace_back(holder.pattern, tally.holdings);
+  return counts;
+}
+
 std::string ClientMemory::describeUse() const {
   const MemoryLevel now = level();
   std::string text =

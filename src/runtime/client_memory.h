@@ -7,9 +7,9 @@
 #include <array>
 #include <map>
 #include <mutex>
-#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/error.h"
 #include "base/types.h"
@@ -27,7 +27,7 @@ struct MemoryLevel {
   // Everyone may grow until the budget is full. After that, only small holders may, while the node has memory.
   bool admits(uint64_t held) const {
     const uint64_t usable = node / 5 * 4;
-    return used < fullAt() || held <= std::min(limit, usable - std::min(usable, used)) / 8;
+    return used < fullAt() || (used < usable && held <= std::min(limit, usable - used) / 8);
   }
 };
 
@@ -68,6 +68,7 @@ class ClientMemory {
 
     explicit operator bool() const { return row_ != nullptr; }
     uint64_t bytes() const { return bytes_; }
+    uint64_t holderBytes() const { return row_ != nullptr ? row_->second.bytes.load() : 0; }
     void resize(uint64_t bytes);  // never refused
 
    private:
@@ -87,9 +88,10 @@ class ClientMemory {
 
   MemoryLevel level() const;
   bool isFilling() const { return level().used > limit_ / 2; }  // health warns
-  uint64_t usedWithSilent() const { return level().used + bytesOf(Table::silentProducers); }
   bool needsForgetting() const { return usedWithSilent() > limit_ / 2; }
+  bool isExceeded() const { return usedWithSilent() > limit_; }
   Table largestTable() const;
+  std::vector<std::pair<std::string, size_t>> holdingsByPattern(Table table) const;
   std::string describeUse() const;  // names the largest holder
 
   Budget& fetchLists() { return fetchLists_; }
@@ -99,6 +101,7 @@ class ClientMemory {
  private:
   static constexpr size_t kTables = 4;
   uint64_t bytesOf(Table table) const { return bytes_[std::to_underlying(table)]; }
+  uint64_t usedWithSilent() const { return level().used + bytesOf(Table::silentProducers); }
   Holder countedAs(Holder holder) const;
 
   const uint64_t nodeBytes_;

@@ -31,21 +31,28 @@ class ProducerMemory {
     ClientMemory::Holding& holding = byClient_[client];
     if (!holding) holding = node_->hold(holderOf(client));
     holding.resize(holding.bytes() + kProducerBytes);
+    mayHaveSilent_ |= client == kProbablyGone;
   }
 
   void recount(const ProducerState& state, WallMs now) {
     std::map<uint32_t, uint64_t> counted;
-    for (const auto& [id, producer] : state.producers())
-      counted[producer.isSilent(now, ProducerState::kRecentMs) ? kProbablyGone : producer.client] += kProducerBytes;
+    bool foundSilent = false;
+    for (const auto& [id, producer] : state.producers()) {
+      const bool isSilent = producer.isSilent(now, ProducerState::kRecentMs);
+      foundSilent |= isSilent;
+      counted[isSilent ? kProbablyGone : producer.client] += kProducerBytes;
+    }
     std::erase_if(byClient_, [&](const auto& row) { return !counted.contains(row.first); });
     for (const auto& [client, bytes] : counted) {
       if (!byClient_.contains(client)) add(client);
       byClient_.at(client).resize(bytes);
     }
+    mayHaveSilent_ = foundSilent;
   }
 
-  bool hasSilent() const { return byClient_.contains(kProbablyGone); }
-  bool isExceeded() const { return node_->usedWithSilent() > node_->level().limit; }
+  // The last recount() found some, or producers of old records have come since.
+  bool hasSilent() const { return mayHaveSilent_; }
+  bool isExceeded() const { return node_->isExceeded(); }
 
  private:
   static constexpr uint64_t kProducerBytes = 240;
@@ -58,6 +65,7 @@ class ProducerMemory {
   const std::shared_ptr<ClientMemory> node_;
   const std::string topic_;
   std::map<uint32_t, ClientMemory::Holding> byClient_;
+  bool mayHaveSilent_ = false;
 };
 
 }  // namespace mq::storage

@@ -429,7 +429,7 @@ Co<void> ShardLogs::expireProducersRegularly() {
 Co<void> ShardLogs::expireProducers(bool ofAllLogs) {
   const ClientMemory& memory = *options.producerMemory;
   const bool hasJustStarted = shard.now() - openedAt_ < ProducerState::kRecentMs * 1ms;
-  const bool forgets = hasJustStarted ? memory.usedWithSilent() > memory.level().limit : memory.needsForgetting();
+  const bool forgets = hasJustStarted ? memory.isExceeded() : memory.needsForgetting();
   Pace pace(shard);
   for (auto at = logs.begin(); at != logs.end();) {
     LogParts& parts = (at++)->second->parts();

@@ -86,26 +86,11 @@ ResourceUse groupMemberRow(const std::vector<coordinator::GroupSize>& groups, co
   return fullest;
 }
 
-Co<std::vector<Holder>> transactionalIdHolders(admin::Context& context) {
+std::vector<Holder> transactionalIdHolders(const ClientMemory& memory) {
   HolderTally tally("the id");
-  Pace pace(context.shard());
-  for (uint32_t shard = 0; shard < context.shard().count(); ++shard) {
-    coordinator::TransactionCoordinator* there = &context.transactionsOf(shard);
-    const std::vector<int32_t> led = co_await context.shard().call(shard, [there] { return there->led(); });
-    for (const int32_t partition : led) {
-      const auto listed = co_await context.shard().call(shard, [there, partition] {
-        return there->ask<coordinator::Transactions::Listed>(
-            partition, [](auto& transactions, const auto& now, auto answer, auto& effects) {
-              transactions.list(wire::ListTransactionsRequest(), now, std::move(answer), effects);
-            });
-      });
-      for (size_t i = 0; listed && i < listed->size(); ++i) {
-        tally.add((*listed)[i].transactionalId, 1);
-        if (pace.isDue()) co_await pace.pause();
-      }
-    }
-  }
-  co_return tally.largest();
+  for (const auto& [pattern, ids] : memory.holdingsByPattern(ClientMemory::Table::transactionalIds))
+    tally.add(pattern, ids);
+  return tally.largest();
 }
 
 }  // namespace
@@ -235,7 +220,7 @@ Co<std::vector<ResourceUse>> ResourceWatch::coordinatorRows(const Counts& counts
   rows.push_back(groupMemberRow(all.groups, context_.settings()));
   rows.push_back({Resource::committedOffsets, counts.offsets, std::nullopt, offsets.largest()});
   rows.push_back({Resource::transactionalIds, counts.transactionalIds});
-  if (counts.transactionalIds >= kNamedFrom) rows.back().holders = co_await transactionalIdHolders(context_);
+  if (counts.transactionalIds >= kNamedFrom) rows.back().holders = transactionalIdHolders(*probes_.clientMemory);
   co_return std::move(rows);
 }
 

@@ -13,7 +13,7 @@ TEST_CASE("MemoryLevel: everyone grows up to three quarters, and small holders w
   CHECK(at(6000).admits(850));
   CHECK(at(12'000).admits(100));  // a failover has doubled the state
   CHECK(!at(12'000).admits(101));
-  CHECK(!at(12'800).admits(1));
+  CHECK(!at(12'800).admits(0));
   CHECK(!at(99'000).admits(1));
   const MemoryLevel lowered{.used = 99'000, .limit = 8000, .node = 1'000'000};
   CHECK(lowered.admits(1000));
@@ -31,6 +31,8 @@ TEST_CASE("ClientMemory: similar names are one holder, and silent producers caus
   CHECK((memory.isFilling() && memory.admit(9000, Error::notEnoughReplicas)));
   held.emplace_back(memory.hold({transactionalIds, "job-22"})).resize(2000);
   CHECK(memory.heldBy({transactionalIds, "job-3"}) == 4000);
+  CHECK(held.back().holderBytes() == 4000);
+  CHECK(memory.holdingsByPattern(transactionalIds).at(0).second == 2);
   CHECK(memory.heldBy({groups, "job-3"}) == 0);
   CHECK(memory.admit(4000, Error::notEnoughReplicas).errorCode() == Error::notEnoughReplicas);
   CHECK(memory.describeUse().contains("transactional ids named 'job-*'"));
