@@ -169,8 +169,7 @@ Co<void> DiskFaults::endProcess(Broker& broker) {
 Co<void> DiskFaults::bringOnline(Broker& broker) {
   for (int restarts = 0;; ++restarts) {
     const auto serves = [&, late = fleet_.world.now() + kDiskReactsWithin / 2] {
-      // As in Fleet::ensureServing(): a broker stays fenced while its capped disk is slower than the load.
-      if (fleet_.world.now() > late && broker.hasOpenedLog) broker.node.disk().setCaps(std::nullopt);
+      if (fleet_.world.now() > late) fleet_.liftCapsForLateStart(broker);
       return broker.disks() != nullptr;
     };
     while (broker.disks() == nullptr)

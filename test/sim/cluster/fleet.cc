@@ -101,9 +101,12 @@ Co<void> Fleet::process(Broker& broker, Shard& first, kj::Promise<void> stopped,
   co_await node.stop();
 }
 
-bool Fleet::hasRegistered(const Broker& broker) const {
+// A broker stays fenced while its disk or the quorum's is slower than the load. But the election and its registration
+// must succeed under the caps.
+void Fleet::liftCapsForLateStart(const Broker& broker) {
   const metadata::Broker* registered = metadata.isEmpty() ? nullptr : metadata.latest().broker(broker.id());
-  return registered != nullptr && registered->epoch > broker.startedAtEntry;
+  if (broker.hasOpenedLog || (registered != nullptr && registered->epoch > broker.startedAtEntry))
+    for (auto& each : brokers) each->node.disk().setCaps(std::nullopt);
 }
 
 Co<void> Fleet::ensureServing() {
@@ -111,10 +114,7 @@ Co<void> Fleet::ensureServing() {
   for (auto& broker : brokers) {
     while (!broker->isServing()) {
       KJ_REQUIRE(world.now() < limit, "ready: a node does not start although no fault is left", broker->node.id());
-      // A broker stays fenced while its disk or the quorum's is slower than the load. But the election and its
-      // registration must succeed under the caps.
-      if (limit - world.now() < kReadyWithin / 2 && (broker->hasOpenedLog || hasRegistered(*broker)))
-        for (auto& each : brokers) each->node.disk().setCaps(std::nullopt);
+      if (limit - world.now() < kReadyWithin / 2) liftCapsForLateStart(*broker);
       startAll();
       co_await world.sleep(50ms);
     }

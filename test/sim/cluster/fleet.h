@@ -54,6 +54,7 @@ class Fleet {
   void startAll();
   // Starts every broker that has no process, until all of them serve.
   Co<void> ensureServing();
+  void liftCapsForLateStart(const Broker& broker);
   Co<bool> stop(Broker& broker);  // false: it did not serve, or the stop was not clean
   void takeDown(Broker& broker, bool power);
 
@@ -80,7 +81,6 @@ class Fleet {
  private:
   Co<void> process(Broker& broker, Shard& first, kj::Promise<void> stopped, uint64_t number);
   bool isSettled() const;
-  bool hasRegistered(const Broker& broker) const;  // since its start
 };
 
 }  // namespace mq::sim
