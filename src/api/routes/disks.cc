@@ -292,7 +292,7 @@ constexpr Field kDiskStatusRow[] = {
     field("state", oneOf("online|failed|hung|missing|forgotten"), "mq-disks(7) explains the states."),
     field("reason", text().orNull(), "Why the disk is not online."),
     field("metadata", boolean(), "Whether it is the node's data.dir, which cannot be removed."),
-    field("cordoned", boolean(), "Whether it takes no new replicas."),
+    field("cordoned", boolean(), "Whether new replicas avoid it."),
     field("full", boolean(), "Whether it refuses writes for lack of space."),
     field("replicas", integer(0), "The replicas on it. A replica gets its disk with its first record."),
     field("leaving", integer(0), "Those of them that are moving to another disk."),

@@ -48,7 +48,7 @@ const change = (name, { broker, path }) => ({
 /** @param {Target} target */
 const Drain = (target) =>
   html`<${Action} ...${change("drain", target)} title="Drain ${target.path}?" verb="Drain" preview=${plannedMoves} done=${outcome}>
-    <p>The disk takes no new replicas, and its replicas move to the other disks.</p>
+    <p>New replicas avoid the disk, and its replicas move to the other disks.</p>
   <//>`;
 
 /** @param {Target} target */
