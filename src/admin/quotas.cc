@@ -25,6 +25,10 @@ Result<metadata::QuotaEntity> entityOfFilter(const QuotaFilter& filter) {
       return failure(Error::invalidRequest, "the filter names the entity type {} twice", quoteShort(type));
     }
   }
+  if (entity.size() > 1 && entity.contains(security::kIpEntity)) {
+    return Failure(Error::invalidRequest,
+                   "Invalid entity filter component combination: an IP quota has no user or client id");
+  }
   return entity.empty() ? entity : security::normalized(entity);
 }
 

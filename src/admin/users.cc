@@ -20,12 +20,11 @@ Failure noSuchUser(std::string_view name) {
 }
 
 Result<void> checkUserChange(const metadata::ScramUsers& users, const UserChange& change) {
+  // The capitalized messages are Kafka's. mq's commands and routes name the allowed values themselves.
+  if (change.name.empty()) return Failure(Error::unacceptableCredential, "Username must not be empty");
   if (auto valid = security::checkUserName(change.name); !valid) return valid;
   const security::ScramMechanism* mechanism = security::findScramMechanism(change.mechanism);
-  if (mechanism == nullptr) {
-    return failure(Error::unsupportedSaslMechanism, "mechanism {} is not 1 (SCRAM-SHA-256) or 2 (SCRAM-SHA-512)",
-                   static_cast<int>(change.mechanism));
-  }
+  if (mechanism == nullptr) return Failure(Error::unsupportedSaslMechanism, "Unknown SCRAM mechanism");
   if (!change.password) {
     const metadata::ScramCredentials* stored = users.find(change.name);
     if (stored != nullptr && stored->contains(change.mechanism)) return {};
@@ -37,10 +36,8 @@ Result<void> checkUserChange(const metadata::ScramUsers& users, const UserChange
                    quoteShort(change.name));
   }
   const auto& [salt, hash, iterations] = *change.password;
-  if (iterations < security::kScramIterationsMin || iterations > security::kScramIterationsMax) {
-    return failure(Error::unacceptableCredential, "the iteration count is {}, but it must be between {} and {}",
-                   iterations, security::kScramIterationsMin, security::kScramIterationsMax);
-  }
+  if (iterations < security::kScramIterationsMin) return Failure(Error::unacceptableCredential, "Too few iterations");
+  if (iterations > security::kScramIterationsMax) return Failure(Error::unacceptableCredential, "Too many iterations");
   if (salt.empty() || salt.size() > kSaltBytesMax || hash.empty()) {
     return failure(Error::unacceptableCredential, "a credential needs a salted password and a salt of 1 to {} bytes",
                    kSaltBytesMax);
@@ -122,10 +119,10 @@ Co<std::map<std::string, Result<void>>> alterUsers(Context& context, security::P
   const Result<void> allowed = context.authorize(principal, security::onCluster(security::Operation::alter));
   std::map<std::string, Result<void>> outcomes;
   for (const UserChange& change : changes) {
-    const bool isRepeated = outcomes.contains(change.name);
-    outcomes[change.name] = !allowed     ? allowed
-                            : isRepeated ? userNamedTwice(change.name)
-                                         : checkUserChange(*context.image().security().users, change);
+    const auto [entry, isFirst] = outcomes.try_emplace(change.name, allowed);
+    if (!entry->second) continue;  // a user's first error counts
+    entry->second = isFirst ? checkUserChange(*context.image().security().users, change)
+                            : Result<void>(userNamedTwice(change.name));
   }
   if (!allowed) co_return outcomes;
 

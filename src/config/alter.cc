@@ -63,7 +63,7 @@ Result<Overrides> alter(const Overrides& now, std::span<const Alteration> altera
     const Setting* row = find(alteration.name);
     if (row == nullptr) return unknown(alteration.name);
     if (!alteration.value) {
-      return failure(Error::invalidRequest, "Null value not supported for configuration {}", row->name);
+      return failure(Error::invalidRequest, "Null value not supported for : {}", row->name);  // as in Kafka
     }
     if (alteration.op == AlterOp::set) {
       // An invalid value stays as it is, and the caller's check reports it.

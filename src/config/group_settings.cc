@@ -41,8 +41,7 @@ Failure unknownGroupSetting(std::string_view name) {
 
 Result<void> checkRange(std::string_view name, int32_t value, int32_t least, int32_t most) {
   if (value >= least && value <= most) return {};
-  return failure(Error::invalidConfig, "{}={} is outside the range that the broker allows, {} to {}", name, value,
-                 least, most);
+  return failure(Error::invalidConfig, "{} must be in the range {} to {} inclusive.", name, least, most);
 }
 
 AllGroupSettings defaultsOf(const GroupLimits& limits) {
@@ -104,8 +103,8 @@ Result<void> checkGroup(const GroupLimits& limits, const Overrides& overrides) {
       !ok)
     return ok;
   if (settings.sessionMs > settings.heartbeatMs) return {};
-  return failure(Error::invalidConfig, "{} ({}) must be above {} ({})", session.name, settings.sessionMs,
-                 heartbeat.name, settings.heartbeatMs);
+  return failure(Error::invalidConfig, "{} must be greater than {}, but they are {} and {}", session.name,
+                 heartbeat.name, settings.sessionMs, settings.heartbeatMs);
 }
 
 Result<Overrides> alterGroup(const GroupLimits& limits, const Overrides& now, std::span<const Alteration> alterations) {

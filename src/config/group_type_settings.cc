@@ -268,19 +268,20 @@ std::vector<GroupViolation> groupTypeViolations(const GroupLimits& limits, const
     if (row.leastValueMost == nullptr) continue;
     const auto [least, value, most] = row.leastValueMost(limits, settings);
     const std::string_view name = row.group.name;
-    if (value < least)
-      found.push_back(
-          {std::string(name), fmt::format("{}{} ({}) is below {} ({})", prefix, name, value, row.least.name, least)});
-    if (value > most)
-      found.push_back(
-          {std::string(name), fmt::format("{}{} ({}) is above {} ({})", prefix, name, value, row.most.name, most)});
+    if (value >= least && value <= most) continue;
+    const std::string range = row.least.name.empty()  ? fmt::format("less than or equal to {}", most)
+                              : row.most.name.empty() ? fmt::format("greater than or equal to {}", least)
+                                                      : fmt::format("in the range {} to {} inclusive", least, most);
+    found.push_back({std::string(name),
+                     fmt::format("{}{} must be {}. {} is {} {}", prefix, name, range, value,
+                                 value < least ? "below" : "above", value < least ? row.least.name : row.most.name)});
   }
   auto checkSession = [&](const std::string& type, const auto& times, const auto& defaults) {
     if (times.sessionMs > times.heartbeatMs) return;
     const std::string session = type + ".session.timeout.ms", heartbeat = type + ".heartbeat.interval.ms";
     found.push_back({times.sessionMs != defaults.sessionMs ? session : heartbeat,
-                     fmt::format("{0}{1} ({2}) must be above {0}{3} ({4})", prefix, session, times.sessionMs, heartbeat,
-                                 times.heartbeatMs)});
+                     fmt::format("{0}{1} must be greater than {0}{3}, but they are {2} and {4}", prefix, session,
+                                 times.sessionMs, heartbeat, times.heartbeatMs)});
   };
   checkSession("share", settings.share, limits.share.defaults);
   checkSession("streams", settings.streams, limits.streams.defaults);

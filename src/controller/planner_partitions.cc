@@ -213,7 +213,8 @@ Plan<ElectLeadersResponse> Planner::electLeaders(Now now, const ElectLeadersRequ
       if (present.leader == preferred)
         return failure(Error::electionNotNeeded, "Leader election not needed for topic partition.");
       if (mayLead(now.image, preferred) != MayLead::yes || !Elections::electThis(next, preferred))
-        return failure(Error::preferredLeaderNotAvailable, "The preferred leader {} is down, drained, or not in sync.",
+        return failure(Error::preferredLeaderNotAvailable,
+                       "The preferred leader was not available. Broker {} is down, drained, or not in sync.",
                        preferred);
     }
     if (now.space == Space::none) return noSpace();
@@ -233,7 +234,10 @@ Plan<ElectLeadersResponse> Planner::electLeaders(Now now, const ElectLeadersRequ
   }
   for (const TopicPartition& asked : request.partitions) {
     TopicRef topic = now.image.topic(asked.topic);
-    if (!topic || !topic->partition(asked.partition)) {
+    if (!topic) {
+      plan.response.partitions.push_back(
+          {asked, failure(Error::unknownTopicOrPartition, "No such topic as {:.249}", asked.topic)});
+    } else if (!topic->partition(asked.partition)) {
       plan.response.partitions.push_back(
           {asked, failure(Error::unknownTopicOrPartition, "There is no such partition.")});
     } else {
@@ -289,8 +293,7 @@ Plan<AlterReassignmentsResponse> Planner::alterReassignments(Now now, const Alte
         return failure(Error::invalidReplicaAssignment, "Broker {} is fenced or not registered.", node);
     }
     if (!request.mayChangeFactor && target.size() != present.size())
-      return failure(Error::invalidReplicationFactor,
-                     "The replication factor is changed from {} to {}, which was not allowed.", present.size(),
+      return failure(Error::invalidReplicationFactor, "The replication factor is changed from {} to {}", present.size(),
                      target.size());
     std::vector<NodeId> added;
     for (NodeId node : target)

@@ -83,7 +83,7 @@ TopologyProblem countPartitions(const Topology& topology, const metadata::Image&
     }
   }
   if (!missing.empty())
-    return {{StreamsStatus::missingSourceTopics, fmt::format("Source topics are missing: {}.", someNames(missing))}};
+    return {{StreamsStatus::missingSourceTopics, fmt::format("Source topics {} are missing.", someNames(missing))}};
   addRepartitionCounts(topology, counts);
   for (const auto& part : topology.subtopologies) {
     for (const auto& group : part.copartitionGroups)

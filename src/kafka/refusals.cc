@@ -40,6 +40,16 @@ bool isErrorField(const wire::Field& field) {
   return name == "errorCode" || name == "partitionErrorCode" || name == "acknowledgeErrorCode";
 }
 
+// Kafka sends no message when a type of group is turned off, and its clients show their own.
+void dropMessageOfDisabledGroups(std::string_view api, const ResponsePart& part, Error error) {
+  if (error != Error::unsupportedVersion || !(api.ends_with("GroupHeartbeat") || api.ends_with("GroupDescribe")))
+    return;
+  for (const wire::Field& field : part.structure.fields) {
+    if (field.optional != nullptr && std::string_view(field.name) == "errorMessage")
+      field.optional->reset(static_cast<uint8_t*>(const_cast<void*>(part.object)) + field.offset);
+  }
+}
+
 class ErrorCounter {
  public:
   explicit ErrorCounter(const Request& request) : request_(request) {}
@@ -67,6 +77,7 @@ class ErrorCounter {
     const ApiErrors& errors = request_.api.errors;
     error = errors.forCoordinator(error);
     count(part, error);
+    if (!request_.session.isOwnClient()) dropMessageOfDisabledGroups(request_.api.name, part, error);
     error = errors.forVersion(error, request_.version);
     if (errors.allows(error, request_.version) || std::exchange(hasUnlisted_, true)) return error;
     request_.server.metrics().unlistedErrors.add();

@@ -67,7 +67,7 @@ def test_explain_says_why_a_streams_group_is_not_ready():
 
     with Node(*SETTINGS, *ACLS) as node, StreamsMember(node, "app", "absent") as member:
         assert until_ready(lambda: member.join("store")[0]) == 0
-        assert eventually(lambda: "Source topics are missing: absent." in explained(), 60), explained()
+        assert eventually(lambda: "Source topics absent are missing." in explained(), 60), explained()
         with denied(node, "describe", "absent"):
             assert "nothing-assigned" in (shown := explained()) and "absent" not in shown, shown
         node.mq("topic", "create", "absent")

@@ -31,8 +31,7 @@ Co<wire::ConsumerGroupHeartbeatResponse> consumerGroupHeartbeat(Request& request
   }
   if (!request.server.hasConsumerProtocol()) {
     response.errorCode = Error::unsupportedVersion;
-    if (request.session.isOwnClient())  // Kafka's clients have their own message
-      response.errorMessage = "The consumer protocol is disabled because the feature group.version is at level 0.";
+    response.errorMessage = "The consumer protocol is disabled because the feature group.version is at level 0.";
     co_return response;
   }
   std::string group = asked.groupId;

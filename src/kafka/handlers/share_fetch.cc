@@ -21,6 +21,7 @@ namespace {
 constexpr size_t kMemberIdBytesMax = 36;
 constexpr size_t kAcknowledgedRangesMax = 1 << 20;  // in a request; a byte on the wire can begin a new range
 constexpr size_t kPlainOnLoopBytesMax = 64_KiB;
+constexpr int kRangeSplitsMax = 1000;  // in a response; a compacted batch can span any number of offsets
 
 struct SharedPartition {
   std::vector<share::Acknowledgement> acknowledgements;
@@ -338,7 +339,10 @@ std::shared_ptr<const share::CachedBatches> cachedBatchesOf(const wire::ShareFet
   return cached.empty() ? nullptr : std::make_shared<const share::CachedBatches>(std::move(cached));
 }
 
-Response answerShareFetch(Request& request, wire::ShareFetchResponse response, SharedPartitions partitions) {
+// A positive `batchSize` is the number of offsets that the client wants in each acquired range.
+Response answerShareFetch(Request& request, wire::ShareFetchResponse response, SharedPartitions partitions,
+                          int32_t batchSize = 0) {
+  int splitsLeft = batchSize > 0 ? kRangeSplitsMax : 0;
   std::vector<FileSlice> slices;
   uint64_t bytes = 0;
   for (auto& [id, partition] : partitions) {
@@ -349,9 +353,13 @@ Response answerShareFetch(Request& request, wire::ShareFetchResponse response, S
     data.acknowledgeErrorMessage = explanationOf(partition.acknowledged);
     if (delivery.acquired.empty()) continue;
     for (const share::Acquired& each : delivery.acquired) {
-      data.acquiredRecords.push_back({.firstOffset = each.offsets.first.value(),
-                                      .lastOffset = each.offsets.end.value() - 1,
-                                      .deliveryCount = each.deliveries});
+      int64_t first = each.offsets.first.value();
+      const int64_t last = each.offsets.end.value() - 1;
+      for (; splitsLeft > 0 && last - first >= batchSize; --splitsLeft, first += batchSize) {
+        data.acquiredRecords.push_back(
+            {.firstOffset = first, .lastOffset = first + batchSize - 1, .deliveryCount = each.deliveries});
+      }
+      data.acquiredRecords.push_back({.firstOffset = first, .lastOffset = last, .deliveryCount = each.deliveries});
     }
     const auto length = static_cast<uint32_t>(partition.plain ? partition.plain->bytes : delivery.length);
     data.omitsCachedBatch = delivery.omitsCachedBatch;
@@ -412,7 +420,8 @@ Co<Response> shareFetch(Request& request, wire::ShareFetchRequest asked) {
         for (const auto& [id, partition] : partitions) response.hasSuspect |= partition.delivery.hasSuspects;
     }
   }
-  co_return answerShareFetch(request, std::move(response), std::move(partitions));
+  co_return answerShareFetch(request, std::move(response), std::move(partitions),
+                             asked.shareAcquireMode == 0 ? asked.batchSize : 0);
 }
 
 Co<wire::ShareAcknowledgeResponse> shareAcknowledge(Request& request, wire::ShareAcknowledgeRequest asked) {

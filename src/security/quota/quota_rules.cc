@@ -45,7 +45,9 @@ Result<metadata::QuotaEntity> normalized(metadata::QuotaEntity entity) {
     }
     if (name == "") return failure(Error::invalidRequest, "the name of the {} is empty", type);
     if (type != kIpEntity) continue;
-    if (entity.size() > 1) return failure(Error::invalidRequest, "an IP quota cannot name a user or a client id");
+    if (entity.size() > 1)
+      return failure(Error::invalidRequest,
+                     "Invalid quota entity combination: an IP quota cannot name a user or a client id");
     if (!name) continue;
     const auto address = canonicalAddress(*name);
     if (!address) return failure(Error::invalidRequest, "{} is not an IP address", quoteShort(*name));
