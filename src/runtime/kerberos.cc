@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdlib>
 #include <cstring>
 #include <vector>
 
@@ -45,11 +46,18 @@ const KerberosLibrary& mit() {
   return library;
 }
 
-// The library reports an unreadable keytab as an empty one, or as a lack of tickets.
+// The library reports an unreadable keytab as an empty one, and a malformed krb5.conf as an invalid name.
 Result<void> checkLibraryAndFile(const std::string& keytab) {
   if (!mit().isLoaded)
     return failure(Error::invalidConfig,
                    "cannot load libgssapi_krb5.so.2; install MIT Kerberos 1.18 or later (Debian: libgssapi-krb5-2)");
+  krb5_context library = nullptr;
+  if (mit().krb5_init_context(&library) != 0) {
+    const char* path = std::getenv("KRB5_CONFIG");
+    return failure(Error::invalidConfig, "MIT Kerberos cannot load {}; check its syntax and the files that it includes",
+                   escapeText(path != nullptr ? path : "/etc/krb5.conf"));
+  }
+  mit().krb5_free_context(library);
   if (keytab.empty() || keytab.starts_with("FILE:") || ::access(keytab.c_str(), R_OK) == 0) return {};
   const char* why = std::strerror(errno);
   return failure(Error::invalidConfig, "cannot read the keytab {}: {}", escapeText(keytab), why);
