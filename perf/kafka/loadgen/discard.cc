@@ -1,4 +1,4 @@
-// A broker that acknowledges every batch at once and stores nothing. It shows the limit of a producer benchmark.
+// A broker that acknowledges every batch and keeps nothing. It shows the limit of a producer benchmark.
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
@@ -9,6 +9,7 @@
 
 #include "measure.h"
 #include "modes.h"
+#include "syncing_server.h"
 #include "wire/api_versions_response.h"
 #include "wire/create_topics_request.h"
 #include "wire/create_topics_response.h"
@@ -34,15 +35,22 @@ class DiscardingBroker {
       const auto bytes = loadBigEndian<uint32_t>(size);
       if (request.size() < bytes) request.resize(bytes);
       if (recv(fd, request.data(), bytes, MSG_WAITALL) != bytes) break;
-      ByteReader reader(Bytes(request).first(bytes));
-      const Result<wire::RequestHeader> header = wire::decodeRequestHeader(reader);
-      response.assign(8, 0);
-      if (!header || !answer(*header, reader, batches, response)) break;
-      storeBigEndian(response.data(), static_cast<int32_t>(response.size() - 4));
-      storeBigEndian(response.data() + 4, header->correlationId);
+      response.clear();
+      if (!respond(Bytes(request).first(bytes), batches, response)) break;
       if (send(fd, response.data(), response.size(), MSG_NOSIGNAL) != std::ssize(response)) break;
     }
     close(fd);
+  }
+
+  bool respond(Bytes request, std::map<int32_t, int64_t>& batches, Buffer& responses) {
+    ByteReader reader(request);
+    const Result<wire::RequestHeader> header = wire::decodeRequestHeader(reader);
+    const size_t start = responses.size();
+    responses.resize(start + 8);
+    if (!header || !answer(*header, reader, batches, responses)) return false;
+    storeBigEndian(responses.data() + start, static_cast<int32_t>(responses.size() - start - 4));
+    storeBigEndian(responses.data() + start + 4, header->correlationId);
+    return true;
   }
 
  private:
@@ -117,9 +125,16 @@ Figures discard(const Options& options) {
   const int listener = socket(AF_INET, SOCK_STREAM, 0), on = 1;
   if (listener < 0) fail("cannot open a socket");
   setsockopt(listener, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);  // connections inherit it
-  if (bind(listener, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 || listen(listener, 64) != 0)
+  if (bind(listener, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
+      listen(listener, SOMAXCONN) != 0)
     fail("cannot listen on " + options.brokers);
-  for (DiscardingBroker broker(port);;) {
+  DiscardingBroker broker(port);
+  if (!options.syncFile.empty()) {
+    std::map<int32_t, int64_t> batches;
+    serveWithSyncs(listener, options.syncFile,
+                   [&](Bytes request, Buffer& responses) { return broker.respond(request, batches, responses); });
+  }
+  for (;;) {
     const int fd = accept(listener, nullptr, nullptr);
     if (fd < 0) fail("cannot accept a connection");
     std::thread([&broker, fd] { broker.serve(fd); }).detach();

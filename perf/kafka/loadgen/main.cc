@@ -38,6 +38,8 @@ int main(int argc, char** argv) {
   app.add_option("--pids", options.pids, "failover: the pids of brokers 1, 2, ...")
       ->delimiter(',')
       ->check(CLI::PositiveNumber);
+  app.add_option("--sync-file", options.syncFile,
+                 "discard: overwrite this file with the requests, and sync before responding");
   CLI11_PARSE(app, argc, argv);
 
   loadgen::Figures figures = modes.at(mode)(options);

@@ -28,6 +28,7 @@ struct Options {
   double warmupSeconds = 2;
   double killAfterSeconds = 4;
   std::vector<int> pids;  // of the brokers 1, 2, ...; failover kills one
+  std::string syncFile;   // discard: it writes and syncs each request there before it responds
 
   int64_t recordsMax() const {
     return megabytesMax == 0 ? INT64_MAX : megabytesMax * 1'000'000 / static_cast<int64_t>(recordBytes);
