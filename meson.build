@@ -90,6 +90,16 @@ cpp.has_header('gssapi/gssapi_ext.h', required: true)  # MIT Kerberos, loaded wh
 mq_plugin_dep = subproject('mq-plugin').get_variable('mq_plugin_dep')
 plugin_install_dir = subproject('mq-plugin').get_variable('plugin_dir')
 
+allocator_link_args = []
+if get_option('allocator') == 'mimalloc' and get_option('b_sanitize') == 'none'
+  if not cpp.find_library('mimalloc', required: false).found()
+    error('mimalloc is missing: install libmimalloc-dev, or configure with -Dallocator=system')
+  endif
+  # libstdc++ comes first, so that its operator new stays in use and calls malloc. That of mimalloc aborts where it should
+  # throw std::bad_alloc, and bypasses a preloaded profiler.
+  allocator_link_args = ['-Wl,--push-state,--no-as-needed,-lstdc++,-lmimalloc,--pop-state']
+endif
+
 python = find_program('python3')
 
 # custom_target(kwargs: joined, input: SOURCES) joins a target's sources into a few translation units (etc/scripts/unity.py).
@@ -115,7 +125,7 @@ data_path = [base_lib, runtime_lib, runtime_uv_lib, record_lib, wire_lib, storag
 mq = executable('mq', 'src/main.cc', link_whole: data_path, dependencies: [cli_dep], install: true,
   # The tarball has its libraries there. Without new dtags, the path also holds for their libraries and for plugins.
   install_rpath: '$ORIGIN/../lib/mq/libraries',
-  link_args: cpp.get_supported_link_arguments('-Wl,--disable-new-dtags', '-Wl,--gc-sections'))
+  link_args: allocator_link_args + cpp.get_supported_link_arguments('-Wl,--disable-new-dtags', '-Wl,--gc-sections'))
 subdir('plugins/support')
 subdir('plugins')
 alias_target('plugins', mq, plugin_files)

@@ -14,7 +14,7 @@ using detail::PooledBuffer;
 
 namespace {
 
-// Once glibc has freed a block of up to 32 MiB, it keeps twice that much free memory in each thread.
+// Allocators keep large freed blocks for each thread, which no budget counts: mimalloc for seconds, glibc for good.
 constexpr size_t kMappedFrom = 2 << 20;
 
 void* allocateMemory(size_t capacity) {

@@ -13,7 +13,7 @@ tls_dep = declare_dependency(link_with: tls_lib, dependencies: [runtime_dep, ssl
 kerberos_lib = static_library('kerberos', 'kerberos.cc', include_directories: src_inc, dependencies: [hot_pch_dep, runtime_dep])
 
 runtime_uv_lib = static_library('runtime_uv',
-  custom_target(kwargs: joined, input: files('uv/event_port.cc', 'uv/file_system.cc', 'uv/limits.cc', 'uv/log.cc', 'uv/log_output.cc', 'uv/network.cc', 'uv/node.cc', 'uv/pool.cc', 'uv/process.cc', uring_dep.found() ? 'uv/ring.cc' : 'uv/no_ring.cc', 'uv/stream.cc',
+  custom_target(kwargs: joined, input: files('uv/allocator.cc', 'uv/event_port.cc', 'uv/file_system.cc', 'uv/limits.cc', 'uv/log.cc', 'uv/log_output.cc', 'uv/network.cc', 'uv/node.cc', 'uv/pool.cc', 'uv/process.cc', uring_dep.found() ? 'uv/ring.cc' : 'uv/no_ring.cc', 'uv/stream.cc',
         'uv/systemd.cc', 'uv/uv_shard.cc')),
   include_directories: src_inc, dependencies: [hot_pch_dep, runtime_dep, uv_dep, spdlog_dep, json_dep, systemd_dep, thread_dep, uring_dep])
 runtime_uv_dep = declare_dependency(link_with: runtime_uv_lib, dependencies: [runtime_dep, thread_dep])

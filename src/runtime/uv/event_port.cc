@@ -3,6 +3,7 @@
 #include <ctime>
 
 #include "base/check.h"
+#include "runtime/uv/allocator.h"
 
 namespace mq {
 
@@ -91,6 +92,10 @@ void EventPort::beginTurn() {
 }
 
 bool EventPort::wait() {
+  if (busySince_ - memoryReleased_ >= kMemoryReleaseInterval) {
+    memoryReleased_ = busySince_;
+    releaseFreeMemory();
+  }
   endTurn();
   ++waits_;
   bool sleep = armTimer() && (mail_ == nullptr || mail_->maySleep());

@@ -71,6 +71,7 @@ class EventPort final : public kj::EventPort {
   uint64_t waits_ = 0;
   TurnStats turns_;
   Instant turnEnded_ = now();
+  Instant memoryReleased_ = now();
   Instant busySince_ = now();         // when the queue was last empty
   std::optional<Duration> drainEnd_;  // in CPU time
   Overload overload_;

@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "runtime/disk_scheduler.h"
 #include "runtime/process.h"
+#include "runtime/uv/allocator.h"
 #include "runtime/uv/file_system.h"
 #include "runtime/uv/limits.h"
 #include "runtime/uv/uv_shard.h"
@@ -75,6 +76,7 @@ UvNode::UvNode(UvNodeOptions options, Logger& log)
   // sendfile has no flag to leave this signal out; every write checks for EPIPE anyway.
   std::signal(SIGPIPE, SIG_IGN);
   std::signal(SIGXFSZ, SIG_IGN);  // the call fails with EFBIG instead
+  configureAllocator();
   auto pool = [&](Pool which, const char* name, uint32_t threads, int niceness = 0) {
     pools_[static_cast<size_t>(which)] = std::make_unique<WorkerPool>(name, threads, niceness);
   };

@@ -3,9 +3,26 @@
 #include <pthread.h>
 #include <unistd.h>
 
+#include <ctime>
 #include <tuple>
 
+#include "runtime/uv/allocator.h"
+
 namespace mq {
+
+namespace {
+
+// A thread releases its free memory once after its last job, and then sleeps without a timer.
+void waitForJob(sem_t& wake, timespec& releaseAt) {
+  if (::sem_clockwait(&wake, CLOCK_MONOTONIC, &releaseAt) == 0) return;
+  releaseFreeMemory();
+  while (::sem_wait(&wake) != 0) {  // interrupted by a signal
+  }
+  ::clock_gettime(CLOCK_MONOTONIC, &releaseAt);
+  releaseAt.tv_sec += kMemoryReleaseInterval.count();
+}
+
+}  // namespace
 
 void WorkerPool::submit(Home& home, Task job, Task done) {
   std::unique_lock lock(mutex_);
@@ -25,13 +42,12 @@ void WorkerPool::serve() {
   // Linux applies it to this thread alone. If a sandbox refuses it, the jobs only run at the normal priority.
   if (niceness_ > 0) std::ignore = ::nice(niceness_);
   std::unique_lock lock(mutex_);
-  for (;;) {
+  for (timespec releaseAt{};;) {
     if (stopping_) return;
     if (queue_.empty()) {
       ++idle_;
       lock.unlock();
-      while (::sem_wait(&wake_) != 0) {  // interrupted by a signal
-      }
+      waitForJob(wake_, releaseAt);
       lock.lock();
       continue;
     }
