@@ -22,6 +22,7 @@ cli_record_sources = files(
   'pipes/consume.cc',
   'pipes/fetcher.cc',
   'pipes/group_consume.cc',
+  'pipes/idle_connections.cc',
   'pipes/last_records.cc',
   'pipes/library_reader.cc',
   'pipes/pace.cc',

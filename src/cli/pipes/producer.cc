@@ -55,6 +55,14 @@ Producer::Producer(Conf conf, LibraryLog log, std::function<void(const Delivery&
     setProperty(conf.get(), "debug", contexts.empty() ? "msg" : contexts + ",msg");
     rd_kafka_conf_set_log_cb(conf.get(), onLog);
   }
+  if (log != LibraryLog::asConfigured && propertyOf(conf.get(), "enable.idempotence") != "true") {
+    idle_ = std::make_unique<IdleConnections>(conf.get());
+    rd_kafka_conf_set_connect_cb(conf.get(), [](int socket, const sockaddr* to, int size, const char*, void* self) {
+      return static_cast<Producer*>(self)->idle_->connect(socket, to, size);
+    });
+    rd_kafka_conf_set_closesocket_cb(
+        conf.get(), [](int socket, void* self) { return static_cast<Producer*>(self)->idle_->close(socket); });
+  }
   handle_ = openHandle(RD_KAFKA_PRODUCER, std::move(conf));
 }
 
@@ -116,6 +124,7 @@ void Producer::send(const Record& record, uint64_t tag, const std::function<void
       topic_ = topics_.emplace(record.topic, openTopic(handle_.get(), std::string(record.topic))).first;
   }
   if (gathered_.empty()) whileFull_ = whileFull;
+  if (gathered_.empty() && idle_) idle_->closeAfterPause(handle_.get());
   // The library's call for many records takes neither times nor headers, and one partition for all.
   if (!isOpen_ && !record.timestamp && record.headers.empty() && record.partition == RD_KAFKA_PARTITION_UA &&
       sizeOf(record.key) + sizeOf(record.value) <= kSmallBytes)

@@ -4,6 +4,7 @@
 #include <functional>
 
 #include "cli/client/kafka_client.h"
+#include "cli/pipes/idle_connections.h"
 #include "cli/pipes/retry_reasons.h"
 
 namespace mq::cli {
@@ -63,6 +64,7 @@ class Producer {
   std::string timeoutMs_;   // message.timeout.ms
   int shownLogLevel_ = -1;  // lines up to this syslog level go to stderr
   RetryReasons retryReasons_;
+  std::unique_ptr<IdleConnections> idle_;  // null with idempotence, and for mq kcat
   Handle handle_;
   std::map<std::string, TopicHandle, std::less<>> topics_;
   decltype(topics_)::iterator topic_ = topics_.end();  // of the last record
