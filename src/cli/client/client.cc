@@ -106,6 +106,15 @@ Connection& Client::open(const std::string& address) {
   return *slot;
 }
 
+void Client::reconnect() try {
+  const std::string address = where();
+  const bool wasConnected = std::exchange(current_, nullptr) != nullptr;
+  connections_.clear();
+  if (wasConnected) current_ = &open(address);
+} catch (const CommandError& error) {
+  if (error.exitCode != exitFailed) throw;
+}
+
 int16_t Client::versionOf(int16_t apiKey, int16_t min, int16_t max, int32_t broker) {
   if (broker == kController && controller_ < 0) brokers();
   int32_t id = broker == kController ? controller_ : broker;

@@ -81,6 +81,7 @@ class Client {
   enum class Kind : int8_t { group = 0, transaction = 1 };  // FindCoordinator's numbers
   int32_t coordinatorOf(const std::string& name, Kind kind = Kind::group);
   void forgetCoordinators() { coordinators_.clear(); }  // after one has failed to answer
+  void reconnect();  // closes all connections, and stays with the present broker if that answers
   // As call(), to that coordinator. errorOf(response) is what it says of the group or id; while that means that the
   // coordinator is loading, elsewhere or dead, it is looked up and asked again, until the timeout.
   template <class Request, class ErrorOf>

@@ -248,9 +248,11 @@ void ShareMember::fetch(Room room, std::chrono::milliseconds wait) {
     else
       noteTrouble(fmt::format("{}-{} has no leader", names_[at.topic], at.partition));
   }
-  std::erase_if(sessions_,
-                [&](auto& entry) { return !byLeader.contains(entry.first) && !entry.second.holdsRecords(); });
-  for (size_t i = 0; i < byLeader.size() && acquired_.empty(); ++i) {
+  std::erase_if(sessions_, [&](auto& entry) {
+    return (hasTimedOut_ || !byLeader.contains(entry.first)) && !entry.second.holdsRecords();
+  });
+  hasTimedOut_ = false;
+  for (size_t i = 0; i < byLeader.size() && acquired_.empty() && !hasTimedOut_; ++i) {
     auto turn = byLeader.upper_bound(lastLeader_);
     if (turn == byLeader.end()) turn = byLeader.begin();
     lastLeader_ = turn->first;
@@ -342,21 +344,29 @@ bool ShareMember::leave() {
 }
 
 bool ShareMember::attempt(const std::function<void()>& step) {
+  const Clock::time_point began = Clock::now();
+  bool isAnswered = false;
   try {
     step();
-    return true;
+    isAnswered = true;
   } catch (const TransientError& error) {
     noteTrouble(error.message);
   } catch (const CommandError& error) {
     if (error.exitCode != exitFailed) throw;
     noteTrouble(error.message);
   }
-  client_.forgetCoordinators();
-  return false;
+  if (!isAnswered) client_.forgetCoordinators();
+  // A gateway that has dropped one connection may have dropped all, and each would cost a timeout of its own.
+  if (Clock::now() - began >= options_.timeout && !Interrupts::any() && isIdle()) {
+    hasTimedOut_ = true;
+    client_.reconnect();
+  }
+  return isAnswered;
 }
 
 void ShareMember::inSession(const std::string& address, const std::function<void(ShareSession&)>& step) {
-  if (!sessions_.contains(address)) {
+  const bool isNew = !sessions_.contains(address);
+  if (isNew) {
     ClientOptions options = options_;
     options.brokers = {address};
     sessions_.try_emplace(address, std::move(options), group_, id_, names_);
@@ -367,7 +377,9 @@ void ShareMember::inSession(const std::string& address, const std::function<void
   if (!isAlive) session.abandon(trouble_->message);
   isConfirmed_ = session.takeOutcome().value_or(isConfirmed_);
   if (isAlive) return;
-  retryAt_[address] = Clock::now() + kShortWait + (Clock::now() - began);  // a silent broker gets at most half the time
+  // A silent broker gets at most half the time. After an old connection has failed, an idle worker first tries a new
+  // one.
+  retryAt_[address] = Clock::now() + kShortWait + (isNew || !isIdle() ? Clock::now() - began : Clock::duration::zero());
   sessions_.erase(address);
 }
 

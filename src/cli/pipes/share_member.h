@@ -71,6 +71,7 @@ class ShareMember final : public RecordSource {
   std::map<TopicIdPartition, std::string> leaders_;   // addresses
   std::map<std::string, ShareSession> sessions_;      // by address
   std::map<std::string, Clock::time_point> retryAt_;  // of brokers that have failed
+  bool hasTimedOut_ = false;                          // since the last fetch
   std::string lastLeader_;
   std::deque<LeaseRef> acquired_;
   LeaseRef current_;
