@@ -44,6 +44,8 @@ Result<std::string> perform(const HttpRequest& request) {
   curl.easy_setopt(handle, CURLOPT_MAXREDIRS, 5L);
   curl.easy_setopt(handle, CURLOPT_REDIR_PROTOCOLS_STR, request.url.starts_with("http:") ? "http,https" : "https");
   curl.easy_setopt(handle, CURLOPT_NOSIGNAL, 1L);
+  curl.easy_setopt(handle, CURLOPT_TCP_KEEPALIVE, 1L);
+  curl.easy_setopt(handle, CURLOPT_TCP_KEEPIDLE, 120L);
   curl.easy_setopt(handle, CURLOPT_TIMEOUT_MS, static_cast<long>(request.timeout / 1ms));
   curl.easy_setopt(handle, CURLOPT_ERRORBUFFER, reason);
   curl.easy_setopt(handle, CURLOPT_WRITEFUNCTION, appendToBody);

@@ -20,6 +20,7 @@
 #include "cli/small_files.h"
 #include "config/http_api.h"
 #include "runtime/http_request.h"
+#include "runtime/keepalive.h"
 
 namespace mq::cli {
 namespace {
@@ -73,8 +74,14 @@ int runMetrics(const Arguments& arguments) {
       return timer.timeoutAfter(client.timeout().count() * kj::MILLISECONDS, kj::mv(promise)).wait(io.waitScope);
     };
     kj::HttpHeaderTable names;
-    auto http = kj::newHttpClient(timer, names, io.provider->getNetwork(), nullptr);
-    auto response = inTime(http->request(kj::HttpMethod::GET, url.c_str(), kj::HttpHeaders(names)).response);
+    const std::string host = address.toString();
+    auto resolved = inTime(io.provider->getNetwork().parseAddress(host.c_str()));
+    auto stream = inTime(resolved->connect());
+    enableKeepalive(stream->getFd().orDefault(-1));
+    kj::HttpHeaders headers(names);
+    headers.set(kj::HttpHeaderId::HOST, kj::StringPtr(host.c_str()));
+    auto http = kj::newHttpClient(names, *stream);
+    auto response = inTime(http->request(kj::HttpMethod::GET, "/metrics", headers).response);
     if (response.statusCode != 200) fail(exitFailed, "{} responded with HTTP status {}", url, response.statusCode);
     std::fputs(inTime(response.body->readAllText(kPartBytesMax)).cStr(), stdout);
   } catch (const kj::Exception& error) {
