@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "runtime/shortage.h"
 #include "storage/file_names.h"
 #include "storage/journal/format.h"
 #include "storage/text_lines.h"
@@ -24,6 +25,21 @@ bool isPartitionFile(std::string_view name) {
 
 bool isJournalFile(std::string_view name) {
   return name == kJournalHeadFile || parseNumber(name, INT32_MAX).has_value();
+}
+
+void shortenReserveFile(FileSystem& files, const std::string& path, uint64_t bytes) {
+  try {
+    const FileRef file = files.open(path, OpenMode::readWrite);
+    if (file->size() > bytes) return file->truncate(file->size() - bytes);
+  } catch (const kj::Exception& reason) {
+    if (!isNoSpace(reason) || isShortage(reason)) throw;  // with copy-on-write, a truncation needs space too
+  }
+  files.remove(path);
+}
+
+void halveReserveFile(FileSystem& files, const std::string& path) {
+  const uint64_t size = files.open(path, OpenMode::read)->size();
+  shortenReserveFile(files, path, std::max<uint64_t>(size / 2, 64_KiB));
 }
 
 bool removeOwnFiles(FileSystem& files, const std::string& path, IsOwnFile isOwn) {

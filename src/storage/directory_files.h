@@ -24,6 +24,10 @@ bool removeOwnFiles(FileSystem& files, const std::string& path, IsOwnFile isOwn)
 // The same, and deletes the directory if that has emptied it.
 bool removeOwnDirectory(FileSystem& files, const std::string& path, IsOwnFile isOwn);
 
+// Frees this much of the reserve file, or all that is left. A start does not know how much it needs, and takes half.
+void shortenReserveFile(FileSystem& files, const std::string& path, uint64_t bytes);
+void halveReserveFile(FileSystem& files, const std::string& path);
+
 // Moves an entry of the data directory into quarantine/, under a name that is free there, and syncs nothing. Returns
 // the new path, or an empty string if there is no such entry.
 std::string moveToQuarantine(FileSystem& files, const std::string& directory, std::string_view name);

@@ -105,9 +105,9 @@ void LogDirectory::State::readLists() {
     space = files.space(options.path);
   }
   if (reserved && space.available < reserveBytes(space)) {
-    shard.log().warning("disk-full", "{} has only {} bytes free: deleting the reserve file so that mq can start",
+    shard.log().warning("disk-full", "{} has only {} bytes free: shortening the reserve file so that mq can start",
                         options.path, space.available);
-    files.remove(path(kReserveFile));
+    halveReserveFile(files, path(kReserveFile));
     reserved = false;
   }
   catalog.load(files, shard.log(), identity->read().mayHaveJournals());

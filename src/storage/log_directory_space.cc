@@ -103,16 +103,7 @@ bool LogDirectory::State::shortenReserve(const kj::Exception& reason, std::strin
     if (!files.exists(path(kReserveFile))) return false;
     if (std::exchange(reserved, false))
       shard.log().warning("disk-full", "{} is full: shortening the reserve file to write {}", options.path, toWrite);
-    const FileRef file = files.open(path(kReserveFile), OpenMode::readWrite);
-    try {
-      if (file->size() > step) {
-        file->truncate(file->size() - step);
-        return true;
-      }
-    } catch (const kj::Exception& refusal) {
-      if (!isNoSpace(refusal)) throw;  // with copy-on-write, a truncation needs space too
-    }
-    files.remove(path(kReserveFile));
+    shortenReserveFile(files, path(kReserveFile), step);
   } catch (const kj::Exception& second) {
     if (!isNoSpace(second)) fail("shortening " + path(kReserveFile), second);
     return false;

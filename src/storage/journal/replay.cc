@@ -191,7 +191,7 @@ uint64_t spaceNeededFor(const ScannedJournal& journal) {
 // A second attempt writes every byte again, so it does not rely on a sync of the first.
 Replayed writeSegments(FileSystem& files, Logger& log, const Catalog& catalog, const std::string& directory,
                        const ScannedJournal& journal) {
-  for (const std::string reserve = fmt::format("{}/{}", directory, kReserveFile);; files.remove(reserve)) {
+  for (const std::string reserve = fmt::format("{}/{}", directory, kReserveFile);; halveReserveFile(files, reserve)) {
     try {
       return JournalReplay(files, log, catalog, directory, journal).run();
     } catch (const kj::Exception& reason) {
@@ -201,7 +201,7 @@ Replayed writeSegments(FileSystem& files, Logger& log, const Catalog& catalog, c
             "the disk is full, and replaying the journal needs up to {} more bytes. Free that much in {} ({})",
             spaceNeededFor(journal), directory, describe(reason));
       }
-      log.warning("disk-full", "{} is full: deleting the reserve file to replay the journal", directory);
+      log.warning("disk-full", "{} is full: shortening the reserve file to replay the journal", directory);
     }
   }
 }

@@ -756,7 +756,7 @@ TEST_CASE("journal: a replay on a full disk gives up the reserve, and then says 
   site.mount()->replaceFile("/data/reserve", std::string(4000, 'r'));
   site.disk.setCapacity(site.disk.used());
   CHECK(site.live(Then::kill) == "");
-  CHECK(site.lines.has("deleting the reserve file to replay"));
+  CHECK(site.lines.has("shortening the reserve file to replay"));
 }
 
 TEST_CASE("journal: it works without direct I/O, and says so") {

@@ -557,6 +557,7 @@ TEST_CASE("LogDirectory: below the free-disk floor appends are refused and reads
     Log* log = co_await life.open("t", plainSettings());
     CHECK(log->start() == Offset(2));
     CHECK(readAll(*log, Offset(2)).offsets == range(2, 5));
+    CHECK(first.files().exists("/data/reserve"));
     CHECK((co_await log->deleteRecordsTo(Offset(3))).has_value());
     co_await logs.close();
     co_await disks.close();
