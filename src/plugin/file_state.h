@@ -8,7 +8,7 @@ namespace mq::plugin {
 
 void noteLoadedFile(const std::string& path, const struct stat& file);
 
-// "unchanged", "changed", "deleted", or "unknown" if the file cannot be inspected. It blocks.
+// "unchanged", "changed", "deleted", or "unknown" if the file cannot be inspected. It blocks for up to a second.
 std::string stateOfFile(const std::string& path);
 
 }  // namespace mq::plugin
