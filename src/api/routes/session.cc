@@ -4,6 +4,7 @@
 #include "api/routes/tables.h"
 #include "api/service.h"
 #include "config/http_api.h"
+#include "security/login/credential_checker.h"
 
 namespace mq::api {
 namespace {
@@ -27,6 +28,7 @@ constexpr Field kSessionResult[] = {
     field("principal", text().orNull(), "The caller, as ACLs name it. Null if a login is needed and missing."),
     field("login_required", boolean(), "Whether the other routes need a login."),
     field("logins", listOf(oneOf("password|token|certificate")), "The ways to log in."),
+    optional("scram_mechanisms", listOf(text()), "Those for which the caller has a password, if there are any."),
     field("node", integer(0, INT32_MAX), "The node id of the broker that answers."),
     field("version", text(), "Its version of mq."),
     field("listener", object(kSessionListener).orNull(), "A Kafka listener of that broker. Null without a principal."),
@@ -71,6 +73,12 @@ Reply getSession(Call& call) {
   if (logins.passwords) ways.push_back("password");
   if (logins.tokens) ways.push_back("token");
   if (logins.acceptsCertificates) ways.push_back("certificate");
+  const std::string user = call.principal.name.substr(call.principal.name.find(':') + 1);
+  for (const security::ScramMechanism& mechanism : security::kScramMechanisms) {
+    if (call.principal.name == security::kAnonymous || call.context.credentials() == nullptr) break;
+    const auto known = co_await call.context.credentials()->scramCredential(call.context.shard(), user, mechanism);
+    if (!known.isDecoy) result["scram_mechanisms"].push_back(mechanism.name);
+  }
   result["node"] = call.context.node().value();
   result["version"] = call.service.options().version;
   result["listener"] = isAdmitted ? sessionListener(call.context, logins) : Json();

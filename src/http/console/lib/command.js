@@ -23,11 +23,13 @@ function optionWords([name, value]) {
   return [value].flat().flatMap((item) => (name.startsWith("--") && /^-/.test(String(item)) ? [`${name}=${item}`] : [name, String(item)]));
 }
 
-const PASSWORD_MECHANISMS = ["SCRAM-SHA-512", "SCRAM-SHA-256", "PLAIN"];
+const SCRAM = ["SCRAM-SHA-512", "SCRAM-SHA-256"];
 
 /** @param {string[]} mechanisms Those of the listener. The result has no secret: the command takes it from a profile, or asks. */
 function loginProperties(mechanisms) {
-  const forPassword = PASSWORD_MECHANISMS.find((name) => mechanisms.includes(name));
+  const stored = SCRAM.filter((name) => session.value?.scram_mechanisms?.includes(name));
+  const forPassword = [...stored, "PLAIN", ...SCRAM].find((name) => mechanisms.includes(name));
+  if (!forPassword && !mechanisms.includes("OAUTHBEARER")) return [`sasl.mechanism=${mechanisms[0]}`];
   if (!forPassword || credentials.value.startsWith("Bearer ")) return ["sasl.mechanism=OAUTHBEARER"];
   return [`sasl.mechanism=${forPassword}`, `sasl.username=${session.value?.principal.replace(/^User:/, "")}`];
 }
