@@ -308,15 +308,13 @@ class Doctor {
     }
     if (ids.empty()) return;
     const std::string who = ids.size() == 1 ? "broker " + list(ids) + " does" : "brokers " + list(ids) + " do";
-    Finding& finding =
-        add("broker-unreachable", who + " not answer at the advertised address", std::move(items),
-            {"check that the broker is running, that its advertised.listeners is correct, and that no firewall "
-             "blocks the address"});
+    Finding& finding = add("broker-unreachable", who + " not answer at the advertised address", std::move(items),
+                           {"the address comes from the broker's advertised.listeners; read its log"});
     listAs(finding.cause, finding);
     finding.involves = brokerSubjects({ids.begin(), ids.end()});
     if (!facts_.gatheredBy) return;
     finding.summary = fmt::format("{} not answer broker {}", who, *facts_.gatheredBy);
-    finding.advice = "check that the broker is running, and that no firewall blocks its peer port";
+    finding.advice = "brokers ask each other on the peer port; read the logs of both";
     finding.next = Subject::broker(NodeId(ids.front())).explainCommand();
   }
 
@@ -384,7 +382,7 @@ class Doctor {
         if (directory.error != Error::none) {
           if (lacksDisk(node)) continue;
           add("directory-offline", fmt::format("broker {}: log directory {} is offline", node.id, directory.path), {},
-              {"check the broker's log and its disk, then restart it"});
+              {"read the broker's log, which names the error"});
         } else if (directory.totalBytes > 0 && directory.usableBytes >= 0 &&
                    directory.usableBytes < directory.totalBytes / 100 * kNearFullPercent) {
           bool isFull = directory.usableBytes < directory.totalBytes / 100 * kFullPercent;
