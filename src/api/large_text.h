@@ -9,8 +9,8 @@ namespace mq::api {
 
 inline constexpr size_t kLargeTextBytes = 2_MiB;
 
-// An empty string with room for `bytes`. glibc keeps a freed block of up to 32 MiB for its thread, outside of every
-// budget. So a large text gets a larger block, which goes back to the system. Its unused pages cost no memory.
+// An empty string with room for `bytes`. Allocators keep freed blocks of up to 32 MiB, outside of every budget.
+// So a large text gets a larger block, which goes back to the system. Its unused pages cost no memory.
 inline std::string textWithRoom(size_t bytes) {
   std::string text;
   text.reserve(bytes < kLargeTextBytes ? bytes : std::max<size_t>(bytes, 33_MiB));

@@ -173,29 +173,33 @@ LevelRange levelsOf(Codec codec) {
 void Scratch::releaseAbove(size_t capacityMax) {
   size_ = 0;
   if (capacity_ <= capacityMax) return;
-  data_.reset();
-  capacity_ = 0;
+  *this = Scratch();
+}
+
+void Scratch::setCapacity(size_t capacity) {
+  constexpr size_t kSmallBytesMax = 4_MiB;
+  if (large_) {
+    remapMemory(large_, capacity);
+  } else if (capacity > kSmallBytesMax) {
+    large_ = mapMemory(capacity);
+    std::copy_n(small_.get(), size_, large_.get());
+    small_.reset();
+  } else {
+    auto resized = std::make_unique_for_overwrite<uint8_t[]>(capacity);
+    std::copy_n(small_.get(), size_, resized.get());
+    small_ = std::move(resized);
+  }
+  capacity_ = capacity;
 }
 
 void Scratch::shrinkToFit() {
-  if (size_ == 0 || capacity_ - size_ < size_ / 8) return;
-  auto* shrunk = static_cast<uint8_t*>(std::realloc(data_.get(), size_));
-  if (shrunk == nullptr) return;
-  static_cast<void>(data_.release());
-  data_.reset(shrunk);
-  capacity_ = size_;
+  if (size_ > 0 && capacity_ - size_ > size_ / 8) setCapacity(size_);
 }
 
 MutableBytes Scratch::room(size_t count) {
-  if (count > capacity_ - size_) {
-    size_t capacity = std::max(size_ + count, std::min(2 * capacity_, capacity_ + 4 * kStepBytesMax));
-    auto* grown = static_cast<uint8_t*>(std::realloc(data_.get(), capacity));
-    if (grown == nullptr) throw std::bad_alloc();
-    static_cast<void>(data_.release());
-    data_.reset(grown);
-    capacity_ = capacity;
-  }
-  return {data_.get() + size_, capacity_ - size_};
+  if (count > capacity_ - size_)
+    setCapacity(std::max(size_ + count, std::min(2 * capacity_, capacity_ + 4 * kStepBytesMax)));
+  return {data() + size_, capacity_ - size_};
 }
 
 struct Compressor::Contexts {

@@ -12,12 +12,12 @@
 // Decompressor keep their codecs' contexts between calls; Scratch keeps its memory. Workspace holds one of each: one
 // per shard or background job, used by one call at a time.
 #pragma once
-#include <cstdlib>
 #include <memory>
 #include <optional>
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/mapped_memory.h"
 #include "record/batch.h"
 
 namespace mq::record {
@@ -34,7 +34,7 @@ LevelRange levelsOf(Codec codec);  // none and snappy: {0, 0, 0}
 // Memory that only grows (until released) and is not cleared: for decompressed records.
 class Scratch {
  public:
-  Bytes bytes() const { return {data_.get(), size_}; }
+  Bytes bytes() const { return {data(), size_}; }
   size_t size() const { return size_; }
   size_t capacity() const { return capacity_; }
   void clear() { size_ = 0; }
@@ -46,10 +46,11 @@ class Scratch {
   void advance(size_t count) { size_ += count; }
 
  private:
-  struct Free {
-    void operator()(uint8_t* data) const { std::free(data); }
-  };
-  std::unique_ptr<uint8_t[], Free> data_;  // from realloc: growing large memory moves pages, it does not copy
+  uint8_t* data() const { return large_ ? large_.get() : small_.get(); }
+  void setCapacity(size_t capacity);
+
+  std::unique_ptr<uint8_t[]> small_;
+  MappedMemory large_;  // in place of small_, so that growing copies nothing
   size_t size_ = 0;
   size_t capacity_ = 0;
 };

@@ -3,7 +3,6 @@
 #include <xxhash.h>
 
 #include <algorithm>
-#include <new>
 
 #include "base/check.h"
 #include "record/builder.h"
@@ -20,9 +19,8 @@ KeyMap::KeyMap(size_t places, double loadFactor, uint64_t seed)
     : count_(std::max<size_t>(places, 2)),
       sizeMax_(std::clamp<size_t>(static_cast<size_t>(static_cast<double>(count_) * loadFactor), 1, count_ - 1)),
       seed_(seed),
-      places_(static_cast<Place*>(std::calloc(count_, sizeof(Place)))) {
-  if (places_ == nullptr) throw std::bad_alloc();
-}
+      memory_(mapMemory(count_ * sizeof(Place))),
+      places_(reinterpret_cast<Place*>(memory_.get())) {}
 
 KeyMap::Hash KeyMap::hashOf(Bytes key) const {
   XXH128_hash_t hash = XXH3_128bits_withSeed(key.data(), key.size(), seed_);

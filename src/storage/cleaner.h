@@ -19,7 +19,6 @@
 //               first uncleanable offset (so that the log keeps its end)
 // Unlike Kafka a marker is never emptied: whole or gone. An empty one would tell recovery nothing.
 #pragma once
-#include <cstdlib>
 #include <map>
 #include <memory>
 #include <optional>
@@ -28,6 +27,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/mapped_memory.h"
 #include "base/types.h"
 #include "record/batch.h"
 #include "record/compression.h"
@@ -58,9 +58,6 @@ class KeyMap {
     uint64_t offset = 0;  // + 1; 0: free
   };
   static_assert(sizeof(Place) == kPlaceBytes);
-  struct Free {
-    void operator()(Place* places) const { std::free(places); }
-  };
   Hash hashOf(Bytes key) const;
   size_t placeOf(const Hash& hash) const;  // its own, or the free one where it would go
 
@@ -68,7 +65,8 @@ class KeyMap {
   size_t sizeMax_;
   uint64_t seed_;
   size_t size_ = 0;
-  std::unique_ptr<Place[], Free> places_;
+  MappedMemory memory_;
+  Place* places_;
 };
 
 // Follows a walk over all batches of a range, in order, and tells what belongs to aborted transactions.

@@ -50,7 +50,7 @@ void JournalFiles::write(uint64_t number, size_t file, uint64_t position, Bytes 
   averageFrameBytes_ = (averageFrameBytes_ * (kFramesAveraged - 1) + frame.size()) / kFramesAveraged;
   if (end > allocated_[file] && end < head_.fileBytes && averageFrameBytes_ < kLargeFrameBytes &&
       !scheduler_.isScarce()) {
-    if (zeros_ == nullptr) zeros_ = allocateFrameMemory(kZerosAheadMax);
+    if (zeros_ == nullptr) zeros_ = mapMemory(kZerosAheadMax);
     const uint64_t ahead = std::clamp(file * head_.fileBytes + end, kZerosAheadMin,
                                       scheduler_.isFast() ? kZerosAheadMax : kSlowZerosAheadMax);
     end += pieces.emplace_back(zeros_.get(), std::min(ahead, head_.fileBytes - end)).size();

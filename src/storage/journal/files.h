@@ -7,12 +7,12 @@
 #include <string>
 #include <vector>
 
+#include "base/mapped_memory.h"
 #include "runtime/disk_scheduler.h"
 #include "runtime/file.h"
 #include "runtime/logger.h"
 #include "storage/identity_file.h"
 #include "storage/journal/format.h"
-#include "storage/journal/frame_memory.h"
 
 namespace mq::storage {
 
@@ -54,7 +54,7 @@ class JournalFiles {
   bool isDirect_ = true;
   std::vector<uint64_t> allocated_;  // of each file: how far it has been written
   uint64_t averageFrameBytes_ = 0;
-  FrameMemory zeros_;
+  MappedMemory zeros_;
 };
 
 }  // namespace mq::storage

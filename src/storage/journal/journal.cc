@@ -60,7 +60,7 @@ std::optional<uint64_t> Journal::add(const JournalEntry& entry) {
 bool Journal::openFrame(size_t entryBytes) {
   closeFrame();
   if (position_ + kFrameHeaderBytes + entryBytes > fileBytes_ && !nextFile()) return false;
-  if (spare_.empty()) spare_.push_back(allocateFrameMemory(frameBytesMax_));
+  if (spare_.empty()) spare_.push_back(mapMemory(frameBytesMax_));
   frames_.push_back({.number = next_,
                      .file = file_,
                      .position = position_,

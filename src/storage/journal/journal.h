@@ -88,7 +88,7 @@ class Journal : public std::enable_shared_from_this<Journal> {
     uint64_t position;
     size_t capacity;
     size_t bytes;
-    FrameMemory memory;
+    MappedMemory memory;
     std::optional<kj::Exception> failure = {};  // of a shard's write
   };
 
@@ -122,7 +122,7 @@ class Journal : public std::enable_shared_from_this<Journal> {
   uint64_t next_ = 1;         // number of the next frame
   std::deque<Frame> frames_;  // not yet taken by the journal's thread
   bool isOpen_ = false;       // the last of them takes more entries
-  std::vector<FrameMemory> spare_;
+  std::vector<MappedMemory> spare_;
   std::vector<uint64_t> lastFrames_;  // of each file
   size_t file_ = 0;                   // where the next frame goes
   uint64_t position_;
