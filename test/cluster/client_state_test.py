@@ -16,7 +16,7 @@ from support.node import Node
 from support.quorum import Quorum
 from support.records import Client, batch, string
 from support.traffic import place
-from support.transactional import Producer, committed_offset, visible
+from support.transactional import Producer, committed_offset, transactional, visible
 from support.wire import eventually, frame
 
 QUICK = ["--set=durability=page-cache", "--set=shards=2", "--set=group.initial.rebalance.delay.ms=0", "--set=connections.max.idle.ms=-1",
@@ -72,6 +72,18 @@ def test_similar_groups_that_all_grow_leave_room_to_others():
         assert {error_of(client, storms.commit(f"run-{number}", "t", 2, "x" * 3000), -2) for number in range(150)} == {0, LOADING}
         assert error_of(client, storms.commit("run-149", "t", 2), -2) == 0
         client.commit({0: 1})
+
+
+def test_similar_groups_with_members_grow_only_to_the_setting_and_go_on_working():
+    with small_node() as node, ClassicMember(node, "", "t") as member:
+        node.mq("topic", "create", "t", "-p", "10")
+        identities = []
+        for member.group, member.id in [*((f"run-{number}", "") for number in range(60)), ("billing", "")]:
+            identities.append(member.join().identity())
+        commits = [frame(8, 2, each + struct.pack(">q", -1) + storms.each_partition("t", 10, bytes(8) + string("x" * 4000))) for each in identities]
+        count, error = first_refusal(member, commits, -2)
+        assert error == LOADING and 18 < count < 26
+        assert error_of(member, commits[0], -2) == error_of(member, commits[-1], -2) == 0
 
 
 def test_transactions_of_existing_groups_go_on_beside_a_leak():
@@ -227,6 +239,7 @@ def test_leaked_transactional_ids_are_refused_and_those_of_others_are_not():
         assert error == LOADING and count > 100 and "client.state.max.bytes" in node.log()
         Producer(node, "job-0").init()
         Producer(node, "billing").init()
+        assert eventually(lambda: "the id 'job-*'" in node.mq("explain", check=False).stdout, 60, 0.5)
 
 
 def test_random_names_do_not_keep_other_applications_out():
@@ -366,40 +379,65 @@ def test_topics_may_use_every_replica():
         assert "max.partitions" in node.mq("topic", "create", "u", check=False).stderr
 
 
-def carry(mebibytes, days, producers, subtasks, groups_an_hour, *settings):
-    """Hourly deployments on as many partitions as producers, a sink with a new id for each subtask and minute, and throwaway groups."""
+def responses(clients, requests):
+    for index, client in enumerate(clients):
+        client.send(b"".join(requests[index::len(clients)]))
+    return [clients[index % len(clients)].receive() for index in range(len(requests))]
+
+
+def served(clients, requests, error_at):
+    answers = responses(clients, requests)
+    errors = {int.from_bytes(each[error_at:error_at + 2]) for each in answers}
+    assert errors == {0}, errors
+    return answers
+
+
+def commit_a_record_each(clients, names):
+    """To the topic u, in new transactions. Produce v12 adds the partition itself."""
+    producers = [each[10:20] for each in served(clients, list(map(storms.init_transactions, names)), 8)]
+    writes, ends, partition = [], [], struct.pack(">hi", -1, 120_000) + b"\2" + compact("u") + b"\2" + bytes(4)
+    for name, producer in zip(map(compact, names), producers, strict=True):
+        data = transactional([b"x"], *struct.unpack(">qh", producer), 0)
+        writes.append(frame(0, 12, name + partition + bytes([len(data) + 1]) + data + bytes(3), flexible=True))
+        ends.append(frame(26, 5, name + producer + b"\1\0", flexible=True))
+    served(clients, writes, 13)
+    served(clients, ends, 9)
+
+
+def join_and_leave(clients, count):
+    groups, one = [string(f"query-{uuid.uuid4()}") for _ in range(count)], struct.pack(">i", 1)
+    join = struct.pack(">iih", 600_000, 600_000, 0) + string("consumer") + one + string("range") + struct.pack(">ih", 13, 0) + one + string("t") + bytes(4)
+    joined = served(clients, [frame(11, 2, group + join) for group in groups], 8)
+    leaders = [(group, each[21:23 + int.from_bytes(each[21:23])]) for group, each in zip(groups, joined, strict=True)]
+    served(clients, [frame(14, 1, group + one + leader + one + leader + bytes(4)) for group, leader in leaders], 8)
+    served(clients, [frame(13, 1, group + leader) for group, leader in leaders], 8)
+
+
+def carry(producers, ids_an_hour, groups_an_hour, *settings, days=14):
+    """Hourly deployments on as many partitions as producers, a sink with a new id for each transaction, and throwaway groups."""
     with Node(*QUICK, *settings, start=False) as node, contextlib.ExitStack() as stack:
-        clock, next_producer = MovedClock(node), itertools.count(1 << 32)
-        show_memory_limit(node, mebibytes << 20)
-        loaded(node.start()).mq("topic", "create", "t", "-p", str(producers))
-        clients = [stack.enter_context(Client(node.port, 120)) for _ in range(8)]
-        query = stack.enter_context(ClassicMember(node, "", "t"))
+        clock, numbers = MovedClock(node), itertools.count(1 << 32)
+        show_memory_limit(node, 1 << 30)
+        loaded(node.start()).mq("topic", "create", "u", "-p", "1")
+        node.mq("topic", "create", "t", "-p", str(producers))
+        clients = [stack.enter_context(Client(node.port, 120)) for _ in range(min(ids_an_hour, 64))]
         assert all(eventually(lambda index=index: clients[0].offset("t", index, -1)[0] == 0, 60) for index in range(producers))
-
-        def responses(requests):
-            for index, client in enumerate(clients):
-                client.send(b"".join(requests[index::8]))
-            return [clients[index % 8].receive() for index in range(len(requests))]
-
         for hour in range(24 * days):
-            for response in responses([storms.first_batches("t", producers, next(next_producer)) for _ in range(producers)]):
+            for response in responses(clients, [storms.first_batches("t", producers, next(numbers)) for _ in range(producers)]):
                 assert len(response) == 19 + 36 * producers and not any(response[20:-4:36]), hour
-            for minutes in range(30), range(30, 60):
-                names = [f"orders-sink-{task}-{60 * hour + minute}" for task in range(subtasks) for minute in minutes]
-                assert all(response[8:10] == bytes(2) for response in responses(list(map(storms.init_transactions, names)))), hour
-                for _ in range(groups_an_hour // 2):
-                    query.group = f"query-{uuid.uuid4()}"
-                    query.join().leave()
-                clock.advance(30)
+            commit_a_record_each(clients, [f"orders-sink-{next(numbers)}" for _ in range(ids_an_hour)])
+            join_and_leave(clients, groups_an_hour)
+            clock.advance(60)
             if hour % 24 == 23:
                 print(f"day {hour // 24 + 1}: {node.rss_kb() >> 10} MiB", file=sys.stderr)
+        assert eventually(lambda: clients[0].offset("u", 0, -1) == (0, 2 * ids_an_hour * 24 * days), 60)  # records and markers
         assert "client-state-full" not in node.log_path.read_text() and not warning(node)
-        assert node.rss_kb(peak=True) < mebibytes << 10
+        assert node.rss_kb(peak=True) < 1 << 20
 
 
 def test_a_node_carries_deployments_checkpoints_and_throwaway_groups():
-    carry(1024, 8, 35, 1, 10, "--set=client.state.max.bytes=8388608")
+    carry(12, 7, 2, "--set=client.state.max.bytes=1048576")
 
 
 def two_weeks_at_full_size():
-    carry(1024, 14, 200, 64, 600)
+    carry(200, 64 * 60, 600)

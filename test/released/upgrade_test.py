@@ -10,6 +10,7 @@ from support.node import MQ, ROOT, Node, free_port
 from support.quorum import Quorum
 from support.releases import RELEASES, built
 from support.replication import move_a_broker
+from support.wire import eventually
 
 
 def test_a_cluster_of_each_release_upgrades():
@@ -66,6 +67,19 @@ def test_nodes_of_this_build_with_one_directory_go_back():
 def test_a_cluster_goes_back_to_the_releases_with_its_levels():
     for release in "f2527b9", "1ffe871b":
         go_back_node_by_node(str(built(release)))
+
+
+def test_a_change_of_expiry_warns_of_the_broker_that_ignores_it():
+    with Quorum(1, brokers=2) as cluster:
+        assert cluster[3].stop() == 0
+        cluster[3].binary = str(built("1ffe871b"))
+        cluster.start()
+
+        def warns():
+            said = cluster[2].mq("config", "set", "--all-brokers", "offsets.retention.minutes=20160", check=False).stderr
+            return "broker 3 ignores" in said and "broker 2" not in said
+
+        assert eventually(warns, 60, 0.5)
 
 
 def test_kafka_and_the_last_release_read_deferred_records_after_a_clean_stop():
