@@ -17,6 +17,10 @@ from packages import VERSION, Packages, check_symbol_versions
 from support.node import ROOT, free_port
 from support.wire import eventually
 
+# The broker calls the plugin to check the topic's policy, and again when it stops.
+RUNS_CHANGED_PLUGIN = """mq plugin list 2>&1 | grep 'retention-consumed.so has changed'
+                         mq topic create policy -c retention.policy=consumed:g; mq topic delete policy --yes"""
+
 
 @functools.cache
 def made():
@@ -85,6 +89,13 @@ def check_plugins(machine, prefix):
     assert (pathlib.Path(flags.strip().removeprefix("-I")) / "mq/plugin.h").exists()
 
 
+def check_truncated_plugin(machine):
+    plugin = "/usr/lib/mq/plugins/retention-consumed.so"
+    machine(f"cp {plugin} /saved.so; : > {plugin}; {RUNS_CHANGED_PLUGIN}; systemctl stop mq")
+    assert (unit(machine, "Result"), unit(machine, "NRestarts")) == ("success", "0")
+    machine(f"cp /saved.so {plugin}; systemctl reset-failed; systemctl start mq")
+
+
 def check_watchdog(machine):
     machine(r"mkdir /run/systemd/system/mq.service.d; printf '[Service]\nWatchdogSec=4\nLimitCORE=0\n' > $_/short.conf;"
             "systemctl daemon-reload; systemctl restart mq")
@@ -120,6 +131,7 @@ def test_the_deb_and_then_the_tarball():
         check_service(machine)
         assert serves_api(machine)
         check_plugins(machine, "/usr")
+        check_truncated_plugin(machine)
         check_watchdog(machine)
         upgrade_remove_purge(machine)
         upgrade_keeps_the_api_off(machine)
@@ -206,13 +218,20 @@ def test_the_wheel():
 
 def test_the_image():
     podman = build_image(made()[0])
-    for expected in "x\n", "x\nx\n":  # the second container finds the volume of the first
+    plugin = made()[0] / "plugin.so"
+    read_only = ["--read-only", "-v", f"{plugin}:/usr/lib/mq/plugins/retention-consumed.so:ro"]
+    for expected, options in ("x\n", []), ("x\nx\n", read_only):  # the second container finds the volume of the first
         try:
-            podman("run", "-d", "--name=node", "--network=none", "--cgroups=disabled", "--log-driver=k8s-file", *LIMITS, "-v", "data:/var/lib/mq", "mq")
+            podman("run", "-d", "--name=node", "--network=none", "--cgroups=disabled", "--log-driver=k8s-file", *LIMITS, "-v", "data:/var/lib/mq", *options, "mq")
             podman("exec", "node", "sh", "-c", "test ! -e /usr/share/man/man1/mq.1.gz && mq cluster health -e && echo x | mq produce t --create")
             assert podman("exec", "node", "sh", "-c", "cat /proc/1/comm; stat -c %u /proc/1; mq consume t -e") == "mq\n9092\n" + expected
             assert podman("exec", "node", "mq", "version").startswith(f"mq {VERSION} ")
             assert "tiered-storage" in podman("exec", "node", "mq", "plugin", "list")
+            if options:
+                plugin.write_bytes(b"")
+                podman("exec", "node", "sh", "-ec", RUNS_CHANGED_PLUGIN)
+            else:
+                podman("cp", "node:/usr/lib/mq/plugins/retention-consumed.so", plugin)
             podman("stop", "--time=60", "node")
             assert podman("wait", "node") == "0\n"
             assert [json.loads(line) for line in podman("logs", "node").splitlines()][-1]["text"] == "clean"
