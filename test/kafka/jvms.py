@@ -18,17 +18,26 @@ HERE = pathlib.Path(__file__).resolve().parent
 CACHE = HERE.parents[1] / "build-tools/kafka-tests"
 PROFILES = {"4.4.0": ["-Pkafka4,fixtures"], "4.0.2": ["-Pkafka4"], "3.9.2": []}
 FLAGS = ["-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"]
-# Each JVM has its own loopback, because some tests expect fixed ports to be closed. Its nodes and their data end with it.
-ISOLATED = ["setpriv", "--pdeathsig", "KILL", "unshare", "-rnpf", "--mount-proc", "--kill-child", "sh", "-c",
-            'ip link set lo up && mount -t tmpfs -o size=3g none "$PWD" && cd "$PWD" && exec "$@"', "sh"]
+# Each JVM has its own loopback, because some tests expect fixed ports to be closed. Its nodes end with it.
+ISOLATED = ["setpriv", "--pdeathsig", "KILL", "unshare", "-rnpf", "--mount-proc", "--kill-child",
+            "sh", "-c", 'ip link set lo up && exec "$@"', "sh"]
+ON_TMPFS = ["sh", "-c", 'mount -t tmpfs -o size=3g none "$PWD" && cd "$PWD" && exec "$@"', "sh"]
 
 
 class TestClass(NamedTuple):
+    source: str  # the file that lists it
     release: str
     name: str
     label: str  # as in 4.4/FetchRequestTest
     methods: str  # a regular expression, like the next
     left_out: str
+
+
+class Setup(NamedTuple):
+    prefix: list[str]  # the command that starts a JVM
+    properties: dict[str, object]  # for the adapter
+    scratch: str
+    logs: pathlib.Path
 
 
 def cached(release: str, inputs: list[pathlib.Path]) -> pathlib.Path:
@@ -59,11 +68,11 @@ def class_path(release: str) -> str:
 class Pool:
     """A JVM runs classes of one release, until one of them leaves threads behind."""
 
-    def __init__(self, classes: list[TestClass], properties: dict[str, object], scratch: str, logs: pathlib.Path, results: Results) -> None:
+    def __init__(self, classes: list[TestClass], setup: Setup, results: Results) -> None:
         self.queue, self.lock = collections.deque(classes), threading.Lock()
         self.paths = {release: class_path(release) for release in {each.release for each in classes}}
-        self.properties = [f"-Dmq.{name}={value}" for name, value in properties.items()]
-        self.scratch, self.logs, self.results = scratch, logs, results
+        self.properties = [f"-Dmq.{name}={value}" for name, value in setup.properties.items()]
+        self.setup, self.results = setup, results
 
     def run(self, jobs: int) -> None:
         with multiprocessing.pool.ThreadPool(jobs) as threads:  # unlike an executor, it does not delay the exit after Ctrl-C
@@ -80,11 +89,12 @@ class Pool:
                     tests = self.take(tests.release)
 
     def start(self, release: str) -> subprocess.Popen[str]:
-        path, logs, directory = self.paths[release], self.logs / release, tempfile.mkdtemp(dir=self.scratch)
+        path, logs, directory = self.paths[release], self.setup.logs / release, tempfile.mkdtemp(dir=self.setup.scratch)
         logs.mkdir(parents=True, exist_ok=True)
         agent = next(jar for jar in path.split(":") if "byte-buddy-agent" in jar)  # for Mockito
         command = ["java", *FLAGS, "-Xms256m", f"-javaagent:{agent}", "-cp", path, f"-Djava.io.tmpdir={directory}", *self.properties]
-        return subprocess.Popen([*ISOLATED, *command, "mq.Runner", logs], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, cwd=directory)
+        return subprocess.Popen([*self.setup.prefix, *command, "mq.Runner", logs], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                                text=True, cwd=directory)
 
     def run_class(self, jvm: subprocess.Popen[str], tests: TestClass) -> bool:
         """Returns whether the JVM can run another class."""

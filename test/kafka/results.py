@@ -32,8 +32,7 @@ def matches(test: str, glob: str) -> bool:
 class Results:
     def __init__(self, expected: dict[str, str]) -> None:
         self.expected = expected
-        self.counts: collections.Counter[str] = collections.Counter()
-        self.tests: list[str] = []
+        self.tests: list[tuple[str, str]] = []  # with their outcomes
         self.lock = threading.Lock()
 
     def add(self, outcome: str, test: str, seconds: str = "0", detail: str = "") -> None:
@@ -46,18 +45,23 @@ class Results:
         elif outcome not in ("passed", "n/a"):
             outcome = "FAILED"
         with self.lock:
-            self.counts[outcome] += 1
-            self.tests.append(test)
+            self.tests.append((test, outcome))
             print(f"{outcome:8}{test} ({seconds} s) {detail}".rstrip(), flush=True)
 
     def require(self, globs: list[str]) -> None:
         for glob in globs:
-            if not any(matches(test, glob) for test in self.tests):
+            if not any(matches(test, glob) for test, _ in self.tests):
                 self.add("broken", glob, detail="no such test has run")
+
+    def print_part(self, title: str, labels: set[str]) -> None:
+        counts = collections.Counter(outcome for test, outcome in self.tests if test.rpartition(".")[0] in labels)
+        if counts:
+            print(f"{title}: {counts['passed']} of {counts.total()} passed ({counts['known']} known, {counts['n/a']} n/a)")
 
     def finish(self) -> int:
         """Prints the totals, and returns the exit code."""
-        passed, failed, known, not_applicable = (self.counts[outcome] for outcome in ("passed", "FAILED", "known", "n/a"))
-        print(f"Counted as skipped: {known} expected failures, and {not_applicable} tests that do not apply.")
+        counts = collections.Counter(outcome for _, outcome in self.tests)
+        passed, failed, known, not_applicable = (counts[outcome] for outcome in ("passed", "FAILED", "known", "n/a"))
+        print(f"skipped {known} expected failures, and {not_applicable} tests that do not apply")
         print(f"{passed} passed, {failed} failed, {known + not_applicable} skipped")
         return 1 if failed else 0

@@ -28,6 +28,14 @@ class Rules(unittest.TestCase):
         self.assertEqual(totals("n/a", "4.4/A.other"), (0, [0, 0, 1]))
         self.assertEqual(totals("passed", "4.4/A.other#1", ["A", "A.other", "A.absent"]), (1, [1, 1, 0]))
 
+    def test_a_part_counts_only_its_classes(self):
+        results = Results({})
+        with contextlib.redirect_stdout(io.StringIO()) as output:
+            for outcome, test in [("passed", "4.4/A.one#1"), ("n/a", "4.4/A.two"), ("passed", "4.4/B.one")]:
+                results.add(outcome, test)
+            results.print_part("list", {"4.4/A"})
+        self.assertIn("list: 1 of 2 passed", output.getvalue())
+
     def test_the_lists_name_known_classes(self):
         self.assertTrue(list(select([*expected_failures(HERE / "expected_failures.txt"), *lines(HERE / "short.txt")])))
 

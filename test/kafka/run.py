@@ -17,12 +17,13 @@ from results import Results, expected_failures, lines
 HERE = pathlib.Path(__file__).resolve().parent
 BUILD = HERE.parents[1] / "build"
 OTHER_HOSTS = ".*(BadIP|BadIp|Unresolvable|AdvertisedHost).*"  # these methods look up or connect to other hosts, and never run
+CLASS_LISTS = ["classes.tsv", "security_classes.tsv"]
 SKIPPED = 77
 
 
 def select(globs: list[str]) -> Iterator[jvms.TestClass]:
     unused = set(globs)
-    for release, name, *left_out in (line.split("\t") for line in lines(HERE / "classes.tsv")):
+    for source, release, name, *left_out in ([source, *line.split("\t")] for source in CLASS_LISTS for line in lines(HERE / source)):
         label = f"{release.rpartition('.')[0]}/{name.rpartition('.')[2]}"
         methods = []
         for glob in globs:
@@ -32,9 +33,9 @@ def select(globs: list[str]) -> Iterator[jvms.TestClass]:
                 methods.append(re.escape(of_method.partition("#")[0] or "*").replace(r"\*", ".*"))
                 unused.discard(glob)
         if methods:
-            yield jvms.TestClass(release, name, label, "|".join(methods), "|".join([OTHER_HOSTS, *left_out]))
+            yield jvms.TestClass(source, release, name, label, "|".join(methods), "|".join([OTHER_HOSTS, *left_out]))
     if unused:
-        sys.exit(f"no class of classes.tsv matches {', '.join(sorted(unused))}")
+        sys.exit(f"no class of {' or '.join(CLASS_LISTS)} matches {', '.join(sorted(unused))}")
 
 
 def parse_options() -> argparse.Namespace:
@@ -45,7 +46,11 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--logs", type=pathlib.Path, default=BUILD / "kafka-logs", help="folder for stack traces and the nodes' logs")
     parser.add_argument("--all-differences", action="store_true", help="let a test go on after a failed assertEquals")
     parser.add_argument("--kafka", action="store_true", help="start Kafka's brokers in place of mq; leaves out the tests of 3.9")
+    parser.add_argument("--auto-compression", action="store_true", help="give the nodes mq's default compression.type=auto")
+    parser.add_argument("--disk", type=pathlib.Path, metavar="DIR", help="keep the nodes' data below this folder (default: on a tmpfs)")
     options = parser.parse_args()
+    if options.disk and not options.disk.is_dir():
+        parser.error(f"--disk: {options.disk} is not a folder")
     if options.jobs < 1:
         parser.error("--jobs must be at least 1")
     return options
@@ -58,19 +63,26 @@ def main() -> int:
         sys.exit(f"{binary} does not exist; run ./dev build, or set MQ_BIN")
     globs = options.globs + (lines(HERE / "short.txt") if options.short else [])
     classes = [each for each in select(globs or ["*"]) if not (options.kafka and each.release.startswith("3."))]
-    results = Results({} if options.kafka else expected_failures(HERE / "expected_failures.txt"))
+    expected = expected_failures(HERE / "expected_failures.txt")
+    if options.auto_compression:
+        expected |= expected_failures(HERE / "auto_compression_failures.txt")
+    results = Results({} if options.kafka else expected)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    with tempfile.TemporaryDirectory(prefix="mq-kafka-tests-", ignore_cleanup_errors=True) as scratch:
-        if subprocess.run([*jvms.ISOLATED, "true"], cwd=scratch).returncode:
-            print("skipped: these tests need the right to create user namespaces")
+    prefix = jvms.ISOLATED + ([] if options.disk else jvms.ON_TMPFS)
+    with tempfile.TemporaryDirectory(prefix="mq-kafka-tests-", dir=options.disk and options.disk.resolve(), ignore_cleanup_errors=True) as scratch:
+        if subprocess.run([*prefix, "true"], cwd=scratch).returncode:
+            print("skipped all: these tests need the right to create user namespaces")
             return SKIPPED
         certificates = f"{scratch}/certificates"
         subprocess.run([binary, "security", "init", "127.0.0.1", "-d", certificates], check=True, capture_output=True, env={"HOME": scratch})
-        properties = {"binary": binary, "certificates": certificates, "kafka": options.kafka, "allDifferences": options.all_differences}
-        jvms.Pool(classes, properties, scratch, options.logs.resolve(), results).run(options.jobs)
+        properties = {"binary": binary, "certificates": certificates, "kafka": options.kafka, "allDifferences": options.all_differences,
+                      "compression": "auto" if options.auto_compression else "producer"}
+        jvms.Pool(classes, jvms.Setup(prefix, properties, scratch, options.logs.resolve()), results).run(options.jobs)
     if not globs:
         results.require([*results.expected, *(f"{each.label}.*" for each in classes)])
     results.require(globs)
+    for source in CLASS_LISTS:
+        results.print_part(source, {each.label for each in classes if each.source == source})
     return results.finish()
 
 

@@ -11,7 +11,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
 public class Node {
     static final Set<Node> ALL = new CopyOnWriteArraySet<>();
     /** The tests assume Kafka's defaults; mq-kafka(7) lists these differences. */
-    private static final Map<String, String> DEFAULTS = Map.of("auto.create.topics.enable", "true", "compression.type", "producer",
+    private static final Map<String, String> DEFAULTS = Map.of("auto.create.topics.enable", "true",
+        "compression.type", System.getProperty("mq.compression"),
         "default.replication.factor", "1", "min.insync.replicas", "1", "broker.session.timeout.ms", "9000", "replica.lag.time.max.ms", "30000",
         "leader.imbalance.check.interval.seconds", "300", "disk.reserve.bytes", "0", "logging.format", "text", "log.journal.bytes", "4194304");
     private static int portsGiven;

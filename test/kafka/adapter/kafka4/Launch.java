@@ -17,6 +17,7 @@ class Launch extends Node {
     private static final String JAVA_PLUGINS = ".*(policy.class.name|callback.class|callback.handler.class|login.class|manager.class.name|plugin.class"
         + "|metrics?.reporters|config.providers)";
     private static final String PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule";
+    private static final String BUILDER = "principal.builder.class";
     final SharedServer shared;
     final Map<String, Integer> ports = new LinkedHashMap<>();
     final Map<String, String> settings = new TreeMap<>();
@@ -67,7 +68,8 @@ class Launch extends Node {
         Map<String, String> given = new HashMap<>();
         for (String item : list("listener.security.protocol.map")) given.put(item.split(":")[0].toUpperCase(), item.split(":")[1]);
         List<String> listeners = new ArrayList<>(), advertised = new ArrayList<>();
-        String builder = settings.remove("principal.builder.class");
+        Map<String, String> original = Map.copyOf(settings);
+        settings.keySet().removeIf(key -> key.endsWith(BUILDER));
         protocols.clear();
         port = 0;
         for (String item : list("listeners")) {
@@ -85,6 +87,7 @@ class Launch extends Node {
                 continue;
             }
             advertised.add(name + "://localhost:" + listening);
+            String builder = original.getOrDefault("listener.name." + name.toLowerCase() + "." + BUILDER, original.get(BUILDER));
             if (builder != null && !builder.endsWith(".DefaultKafkaPrincipalBuilder")) {
                 if (!protocol.equals("PLAINTEXT")) throw Runner.notApplicable("Java plugin: principal.builder.class");
                 KafkaPrincipal principal = Utils.newInstance(builder, KafkaPrincipalBuilder.class)

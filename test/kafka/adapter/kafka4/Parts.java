@@ -1,6 +1,7 @@
 package mq;
 
 import java.io.*;
+import java.nio.file.*;
 import java.util.*;
 import java.util.concurrent.*;
 import java.util.function.Supplier;
@@ -18,7 +19,7 @@ import org.apache.kafka.server.authorizer.*;
 import org.apache.kafka.server.common.KRaftVersion;
 import org.apache.kafka.storage.internals.log.*;
 
-/** Stand-ins for the parts of a broker that tests look at. Each answer comes from a request to that mq broker. */
+/** Stand-ins for the parts of a broker that tests look at. Each answer comes from that mq broker's responses or files. */
 public class Parts {
     static ApiVersionsResponseData.FinalizedFeatureKeyCollection features(Node node) throws IOException {
         return node.<ApiVersionsResponseData>ask(new ApiVersionsRequestData().setClientSoftwareName("a").setClientSoftwareVersion("1"), 3).finalizedFeatures();
@@ -30,6 +31,15 @@ public class Parts {
         for (var entry : node.<DescribeConfigsResponseData>ask(new DescribeConfigsRequestData().setResources(List.of(resource)), 4).results().get(0).configs())
             if (entry.value() != null && (!onlyOwn || entry.configSource() == (type == Type.GROUP ? 8 : 1))) found.put(entry.name(), entry.value());
         return found;
+    }
+
+    /** A null value deletes the setting. */
+    static void alter(Node node, Type type, String name, String key, String value) throws IOException {
+        var resource = new IncrementalAlterConfigsRequestData.AlterConfigsResource().setResourceType(type.id()).setResourceName(name);
+        resource.configs().add(new IncrementalAlterConfigsRequestData.AlterableConfig().setName(key).setValue(value).setConfigOperation((byte) (value == null ? 1 : 0)));
+        var request = new IncrementalAlterConfigsRequestData();
+        request.resources().add(resource);
+        Errors.forCode(node.<IncrementalAlterConfigsResponseData>ask(request, 1).responses().get(0).errorCode()).maybeThrow();
     }
 
     public record Sockets(Servers.Broker broker) implements StandIn {
@@ -115,9 +125,13 @@ public class Parts {
         }
     }
 
-    /** ReplicaManager and LogManager. */
+    /** ReplicaManager, LogManager and LogCleaner. */
     public record Replicas(Launch node) implements StandIn {
         public Object logManager() { return this; }
+        public Object cleaner() { return this; }
+        public boolean awaitCleaned(TopicPartition partition, long offset, long waitMs) throws Exception {
+            return new Replica(node, partition, false).awaitCleaned(offset, waitMs);
+        }
         public Object metadataCache() throws Exception { return new Metadata(node).as(Metadata.TYPE); }
         public LogConfig initialDefaultConfig() throws IOException {
             Map<String, String> broker = settings(node, Type.BROKER, "" + node.id, false), defaults = new HashMap<>();
@@ -166,6 +180,23 @@ public class Parts {
         public long logStartOffset() throws IOException { return offset(-2, -2); }
         public long logEndOffset() throws IOException { return offset(-2, -1); }
         public long highWatermark() throws Throwable { return leaderIdIfLocal().isPresent() ? offset(-1, -1) : (long) other("highWatermark", null); }
+        /** No request rolls a segment, but a compacted log rolls when its compaction is overdue. */
+        public Object roll() throws Throwable {
+            if (!config().compact) return other("roll", null);
+            alter(node, Type.BROKER, "", "log.cleaner.backoff.ms", "100");
+            alter(node, Type.TOPIC, topicPartition.topic(), "max.compaction.lag.ms", "1");
+            if (!awaitCleaned(logEndOffset(), 60_000)) throw new AssertionError(topicPartition + " is not compacted");
+            alter(node, Type.TOPIC, topicPartition.topic(), "max.compaction.lag.ms", null);
+            return null;
+        }
+        boolean awaitCleaned(long offset, long waitMs) throws Exception {
+            Path checkpoint = Path.of(parentDir(), "cleaner-offset-checkpoint");
+            String key = topicPartition.topic() + " " + topicPartition.partition() + " ";
+            for (long end = System.currentTimeMillis() + waitMs; System.currentTimeMillis() < end; Thread.sleep(100))
+                for (String line : Files.exists(checkpoint) ? Files.readAllLines(checkpoint) : List.<String>of())
+                    if (line.startsWith(key) && Long.parseLong(line.substring(key.length())) >= offset) return true;
+            return false;
+        }
         public Object producerStateManager() { return this; }
         public Map<Long, ProducerStateEntry> activeProducers() throws Throwable {
             var topic = new DescribeProducersRequestData.TopicRequest().setName(topicPartition.topic()).setPartitionIndexes(List.of(topicPartition.partition()));

@@ -28,7 +28,7 @@ public class Patch {
                 "kafka.network.SocketServer", "kafka.server.KafkaApis", "kafka.server.ReplicaManager", "kafka.cluster.Partition",
                 "kafka.coordinator.transaction.TransactionCoordinator", "kafka.raft.KafkaRaftManager", "kafka.server.BrokerLifecycleManager",
                 "org.apache.kafka.image.loader.MetadataLoader", "org.apache.kafka.raft.KafkaRaftClient", STORAGE + "ProducerStateManager",
-                "kafka.log.LogManager", "kafka.log.UnifiedLog", STORAGE + "LogManager", STORAGE + "UnifiedLog",
+                "kafka.log.LogManager", "kafka.log.UnifiedLog", STORAGE + "LogManager", STORAGE + "UnifiedLog", STORAGE + "LogCleaner",
                 "kafka.server.metadata.KRaftMetadataCache", "org.apache.kafka.metadata.KRaftMetadataCache")) {
             edit(name, type -> {
                 type.addField(CtField.make("public Object standIn;", type));
@@ -60,6 +60,8 @@ public class Patch {
             empty.addMethod(CtMethod.make("public static java.util.Properties createConfig() { return new java.util.Properties(); }", empty));
             empty.writeFile(System.getProperty("out"));
         }
+        before("org.apache.kafka.server.metrics.KafkaYammerMetrics", "defaultRegistry",
+            "if (!mq.Runner.KAFKA && mq.Servers.isCalledBy(\"getGauge\")) throw mq.Runner.notApplicable(\"JMX\");");
         // One JVM runs many classes.
         before("kafka.server.QuorumTestHarness$", "verifyNoUnexpectedThreads", "if ($1 != null) return;");
         before("kafka.utils.TestUtils$", "verifyNoUnexpectedThreads", "if ($1 != null) return;");
@@ -73,7 +75,8 @@ public class Patch {
                     call.replace("{ $_ = $proceed(); if ($_.length > 1) $_ = new " + KIT + "api.Type[] {" + KIT + "api.Type.KRAFT}; }");
             }
         }));
-        // Making RSA keys for a plaintext cluster takes longer than most tests.
+        before("org.apache.kafka.test.TestSslUtils", "generateKeyPair", "if ($1.equals(\"RSA\")) return mq.RsaKeys.next();");
+        // A plaintext cluster needs no keys.
         edit(KIT + "KafkaClusterTestKit$Builder", type -> type.getDeclaredMethod("build").instrument(new ExprEditor() {
             @Override public void edit(MethodCall call) throws CannotCompileException {
                 if (call.getMethodName().equals("createSslConfig"))

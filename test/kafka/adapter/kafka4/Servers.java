@@ -33,7 +33,7 @@ public class Servers {
         return ((Shared) SharedServer.class.getField("standIn").get(shared)).node();
     }
 
-    static boolean isCalledBy(String methods) {
+    public static boolean isCalledBy(String methods) {
         return StackWalker.getInstance().walk(frames -> frames.anyMatch(frame -> frame.getMethodName().matches(methods)));
     }
 
