@@ -30,6 +30,7 @@ class IdleConnections {
   void shutDown(int how, Clock::time_point openedBefore);
 
   const bool hasAcks_;
+  const std::chrono::milliseconds idleAfter_;  // longer with SASL, where each new connection costs a login
   const std::chrono::milliseconds setupTimeout_;
   std::optional<Clock::time_point> sentAt_;
   std::mutex mutex_;
