@@ -4,6 +4,8 @@
 
 #include <exception>
 
+#include "base/check.h"
+
 namespace mq {
 
 kj::Exception caughtException() {
@@ -16,6 +18,13 @@ kj::Exception caughtException() {
   } catch (...) {
     return KJ_EXCEPTION(FAILED, "exception of an unknown type");
   }
+}
+
+kj::Promise<void> Signal::next() {
+  MQ_CHECK(!isAwaited_);
+  isAwaited_ = true;
+  isNotified_ = false;
+  return promise();
 }
 
 }  // namespace mq

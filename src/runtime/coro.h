@@ -72,22 +72,27 @@ namespace coro_detail {
 using OwnNode = decltype(kj::_::PromiseNode::from(std::declval<kj::Promise<void> >()));
 inline constexpr bool kOwnersNeverThrow = std::is_nothrow_destructible_v<OwnNode>;  // see old_gcc.h
 
-// A promise node that lives in a coroutine's frame. Its owner destroys the whole frame.
+// A promise node that lives inside another object. Dropping its promise calls destroy().
 #if defined(KJ_HAS_COROUTINE)  // KJ 1
-class FrameNode : public kj::_::PromiseNode {
+class EmbeddedNode : public kj::_::PromiseNode {
  protected:
   OwnNode own() { return OwnNode(this); }
-  void destroy() override { frame_.destroy(); }
-  std::coroutine_handle<> frame_;
 };
 #else
-class FrameNode : public kj::_::PromiseNode, private kj::Disposer {
+class EmbeddedNode : public kj::_::PromiseNode, private kj::Disposer {
  protected:
   OwnNode own() { return OwnNode(this, *this); }
-  void disposeImpl(void*) const override { frame_.destroy(); }
-  std::coroutine_handle<> frame_;
+  virtual void destroy() = 0;
+  void disposeImpl(void*) const final { const_cast<EmbeddedNode*>(this)->destroy(); }
 };
 #endif
+
+// A promise node that lives in a coroutine's frame. Its owner destroys the whole frame.
+class FrameNode : public EmbeddedNode {
+ protected:
+  void destroy() final { frame_.destroy(); }
+  std::coroutine_handle<> frame_;
+};
 
 // The state of one coroutine, placed in its frame. It is three things to KJ: the node behind the promise it returned,
 // the event that the promise it awaits arms, and the disposer that frees the frame.
@@ -233,6 +238,75 @@ class Coroutine final : public CoroutineBase, public Returns<T> {
 inline void Returns<void>::return_void() { static_cast<Coroutine<void>*>(this)->fulfill(kj::_::Void()); }
 
 }  // namespace coro_detail
+
+// Wakes one waiter, any number of times, without an allocation. It must outlive the promise of next().
+class Signal final : private coro_detail::EmbeddedNode {
+ public:
+  Signal() = default;
+  KJ_DISALLOW_COPY(Signal);
+
+  // Resolves at the next notify(). One such promise at a time.
+  kj::Promise<void> next();
+  void notify() { wake(&kj::_::Event::armDepthFirst); }
+  void notifyLast() { wake(&kj::_::Event::armLast); }  // at the end of the turn, as kj::evalLast()
+
+ private:
+  void wake(void (kj::_::Event::*arm)()) {
+    if (!std::exchange(isNotified_, true) && waiter_ != nullptr) (waiter_->*arm)();
+  }
+  kj::Promise<void> promise() { return to<kj::Promise<void> >(own()); }
+  void onReady(kj::_::Event* event) noexcept override {
+    waiter_ = event;
+    if (isNotified_ && event != nullptr) event->armBreadthFirst();
+  }
+  void get(kj::_::ExceptionOrValue& output) noexcept override { output.as<kj::_::Void>() = kj::_::Void(); }
+  void tracePromise(kj::_::TraceBuilder&, bool) override {}
+  void destroy() override {
+    waiter_ = nullptr;
+    isAwaited_ = false;
+  }
+
+  kj::_::Event* waiter_ = nullptr;
+  bool isAwaited_ = false, isNotified_ = false;
+};
+
+// The base of an object that awaits a promise itself, in place of then() and eagerlyEvaluate(), which allocate.
+template <class T>
+class Awaiting : private LoopEvent {
+ protected:
+  ~Awaiting() noexcept(false) {}
+
+  void await(kj::Promise<T> promise) {  // cancels the previous one
+    cancel();
+    node_ = kj::_::PromiseNode::from(kj::mv(promise));
+    node_->setSelfPointer(&node_);
+    node_->onReady(this);
+  }
+  // The derived destructor calls it if the promise uses its members.
+  void cancel() {
+    node_ = nullptr;
+    disarm();
+  }
+  // Neither may destroy this object. An exception of resolved() goes to rejected().
+  virtual void resolved(PromisedValue<T>&& value) = 0;
+  virtual void rejected(kj::Exception&& exception) = 0;
+
+ private:
+  Fired fire() final {
+    kj::_::ExceptionOr<PromisedValue<T> > result;
+    node_->get(result);
+    try {
+      node_ = nullptr;
+      KJ_IF_MAYBE (exception, result.exception) kj::throwFatalException(kj::mv(*exception));
+      KJ_IF_MAYBE (value, result.value) resolved(kj::mv(*value));
+    } catch (...) {
+      rejected(caughtException());
+    }
+    return nullptr;
+  }
+
+  coro_detail::OwnNode node_;
+};
 
 }  // namespace mq
 
