@@ -81,6 +81,7 @@ void BatchBuilder::appendFields(int32_t offsetDelta, int8_t attributes, const Ne
                 sizeOfNullable(record.key) + sizeOfNullable(record.value) + sizeOfVarint(headerCount) + headersSize;
   MQ_CHECK(size <= INT32_MAX, size);
 
+  if (records_.empty()) records_.reserve(size + kVarintBytesMax);
   ByteWriter writer(records_);
   writer.varint(static_cast<int32_t>(size));
   writer.int8(attributes);

@@ -13,14 +13,15 @@ using record::Layout;
 
 Bytes FileWindow::at(uint64_t position, size_t count, size_t ahead) {
   MQ_CHECK(count <= capacity_, count, capacity_);
+  const auto memory = [this] { return buffer_.empty() ? MutableBytes(small_) : MutableBytes(buffer_); };
   if (position < start_ || position + count > start_ + filled_) {
     size_t wanted = std::min(std::max(count, ahead), capacity_);
-    if (buffer_.size() < wanted) buffer_.resize(wanted);
+    if (memory().size() < wanted) buffer_.resize(wanted);
     start_ = position;
-    filled_ = file_.read(position, MutableBytes(buffer_.data(), wanted));
+    filled_ = file_.read(position, memory().first(wanted));
   }
   size_t at = position - start_;
-  return Bytes(buffer_).subspan(at, std::min(count, filled_ - at));
+  return memory().subspan(at, std::min(count, filled_ - at));
 }
 
 std::optional<BatchView> HeaderWalk::current() {

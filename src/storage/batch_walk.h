@@ -4,6 +4,7 @@
 // A header walk trusts batch lengths, as it must: whoever needs certainty has the checksums taken (scanSegment).
 // Any thread.
 #pragma once
+#include <array>
 #include <cstdint>
 #include <optional>
 
@@ -28,6 +29,7 @@ class FileWindow {
   size_t capacity_;
   uint64_t start_ = 0;
   size_t filled_ = 0;
+  std::array<uint8_t, 512> small_;  // holds the bytes while buffer_ is empty
   Buffer buffer_;
 };
 

@@ -57,7 +57,20 @@ EpochBoundary Log::epochEnd(LeaderEpoch epoch) const {
   return parts_->appender.epochs().endOffsetFor(epoch, end()).value_or(EpochBoundary{kNoLeaderEpoch, Offset(-1)});
 }
 
-kj::Promise<Result<Appended>> Log::append(AppendRequest request) { return parts_->appender.append(request); }
+kj::Promise<Result<Appended>> Log::append(AppendRequest request) {
+  struct Promised final : AppendEntry {
+    ~Promised() noexcept override {}
+    void appended(std::shared_ptr<AppendEntry>, Result<Appended> result) override {
+      outcome.fulfiller->fulfill(std::move(result));
+    }
+    kj::PromiseFulfillerPair<Result<Appended>> outcome = kj::newPromiseAndFulfiller<Result<Appended>>();
+  };
+  const auto entry = std::make_shared<Promised>();
+  entry->request = request;
+  submit(entry);
+  return kj::mv(entry->outcome.promise);
+}
+void Log::submit(std::shared_ptr<AppendEntry> entry) { parts_->appender.submit(std::move(entry)); }
 void Log::withdrawPending(const Failure& why) { parts_->appender.withdrawPending(why); }
 kj::Promise<void> Log::whenDurable(Offset end) { return parts_->durability.whenDurable(end); }
 Result<void> Log::roll() { return parts_->appender.roll(); }

@@ -4,7 +4,7 @@
 //
 // Three moments of an append:
 //   accepted  append() was called: calls take effect in this order;
-//   written   the promise of append() resolves: the batch can be read here. It is in the page cache, or
+//   written   append() has its result: the batch can be read here. It is in the page cache, or
 //             in the tail of its segment (log_tail.h);
 //   durable   durableEnd() has passed it, whenDurable() resolves: under durability=fsync it survives power loss, under
 //             page-cache this is the same as written (flush.messages and flush.ms can only strengthen it).
@@ -84,6 +84,28 @@ struct Appended {
   bool duplicate = false;
 };
 
+// An append on its way from accepted to written. Its caller makes it, often as a part of a larger object, and the log
+// shares it until appended(). So the log allocates nothing for a batch.
+class AppendEntry {
+ public:
+  virtual ~AppendEntry() = default;
+
+  AppendRequest request;
+
+ private:
+  friend class LogAppender;
+
+  // Called once, possibly inside any call of the log or its destructor. It must neither throw nor change the log.
+  virtual void appended(std::shared_ptr<AppendEntry> self, Result<Appended> result) = 0;
+
+  bool checked = false;
+  std::optional<Failure> refused;
+  MutableBytes stored;  // what is written: the request's bytes, or `rewritten`
+  Buffer rewritten;
+  Offset copiedEnd{0};        // behind the last batch of a replica's request
+  WallMs now = kNoTimestamp;  // by this broker's clock
+};
+
 // Whole batches in one file. The handle pins the file, so the bytes stay readable whatever happens to the log.
 struct LogSlice {
   FileRef file;  // null: no bytes
@@ -136,6 +158,8 @@ class LogObserver {
   virtual void foundDamage(OffsetRange batch) = 0;          // by scrubbing: the batch is not served any more
   virtual void compacted() {}                               // compactedEnd() moved
   virtual void sealed(Offset /*end*/) {}                    // the log has rolled at this offset
+  // The waits of whenDurable() for an end above `from` have failed. This one may come inside a call into the log.
+  virtual void notDurable(Offset /*from*/, const kj::Exception& /*reason*/) {}
 };
 
 // What a truncation does with the records that it removes.
@@ -235,6 +259,7 @@ class Log final {
   // OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH, INVALID_TXN_STATE, TRANSACTION_COORDINATOR_FENCED,
   // KAFKA_STORAGE_ERROR; NOT_ENOUGH_REPLICAS, as any retriable one, for a batch that may have overtaken another.
   kj::Promise<Result<Appended>> append(AppendRequest request);
+  void submit(std::shared_ptr<AppendEntry> entry);  // the same without a promise; it never throws
   // The replica has got another role: what was accepted and has no offsets yet is refused with this; what has them is
   // written now.
   void withdrawPending(const Failure& why);

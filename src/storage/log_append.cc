@@ -15,6 +15,7 @@ namespace {
 
 // On the loop at most so many bytes are decompressed or compressed.
 constexpr size_t kInlineBytesMax = 64_KiB;
+constexpr size_t kKeptWritesMax = 8;  // a log keeps the memory of a queue of this length
 
 record::TimestampType timestampType(const config::TopicSettings& settings) {
   return settings.timestampType == config::TimestampType::logAppendTime ? record::TimestampType::logAppendTime
@@ -71,7 +72,6 @@ struct Checked {
   std::optional<Failure> refused;
   MutableBytes stored;
   Buffer rewritten;
-  record::BatchFacts facts;
 };
 
 Checked checkBatch(const AppendRequest& request, const CheckRules& rules, record::Workspace& workspace) {
@@ -86,8 +86,6 @@ Checked checkBatch(const AppendRequest& request, const CheckRules& rules, record
     checked.refused = stored.failure();
     return checked;
   }
-  checked.facts = *facts;
-  checked.facts.plainRecords = {};
   checked.stored = *stored;
   return checked;
 }
@@ -138,22 +136,27 @@ void LogAppender::expireProducers(int64_t expirationMs) {
 
 void LogAppender::countProducers() { producerMemory_.recount(producers_, log_.home->wall.now()); }
 
-kj::Promise<Result<Appended>> LogAppender::append(AppendRequest request) {
-  if (auto failure = log_.unusable()) return Result<Appended>(std::move(*failure));
-  auto paf = kj::newPromiseAndFulfiller<Result<Appended>>();
-  auto pending = std::make_unique<Pending>();
-  pending->request = request;
-  isCold_ = request.isCold;
-  pending->answer = kj::mv(paf.fulfiller);
-  pending->now = log_.home->shard.wallNow();
-  Pending& accepted = *pending;
-  pending_.push_back(std::move(pending));
-  check(accepted);
-  pump();
-  return kj::mv(paf.promise);
+void LogAppender::Pending::end(Result<Appended> result) {
+  AppendEntry& entry = *entry_;
+  entry.rewritten = Buffer();
+  entry.appended(std::move(entry_), std::move(result));
 }
 
-void LogAppender::check(Pending& pending) {
+void LogAppender::submit(std::shared_ptr<AppendEntry> entry) {
+  Pending pending(std::move(entry));
+  if (auto failure = log_.unusable()) return pending.end(std::move(*failure));
+  isCold_ = pending->request.isCold;
+  pending->now = log_.home->shard.wallNow();
+  try {
+    check(*pending);
+    pending_.push_back(std::move(pending));
+    pump();
+  } catch (...) {
+    log_.tasks.add(caughtException());
+  }
+}
+
+void LogAppender::check(AppendEntry& pending) {
   if (pending.request.origin == Origin::replica) return checkCopied(pending);
   CheckRules rules = rulesOf(log_.settings(), pending.request.origin, pending.now);
   rules.store.source = std::hash<TopicId>{}(log_.topic);
@@ -170,7 +173,6 @@ void LogAppender::check(Pending& pending) {
       pending.refused = std::move(checked.refused);
       pending.rewritten = std::move(checked.rewritten);
       pending.stored = checked.stored;
-      pending.facts = checked.facts;
       pending.checked = true;
       return;
     }
@@ -196,13 +198,14 @@ void LogAppender::check(Pending& pending) {
       [this, &pending, job, began, lock = std::make_unique<LogLock>(log_.locks.begin(LogOp::validate))] {
         log_.home->cpu.addJob(log_.home->shard.now() - began);
         log_.home->giveBack(std::move(job->workspace));
-        if (job->failure) {
+        if (pending.refused) {
+          // withdrawn meanwhile
+        } else if (job->failure) {
           pending.refused = Failure(Error::unknownServerError, describe(*job->failure));
         } else {
           pending.refused = std::move(job->checked.refused);
           pending.rewritten = std::move(job->checked.rewritten);
           pending.stored = job->checked.stored;
-          pending.facts = job->checked.facts;
         }
         pending.checked = true;
         pump();
@@ -210,38 +213,36 @@ void LogAppender::check(Pending& pending) {
 }
 
 // From the leader, who validated: whole batches, good checksums, offsets that go on from ours.
-void LogAppender::checkCopied(Pending& pending) {
+void LogAppender::checkCopied(AppendEntry& pending) {
   pending.checked = true;
   MutableBytes left = pending.request.bytes;
-  while (true) {
+  size_t count = 0;
+  for (;; ++count) {
     record::NextBatch next = record::nextBatch(left);
     if (next.kind == record::NextBatch::Kind::end) break;
     if (next.kind != record::NextBatch::Kind::whole || !record::BatchView(next.batch).crcOk()) {
-      pending.refused = failure(Error::corruptMessage, "batch {} of {} from the leader is damaged at byte {}",
-                                pending.batches.size(), log_.name, left.data() - pending.request.bytes.data());
+      pending.refused = failure(Error::corruptMessage, "batch {} of {} from the leader is damaged at byte {}", count,
+                                log_.name, left.data() - pending.request.bytes.data());
       return;
     }
     // The base offset lies outside the checksum, and a good checksum says nothing about the sender.
     const record::BatchView batch(next.batch);
     if (batch.lastOffsetDelta() < 0 || batch.recordCount() < 0 || batch.baseOffset().value() < 0 ||
         batch.baseOffset().value() > INT64_MAX - 2 * int64_t{INT32_MAX}) {
-      pending.refused = failure(Error::corruptMessage, "batch {} of {} from the leader has invalid offsets",
-                                pending.batches.size(), log_.name);
+      pending.refused =
+          failure(Error::corruptMessage, "batch {} of {} from the leader has invalid offsets", count, log_.name);
       return;
     }
-    pending.batches.push_back(left.first(next.sizeBytes));
+    pending.copiedEnd = batch.nextOffset();
     left = left.subspan(next.sizeBytes);
   }
-  if (pending.batches.empty()) {
-    pending.refused = Failure(Error::corruptMessage, "the leader sent no complete batch");
-  } else {
-    pending.copiedEnd = record::BatchView(pending.batches.back()).nextOffset();
-  }
+  pending.stored = pending.request.bytes.first(pending.request.bytes.size() - left.size());
+  if (count == 0) pending.refused = Failure(Error::corruptMessage, "the leader sent no complete batch");
 }
 
-bool LogAppender::mayQueue(const Pending& pending) {
+bool LogAppender::mayQueue(const AppendEntry& pending) {
   if (!pending.checked || (!log_.offline() && log_.mustWait(LogOp::append))) return false;
-  if (pending.withdrawn || pending.refused || log_.unusable()) return true;  // it is refused
+  if (pending.refused || log_.unusable()) return true;  // it is refused
   if (!log_.isPlaced) {
     log_.placeIfNeeded();
     log_.retryLater(LogOp::append);
@@ -263,14 +264,14 @@ void LogAppender::pump() {
   }
 }
 
-void LogAppender::refuse(std::unique_ptr<Pending> pending, Failure failure) {
+void LogAppender::refuse(Pending pending, Failure failure) {
   log_.metrics.refusedBatches.add();
-  pending->answer->fulfill(Result<Appended>(std::move(failure)));
+  pending.end(std::move(failure));
 }
 
 void LogAppender::withdrawPending(const Failure& why) {
   flush();
-  for (auto& pending : pending_) pending->withdrawn = why;  // a job may still be looking at them
+  for (auto& pending : pending_) pending->refused = why;  // a job may still be looking at them
   if (!pending_.empty()) log_.tasks.add(kj::evalLater([this] { pump(); }));
 }
 
@@ -280,15 +281,11 @@ void LogAppender::withdrawCopies() {
   if (log_.locks.refuses(LogOp::truncate)) return;  // those that wait now are meant for the log after it
   for (auto& pending : pending_) {
     if (pending->request.origin == Origin::replica)
-      pending->withdrawn = failure(Error::kafkaStorageError, "{} is being truncated", log_.name);
+      pending->refused = failure(Error::kafkaStorageError, "{} is being truncated", log_.name);
   }
 }
 
-void LogAppender::sequence(std::unique_ptr<Pending> pending) {
-  if (pending->withdrawn) {
-    Failure why = std::move(*pending->withdrawn);
-    return refuse(std::move(pending), std::move(why));
-  }
+void LogAppender::sequence(Pending pending) {
   if (pending->refused) {
     Failure why = std::move(*pending->refused);
     return refuse(std::move(pending), std::move(why));
@@ -308,9 +305,10 @@ void LogAppender::sequence(std::unique_ptr<Pending> pending) {
     if (auto queued = queueBatch(pending, batch, true); !queued) refuse(std::move(pending), queued.failure());
     return;
   }
-  std::vector<MutableBytes> batches = std::move(pending->batches);
-  for (size_t i = 0; i < batches.size(); ++i) {
-    if (auto queued = queueBatch(pending, batches[i], i + 1 == batches.size()); !queued) {
+  for (MutableBytes left = pending->stored; !left.empty();) {
+    const MutableBytes batch = left.first(record::BatchView(left).sizeBytes());
+    left = left.subspan(batch.size());
+    if (auto queued = queueBatch(pending, batch, left.empty()); !queued) {
       flush();  // what is queued of this request lies in the caller's memory
       return refuse(std::move(pending), queued.failure());
     }
@@ -318,7 +316,7 @@ void LogAppender::sequence(std::unique_ptr<Pending> pending) {
 }
 
 // Takes `pending` when the batch is its last one and is queued.
-Result<void> LogAppender::queueBatch(std::unique_ptr<Pending>& pending, MutableBytes bytes, bool last) {
+Result<void> LogAppender::queueBatch(Pending& pending, MutableBytes bytes, bool last) {
   const Origin origin = pending->request.origin;
   record::BatchView batch(bytes);
   // A follower takes what its leader took, when segments may have been larger.
@@ -652,9 +650,11 @@ void LogAppender::flush() {
   HeldSegment* active = log_.segments.empty() ? nullptr : &log_.segments.active();
   const uint64_t size = active == nullptr ? 0 : active->segment->size();
   int64_t records = 0;
-  std::vector<Bytes> pieces;
+  std::vector<Bytes> pieces = std::move(log_.home->sparePieces);
+  std::vector<BatchMark> marks = std::move(log_.home->spareMarks);
+  pieces.clear();
+  marks.clear();
   try {
-    std::vector<BatchMark> marks;
     for (Queued& queued : writes) {
       if (queued.bytes.empty()) continue;
       pieces.push_back(queued.bytes);
@@ -691,8 +691,12 @@ void LogAppender::flush() {
                            .records = records});
   }
   for (Queued& queued : writes) {
-    if (queued.pending) queued.pending->answer->fulfill(Result<Appended>(queued.answer));
+    if (queued.pending) queued.pending.end(queued.answer);
   }
+  log_.home->sparePieces = std::move(pieces);
+  log_.home->spareMarks = std::move(marks);
+  writes.clear();
+  if (writes_.empty() && writes.capacity() <= kKeptWritesMax) writes_ = std::move(writes);
 }
 
 // The write failed: newest first, everything becomes as it was at `end`, where the active segment had `size` bytes.

@@ -27,7 +27,7 @@ class LogAppender {
   LeaderEpochs& epochs() { return epochs_; }
 
   // As in Log.
-  kj::Promise<Result<Appended>> append(AppendRequest request);
+  void submit(std::shared_ptr<AppendEntry> entry);
   void withdrawPending(const Failure& why);
   void withdrawCopies();  // before a truncation: a leader's batches that wait would not continue the log after it
   uint64_t guardTransaction(ProducerId producer, int16_t epoch);
@@ -54,19 +54,24 @@ class LogAppender {
   void restartAt(Offset offset, ProducerState producers, LeaderEpochs epochs);
 
  private:
-  // An append on its way from accepted to written.
-  struct Pending {
-    AppendRequest request;
-    kj::Own<kj::PromiseFulfiller<Result<Appended>>> answer;
-    bool checked = false;
-    std::optional<Failure> refused;
-    std::optional<Failure> withdrawn;
-    MutableBytes stored;  // what is written: the request's bytes, or `rewritten`
-    Buffer rewritten;
-    record::BatchFacts facts;
-    std::vector<MutableBytes> batches;  // of a replica's request
-    Offset copiedEnd{0};                // behind the last of them
-    WallMs now = kNoTimestamp;          // by this broker's clock
+  // Holds an entry until it has its result. One that is dropped, as by an exception, fails.
+  class Pending {
+   public:
+    Pending() = default;
+    explicit Pending(std::shared_ptr<AppendEntry> entry) : entry_(std::move(entry)) {}
+    Pending(Pending&&) = default;
+    Pending& operator=(Pending&&) = default;
+    ~Pending() {
+      if (entry_) end(Failure(Error::kafkaStorageError, "the log has dropped the append"));
+    }
+
+    explicit operator bool() const { return entry_ != nullptr; }
+    AppendEntry* operator->() const { return entry_.get(); }
+    AppendEntry& operator*() const { return *entry_; }
+    void end(Result<Appended> result);
+
+   private:
+    std::shared_ptr<AppendEntry> entry_;
   };
   struct Queued {
     Bytes bytes;  // none: a duplicate of something queued
@@ -75,7 +80,7 @@ class LogAppender {
     WallMs appended = kNoTimestamp;
     std::optional<ProducerState::Undo> undo;
     std::optional<AbortedTransaction> aborted;
-    std::unique_ptr<Pending> pending;  // the append this was the last batch of
+    Pending pending;  // the append this was the last batch of
     Appended answer;
   };
   struct Guard {
@@ -83,17 +88,17 @@ class LogAppender {
     uint32_t holders;
   };
 
-  bool mayQueue(const Pending& pending);
-  void check(Pending& pending);
-  void checkCopied(Pending& pending);
-  void sequence(std::unique_ptr<Pending> pending);
-  Result<void> queueBatch(std::unique_ptr<Pending>& pending, MutableBytes batch, bool last);
+  bool mayQueue(const AppendEntry& pending);
+  void check(AppendEntry& pending);
+  void checkCopied(AppendEntry& pending);
+  void sequence(Pending pending);
+  Result<void> queueBatch(Pending& pending, MutableBytes batch, bool last);
   bool mayHaveOvertaken(const ProducerBatch& batch, Error verdict, const AppendRequest& request);
   std::optional<Failure> makeRoom(uint64_t bytes, OffsetRange batch, WallMs now, bool isBacklog);
   std::optional<Failure> noteGaps(Offset below);
   bool mustRoll(const HeldSegment& active, uint64_t bytes, Offset last, WallMs now, bool isBacklog);
   void sealActive();
-  void refuse(std::unique_ptr<Pending> pending, Failure failure);
+  void refuse(Pending pending, Failure failure);
   void takeBack(std::vector<Queued>& writes, Offset end, uint64_t size, const kj::Exception& reason);
 
   LogParts& log_;
@@ -107,7 +112,7 @@ class LogAppender {
   SequenceGaps sequenceGaps_;
   std::map<ProducerId, Guard> guards_;
   uint64_t lastGuard_ = 0;
-  std::deque<std::unique_ptr<Pending>> pending_;
+  std::deque<Pending> pending_;
   std::vector<Queued> writes_;
   uint64_t queuedBytes_ = 0;
   bool endsTurn_ = false;  // endTurn() will be called

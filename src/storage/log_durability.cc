@@ -225,6 +225,7 @@ void LogDurability::dropWaiters(Offset from, const kj::Exception& reason) {
   for (auto at = waiters_.upper_bound(from); at != waiters_.end(); at = waiters_.erase(at)) {
     at->second->reject(kj::cp(reason));
   }
+  if (log_.observer != nullptr) log_.observer->notDurable(from, reason);
 }
 
 void LogDurability::armFlushTimer() {

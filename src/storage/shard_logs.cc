@@ -61,6 +61,7 @@ void ShardLogs::dropLogs() {
   scrubber_ = nullptr;
   compactor_ = nullptr;  // it may be using a log that a removal among the tasks owns
   tasks_.cancelAll();
+  turnEnd_.cancel();
   logs.clear();
   displaced_.clear();
 }
@@ -256,6 +257,7 @@ Co<void> ShardLogs::closeNow() {
   while (removals_ > 0 && isSynced && shard.now() < deadline)
     co_await endedJobs.wait().exclusiveJoin(shard.after(deadline - shard.now()));
   tasks_.cancelAll();
+  turnEnd_.cancel();
   for (auto& [name, log] : logs) touch(log->parts());
   auto moved = takeMovedOffsets();
   if (!offline && !moved.empty()) {
@@ -527,13 +529,13 @@ void ShardLogs::goOffline(const std::string& reason) {
 
 void ShardLogs::flushAtEndOfTurn(LogParts& log) {
   toFlush_.push_back(&log);
-  if (std::exchange(turnEnds_, true)) return;
-  tasks_.add(kj::evalLast([this] { endTurn(); }));
+  turnEnd_.request();
 }
 
 void ShardLogs::endTurn() {
-  turnEnds_ = false;
-  for (LogParts* log : std::exchange(toFlush_, {})) log->appender.endTurn();
+  flushing_.clear();
+  flushing_.swap(toFlush_);
+  for (LogParts* log : flushing_) log->appender.endTurn();
 }
 
 void ShardLogs::forget(LogParts& log) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "record/compression.h"
+#include "runtime/later.h"
 #include "runtime/shard.h"
 #include "runtime/tasks.h"
 #include "storage/age_clock.h"
@@ -112,6 +113,8 @@ class ShardLogs {
 
   void suspect(const TopicPartition& name, Offset offset);
   void flushAtEndOfTurn(LogParts& log);
+  std::vector<Bytes> sparePieces;  // each flush borrows the memory of these two
+  std::vector<BatchMark> spareMarks;
   void forget(LogParts& log);
 
   // A workspace for a job on a pool; give it back for the next.
@@ -172,10 +175,10 @@ class ShardLogs {
   Instant nextShortageWarning_;
   Instant nextShortageRelief_;
   std::vector<std::unique_ptr<Log>> displaced_;
-  std::vector<LogParts*> toFlush_;
+  std::vector<LogParts*> toFlush_, flushing_;
   std::vector<std::unique_ptr<record::Workspace>> idle_;
   size_t removals_ = 0;  // under way
-  bool turnEnds_ = false;
+  AtEndOfTurn turnEnd_{shard, [this] { endTurn(); }};
   uint64_t bytesSinceMarks_ = 0;
   bool marksSoon_ = false;
   uint32_t dirtyPercent_ = 0;

@@ -18,6 +18,7 @@ ShardJournal::ShardJournal(ShardLogs& logs, std::shared_ptr<Journal> journal, st
           if (const auto alive = self.lock()) (*alive)->resume();
         });
       }),
+      turnEnd_(logs.shard, [this] { endTurn(); }),
       tasks_(logs.shard.log(), "journal-failed") {}
 
 std::optional<uint64_t> ShardJournal::add(LogJournal& log, const JournalEntry& entry) {
@@ -28,19 +29,15 @@ std::optional<uint64_t> ShardJournal::add(LogJournal& log, const JournalEntry& e
   added_ = frame.value_or(added_);
   if (frame && isAppend) unsynced_.try_emplace(log.key(), &log);
   if (frame || !isAppend) waiting_.try_emplace(log.key(), &log);
-  writeSoon();
+  turnEnd_.request();
   return frame;
 }
 
 // At the end of the turn, so that its appends share a frame. The job is queued even while another frame is in flight:
 // the journal's thread then goes on without waiting for this shard.
-void ShardJournal::writeSoon() {
-  if (std::exchange(writesSoon_, true)) return;
-  tasks_.add(kj::evalLast([this] {
-    writesSoon_ = false;
-    if (requested_ != added_ && !isHeldBack_) return write();
-    if (journal_->takeAlarm()) alarm_();
-  }));
+void ShardJournal::endTurn() {
+  if (requested_ != added_ && !isHeldBack_) return write();
+  if (journal_->takeAlarm()) alarm_();
 }
 
 void ShardJournal::write() {
@@ -75,7 +72,7 @@ void ShardJournal::resume() {
   isHeldBack_ = false;
   advance();
   requested_ = std::min(added_, progress_.written);
-  if (requested_ != added_ && !logs_.offline) writeSoon();
+  if (requested_ != added_ && !logs_.offline) turnEnd_.request();
 }
 
 void ShardJournal::advance() {

@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "runtime/coro.h"
+#include "runtime/later.h"
 #include "runtime/tasks.h"
 #include "storage/journal/journal.h"
 #include "storage/waiters.h"
@@ -39,7 +40,7 @@ class ShardJournal {
   void noteLogChanged() { logChanges_.notify(); }  // one has been synced, or has gone offline
 
  private:
-  void writeSoon();
+  void endTurn();
   void write();
   void resume();
 
@@ -47,9 +48,8 @@ class ShardJournal {
   const std::shared_ptr<Journal> journal_;
   const std::function<void()> alarm_;
   Journal::Progress progress_;
-  uint64_t added_ = 0;      // the last frame with an entry of this shard
-  uint64_t requested_ = 0;  // the last frame for which write() was called
-  bool writesSoon_ = false;
+  uint64_t added_ = 0;       // the last frame with an entry of this shard
+  uint64_t requested_ = 0;   // the last frame for which write() was called
   bool isHeldBack_ = false;  // a shard's write is in flight, and resume() is called at its end
   uint64_t keys_ = 0;
   std::map<uint64_t, LogJournal*> waiting_;   // for a frame, by key
@@ -58,6 +58,7 @@ class ShardJournal {
   Waiters logChanges_;
   const std::shared_ptr<ShardJournal*> self_;  // tells posted tasks whether this object still exists
   const Journal::Waiter resumeLater_;
+  AtEndOfTurn turnEnd_;
   Tasks tasks_;
 };
 
