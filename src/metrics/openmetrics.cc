@@ -221,6 +221,7 @@ std::string openMetricsText(const Snapshot& snapshot, const TextOptions& options
   printer.print(std::get<Values<PartitionMetrics>>(snapshot.values));
   printer.print(std::get<Values<ShareMetrics>>(snapshot.values));
   printer.print(resources);
+  printer.print(std::get<Values<WaitMetrics>>(snapshot.values));
   printer.print(std::get<Values<LinkMetrics>>(snapshot.values));
   printer.print(snapshot.groups);
   printer.print(snapshot.clients, snapshot.omittedClientSeries);

@@ -14,16 +14,8 @@ void mergeValues(Values<Set>& into, const Values<Set>& from) {
 }  // namespace
 
 void Snapshot::merge(const Snapshot& other) {
-  mergeValues(std::get<Values<ShardMetrics>>(values), std::get<Values<ShardMetrics>>(other.values));
-  mergeValues(std::get<Values<ApiMetrics>>(values), std::get<Values<ApiMetrics>>(other.values));
-  mergeValues(std::get<Values<PartitionMetrics>>(values), std::get<Values<PartitionMetrics>>(other.values));
-  mergeValues(std::get<Values<DirectoryMetrics>>(values), std::get<Values<DirectoryMetrics>>(other.values));
-  mergeValues(std::get<Values<PluginMetrics>>(values), std::get<Values<PluginMetrics>>(other.values));
-  mergeValues(std::get<Values<ListenerMetrics>>(values), std::get<Values<ListenerMetrics>>(other.values));
-  mergeValues(std::get<Values<ShareMetrics>>(values), std::get<Values<ShareMetrics>>(other.values));
-  mergeValues(std::get<Values<LinkMetrics>>(values), std::get<Values<LinkMetrics>>(other.values));
-  mergeValues(std::get<Values<TlsMetrics>>(values), std::get<Values<TlsMetrics>>(other.values));
-  mergeValues(std::get<Values<ProcessMetrics>>(values), std::get<Values<ProcessMetrics>>(other.values));
+  std::apply([&]<class... Set>(Values<Set>&... own) { (mergeValues(own, std::get<Values<Set>>(other.values)), ...); },
+             values);
 }
 
 Registration Registry::add(PartitionMetrics& set, Labels labels, std::function<void()> refresh) {
@@ -77,6 +69,7 @@ Snapshot Registry::snapshot(Detail detail, Cursor& cursor, size_t partitionsMax)
   Snapshot part;
   if (cursor.next == 0) {
     collect<ApiMetrics>(part);
+    collect<WaitMetrics>(part);
     collect<DirectoryMetrics>(part);
     collect<PluginMetrics>(part);
     collect<ListenerMetrics>(part);
@@ -110,6 +103,12 @@ const ApiMetrics* Registry::api(std::string_view name) const {
   for (const auto& [key, slot] : std::get<Slots<ApiMetrics>>(slots_))
     if (slot.labels.value == name) return slot.set;
   return nullptr;
+}
+
+Values<WaitMetrics> Registry::waits() const {
+  Snapshot part;
+  collect<WaitMetrics>(part);
+  return std::get<Values<WaitMetrics>>(std::move(part.values));
 }
 
 }  // namespace mq::metrics

@@ -3,6 +3,7 @@
 //
 //   ShardMetrics       one per shard: Registry::shard
 //   ApiMetrics         one per request type and shard; label api
+//   WaitMetrics        one per reason why a request waits, and shard; label reason
 //   PartitionMetrics   one per replica; label topic, and partition on demand
 //   GroupMetrics       one per group and topic, from a sample and not registered; label partition on demand
 //   LinkMetrics        one per copied topic and shard, measured at a scrape; label topic, and partition on demand
@@ -91,6 +92,18 @@ struct ApiMetrics {
   template <class Fn>
   static void rows(Fn&& fn) {
 #define MQ_API_METRIC(kind, field, name, unit, help) fn(Family{name, unit, help}, &ApiMetrics::field);
+#include "metrics/catalog.def"
+  }
+};
+
+struct WaitMetrics {
+  static constexpr std::string_view kLabel = "reason";
+#define MQ_WAIT_METRIC(kind, field, name, unit, help) kind field;
+#include "metrics/catalog.def"
+
+  template <class Fn>
+  static void rows(Fn&& fn) {
+#define MQ_WAIT_METRIC(kind, field, name, unit, help) fn(Family{name, unit, help}, &WaitMetrics::field);
 #include "metrics/catalog.def"
   }
 };

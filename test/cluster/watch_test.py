@@ -151,6 +151,7 @@ QUIET = {
     "mq_recovery_cut_bytes": "a torn tail: durability_test",
     "mq_request_errors": "below",
     "mq_request_memory_bytes": "between two requests it is 0",
+    "mq_request_wait_seconds": "each reason: sim/requests/waits_test",
     "mq_request_memory_pauses": "memory spent: kafka/connection_test",
     "mq_retention_disk_trimmed_bytes": "storage/log_directory_test",
     "mq_dropped_log_lines": "a log that cannot be written: uptime_test",

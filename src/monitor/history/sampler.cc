@@ -25,10 +25,12 @@ struct ShardSample {
   std::vector<uint64_t> appendedTotals = {};  // of their logs, as stored
   metrics::Histogram produce = {}, fetch = {};
   uint64_t memoryPauses = 0;
+  metrics::Values<metrics::WaitMetrics> waits = {};
 };
 
 ShardSample sampleShard(replica::Partitions& partitions, const metrics::Registry& registry) {
   ShardSample sample{.active = partitions.takeActivity(), .memoryPauses = registry.shard.requestMemoryPauses.value};
+  sample.waits = registry.waits();
   for (const replica::Partitions::Active& active : sample.active) {
     storage::Log* log = partitions.find(active.id)->tieredLog();
     sample.appendedTotals.push_back(log != nullptr ? log->metrics().appendedBytes.value : 0);
@@ -98,6 +100,7 @@ Co<void> Sampler::collect() {
     totals.produce += part.produce;
     totals.fetch += part.fetch;
     totals.memoryPauses += part.memoryPauses;
+    for (const auto& [reason, wait] : part.waits) totals.waits[reason.value] += Duration(wait.time.value);
     for (size_t i = 0; i < part.active.size(); ++i) {
       count(part.active[i].id, part.active[i].activity, part.appendedTotals[i]);
       if (pace.isDue()) co_await pace.pause();
@@ -108,6 +111,7 @@ Co<void> Sampler::collect() {
   addLatencies(sample.produce, totals_.produce, totals.produce);
   addLatencies(sample.fetch, totals_.fetch, totals.fetch);
   periods_.front().memoryPauses += totals.memoryPauses - totals_.memoryPauses;
+  for (const auto& [reason, time] : totals.waits) periods_.front().waits[reason] += time - totals_.waits[reason];
   totals_ = totals;
   advance(wall, now);
 }

@@ -43,6 +43,7 @@ struct ProducePeriod {
   Instant start;
   std::map<TopicIdPartition, replica::Activity> partitions = {};  // that clients produced to
   uint64_t memoryPauses = 0;
+  std::map<std::string, Duration> waits = {};  // of requests, by reason
 };
 
 class Sampler {
@@ -66,6 +67,7 @@ class Sampler {
   struct Totals {  // since the start
     metrics::Histogram produce, fetch;
     uint64_t memoryPauses = 0;
+    std::map<std::string, Duration> waits;
   };
 
   struct Appended {

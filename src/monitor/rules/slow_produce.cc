@@ -158,6 +158,16 @@ void addMemoryPauses(admin::Context& context, Sampler& sampler, std::vector<Find
        .next = "mq config explain queued.max.request.bytes"});
 }
 
+void addRequestWaits(Sampler& sampler, Finding& finding) {
+  std::map<std::string, Duration> waits;
+  for (const ProducePeriod& period : sampler.periods())
+    for (const auto& [reason, time] : period.waits) waits[reason] += time;
+  std::string list;
+  for (const auto& [reason, time] : waits)
+    if (time >= 100ms) list += fmt::format("{}{} {} ms", list.empty() ? "" : ", ", reason, time / 1ms);
+  if (!list.empty()) finding.evidence.push_back(fmt::format("The broker's recent requests waited in total: {}.", list));
+}
+
 }  // namespace
 
 Co<std::vector<Finding>> explainOwnProduce(admin::Context& context, Sampler& sampler, std::optional<TopicScope> scope) {
@@ -184,6 +194,7 @@ Co<std::vector<Finding>> explainOwnProduce(admin::Context& context, Sampler& sam
                       fmt::format("The figures are of the last {}.", counted(all.queue.batches, "batch", "batches"))},
          .next = "mq leader hot"});
   }
+  if (!findings.empty()) addRequestWaits(sampler, findings.back());
   co_return findings;
 }
 
