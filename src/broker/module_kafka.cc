@@ -40,7 +40,7 @@ class KafkaModule final : public Module {
 
   Co<void> serve() override {
     co_await node_.buildOnShards(node_.servers, [this](Shard& shard, ShardBase& base) {
-      kafka::ServerOptions options{node_.id, node_.options.config, node_.options.dataDirectory};
+      kafka::ServerOptions options{{node_.id, node_.options.config, node_.options.dataDirectory}};
       options.conditions = [this](Shard& from) { return node_.conditionTexts(from); };
       options.plugins = node_.options.plugins;
       options.plainBatches = plainBatches_;

@@ -11,7 +11,7 @@ namespace mq::controller {
 
 inline constexpr Duration kLongTurn = 100ms;
 
-inline bool isTurnLong(Shard& shard) { return turnLength(shard) > kLongTurn; }
+inline bool isTurnLong(Shard& shard) { return shard.turnLength() > kLongTurn; }
 
 // Spreads a burst of decisions over several turns, and keeps their order.
 class DecisionPacer {

@@ -15,17 +15,13 @@ constexpr Duration kRemoteWithin = 30s;  // one attempt
 
 kj::Promise<Result<void>> append(Shard& shard, replica::Partition& partition, const TransactionMarker& marker) {
   auto type = marker.commits ? record::ControlType::commit : record::ControlType::abort;
-  Buffer batch =
+  const auto append = std::make_shared<replica::PromisedAppend>();
+  append->batch = append->owned =
       record::endTxnMarker(type, marker.producer.id, marker.producer.epoch, marker.coordinatorEpoch, shard.wallNow());
-  // The log may write from the bytes after the caller is gone, so the shard keeps them.
-  auto outcome = kj::newPromiseAndFulfiller<Result<void>>();
-  MutableBytes bytes(batch);
-  shard.spawn(partition.append(bytes, replica::Acks::all, {.origin = storage::Origin::coordinator})
-                  .then([to = kj::mv(outcome.fulfiller)](Result<replica::Produced>&& result) mutable {
-                    to->fulfill(result ? Result<void>() : Result<void>(result.failure()));
-                  })
-                  .attach(std::move(batch)));
-  return kj::mv(outcome.promise);
+  append->options.origin = storage::Origin::coordinator;
+  partition.submit(append);
+  return append->promise().then(
+      [](Result<replica::Produced>&& result) { return result ? Result<void>() : Result<void>(result.failure()); });
 }
 
 // On the shard of the partition.

@@ -10,6 +10,7 @@ namespace mq::coordinator {
 template <class Message>
 Buffer encodeWithPrefix(const Message& message, int16_t prefix, int16_t version) {
   Buffer bytes;
+  bytes.reserve(128);  // the least that the encoder takes
   ByteWriter(bytes).int16(prefix);
   if (auto done = wire::encode(message, version, bytes); !done)
     throw std::runtime_error("cannot encode " + done.failure().message);

@@ -321,28 +321,32 @@ void Runtime::perform(Effects effects) {
   if (isActive_) armTimer();
 }
 
-// The log may write from the bytes after this runtime is gone, so the shard keeps them.
-void Runtime::append(Revision revision, Buffer bytes, uint64_t guard) {
-  auto outcome = kj::newPromiseAndFulfiller<Result<replica::Produced>>();
-  if (replica::Partition* partition = partitions_.find(options_.partition)) {
-    auto appended =
-        partition->append(bytes, replica::Acks::all, {.origin = storage::Origin::coordinator, .guard = guard});
-    shard_.spawn(appended
-                     .then([to = kj::mv(outcome.fulfiller)](Result<replica::Produced>&& result) mutable {
-                       to->fulfill(kj::mv(result));
-                     })
-                     .attach(std::move(bytes)));
-  } else {
-    outcome.fulfiller->fulfill(partitions_.whyMissing(options_.partition));
-  }
-  tasks_.add(outcome.promise.then([this, life = life_, revision](Result<replica::Produced>&& result) {
-    if (life != life_) return;
+struct Runtime::Batch final : replica::Append {
+  void ended(Shard&) override {
+    const auto alive = runtime.lock();
+    if (alive == nullptr || (*alive)->life_ != life) return;
     if (result) {
-      committed(revision);
+      (*alive)->committed(revision);
     } else {
-      fail(result.failure());
+      (*alive)->fail(result.failure());
     }
-  }));
+  }
+
+  Buffer bytes;
+  std::weak_ptr<Runtime*> runtime;
+  uint64_t life = 0;
+  Revision revision = 0;
+};
+
+void Runtime::append(Revision revision, Buffer bytes, uint64_t guard) {
+  auto append = std::make_shared<Batch>();
+  append->batch = append->bytes = std::move(bytes);
+  append->options = {.origin = storage::Origin::coordinator, .guard = guard};
+  append->runtime = self_;
+  append->life = life_;
+  append->revision = revision;
+  if (replica::Partition* partition = partitions_.find(options_.partition)) return partition->submit(std::move(append));
+  replica::Append::refuse(shard_, std::move(append), partitions_.whyMissing(options_.partition));
 }
 
 void Runtime::committed(Revision revision) {
@@ -355,14 +359,10 @@ void Runtime::committed(Revision revision) {
 void Runtime::release(std::deque<Waiting>& waiting) {
   // Not in the order of revisions: a reader may have been told to wait for less than the writer before it.
   std::vector<Waiting> released;
-  std::deque<Waiting> left;
-  for (Waiting& one : waiting) {
-    if (one.after > committed_)
-      left.push_back(std::move(one));
-    else
-      released.push_back(std::move(one));
-  }
-  waiting = std::move(left);
+  const auto isDue = [this](const Waiting& one) { return one.after <= committed_; };
+  for (Waiting& one : waiting)
+    if (isDue(one)) released.push_back(std::move(one));
+  std::erase_if(waiting, isDue);
   for (Waiting& one : released) one.call();  // may lead to another step
 }
 

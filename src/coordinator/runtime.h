@@ -66,6 +66,7 @@ class Runtime {
   }
 
  private:
+  struct Batch;
   struct Waiting {
     Revision after;
     Instant since;
@@ -115,7 +116,8 @@ class Runtime {
   std::deque<Waiting> deeds_;    // likewise
   std::optional<Instant> armed_;
   kj::Own<kj::PromiseFulfiller<void>> failed_;
-  Tasks tasks_;  // last
+  const std::shared_ptr<Runtime*> self_ = std::make_shared<Runtime*>(this);  // a batch may outlive this object
+  Tasks tasks_;                                                              // last
 };
 
 }  // namespace mq::coordinator

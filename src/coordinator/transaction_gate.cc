@@ -31,26 +31,21 @@ void TransactionGate::stop() {
   stopped_ = true;
   tasks_.cancelAll();
   for (auto& [key, line] : std::exchange(lines_, {}))
-    for (Waiting& waiting : line) waiting.answer->fulfill(Result<replica::Produced>(stopping()));
+    for (Waiting& waiting : line) refuse(waiting.append, stopping());
 }
 
-kj::Promise<Result<replica::Produced>> TransactionGate::append(Asked asked, MutableBytes batch, replica::Acks acks,
-                                                               replica::AppendOptions options) {
-  if (stopped_) return Result<replica::Produced>(stopping());
+void TransactionGate::submit(Asked asked, replica::AppendRef append) {
+  if (stopped_) return refuse(std::move(append), stopping());
   Key key{asked.id, asked.producer.id};
   auto line = lines_.find(key);
   if (line == lines_.end()) {
     replica::Partition* partition = partitions_.find(asked.id);
-    if (partition == nullptr) return Result<replica::Produced>(partitions_.whyMissing(asked.id));
-    if (partition->isInTransaction(asked.producer.id, asked.producer.epoch)) {
-      if (asked.onAdmitted) asked.onAdmitted();
-      return partition->append(batch, acks, options);
-    }
+    if (partition == nullptr) return refuse(std::move(append), partitions_.whyMissing(asked.id));
+    if (partition->isInTransaction(asked.producer.id, asked.producer.epoch))
+      return partition->submit(std::move(append));
   }
-  auto paf = kj::newPromiseAndFulfiller<Result<replica::Produced>>();
-  lines_[key].push_back({std::move(asked), batch, acks, options, kj::mv(paf.fulfiller)});
+  lines_[key].push_back({std::move(asked), std::move(append)});
   if (line == lines_.end()) tasks_.add(serve(key));
-  return kj::mv(paf.promise);
 }
 
 Co<void> TransactionGate::serve(Key key) {
@@ -60,31 +55,24 @@ Co<void> TransactionGate::serve(Key key) {
     Waiting waiting = std::move(line.front());
     line.pop_front();
     if (guard) {
-      append(std::move(waiting), *guard);
+      letIn(std::move(waiting), *guard);
     } else {
       const Failure why = toProducer(guard.failure());
-      waiting.answer->fulfill(Result<replica::Produced>(why));
+      refuse(waiting.append, why);
       // The batches behind it hold request memory, and each would wait for the same absent coordinator.
       if (why.error != Error::notEnoughReplicas) continue;
-      for (Waiting& behind : std::exchange(line, {})) behind.answer->fulfill(Result<replica::Produced>(why));
+      for (Waiting& behind : std::exchange(line, {})) refuse(behind.append, why);
     }
   }
   lines_.erase(key);
 }
 
-void TransactionGate::append(Waiting waiting, uint64_t guard) {
+void TransactionGate::letIn(Waiting waiting, uint64_t guard) {
   replica::Partition* partition = partitions_.find(waiting.asked.id);
-  if (partition == nullptr)
-    return waiting.answer->fulfill(Result<replica::Produced>(partitions_.whyMissing(waiting.asked.id)));
-  waiting.options.guard = guard;
-  if (waiting.asked.onAdmitted) waiting.asked.onAdmitted();
-  auto appended = partition->append(waiting.batch, waiting.acks, waiting.options);
-  // It is answered also when the node stops meanwhile.
-  shard_.spawn(appended.then([&partitions = partitions_, id = waiting.asked.id, producer = waiting.asked.producer.id,
-                              guard, answer = kj::mv(waiting.answer)](Result<replica::Produced>&& result) mutable {
-    if (replica::Partition* there = partitions.find(id)) there->dropGuard(producer, guard);
-    answer->fulfill(kj::mv(result));
-  }));
+  if (partition == nullptr) return refuse(waiting.append, partitions_.whyMissing(waiting.asked.id));
+  waiting.append->options.guard = guard;
+  waiting.append->guarded = waiting.asked.producer.id;
+  partition->submit(std::move(waiting.append));
 }
 
 Co<Result<uint64_t>> TransactionGate::admit(Asked asked) {

@@ -6,7 +6,6 @@
 // waits for the answer. One per shard.
 #pragma once
 #include <deque>
-#include <functional>
 #include <map>
 #include <string>
 #include <utility>
@@ -31,14 +30,12 @@ class TransactionGate {
     std::string topic;
     std::string transactionalId;
     ProducerEpoch producer;
-    bool adds = false;                           // the partition; else it must have been added
-    std::function<void()> onAdmitted = nullptr;  // append() calls it when it hands the batch to the partition
+    bool adds = false;  // the partition; else it must have been added
   };
 
-  // Partition::append for a batch of a transaction. The bytes live until it has resolved. Where the coordinator cannot
-  // tell yet: NOT_ENOUGH_REPLICAS, on which every client tries again.
-  kj::Promise<Result<replica::Produced>> append(Asked asked, MutableBytes batch, replica::Acks acks,
-                                                replica::AppendOptions options);
+  // Partition::submit for a batch of a transaction. Where the coordinator cannot tell yet: NOT_ENOUGH_REPLICAS, on
+  // which every client tries again.
+  void submit(Asked asked, replica::AppendRef append);
 
   // write(guard) in the turn in which a batch of the transaction would be taken.
   template <class Answered, class Write>
@@ -68,17 +65,17 @@ class TransactionGate {
   using Key = std::pair<TopicIdPartition, ProducerId>;
   struct Waiting {
     Asked asked;
-    MutableBytes batch;
-    replica::Acks acks;
-    replica::AppendOptions options;
-    kj::Own<kj::PromiseFulfiller<Result<replica::Produced>>> answer;
+    replica::AppendRef append;
   };
 
   // The guard with which the producer's next batch is taken; 0: none is needed.
   Co<Result<uint64_t>> admit(Asked asked);
   kj::Promise<Result<void>> askCoordinator(const Asked& asked);
   Co<void> serve(Key key);
-  void append(Waiting waiting, uint64_t guard);
+  void letIn(Waiting waiting, uint64_t guard);
+  void refuse(replica::AppendRef append, Failure why) {
+    replica::Append::refuse(shard_, std::move(append), std::move(why));
+  }
 
   Shard& shard_;
   replica::Partitions& partitions_;

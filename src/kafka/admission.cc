@@ -3,7 +3,6 @@
 namespace mq::kafka {
 namespace {
 
-constexpr Duration kTurnMax = 2ms;
 // After so long the next listing begins anyway: this one may wait for a commit, and long polls may hold the memory.
 constexpr Duration kListingAwaitedFor = 100ms;
 constexpr size_t kLargeListingBytes = 256_KiB;  // after a smaller one, the wait for memory is shorter in proportion
@@ -14,19 +13,19 @@ kj::Promise<void> yieldToOthers(Shard& shard) {
   return kj::evalLast([&shard] { return shard.after(0ms); });
 }
 
-kj::Promise<Admission::Permit> Admission::Queue::add(uint32_t application) {
-  auto wait = kj::newPromiseAndFulfiller<Permit>();
+kj::Promise<Admission::Place> Admission::Queue::add(uint32_t application) {
+  auto wait = kj::newPromiseAndFulfiller<Place>();
   auto& own = waiting_[application];
   if (own.empty()) order_.push_back(application);
   own.push_back(kj::mv(wait.fulfiller));
   return kj::mv(wait.promise);
 }
 
-void Admission::Queue::grantNext(Permit permit) {
+void Admission::Queue::grantNext(Place place) {
   const auto own = waiting_.find(order_.front());
   order_.pop_front();
   while (own->second.size() > 1 && !own->second.front()->isWaiting()) own->second.pop_front();
-  own->second.front()->fulfill(kj::mv(permit));
+  own->second.front()->fulfill(kj::mv(place));
   own->second.pop_front();
   if (own->second.empty())
     waiting_.erase(own);
@@ -37,10 +36,10 @@ void Admission::Queue::grantNext(Permit permit) {
 Admission::Admission(Shard& shard, const BufferPool& pool, Budget& logins)
     : shard_(shard), pool_(pool), logins_(logins, &shard), tasks_(shard.log(), "kafka-task") {}
 
-bool Admission::hasTime() const { return turnLength(shard_) < kTurnMax; }
+bool Admission::hasTime() const { return shard_.turnLength() < kTurnMax; }
 
 kj::Promise<void> Admission::nextTurn(uint32_t application) {
-  kj::Promise<Permit> granted = requests_.add(application);
+  kj::Promise<Place> granted = requests_.add(application);
   if (!std::exchange(requests_.isServed, true)) tasks_.add(serveRequests());
   return granted.ignoreResult();
 }
@@ -57,21 +56,21 @@ Co<void> Admission::serveRequests() {
   requests_.isServed = false;
 }
 
-kj::Promise<Admission::Permit> Admission::nextListing(int16_t api, uint32_t application) {
-  return nextPermit(listings_[api], application);
+kj::Promise<Admission::Place> Admission::nextListing(int16_t api, uint32_t application) {
+  return nextPlace(listings_[api], application);
 }
 
-kj::Promise<Admission::Permit> Admission::nextLargeRequest(uint32_t application) {
-  return nextPermit(largeRequests_, application);
+kj::Promise<Admission::Place> Admission::nextLargeRequest(uint32_t application) {
+  return nextPlace(largeRequests_, application);
 }
 
-kj::Promise<Admission::Permit> Admission::nextPermit(Queue& queue, uint32_t application) {
-  kj::Promise<Permit> granted = queue.add(application);
-  if (!std::exchange(queue.isServed, true)) tasks_.add(servePermits(queue));
+kj::Promise<Admission::Place> Admission::nextPlace(Queue& queue, uint32_t application) {
+  kj::Promise<Place> granted = queue.add(application);
+  if (!std::exchange(queue.isServed, true)) tasks_.add(servePlaces(queue));
   return granted;
 }
 
-Co<void> Admission::servePermits(Queue& queue) {
+Co<void> Admission::servePlaces(Queue& queue) {
   const auto lacksMemory = [&] {
     const auto waits = [](const auto& entry) { return !entry.second.isEmpty(); };
     return pool_.spent() || (&queue == &largeRequests_ && pool_.isHalfSpent() && std::ranges::any_of(listings_, waits));

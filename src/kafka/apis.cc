@@ -170,9 +170,15 @@ Co<typename M::Response> listing(Request& request, M message) {
   }
 }
 
+struct Handler {
+  constexpr Handler(Serve function, RequestClass of = RequestClass::small) : serve(function), kind(of) {}  // NOLINT
+  Serve serve;
+  RequestClass kind;
+};
+
 // The same, if the response may be large. Metadata and OffsetFetch decide that for each request.
 template <class M, auto handler>
-constexpr Serve serveListing = serve<M, listing<M, handler>>;
+constexpr Handler serveListing{serve<M, listing<M, handler>>, RequestClass::listing};
 
 // Of a handler that makes the frame itself.
 template <class M, auto handler>
@@ -183,7 +189,7 @@ kj::Promise<Response> serveFrame(Request& request) {
 }
 
 template <class M>
-constexpr Api row(std::string_view name, Needs needs, const ApiErrors& errors, Serve serve,
+constexpr Api row(std::string_view name, Needs needs, const ApiErrors& errors, Handler handler,
                   int16_t first = M::kVersionMin, int16_t last = M::kVersionMax) {
   return {.key = M::kApiKey,
           .name = name,
@@ -192,7 +198,8 @@ constexpr Api row(std::string_view name, Needs needs, const ApiErrors& errors, S
           .request = M::kDescriptor,
           .needs = needs,
           .errors = errors,
-          .serve = serve};
+          .serve = handler.serve,
+          .kind = handler.kind};
 }
 
 using namespace wire;
@@ -206,10 +213,10 @@ constexpr Api listedFrom(int16_t first, Api api) {
 constexpr std::array kServed = {
     // Listed from 0, though 0-2 are refused: librdkafka turns features off that it derives from Produce 1 and 2.
     listedFrom(0, row<ProduceRequest>("Produce", {.topic = Op::write, .transaction = Op::write}, errors::kProduce,
-                                      serveFrame<ProduceRequest, produce>)),
+                                      {serveFrame<ProduceRequest, produce>, RequestClass::produce})),
     // ClusterAction is needed only by a request that claims to come from a follower.
     row<FetchRequest>("Fetch", {.topic = Op::read, .cluster = Op::clusterAction}, errors::kFetch,
-                      serveFrame<FetchRequest, fetch>),
+                      {serveFrame<FetchRequest, fetch>, RequestClass::fetch}),
     row<ListOffsetsRequest>("ListOffsets", {.topic = Op::describe}, errors::kListOffsets,
                             serve<ListOffsetsRequest, listOffsets>),
     row<MetadataRequest>("Metadata", {.topic = Op::describe}, errors::kMetadata, serve<MetadataRequest, metadata>),
@@ -402,21 +409,9 @@ bool hasKnownHeader(int16_t key, int16_t version) {
   return api != nullptr && version >= 0 && version <= api->versions.last;
 }
 
-Co<void> admitListing(Request& request) {
-  constexpr Duration kGivenUpAfter = 1s;  // a client that has only closed its side waits no longer
-  request.frame = {};
-  auto givenUp = request.session.leaving.addBranch()
-                     .then([&shard = request.server.shard(), wait = kGivenUpAfter] { return shard.after(wait); })
-                     .then([]() -> kj::Promise<Admission::Permit> {
-                       return KJ_EXCEPTION(DISCONNECTED, "the client has gone while its request waited");
-                     });
-  request.listing = co_await request.server.admission()
-                        .nextListing(request.api.key, request.session.application)
-                        .exclusiveJoin(kj::mv(givenUp));
-}
-
 Response respondAs(const Request& request, const wire::Message& descriptor, const void* message, int16_t version) {
   Response response;
+  response.bytes.reserve(256);  // enough for most
   ByteWriter writer(response.bytes);
   writer.int32(0);
   writer.int32(request.correlationId);

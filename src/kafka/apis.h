@@ -34,6 +34,7 @@ struct Api {
   Needs needs;
   const ApiErrors& errors;
   Serve serve;
+  RequestClass kind;
 };
 
 std::span<const Api> apis();  // by key

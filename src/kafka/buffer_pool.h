@@ -1,7 +1,7 @@
 // BufferPool: the memory that clients can make the node spend, as one shard draws on it. It has these budgets:
 //
 //   data        Whole frames of Produce, and all large frames. A frame may wait for it, once, for its full size.
-//   backlog     The half of `data` that connections may fill which are ahead of their disk (unwritten_frames.h).
+//   backlog     The half of `data` that connections may fill which are ahead of their disk (waits.h).
 //   small       Other frames, so that heartbeats and Metadata get through when the data budget is spent. Small
 //               Produce frames may use half of it.
 //   oversized   Frames of many megabytes. They may arrive slowly, and must not keep ordinary ones waiting.
@@ -119,7 +119,7 @@ class BufferPool {
   BufferRef takeReadAhead(size_t bytes);
   bool hasMuchReadAhead() const { return readAhead_.budget().room() > readAhead_.budget().limit() / 2; }
 
-  const Budget& dataBudget() const { return data_.budget(); }
+  bool isDataNearlySpent() const { return data_.budget().room() < data_.budget().limit() / 4; }
   DiskQueues& diskQueues() { return diskQueues_; }
   bool isBehind(DiskIndex disk) const { return diskQueues_.bytesOf(disk) > data_.budget().limit() / 8; }
   Loan tryBacklog(size_t frameBytes) { return backlog_.tryBorrow(backlogFor(frameBytes)); }

@@ -1,20 +1,17 @@
 #include "kafka/connection.h"
 
-#include <array>
-
 #include <kj/debug.h>
 
 #include "base/check.h"
 #include "base/escape.h"
 #include "base/name_pattern.h"
 #include "base/saturating.h"
+#include "kafka/fetch_session.h"
 #include "kafka/handlers/sasl.h"
-#include "kafka/plain_batches.h"
+#include "kafka/send_slices.h"
 #include "kafka/server.h"
 #include "runtime/tls_context.h"
 #include "security/refusal.h"
-#include "wire/fetch_request.h"
-#include "wire/produce_request.h"
 #include "wire/sasl_authenticate_request.h"
 #include "wire/sasl_handshake_request.h"
 
@@ -22,18 +19,15 @@ namespace mq::kafka {
 
 namespace {
 
-constexpr size_t kTurnBytesMax = 1 << 20;      // read from one client before others get a look
-constexpr size_t kGatherBytesMax = 256 << 10;  // written at a time
+constexpr size_t kTurnBytesMax = 1 << 20;  // read from one client before others get a look
 constexpr size_t kGatherAnswersMax = 64;
-constexpr size_t kUnsentBytesMax = 256 << 10;      // of encoded answers; with more the client is not served further
-constexpr size_t kCopiedSliceBytesMax = 32 << 10;  // less is cheaper to read and write with the head than to sendfile
-constexpr size_t kBlockingBytesMin = 16 << 10;     // of unsent responses, for a client to be blamed for the memory
+constexpr size_t kBlockingBytesMin = 16 << 10;         // of unsent responses, for a client to be blamed for the memory
 constexpr uint64_t kSlowestBytesPerSecond = 64 << 10;  // a frame may take longer than its time-out at this pace
 // While other clients wait for the memory that a response holds, its client has this long, plus a second per MiB.
 constexpr Duration kReadUnderPressureWithin = 5s;
-constexpr Duration kThrottleCheckEvery = 1s;  // a throttled client resumes this soon after its quota has changed
-constexpr size_t kLargeRequestBytes = 4_KiB;
-constexpr Duration kResumeCheckEvery = 100ms;
+constexpr Duration kThrottleCheckEvery = 1s;   // a throttled client resumes this soon after its quota has changed
+constexpr Duration kListingGivenUpAfter = 1s;  // a client that has only closed its side waits no longer
+constexpr Duration kResumeCheckEvery = 100ms, kDiskCheckEvery = 100ms;
 
 void nameApplication(Session& session) {
   session.application = patternHash(session.clientId, patternHash(session.principal.name));
@@ -43,17 +37,6 @@ size_t plainBytesOf(const Response& response) {
   size_t bytes = 0;
   for (const FileSlice& slice : response.slices) bytes += slice.plain ? slice.length : 0;
   return bytes;
-}
-
-void appendSlice(const FileSlice& slice, Buffer& into) {
-  if (slice.plain) {
-    for (const Bytes piece : slice.plain->pieces) into.insert(into.end(), piece.begin(), piece.end());
-    return;
-  }
-  into.resize(into.size() + slice.length);
-  const size_t read = slice.file->read(slice.position, MutableBytes(into).last(slice.length));
-  KJ_REQUIRE(read == slice.length, "a log file is shorter than its index says", slice.file->path().c_str(),
-             slice.position, slice.length, read);
 }
 
 void recordThrottling(const Request& request) {
@@ -86,7 +69,6 @@ Connection::Connection(Server& server, kj::Own<Stream> stream, const ListenerOpt
                .connected = server.shard().wallNow()},
       login_(server, session_),
       reader_(server.pool(), {}),
-      unwritten_(kj::refcounted<UnwrittenFrames>(server.shard(), server.pool(), session_.disk)),
       aborted_(nullptr),
       lastActive_(server.shard().now()) {
   auto paf = kj::newPromiseAndFulfiller<void>();
@@ -99,20 +81,21 @@ Connection::Connection(Server& server, kj::Own<Stream> stream, const ListenerOpt
 }
 
 // Applies the limits of the login's present state. A login that has just begun gets its deadline from `began`.
-void Connection::followLogin(Instant began) {
+bool Connection::followLogin(Instant began) {
+  if (login_.hasFailed()) return false;
   isLoggingIn_ = !login_.isOpen();
   if (!isLoggingIn_) {
     loginDeadline_.reset();
     nameApplication(session_);
     reader_.setLimits(
         {.frameBytesMax = static_cast<size_t>(server_.settings().requestBytesMax), .served = hasKnownHeader});
-    return;
+    return true;
   }
   reader_.setLimits({.frameBytesMax = static_cast<size_t>(session_.listener.security.sasl.receiveBytesMax),
                      .served = hasKnownHeader,
                      .limitSource = "sasl.server.max.receive.size, because the client has not logged in",
                      .isBare = login_.expectsBareMessage()});
-  if (loginDeadline_) return;
+  if (loginDeadline_) return true;
   const int32_t limitMs = server_.settings().security.loginTimeoutMs;
   auto expire = [this, limitMs] {
     login_.fail(fmt::format("the login did not finish within {} ms (connection.authentication.timeout.ms)", limitMs));
@@ -121,6 +104,7 @@ void Connection::followLogin(Instant began) {
   Shard& shard = server_.shard();
   loginDeadline_ =
       shard.after(began + durationOfMs(limitMs) - shard.now()).then(kj::mv(expire)).eagerlyEvaluate(nullptr);
+  return true;
 }
 
 bool Connection::updateQuotas() {
@@ -130,25 +114,112 @@ bool Connection::updateQuotas() {
                         session_.clientId, server_.shard().now());
 }
 
-Co<void> Connection::whenBacklogHasRoom() {
-  frameSince_.reset();
-  server_.metrics().requestMemoryPauses.add();
-  isWaitingForMemory_ = true;
-  const size_t bytes = reader_.nextBytes();
-  backlog_ = co_await server_.pool().awaitBacklog(bytes).exclusiveJoin(
-      unwritten_->whenNoLongerAhead(bytes).then([] { return Loan(); }));
-  isWaitingForMemory_ = false;
-  lastActive_ = server_.shard().now();
+ClientState Connection::state() {
+  return {.isLoggingIn = isLoggingIn_,
+          .pending = pending_.size(),
+          .unanswered = unanswered_,
+          .isProducing = isProducing_,
+          .unsentBytes = unsentBytes_,
+          .isThrottled = throttledUntil_.has_value(),
+          .unwritten = unwritten_->count,
+          .isDiskBehind = session_.disk.transform([this](DiskIndex disk) { return server_.pool().isBehind(disk); }),
+          .hasFetchList = session_.fetch != nullptr,
+          .lacksMemory = lacksMemory_};
+}
+
+std::optional<Wait> Connection::nextWait() {
+  const ClientState client = state();
+  const std::optional<int16_t> key = isAdmitted_ ? std::nullopt : reader_.nextKey();
+  if (!key) return kafka::nextWait(nullptr, client, {});
+  const Api* api = findApi(*key);
+  RequestHead& head = permit_.head;
+  head.key = *key;
+  head.kind = api != nullptr ? api->kind : RequestClass::small;
+  head.bytes = reader_.nextBytes();
+  BufferPool& pool = server_.pool();
+  const ShardLoad load{.isResponseMemorySpent = pool.spent(),
+                       .isResuming = server_.isResuming(),
+                       .isTurnOver = !server_.admission().hasTime() && server_.shard().now() >= ownTurnEnd_};
+  std::optional<Wait> reason = kafka::nextWait(&head, client, load);
+  if (reason == Wait::disk) {
+    permit_.backlog = pool.tryBacklog(head.bytes);
+    // The disk of a new connection is not known, so it may go on without a loan.
+    head.mayBeAhead = permit_.backlog || (client.unwritten == 0 && !session_.disk && !pool.isDataNearlySpent());
+    reason = kafka::nextWait(&head, client, load);
+  }
+  isAdmitted_ = !reason;
+  return reason;
+}
+
+Co<void> Connection::wait(Wait reason, Permit& permit) {
+  const WaitRow& row = kWaits[std::to_underlying(reason)];
+  if (row.watchesPeer) watchPeer();
+  server_.metrics().requestMemoryPauses.add(row.isMemoryPause);
+  const Instant began = server_.shard().now();
+  ++waits_;
+  KJ_DEFER({
+    --waits_;
+    lastActive_ = server_.shard().now();
+    if (frameSince_) frameSince_ = lastActive_;
+    server_.metrics(reason).time.add(static_cast<uint64_t>((lastActive_ - began).count()));
+  });
+  co_await whenOver(reason, permit);
+}
+
+// Or when nextWait() should be asked again.
+kj::Promise<void> Connection::whenOver(Wait reason, Permit& permit) {
+  Admission& admission = server_.admission();
+  auto takePlace = [&permit](Permit::Place&& place) {
+    permit.place = kj::mv(place);
+    permit.head.hasPlace = true;
+  };
+  switch (reason) {
+    case Wait::login:
+    case Wait::earlierRequests:
+    case Wait::unreadResponses: return progress_.next();
+    case Wait::resuming: return server_.shard().after(kResumeCheckEvery);
+    case Wait::quota: return whenUnthrottled();
+    case Wait::disk:
+      return whenNoLongerAhead().exclusiveJoin(
+          server_.pool().awaitBacklog(permit.head.bytes).then([&permit](Loan&& loan) {
+            permit.backlog = std::move(loan);
+            permit.head.mayBeAhead = true;
+          }));
+    case Wait::largeRequest: return admission.nextLargeRequest(session_.application).then(kj::mv(takePlace));
+    case Wait::listing: {
+      kj::Promise<void> placed = admission.nextListing(permit.head.key, session_.application).then(kj::mv(takePlace));
+      if (&permit == &permit_) return placed;  // only a decoded request holds memory while it waits
+      auto givenUp =
+          session_.leaving.addBranch().then([this] { return server_.shard().after(kListingGivenUpAfter); }).then([] {
+            kj::throwFatalException(KJ_EXCEPTION(DISCONNECTED, "the client has gone while its request waited"));
+          });
+      return placed.exclusiveJoin(kj::mv(givenUp));
+    }
+    case Wait::turn:
+      return admission.nextTurn(session_.application).then([this, &permit] {
+        permit.head.hasTurn = true;
+        ownTurnEnd_ = server_.shard().now() + kOwnTurn;
+      });
+    case Wait::memory: return reader_.room().then([this] { lacksMemory_ = false; });
+  }
+  MQ_CHECK(false, static_cast<int>(reason));
+}
+
+Co<void> admitListing(Request& request) {
+  request.frame = {};
+  return request.connection.wait(Wait::listing, request.permit);
+}
+
+Co<void> Connection::whenNoLongerAhead() {
+  if (unwritten_->count > 0) co_await unwritten_->allWritten.next();
+  while (isAheadOfDisk(permit_.head, state())) co_await server_.shard().after(kDiskCheckEvery);
 }
 
 Co<void> Connection::whenUnthrottled() {
-  frameSince_.reset();
-  watchPeer();
   for (;;) {
     const Duration left = *throttledUntil_ - server_.shard().now();
     if (left <= 0s || session_.isLeaving || updateQuotas()) break;
     co_await server_.shard().after(std::min(left, kThrottleCheckEvery)).exclusiveJoin(session_.leaving.addBranch());
-    lastActive_ = server_.shard().now();
   }
   throttledUntil_.reset();
 }
@@ -170,7 +241,10 @@ void Connection::Pending::count(size_t bytes) {
   pool.uncount(std::exchange(counted, bytes));
 }
 
-bool Connection::Pending::isProduce() const { return request.api.key == wire::ProduceRequest::kApiKey; }
+Connection::Pending::~Pending() noexcept(false) {
+  cancel();
+  count(0);
+}
 
 std::string Connection::describePeer() const {
   std::string text = session_.peer.toString();
@@ -197,6 +271,7 @@ void Connection::endLongPolls() {
   if (std::exchange(session_.isLeaving, true)) return;
   lastActive_ = server_.shard().now();
   leave_->fulfill();
+  if (session_.fetch != nullptr) session_.fetch->pollEnds.notify();
 }
 
 void Connection::leave() {
@@ -228,7 +303,7 @@ void Connection::abort(std::string reason) {
 Connection::Overdue Connection::overdue(Instant now) const {
   const auto& settings = server_.settings();
   const Duration readWithin = durationOfMs(settings.requestReadTimeoutMs);
-  if (frameSince_) {
+  if (frameSince_ && waits_ == 0) {
     auto limit = readWithin + std::chrono::seconds(reader_.partialBytes() / kSlowestBytesPerSecond);
     if (now - *frameSince_ > limit) return Overdue::stalled;
   }
@@ -240,7 +315,7 @@ Connection::Overdue Connection::overdue(Instant now) const {
   }
   if (session_.isLeaving && unanswered_ > 0 && now - lastActive_ > readWithin) return Overdue::abandoned;
   const Instant idleSince = std::max(lastActive_, throttledUntil_.value_or(lastActive_));
-  if (pending_.empty() && !isWaitingForMemory_ && now - idleSince > idle) return Overdue::idle;
+  if (pending_.empty() && waits_ == 0 && now - idleSince > idle) return Overdue::idle;
   return Overdue::no;
 }
 
@@ -254,113 +329,53 @@ void Connection::reject(const std::string& mistake, bool isRecorded) {
 }
 
 Co<void> Connection::receive() {
-  size_t readThisTurn = 0;
-  bool isAdmitted = false;  // the next frame may start as soon as it is whole
-  // A turn is good for some time, or small requests would go only as fast as another application's large ones.
-  constexpr Duration kOwnTurn = 1ms;
-  Instant ownTurnEnd;
-  for (;;) {
-    if (isLoggingIn_) {  // the last step decides how the next frame is read
-      while (!mayStart(wire::SaslAuthenticateRequest::kApiKey)) {
-        co_await whenMayStart(wire::SaslAuthenticateRequest::kApiKey);
-      }
-      if (login_.hasFailed()) break;
-      followLogin(server_.shard().now());
-    }
-    if (auto key = isAdmitted ? std::nullopt : reader_.nextKey()) {
-      while (!mayStart(*key)) co_await whenMayStart(*key);
-      while (server_.isResuming()) co_await server_.shard().after(kResumeCheckEvery);
-      if (throttledUntil_) co_await whenUnthrottled();
-      if (*key == wire::ProduceRequest::kApiKey && unwritten_->isAhead(reader_.nextBytes())) {
-        backlog_ = server_.pool().tryBacklog(reader_.nextBytes());
-        if (!backlog_ && unwritten_->needsLoan()) co_await whenBacklogHasRoom();
-      }
-      const bool isFetch = *key == wire::FetchRequest::kApiKey;
-      const bool isDataPath = *key == wire::ProduceRequest::kApiKey || (isFetch && session_.fetch != nullptr);
-      if (!isDataPath && reader_.nextBytes() > kLargeRequestBytes) {
-        frameSince_.reset();
-        // Most of the work for a new list of partitions follows on other shards, where no turn counts it.
-        auto granted = isFetch ? server_.admission().nextListing(*key, session_.application)
-                               : server_.admission().nextLargeRequest(session_.application);
-        permit_ = co_await kj::mv(granted);
-      }
-      if (!server_.admission().hasTime() && server_.shard().now() >= ownTurnEnd) {
-        frameSince_.reset();
-        co_await server_.admission().nextTurn(session_.application);
-        ownTurnEnd = server_.shard().now() + kOwnTurn;
-      }
-      isAdmitted = true;
+  for (size_t readThisTurn = 0;;) {
+    const std::optional<Wait> reason = nextWait();
+    if (isLoggingIn_ && reason != Wait::login && !followLogin(server_.shard().now())) break;
+    if (reason) {
+      co_await wait(*reason, permit_);
+      continue;
     }
     Frame frame;
-    auto next = reader_.next(&frame);
+    const FrameReader::Next next = reader_.next(&frame);
+    if (next == FrameReader::Next::mistake) co_return rejectGarbage();
     if (next == FrameReader::Next::frame) {
-      frameSince_.reset();
-      isAdmitted = false;
       if (isStopping_) break;
-      if (login_.expectsBareMessage()) {
-        startBareLoginStep(std::move(frame));
-      } else if (!start(std::move(frame))) {
-        co_return;
-      }
-      permit_ = nullptr;
+      if (!start(std::move(frame))) co_return;
       isLoggingIn_ |= !login_.isOpen();
       continue;
     }
-    if (next == FrameReader::Next::mistake) {
-      server_.metrics().connectionsGarbage.add();
-      reject(reader_.mistake());
-      co_return;
-    }
-    MutableBytes space;
-    if (next == FrameReader::Next::more) space = reader_.space();
-    if (space.empty()) {
-      frameSince_.reset();
-      server_.metrics().requestMemoryPauses.add();
-      isWaitingForMemory_ = true;
-      co_await reader_.room();
-      isWaitingForMemory_ = false;
-      lastActive_ = server_.shard().now();
-      continue;
-    }
+    if (readThisTurn >= kTurnBytesMax) co_await yieldToOthers(server_.shard());
+    const MutableBytes space = next == FrameReader::Next::more ? reader_.space() : MutableBytes();
+    lacksMemory_ = space.empty();
+    if (lacksMemory_) continue;
     bool open = true;
-    size_t count = 0;
-    if (readThisTurn < kTurnBytesMax) {
-      count = stream_->readNow(space, &open);
-    } else {
-      co_await yieldToOthers(server_.shard());
-      readThisTurn = 0;
-      continue;
-    }
-    if (count == 0) {
-      // Other clients wait for a slow sender only while many frames have begun.
-      if (permit_ && server_.pool().hasMuchReadAhead()) permit_->fulfill(0);
-      if (!open) break;
-      if (reader_.partial() && !frameSince_) frameSince_ = server_.shard().now();
-      count = co_await stream_->tryRead(space.data(), 1, space.size());
-      readThisTurn = 0;
-      if (count == 0) break;
-      lastActive_ = server_.shard().now();
-    }
-    readThisTurn += count;
+    size_t count = stream_->readNow(space, &open);
+    readThisTurn = count == 0 || readThisTurn >= kTurnBytesMax ? count : readThisTurn + count;
+    if (count == 0 && open) readThisTurn = count = co_await whenBytesArrive(space);
+    if (count == 0) break;
+    lastActive_ = server_.shard().now();
     server_.metrics().receivedBytes.add(count);
     reader_.received(count);
   }
   // The peer sends no more. What it asked before is answered.
   frameSince_.reset();
+  permit_ = {};
   reader_.discard();
   endLongPolls();
-  if (!pending_.empty() || writingSince_) {
-    auto paf = kj::newPromiseAndFulfiller<void>();
-    wakeEmpty_ = kj::mv(paf.fulfiller);
-    co_await kj::mv(paf.promise);
-  }
+  while (!pending_.empty() || writingSince_) co_await progress_.next();
 }
 
-bool Connection::mayStart(int16_t key) const {
-  if (isLoggingIn_) return unanswered_ == 0 && unsentBytes_ == 0;
-  const bool isBehind = pending_.size() >= kInFlightMax || unsentBytes_ >= kUnsentBytesMax ||
-                        ((unsentBytes_ > 0 || !pending_.empty()) && server_.pool().spent());
-  return !isBehind && (unanswered_ == 0 || (isProducing_ && key == wire::ProduceRequest::kApiKey));
+kj::Promise<size_t> Connection::whenBytesArrive(MutableBytes space) {
+  // Other clients wait for a slow sender only while many frames have begun.
+  if (permit_.place && server_.pool().hasMuchReadAhead()) permit_.leaveQueue(0);
+  if (reader_.partial() && !frameSince_) frameSince_ = server_.shard().now();
+  return stream_->tryRead(space.data(), 1, space.size());
+}
+
+void Connection::rejectGarbage() {
+  server_.metrics().connectionsGarbage.add();
+  reject(reader_.mistake());
 }
 
 void Connection::watchPeer() {
@@ -368,22 +383,14 @@ void Connection::watchPeer() {
   watchingPeer_.emplace(stream_->whenPeerClosed().then([this] { endLongPolls(); }).eagerlyEvaluate(nullptr));
 }
 
-kj::Promise<void> Connection::whenMayStart(int16_t key) {
-  frameSince_.reset();
-  watchPeer();
-  auto paf = kj::newPromiseAndFulfiller<void>();
-  wakeReceive_ = kj::mv(paf.fulfiller);
-  waitingKey_ = key;
-  return kj::mv(paf.promise);
-}
-
-void Connection::wakeReceiveIfDue() {
-  if (!wakeReceive_ || !mayStart(waitingKey_)) return;
-  wakeReceive_->fulfill();
-  wakeReceive_ = nullptr;
-}
-
 bool Connection::start(Frame frame) {
+  Permit permit = std::exchange(permit_, {});
+  isAdmitted_ = false;
+  frameSince_.reset();
+  if (login_.expectsBareMessage()) {
+    startBareLoginStep(std::move(frame));
+    return true;
+  }
   ByteReader reader(frame.bytes);
   int16_t key = reader.int16();
   int16_t version = reader.int16();
@@ -423,20 +430,21 @@ bool Connection::start(Frame frame) {
     login_.refuse(*api);
     return true;
   }
-  if (key == wire::ProduceRequest::kApiKey) frame.unwritten = unwritten_->add(std::move(backlog_));
+  if (api->kind == RequestClass::produce) permit.countAmong(unwritten_);
   Request request{.server = server_,
+                  .connection = *this,
                   .session = session_,
                   .api = *api,
                   .frame = std::move(frame),
+                  .permit = std::move(permit),
                   .version = version,
                   .correlationId = correlationId,
                   .body = reader,
                   .received = now};
-  if (key == wire::FetchRequest::kApiKey) request.listing = kj::mv(permit_);
   updateQuotas();
   if (quotas_.any() && login_.isOpen() && key != wire::SaslHandshakeRequest::kApiKey) {
     request.throttleBy(security::QuotaKind::requestTime, quotas_.requestDelay(now));
-    if (key == wire::ProduceRequest::kApiKey) {
+    if (api->kind == RequestClass::produce) {
       inheritedDelay_ += quotas_.inheritedDelay(now);
       request.throttleBy(security::QuotaKind::produce, quotas_.chargeProduce(request.frame.bytes.size(), now));
     }
@@ -449,6 +457,7 @@ bool Connection::start(Frame frame) {
 void Connection::startBareLoginStep(Frame frame) {
   const ByteReader body(frame.bytes);
   serve({.server = server_,
+         .connection = *this,
          .session = session_,
          .api = *findApi(wire::SaslAuthenticateRequest::kApiKey),
          .frame = std::move(frame),
@@ -458,17 +467,13 @@ void Connection::startBareLoginStep(Frame frame) {
 }
 
 void Connection::serve(Request request, Serve handler) {
-  pending_.push_back(std::make_unique<Pending>(std::move(request)));
-  Pending& pending = *pending_.back();
+  const RequestClass kind = request.api.kind;
+  Pending& pending = pending_.emplace_back(std::move(request));
   ++unanswered_;
-  isProducing_ = pending.isProduce();
-  pending.work = chargingTime([&] {
-                   return handler(pending.request);
-                 }).then([this, &pending](Response&& response) {
-                     finished(pending, std::move(response));
-                   }).eagerlyEvaluate([this](kj::Exception&& e) { abort_->reject(kj::mv(e)); });
+  isProducing_ = kind == RequestClass::produce;
+  pending.await(chargingTime([&] { return handler(pending.request); }));
   pending.count(pending.request.decodedBytes);
-  if (permit_) permit_->fulfill(size_t{pending.request.decodedBytes});
+  if (kind != RequestClass::fetch) pending.request.permit.leaveQueue(pending.request.decodedBytes);
 }
 
 void Connection::finished(Pending& pending, Response&& response) {
@@ -478,7 +483,8 @@ void Connection::finished(Pending& pending, Response&& response) {
   pending.count(pending.response.bytes.capacity() + plainBytesOf(pending.response));
   unsentBytes_ += pending.response.bytes.size() + plainBytesOf(pending.response);
   --unanswered_;
-  if (pending.request.listing) pending.request.listing->fulfill(pending.response.bytes.size());
+  pending.request.permit.leaveQueue(pending.response.bytes.size());
+  pending.request.permit = {};
   if (const Request& request = pending.request; request.throttle > 0s) {  // the handler may have raised it
     throttledUntil_ = std::max(throttledUntil_.value_or(request.received), request.received + request.throttle);
     server_.metrics().quotaThrottled.add();
@@ -487,111 +493,63 @@ void Connection::finished(Pending& pending, Response&& response) {
   }
   if (pending.request.pause > pending.request.throttle)
     throttledUntil_ = pending.request.received + pending.request.pause;
-  wakeReceiveIfDue();
-  if (pending_.front().get() == &pending && wakeTransmit_) {
-    wakeTransmit_->fulfill();
-    wakeTransmit_ = nullptr;
-  }
+  progress_.notify();
+  if (&pending_.front() == &pending) oldestAnswered_.notifyLast();  // what else this turn answers goes out with it
 }
 
 Co<void> Connection::transmit() {
-  std::vector<std::unique_ptr<Pending>> answers;
+  std::list<Pending> answers;
   for (;;) {
-    if (pending_.empty() || !pending_.front()->done) {
-      if (pending_.empty() && wakeEmpty_) wakeEmpty_->fulfill();
+    if (pending_.empty() || !pending_.front().done) {
       if (pending_.empty() && isStopping_) abort_->fulfill();
-      auto paf = kj::newPromiseAndFulfiller<void>();
-      wakeTransmit_ = kj::mv(paf.fulfiller);
-      co_await kj::mv(paf.promise);
-      co_await kj::evalLast([] {});  // what else becomes ready in this turn goes out with it
+      co_await oldestAnswered_.next();
     }
     while (server_.isResuming()) co_await server_.shard().after(kResumeCheckEvery);
     if (inheritedDelay_ > 0s)
       co_await server_.shard().after(std::exchange(inheritedDelay_, 0s)).exclusiveJoin(session_.leaving.addBranch());
     size_t bytes = 0;
-    while (!pending_.empty() && pending_.front()->done && bytes < kGatherBytesMax &&
+    while (!pending_.empty() && pending_.front().done && bytes < kGatherBytesMax &&
            answers.size() < kGatherAnswersMax) {
-      answers.push_back(std::move(pending_.front()));
-      pending_.pop_front();
-      const Response& response = answers.back()->response;
+      const Response& response = pending_.front().response;
+      if (!response.slices.empty() && !answers.empty()) break;
+      answers.splice(answers.end(), pending_, pending_.begin());
       bytes += response.bytes.size();
       if (!response.slices.empty() || !response.closeBecause.empty()) break;
     }
     writingSince_ = server_.shard().now();
     co_await chargingTime([&] { return send(answers); });
     writingSince_.reset();
-    if (!answers.back()->response.closeBecause.empty()) {
-      reject(answers.back()->response.closeBecause, answers.back()->response.isRefusalRecorded);
+    if (!answers.back().response.closeBecause.empty()) {
+      reject(answers.back().response.closeBecause, answers.back().response.isRefusalRecorded);
       abort_->fulfill();
       co_return;
     }
     lastActive_ = server_.shard().now();
     for (const auto& answer : answers) {
-      metrics::ApiMetrics& metrics = server_.metrics(answer->request.api);
+      metrics::ApiMetrics& metrics = server_.metrics(answer.request.api);
       metrics.requests.add();
-      metrics.latency.observe(lastActive_ - answer->request.received);
-      uint64_t sent = answer->response.bytes.size();
-      for (const FileSlice& slice : answer->response.slices) sent += slice.length;
+      metrics.latency.observe(lastActive_ - answer.request.received);
+      uint64_t sent = answer.response.bytes.size();
+      for (const FileSlice& slice : answer.response.slices) sent += slice.length;
       server_.metrics().sentBytes.add(sent);
-      unsentBytes_ -= answer->response.bytes.size() + plainBytesOf(answer->response);
+      unsentBytes_ -= answer.response.bytes.size() + plainBytesOf(answer.response);
     }
     answers.clear();
-    wakeReceiveIfDue();
+    progress_.notify();
   }
 }
 
-Co<void> Connection::send(std::vector<std::unique_ptr<Pending>>& answers) {
-  std::array<kj::ArrayPtr<const kj::byte>, kGatherAnswersMax> pieces;
-  size_t count = 0;
-  for (const auto& answer : answers) {
-    const Response& response = answer->response;
-    if (response.closeBecause.empty() && !response.bytes.empty() && response.slices.empty())
-      pieces[count++] = kj::arrayPtr(response.bytes.data(), response.bytes.size());
+kj::Promise<void> Connection::send(std::list<Pending>& answers) {
+  if (Response& only = answers.front().response; !only.slices.empty() && only.closeBecause.empty())
+    return sendWithSlices(*stream_, server_.pool(), only);
+  pieces_.clear();
+  for (const Pending& answer : answers) {
+    const Response& response = answer.response;
+    if (response.closeBecause.empty() && !response.bytes.empty())
+      pieces_.emplace_back(response.bytes.data(), response.bytes.size());
   }
-  if (count > 0) co_await stream_->write(kj::arrayPtr(pieces.data(), count));
-  if (!answers.back()->response.slices.empty()) co_await sendWithSlices(answers.back()->response);
-}
-
-// Small slices are copied, and leave in one write with the headers around them.
-Co<void> Connection::sendWithSlices(Response& response) {
-  size_t smallBytes = response.bytes.size();
-  bool hasLarge = false;
-  for (const FileSlice& slice : response.slices) {
-    hasLarge |= slice.length > kCopiedSliceBytesMax;
-    if (slice.length <= kCopiedSliceBytesMax) smallBytes += slice.length;
-  }
-  BufferPool& pool = server_.pool();
-  const size_t gatheredMax = std::min(smallBytes, pool.spent() ? kCopiedSliceBytesMax : kGatherBytesMax);
-  pool.count(gatheredMax);
-  KJ_DEFER(pool.uncount(gatheredMax));
-  Buffer gathered;
-  gathered.reserve(gatheredMax);
-  if (hasLarge) stream_->cork(true);
-  size_t from = 0;
-  const auto gatherHeadUpTo = [&](size_t end) {
-    gathered.insert(gathered.end(), response.bytes.data() + from, response.bytes.data() + end);
-    from = end;
-  };
-  for (size_t i = 0; i < response.slices.size(); ++i) {
-    gatherHeadUpTo(response.splices[i].at);
-    FileSlice& slice = response.slices[i];
-    const bool isSmall = slice.length <= kCopiedSliceBytesMax;
-    if (!isSmall || gathered.size() + slice.length > gatheredMax) {
-      std::vector<kj::ArrayPtr<const kj::byte>> pieces{kj::arrayPtr(gathered.data(), gathered.size())};
-      if (!isSmall && slice.plain)
-        for (const Bytes piece : slice.plain->pieces) pieces.emplace_back(piece.data(), piece.size());
-      co_await stream_->write(kj::arrayPtr(pieces.data(), pieces.size()));
-      gathered.clear();
-    }
-    if (isSmall)
-      appendSlice(slice, gathered);
-    else if (!slice.plain)
-      co_await stream_->sendFile(*slice.file, slice.position, slice.length);
-    slice.file.reset();
-  }
-  gatherHeadUpTo(response.bytes.size());
-  if (!gathered.empty()) co_await stream_->write(gathered.data(), gathered.size());
-  if (hasLarge) stream_->cork(false);
+  if (pieces_.empty()) return kj::READY_NOW;
+  return stream_->write(kj::arrayPtr(pieces_.data(), pieces_.size()));
 }
 
 }  // namespace mq::kafka

@@ -4,9 +4,8 @@
 //   pending    requests being served or waiting to be sent, oldest first
 //   transmit   answers, in the order of the requests: what is ready in one turn goes out in one write
 //
-// Requests take effect in order: a request starts when all earlier ones have their responses. Only a Produce may start
-// beside other Produce requests, because appends keep their order anyway. A request gets its memory when it may start,
-// so one that waits for its turn holds none that others need. admission.h says when the shard has time for it.
+// Requests take effect in order, and waits.h says when the next one starts. A request gets its memory when it may
+// start, so one that waits for its turn holds none that others need.
 //
 // Until the client has logged in (login.h), it is served one small request at a time, within a deadline. A client that
 // exceeds a quota gets its response at once, and then its next request waits for the throttle time (KIP-219).
@@ -26,7 +25,6 @@
 #include "kafka/frame_reader.h"
 #include "kafka/login.h"
 #include "kafka/session.h"
-#include "kafka/unwritten_frames.h"
 #include "security/quota/client_quotas.h"
 
 namespace mq::kafka {
@@ -35,8 +33,6 @@ class Server;
 
 class Connection {
  public:
-  static constexpr size_t kInFlightMax = 1024;  // a slow disk needs several batches of each partition for a sync
-
   Connection(Server& server, kj::Own<Stream> stream, const ListenerOptions& listener);
   ~Connection() noexcept(false) { quotas_.close(); }
   KJ_DISALLOW_COPY(Connection);
@@ -55,40 +51,46 @@ class Connection {
   const Session& session() const { return session_; }
   void endIdleFetchSession(Instant now);  // each append to its partitions has to tell it
 
+  // Performs one wait for the request of that permit, and counts its time. The client's deadlines stand still
+  // meanwhile.
+  Co<void> wait(Wait reason, Permit& permit);
+
  private:
-  struct Pending {
+  struct Pending final : Awaiting<Response> {
     explicit Pending(Request&& r) : request(std::move(r)) {}
-    ~Pending() { count(0); }
+    ~Pending() noexcept(false);
+    using Awaiting::await;
+    void resolved(Response&& answer) override { request.connection.finished(*this, std::move(answer)); }
+    void rejected(kj::Exception&& e) override { request.connection.abort_->reject(kj::mv(e)); }
     void count(size_t bytes);  // against the node's budget
-    bool isProduce() const;
     Request request;
-    kj::Promise<void> work = nullptr;
     Response response;
     size_t counted = 0;
     bool done = false;
   };
 
   Co<void> receive();
+  kj::Promise<size_t> whenBytesArrive(MutableBytes space);
+  ClientState state();
+  std::optional<Wait> nextWait();
+  kj::Promise<void> whenOver(Wait reason, Permit& permit);
   Co<void> transmit();
   // False: the connection must end at once.
   bool start(Frame frame);
   void startBareLoginStep(Frame frame);
   void serve(Request request, Serve handler);
   void finished(Pending& pending, Response&& response);
-  bool mayStart(int16_t key) const;
-  kj::Promise<void> whenMayStart(int16_t key);
-  void wakeReceiveIfDue();
-  void followLogin(Instant began);
-  bool updateQuotas();  // returns whether the client's quotas have changed
-  Co<void> whenBacklogHasRoom();
+  bool followLogin(Instant began);  // false: it has failed
+  bool updateQuotas();              // returns whether the client's quotas have changed
+  Co<void> whenNoLongerAhead();
   Co<void> whenUnthrottled();
   template <class Work>
   auto chargingTime(Work work);
   void watchPeer();
   void endLongPolls();
+  void rejectGarbage();
   void reject(const std::string& mistake, bool isRecorded = false);
-  Co<void> send(std::vector<std::unique_ptr<Pending>>& answers);
-  Co<void> sendWithSlices(Response& response);
+  kj::Promise<void> send(std::list<Pending>& answers);
   std::string describePeer() const;
 
   Server& server_;
@@ -98,27 +100,27 @@ class Connection {
   security::ClientQuotas quotas_;
   Login login_;
   FrameReader reader_;
-  kj::Own<UnwrittenFrames> unwritten_;
-  Loan backlog_;                                  // for the frame that is being read
-  kj::Own<kj::PromiseFulfiller<size_t>> permit_;  // of the next frame, see admission.h
+  const std::shared_ptr<UnwrittenFrames> unwritten_ = std::make_shared<UnwrittenFrames>();
+  Permit permit_;                                     // of the frame that is being read
+  std::vector<kj::ArrayPtr<const kj::byte>> pieces_;  // of the write that is under way
 
   kj::Own<kj::PromiseFulfiller<void>> abort_;
   kj::Promise<void> aborted_;
-  kj::Own<kj::PromiseFulfiller<void>> wakeReceive_;   // waits until a request with waitingKey_ may start
-  kj::Own<kj::PromiseFulfiller<void>> wakeTransmit_;  // waits for the oldest answer
-  kj::Own<kj::PromiseFulfiller<void>> wakeEmpty_;     // waits for the last answer
+  Signal progress_;  // a request has its response, or responses have been sent
+  Signal oldestAnswered_;
 
-  int16_t waitingKey_ = 0;
-  bool isStopping_ = false;          // leave() was called
-  bool isWaitingForMemory_ = false;  // the client is not idle meanwhile
-  bool isLoggingIn_ = false;         // the login was not open when the last request started, or has been since
-  Instant lastActive_;
+  int waits_ = 0;             // calls of wait() that are under way
+  bool isAdmitted_ = false;   // the next frame starts as soon as it is whole
+  bool isStopping_ = false;   // leave() was called
+  bool lacksMemory_ = false;  // the reader has asked for room
+  bool isLoggingIn_ = false;  // the login was not open when the last request started, or has been since
+  Instant lastActive_, ownTurnEnd_;
   std::optional<Instant> throttledUntil_;
   Duration inheritedDelay_{0};           // of the next response
   std::optional<Instant> frameSince_;    // half a frame is here, and the peer owes the rest since then
   std::optional<Instant> writingSince_;  // the peer owes us room in its window since then
 
-  std::list<std::unique_ptr<Pending>> pending_;    // in the order of arrival; answers leave at the front
+  std::list<Pending> pending_;                     // in the order of arrival; answers leave at the front
   size_t unanswered_ = 0;                          // of them, without a response yet
   bool isProducing_ = false;                       // the unanswered ones are Produce requests
   size_t unsentBytes_ = 0;                         // encoded, and not yet taken by the socket

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
-#include <deque>
+#include <ranges>
 
 #include "kafka/handlers/lookup.h"
 #include "kafka/plain_batches.h"
@@ -57,141 +57,10 @@ void explainUnknown(const Request& request, FetchEntry& entry) {
   }
 }
 
-class Waves {
- public:
-  Waves(Request& request, FetchList& list, uint64_t bytesMax) : request_(request), list_(list), left_(bytesMax) {
-    for (FetchEntry* entry : list.active()) {
-      if (entry->partition == nullptr) continue;
-      if (entry->isCurrent && entry->found.length > 0)
-        spend(*entry, entry->found.cost());
-      else if (!entry->isCurrent || entry->wish.from < list.readableEnd(*entry))
-        due_.push_back({entry});
-    }
-  }
-
-  bool isDone() const { return due_.empty(); }
-
-  Co<void> run() {
-    while (!due_.empty()) {
-      std::vector<Due> wave = nextWave();
-      std::vector<Part> parts = divide(wave);
-      Server& server = request_.server;
-      for (Part& part : parts) {
-        if (part.shard == server.shard().index()) continue;
-        part.found = server.shard().call(
-            part.shard, [&partitions = server.partitionsOf(part.shard), wanted = std::move(part.partitions),
-                         bytesMax = part.bytesMax, isWhole = part.firstBatchWhole] {
-              return partitions.subscribers().fetch(wanted, bytesMax, isWhole);
-            });
-      }
-      for (Part& part : parts)
-        if (!part.found)
-          take(part, server.partitions().subscribers().fetch(part.partitions, part.bytesMax, part.firstBatchWhole));
-      for (Part& part : parts)
-        if (part.found) take(part, co_await kj::mv(*part.found));
-      account(wave);
-    }
-  }
-
- private:
-  struct Due {
-    FetchEntry* entry;
-    uint64_t expected = 0;
-    bool isRepeated = false;  // its share of a wave was too small for a batch
-    bool wasFirst = false;    // it has had the right to an oversized batch
-  };
-  // One shard's part of a wave.
-  struct Part {
-    uint32_t shard;
-    std::vector<FetchEntry*> entries = {};
-    std::vector<replica::SubscribedRef> partitions = {};
-    uint64_t bytesMax = 0;
-    bool firstBatchWhole = false;
-    std::optional<kj::Promise<std::vector<replica::Fetched>>> found = std::nullopt;
-  };
-
-  static std::optional<uint64_t> weighted(const FetchEntry& entry) {
-    if (!entry.newBytes) return std::nullopt;
-    return *entry.newBytes * static_cast<uint64_t>(std::ceil(entry.weight));
-  }
-  bool isFirst(const FetchEntry& entry) const { return entry.rank < firstServed_; }
-  void spend(const FetchEntry& entry, uint64_t bytes) {
-    left_ -= std::min(left_, bytes);
-    if (bytes > 0) firstServed_ = std::min(firstServed_, entry.rank);
-  }
-
-  std::vector<Due> nextWave() {
-    std::vector<Due> wave;
-    for (uint64_t sum = 0; !due_.empty(); due_.pop_front()) {
-      Due& due = due_.front();
-      FetchEntry& entry = *due.entry;
-      if (left_ == 0 && entry.isCurrent && !isFirst(entry)) {  // its shard could add nothing to what is known
-        entry.found.hasMore = true;
-        continue;
-      }
-      due.expected = std::min({due.isRepeated ? left_ : weighted(entry).value_or(guess_), entry.bytesMax(), left_});
-      sum += due.expected;
-      if (sum > left_) break;
-      wave.push_back(due);
-    }
-    if (!wave.empty()) wave.front().wasFirst = isFirst(*wave.front().entry);
-    return wave;
-  }
-
-  std::vector<Part> divide(const std::vector<Due>& wave) const {
-    std::vector<Part> parts;
-    uint64_t spare = left_;
-    for (const Due& due : wave) {
-      const replica::SubscribedRef& partition = due.entry->partition;
-      auto part = std::ranges::find(parts, partition->shard, &Part::shard);
-      if (part == parts.end())
-        part = parts.insert(part, Part{.shard = partition->shard, .firstBatchWhole = parts.empty() && due.wasFirst});
-      part->entries.push_back(due.entry);
-      part->partitions.push_back(partition);
-      part->bytesMax += due.expected;
-      spare -= due.expected;
-    }
-    for (Part& part : parts) part.bytesMax += spare * part.entries.size() / wave.size();
-    return parts;
-  }
-
-  void take(const Part& part, std::vector<replica::Fetched> found) {
-    for (size_t i = 0; i < found.size(); ++i) {
-      FetchEntry& entry = *part.entries[i];
-      list_.take(entry, std::move(found[i]));
-      if (entry.found.error == Error::unknownTopicOrPartition) explainUnknown(request_, entry);
-    }
-  }
-
-  void account(std::vector<Due>& wave) {
-    if (wave.empty()) return;
-    const uint64_t before = left_;
-    uint64_t expected = 0;
-    for (const Due& due : wave) {
-      spend(*due.entry, due.entry->found.cost());
-      expected += due.expected;
-    }
-    guess_ = std::max(2 * (before - left_), expected / 8) / wave.size();  // a few idle partitions prove little
-    // A partition that had the whole rest has more: the response is full.
-    if (const FetchEntry& only = *wave.front().entry;
-        wave.size() == 1 && only.bytesMax() >= before && only.found.hasMore)
-      left_ = 0;
-    for (auto due = wave.rbegin(); due != wave.rend(); ++due) {
-      const replica::Fetched& found = due->entry->found;
-      if (found.length > 0 || !found.hasMore || found.isPending()) continue;
-      if (isFirst(*due->entry) ? due->wasFirst : due->isRepeated || left_ == 0) continue;
-      due->isRepeated = true;
-      due_.push_front(*due);
-    }
-  }
-
-  Request& request_;
-  FetchList& list_;
-  uint64_t left_;
-  uint64_t firstServed_ = UINT64_MAX;  // the lowest rank that has records, or has begun to load them
-  uint64_t guess_ = UINT64_MAX;        // for partitions of unknown size, from the last wave
-  std::deque<Due> due_;
-};
+std::optional<uint64_t> weighted(const FetchEntry& entry) {
+  if (!entry.newBytes) return std::nullopt;
+  return *entry.newBytes * static_cast<uint64_t>(std::ceil(entry.weight));
+}
 
 // Some clients decompress a whole response at once, so their limits are about the size that was produced. A sample of
 // each large slice tells how much the broker has compressed. True: a partition has to be read again, with less.
@@ -216,18 +85,132 @@ bool reweigh(FetchList& list, uint64_t bytesMax) {
 
 }  // namespace
 
-Co<void> readPartitions(Request& request, FetchList& list, uint64_t bytesMax, replica::NewsList delivered) {
+FetchReader::FetchReader(Request& request, FetchList& list, uint64_t bytesMax, replica::NewsList delivered)
+    : request_(request), list_(list), bytesMax_(bytesMax), mayReweigh_(list.terms().countsProduced) {
   list.followAcls(request.server.authorizer().version());
   list.takeNews(std::move(delivered));
-  locateNamed(request, list);
-  std::ranges::sort(list.active(), {}, &FetchEntry::rank);
-  if (Waves waves(request, list, bytesMax); !waves.isDone()) co_await waves.run();
-  if (list.terms().countsProduced && reweigh(list, bytesMax)) {
-    locateNamed(request, list);
-    Waves again(request, list, bytesMax);
-    co_await again.run();
+  findDue();
+}
+
+void FetchReader::findDue() {
+  locateNamed(request_, list_);
+  std::ranges::sort(list_.active(), {}, &FetchEntry::rank);
+  left_ = bytesMax_;
+  firstServed_ = guess_ = UINT64_MAX;
+  due_.clear();
+  next_ = 0;
+  for (FetchEntry* entry : list_.active()) {
+    if (entry->partition == nullptr) continue;
+    if (entry->isCurrent && entry->found.length > 0) {
+      spend(*entry, entry->found.cost());
+    } else if (!entry->isCurrent || entry->wish.from < list_.readableEnd(*entry)) {
+      due_.reserve(list_.active().size());
+      due_.push_back({entry, entry->partition->shard});
+    }
   }
-  keepWhatFits(list, bytesMax);
+}
+
+bool FetchReader::read() {
+  for (;;) {
+    account();
+    if (next_ == due_.size()) {
+      if (!std::exchange(mayReweigh_, false) || !reweigh(list_, bytesMax_)) break;
+      findDue();
+    }
+    nextWave();
+    divide();
+    if (!askShards()) return false;
+  }
+  keepWhatFits(list_, bytesMax_);
+  return true;
+}
+
+bool FetchReader::askShards() {
+  Server& server = request_.server;
+  for (Part& part : parts_) {
+    if (part.shard == server.shard().index()) continue;
+    part.found = server.shard().call(
+        part.shard,
+        [&partitions = server.partitionsOf(part.shard), wanted = std::move(part.partitions), bytesMax = part.bytesMax,
+         isWhole = part.firstBatchWhole] { return partitions.subscribers().fetch(wanted, bytesMax, isWhole); });
+  }
+  for (const Part& part : parts_)
+    if (!part.found)
+      take(part, server.partitions().subscribers().fetch(part.partitions, part.bytesMax, part.firstBatchWhole));
+  return std::ranges::none_of(parts_, [](const Part& part) { return part.found.has_value(); });
+}
+
+Co<void> FetchReader::whenShardsAnswer() {
+  for (Part& part : parts_)
+    if (part.found) take(part, co_await kj::mv(*part.found));
+}
+
+void FetchReader::spend(const FetchEntry& entry, uint64_t bytes) {
+  left_ -= std::min(left_, bytes);
+  if (bytes > 0) firstServed_ = std::min(firstServed_, entry.rank);
+}
+
+void FetchReader::nextWave() {
+  size_t count = 0;
+  for (uint64_t sum = 0; next_ < due_.size(); ++next_) {
+    Due& due = due_[next_];
+    FetchEntry& entry = *due.entry;
+    if (left_ == 0 && entry.isCurrent && !isFirst(entry)) {  // its shard could add nothing to what is known
+      entry.found.hasMore = true;
+      continue;
+    }
+    due.expected = std::min({due.isRepeated ? left_ : weighted(entry).value_or(guess_), entry.bytesMax(), left_});
+    sum += due.expected;
+    if (sum > left_) break;
+    due_[count++] = due;
+  }
+  wave_ = std::span(due_).first(count);
+  if (!wave_.empty()) wave_.front().wasFirst = isFirst(*wave_.front().entry);
+}
+
+void FetchReader::divide() {
+  parts_.clear();
+  uint64_t spare = left_;
+  for (const Due& due : wave_) {
+    auto part = std::ranges::find(parts_, due.shard, &Part::shard);
+    if (part == parts_.end())
+      part = parts_.insert(part, Part{.shard = due.shard, .firstBatchWhole = parts_.empty() && due.wasFirst});
+    part->partitions.push_back(due.entry->partition);
+    part->bytesMax += due.expected;
+    spare -= due.expected;
+  }
+  for (Part& part : parts_) part.bytesMax += spare * part.partitions.size() / wave_.size();
+}
+
+void FetchReader::take(const Part& part, std::vector<replica::Fetched> found) {
+  auto next = found.begin();
+  for (const Due& due : wave_) {
+    if (due.shard != part.shard) continue;
+    list_.take(*due.entry, std::move(*next++));
+    if (due.entry->found.error == Error::unknownTopicOrPartition) explainUnknown(request_, *due.entry);
+  }
+}
+
+void FetchReader::account() {
+  const std::span<Due> wave = std::exchange(wave_, {});
+  if (wave.empty()) return;
+  const uint64_t before = left_;
+  uint64_t expected = 0;
+  for (const Due& due : wave) {
+    spend(*due.entry, due.entry->found.cost());
+    expected += due.expected;
+  }
+  guess_ = std::max(2 * (before - left_), expected / 8) / wave.size();  // a few idle partitions prove little
+  // A partition that had the whole rest has more: the response is full.
+  if (const FetchEntry& only = *wave.front().entry; wave.size() == 1 && only.bytesMax() >= before && only.found.hasMore)
+    left_ = 0;
+  for (Due& due : std::views::reverse(wave)) {
+    const replica::Fetched& found = due.entry->found;
+    if (found.length > 0 || !found.hasMore || found.isPending()) continue;
+    if (isFirst(*due.entry) ? due.wasFirst : due.isRepeated || left_ == 0) continue;
+    due.isRepeated = true;
+    due_[--next_] = due;
+  }
 }
 
 void keepWhatFits(FetchList& list, uint64_t bytesMax) {

@@ -9,13 +9,14 @@
 #pragma once
 #include "kafka/fetch_list.h"
 #include "runtime/budget.h"
+#include "runtime/later.h"
 
 namespace mq::kafka {
 
 struct FetchSession {
   static constexpr uint64_t kBytesPerPartition = 800;
 
-  explicit FetchSession(Shard& shard) : list(shard) {}
+  explicit FetchSession(Shard& shard) : list(shard), maxWait(shard, [this] { pollEnds.notify(); }) {}
 
   Error resume(int32_t sessionId, int32_t epoch, bool usesTopicIds) {
     if (id == 0 || id != sessionId) return Error::fetchSessionIdNotFound;
@@ -34,6 +35,8 @@ struct FetchSession {
   }
 
   FetchList list;
+  Signal pollEnds;  // a long poll is answered with what there is
+  Alarm maxWait;
   int32_t id = 0;  // 0: not incremental
   int32_t nextEpoch = 1;
   bool byTopicId = false;

@@ -21,9 +21,8 @@
 namespace mq::kafka {
 
 struct Frame {
-  BufferRef buffer;              // keeps `bytes` alive
-  MutableBytes bytes;            // without the length
-  kj::Own<void> unwritten = {};  // of a Produce: see unwritten_frames.h
+  BufferRef buffer;    // keeps `bytes` alive
+  MutableBytes bytes;  // without the length
 };
 
 class FrameReader {

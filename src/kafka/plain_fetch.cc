@@ -100,6 +100,12 @@ uint64_t storedBytesToAwait(FetchList& list, Lz4Support lz4, uint64_t bytesMissi
   return mayGrow ? bytesMissing / kLz4RatioMax + 1 : bytesMissing;
 }
 
+bool mayNeedDecompression(FetchList& list, Lz4Support lz4) {
+  return lz4 != Lz4Support::yes && std::ranges::any_of(list.active(), [lz4](const FetchEntry* entry) {
+           return entry->found.length > 0 && whatToDecompress(lz4, entry->found.compression) != Decompress::nothing;
+         });
+}
+
 Co<void> decompressRecords(Server& server, FetchList& list, Lz4Support lz4, uint64_t bytesMax) {
   std::optional<Decompressions> decompressions;
   size_t readsLeft = kHeaderReadsHereMax;  // in this turn of the loop, over all partitions

@@ -14,5 +14,6 @@ uint64_t storedBytesToAwait(FetchList& list, Lz4Support lz4, uint64_t bytesMissi
 
 // Decompresses the records of the active entries where the client needs it, within `bytesMax`.
 Co<void> decompressRecords(Server& server, FetchList& list, Lz4Support lz4, uint64_t bytesMax);
+bool mayNeedDecompression(FetchList& list, Lz4Support lz4);  // false: decompressRecords() would change nothing
 
 }  // namespace mq::kafka

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "kafka/frame_reader.h"
+#include "kafka/permit.h"
 #include "kafka/session.h"
 #include "runtime/coro.h"
 #include "security/quota/quota_rules.h"
@@ -15,14 +16,17 @@
 
 namespace mq::kafka {
 
+class Connection;
 class Server;
 struct Api;
 
 struct Request {
   Server& server;
+  Connection& connection;
   Session& session;
   const Api& api;
   Frame frame;
+  Permit permit;
   int16_t version = 0;
   int32_t correlationId = 0;
   ByteReader body;          // behind the header
@@ -30,9 +34,8 @@ struct Request {
   Instant received;
   Duration throttle{0};  // imposed by a quota: the response reports it, and the connection is not read for so long
   security::QuotaKind throttledBy = security::QuotaKind::requestTime;
-  std::vector<std::string> throttledTopics = {};       // the first few of a throttled Produce
-  Duration pause{0};                                   // as `throttle`, but the client is not told
-  kj::Own<kj::PromiseFulfiller<size_t>> listing = {};  // see admitListing()
+  std::vector<std::string> throttledTopics = {};  // the first few of a throttled Produce
+  Duration pause{0};                              // as `throttle`, but the client is not told
 
   // The longest delay counts.
   void throttleBy(security::QuotaKind quota, Duration delay) {

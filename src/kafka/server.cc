@@ -37,12 +37,7 @@ ServerBudgets::ServerBudgets(const config::BrokerSettings& settings, std::shared
 Server::Server(Shard& shard, ServerOptions options, controller::MetadataFeed& feed,
                controller::ControllerClient controller, std::vector<coordinator::CoordinatorShard> shards,
                metrics::Registry& metrics)
-    : Context(shard,
-              {options.node, options.config, options.logDirectory, options.conditions, options.plugins,
-               options.credentials, options.quotas, options.tiering, options.tlsPorts, options.tryKeyStores,
-               options.shares, options.highWatermarks, options.checkNoGroups, options.copiers, options.linkSync,
-               options.admitGroup, options.disks, options.record},
-              feed, controller, std::move(shards)),
+    : Context(shard, options, feed, controller, std::move(shards)),
       options_(std::move(options)),
       budgets_(options_.budgets ? options_.budgets : std::make_shared<ServerBudgets>(settings())),
       clientMetrics_(std::make_unique<telemetry::ShardState>(budgets_->clientMetrics)),
@@ -56,6 +51,8 @@ Server::Server(Shard& shard, ServerOptions options, controller::MetadataFeed& fe
     if (isShownOnceUsed(api)) continue;
     apiRegistrations_.push_back(metrics.add(apiMetrics_[indexOf(api)], {.value = std::string(api.name)}));
   }
+  for (size_t i = 0; i < kWaits.size(); ++i)
+    waitRegistrations_.push_back(metrics.add(waitMetrics_[i], {.value = std::string(kWaits[i].name)}));
   if (shard.index() == 0) metrics_.requestMemoryLimit.set(settings().requestMemoryBytes);
   subscription_ =
       feed.subscribe([this](const metadata::ImageRef&, const metadata::Delta& delta) { imageChanged(delta); });
@@ -199,6 +196,7 @@ Co<void> Server::sweep() {
     pool_.trim();
     if (shard().index() == 0) options_.plainBatches->trim();
     Instant now = shard().now();
+    produces_.expire(now);
     for (const auto& [id, connection] : connections_) {
       connection->endIdleFetchSession(now);
       switch (connection->overdue(now)) {

@@ -15,6 +15,7 @@
 #include "kafka/admission.h"
 #include "kafka/apis.h"
 #include "kafka/buffer_pool.h"
+#include "kafka/produce_batches.h"
 #include "kafka/request.h"
 #include "metrics/condition.h"
 #include "metrics/registry.h"
@@ -48,31 +49,12 @@ struct ServerBudgets {
   Budget logins{2};  // Admission::nextLogin()
 };
 
-struct ServerOptions {
-  NodeId node{1};
-  config::BrokerConfig config;  // as started; dynamic values are put on top of it here
-  std::string logDirectory;     // where the partitions lie, for DescribeLogDirs
-  // What is wrong with the node or its cluster, for DescribeCluster. Called on the given shard. May be null.
-  std::function<kj::Promise<std::vector<metrics::Condition>>(Shard&)> conditions = nullptr;
-  std::shared_ptr<plugin::PluginSet> plugins = std::make_shared<plugin::PluginSet>();
-  security::CredentialChecker* credentials = nullptr;
-  security::QuotaLedger* quotas = nullptr;
-  std::vector<share::Service*> shares = {};
-  std::vector<tier::Tiering*> tiering = {};
+struct ServerOptions : admin::ContextOptions {
   // Returns the JSON text that answers a question of `mq explain`. Called on the given shard. May be null.
   std::function<kj::Promise<Result<std::string>>(Shard&, const security::Principal&, wire::ExplainRequest)> explain =
       nullptr;
-  const security::TlsPorts* tlsPorts = nullptr;
-  decltype(admin::ContextOptions::tryKeyStores) tryKeyStores = nullptr;
-  decltype(admin::ContextOptions::highWatermarks) highWatermarks = nullptr;
-  decltype(admin::ContextOptions::checkNoGroups) checkNoGroups = nullptr;
   std::shared_ptr<PlainBatches> plainBatches = nullptr;  // null: the server makes its own
-  std::vector<link::Copier*> copiers = {};
-  link::Sync* const* linkSync = nullptr;
-  decltype(admin::ContextOptions::admitGroup) admitGroup = nullptr;
-  storage::Disks* disks = nullptr;
-  std::shared_ptr<ServerBudgets> budgets = nullptr;  // null: the server makes its own
-  decltype(admin::ContextOptions::record) record = nullptr;
+  std::shared_ptr<ServerBudgets> budgets = nullptr;      // null: the server makes its own
 };
 
 class Server : public admin::Context {
@@ -119,6 +101,7 @@ class Server : public admin::Context {
   const ClientMemory& clientMemory() const { return *budgets_->clientMemory; }
   BufferPool& pool() { return pool_; }
   Admission& admission() { return admission_; }
+  Produces& produces() { return produces_; }
   Account& fetchSessionSlots() { return fetchSessionSlots_; }
   Account& fetchListMemory() { return fetchListMemory_; }
   // Those of the whole node on shard 0, and none on the others.
@@ -127,10 +110,11 @@ class Server : public admin::Context {
   auto& newProducers() { return newProducers_; }
   metrics::ShardMetrics& metrics() { return metrics_; }
   metrics::ApiMetrics& metrics(const Api& api) { return apiMetrics_[indexOf(api)]; }
+  metrics::WaitMetrics& metrics(Wait reason) { return waitMetrics_[std::to_underlying(reason)]; }
   telemetry::ShardState& clientMetrics() { return *clientMetrics_; }
   void countFetched(const TopicIdPartition& id, uint64_t bytes);
   auto& loggedMissingTopics() { return loggedMissingTopics_; }  // with the time of the line
-  // Work that outlives the connection that asked for it, such as an append.
+  // Work that outlives the connection that asked for it.
   Tasks& tasks() { return tasks_; }
 
   // An idempotent producer's id, out of the block this shard holds.
@@ -159,7 +143,8 @@ class Server : public admin::Context {
   metrics::Registry& registry_;
   metrics::ShardMetrics& metrics_;
   std::vector<metrics::ApiMetrics> apiMetrics_;  // by place in apis()
-  std::vector<metrics::Registration> apiRegistrations_;
+  std::array<metrics::WaitMetrics, kWaits.size()> waitMetrics_;
+  std::vector<metrics::Registration> apiRegistrations_, waitRegistrations_;
   // Of each partition that this shard has sent records of; the partition itself may live on another.
   struct Fetched {
     metrics::PartitionMetrics counters;
@@ -171,6 +156,7 @@ class Server : public admin::Context {
   std::optional<Instant> awakeAt_, resumedAt_;
   BufferPool pool_;
   Admission admission_{shard(), pool_, budgets_->logins};
+  Produces produces_{*this};
   Account fetchSessionSlots_{budgets_->fetchSessions, nullptr},
       fetchListMemory_{budgets_->clientMemory->fetchLists(), nullptr};
   std::map<std::pair<std::string, std::string>, uint64_t> newProducers_;

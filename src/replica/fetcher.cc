@@ -17,6 +17,51 @@ constexpr Duration kAnswerWithin = 30s;  // beyond the time that the leader may 
 
 }  // namespace
 
+// One partition of a response.
+struct Fetcher::Copy final : storage::AppendEntry {
+  void appended(std::shared_ptr<AppendEntry> self, Result<storage::Appended> outcome) override;
+  void finish();
+
+  Copies* all = nullptr;
+  TopicIdPartition id;
+  std::weak_ptr<Partition> partition;
+  uint64_t number = 0;  // of its follow()
+  Offset committed;
+  Result<storage::Appended> result;
+};
+
+// The logs share it until they have written its bytes.
+struct Fetcher::Copies {
+  Shard* shard = nullptr;
+  std::weak_ptr<Fetcher*> fetcher;
+  Instant came;
+  std::shared_ptr<void> buffer;
+  std::vector<Copy> each;
+  size_t unwritten = 0;
+  Signal written;
+};
+
+void Fetcher::Copy::appended(std::shared_ptr<AppendEntry> self, Result<storage::Appended> outcome) {
+  result = std::move(outcome);
+  all->shard->post(all->shard->index(), [this, self = std::move(self)] { finish(); });
+}
+
+void Fetcher::Copy::finish() {
+  FollowerRole::Next next = FollowerRole::Next::stay;
+  try {
+    if (const auto replica = partition.lock()) next = replica->asFollower().copied(request.leaderEpoch, result);
+  } catch (...) {
+    all->shard->log().warning("replication-failed", "{}", describe(caughtException()));
+    next = FollowerRole::Next::later;
+  }
+  if (--all->unwritten == 0) all->written.notify();
+  try {
+    if (const auto fetcher = all->fetcher.lock()) (*fetcher)->goOn(*this, next);
+  } catch (...) {
+    all->shard->spawn(caughtException());
+  }
+}
+
 Fetcher::Fetcher(Shard& shard, LeaderSessions& sessions, NodeId leader, Options options, Find find)
     : shard_(shard),
       sessions_(sessions),
@@ -67,13 +112,13 @@ void Fetcher::durable(const TopicIdPartition& id) {
   if (line == nullptr || !line->places.contains(id)) return;
   catchUp_.durable(id);
   line->durable.insert(id);
-  wake(*line);
+  line->changed.notify();
   if (line->isAsking) reportLater(*line);  // else the next request is about to go, and may say it
 }
 
 void Fetcher::name(Line& line, const TopicIdPartition& id) {
   line.toName.insert(id);
-  wake(line);
+  line.changed.notify();
   if (line.isAsking) reportLater(line);
 }
 
@@ -116,11 +161,6 @@ Co<void> Fetcher::releaseThrottled() {
       return true;
     });
   }
-}
-
-void Fetcher::wake(Line& line) {
-  if (line.waiting) line.waiting->fulfill();
-  line.waiting = nullptr;
 }
 
 // --- reports: those of one sync round go together
@@ -180,9 +220,7 @@ Co<void> Fetcher::serveLine(Line& line) {
     if (line.places.empty()) {
       line.session = nullptr;
       line.dropped.clear();
-      auto paf = kj::newPromiseAndFulfiller<void>();
-      line.waiting = kj::mv(paf.fulfiller);
-      co_await paf.promise;
+      co_await line.changed.next();
       continue;
     }
     if (line.session.get() == nullptr) {
@@ -197,12 +235,12 @@ Co<void> Fetcher::serveLine(Line& line) {
     if (std::exchange(leaderMap_.isRotated, response.isRotated) != response.isRotated) co_return;
     size_t bytes = 0;
     for (const Followed& news : response.partitions) bytes += news.bytes.size();
-    co_await take(line, std::move(response));
+    // The other partitions do not wait for a slow disk. A partition is named again when its append has ended.
+    if (const std::shared_ptr<Copies> copies = take(line, std::move(response)); copies->unwritten > 0)
+      co_await copies->written.next().exclusiveJoin(shard_.after(kAppendsAwaitedFor));
     if (bytes > 0 && bytes <= kSmallResponseBytesMax && awaitsSync(line)) {
       // The leader has little to send, so the next request waits for the sync and saves a separate report.
-      auto paf = kj::newPromiseAndFulfiller<void>();
-      line.waiting = kj::mv(paf.fulfiller);
-      co_await paf.promise.exclusiveJoin(shard_.after(kSyncAwaitedFor));
+      co_await line.changed.next().exclusiveJoin(shard_.after(kSyncAwaitedFor));
       co_await kj::evalLater([] {});  // the other partitions of the same sync
     }
   }
@@ -244,9 +282,13 @@ FollowRequest Fetcher::requestOf(Line& line) {
   return request;
 }
 
-Co<void> Fetcher::take(Line& line, FollowResponse response) {
-  std::vector<kj::Promise<void>> appends;
-  const Instant came = shard_.now();
+std::shared_ptr<Fetcher::Copies> Fetcher::take(Line& line, FollowResponse response) {
+  auto copies = std::make_shared<Copies>();
+  copies->shard = &shard_;
+  copies->fetcher = self_;
+  copies->came = shard_.now();
+  copies->buffer = std::move(response.buffer);
+  copies->each.reserve(response.partitions.size());
   bool isAwaited = false;
   for (Followed& news : response.partitions) {
     const TopicIdPartition id = news.id;
@@ -255,44 +297,42 @@ Co<void> Fetcher::take(Line& line, FollowResponse response) {
     Partition* partition = find_(id);
     if (partition == nullptr) continue;
     if (partition->isThrottled(partition->self())) options_.throttle.spend(news.bytes.size(), shard_.now());
-    const uint64_t number = followed_[id];
-    const Offset committed = news.highWatermark;
-    if (!news.bytes.empty() && partition->logEnd() >= committed) isAwaited = true;
-    const bool hasRecords = !news.bytes.empty();
-    if (hasRecords) {
-      appending_.insert(id);
+    if (!news.bytes.empty()) {
+      isAwaited |= partition->logEnd() >= news.highWatermark;
       line.throttled.erase(id);
     }
-    auto goOn = [this, id, number, committed, came, hasRecords](FollowerRole::Next next) {
-      auto found = followed_.find(id);
-      if (hasRecords && appending_.erase(id) > 0 && found != followed_.end() && found->second != number)
-        return follow(id);
-      if (found == followed_.end() || found->second != number || next == FollowerRole::Next::stay) return;
-      if (next == FollowerRole::Next::later) return nameLater(id);
-      const Partition& replica = *find_(id);
-      const auto place = replica.asFollower().followPlace();
-      if (replica.mayBeAwaited(replica.self()))
-        catchUp_.forget(id);
-      else if (place && catchUp_.holds(*place, committed, came))
-        return;
-      nameWhenPaid(id);
-    };
-    auto failed = [this](kj::Exception&& why) {
-      shard_.log().warning("replication-failed", "from node {}: {}", leader_, describe(why));
-      return FollowerRole::Next::later;
-    };
-    appends.push_back(partition->asFollower()
-                          .replicate(std::move(news), response.buffer)
-                          .catch_(std::move(failed))
-                          .then(std::move(goOn)));
+    Copy& copy = copies->each.emplace_back();
+    copy.all = copies.get();
+    copy.id = id;
+    copy.partition = partition->weak_from_this();
+    copy.number = followed_[id];
+    copy.committed = news.highWatermark;
+    if (const auto next = partition->asFollower().replicate(news, {copies, &copy})) {
+      goOn(copy, *next);
+    } else {
+      appending_.insert(id);
+      ++copies->unwritten;
+    }
   }
-  if (isAwaited) options_.diskShare.noteProducer(came);
-  auto all = kj::heapArrayBuilder<kj::Promise<void>>(appends.size());
-  for (auto& append : appends) all.add(kj::mv(append));
-  // The other partitions do not wait for a slow disk. A partition is named again when its append has ended.
-  auto written = kj::joinPromises(all.finish()).fork();
-  tasks_.add(written.addBranch());
-  co_await written.addBranch().exclusiveJoin(shard_.after(kAppendsAwaitedFor));
+  if (isAwaited) options_.diskShare.noteProducer(copies->came);
+  return copies;
+}
+
+void Fetcher::goOn(const Copy& copy, FollowerRole::Next next) {
+  const TopicIdPartition& id = copy.id;
+  const bool wasAppending = !copy.request.bytes.empty() && appending_.erase(id) > 0;
+  const auto found = followed_.find(id);
+  if (found == followed_.end()) return;
+  if (found->second != copy.number) return wasAppending ? follow(id) : void();
+  if (next == FollowerRole::Next::stay) return;
+  if (next == FollowerRole::Next::later) return nameLater(id);
+  const Partition& replica = *find_(id);
+  const auto place = replica.asFollower().followPlace();
+  if (replica.mayBeAwaited(replica.self()))
+    catchUp_.forget(id);
+  else if (place && catchUp_.holds(*place, copy.committed, copy.all->came))
+    return;
+  nameWhenPaid(id);
 }
 
 }  // namespace mq::replica

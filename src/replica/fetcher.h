@@ -59,15 +59,18 @@ class Fetcher {
     std::set<TopicIdPartition> dropped;
     std::set<TopicIdPartition> durable;  // to be reported at the end of the turn
     bool reports = false;                // then
-    kj::Own<kj::PromiseFulfiller<void>> waiting;
+    Signal changed;
   };
   using Lines = std::vector<std::unique_ptr<Line>>;
+  struct Copy;
+  struct Copies;
 
   Co<void> serve();
   Co<void> serveLine(Line& line);
   bool awaitsSync(const Line& line) const;  // every partition of the next request does
   FollowRequest requestOf(Line& line);
-  Co<void> take(Line& line, FollowResponse response);
+  std::shared_ptr<Copies> take(Line& line, FollowResponse response);
+  void goOn(const Copy& copy, FollowerRole::Next next);
   Line* lineOf(const TopicIdPartition& id);
   void name(Line& line, const TopicIdPartition& id);
   void nameLater(const TopicIdPartition& id);
@@ -75,7 +78,6 @@ class Fetcher {
   Co<void> releaseThrottled();
   void reportLater(Line& line);
   void sendReports(uint32_t shard);
-  static void wake(Line& line);
 
   Shard& shard_;
   LeaderSessions& sessions_;
@@ -88,8 +90,9 @@ class Fetcher {
   uint64_t lastFollow_ = 0;
   std::deque<TopicIdPartition> throttled_;  // to be named, one after the other
   CatchUp catchUp_;
-  ShardMap leaderMap_ = options_.ownMap;  // a guess until the leader has answered
-  Lines lines_;                           // none: no connection
+  ShardMap leaderMap_ = options_.ownMap;                                     // a guess until the leader has answered
+  Lines lines_;                                                              // none: no connection
+  const std::shared_ptr<Fetcher*> self_ = std::make_shared<Fetcher*>(this);  // a copy may outlive this object
   Tasks tasks_;
 };
 

@@ -33,7 +33,7 @@ Partition::Partition(Shard& shard, TopicIdPartition id, TopicPartition name, Nod
   log.observe(this);
 }
 
-Partition::~Partition() {
+Partition::~Partition() noexcept {
   if (log_) log_->observe(nullptr);
 }
 
@@ -150,7 +150,7 @@ void Partition::stop(const Failure& why) {
 }
 
 void Partition::endWaits() {
-  waits_.endAll();
+  appends_.endAll();
   asLeader_.endWaits();
 }
 
@@ -168,10 +168,14 @@ Error Partition::unserved(LeaderEpoch currentLeaderEpoch) const {
 }
 
 Error Partition::unservedToFollowers(LeaderEpoch currentLeaderEpoch) const {
+  const Error error = unservedAsReplica(currentLeaderEpoch);
+  return isLeader() || epochProblem(currentLeaderEpoch) != Error::none ? error : Error::notLeaderOrFollower;
+}
+
+Error Partition::unservedAsReplica(LeaderEpoch currentLeaderEpoch) const {
   if (Error error = epochProblem(currentLeaderEpoch); error != Error::none) return error;
-  if (leader_ != self_ || needsTierSeed_ || isCutting_) return Error::notLeaderOrFollower;
-  if (log_->offlineReason()) return Error::kafkaStorageError;
-  return Error::none;
+  if (needsTierSeed_ || isCutting_) return Error::notLeaderOrFollower;
+  return log_->offlineReason() ? Error::kafkaStorageError : Error::none;
 }
 
 // Why something that was begun in that reign will not come to its end.
@@ -201,70 +205,12 @@ Result<void> Partition::admitsAppend(Acks acks) const {
 }
 
 kj::Promise<Result<Produced>> Partition::append(MutableBytes batch, Acks acks, AppendOptions options) {
-  // The coroutine outlives this replica's removal: it keeps the object, and after each wait looks at stopped_.
-  auto run = [](std::shared_ptr<Partition> self, MutableBytes batch, Acks acks,
-                AppendOptions options) -> Co<Result<Produced>> {
-    if (Result<void> admitted = self->admitsAppend(acks); !admitted) co_return admitted.failure();
-    if (self->asLink_.topic()) {
-      if (Result<void> may = self->asLink_.admitsWrite(batch, options.origin); !may) co_return may.failure();
-    }
-    auto inSync = [&] { return self->followers().inSync().size(); };
-    const uint64_t reign = self->asLeader_.reign();
-    if (options.origin == storage::Origin::coordinator) options.tolerates = storage::DiskShortage::severe;
-    Result<storage::Appended> appended =
-        co_await self->log_->append({.bytes = batch,
-                                     .origin = options.origin,
-                                     .leaderEpoch = self->leaderEpoch_,
-                                     .recordErrors = options.recordErrors,
-                                     .guard = options.guard,
-                                     .hasPredecessor = options.hasPredecessor,
-                                     .hadOtherLeader = self->leaderEpoch_ > LeaderEpoch(0),
-                                     .startsAtSequenceZero = options.startsAtSequenceZero,
-                                     .awaitsDurability = acks != Acks::none,
-                                     .tolerates = options.tolerates,
-                                     .client = options.client});
-    if (!appended) {
-      self->appendFailed(appended.failure());
-      if (appended.errorCode() != Error::kafkaStorageError) co_return appended.failure();
-      co_return Failure(self->storageError(), appended.failure().message);
-    }
-    if (!self->stopped_ && !self->log_->lacksSpace()) self->repair_.appendedAsLeader();
-    AppendTiming timing{.written = self->shard_.now()};
-    self->noteActive();
-    self->traffic_.appended(*appended, batch.size(), options.received, timing.written);
-    if (options.onWritten && acks != Acks::leader) options.onWritten();
-    Produced produced{appended->offsets.first, appended->logAppendTime, self->logStart()};
-    if (acks == Acks::none) co_return produced;
-    if (auto why = self->lost(reign)) co_return *why;
-
-    if (acks == Acks::leader) {
-      co_await self->log_->whenDurable(appended->offsets.end);
-      if (self->asLeader_.isHandingOver()) {
-        if (options.onWritten) options.onWritten();
-        co_await self->asLeader_.whenCopied(appended->offsets.end);
-      }
-      if (options.received) self->countWait(timing, acks);
-    } else {
-      kj::Promise<void> committed = self->whenHighWatermark(appended->offsets.end, &timing);
-      if (options.timeout) committed = committed.exclusiveJoin(self->shard_.after(*options.timeout));
-      co_await committed;
-      if (self->highWatermark_ < appended->offsets.end) timing.lastFollower = self->followers().slowest();
-      if (options.received) self->countWait(timing, acks);
-      if (!self->lost(reign) && self->highWatermark_ < appended->offsets.end) {
-        co_return failure(Error::requestTimedOut, "{}: written, but not replicated within the request's timeout",
-                          self->name_);
-      }
-    }
-    if (auto why = self->lost(reign)) co_return *why;
-    if (acks == Acks::all && inSync() < self->inSyncNeeded()) {
-      co_return failure(Error::notEnoughReplicasAfterAppend, "{}: written, but only {} left in sync", self->name_,
-                        counted(inSync(), "replica was", "replicas were"));
-    }
-    produced.logStart = self->logStart();
-    co_return produced;
-  };
-  // A rejection is the log going away or offline under the wait: an answer, since the client can do something about it.
-  return orFailure<Produced>(run(shared_from_this(), batch, acks, std::move(options)));
+  const auto append = std::make_shared<PromisedAppend>();
+  append->batch = batch;
+  append->acks = acks;
+  append->options = options;
+  submit(append);
+  return append->promise();
 }
 
 void Partition::dropGuard(ProducerId producer, uint64_t guard) {
@@ -282,32 +228,17 @@ Result<void> Partition::mayEnd(const storage::ProducerMarker& marker, bool stric
 
 kj::Promise<Result<void>> Partition::whenCommitted(Offset end) {
   if (Error error = unserved(kNoLeaderEpoch); error != Error::none) return Result<void>(error);
-  return whenHighWatermark(end).then([self = shared_from_this(), reign = asLeader_.reign()]() -> Result<void> {
-    if (auto why = self->lost(reign)) return std::move(*why);
-    return {};
-  });
-}
-
-kj::Promise<void> Partition::whenHighWatermark(Offset end, AppendTiming* timing) {
-  const bool isDurable = log_ != nullptr && end <= log_->durableEnd();
-  if (isDurable && timing != nullptr) timing->durable = timing->written;
-  if (end <= highWatermark_) return kj::READY_NOW;
-  noteActive();
-  return waits_.add(end, isDurable, timing, shard_.now());
+  const auto wait = std::make_shared<PromisedAppend>();
+  appends_.awaitCommit(wait, end);
+  return wait->promise().then([](Result<Produced>&& result) { return result ? Result<void>() : result.failure(); });
 }
 
 void Partition::noteActive() {
   if (!stopped_ && !std::exchange(isActive_, true)) watcher_.active(*this);
 }
 
-void Partition::countWait(const AppendTiming& timing, Acks acks) {
-  if (!isLeader()) return;
-  traffic_.waited(timing, acks == Acks::all && !followers().isAlone(), shard_.now());
-  noteActive();
-}
-
 bool Partition::isStillActive() {
-  isActive_ = waits_.isWaiting() || !traffic_.isIdle(shard_.now());
+  isActive_ = appends_.isWaiting() || !traffic_.isIdle(shard_.now());
   return isActive_;
 }
 
@@ -316,7 +247,7 @@ void Partition::setHighWatermark(Offset next, NodeId reporter) {
   const Offset stable = lastStableOffset();
   highWatermark_ = next;
   log_->setHighWatermark(next);
-  if (waits_.isWaiting()) waits_.committed(next, reporter, shard_.now());
+  appends_.committed(next, reporter);
   const uint64_t written = openedBytes_ + log_->metrics().appendedBytes.value;
   uint64_t more = readableBytes_.advance(next, log_->end(), written);
   // The end of a transaction releases its bytes to the consumers of committed records.
@@ -327,8 +258,7 @@ void Partition::setHighWatermark(Offset next, NodeId reporter) {
 
 void Partition::durable(Offset end) {
   if (isFollower()) return watcher_.durableHere(*this);
-  // Without followers the waits end now, so they need no second time.
-  if (isLeader() && !followers().isAlone() && waits_.isWaiting()) waits_.durable(end, shard_.now());
+  appends_.durable(end);
   asLeader_.advanceHighWatermark();
 }
 
@@ -359,12 +289,10 @@ Fetched Partition::fetch(const Fetch& request) {
   fetched.leader = leader_;
   const bool follows =
       ((request.followerMayServe && isInSync_ && !isCutOff_) || request.isOfAnyReplica) && isFollower() && !isCutting_;
-  fetched.error = epochProblem(request.currentLeaderEpoch);
-  if (fetched.error == Error::none && leader_ != self_ && !follows) fetched.error = Error::notLeaderOrFollower;
-  if (fetched.error == Error::none && (needsTierSeed_ || (isCutOff_ && !follows) || isCutting_))
-    fetched.error = Error::notLeaderOrFollower;
-  if (fetched.error == Error::none && log_->offlineReason())
-    fetched.error = request.isOfAnyReplica ? Error::kafkaStorageError : storageError();
+  fetched.error = follows || (request.isOfAnyReplica && isLeader() && !isCutOff_)
+                      ? unservedAsReplica(request.currentLeaderEpoch)
+                      : unserved(request.currentLeaderEpoch);
+  if (fetched.error == Error::kafkaStorageError && !request.isOfAnyReplica) fetched.error = storageError();
   if (fetched.error == Error::notLeaderOrFollower && leader_ == self_) {  // clients would follow the hint back here
     fetched.leader = kNoNode;
     fetched.leaderEpoch = kNoLeaderEpoch;
@@ -550,9 +478,7 @@ kj::Promise<Result<FoundOffset>> Partition::findOffset(int64_t timestamp, Isolat
 }
 
 kj::Promise<Result<FoundOffset>> Partition::findReplicaOffset(int64_t timestamp, LeaderEpoch currentLeaderEpoch) {
-  if (Error error = epochProblem(currentLeaderEpoch); error != Error::none) return Result<FoundOffset>(error);
-  if (isCutting_ || needsTierSeed_) return Result<FoundOffset>(Error::notLeaderOrFollower);
-  if (log_->offlineReason()) return Result<FoundOffset>(Error::kafkaStorageError);
+  if (Error error = unservedAsReplica(currentLeaderEpoch); error != Error::none) return Result<FoundOffset>(error);
   if (timestamp == static_cast<int64_t>(Position::latest))
     return Result<FoundOffset>(FoundOffset{log_->end(), kNoTimestamp, leaderEpoch_});
   return kj::evalNow([&] { return offsetForTime(timestamp); })
@@ -615,10 +541,8 @@ kj::Promise<Result<Offset>> Partition::deleteRecords(Offset before) {
 }
 
 Result<std::vector<ActiveProducer>> Partition::producers() {
-  if (Error error = isLeader() ? unserved(kNoLeaderEpoch) : epochProblem(kNoLeaderEpoch); error != Error::none)
-    return error;
-  if (needsTierSeed_ || isCutting_) return Error::notLeaderOrFollower;
-  if (log_->offlineReason()) return storageError();
+  if (Error error = isLeader() ? unserved(kNoLeaderEpoch) : unservedAsReplica(kNoLeaderEpoch); error != Error::none)
+    return error == Error::kafkaStorageError ? storageError() : error;
   std::vector<ActiveProducer> active;
   for (const storage::ProducerView& view : log_->producers()) {
     active.push_back(

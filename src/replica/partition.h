@@ -29,7 +29,7 @@
 #include "metrics/registry.h"
 #include "record/validate.h"
 #include "replica/cold_reads.h"
-#include "replica/commit_waits.h"
+#include "replica/leader_appends.h"
 #include "replica/link_role.h"
 #include "replica/readable_bytes.h"
 #include "replica/repair_state.h"
@@ -46,33 +46,7 @@ namespace mq::replica {
 
 class RemoteReader;
 
-enum class Acks : int16_t { none = 0, leader = 1, all = -1 };
 enum class Isolation : int8_t { readUncommitted = 0, readCommitted = 1 };
-
-struct AppendOptions {                               // as in storage::AppendRequest
-  storage::Origin origin = storage::Origin::client;  // or one of our own coordinators
-  std::vector<record::RecordError>* recordErrors = nullptr;
-  uint64_t guard = 0;
-  bool hasPredecessor = false;
-  // Called on the partition's shard when the batch is written and the wait for its acknowledgement begins. From then on
-  // the caller may free the batch. Not called if the append fails before.
-  std::function<void()> onWritten = nullptr;
-  // Bounds the wait of acks=all for followers (REQUEST_TIMED_OUT), not the leader's own write and sync.
-  std::optional<Duration> timeout = std::nullopt;
-  bool startsAtSequenceZero = false;  // Produce v12 and later: a producer's first batch must have sequence 0
-  // When a client's request was read. Only appends that have it count in the times of a produce.
-  std::optional<Instant> received = std::nullopt;
-  // Of a client's batch. A coordinator's batches always use the space below the floor, because no group can finish
-  // its records without them.
-  storage::DiskShortage tolerates = storage::DiskShortage::none;
-  uint32_t client = 0;
-};
-
-struct Produced {
-  Offset baseOffset;
-  WallMs logAppendTime = kNoTimestamp;  // set for LogAppendTime topics
-  Offset logStart;
-};
 
 struct Fetch {
   Offset from;
@@ -190,7 +164,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   };
 
   Partition(Shard& shard, TopicIdPartition id, TopicPartition name, NodeId self, storage::Log& log, Watcher& watcher);
-  ~Partition();
+  ~Partition() noexcept override;
   KJ_DISALLOW_COPY(Partition);
 
   const TopicPartition& name() const { return name_; }
@@ -222,7 +196,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   bool isStillActive();
   Activity takeActivity() { return traffic_.takeActivity(); }  // since the last call
   // For how long the high watermark has stood still under waiting producers; zero if none waits.
-  Duration stalledFor() const { return waits_.stalledFor(shard_.now()); }
+  Duration stalledFor() const { return appends_.stalledFor(); }
   // Set: every call fails, for this reason.
   const std::optional<std::string>& offlineReason() const;
 
@@ -234,6 +208,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   // and for `leader` also at the successors, if there are any (successors.h),
   // where durable means synced under durability=fsync and written under page-cache. Errors are Kafka's for Produce.
   kj::Promise<Result<Produced>> append(MutableBytes batch, Acks acks, AppendOptions options = {});
+  void submit(AppendRef append) { appends_.submit(std::move(append)); }  // the same without a promise
   Result<void> admitsAppend(Acks acks) const;  // the checks that append() makes before it looks at the batch
   // For a coordinator, which refuses a write before it appends. Without space, this leader hands the partition over.
   bool checkSpaceForCoordinator();
@@ -354,6 +329,8 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   void stop(const Failure& why);
 
  private:
+  friend class Append;
+  friend class LeaderAppends;
   friend class LeaderRole;
   friend class FollowerRole;
   friend class LinkRole;
@@ -361,6 +338,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   void written(Offset end) override { asLeader_.written(end); }
   void readable() override;
   void durable(Offset end) override;
+  void notDurable(Offset from, const kj::Exception& reason) override { appends_.notDurable(from, reason); }
   void startMoved(Offset) override { watcher_.startMoved(*this); }
   void wentOffline(const std::string& reason) override;
   void foundDamage(OffsetRange) override { callHealer(); }
@@ -369,10 +347,10 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   void noteReady();
   void noteLoaded();
   bool takePending(Offset from, storage::LogSlice& slice, Fetched& fetched);
-  void countWait(const AppendTiming& timing, Acks acks);
 
   // none, or why a client cannot be served with its idea of the leader epoch (-1: it has none).
   Error unserved(LeaderEpoch currentLeaderEpoch) const;
+  Error unservedAsReplica(LeaderEpoch currentLeaderEpoch) const;  // whether it leads or not
   Error unservedToFollowers(LeaderEpoch currentLeaderEpoch) const;
   Error storageError() const;  // for a client, when the log has failed it
   Error epochProblem(LeaderEpoch currentLeaderEpoch) const;
@@ -393,7 +371,6 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   template <class T>
   kj::Promise<Result<T>> orFailure(kj::Promise<Result<T>> work);  // likewise, or why the partition has stopped
   void cutDone(const Result<void>& outcome);
-  kj::Promise<void> whenHighWatermark(Offset end, AppendTiming* timing = nullptr);
   Failure notYet() const;
   Offset readableEnd(Isolation isolation) const;
   Result<std::vector<AbortedTransaction>> abortedIn(const storage::LogSlice& slice, Offset upTo);
@@ -445,7 +422,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   Offset highWatermark_{0};
   const uint64_t openedBytes_ = log_->sizeBytes();
   ReadableBytes readableBytes_, stableBytes_;
-  CommitWaits waits_;
+  LeaderAppends appends_{*this, shard_};
   std::vector<kj::Own<kj::PromiseFulfiller<void>>> readyWaits_;
   ColdReads coldReads_{shard_, [this] { noteLoaded(); }};
   RepairState repair_;

@@ -51,7 +51,8 @@ void FollowerRole::noteConsumer() {
   if (!std::exchange(hasConsumers_, true)) replica_.watcher_.followAnew(replica_);
 }
 
-kj::Promise<FollowerRole::Next> FollowerRole::replicate(Followed news, std::shared_ptr<void> buffer) {
+std::optional<FollowerRole::Next> FollowerRole::replicate(const Followed& news,
+                                                          std::shared_ptr<storage::AppendEntry> entry) {
   if (!mayCopy()) return Next::stay;
   // That node may lead no longer, so its last high watermark does not tell whether this replica has caught up.
   if (news.error == Error::fencedLeaderEpoch || news.error == Error::notLeaderOrFollower) forgetLeader();
@@ -120,26 +121,6 @@ kj::Promise<FollowerRole::Next> FollowerRole::replicate(Followed news, std::shar
     replica_.traffic_.copied(news.bytes.size());
     replica_.noteActive();
   }
-  auto outcome = kj::newPromiseAndFulfiller<Next>();
-  using Appended = Result<storage::Appended>;
-  const LeaderEpoch epoch = replica_.leaderEpoch_;
-  auto done = [self = replica_.shared_from_this(), epoch](const Appended& appended) {
-    if (!self->isFollower() || self->leaderEpoch_ != epoch) return Next::stay;
-    if (!appended) {
-      // What an append that failed has left of an empty log may not take the leader's first batch.
-      if (appended.failure().error == Error::offsetOutOfRange && self->log_->start() == self->log_->end()) {
-        self->asFollower_.beginAt(self->log_->start());
-        return Next::stay;
-      }
-      self->shard_.log().warning("replication-failed", "{}: {} {}", self->name_, appended.failure().error,
-                                 appended.failure().message);
-      self->appendFailed(appended.failure());
-      self->asFollower_.followHighWatermark();  // a full disk must learn what it may delete
-      return Next::later;
-    }
-    self->asFollower_.followHighWatermark();
-    return Next::ask;
-  };
   // A backlog must not push out of memory what consumers read.
   const bool isBacklog = log().end() < news.highWatermark;
   const bool isCold = isBacklog && news.bytes.size() >= kBacklogBytes;
@@ -149,18 +130,32 @@ kj::Promise<FollowerRole::Next> FollowerRole::replicate(Followed news, std::shar
   storage::Copy copy = isNeeded ? storage::Copy::none : storage::Copy::catchUp;
   if (std::ranges::count(replica_.adding_, replica_.self_) > 0) copy = storage::Copy::newReplica;
   if (!isBacklog || tolerated != storage::DiskShortage::none) copy = storage::Copy::none;
-  // The shard keeps the bytes until they are written, whoever waits for that.
-  auto writing = Partition::orStorageError(log().append({.bytes = news.bytes,
-                                                         .origin = storage::Origin::replica,
-                                                         .leaderEpoch = epoch,
-                                                         .isCold = isCold,
-                                                         .isBacklog = isBacklog,
-                                                         .isLinked = replica_.asLink_.isCopy(),
-                                                         .tolerates = tolerated,
-                                                         .copy = copy}));
-  auto tell = [done, to = kj::mv(outcome.fulfiller)](Appended&& got) mutable { to->fulfill(done(got)); };
-  shard_.spawn(writing.then(kj::mv(tell)).attach(std::move(buffer)));
-  return kj::mv(outcome.promise);
+  entry->request = {.bytes = news.bytes,
+                    .origin = storage::Origin::replica,
+                    .leaderEpoch = replica_.leaderEpoch_,
+                    .isCold = isCold,
+                    .isBacklog = isBacklog,
+                    .isLinked = replica_.asLink_.isCopy(),
+                    .tolerates = tolerated,
+                    .copy = copy};
+  log().submit(std::move(entry));
+  return std::nullopt;
+}
+
+FollowerRole::Next FollowerRole::copied(LeaderEpoch epoch, const Result<storage::Appended>& appended) {
+  if (!replica_.isFollower() || replica_.leaderEpoch_ != epoch) return Next::stay;
+  if (!appended) {
+    // What an append that failed has left of an empty log may not take the leader's first batch.
+    if (appended.failure().error == Error::offsetOutOfRange && log().start() == log().end()) {
+      beginAt(log().start());
+      return Next::stay;
+    }
+    shard_.log().warning("replication-failed", "{}: {} {}", replica_.name_, appended.failure().error,
+                         appended.failure().message);
+    replica_.appendFailed(appended.failure());
+  }
+  followHighWatermark();  // also a full disk must learn what it may delete
+  return appended ? Next::ask : Next::later;
 }
 
 // A follower below the floor leaves the ISR if the others can do without it. Until then, and if they cannot, it takes

@@ -45,6 +45,7 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
 
   // Before the first image, and the same on all shards. The default is a rotated map.
   void setShardMap(ShardMap map) { shardMap_ = map; }
+  Shard& shard() { return shard_; }
   uint32_t shardOf(const TopicIdPartition& id) const { return shardMap_.shardOf(id); }
 
   // Once, at any time before close(): until then nothing is followed or proposed. What `peers` points at outlives

@@ -98,9 +98,10 @@ class FollowerRole {
     stay,   // as it is
     later,  // named anew after a back-off
   };
-  // Takes what the leader said to the place of that epoch. Resolves when the bytes are written. A log that has to be
-  // cut first says followAnew() when that is done.
-  kj::Promise<Next> replicate(Followed news, std::shared_ptr<void> buffer);
+  // Takes what the leader said to the place of that epoch. A log that has to be cut first says followAnew() when that
+  // is done. No result: the log has `entry` for the bytes, and the caller brings its result to copied().
+  std::optional<Next> replicate(const Followed& news, std::shared_ptr<storage::AppendEntry> entry);
+  Next copied(LeaderEpoch epoch, const Result<storage::Appended>& appended);
   void forgetLeader() { leaderHighWatermark_ = leaderStart_ = Offset(-1); }
   bool isCaughtUp() const;  // with the high watermark of the leader's last response
   void followStart();

@@ -2,7 +2,7 @@
 #pragma once
 #include "metrics/registry.h"
 #include "replica/activity.h"
-#include "replica/commit_waits.h"
+#include "replica/append.h"
 #include "replica/rate.h"
 #include "storage/log.h"
 

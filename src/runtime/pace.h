@@ -6,12 +6,6 @@
 
 namespace mq {
 
-// For how long the shard has not looked at its sockets.
-inline Duration turnLength(Shard& shard) {
-  return shard.now().time_since_epoch() -
-         Duration((shard.timer().now() - kj::origin<kj::TimePoint>()) / kj::NANOSECONDS);
-}
-
 class Pace {
  public:
   explicit Pace(Shard& shard) : shard_(shard), sliceBegan_(shard.now()) {}

@@ -15,6 +15,10 @@ kj::Promise<void> Shard::after(Duration wait) {
                         static_cast<int64_t>((now().time_since_epoch() + wait).count()) * kj::NANOSECONDS);
 }
 
+Duration Shard::turnLength() {
+  return now().time_since_epoch() - Duration((timer().now() - kj::origin<kj::TimePoint>()) / kj::NANOSECONDS);
+}
+
 kj::Exception deadlinePassed() { return KJ_EXCEPTION(OVERLOADED, "deadline passed"); }
 
 }  // namespace mq

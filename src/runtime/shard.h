@@ -111,6 +111,7 @@ class Shard {
   // built on this shard is destroyed.
   virtual void atEnd(Task task) = 0;
   virtual const TurnStats& turns() const = 0;
+  virtual Duration turnLength();  // for how long the shard has not looked at its sockets
   // Multiplies the timeouts of links, elections and broker sessions. It is above 1 under overload (overload.h).
   virtual int timeoutFactor() const { return 1; }
 

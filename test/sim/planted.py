@@ -19,7 +19,7 @@ FAULTS = {
     "answers leave before their records are committed": (
         "src/coordinator/runtime.cc", "    if (after <= committed_) {\n      answer();", "    if (after <= written_) {\n      answer();"),
     "a failed append leaves the machine as it is": (
-        "src/coordinator/runtime.cc", "      fail(result.failure());", "      committed(revision);"),
+        "src/coordinator/runtime.cc", "->fail(result.failure());", "->committed(revision);"),
     "a load ends one batch too early": (
         "src/coordinator/runtime.cc", "if (batch.nextOffset() > at) apply(", "if (batch.nextOffset() > at && batch.nextOffset() < end) apply("),
     "a load keeps the first value of a key": (

@@ -48,7 +48,7 @@ FAULTS = {
     "epochs: deleted records are taken on trust": (LEADER, "isForeign = !isKnown &&", "isForeign = false && !isKnown &&"),
     "epochs: a client's later epoch is not refused": (
         PARTITION, "  if (currentLeaderEpoch > leaderEpoch_) return Error::unknownLeaderEpoch;\n", ""),
-    "order: a new leader judges a gap at once": (PARTITION, ".hadOtherLeader = self", ".hadOtherLeader = false && self"),
+    "order: a new leader judges a gap at once": ("src/replica/leader_appends.cc", ".hadOtherLeader = ", ".hadOtherLeader = false && "),
     "order: a gap behind a refused batch breaks the sequence": ("src/storage/log_append.cc", "(isUnknown || leavesGap)", "isUnknown"),
     "healing: records that the others have deleted are waited for": (HEALER, "outcome.errorCode() == Error::offsetOutOfRange", "false"),
     "healing: a suspicion in a gap stays in its segment": ("src/storage/scrubber.cc", "    offset = *next;\n", "    break;\n"),

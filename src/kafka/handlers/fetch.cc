@@ -232,14 +232,12 @@ void reportStall(Server& server, FetchList& list) {
 
 kj::Promise<replica::NewsList> waitForNews(Request& request, Plan& plan, uint64_t bytesMissing, Duration atMost) {
   FetchList& list = *plan.list;
-  Server& server = request.server;
-  kj::Promise<void> over = server.shard().after(atMost);
-  if (!request.session.isLeaving) over = over.exclusiveJoin(request.session.leaving.addBranch());
+  plan.session->maxWait.set(request.server.shard().now() + atMost);
   // Beside records that it has already, the limit is divided here.
   const uint64_t bytesMax = std::ranges::none_of(list.active(), &FetchEntry::bytes) ? plan.bytesMax : 0;
   return list.subscription()
       .wait(storedBytesToAwait(list, plan.lz4, bytesMissing), bytesMax)
-      .exclusiveJoin(over.then([] { return replica::NewsList(); }));
+      .exclusiveJoin(plan.session->pollEnds.next().then([] { return replica::NewsList(); }));
 }
 
 Co<Response> serveFetch(Request& request, Plan plan, Duration maxWait) {
@@ -249,8 +247,9 @@ Co<Response> serveFetch(Request& request, Plan plan, Duration maxWait) {
   KJ_DEFER(list.dropRecords());  // a session outlives a request that is cancelled
   FetchWait wait(plan.bytesMin, server.shard().now() + maxWait);
   for (replica::NewsList delivered;;) {
-    co_await readPartitions(request, list, plan.bytesMax, std::exchange(delivered, {}));
-    if (request.listing) request.listing->fulfill(0);
+    for (FetchReader reader(request, list, plan.bytesMax, std::exchange(delivered, {})); !reader.read();)
+      co_await reader.whenShardsAnswer();
+    request.permit.leaveQueue(0);
     uint64_t bytes = bytesAvailable(list);
     if (bytes > 0 && bytes < plan.bytesMin && plan.lz4 != Lz4Support::yes) {
       co_await measureGrowth(server, list, plan.lz4);
@@ -263,7 +262,7 @@ Co<Response> serveFetch(Request& request, Plan plan, Duration maxWait) {
     KJ_DEFER(server.metrics().fetchesWaiting.subtract());
     delivered = co_await waitForNews(request, plan, wait.bytesMissing(found), left);
   }
-  if (plan.lz4 != Lz4Support::yes) co_await decompressRecords(server, list, plan.lz4, plan.bytesMax);
+  if (mayNeedDecompression(list, plan.lz4)) co_await decompressRecords(server, list, plan.lz4, plan.bytesMax);
   if (std::ranges::none_of(list.active(), &FetchEntry::bytes)) {
     if (wait.isStalled(server.shard().now()) && isPending(list, maySkip)) reportStall(server, list);
     if (maySkip) refuseNotReady(list);

@@ -1,4 +1,5 @@
 // OffsetFetch: one group up to version 7, any number from 8 on; topics by id from 10 on.
+#include "admin/coordinators.h"
 #include "admin/groups.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/server.h"
@@ -15,7 +16,9 @@ constexpr int16_t kLongMetadataFrom = 6;
 constexpr int16_t kManyGroupsFrom = 8;
 constexpr int16_t kTopicIdsFrom = 10;
 constexpr int64_t kNoOffset = -1;
-constexpr int64_t kUnlistedOffsetsMax = 16;  // a request for more is a listing, since each may have 4 KiB of metadata
+constexpr uint64_t kUnlistedBytesMax = 64_KiB;  // a larger response is a listing
+constexpr uint64_t kScannedBytesMax = 256_KiB;  // of a group's offsets
+constexpr uint64_t kOffsetBytesMax = 4_KiB;     // with its metadata, by default
 
 using Asked = wire::OffsetFetchRequest;
 using Answered = wire::OffsetFetchResponse;
@@ -27,24 +30,49 @@ Co<Fetched> fetchGroup(Request& request, Group asked, bool stable) {
   return admin::fetchOffsets(request.server, request.session.principal, std::move(asked), by, stable);
 }
 
-bool asksForMany(const Asked& asked) {
-  int64_t left = kUnlistedOffsetsMax;
-  const auto exceeds = [&left](const auto& group) {
-    return !group.topics || std::ranges::any_of(*group.topics, [&left](const auto& topic) {
-      return (left -= std::ssize(topic.partitionIndexes)) < 0;
-    });
-  };
-  return exceeds(asked) || std::ranges::any_of(asked.groups, exceeds);
+// None: it asks for all offsets.
+std::optional<uint64_t> namedOffsets(const auto& group) {
+  if (!group.topics) return std::nullopt;
+  uint64_t count = 0;
+  for (const auto& topic : *group.topics) count += topic.partitionIndexes.size();
+  return count;
 }
 
-// A member's fetch waits for the latest records of its group. It must not keep the listings of others waiting
-// meanwhile.
-kj::Promise<void> whenGroupIsCommitted(Request& request, const Asked& asked) {
-  if (!asked.topics || (!asked.groups.empty() && !asked.groups.front().topics)) return kj::READY_NOW;
-  Group nothing;
-  nothing.groupId = asked.groups.empty() ? asked.groupId : asked.groups.front().groupId;
-  nothing.topics.emplace();
-  return fetchGroup(request, std::move(nothing), false).ignoreResult();
+bool asksForMany(const Asked& asked) {
+  uint64_t count = namedOffsets(asked).value_or(UINT32_MAX);
+  for (const Group& group : asked.groups) count += namedOffsets(group).value_or(UINT32_MAX);
+  return count * kOffsetBytesMax > kUnlistedBytesMax;
+}
+
+// An upper bound for the group's part of the response.
+Co<uint64_t> responseBytesOf(Request& request, const auto& group) {
+  auto measure = [id = group.groupId, named = namedOffsets(group)](auto& groups, const auto&, auto answer,
+                                                                   auto& effects) {
+    using coordinator::CommittedOffsets;
+    const CommittedOffsets* offsets = groups.committedOffsets(id);
+    const uint64_t all = offsets != nullptr ? offsets->bytes() : 0;
+    if (!named || all > kScannedBytesMax) return effects.answer(std::move(answer), all);
+    uint64_t largest = CommittedOffsets::bytesOf("");
+    if (offsets != nullptr) {
+      for (const auto& [name, topic] : offsets->topics())
+        for (const auto& entry : topic.entries)
+          largest = std::max(largest, CommittedOffsets::bytesOf(entry.metadataText()));
+    }
+    effects.answer(std::move(answer), *named * largest);
+  };
+  const Result<uint64_t> bytes =
+      co_await admin::atCoordinator<uint64_t>(request.server, group.groupId, std::move(measure));
+  co_return bytes.value_or(kScannedBytesMax);
+}
+
+// A fetch waits for the latest records of its groups, and as a listing it keeps the others waiting meanwhile. So the
+// coordinators are asked first how large the response can be.
+Co<void> admitIfLarge(Request& request, const Asked& asked) {
+  uint64_t bytes = asked.groups.size() * 1_KiB;
+  if (asked.groups.empty()) bytes = co_await responseBytesOf(request, asked);
+  for (const Group& group : asked.groups)
+    if (bytes <= kUnlistedBytesMax) bytes += co_await responseBytesOf(request, group);
+  if (bytes > kUnlistedBytesMax) co_await admitListing(request);
 }
 
 // The form of versions 1 to 7.
@@ -92,10 +120,7 @@ Answered single(const Request& request, const Asked& asked, Fetched&& fetched) {
 }  // namespace
 
 Co<Answered> offsetFetch(Request& request, Asked asked) {
-  if (asksForMany(asked)) {
-    co_await whenGroupIsCommitted(request, asked);
-    co_await admitListing(request);
-  }
+  if (asksForMany(asked)) co_await admitIfLarge(request, asked);
   if (request.version < kManyGroupsFrom) {
     Group group;
     group.groupId = asked.groupId;

@@ -1,20 +1,15 @@
-// Produce: each shard gets the batches of its partitions in one message, before the next request is parsed, and
-// answers in one. The response waits for all of them. The request's time-out bounds only the wait for followers.
+// Produce: checks each batch's header, and hands the batches on (produce_batches.h) before the next request is parsed.
+// The response waits for all of them. The request's time-out bounds only the wait for followers.
 //
 // A batch of a transaction goes through the shard's TransactionGate, which asks the transaction's coordinator first.
-//
-// The batch is not copied: it goes to disk from the frame it came in. So the frame lives on in Appends until every
-// batch is written, also when the client is gone, and no longer: a partition that waits for its followers holds no
-// memory.
 #include <algorithm>
-#include <atomic>
 
 #include "base/saturating.h"
 #include "coordinator/transaction_gate.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/lookup.h"
+#include "kafka/produce_batches.h"
 #include "kafka/refusals.h"
-#include "kafka/unwritten_frames.h"
 #include "record/batch.h"
 #include "wire/produce_request.h"
 #include "wire/produce_response.h"
@@ -30,56 +25,7 @@ constexpr int16_t kAddsToTransactionFrom = 12;                 // KIP-890
 constexpr std::string_view kAdministrator = "__admin_client";  // as in Kafka: who repairs coordinator state by hand
 // Beyond the request's time-out, for the leader's own write and the transaction coordinator's answer.
 constexpr Duration kOwnWriteWithin = 10s;
-
-// One partition of a request. From its message to its answer, the owning shard uses all but the ticket.
-struct Append {
-  BatchesInFlight::Ticket ticket;
-  TopicIdPartition id;
-  metadata::TopicRef topic;  // only for a transaction
-  MutableBytes batch;
-  bool hasPredecessor = false, hasFollowers = false, awaitsFollowers = false;
-  bool isWritten = false, isInDiskQueue = false;
-  std::optional<DiskIndex> disk;        // none: the partition is not here
-  std::atomic<bool> hasResult = false;  // for a request that times out before the whole part has ended
-  std::optional<Result<replica::Produced>> result;
-  std::vector<record::RecordError> recordErrors;
-};
-
-// The appends of one request. Belongs to the connection's shard; each part under way holds a reference.
-struct Appends : kj::Refcounted {
-  struct Part {
-    uint32_t shard;
-    std::vector<Append*> appends = {};
-    size_t unwritten = 0;  // that shard's
-    bool needsFrame = true, isSettled = false;
-  };
-
-  Frame frame;
-  DiskQueues* diskQueues = nullptr;  // null for a small frame
-  std::vector<Append> all;
-  std::vector<Part> parts;
-  uint32_t home = 0;
-  replica::Acks acks = replica::Acks::all;
-  replica::AppendOptions options;
-  std::string transactionalId;
-  kj::Own<kj::PromiseFulfiller<void>> settled;
-
-  void add(Append& append, uint32_t shard) {
-    auto part = std::ranges::find(parts, shard, &Part::shard);
-    if (part == parts.end()) part = parts.insert(part, {shard});
-    part->appends.push_back(&append);
-    ++part->unwritten;
-  }
-  void written(Part& part) {
-    part.needsFrame = false;
-    if (std::ranges::none_of(parts, &Part::needsFrame)) frame = {};
-  }
-  void settle(Part& part) {
-    written(part);
-    part.isSettled = true;
-    if (settled && std::ranges::all_of(parts, &Part::isSettled)) settled->fulfill();
-  }
-};
+constexpr size_t kReservedBatchesMax = 1024;  // most partitions of a longer list may be refused
 
 // What can be told from the header alone; none: hand it on.
 Failure refusal(Bytes batch, int16_t version) {
@@ -96,81 +42,6 @@ Failure refusal(Bytes batch, int16_t version) {
 bool isTransactional(Bytes batch) {
   return batch.size() >= record::Layout::kHeaderBytes && record::BatchView(batch).magic() == record::kMagic &&
          record::BatchView(batch).isTransactional() && record::BatchView(batch).hasProducerId();
-}
-
-// One part of a request, on the shard that owns its partitions.
-struct OwnerOfPart {
-  Shard& shard;
-  replica::Partitions& partitions;
-  coordinator::TransactionGate& gate;
-  Appends& appends;
-  Appends::Part& part;
-
-  // This post arrives before the answer, and Appends lives until that has arrived.
-  void written(Append& append) const {
-    if (std::exchange(append.isWritten, true)) return;
-    if (append.isInDiskQueue) appends.diskQueues->bytesOf(*append.disk) -= append.batch.size();
-    if (--part.unwritten > 0) return;
-    if (std::ranges::all_of(part.appends, [](const Append* each) { return each->result.has_value(); })) return;
-    if (shard.index() == appends.home) return appends.written(part);
-    shard.post(appends.home, [&all = appends, &done = part] { all.written(done); });
-  }
-
-  // A batch that waits for its transaction's coordinator does not count against its disk.
-  void enterDiskQueue(Append& append) const {
-    append.isInDiskQueue = appends.diskQueues != nullptr && append.disk;
-    if (append.isInDiskQueue) appends.diskQueues->bytesOf(*append.disk) += append.batch.size();
-  }
-
-  kj::Promise<Result<replica::Produced>> begin(Append& append) const {
-    replica::Partition* partition = partitions.find(append.id);
-    if (partition != nullptr) append.disk = partition->disk();
-    replica::AppendOptions options = appends.options;
-    options.recordErrors = &append.recordErrors;
-    options.hasPredecessor = append.hasPredecessor;
-    if (!append.awaitsFollowers) options.timeout.reset();
-    if (append.hasFollowers && appends.acks != replica::Acks::none)
-      options.onWritten = [this, &append] { written(append); };
-    if (append.topic != nullptr) {
-      const record::BatchView view(append.batch);
-      return gate.append({.id = append.id,
-                          .topic = append.topic->name,
-                          .transactionalId = appends.transactionalId,
-                          .producer = {view.producerId(), view.producerEpoch()},
-                          .adds = appends.options.startsAtSequenceZero,
-                          .onAdmitted = [this, &append] { enterDiskQueue(append); }},
-                         append.batch, appends.acks, std::move(options));
-    }
-    if (partition == nullptr) return Result<replica::Produced>(partitions.whyMissing(append.id));
-    enterDiskQueue(append);
-    return partition->append(append.batch, appends.acks, std::move(options));
-  }
-
-  Co<void> run(Append& append) const {
-    try {
-      append.result = co_await begin(append);
-    } catch (...) {
-      append.result = Failure(Error::kafkaStorageError, describe(caughtException()));
-    }
-    append.hasResult.store(true, std::memory_order_release);
-    written(append);
-  }
-};
-
-Co<void> appendPart(OwnerOfPart owner) {
-  std::vector<kj::Promise<void>> running;
-  running.reserve(owner.part.appends.size());
-  for (Append* append : owner.part.appends) running.push_back(owner.run(*append));
-  for (kj::Promise<void>& each : running) co_await each;
-}
-
-void start(Server& server, Appends& appends, Appends::Part& part) {
-  auto onOwner = [&partitions = server.partitionsOf(part.shard), &gate = server.gateOf(part.shard), &appends,
-                  &part](Shard& there) -> kj::Promise<void> {
-    return appendPart({there, partitions, gate, appends, part});
-  };
-  auto done = part.shard == appends.home ? onOwner(server.shard()) : server.shard().call(part.shard, onOwner);
-  server.tasks().add(done.then([&appends, &part] { appends.settle(part); }).attach(kj::addRef(appends)));
 }
 
 // What is wrong with the transactional batches of a request taken together; none: nothing.
@@ -202,8 +73,8 @@ void fill(wire::ProduceResponse::PartitionProduceResponse& into, const Failure& 
   if (!failure.message.empty()) into.errorMessage = failure.message;
 }
 
-void fill(Request& request, wire::ProduceResponse::PartitionProduceResponse& into, Append& outcome) {
-  const Result<replica::Produced>& result = *outcome.result;
+void fill(Request& request, wire::ProduceResponse::PartitionProduceResponse& into, ProduceBatch& outcome) {
+  const Result<replica::Produced>& result = outcome.result;
   if (result) {
     request.session.inFlight.acknowledged(outcome.ticket);
     into.baseOffset = result->baseOffset.value();
@@ -238,21 +109,15 @@ Response answer(Request& request, int16_t acks, wire::ProduceResponse& response)
           .isRefusalRecorded = true};
 }
 
-Co<Response> whenSettled(Request& request, kj::Promise<void> settled, kj::Own<Appends> appends, int16_t acks,
-                         Duration timeout, wire::ProduceResponse response) {
-  if (acks == -1) {
-    co_await settled.exclusiveJoin(request.server.shard().after(timeout + kOwnWriteWithin));
-  } else {
-    co_await settled;
-  }
+Co<Response> whenSettled(Request& request, std::shared_ptr<ProduceBatches> batches, int16_t acks,
+                         wire::ProduceResponse response) {
+  co_await batches->answerDue.next();
   size_t place = 0;
   std::optional<DiskIndex> disk;
   for (auto& topic : response.responses) {
     for (auto& partition : topic.partitionResponses) {
-      Append& outcome = appends->all[place];
-      if (partition.errorCode != Error::none) {
-        // refused before it was handed on
-      } else if (outcome.hasResult) {
+      if (partition.errorCode != Error::none) continue;  // refused before it was handed on
+      if (ProduceBatch& outcome = batches->each[place++]; outcome.hasResult()) {
         if (outcome.disk && disk != outcome.disk && !(disk && request.server.pool().isBehind(*disk)))
           disk = outcome.disk;
         fill(request, partition, outcome);
@@ -260,11 +125,9 @@ Co<Response> whenSettled(Request& request, kj::Promise<void> settled, kj::Own<Ap
         fill(partition, {Error::requestTimedOut,
                          "the batch was not acknowledged within the request's timeout; it may still be committed"});
       }
-      ++place;
     }
   }
   if (disk) request.session.disk = disk;
-  appends->settled = nullptr;
   co_return answer(request, acks, response);
 }
 
@@ -277,19 +140,12 @@ kj::Promise<Response> produce(Request& request, wire::ProduceRequest asked) {
 
   size_t count = 0;
   for (const auto& topic : asked.topicData) count += topic.partitionData.size();
-  auto appends = kj::refcounted<Appends>();
+  auto batches = std::make_shared<ProduceBatches>();
   const MutableBytes frame = request.frame.bytes;
   const Duration timeout = durationOfMs(asked.timeoutMs);
-  appends->frame = std::move(request.frame);
-  if (frame.size() > UnwrittenFrames::kSmallFrameBytes) appends->diskQueues = &request.server.pool().diskQueues();
-  appends->all = std::vector<Append>(count);
-  appends->home = request.server.shard().index();
-  appends->acks = static_cast<replica::Acks>(asked.acks);
-  appends->transactionalId = asked.transactionalId.value_or("");
-  appends->options.timeout = timeout;
-  appends->options.startsAtSequenceZero = request.version >= kAddsToTransactionFrom;
-  appends->options.client = request.session.application;
-  appends->options.received = request.received;
+  batches->each.reserve(std::min(count, kReservedBatchesMax));
+  batches->transactionalId = asked.transactionalId.value_or("");
+  if (asked.acks == -1) batches->deadline = request.received + timeout + kOwnWriteWithin;
 
   if (asked.transactionalId) {
     request.session.activity.setTransactionalId(*asked.transactionalId);
@@ -299,7 +155,6 @@ kj::Promise<Response> produce(Request& request, wire::ProduceRequest asked) {
 
   wire::ProduceResponse response;
   response.responses.reserve(asked.topicData.size());
-  size_t place = 0;
   for (auto& topic : asked.topicData) {
     const auto known = outside.error != Error::none ? Result<metadata::TopicRef>(outside)
                        : byId                       ? findTopic(request, topic.topicId)
@@ -311,13 +166,12 @@ kj::Promise<Response> produce(Request& request, wire::ProduceRequest asked) {
     answered.topicId = topic.topicId;
     const std::string_view named = byId ? asText(topic.topicId.bytes) : answered.name;
     answered.partitionResponses.resize(topic.partitionData.size());
-    for (size_t i = 0; i < topic.partitionData.size(); ++i, ++place) {
+    for (size_t i = 0; i < topic.partitionData.size(); ++i) {
       const auto& part = topic.partitionData[i];
       auto& into = answered.partitionResponses[i];
       into.index = part.index;
       Bytes view = part.records ? part.records->view() : Bytes();
-      Append& append = appends->all[place];
-      append.ticket = request.session.inFlight.add(named, part.index, view);
+      const BatchesInFlight::Ticket ticket = request.session.inFlight.add(named, part.index, view);
       if (!acksValid) {
         fill(into, Error::invalidRequiredAcks);
         continue;
@@ -337,25 +191,23 @@ kj::Promise<Response> produce(Request& request, wire::ProduceRequest asked) {
         continue;
       }
       const metadata::Partition& assignment = *(*known)->partition(part.index);
+      ProduceBatch& append = batches->each.emplace_back();
+      append.ticket = ticket;
       append.id = found.id;
       if (isTransactional(view)) append.topic = *known;
       // The view lies in our own frame, which nobody else reads.
       append.batch = frame.subspan(static_cast<size_t>(view.data() - frame.data()), view.size());
-      append.hasPredecessor = append.ticket.hasPredecessor;
-      append.hasFollowers = assignment.replicas.size() > 1;
-      append.awaitsFollowers = assignment.isr.size() > 1;
-      appends->add(append, request.server.shardOf(found.id));
+      append.acks = static_cast<replica::Acks>(asked.acks);
+      append.options = {.hasPredecessor = ticket.hasPredecessor,
+                        .timeout = assignment.isr.size() > 1 ? std::optional(timeout) : std::nullopt,
+                        .startsAtSequenceZero = request.version >= kAddsToTransactionFrom,
+                        .received = request.received,
+                        .client = request.session.application};
     }
   }
-  if (appends->parts.empty()) return answer(request, asked.acks, response);
-  // This shard comes last, so that the others work meanwhile.
-  for (const bool isOwn : {false, true})
-    for (Appends::Part& part : appends->parts)
-      if ((part.shard == appends->home) == isOwn) start(request.server, *appends, part);
-
-  auto paf = kj::newPromiseAndFulfiller<void>();
-  appends->settled = kj::mv(paf.fulfiller);
-  return whenSettled(request, kj::mv(paf.promise), kj::mv(appends), asked.acks, timeout, std::move(response));
+  if (batches->each.empty()) return answer(request, asked.acks, response);
+  request.server.produces().start({batches, std::move(request.frame), std::move(request.permit)});
+  return whenSettled(request, std::move(batches), asked.acks, std::move(response));
 }
 
 }  // namespace mq::kafka

@@ -16,7 +16,10 @@ Co<Result<replica::Produced>> produce(Site& site, int32_t sequence, bool adds = 
                           .isTransactional = true});
   TransactionGate::Asked asked{
       .id = {Site::idOf("t"), 0}, .topic = "t", .transactionalId = "txn", .producer = kProducer, .adds = adds};
-  co_return co_await site.gate.append(std::move(asked), batch, replica::Acks::all, {});
+  const auto append = std::make_shared<replica::PromisedAppend>();
+  append->batch = batch;
+  site.gate.submit(std::move(asked), append);
+  co_return co_await append->promise();
 }
 
 TEST_CASE("TransactionGate: the coordinator is asked on whichever node leads its partition") {
