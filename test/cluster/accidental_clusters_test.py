@@ -25,6 +25,30 @@ def test_only_a_broker_that_is_one_of_several_is_refused():
         sh("KAFKA_BROKER_ID=2 mq serve --kafka-env --check-config")
 
 
+def test_addresses_tell_a_single_broker_from_one_of_several():
+    with Shell() as sh:
+        for number, address, zookeeper, sign in [
+            (2, "kafka:29092", "zk:2181", ""), (2, "localhost:9092", "zk:2181", ""), (2, "", "localhost:2181", ""),
+            (5, "kafka1:9092", "zk:2181", ""), (1, "kafka2:9092", "zookeeper2:2181", ""), (1, "kafka-1:9092", "zk:2181", ""),
+            (2, "localhost:9093", "localhost:2181", "id 2"), (2, "", "zk:2181", "id 2"), (3, "192.0.2.1:9092", "zk:2181", "id 3"),
+            (2, "kafka:9092", "zk1:2181,zk2:2181", "id 2"), (5, "kafka5:9092", "zk:2181", "host name"),
+            (1, "kafka-b:9092", "zk:2181", "host name"), (1, "kafka2:9092", "zk2:2181,zk1:2181", "host name"),
+        ]:
+            (sh.home / "server.properties").write_text(f"broker.id={number}\nzookeeper.connect={zookeeper}\noffsets.topic.replication.factor=1\n"
+                                       + (address and f"advertised.listeners=PLAINTEXT://{address}\n"))
+            assert sign in sh.run(f"mq serve --check-config --config server.properties # {number} {address}", 2 if sign else 0)[1]
+        sh.refuses("KAFKA_ZOOKEEPER_CONNECT=zk KAFKA_ADVERTISED_HOST_NAME=kafka3 mq serve --kafka-env --check-config", 2, "host name")
+
+
+def test_log_dirs_names_the_data_that_it_leaves_behind():
+    with Shell() as sh:
+        sh("mkdir -p mq-data/metadata used/metadata")
+        for lines, warns in ("a", True), ("a,b", True), ("a\nmetadata.log.dir=m", True), ("a,mq-data", False), ("used", False):
+            (sh.home / "server.properties").write_text(f"log.dirs={lines}\n")
+            assert ("mq-data' is not used" in sh.run("mq serve --check-config --config server.properties")[1]) == warns, lines
+        assert "is not used" not in sh.run("mq serve --check-config --data-dir a")[1]
+
+
 def test_voters_are_the_remedy():
     with Node(start=False) as first, Node(start=False) as second:
         assert configured(second, "broker.id=2", ZOOKEEPER).spawn().process.wait(30) == 2 and "controller.quorum.voters=" in second.log()

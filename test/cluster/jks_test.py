@@ -53,6 +53,19 @@ def test_listeners_commands_links_and_renewals():
         assert eventually(lambda: site.served_name() == "second", 30)
 
 
+def test_each_side_takes_its_own_key_of_one_store():
+    with Site() as site:
+        sh, root = site.sh, site.authority
+        add_key(sh, "both", root.issue(extension="extendedKeyUsage=serverAuth"), "server")
+        add_key(sh, "both", root.issue("/CN=app", days=200, extension="extendedKeyUsage=clientAuth"), "client")
+        site.keystore = trust(sh, "both", root)
+        site.start({"ssl.keystore.password": PASSWORD, "ssl.client.auth": "required", "ssl.truststore.location": root.path})
+        login = (f"-b {site.node.address} -X security.protocol=ssl -X ssl.keystore.location=both -X ssl.keystore.password={PASSWORD} "
+                 f"-X ssl.ca.location=both -X ssl.truststore.password={PASSWORD}")
+        sh(f"mq topic create t {login}")
+        assert sh(f"echo x | mq produce t {login} -X ssl.providers=default && mq kcat -C -t t -e {login} -X ssl.providers=default") == "x\n"
+
+
 def test_peers():
     with Shell() as sh:
         peers = Authority(sh.home)

@@ -109,6 +109,43 @@ def test_who_is_admitted_and_what_the_log_says_of_the_others():
                 assert client.handshake("GSSAPI") == 0 and client.step(token)[0] == 58 and not client.is_served()
 
 
+def test_a_replay_is_refused_after_a_crash_and_without_a_usable_file():
+    with Kdc() as kdc, broker(kdc) as node:
+        kdc.become("ann")
+        ticket = Ticket()
+        assert ticket.is_admitted(node.secure_port)
+        node.process.kill()
+        node.process.wait()
+        assert not ticket.is_admitted(node.start().secure_port)
+        for target in "/dev/full", ".":
+            kdc.sh(f"ln -sfn {target} {node.data}/.kerberos-replays")
+            ticket = Ticket()
+            assert ticket.is_admitted(node.secure_port) and not ticket.is_admitted(node.secure_port), node.log()
+
+
+def test_commands_give_up_on_a_silent_kdc():
+    with Kdc() as kdc, broker(kdc) as node:
+        kdc.become("ann")
+        kdc.process.send_signal(signal.SIGSTOP)
+        for login in LOGIN, f"{LOGIN} -X sasl.kerberos.keytab=ann.keytab":
+            for command in "topic list --request-timeout 3s", "kcat -L -m 3":
+                kdc.sh.refuses(f"mq {command} -b localhost:{node.secure_port} {login}", 1, "no Kerberos ticket within 3000 ms")
+
+
+def test_a_named_login_is_not_replaced_by_the_cached_ticket():
+    with Kdc() as kdc, broker(kdc, {"sasl.kerberos.principal.to.local.rules": "RULE:[1:$1](ann)"}) as node:
+        sh = kdc.sh
+        node.mq("topic", "create", "t", "-p", "1")
+        kdc.become("admin")
+        kinit = f"{LOGIN} -X 'sasl.kerberos.kinit.cmd=kinit -k -t {kdc.add('ann')} ann'"
+        sh.refuses(f"mq topic list {kinit}", 2, "does not run sasl.kerberos.kinit.cmd")
+        sh(f"echo x | mq produce t {kinit} && mq topic list {kinit} -X sasl.kerberos.principal=ann")
+        for options, code in ("useKeyTab=true", 2), ('useKeyTab=false keyTab="ann.keytab"', 2), ("useTicketCache=true", 0):
+            write_properties(sh.home / "p", {"security.protocol": "SASL_PLAINTEXT", "sasl.jaas.config": f"Krb5LoginModule required {options};"})
+            assert ("needs keyTab" in sh.run("mq topic list --command-config p", code)[1]) == bool(code)
+        sh.refuses(f"echo '[libdefaults' > broken && KRB5_CONFIG=broken mq topic list {LOGIN}", 4, "cannot load broken")
+
+
 def test_an_expired_ticket_is_refused_and_keytabs_give_new_ones():
     lifetime, skew = 10, 4
     with Kdc(skew) as kdc, broker(kdc, {"sasl.kerberos.principal.to.local.rules": "RULE:[1:$1](brief|ann)"}) as source:

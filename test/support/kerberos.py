@@ -88,7 +88,7 @@ class Ticket:
     def __init__(self, service=BROKER, is_mutual=False):
         self.target, self.context, self.is_mutual = ctypes.c_void_p(), ctypes.c_void_p(), is_mutual
         gss("import_name", service.encode(), None, ctypes.byref(self.target))
-        self.token = self.step(b"")
+        self.token, self.choice = self.step(b""), b""
 
     def step(self, token):
         output = Buffer()
@@ -103,10 +103,12 @@ class Ticket:
             if code == 0 and self.is_mutual:
                 code, reply = client.step(self.step(reply))
             if code == 0:
-                choice = Buffer()
-                gss("wrap", self.context, 0, 0, bytes([layer, 0, 0, 0]) + act_as.encode(), None, ctypes.byref(choice))
+                if not self.choice:  # a second login repeats the bytes of the first
+                    choice = Buffer()
+                    gss("wrap", self.context, 0, 0, bytes([layer, 0, 0, 0]) + act_as.encode(), None, ctypes.byref(choice))
+                    self.choice = choice.bytes()
                 if version == 0:  # the next response must be that of the next request
-                    client.send(struct.pack(">i", choice.size) + choice.bytes())
+                    client.send(struct.pack(">i", len(self.choice)) + self.choice)
                     return bool(client.call(18, 0, b""))
-                client.step(choice.bytes())
+                client.step(self.choice)
             return client.is_served()
