@@ -523,6 +523,13 @@ def test_several_filters_their_matches_and_the_command_with_a_profile():
         sh.refuses(console.command(), 2, "password is missing")  # a password goes only to the brokers of its profile
         sh(f"mq profile add same -b 127.0.0.1:{cluster[1].sasl_port} {login} && mq profile use same")
         assert json.loads(json.loads(sh(console.command()))["value"]) == orders[-1]
+        with_both_mechanisms = console.command()
+        assert "SCRAM-SHA-512" in with_both_mechanisms
+        cluster[1].mq("user", "delete", "admin", "--mechanism", "SCRAM-SHA-512", "--yes")
+        sh(with_both_mechanisms)  # the profile's mechanism counts
+        console.page.reload()
+        expect(console.main.locator(".command code").last).to_contain_text("SCRAM-SHA-256")
+        paste(console)
 
 
 def check_filter_export_and_resend(console, node):

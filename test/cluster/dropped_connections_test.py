@@ -2,15 +2,16 @@
 import contextlib
 import os
 import pathlib
+import struct
 import subprocess
 import time
 
 from support.node import Node
 from support.proxy import Proxy, Session
 from support.shell import Shell
-from support.wire import eventually
+from support.wire import Raw, eventually
 
-PRODUCE, SHARE_ACKNOWLEDGE = 0, 79
+PRODUCE, SHARE_FETCH, SHARE_ACKNOWLEDGE = 0, 78, 79
 SMALL = ["--set=offsets.topic.num.partitions=1", "--set=transaction.state.log.num.partitions=1", "--set=group.initial.rebalance.delay.ms=0"]
 
 
@@ -35,10 +36,28 @@ class Forgotten(Session):
         return None
 
 
+class Deaf(Forgotten):
+    """After the drop, the node gets nothing, and the client does not even see a close."""
+
+    def handle(self):
+        with contextlib.suppress(OSError), Raw(self.server.node.port, 60) as node:
+            while (length := self.rfile.read(4)) and self.drops == self.server.drops:
+                request = self.rfile.read(int.from_bytes(length))
+                node.send(length + request)
+                api = int.from_bytes(request[:2])
+                self.server.share_fetches += api == SHARE_FETCH
+                if api != PRODUCE or b"no-acks" not in request:
+                    response = node.receive()
+                    self.wfile.write(struct.pack(">i", len(response)) + response)
+        if self.drops != self.server.drops:
+            self.server.lost_requests += bool(length)
+            time.sleep(60)
+
+
 @contextlib.contextmanager
-def behind_a_gateway():
-    with Node(*SMALL, start=False) as node, Proxy(node, Forgotten) as gateway, Shell(gateway.address) as sh:
-        gateway.drops = gateway.delay = 0
+def behind_a_gateway(session=Forgotten):
+    with Node(*SMALL, start=False) as node, Proxy(node, session) as gateway, Shell(gateway.address) as sh:
+        gateway.drops = gateway.delay = gateway.lost_requests = gateway.share_fetches = 0
         node.start().mq("topic", "create", "t", "-p", "1")
         yield gateway, sh
 
@@ -56,8 +75,36 @@ def test_produce_goes_on_and_repeats_nothing():
 
 def test_without_idempotence_a_slow_broker_gets_a_record_once():
     with behind_a_gateway() as (gateway, sh):
-        gateway.delay = 5
-        assert sh("echo one | mq produce t --acks 1 --request-timeout 2s && mq consume t -e") == "one\n"
+        gateway.delay = 4
+        assert sh("(echo one; sleep 3; echo two) | mq produce t --acks 1 --request-timeout 2s && mq consume t -e") == "one\ntwo\n"
+
+
+def test_without_idempotence_a_record_after_a_pause_takes_a_new_connection():
+    with behind_a_gateway(Deaf) as (gateway, sh):
+        modes = "--acks 1", "--no-idempotent", "--acks 0 -X client.id=no-acks"
+        producers = [sh.start(f"mq produce t --request-timeout 4s {flags}", stdin=subprocess.PIPE) for flags in modes]
+        for producer in producers:
+            print("one", file=producer.stdin, flush=True)
+        sh("mq consume t -n 3")
+        gateway.drops += 1
+        time.sleep(2)
+        for producer in producers:
+            said = producer.communicate("two\n", timeout=60)
+            assert producer.returncode == 0, (producer.args, said)
+        assert eventually(lambda: sh("mq consume t -e") == "one\n" * 3 + "two\n" * 3, 20)
+
+
+def test_an_idle_worker_waits_for_only_one_of_its_dropped_connections():
+    with behind_a_gateway(Deaf) as (gateway, sh):
+        sh("echo one | mq produce t")
+        worker = sh.start("mq consume t --share s -n 2 --request-timeout 3s")
+        assert worker.stdout.readline() == "one\n"
+        fetches = gateway.share_fetches
+        assert eventually(lambda: gateway.share_fetches > fetches + 3, 30)
+        gateway.drops += 1
+        assert eventually(lambda: gateway.lost_requests, 30)
+        sh("echo two | mq produce t")
+        assert worker.communicate(timeout=90)[0] == "two\n" and gateway.lost_requests == 1, gateway.lost_requests
 
 
 def test_consumers_go_on_and_keep_their_partitions():

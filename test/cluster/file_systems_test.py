@@ -94,6 +94,9 @@ def take_all_space(files):
 def test_trims_and_retention_free_space_each_time_that_the_disk_is_full():
     with node_on_a_small_disk() as (node, files):
         fill(node, "t")
+        assert eventually((files / "data/reserve").exists, 30) and node.stop() == 0
+        take_all_space(files)
+        node.start()
         for offset in range(1, 6):
             take_all_space(files)
             node.mq("topic", "trim", "t", "--before", str(offset), "--yes")

@@ -1,7 +1,11 @@
 """A plugin's file is overwritten, truncated and deleted under a running node."""
 import errno
 import json
+import os
 import shutil
+import signal
+import subprocess
+import unittest
 
 from support.node import Node
 from support.plugins import SDK, compiled, directory, loading, run
@@ -55,6 +59,25 @@ def test_a_node_keeps_the_plugin_that_it_has_loaded():
         assert node.stop() == 0
         check_keeps(node.start(), 2)
         assert node.mq("plugin", "list").stderr == ""
+
+
+def test_a_mount_that_hangs_holds_up_neither_the_command_nor_the_stop():
+    files, mount = directory(), directory()
+    shutil.copy(keeping(1), files / "last.so")
+    with subprocess.Popen(["bindfs", "-f", "--no-allow-other", "-o", "attr_timeout=0,entry_timeout=0", files, mount]) as server:
+        try:
+            if not eventually(lambda: os.path.ismount(mount) or server.poll() is not None, 30) or server.poll() is not None:
+                raise unittest.SkipTest("this machine refuses to mount bindfs")
+            with Node(*loading(mount / "last.so"), OFTEN) as node:
+                server.send_signal(signal.SIGSTOP)
+                os.waitpid(server.pid, os.WUNTRACED)
+                for _ in range(2):
+                    assert json.loads(node.mq("plugin", "info", "last", "--cluster", "-J").stdout)["file_state"] == "unknown"
+                check_keeps(node, 1)
+                assert node.stop() == 0
+        finally:
+            server.send_signal(signal.SIGCONT)
+            server.terminate()
 
 
 def test_a_plugin_finds_its_libraries_by_origin():
