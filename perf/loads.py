@@ -4,6 +4,7 @@ import dataclasses
 
 @dataclasses.dataclass(frozen=True)
 class Load:
+    nodes: int = 1  # at least; each has a replica of every partition
     partitions: int = 48
     settings: dict[str, str] | None = None  # of the topic
     producers: int = 4
@@ -56,6 +57,8 @@ LOADS = {
     "compaction": Load(partitions=6, settings={"segment.bytes": "4194304", "cleanup.policy": "compact"}, rate=60_000, size=300, keys=200_000),
     "reconnects": Load(producers=16, rate=60, linger=0, reconnects=True, tls=True),
     "listings": Load(partitions=3000, rate=300, keys=MANY, listings=100),
+    "reference-max": Load(nodes=3, keys=MANY, window=2000, groups=3, members=2),
+    "reference": Load(nodes=3, rate=5000, keys=MANY, window=2000, groups=3, members=2),
 }
 README_ROWS = {
     "keys-max": "16 producers, keyed records of 300 bytes, 288 partitions",
@@ -66,4 +69,6 @@ README_ROWS = {
     "one-partition": "1 producer, 1 partition",
     "transactions": "16 producers, transactions of 50 records",
     "gzip": "batches compressed with gzip, paced",
+    "reference-max": "3 nodes, 3 replicas, keyed records of 1 KiB, 3 groups",
+    "reference": "the same, paced",
 }

@@ -4,8 +4,9 @@
   ./dev bench workloads --readme                                     the table of README.md
   ./dev bench workloads --targets mq,old=mq:binary=PATH --only keys  two builds of mq
   ./dev bench workloads --targets mq,one=mq:shards=1 --cloud         a setting, on modelled volumes
+  ./dev bench workloads --targets mq,limit --only requests           beside a broker that only syncs
 
-Each figure is the median of the rounds. A ratio is to the last target, and is the median of the rounds' ratios.
+Each figure is the median of the rounds. A ratio is to the last target of its load, and is the median of the rounds' ratios.
   records_s               acknowledged records a second
   cpu_us                  CPU time of all nodes for one record
   p50_ms, p99_ms, max_ms  from when a record was due until it was consumed; only for paced loads
@@ -38,6 +39,7 @@ COLUMNS = ("records_s", "cpu_us", "p50_ms", "p99_ms", "max_ms", "rss_mb", "jit_s
 README_COLUMNS = {"records_s": "Records/s", "cpu_us": "CPU µs/record", "p99_ms": "p99 ms"}
 # Retention and compaction must come round within a short run.
 SETTINGS = {"log.retention.check.interval.ms": "2000", "log.cleaner.backoff.ms": "2000", "tls": "clients"}
+LIMIT_SETTINGS = {"sync": "true"}
 LEAD_IN_SECONDS = 1
 WARM_UP_STEP_SECONDS = 3
 WARM_UP_STEPS_PER_TOPIC = 8  # limits the size of the topic
@@ -60,13 +62,17 @@ def is_warm(steps: list[Figures]) -> bool:
             and mean("records_s", new) <= 1.03 * mean("records_s", old) and mean("cpu_us", new) >= 0.97 * mean("cpu_us", old))
 
 
+def serves(target: Target, load: Load, nodes: int) -> bool:
+    return target.kind != "limit" or (nodes == 1 and not (load.groups or load.transaction or load.tls))
+
+
 class Bench:
     """One target, running until the stack closes."""
 
-    def __init__(self, target: Target, given: argparse.Namespace, stack: contextlib.ExitStack) -> None:
-        self.target = dataclasses.replace(target, settings=SETTINGS | target.settings)
-        self.volumes = [CloudVolume(Model.from_options(given), stack) for _ in range(given.nodes if given.cloud else 0)]
-        self.cluster = stack.enter_context(self.target.cluster(given.nodes, None))
+    def __init__(self, target: Target, nodes: int, given: argparse.Namespace, stack: contextlib.ExitStack) -> None:
+        self.target = dataclasses.replace(target, settings=(LIMIT_SETTINGS if target.kind == "limit" else SETTINGS) | target.settings)
+        self.volumes = [CloudVolume(Model.from_options(given), stack) for _ in range(nodes if given.cloud else 0)]
+        self.cluster = stack.enter_context(self.target.cluster(nodes, None))
         self.cluster.data |= {node: volume.path / "data" for node, volume in enumerate(self.volumes, 1)}
         self.cluster.start()
 
@@ -81,7 +87,7 @@ class Bench:
             stack.callback(topics.delete, self.cluster, topic)
             os.sync()
             argument = vars(load) | {"brokers": [f"127.0.0.1:{port}" for port in ports.values()], "topic": topic,
-                                     "truststore": str(self.cluster.truststore) if load.tls else "", "rate": load.rate / len(ports)}
+                                     "truststore": str(self.cluster.truststore) if load.tls else "", "rate": load.rate * load.nodes / len(ports)}
             clients = stack.enter_context(subprocess.Popen([CLIENTS, json.dumps(argument)], stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0))
             stack.callback(clients.kill)
             self.sample(clients)  # returns once the load runs
@@ -127,6 +133,7 @@ class Bench:
 
 
 def take_turns(benches: list[Bench], name: str, given: argparse.Namespace) -> Rounds:
+    benches = [bench for bench in benches if serves(bench.target, LOADS[name], len(bench.cluster.ports))]
     rounds: Rounds = {bench.target.label: [] for bench in benches}
     for round_number in range(given.rounds):
         for bench in benches[::-1] if round_number % 2 else benches:
@@ -141,17 +148,17 @@ def take_turns(benches: list[Bench], name: str, given: argparse.Namespace) -> Ro
 
 def median(runs: list[Figures], column: str) -> str:
     """With three significant digits."""
-    if not all(column in run for run in runs):
+    if not runs or not all(column in run for run in runs):
         return ""
     value = float(f"{statistics.median(run[column] for run in runs):.3g}")
     return f"{value:,.0f}" if value >= 1000 else number(value)
 
 
-def full_table(results: dict[str, Rounds], labels: list[str]) -> Iterator[list[str]]:
+def full_table(results: dict[str, Rounds]) -> Iterator[list[str]]:
     yield ["load", "target", *COLUMNS]
-    *others, base = labels
     for name, rounds in results.items():
-        for label in labels:
+        *others, base = rounds
+        for label in rounds:
             yield [name, label, *(median(rounds[label], column) for column in COLUMNS)]
         for label in others:
             yield [name, f"{label}/{base}", *(median(rounds[label], column) and ratio(rounds[label], rounds[base], column) for column in COLUMNS)]
@@ -161,19 +168,19 @@ def readme_table(results: dict[str, Rounds], labels: list[str]) -> Iterator[list
     first, *others = ("Kafka" if label == "kafka" else label for label in labels)
     yield ["Load", *(cell for title in README_COLUMNS.values() for cell in (f"{title}: {first}", *others))]
     for name, rounds in results.items():
-        yield [README_ROWS[name], *(median(rounds[label], column) for column in README_COLUMNS for label in labels)]
+        yield [README_ROWS[name], *(median(rounds.get(label, []), column) for column in README_COLUMNS for label in labels)]
 
 
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="./dev bench workloads", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--targets", default="mq,kafka", help="[LABEL=]mq|kafka[:SETTING=VALUE...],... (default mq,kafka)")
+    parser.add_argument("--targets", default="mq,kafka", help="[LABEL=]mq|kafka|limit[:SETTING=VALUE...],... (default mq,kafka)")
     parser.add_argument("--only", default="", metavar="REGEX", help="run the loads whose name matches")
     parser.add_argument("--readme", action="store_true", help="print the table of README.md; implies --seconds 3")
     parser.add_argument("--list", action="store_true", help="print the loads; perf/loads.py explains their fields")
     parser.add_argument("--rounds", type=int, default=3, help="runs of each load on each target (default 3)")
     parser.add_argument("--seconds", type=float, default=8, help="measured time of a run (default 8)")
-    parser.add_argument("--warm-up-seconds", type=float, default=1800, help="limit of Kafka's warm-up, for all loads together (default 1800)")
-    parser.add_argument("--nodes", type=int, default=1, help="each has a replica of every partition; paced rates are divided by this (default 1)")
+    parser.add_argument("--warm-up-seconds", type=float, default=1800, help="limit of Kafka's warm-up, for each size of cluster (default 1800)")
+    parser.add_argument("--nodes", type=int, default=1, help="for loads that have fewer; their paced rates fall in proportion (default 1)")
     parser.add_argument("--cloud", action="store_true", help="give each node a model of a cloud volume (needs root, FUSE and loop devices)")
     Model.add_options(parser, mb_s=125)
     if parser.parse_args().readme:
@@ -215,17 +222,32 @@ def main() -> int:
     labels = [target.label for target in targets]
     if len(set(labels)) < len(labels):
         raise BenchError("two targets have the same label; write LABEL=mq or LABEL=kafka")
-    if any(target.kind == "limit" or "tls" in target.settings for target in targets):
-        raise BenchError("these loads need a real broker, and choose TLS themselves; remove limit and tls from --targets")
+    if any("tls" in target.settings for target in targets):
+        raise BenchError("these loads choose TLS themselves; remove tls from --targets")
+    nodes_of = {name: max(LOADS[name].nodes, given.nodes) for name in names}
+    for target in targets:
+        if not any(serves(target, LOADS[name], nodes_of[name]) for name in names):
+            raise BenchError(f"{target.label} serves none of these loads: it is one node, without consumers, transactions or TLS")
+    names = [name for name in names if any(serves(target, LOADS[name], nodes_of[name]) for target in targets)]
     if given.cloud:
         prepare_process(given.fs)
     if subprocess.run(["go", "build", "-buildvcs=false", "-o", CLIENTS], cwd=ROOT / "perf/clients").returncode != 0:
         raise BenchError("cannot build perf/clients; its go.mod names the version of Go that it needs")
-    with contextlib.ExitStack() as stack:
-        results, cold = measure_all([Bench(target, given, stack) for target in targets], names, given)
-        header, *rows = readme_table(results, labels) if given.readme else full_table(results, labels)
-        for row in [header, ["---"] * len(header), *rows]:
-            print("|", " | ".join(row), "|")
+    results: dict[str, Rounds] = {}
+    cold: list[str] = []
+    for nodes in sorted({nodes_of[name] for name in names}):
+        its_names = [name for name in names if nodes_of[name] == nodes]
+        its_targets = [target for target in targets if any(serves(target, LOADS[name], nodes) for name in its_names)]
+        try:
+            with contextlib.ExitStack() as stack:
+                its_results, its_cold = measure_all([Bench(target, nodes, given, stack) for target in its_targets], its_names, given)
+                results |= its_results
+                cold += its_cold
+        except (BenchError, OSError) as error:
+            say(f"{', '.join(its_names)} FAILED: {error}")
+    header, *rows = readme_table(results, labels) if given.readme else full_table(results)
+    for row in [header, ["---"] * len(header), *rows]:
+        print("|", " | ".join(row), "|")
     if cold:
         print(f"\nKafka's warm-up reached --warm-up-seconds in these loads, so they may favour mq: {', '.join(cold)}.")
     return 0 if len(results) == len(names) else 1

@@ -129,10 +129,11 @@ class Mq(Cluster):
 
 
 class Limit(Cluster):
-    """One node that stores nothing, and serves only producers."""
+    """One node that keeps nothing, and serves only producers. With sync=true, it writes and syncs each request before it responds."""
 
     def prepare(self, node: int) -> list[str]:
-        return [str(LOADGEN), "discard", "--brokers", self.brokers, "--topic", "any"]
+        sync = ["--sync-file", str(self.data[node])] if self.settings.get("sync") == "true" else []
+        return [str(LOADGEN), "discard", "--brokers", self.brokers, "--topic", "any", *sync]
 
 
 def fetch_jars(pom: str, jars: pathlib.Path) -> pathlib.Path:
