@@ -129,7 +129,7 @@ def test_commands_give_up_on_a_silent_kdc():
         kdc.process.send_signal(signal.SIGSTOP)
         for login in LOGIN, f"{LOGIN} -X sasl.kerberos.keytab=ann.keytab":
             for command in "topic list --request-timeout 3s", "kcat -L -m 3":
-                kdc.sh.refuses(f"mq {command} -b localhost:{node.secure_port} {login}", 1, "no Kerberos ticket within 3000 ms")
+                kdc.sh.refuses(f"mq {command} -b localhost:{node.secure_port} {login}", 1 if "kcat" in command else 4, "no Kerberos ticket within 3000 ms")
 
 
 def test_a_named_login_is_not_replaced_by_the_cached_ticket():

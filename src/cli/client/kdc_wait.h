@@ -4,7 +4,7 @@
 #include <future>
 #include <thread>
 
-#include "cli/client/client.h"
+#include "cli/client/security_errors.h"
 
 namespace mq::cli {
 
@@ -16,9 +16,8 @@ auto waitForKdc(std::chrono::milliseconds timeout, Call call) {
   std::thread thread(std::move(task));
   if (result.wait_for(timeout) == std::future_status::timeout) {
     thread.detach();
-    throw TransientError{
-        {exitFailed, fmt::format("no Kerberos ticket within {} ms; check that the KDC of krb5.conf and DNS respond",
-                                 timeout.count())}};
+    failSecurity(exitDenied, "no Kerberos ticket within {} ms; check that the KDC of krb5.conf and DNS respond",
+                 timeout.count());
   }
   thread.join();
   return result.get();
