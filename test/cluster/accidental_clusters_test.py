@@ -31,6 +31,7 @@ def test_addresses_tell_a_single_broker_from_one_of_several():
             (2, "kafka:29092", "zk:2181", ""), (2, "localhost:9092", "zk:2181", ""), (2, "", "localhost:2181", ""),
             (5, "kafka1:9092", "zk:2181", ""), (1, "kafka2:9092", "zookeeper2:2181", ""), (1, "kafka-1:9092", "zk:2181", ""),
             (2, "localhost:9093", "localhost:2181", "id 2"), (2, "", "zk:2181", "id 2"), (3, "192.0.2.1:9092", "zk:2181", "id 3"),
+            (2, "192.0.2.2:9092", "localhost:2181", "id 2"), (2, "kafka:9093", "zk:2181", "id 2"),
             (2, "kafka:9092", "zk1:2181,zk2:2181", "id 2"), (5, "kafka5:9092", "zk:2181", "host name"),
             (1, "kafka-b:9092", "zk:2181", "host name"), (1, "kafka2:9092", "zk2:2181,zk1:2181", "host name"),
         ]:
