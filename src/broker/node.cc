@@ -117,6 +117,7 @@ class Node::Impl {
   storage::Disks& disks() { return *node_.disks; }
   const controller::Controller& quorumMember() { return *node_.controller; }
   Shard& shard() { return node_.first; }
+  const metrics::Registry& metrics() { return node_.shards[0]->metrics; }
   controller::MetadataFeed& feed() { return node_.shards[0]->feed; }
 
  private:
@@ -166,6 +167,7 @@ kj::Own<void> Node::watchMetadata(controller::MetadataFeed::Subscriber subscribe
   return impl_->feed().subscribe(std::move(subscriber));
 }
 storage::Disks& Node::disks() { return impl_->disks(); }
+const metrics::Registry& Node::metrics() { return impl_->metrics(); }
 const controller::Controller& Node::quorumMember() { return impl_->quorumMember(); }
 kj::Promise<std::string> Node::failed() { return impl_->failed(); }
 

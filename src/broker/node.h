@@ -9,6 +9,7 @@
 #include "broker/gauges.h"
 #include "config/broker_settings.h"
 #include "controller/metadata_feed.h"
+#include "metrics/registry.h"
 #include "plugin/plugin_set.h"
 #include "runtime/shard.h"
 #include "security/login/given_users.h"
@@ -83,6 +84,7 @@ class Node {
   kj::Own<void> watchMetadata(controller::MetadataFeed::Subscriber subscriber);
   storage::Disks& disks();                       // between start() and stop()
   const controller::Controller& quorumMember();  // likewise
+  const metrics::Registry& metrics();            // of shard 0; likewise
 
  private:
   class Impl;

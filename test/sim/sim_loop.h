@@ -65,6 +65,7 @@ class SimLoop final : public kj::EventPort {
   void after(Duration wait, Owner owner, Task action) { at(now_ + wait, owner, std::move(action)); }
   // The owner's actions that have not run, for the caller to destroy.
   std::vector<Task> takeBack(Owner owner);
+  void skip(Duration time) { advance(now_ + time); }
 
   bool wait() override;
   bool poll() override;

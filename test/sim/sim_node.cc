@@ -52,6 +52,7 @@ class SimShard final : public Shard, private SyncedWriter {
   void spawn(kj::Promise<void> task) override { spawned_.add(kj::mv(task)); }
   void atEnd(Task task) override { atEnd_.push_back(std::move(task)); }
   const TurnStats& turns() const override { return turns_; }
+  Duration turnLength() override { return node_.options_.turn.max > 0s ? node_.options_.turn.draw(fate_) : 0s; }
 
   void cancel();  // what is under way
   void finish();  // the atEnd() tasks

@@ -46,6 +46,7 @@ struct NodeOptions {
   Latency compute{10us, 1ms};
   Latency background{50us, 10ms};
   Latency store{500us, 30ms};    // a call to the segment store
+  Latency turn;                  // what Shard::turnLength() reports; code takes no time here
   bool hasSyncedWriter = false;  // as with io_uring
   DiskSizes diskSizes = {};
   std::map<DiskIndex, Latency> slowDisks = {};  // each job of such a disk waits this long before it begins

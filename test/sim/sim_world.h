@@ -47,6 +47,7 @@ class SimWorld {
   Prng& random() { return random_; }
   Instant now() const { return loop_.now(); }
   kj::Promise<void> sleep(Duration duration);
+  void pauseAll(Duration time) { loop_.skip(time); }  // no process runs for so long
   Trace& trace() { return loop_.trace(); }
   uint64_t traceHash() { return loop_.trace().hash(); }
   void watchLog(SimLoop::LogWatcher watcher) { loop_.watchLog(std::move(watcher)); }

@@ -46,6 +46,7 @@ void Fleet::start(Broker& broker) {
   ++broker.starts;
   const auto shards = static_cast<uint32_t>(random.between(shardsMin, shardsMax));
   broker.node.options().hasSyncedWriter = (broker.node.id() + broker.starts) % 2 == 0;
+  broker.node.options().turn = {0ms, 1200us * ((broker.node.id() + broker.starts) % 3)};
   marks["many-shards"] += shards > 8;
   broker.node.start(shards, [this, &broker, stopped = kj::mv(paf.promise)](Shard& first) mutable {
     return process(broker, first, kj::mv(stopped), broker.starts);

@@ -5,3 +5,5 @@ mq_requests = executable('mq_requests',
   dependencies: [replica_pch_dep, sim_world_dep, broker_dep, wire_dep, record_dep])
 test('sim requests', mq_requests, args: ['--runs', '12'], suite: 'sim', timeout: 300)
 test('sim requests for ten minutes', mq_requests, args: ['--seconds', '600'], suite: 'long-asan', timeout: 0)
+test('sim waits', executable('waits_test', 'waits_test.cc', '../cluster/kafka_client.cc',
+  dependencies: [unit_dep, sim_world_dep, broker_dep, wire_dep, record_dep]), suite: 'unit', timeout: 120)
