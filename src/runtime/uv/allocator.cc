@@ -4,13 +4,19 @@
 
 // Weak, because the link of each program chooses its allocator. The unit tests keep the system's.
 extern "C" [[gnu::weak]] void mi_collect(bool force) noexcept;
+extern "C" [[gnu::weak]] void mi_option_set_default(int option, long value) noexcept;
 
 namespace mq {
 
 void configureAllocator() {
+  if (mi_option_set_default == nullptr) return;
+  // How long free pages stay. With the 25 ms of mimalloc 2.0, large batches keep faulting the same pages in again.
+  constexpr int kPurgeDelayOption = 15;  // mi_option_decommit_delay in 2.0, mi_option_purge_delay in later versions
+  constexpr long kPurgeDelayMs = 250;
+  mi_option_set_default(kPurgeDelayOption, kPurgeDelayMs);
   // Each thread has a large, sparsely used range of addresses. Transparent huge pages would fill it in steps of 2 MiB
   // or more, and fill released parts again. If a sandbox refuses the call, the node only takes more memory.
-  if (mi_collect != nullptr) ::prctl(PR_SET_THP_DISABLE, 1UL, 0UL, 0UL, 0UL);
+  ::prctl(PR_SET_THP_DISABLE, 1UL, 0UL, 0UL, 0UL);
 }
 
 void releaseFreeMemory() {
