@@ -23,7 +23,8 @@ SKIPPED = 77
 
 def select(globs: list[str]) -> Iterator[jvms.TestClass]:
     unused = set(globs)
-    for source, release, name, *left_out in ([source, *line.split("\t")] for source in CLASS_LISTS for line in lines(HERE / source)):
+    rows = [[file, *line.split("\t")] for file in CLASS_LISTS for line in lines(HERE / file)]
+    for source, release, name, *left_out in rows:
         label = f"{release.rpartition('.')[0]}/{name.rpartition('.')[2]}"
         methods = []
         for glob in globs:
