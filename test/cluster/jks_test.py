@@ -53,11 +53,12 @@ def test_listeners_commands_links_and_renewals():
         assert eventually(lambda: site.served_name() == "second", 30)
 
 
-def test_each_side_takes_its_own_key_of_one_store():
+def test_each_side_takes_its_own_unexpired_key_of_one_store():
     with Site() as site:
         sh, root = site.sh, site.authority
         add_key(sh, "both", root.issue(extension="extendedKeyUsage=serverAuth"), "server")
         add_key(sh, "both", root.issue("/CN=app", days=200, extension="extendedKeyUsage=clientAuth"), "client")
+        add_key(sh, "both", root.issue("/CN=expired", days=-1), "expired")  # if valid, this key for both uses would be the broker's
         site.keystore = trust(sh, "both", root)
         site.start({"ssl.keystore.password": PASSWORD, "ssl.client.auth": "required", "ssl.truststore.location": root.path})
         login = (f"-b {site.node.address} -X security.protocol=ssl -X ssl.keystore.location=both -X ssl.keystore.password={PASSWORD} "
