@@ -1,5 +1,6 @@
 """Security settings in Kafka's forms: from any source they are enforced or stop the start, and the usual files start."""
 import itertools
+import json
 import random
 import re
 import shlex
@@ -171,17 +172,22 @@ def test_jaas_users_are_for_plain_on_their_listener_and_leave_stored_users_alone
                     "http": f"curl -fsu {user}:{password} http://{http}/topics"}
             return " ".join(name for name, line in ways.items() if sh.start(line).wait(60) == 0)
 
+        def scram_mechanisms(user, password):
+            return json.loads(sh(f"curl -fsu {user}:{password} http://{http}/session")).get("scram_mechanisms")
+
         sh("""echo stored > password; printf '[[user]]\\nname = "ann"\\npassword_file = "password"' > users.toml""")
-        (sh.home / "jaas.conf").write_text(f'KafkaServer {{ {PLAIN} user_ann="a" user_bo="out"; }};')
+        (sh.home / "jaas.conf").write_text(f'KafkaServer {{ {PLAIN} user_ann="a" user_di="d" user_bo="out"; }};')
         jaas = {"KAFKA_OPTS": "-Djava.security.auth.login.config=jaas.conf",
-                "KAFKA_LISTENER_NAME_IN_PLAIN_SASL_JAAS_CONFIG": f'{PLAIN} user_ann="a" user_bo="in" user_ANONYMOUS="x";'}
+                "KAFKA_LISTENER_NAME_IN_PLAIN_SASL_JAAS_CONFIG": f'{PLAIN} user_ann="a" user_di="d" user_bo="in" user_ANONYMOUS="x";'}
         for declared in {"MQ_CFG_APPLY_FILES": "users.toml"}, {}:
             with start(**jaas, **declared) as node:
                 assert (ways_in("ann", "a"), ways_in("ann", "stored")) == ("inner outer http", "scram"), node.log()
                 assert (ways_in("bo", "in"), ways_in("bo", "out"), ways_in("ANONYMOUS", "x")) == ("inner", "outer", "")
+                assert scram_mechanisms("di", "d") is None
                 assert bool(re.search("'ann'.*mq user delete", node.log())) != bool(declared), node.log()
         with start(KAFKA_CLIENT_USERS="cy", KAFKA_CLIENT_PASSWORDS="c"):
             assert ways_in("cy", "c") == ways_in("ann", "stored") == "inner outer scram http"
+            assert scram_mechanisms("cy", "c") == ["SCRAM-SHA-256", "SCRAM-SHA-512"]
             assert ways_in("bo", "in") == ways_in("cy", "wrong") == ""
         with start(KAFKA_CLIENT_USERS="cy,ann", KAFKA_CLIENT_PASSWORDS="c,old", KAFKA_LISTENER_NAME_IN_SASL_ENABLED_MECHANISMS="SCRAM-SHA-256"):
             assert ways_in("cy", "c") == "outer scram http"
