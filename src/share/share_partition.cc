@@ -118,11 +118,11 @@ void SharePartition::countEvents() {
 // A timer that is too early stays, so that a busy partition sets one in each lock duration.
 void SharePartition::setTimer() {
   const std::optional<Instant> deadline = states_->deadline();
-  if (!deadline && !timerAt_) timer_ = nullptr;
-  if (!deadline || (timerAt_ && *timerAt_ <= *deadline)) return;
-  timerAt_ = deadline;
+  if (!deadline && timerAt_ == Instant::max()) timer_ = nullptr;
+  if (!deadline || timerAt_ <= *deadline) return;
+  timerAt_ = *deadline;
   auto expire = [this] {
-    timerAt_.reset();
+    timerAt_ = Instant::max();
     reviewSoon();
   };
   timer_ = environment_.shard.after(*deadline - environment_.shard.now()).then(kj::mv(expire)).eagerlyEvaluate(nullptr);
@@ -339,7 +339,7 @@ std::optional<PartitionView> SharePartition::view(size_t runsMax) const {
                      .highWatermark = (*replica)->highWatermark(),
                      .readableEnd = readableEnd(**replica),
                      .stateProblem = stateProblem_,
-                     .deadLetterProblem = deadLetterProblem_};
+                     .deadLetterProblem = deadLetterProblem_ ? *deadLetterProblem_ : ""};
   std::map<SessionId, size_t> places;
   for (const Subscription* each : subscriptions_) {
     const Member& member = each->member;

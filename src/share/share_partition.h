@@ -85,6 +85,7 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
   Commons& commons_;
   const std::shared_ptr<Group> group_;
   const TopicIdPartition id_;
+  Error dropReason_ = Error::none;
   std::vector<Subscription*> subscriptions_;
 
   std::optional<RecordStates> states_;
@@ -93,7 +94,6 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
   LeaderEpoch leaderEpoch_ = kNoLeaderEpoch;  // in which this node leads
   LeaderEpoch loadedEpoch_ = kNoLeaderEpoch;  // of the last load; if it is older, states_ cannot be stored
   uint64_t drops_ = 0;                        // work that began before the last drop() has no effect
-  Error dropReason_ = Error::none;
 
   struct Call {
     uint64_t number = 0, drops = 0;
@@ -104,14 +104,15 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
   Call call_;  // the latest
   uint64_t neededCall_ = 0, confirmedCall_ = 0;
   std::vector<kj::Own<kj::PromiseFulfiller<void>>> awaitingAnswer_;
-  std::string stateProblem_, deadLetterProblem_;
+  std::string stateProblem_;
+  std::unique_ptr<std::string> deadLetterProblem_;
 
   BatchId verified_;
   uint64_t bytesPerRecord_ = 0;  // in the last fetch; 0: unknown
   int acknowledging_ = 0;
   bool isCalling_ = false, isAdopting_ = false, isArchiving_ = false, isReviewDue_ = false;
   bool isRemoved_ = false;
-  std::optional<Instant> timerAt_;
+  Instant timerAt_ = Instant::max();
   kj::Promise<void> timer_ = nullptr;
 };
 

@@ -273,16 +273,16 @@ Co<void> SharePartition::archive() {
     const Offset first = runs.front().offsets.first;
     const Result<void> written = co_await archiveSome(std::move(runs));
     if (written) {
-      if (tooLarge.empty()) deadLetterProblem_.clear();
+      if (tooLarge.empty()) deadLetterProblem_.reset();
       pause = kLetterPauseMin;
       continue;
     }
     if (written.errorCode() == Error::messageTooLarge) tooLarge.insert(first);
-    deadLetterProblem_ = reasonOf(written.failure());
+    deadLetterProblem_ = std::make_unique<std::string>(reasonOf(written.failure()));
     group_->history.counters.deadLetterFailures.add();
     if (pause < kLetterPauseMax && pause * 2 >= kLetterPauseMax) {
       environment_.shard.log().warning("dead-letter-failed", "share group {} cannot write dead letters to {}: {}",
-                                       quoteShort(group_->name), group_->settings.deadLetterTopic, deadLetterProblem_);
+                                       quoteShort(group_->name), group_->settings.deadLetterTopic, *deadLetterProblem_);
     }
     co_await environment_.shard.after(std::exchange(pause, std::min(pause * 2, kLetterPauseMax)));
     if (!states_) break;
@@ -290,7 +290,7 @@ Co<void> SharePartition::archive() {
     requestCall(call_.number + 1);
     co_await whenAnswered();
   }
-  deadLetterProblem_.clear();
+  deadLetterProblem_.reset();
   isArchiving_ = false;
   reviewSoon();
 }
