@@ -175,19 +175,22 @@ struct KerberosContext::State {
     gss_buffer_desc unused{};
     Result<OM_uint32> byFile = attempt(spare.context, credential, unused);
     takeBuffer(unused);
-    return byFile || byFile.errorCode() == Error::kafkaStorageError ? status : byFile;
+    if (byFile.errorCode() != Error::kafkaStorageError) return byFile ? status : byFile;
+    replayFileError = byFile.failure().message;
+    return status;
   }
 
   GssCredential credential, withoutDisk;  // only a server has the second
   GssName target;                         // only a client has one
   gss_ctx_id_t context = nullptr;
   bool isEstablished = false;
-  std::string client, server, ownCache;
+  std::string client, server, ownCache, replayFileError;
 };
 
 KerberosContext::KerberosContext() : state_(std::make_shared<State>()) {}
 bool KerberosContext::isEstablished() const { return state_->isEstablished; }
 const std::string& KerberosContext::clientPrincipal() const { return state_->client; }
+const std::string& KerberosContext::replayFileError() const { return state_->replayFileError; }
 const std::string& KerberosContext::serverPrincipal() const { return state_->server; }
 
 void KerberosContext::discardTickets() const {

@@ -28,6 +28,7 @@ class KerberosContext {
   // After a refused login: the server may have a new key, so the next login with a keytab gets new tickets.
   void discardTickets() const;
   const std::string& clientPrincipal() const;  // a server knows it once the context is established
+  const std::string& replayFileError() const;  // if not empty, a later process would accept this token again
 
   // These need an established context. A wrapped message is signed, but not encrypted.
   Result<std::string> wrap(std::string_view message);

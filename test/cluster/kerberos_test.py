@@ -121,6 +121,7 @@ def test_a_replay_is_refused_after_a_crash_and_without_a_usable_file():
             kdc.sh(f"ln -sfn {target} {node.data}/.kerberos-replays")
             ticket = Ticket()
             assert ticket.is_admitted(node.secure_port) and not ticket.is_admitted(node.secure_port), node.log()
+        assert eventually(lambda: "replay-cache-failed" in node.log())
 
 
 def test_commands_give_up_on_a_silent_kdc():

@@ -22,6 +22,7 @@ class GssapiServer {
 
   SaslStep step(std::string_view message);  // it reads files, but never asks the KDC
   std::string principal() const { return context_ ? context_->clientPrincipal() : ""; }  // empty: not proved yet
+  std::string replayFileError() const { return context_ ? context_->replayFileError() : ""; }
 
  private:
   Result<std::string> challenge(KerberosContext& context, std::string_view message);

@@ -66,6 +66,11 @@ Co<SaslExchange::Step> SaslExchange::gssapi(std::string_view message) {
   };
   Step step = co_await shard_.run(Pool::login, std::move(job));
   claimedUser_ = gssapi_->principal();
+  if (const std::string error = gssapi_->replayFileError(); step.verdict && !error.empty())
+    shard_.log().warning("replay-cache-failed",
+                         "cannot write .kerberos-replays in data.dir ({}); after a restart, the broker would not "
+                         "notice a replay of this login",
+                         error);
   co_return step;
 }
 
