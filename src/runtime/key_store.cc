@@ -126,24 +126,35 @@ class Pkcs12Reader {
 
 // The entries of a JKS store are in no order that its owner chooses, so keys that suit TLS come first, and of those the
 // one that expires last.
-PrivateKey chooseKey(JksStore& jks, const KeyStore& store, const std::string& keyPassword) {
-  std::multimap<std::tuple<bool, bool, bool, bool, int64_t>, const JksStore::KeyEntry*> ranked;
-  for (const JksStore::KeyEntry& entry : jks.keys) {
-    X509& own = *entry.chain.front();
-    const EVP_PKEY* key = X509_get0_pubkey(&own);
-    const uint32_t usage = X509_get_extended_key_usage(&own);
-    const bool isForServer = (usage & XKU_SSL_SERVER) != 0, isForClient = (usage & XKU_SSL_CLIENT) != 0;
-    const bool isUsable =
-        key != nullptr && EVP_PKEY_is_a(key, "DSA") != 1 && (store.isOfClient ? isForClient : isForServer);
-    // A node is also a client of its peers. A key for both uses in a client's store may be a broker's.
-    const bool isPreferred = store.isOfClient ? !isForServer : isForClient;
-    ranked.emplace(std::tuple(!isUsable, X509_cmp_current_time(X509_get0_notAfter(&own)) < 0,
-                              X509_self_signed(&own, 0) == 1, !isPreferred, -validityOf(own).until.value()),
-                   &entry);
+auto rankOf(const JksStore::KeyEntry& entry, const KeyStore& store) {
+  X509& own = *entry.chain.front();
+  const EVP_PKEY* key = X509_get0_pubkey(&own);
+  const uint32_t usage = X509_get_extended_key_usage(&own);
+  const bool isForServer = (usage & XKU_SSL_SERVER) != 0, isForClient = (usage & XKU_SSL_CLIENT) != 0;
+  const bool isUsable =
+      key != nullptr && EVP_PKEY_is_a(key, "DSA") != 1 && (store.isOfClient ? isForClient : isForServer);
+  // A node is also a client of its peers. A key for both uses in a client's store may be a broker's.
+  const bool isPreferred = store.isOfClient ? !isForServer : isForClient;
+  return std::tuple(!isUsable, X509_cmp_current_time(X509_get0_notAfter(&own)) < 0,
+                    X509_cmp_current_time(X509_get0_notBefore(&own)) > 0, X509_self_signed(&own, 0) == 1, !isPreferred,
+                    -validityOf(own).until.value());
+}
+
+// The same key may have several certificates, so their order counts too.
+void rankKeys(JksStore& jks, const KeyStore& store) {
+  std::multimap<decltype(rankOf(jks.keys.front(), store)), JksStore::KeyEntry> ranked;
+  for (JksStore::KeyEntry& entry : jks.keys) {
+    const auto rank = rankOf(entry, store);
+    ranked.emplace(rank, std::move(entry));
   }
+  jks.keys.clear();
+  for (auto& [rank, entry] : ranked) jks.keys.push_back(std::move(entry));
+}
+
+PrivateKey chooseKey(const JksStore& jks, const KeyStore& store, const std::string& keyPassword) {
   for (const std::string* password : {&keyPassword, &store.password})
-    for (const auto& [rank, entry] : ranked)
-      if (PrivateKey key = entry->decrypt(*password)) return key;
+    for (const JksStore::KeyEntry& entry : jks.keys)
+      if (PrivateKey key = entry.decrypt(*password)) return key;
   return nullptr;
 }
 
@@ -155,6 +166,7 @@ Result<StoreContent> decodeJks(const KeyStore& store, StorePart part, const std:
     return failure(Error::invalidConfig, "is a JKS store, and ssl.{}store.password is wrong or the file is damaged",
                    part == StorePart::authorities ? "trust" : "key");
   }
+  rankKeys(*jks, store);
   StoreContent content{.hasEntries = true};
   if (part == StorePart::key) {
     content.key = chooseKey(*jks, store, keyPassword);

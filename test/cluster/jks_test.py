@@ -67,6 +67,18 @@ def test_each_side_takes_its_own_unexpired_key_of_one_store():
         assert sh(f"echo x | mq produce t {login} -X ssl.providers=default && mq kcat -C -t t -e {login} -X ssl.providers=default") == "x\n"
 
 
+def test_the_certificate_that_is_valid_now_is_served_whatever_its_alias():
+    with Site() as site:
+        store = f"-keystore renewed -storetype JKS -storepass {PASSWORD} -keypass {PASSWORD}"
+        site.sh(f"{KEYTOOL} -genkeypair {store} -keyalg EC -alias c -dname CN=now")
+        for alias, start in ("a", "-200d"), ("b", "+10d"):  # the same key
+            site.sh(f"{KEYTOOL} -keyclone {store} -alias c -dest {alias} -new {PASSWORD}")
+            site.sh(f"{KEYTOOL} -selfcert {store} -alias {alias} -dname CN=other -startdate {start}")
+        site.keystore = site.sh.home / "renewed"
+        site.start({"ssl.keystore.password": PASSWORD})
+        assert site.sh(f"openssl s_client -connect {site.node.address} </dev/null 2>&1 | openssl x509 -noout -subject").split("=")[-1].strip() == "now"
+
+
 def test_peers():
     with Shell() as sh:
         peers = Authority(sh.home)
