@@ -22,6 +22,7 @@ bool hasAddressOfSingleBroker(const KafkaKeys& keys) {
   std::string addresses;
   for (const char* key : {"advertised.listeners", "advertised.host.name", "listeners", "port"})
     if (addresses.empty()) addresses = kafkaValue(keys, key);
+  if (RE2::PartialMatch(addresses, loopback + R"(:\d?9093)")) return false;
   if (RE2::PartialMatch(addresses, "(?i)(^|//)(kafka|broker|kafka[_-]?(broker|server))(:[12]?9092|$)")) return true;
   if (RE2::FullMatch(addresses, R"(\w+://)" + loopback + ":9092")) return true;
   return RE2::PartialMatch(zookeeper, "^" + loopback) && RE2::FullMatch(addresses, R"((\w+://(0\.0\.0\.0)?:)?9092|)");

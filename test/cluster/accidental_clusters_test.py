@@ -38,6 +38,8 @@ def test_addresses_tell_a_single_broker_from_one_of_several():
             (sh.home / "server.properties").write_text(f"broker.id={number}\nzookeeper.connect={zookeeper}\noffsets.topic.replication.factor=1\n"
                                        + (address and f"advertised.listeners=PLAINTEXT://{address}\n"))
             assert sign in sh.run(f"mq serve --check-config --config server.properties # {number} {address}", 2 if sign else 0)[1]
+        sh.refuses("KAFKA_ZOOKEEPER_CONNECT=zk KAFKA_BROKER_ID=2 KAFKA_ADVERTISED_LISTENERS=A://kafka:29092,B://localhost:9093 "
+                   "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=A:PLAINTEXT,B:PLAINTEXT mq serve --kafka-env --check-config", 2, "id 2")
         sh.refuses("KAFKA_ZOOKEEPER_CONNECT=zk KAFKA_ADVERTISED_HOST_NAME=kafka3 mq serve --kafka-env --check-config", 2, "host name")
 
 
