@@ -6,6 +6,7 @@ import struct
 import subprocess
 import time
 
+from support.logins import ADMIN, SaslNode, password_flags
 from support.node import Node
 from support.proxy import Proxy, Session
 from support.shell import Shell
@@ -85,13 +86,23 @@ def test_without_idempotence_a_record_after_a_pause_takes_a_new_connection():
         producers = [sh.start(f"mq produce t --request-timeout 4s {flags}", stdin=subprocess.PIPE) for flags in modes]
         for producer in producers:
             print("one", file=producer.stdin, flush=True)
+        producers.append(sh.start("mq produce t --request-timeout 20s --acks 1", stdin=subprocess.PIPE))  # it has sent nothing yet
         sh("mq consume t -n 3")
+        time.sleep(2)
         gateway.drops += 1
         time.sleep(2)
         for producer in producers:
             said = producer.communicate("two\n", timeout=60)
             assert producer.returncode == 0, (producer.args, said)
-        assert eventually(lambda: sh("mq consume t -e") == "one\n" * 3 + "two\n" * 3, 20)
+        assert eventually(lambda: sh("mq consume t -e") == "one\n" * 3 + "two\n" * 4, 20)
+
+
+def test_a_producer_keeps_its_login_across_a_pause():
+    for kind, login in (Node, ""), (SaslNode, " ".join(password_flags(*ADMIN))):
+        with kind() as node, Shell(node.address) as sh:
+            node.mq("topic", "create", "t")
+            said = sh.run(f"(echo one; sleep 6; echo two) | mq produce t --acks 1 {login} -v -X debug=broker", 0)[1]
+            assert ("Disconnected" in said) == (kind is Node), said
 
 
 def test_an_idle_worker_waits_for_only_one_of_its_dropped_connections():

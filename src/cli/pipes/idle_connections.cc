@@ -10,7 +10,6 @@ namespace mq::cli {
 
 IdleConnections::IdleConnections(const rd_kafka_conf_t* conf)
     : hasAcks_(propertyOf(conf, "request.required.acks") != "0"),
-      idleAfter_(propertyOf(conf, "security.protocol").value_or("").starts_with("sasl") ? 30'000 : 2000),
       setupTimeout_(std::stoll(propertyOf(conf, "socket.connection.setup.timeout.ms").value_or("0"))) {}
 
 int IdleConnections::connect(int socket, const sockaddr* address, int size) {
@@ -28,13 +27,11 @@ int IdleConnections::close(int socket) {
 }
 
 void IdleConnections::closeAfterPause(rd_kafka_t* producer) {
-  const Clock::time_point now = Clock::now();
-  const std::optional<Clock::time_point> previous = std::exchange(sentAt_, now);
-  if (previous && now - *previous < idleAfter_) return;
+  constexpr std::chrono::seconds kIdleAfter{2};
+  const Clock::time_point now = Clock::now(), openedBefore = now - kIdleAfter;
+  if (std::exchange(sentAt_, now) > openedBefore) return;
   rd_kafka_poll(producer, 0);
   if (rd_kafka_outq_len(producer) > 0) return;
-  // A new connection may still be logging in, and librdkafka reports a close at that time as a refused login.
-  const Clock::time_point openedBefore = now - (previous ? idleAfter_ : setupTimeout_);
   // Without acks, only the broker's own close shows that it has read the earlier records, which must stay first.
   if (!hasAcks_) shutDown(SHUT_WR, openedBefore);
   shutDown(SHUT_RDWR, openedBefore);

@@ -1,6 +1,8 @@
 // Closes a producer's connections after a pause, in which a gateway may have dropped them. A producer without
 // idempotence cannot safely send a record twice. librdkafka's connections.max.idle.ms does not help, because it also
 // closes a connection that waits for a slow response.
+//
+// It is not for TLS or SASL, where an open connection outlasts the password or certificate that a new one would need.
 #pragma once
 #include <sys/socket.h>
 
@@ -8,7 +10,6 @@
 #include <condition_variable>
 #include <map>
 #include <mutex>
-#include <optional>
 
 #include "cli/client/kafka_client.h"
 
@@ -30,9 +31,8 @@ class IdleConnections {
   void shutDown(int how, Clock::time_point openedBefore);
 
   const bool hasAcks_;
-  const std::chrono::milliseconds idleAfter_;  // longer with SASL, where each new connection costs a login
   const std::chrono::milliseconds setupTimeout_;
-  std::optional<Clock::time_point> sentAt_;
+  Clock::time_point sentAt_ = Clock::now();
   std::mutex mutex_;
   std::condition_variable closed_;
   std::map<int, Clock::time_point> openedAt_;  // by socket

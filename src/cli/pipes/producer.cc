@@ -55,7 +55,8 @@ Producer::Producer(Conf conf, LibraryLog log, std::function<void(const Delivery&
     setProperty(conf.get(), "debug", contexts.empty() ? "msg" : contexts + ",msg");
     rd_kafka_conf_set_log_cb(conf.get(), onLog);
   }
-  if (log != LibraryLog::asConfigured && propertyOf(conf.get(), "enable.idempotence") != "true") {
+  if (log != LibraryLog::asConfigured && propertyOf(conf.get(), "enable.idempotence") != "true" &&
+      propertyOf(conf.get(), "security.protocol") == "plaintext") {
     idle_ = std::make_unique<IdleConnections>(conf.get());
     rd_kafka_conf_set_connect_cb(conf.get(), [](int socket, const sockaddr* to, int size, const char*, void* self) {
       return static_cast<Producer*>(self)->idle_->connect(socket, to, size);

@@ -64,7 +64,7 @@ class Producer {
   std::string timeoutMs_;   // message.timeout.ms
   int shownLogLevel_ = -1;  // lines up to this syslog level go to stderr
   RetryReasons retryReasons_;
-  std::unique_ptr<IdleConnections> idle_;  // null with idempotence, and for mq kcat
+  std::unique_ptr<IdleConnections> idle_;  // null with idempotence, TLS or SASL, and for mq kcat
   Handle handle_;
   std::map<std::string, TopicHandle, std::less<>> topics_;
   decltype(topics_)::iterator topic_ = topics_.end();  // of the last record
