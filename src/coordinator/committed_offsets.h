@@ -54,7 +54,10 @@ class CommittedOffsets {
   uint64_t bytes() const { return bytes_; }  // of memory, roughly
   uint64_t count() const;
   static uint64_t topicBytes(std::string_view name) { return 128 + name.size(); }
-  static uint64_t bytesOf(std::string_view metadata) { return 56 + (metadata.empty() ? 0 : 64 + metadata.size()); }
+  // The allocator rounds a size up by as much as a quarter, and leaves gaps in its pages.
+  static uint64_t bytesOf(std::string_view metadata) {
+    return 56 + (metadata.empty() ? 0 : 64 + metadata.size() * 3 / 2);
+  }
 
  private:
   uint64_t bytes_ = 0;

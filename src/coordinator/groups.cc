@@ -80,10 +80,10 @@ void Groups::join(const Caller& caller, wire::JoinGroupRequest asked, const Now&
   Result<void> may;
   if (asked.memberId.empty()) {
     may = admitMember(id, effects);
-  } else if (find(id)->isEmpty()) {  // only this second request of a first member is kept
+  } else {
     uint64_t bytes = 0;
     for (const auto& protocol : asked.protocols) bytes += protocol.metadata.view().size();
-    may = admitGrowth(id, Growth::members, bytes, effects);
+    may = admitMemberBytes(id, bytes, effects);
   }
   if (!may) return effects.answer(std::move(answer), may.failure());
   if (!becomeClassic(id, effects)) {
@@ -117,6 +117,10 @@ void Groups::sync(wire::SyncGroupRequest asked, const Now& now, Answer<wire::Syn
   if (group->consumer) {
     effects.answer(std::move(answer), group->consumer->syncClassic(asked, now));
   } else {
+    uint64_t bytes = 0;
+    for (const auto& each : asked.assignments) bytes += each.assignment.view().size();
+    // After this error, clients pause before they join again.
+    if (!admitMemberBytes(id, bytes, effects)) return effects.answer(std::move(answer), Error::coordinatorNotAvailable);
     group->classic->sync(std::move(asked), now, std::move(answer), effects);
   }
   settle(id, effects);

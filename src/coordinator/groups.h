@@ -194,6 +194,7 @@ class Groups final : public StateMachine {
   enum class Growth : uint8_t { members, pendingOffsets, stored };
   uint64_t heldAfter(const std::string& id, Growth growth, uint64_t bytes);
   Result<void> admitGrowth(const std::string& id, Growth growth, uint64_t bytes, Effects& effects);
+  Result<void> admitMemberBytes(const std::string& id, uint64_t bytes, Effects& effects);  // of an existing group
   Result<void> admitMember(const std::string& id, Effects& effects);
   void drop(std::map<std::string, Group>::iterator at);
   bool isNothing(const std::string& id, const Group& group) const;

@@ -46,10 +46,11 @@ void Groups::weigh(const std::string& id, Group& group) {
   if (!group.memory) group.memory = settings_.memory->hold({ClientMemory::Table::groups, id});
   group.memory.resize(emptyGroupMemory(id) * (group.consumer ? 2 : 1) + group.offsets.bytes() +
                       pending_.bytesOfGroup(id) + (group.consumer ? group.consumer->stateMemory() : 0) +
-                      memberCountOf(group) * kMemberMemory + group.memberBytes);
+                      memberCountOf(group) * kMemberMemory + group.memberBytes * 5 / 4);  // as the allocator rounds
 }
 
-// What members subscribe to and are assigned is known only after their admission, so it counts against the next one.
+// What members subscribe to and are assigned is fully known only after their admission, so it counts against the next
+// one.
 void Groups::weighMembers(const std::string& id, Group& group) {
   group.memberBytes = group.memberMemory();
   weigh(id, group);
@@ -79,6 +80,15 @@ Result<void> Groups::admitGrowth(const std::string& id, Growth growth, uint64_t 
   if (!may)
     effects.notes.push_back({"client-state-full", fmt::format("group {}: {}", quoteShort(id), may.failure().message)});
   return may;
+}
+
+// A subscription or an assignment mostly replaces an earlier one, so only the part beyond all that the members have
+// counts. A group with offsets is working, and must get back what a rebalance has taken, while the node has memory.
+Result<void> Groups::admitMemberBytes(const std::string& id, uint64_t bytes, Effects& effects) {
+  const Group& group = *find(id);
+  if (bytes <= group.memberBytes) return {};
+  if (!group.isEmpty() && !group.offsets.empty() && settings_.memory->level().admits(0)) return {};
+  return admitGrowth(id, Growth::members, bytes - group.memberBytes, effects);
 }
 
 Result<void> Groups::admitMember(const std::string& id, Effects& effects) {

@@ -42,7 +42,7 @@ class PendingOffsets {
   std::vector<Place> placesOf(const std::string& group) const;
   size_t size() const { return size_; }
   // Estimates of memory.
-  static int64_t bytesOf(std::string_view metadata) { return 400 + std::ssize(metadata); }
+  static int64_t bytesOf(std::string_view metadata) { return 400 + std::ssize(metadata) * 3 / 2; }
   uint64_t bytesOfGroup(const std::string& group) const;
 
  private:

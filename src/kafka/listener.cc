@@ -147,7 +147,7 @@ std::optional<std::string> Acceptor::refusal(int descriptor, const std::string& 
 // is.
 Co<bool> Acceptor::makeRoom(std::string host) {
   constexpr Duration kShardAnswersWithin = 100ms, kSearchesEvery = 100ms;
-  constexpr Duration kIdleFrom = 5500ms;  // consumers send a heartbeat every 3 or 5 s
+  constexpr Duration kIdleFrom = 5500ms;
   const auto ownLimit = static_cast<size_t>(settings().connectionsPerAddressMax);
   if (count_ > std::min<size_t>(settings().connectionsMax, connectionsInMemory()) || countOf(host) > ownLimit)
     co_return false;

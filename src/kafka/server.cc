@@ -112,10 +112,12 @@ std::vector<const Session*> Server::sessions() const {
 }
 
 Server::Idlest Server::idlest(const std::string& host) {
+  constexpr Duration kHeartbeatWithin = 45s;  // the default session of a group's member
   Idlest found;
   const Instant now = shard().now();
   for (const auto& [id, connection] : connections_) {
     const Session& session = connection->session();
+    if (!session.activity.group.empty() && connection->idleFor(now) < kHeartbeatWithin) continue;
     // A share consumer would lose the records that it is working on.
     if (session.share == nullptr && connection->idleFor(now) > found.idleFor &&
         (host.empty() || session.peer.host == host))

@@ -49,12 +49,17 @@ void ClientMemory::configure(int64_t setting) {
 }
 
 // Random names have no common pattern. So the list of holders is limited, and further ones count together: the clients
-// of one topic, or the names of one length.
+// of one topic, or the names of one length and first word. If that word is random too, only the length counts.
 ClientMemory::Holder ClientMemory::countedAs(Holder holder) const {
   const auto& holders = holders_[std::to_underlying(holder.table)];
-  if (holders.size() < std::clamp<uint64_t>(limit_ / 64_KiB, 100, 10'000) || holders.contains(holder)) return holder;
+  const uint64_t rowsMax = std::clamp<uint64_t>(limit_ / 64_KiB, 100, 10'000);
+  if (holders.size() < rowsMax || holders.contains(holder)) return holder;
   holder.client = 0;
-  if (holder.table != Table::producerIds) holder.pattern.assign(holder.nameBytes, '?');
+  if (holder.table == Table::producerIds) return holder;
+  const size_t separator = holder.pattern.find_first_of("-._");
+  holder.pattern.resize(separator == std::string::npos ? 0 : separator + 1);
+  holder.pattern.resize(holder.nameBytes, '?');
+  if (holders.size() >= 2 * rowsMax && !holders.contains(holder)) holder.pattern.assign(holder.nameBytes, '?');
   return holder;
 }
 

@@ -9,7 +9,7 @@ import time
 import uuid
 
 from support import storms
-from support.group_members import ClassicMember, ConsumerMember, Outsider, ShareAdmin, compact, until_ready
+from support.group_members import ClassicMember, ConsumerMember, Outsider, ShareAdmin, blob, compact, until_ready
 from support.many_shards import Consumer, append, create_with_records
 from support.moved_clock import MovedClock, show_memory_limit
 from support.node import Node
@@ -22,7 +22,7 @@ from support.wire import eventually, frame
 QUICK = ["--set=durability=page-cache", "--set=shards=2", "--set=group.initial.rebalance.delay.ms=0", "--set=connections.max.idle.ms=-1",
          "--set=offsets.topic.num.partitions=2", "--set=transaction.state.log.num.partitions=2"]
 SMALL = ["--set=client.state.max.bytes=1048576", *QUICK]
-LOADING, NOT_ENOUGH_REPLICAS, INVALID_PRODUCER_EPOCH = 14, 19, 47  # the first two are the refusals, which clients retry
+LOADING, NO_COORDINATOR, NOT_ENOUGH_REPLICAS, INVALID_PRODUCER_EPOCH = 14, 15, 19, 47  # the first three are the refusals, which clients retry
 
 
 def answer(client, request):
@@ -82,7 +82,7 @@ def test_similar_groups_with_members_grow_only_to_the_setting_and_go_on_working(
             identities.append(member.join().identity())
         commits = [frame(8, 2, each + struct.pack(">q", -1) + storms.each_partition("t", 10, bytes(8) + string("x" * 4000))) for each in identities]
         count, error = first_refusal(member, commits, -2)
-        assert error == LOADING and 18 < count < 26
+        assert error == LOADING and 12 < count < 18
         assert error_of(member, commits[0], -2) == error_of(member, commits[-1], -2) == 0
 
 
@@ -194,6 +194,17 @@ def test_subscriptions_open_transactions_and_slowly_growing_metadata_count_too()
         client.commit({0: 1})
 
 
+def test_a_full_budget_refuses_large_assignments_except_those_of_a_working_group():
+    with small_node() as node, ClassicMember(node, "", "t") as member:
+        node.mq("topic", "create", "t")
+        assert error_of(member, storms.commit("run-9", "t"), -2) == 0
+        identities = [member.join_only().identity() + struct.pack(">i", 1) + string(member.id)
+                      for member.group, member.id in ((f"run-{number}", "") for number in range(10))]
+        syncs = [frame(14, 1, each + blob(bytes(200_000))) for each in identities]
+        assert first_refusal(member, syncs, 8) == (3, NO_COORDINATOR)
+        assert error_of(member, syncs[0], 8) == error_of(member, syncs[9], 8) == 0
+
+
 def test_a_start_loads_no_expired_producers():
     for stop in Node.stop, Node.kill:
         with Node() as node:
@@ -255,6 +266,26 @@ def test_random_names_do_not_keep_other_applications_out():
         client.commit({0: 1})
         Producer(node, "billing").init()
         assert error_of(client, storms.first_batches("u", 1, 1, b"billing"), 19) == 0
+
+
+def test_random_endings_do_not_keep_out_a_name_of_the_same_length():
+    choices = random.Random(1).choices
+    with small_node() as node, Client(node.port, 60) as client:
+        node.mq("topic", "create", "t")
+        first_refusal(client, (storms.commit("tmp-" + "".join(choices("ghijklmnop", k=8)), "t") for _ in itertools.count()), -2)
+        assert error_of(client, storms.commit("billing-prod", "t"), -2) == 0
+        assert eventually(lambda: "tmp-????????" in warning(node), 60)
+
+
+def test_at_the_limit_of_connections_a_member_between_heartbeats_is_not_idle():
+    with Node("--set=max.connections=2", *QUICK) as node, ClassicMember(node, "g", "t") as member:
+        member.join()
+        with Client(node.port, 60) as idle:
+            idle.ask(18, 0, b"")
+            time.sleep(6)
+            with Client(node.port, 60) as new:
+                new.ask(18, 0, b"")
+                member.heartbeat()
 
 
 def test_a_fetch_session_ends_with_its_connection_and_a_list_without_memory_is_still_served():

@@ -68,8 +68,7 @@ class ClassicMember(Outsider):
         body = text(self.group) + struct.pack(">ii", session_ms, poll_ms) + text(self.id) + text("consumer")
         self.send(frame(11, 2, body + struct.pack(">i", 1) + text("range") + blob(subscription)))
 
-    def join(self, partitions=(0,), **timeouts):
-        """As the only member, which assigns itself these partitions."""
+    def join_only(self, **timeouts):
         def attempt():
             self.begin_join(**timeouts)
             answer, at = self.receive(), 14
@@ -79,6 +78,11 @@ class ClassicMember(Outsider):
                 self.id, at = answer[at + 2:at + 2 + length].decode(), at + 2 + length
             return error
         assert until_ready(attempt) == 0
+        return self
+
+    def join(self, partitions=(0,), **timeouts):
+        """As the only member, which assigns itself these partitions."""
+        self.join_only(**timeouts)
         assignment = struct.pack(">hi", 0, 1) + text(self.topic) + struct.pack(f">i{len(partitions)}ii", len(partitions), *partitions, -1)
         self.ask(14, 1, self.identity() + struct.pack(">i", 1) + text(self.id) + blob(assignment))
         return self
