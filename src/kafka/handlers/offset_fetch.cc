@@ -46,6 +46,9 @@ bool asksForMany(const Asked& asked) {
 
 // An upper bound for the group's part of the response.
 Co<uint64_t> responseBytesOf(Request& request, const auto& group) {
+  if (!request.server.allows(request.session.principal,
+                             security::onGroup(security::Operation::describe, group.groupId)))
+    co_return 0;
   auto measure = [id = group.groupId, named = namedOffsets(group)](auto& groups, const auto&, auto answer,
                                                                    auto& effects) {
     using coordinator::CommittedOffsets;
