@@ -360,6 +360,14 @@ def list_header(namespace):
         "std::span<const wire::Message* const> allMessages();", "", f"}}  // namespace {namespace}", ""])
 
 
+def api_messages(messages):
+    """api_messages.h and api_names.h: all requests and responses, defined or only declared."""
+    pairs = [m for m in messages if m.kind in ("request", "response")]
+    head = ["// All requests and responses. Generated; see generate.py.", "#pragma once"]
+    return {"api_messages.h": "\n".join([*head, *(f'#include "wire/{m.stem}.h"' for m in pairs), ""]),
+            "api_names.h": "\n".join([*head, "namespace mq::wire {", *(f"struct {m.name};" for m in pairs), "}", ""])}
+
+
 def apis(messages):
     """apis.h: the request/response pairs."""
     requests = sorted((m for m in messages if m.kind == "request"), key=lambda m: m.number)
@@ -401,7 +409,7 @@ def output_names(options, stems):
     names = [f"{stem}.h" for stem in stems] + ["messages.h", "messages.cc"]
     names += [f"tables_{i}.cc" for i in range(options.sources)]
     if options.apis:
-        names.append("apis.h")
+        names += ["apis.h", "api_messages.h", "api_names.h"]
     return names
 
 
@@ -433,6 +441,7 @@ def main():
         files[f"tables_{i}.cc"] = tables(messages[i::options.sources], options.namespace, options.folder)
     if options.apis:
         files["apis.h"] = apis(messages)
+        files.update(api_messages(messages))
     for name, text in files.items():
         write(os.path.join(options.out, name), text)
     if options.depfile:

@@ -1,12 +1,7 @@
 // The requests of a login. They translate between the wire and kafka/login.h.
 #pragma once
 #include "kafka/request.h"
-
-namespace mq::wire {
-struct SaslAuthenticateRequest;
-struct SaslHandshakeRequest;
-struct SaslHandshakeResponse;
-}  // namespace mq::wire
+#include "wire/api_names.h"
 
 namespace mq::kafka {
 
