@@ -189,8 +189,12 @@ void LeaderAppends::makeDue(AppendRef append) {
 void LeaderAppends::endDue() {
   std::vector<AppendRef> due = std::exchange(due_, {});
   for (const AppendRef& append : due) {
-    append->result = verdict(*append);
-    if (append->guarded != kNoProducer) replica_.dropGuard(append->guarded, append->options.guard);
+    try {
+      append->result = verdict(*append);
+      if (append->guarded != kNoProducer) replica_.dropGuard(append->guarded, append->options.guard);
+    } catch (...) {
+      append->result = Failure(Error::kafkaStorageError, describe(caughtException()));
+    }
     append->end(shard_);
   }
   eraseBefore(due, due.end());
