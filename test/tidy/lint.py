@@ -102,7 +102,7 @@ def installed(name, versions, install):
 
 def ruff_program():
     def install(folder):
-        subprocess.run([sys.executable, "-m", "pip", "install", "--quiet", "--only-binary", ":all:", "--target", folder, RUFF],
+        subprocess.run([sys.executable, "-m", "pip", "install", "--quiet", "--retries", "10", "--only-binary", ":all:", "--target", folder, RUFF],
                        check=True, env=os.environ | {"PIP_ROOT_USER_ACTION": "ignore"})
 
     return installed("ruff", RUFF, install) / "bin/ruff"
