@@ -332,7 +332,8 @@ def test_a_group_without_members_and_offsets_goes_at_the_next_check_and_offsets_
 
 
 def test_silent_producers_make_room_for_groups_and_may_return_unless_they_are_fenced():
-    with Node(*SMALL, "--set=transaction.max.timeout.ms=9000000", start=False) as node:
+    # With two shards, that of t could make enough room before that of u has forgotten anything.
+    with Node(*SMALL, "--set=shards=1", "--set=transaction.max.timeout.ms=9000000", start=False) as node:
         clock = MovedClock(node)
         loaded(node.start()).mq("topic", "create", "t", "u")
         fenced, returns, stays_open = (Producer(node, name, 9_000_000).init() for name in ("fenced", "returns", "open"))
