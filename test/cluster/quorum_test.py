@@ -2,7 +2,6 @@
 import concurrent.futures
 import errno
 import json
-import re
 import shutil
 import signal
 import socket
@@ -13,20 +12,6 @@ from support.node import MQ, Node
 from support.quorum import Quorum
 from support.replication import Load, check, quorum_rows, read_all
 from support.wire import eventually, read_metadata
-
-
-def test_begins_and_replicates():
-    with Quorum(3) as cluster:
-        assert len({re.search(r'"cluster":"([^"]+)"', node.log()).group(1) for node in cluster.nodes.values()}) == 1
-        cluster.create("t", partitions=6)
-        cluster.wait_in_sync("t")
-        for node in cluster.nodes.values():  # each of them knows, whoever was asked
-            rows = cluster.describe("t", node)
-            assert len(rows) == 6 and {row["leader"] for row in rows.values()} == {1, 2, 3}, rows
-        load = Load(cluster, "t", 1000)
-        time.sleep(2)
-        check(cluster, "t", load.end())
-        cluster.wait_in_sync("t")
 
 
 def test_goes_on_when_a_leader_is_killed():

@@ -53,6 +53,16 @@ class Results:
             if not any(matches(test, glob) for test, _ in self.tests):
                 self.add("broken", glob, detail="no such test has run")
 
+    def require_applicable(self, globs: list[str]) -> None:
+        """A fault of the adapter can make tests n/a, which would otherwise fail nothing."""
+        for glob in globs:
+            if {outcome for test, outcome in self.tests if matches(test, glob)} == {"n/a"}:
+                self.add("broken", glob, detail="it must apply to mq")
+
+    def require_passes(self, least: int) -> None:
+        if sum(outcome == "passed" for _, outcome in self.tests) < least:
+            self.add("broken", "the whole run", detail=f"fewer than {least} tests have passed")
+
     def print_part(self, title: str, labels: set[str]) -> None:
         counts = collections.Counter(outcome for test, outcome in self.tests if test.rpartition(".")[0] in labels)
         if counts:

@@ -28,6 +28,15 @@ class Rules(unittest.TestCase):
         self.assertEqual(totals("n/a", "4.4/A.other"), (0, [0, 0, 1]))
         self.assertEqual(totals("passed", "4.4/A.other#1", ["A", "A.other", "A.absent"]), (1, [1, 1, 0]))
 
+    def test_tests_that_must_apply_cannot_all_be_skipped(self):
+        for rule in lambda results: results.require_applicable(["A"]), lambda results: results.require_passes(1):
+            for outcome, code in ("passed", 0), ("n/a", 1):
+                results = Results({})
+                with contextlib.redirect_stdout(io.StringIO()):
+                    results.add(outcome, "4.4/A.one")
+                    rule(results)
+                    self.assertEqual(results.finish(), code)
+
     def test_a_part_counts_only_its_classes(self):
         results = Results({})
         with contextlib.redirect_stdout(io.StringIO()) as output:

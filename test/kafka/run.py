@@ -18,6 +18,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 BUILD = HERE.parents[1] / "build"
 OTHER_HOSTS = ".*(BadIP|BadIp|Unresolvable|AdvertisedHost).*"  # these methods look up or connect to other hosts, and never run
 CLASS_LISTS = ["classes.tsv", "security_classes.tsv"]
+PASSES_MIN = 1400  # of both lists of classes
 SKIPPED = 77
 
 
@@ -81,7 +82,9 @@ def main() -> int:
         jvms.Pool(classes, jvms.Setup(prefix, properties, scratch, options.logs.resolve()), results).run(options.jobs)
     if not globs:
         results.require([*results.expected, *(f"{each.label}.*" for each in classes)])
+        results.require_passes(0 if options.kafka else PASSES_MIN)
     results.require(globs)
+    results.require_applicable(globs if options.short else [])
     for source in CLASS_LISTS:
         results.print_part(source, {each.label for each in classes if each.source == source})
     return results.finish()
