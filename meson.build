@@ -100,6 +100,17 @@ if get_option('allocator') == 'mimalloc' and get_option('b_sanitize') == 'none'
   allocator_link_args = ['-Wl,--push-state,--no-as-needed,-lstdc++,-lmimalloc,--pop-state']
 endif
 
+# Only for the libraries that perf/train.py exercises, because the compiler optimizes code without counts for size.
+profile_args = []
+if get_option('profile') == 'generate'
+  profile_args = ['-fprofile-generate', '-mllvm', '-vp-counters-per-site=8']
+  add_project_link_arguments('-fprofile-generate', language: 'cpp')
+elif get_option('profile') != ''
+  # The warning is about inline functions whose copies differ between levels of optimization.
+  profile_args = ['-fprofile-use=' + get_option('profile'), '-flto=thin', '-Wno-backend-plugin']
+endif
+profile_dep = declare_dependency(compile_args: profile_args)
+
 python = find_program('python3')
 
 # custom_target(kwargs: joined, input: SOURCES) joins a target's sources into a few translation units (etc/scripts/unity.py).

@@ -6,6 +6,6 @@ coordinator_lib = static_library('coordinator', custom_target(kwargs: joined, in
     'subscriptions.cc', 'topic_pattern.cc', 'transaction_coordinator.cc', 'transaction_gate.cc', 'transaction_records.cc', 'transactions.cc')),
   override_options: cold_options, include_directories: src_inc,
   dependencies: [base_dep, config_dep, metrics_dep, runtime_dep, record_dep, wire_dep, metadata_dep, storage_dep, controller_dep,
-                 replica_dep, plugin_dep, re2_dep, replica_pch_dep])
+                 replica_dep, plugin_dep, re2_dep, replica_pch_dep, profile_dep])
 coordinator_dep = declare_dependency(link_with: [coordinator_lib, security_lib, kerberos_lib], include_directories: src_inc,
   dependencies: [wire_dep, replica_dep])

@@ -71,6 +71,6 @@ storage_lib = static_library('storage',
     'time_index.cc',
     'transaction_index.cc',
   )),
-  include_directories: src_inc, dependencies: [hot_pch_dep, base_dep, metrics_dep, runtime_dep, record_dep, xxhash_dep])
+  include_directories: src_inc, dependencies: [hot_pch_dep, profile_dep, base_dep, metrics_dep, runtime_dep, record_dep, xxhash_dep])
 storage_dep = declare_dependency(link_with: storage_lib, include_directories: src_inc,
   dependencies: [base_dep, metrics_dep, runtime_dep, record_dep])

@@ -16,6 +16,6 @@ foreach generated : wire_generated.to_list()
 endforeach
 
 wire_lib = static_library('wire', custom_target(kwargs: joined, input: files('api.cc', 'describe.cc', 'framing.cc', 'reader.cc', 'value.cc', 'writer.cc')), wire_generated,
-  include_directories: src_inc, dependencies: [hot_pch_dep, base_dep, json_dep])
+  include_directories: src_inc, dependencies: [hot_pch_dep, profile_dep, base_dep, json_dep])
 wire_dep = declare_dependency(link_with: wire_lib, sources: wire_headers, include_directories: src_inc,
   dependencies: base_dep)
