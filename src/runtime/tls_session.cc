@@ -5,6 +5,7 @@
 #include <openssl/x509v3.h>
 
 #include <algorithm>
+#include <array>
 #include <cstring>
 
 #include "base/check.h"
@@ -131,18 +132,24 @@ MutableBytes TlsSession::inputSpace(size_t plaintextBytes) {
   MQ_CHECK(input_.empty());
   const size_t records = std::min(plaintextBytes, kInputBytesMax) / kTlsRecordBytes + 1;
   const size_t bytes = std::min(records * (kTlsRecordBytes + kRecordOverheadBytes), kInputBytesMax);
-  if (largeInputBytes_ < bytes) {
-    largeInput_ = std::make_unique_for_overwrite<uint8_t[]>(bytes);
-    largeInputBytes_ = bytes;
+  if (spaceBytes_ < bytes) {
+    space_ = std::make_unique_for_overwrite<uint8_t[]>(bytes);
+    spaceBytes_ = bytes;
   }
-  return {largeInput_.get(), bytes};
+  return {space_.get(), bytes};
 }
 
 MutableBytes TlsSession::idleInputSpace() {
   MQ_CHECK(input_.empty());
-  largeInput_.reset();
-  largeInputBytes_ = 0;
-  return idleInput_;
+  spaceBytes_ = 1024;
+  space_ = std::make_unique_for_overwrite<uint8_t[]>(spaceBytes_);
+  return {space_.get(), spaceBytes_};
+}
+
+void TlsSession::freeInputSpace() {
+  MQ_CHECK(input_.empty());
+  space_.reset();
+  spaceBytes_ = 0;
 }
 
 void TlsSession::received(Bytes ciphertext) {

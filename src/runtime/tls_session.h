@@ -3,7 +3,6 @@
 //
 // A failure is final, and its message names the cause for a person.
 #pragma once
-#include <array>
 #include <memory>
 #include <optional>
 #include <string>
@@ -48,9 +47,10 @@ class TlsSession {
   TlsSession& operator=(const TlsSession&) = delete;
 
   // Where the next ciphertext goes, once handshake() or read() needs more. inputSpace() is large enough for
-  // `plaintextBytes`, within bounds. idleInputSpace() is small and frees the large one: use it to wait.
+  // `plaintextBytes`, within bounds. idleInputSpace() is small and frees the large one: use it in a handshake.
   MutableBytes inputSpace(size_t plaintextBytes);
   MutableBytes idleInputSpace();
+  void freeInputSpace();
   void received(Bytes ciphertext);  // the start of that space
 
   Result<bool> handshake();                // true: complete; false: it needs more input
@@ -77,9 +77,8 @@ class TlsSession {
   Options options_;
   ssl_st* ssl_ = nullptr;  // made by the first handshake()
   Bytes input_;            // received, and not yet taken by OpenSSL
-  std::array<uint8_t, 1024> idleInput_;
-  std::unique_ptr<uint8_t[]> largeInput_;
-  size_t largeInputBytes_ = 0;
+  std::unique_ptr<uint8_t[]> space_;
+  size_t spaceBytes_ = 0;
   size_t bytesWithoutData_ = 0;  // received after the last plaintext
   Ciphertext output_;
   TlsPeer peer_;

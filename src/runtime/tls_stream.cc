@@ -16,7 +16,8 @@ namespace {
 
 // Encrypted and written at a time: few system calls, and the copies stay in the processor's cache.
 constexpr size_t kTlsWriteBytes = 7 * kTlsRecordBytes;
-constexpr size_t kTlsTurnBytesMax = 1_MiB;  // one connection's share of a turn
+constexpr size_t kTlsTurnBytesMax = 1_MiB;       // one connection's share of a turn
+constexpr size_t kFirstCiphertextBytes = 1_KiB;  // after a wait; they are copied
 constexpr Duration kAlertLinger = 1s;
 
 kj::Exception tlsError(kj::Exception::Type type, std::string_view text) {
@@ -38,7 +39,7 @@ class TlsStream final : public Stream {
   }
 
   kj::Promise<size_t> tryRead(void* buffer, size_t minBytes, size_t maxBytes) override {
-    return readAtLeast({static_cast<uint8_t*>(buffer), maxBytes}, minBytes);
+    return kj::evalNow([&] { return readAtLeast({static_cast<uint8_t*>(buffer), maxBytes}, minBytes, 0); });
   }
 
   kj::Promise<void> write(const void* buffer, size_t size) override {
@@ -92,26 +93,31 @@ class TlsStream final : public Stream {
       const size_t received = inner_->readNow(space, &open);
       isInnerClosed_ = !open;
       if (received == 0) {
-        session_->idleInputSpace();
+        session_->freeInputSpace();
         return total;
       }
       session_->received(space.first(received));
     }
   }
 
-  Co<size_t> readAtLeast(MutableBytes into, size_t minBytes) {
-    size_t total = 0;
+  // An idle connection waits here. So this has no coroutine frame, and the first ciphertext arrives in the caller's
+  // buffer.
+  kj::Promise<size_t> readAtLeast(MutableBytes into, size_t minBytes, size_t total) {
     for (;;) {
       const Result<size_t> count = decrypt(into.subspan(total));
-      if (!count) throw tlsError(kj::Exception::Type::DISCONNECTED, count.failure().message);
+      if (!count) return tlsError(kj::Exception::Type::DISCONNECTED, count.failure().message);
       total += *count;
-      if (total >= minBytes || hasEnded()) co_return total;
-      if (*count > 0) continue;
-      const MutableBytes space = session_->idleInputSpace();
-      const size_t received = co_await inner_->tryRead(space.data(), 1, space.size());
-      isInnerClosed_ = received == 0;
-      session_->received(space.first(received));
+      if (total >= minBytes || hasEnded()) return total;
+      if (*count == 0) break;
     }
+    return inner_->tryRead(into.data() + total, 1, std::min(into.size() - total, kFirstCiphertextBytes))
+        .then([this, into, minBytes, total](size_t received) {
+          isInnerClosed_ = received == 0;
+          const MutableBytes space = session_->inputSpace(into.size() - total).first(received);
+          std::copy_n(into.data() + total, received, space.data());
+          session_->received(space);
+          return readAtLeast(into, minBytes, total);
+        });
   }
 
   Ciphertext encrypt(std::span<const Bytes> pieces) {
