@@ -262,6 +262,25 @@ TEST_CASE("Batches: each is answered and its frame is freed, at whichever stage 
   }
 }
 
+Co<void> deleteUnderWaitingBatch(Cluster& c) {
+  c.follower.hangDisk(true);
+  wire::ProduceRequest patient = c.produce(-1);
+  patient.timeoutMs = 60'000;
+  KafkaClient* client = co_await c.connect();
+  auto waiting = client->call(patient, 9, 2s);
+  co_await c.world.sleep(100ms);
+  c.send(c.admin, wire::DeleteTopicsRequest{.topicNames = {"t"}, .timeoutMs = 5000}, 5);
+  const auto answered = co_await waiting;
+  CHECK(answered.message.responses.at(0).partitionResponses.at(0).errorCode != Error::none);
+  c.follower.hangDisk(false);
+  co_await c.end(Ending::deleted);
+}
+
+TEST_CASE("Batches: one that waits for a follower is refused at once when its topic is deleted") {
+  Cluster c(1, 2);
+  c.run([&] { return deleteUnderWaitingBatch(c); });
+}
+
 TEST_CASE("Batches: a request times out although its leader cannot write") {
   Cluster c(1, 2);
   // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): the lambda outlives its calls
