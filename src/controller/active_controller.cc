@@ -20,8 +20,9 @@ constexpr Duration kWatchEvery = 100ms;
 constexpr Duration kReturnLeadersEvery = 500ms;
 constexpr Duration kRatesSettleWithin = 30s;  // at a new leader, which counts from nothing
 constexpr Duration kHandOverWithin = 1s;
-constexpr Duration kReadyLeadersWaitFor = 3s;  // for the others of their decision
-constexpr Duration kLeadersReadyWithin = 8s;   // by then a silent leader or successor is fenced
+constexpr Duration kReadyLeadersWaitFor = 3s;        // for the others of their decision
+constexpr Duration kLeadersReadyWithin = 8s;         // by then a silent leader or successor is fenced
+static_assert(kLeadersReadyWithin <= kPreparedFor);  // and so below Successors::kExpectedFor
 
 // A decision's response as an answer: what was refused as a whole is a failure.
 template <class T>
@@ -356,7 +357,13 @@ struct ActiveController::Dispatch {
   }
   Answer operator()(const BrokerHeartbeat& r) const {
     self.sessions_.renew(*self.decided_, r, self.shard_.now());
-    return plan(&Planner::heartbeat, r);
+    auto decision = [&office = self, &r](Now now) {
+      auto made = office.planner_.heartbeat(now, r);
+      auto synced = office.unsynced_.heard(now.image, r, office.shard_.now());
+      if (now.space != Space::none) std::ranges::move(synced, std::back_inserter(made.records));
+      return made;
+    };
+    return self.decide(decision, ticket);
   }
   Answer operator()(const AlterPartitionsRequest& r) const {
     return plan(&Planner::alterPartitions, r, Leaders::handOverReady);

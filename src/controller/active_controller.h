@@ -10,6 +10,7 @@
 #include "controller/long_turn.h"
 #include "controller/members.h"
 #include "controller/planner.h"
+#include "controller/unsynced_brokers.h"
 #include "controller/voter_watch.h"
 
 namespace mq::controller {
@@ -83,6 +84,7 @@ class ActiveController final : private Members::Office {
   Peers* const peers_;
   Planner planner_;
   BrokerSessions sessions_;
+  UnsyncedBrokers unsynced_;
   DecisionPacer pacer_;
   Members members_;
   metadata::ImageRef decided_ = metadata::emptyImage();  // includes the uncommitted entries

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "controller/safety_settings.h"
+#include "controller/unsynced_brokers.h"
 
 namespace mq::controller {
 namespace {
@@ -286,6 +287,7 @@ Partition Elections::edited(const metadata::Topic& topic, int32_t index, const c
   PartitionRules rules = rulesOf(settings, next.replicationFactor());
   const metadata::TierHead& head = *image_.tierHead({topic.id, index});
   rules.wasTiered = head.sequence > 0 && head.isEmpty();
+  if (isUnsynced(image_, topic.id, next)) rules.isSynced = false;
   edit(next, rules, {topic.id, index});
   return next;
 }

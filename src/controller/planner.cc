@@ -520,7 +520,7 @@ Plan<AlterConfigsResponse> Planner::alterConfigs(Now now, const AlterConfigsRequ
     auto next = alter();
     plan.response.resources.push_back({resource, next ? store(*next) : Result<void>(next.failure())});
   }
-  if (!request.validateOnly) plan.records = withEligibleTrimmed(now, std::move(records).take());
+  if (!request.validateOnly) plan.records = withConsequences(now, std::move(records).take());
   return plan;
 }
 

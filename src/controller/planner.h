@@ -110,7 +110,7 @@ class Planner {
 
  private:
   Plan<Result<BrokerState>> relieve(Now now, metadata::Broker stalled) const;
-  std::vector<metadata::Record> withEligibleTrimmed(Now now, std::vector<metadata::Record> configs) const;
+  std::vector<metadata::Record> withConsequences(Now now, std::vector<metadata::Record> configs) const;
   std::vector<metadata::Record> clusterVersionChange(Now now, int16_t level,
                                                      const std::vector<NodeSettings>& nodes) const;
 

@@ -172,23 +172,6 @@ Plan<AlterPartitionsResponse> Planner::withdrawReplicas(Now now, const WithdrawR
   return plan;
 }
 
-// A leader that hears of a lower minimum commits without those that were eligible, so they go with the same entry.
-std::vector<metadata::Record> Planner::withEligibleTrimmed(Now now, std::vector<metadata::Record> configs) const {
-  auto isMinimum = [](const metadata::Record& record) {
-    auto* config = std::get_if<metadata::ConfigRecord>(&record);
-    return config != nullptr && config->name == "min.insync.replicas";
-  };
-  if (std::ranges::none_of(configs, isMinimum)) return configs;
-  auto next = metadata::apply(std::make_shared<const Image>(now.image), configs, now.index, now.image.epoch()).image;
-  config::BrokerSettings settings = effective(*next).settings();
-  auto trim = [](Partition& partition, const PartitionRules& rules, const TopicIdPartition&) {
-    Elections::trimEligible(partition, rules);
-  };
-  auto hasEligible = [](const Partition& partition) { return !partition.eligibleLeaders.empty(); };
-  std::ranges::move(Elections(*next, settings).change(hasEligible, trim), std::back_inserter(configs));
-  return configs;
-}
-
 Plan<ElectLeadersResponse> Planner::electLeaders(Now now, const ElectLeadersRequest& request) const {
   Plan<ElectLeadersResponse> plan;
   config::BrokerSettings settings = effective(now.image).settings();

@@ -4,6 +4,7 @@
 #include "controller/elections.h"
 #include "controller/planner.h"
 #include "controller/safety_settings.h"
+#include "controller/unsynced_brokers.h"
 
 namespace mq::controller {
 namespace {
@@ -25,14 +26,38 @@ bool isInCluster(const metadata::Image& image, NodeId node) {
          std::ranges::count(image.observers(), node, &metadata::Voter::id) > 0;
 }
 
+bool changesConfig(const std::vector<metadata::Record>& records, std::string_view name) {
+  return std::ranges::any_of(records, [name](const metadata::Record& record) {
+    const auto* config = std::get_if<metadata::ConfigRecord>(&record);
+    return config != nullptr && config->name == name;
+  });
+}
+
 }  // namespace
+
+// Adds what elections must know of a change of settings to the same entry.
+std::vector<metadata::Record> Planner::withConsequences(Now now, std::vector<metadata::Record> configs) const {
+  const bool changesMinimum = changesConfig(configs, "min.insync.replicas");
+  if (!changesMinimum && !changesConfig(configs, "durability")) return configs;
+  const metadata::ImageRef next =
+      metadata::apply(std::make_shared<const metadata::Image>(now.image), configs, now.index, now.image.epoch()).image;
+  const Elections before(now.image, effective(now.image).settings()), after(*next, effective(*next).settings());
+  // A leader that hears of a lower minimum commits without the replicas that were eligible.
+  auto trim = [](metadata::Partition& partition, const PartitionRules& rules, const TopicIdPartition&) {
+    Elections::trimEligible(partition, rules);
+  };
+  auto hasEligible = [](const metadata::Partition& partition) { return !partition.eligibleLeaders.empty(); };
+  if (changesMinimum) std::ranges::move(after.change(hasEligible, trim), std::back_inserter(configs));
+  std::ranges::move(markUnsynced(now.image, before, after), std::back_inserter(configs));
+  return configs;
+}
 
 Plan<Result<void>> Planner::recordSettings(Now now, const NodeSettings& settings) const {
   std::vector<metadata::Record> records;
   if (now.image.level(metadata::kClusterVersion) >= 1 && isInCluster(now.image, settings.node))
     storeNodeFile(records, now.image, settings.node, configsOf(settings.safety));
   if (!records.empty() && now.space == Space::none) return {noSpace(), {}};
-  return {{}, withEligibleTrimmed(now, std::move(records))};
+  return {{}, withConsequences(now, std::move(records))};
 }
 
 Plan<std::monostate> Planner::forgetSettings(Now now) const {
@@ -40,7 +65,7 @@ Plan<std::monostate> Planner::forgetSettings(Now now) const {
   std::vector<metadata::Record> records;
   for (NodeId node : nodesWithRecordedSettings(now.image))
     if (!isInCluster(now.image, node)) storeNodeFile(records, now.image, node, {});
-  return {{}, withEligibleTrimmed(now, std::move(records))};
+  return {{}, withConsequences(now, std::move(records))};
 }
 
 // At level 0 the metadata holds nothing that an older release would misread.
@@ -52,7 +77,7 @@ std::vector<metadata::Record> Planner::clusterVersionChange(Now now, int16_t lev
   } else {
     for (const NodeSettings& node : nodes) storeNodeFile(records, now.image, node.node, configsOf(node.safety));
   }
-  return withEligibleTrimmed(now, std::move(records));
+  return withConsequences(now, std::move(records));
 }
 
 }  // namespace mq::controller

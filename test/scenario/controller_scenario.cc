@@ -20,6 +20,8 @@
 //   fence ID ...                      those are dead
 //   beat ID [stop] [behind]           a heartbeat of its present registration; behind: its image does not show that yet
 //   beat ID slow|stalled              a heartbeat that reports this pace
+//   beat ID later                     a heartbeat after a minute has passed
+//   unsynced                          the brokers that are marked after a change to fsync
 //   isr TOPIC-P=1,2,3 [by=ID] [old|future|stale]  proposed by the leader, of the present epochs unless said otherwise
 //   elect [unclean|preview] all|TOPIC-P ...
 //   reassign [same] TOPIC-P=1,2|cancel ...  same: the replication factor may not change
@@ -44,6 +46,7 @@
 #include "base/check.h"
 #include "controller/planner.h"
 #include "controller/safety_settings.h"
+#include "controller/unsynced_brokers.h"
 #include "metadata/print.h"
 #include "scenario.h"
 
@@ -133,6 +136,7 @@ class ControllerWorld {
     if (verb == "image") return metadata::print(*image_);
     if (verb == "fence") return fence(words);
     if (verb == "beat") return beat(words);
+    if (verb == "unsynced") return unsynced();
     if (verb == "isr") return inSync(words);
     if (verb == "withdraw") return withdraw(words);
     if (verb == "review") return quietly(planner_.electUnclean(now()).records);
@@ -370,12 +374,21 @@ class ControllerWorld {
     if (has("no-disk")) beat.vitals.shortage = storage::DiskShortage::exhausted;
     vitals_[beat.id] = beat.vitals;
     auto plan = planner_.heartbeat(now(), beat);
+    if (has("later")) instant_ += UnsyncedBrokers::kSyncedAfter;
+    std::ranges::move(unsynced_.heard(*image_, beat, instant_), std::back_inserter(plan.records));
     std::string text = plan.response ? fmt::format("{}{}\n", plan.response->isFenced ? "fenced" : "alive",
                                                    plan.response->mayStop     ? ", may stop"
                                                    : plan.response->isStalled ? ", stalled"
                                                                               : "")
                                      : show(plan.response.failure()) + "\n";
     return text + quietly(plan.records);
+  }
+
+  std::string unsynced() {
+    std::vector<NodeId> marked;
+    for (const auto& [id, broker] : image_->brokers())
+      if (isUnsynced(*image_, id)) marked.push_back(id);
+    return fmt::format("unsynced [{}]\n", fmt::join(marked, ","));
   }
 
   std::string version(const std::string& level) {
@@ -566,6 +579,8 @@ class ControllerWorld {
   metadata::ImageRef image_ = metadata::emptyImage();
   ReplicaLogs logs_;
   BrokerVitals vitals_;
+  UnsyncedBrokers unsynced_;
+  Instant instant_;
   Prng random_{1};
   Space space_ = Space::plenty;
   std::map<std::string, std::string> names_;  // topic id to its short name

@@ -23,6 +23,8 @@ FAULTS = {
     "position: an earlier session is heard": (FOLLOWERS, " || who.session < found->second.session", ""),
     "position: a member of another incarnation is taken": (
         "src/controller/planner_partitions.cc", " || broker->epoch != member.brokerEpoch", ""),
+    "election: two logs are enough right after a change to fsync": (
+        "src/controller/elections.cc", "if (isUnsynced(", "if (false && isUnsynced("),
     "high watermark: followers are not waited for": (FOLLOWERS, "  for (NodeId node : isr_) count(node);\n", ""),
     "high watermark: written counts as durable": (FOLLOWERS, "std::min(durable.end, position);", "position;"),
     "high watermark: it moves below min.insync.replicas": (LEADER, " || followers_.inSync().size() < replica_.inSyncNeeded()", ""),

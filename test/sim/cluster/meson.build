@@ -15,6 +15,7 @@ test('sim availability', mq_sim, args: ['--availability', '--runs', '84'], suite
 test('sim cluster', mq_sim, args: ['--suite'], suite: 'sim', timeout: 1500, priority: 50)
 test('sim scrub of a closed log', mq_sim, args: ['2031722951'], suite: 'sim', timeout: 120)
 test('sim missed recall', mq_sim, args: ['1001544464'], suite: 'sim', timeout: 120)  # with uncommitted records
+test('sim fsync after a power loss', mq_sim, args: ['317269155'], suite: 'sim', timeout: 120)
 test('sim links', mq_sim, args: ['--links', '--runs', '15'], suite: 'sim', timeout: 900)
 test('sim interrupted first copy', mq_sim, args: ['--links', '1198824199'], suite: 'sim')  # of a compacted topic
 test('sim hidden divergence', mq_sim, args: ['--links', '1970232541'], suite: 'sim')  # below the source's log start
