@@ -2,8 +2,8 @@
 #include "api/explain/question.h"
 #include "api/group_survey.h"
 #include "api/key_store_trial.h"
-#include "base/saturating.h"
-#include "base/wording.h"
+#include "broker/cluster_contact.h"
+#include "broker/hand_over.h"
 #include "broker/incarnation_file.h"
 #include "broker/module.h"
 #include "broker/options.h"
@@ -95,7 +95,8 @@ class KafkaModule final : public Module {
     node_.first.atEnd([shown = acceptor_->showMetrics(node_.shards[0]->metrics)] {});
     acceptor_->avoidShards([this](uint32_t shard) { return node_.watchdog.isLate(shard); });
     acceptor_->start();
-    registration_->onState([this](const controller::BrokerState& state) { followState(state); });
+    registration_->onState(
+        [this](const controller::BrokerState& state) { contact_.follow(state, registration_->quorumSilence()); });
     co_await registration_->serve(
         [this]() -> kj::Promise<controller::BrokerLoad> { return load(); },
         [this]() -> kj::Promise<std::vector<controller::ReplicaLog>> { return logsToCompare(); });
@@ -113,7 +114,8 @@ class KafkaModule final : public Module {
 
   Co<void> leave() override {
     // After a disk failure the node does not wait: its connections close, and other brokers take over.
-    if (node_.hasServed && node_.isClustered() && !node_.disks->offlineReason()) co_await handOver();
+    if (node_.hasServed && node_.isClustered() && !node_.disks->offlineReason())
+      co_await handOverAtStop(node_, *registration_, *acceptor_);
     sockets_.clear();
     if (acceptor_) acceptor_->stop();
   }
@@ -121,7 +123,7 @@ class KafkaModule final : public Module {
   Co<void> drain() override {
     co_await node_.onShards(node_.servers, [](kafka::Server& server) { return server.drain(); });
     if (registration_) registration_->stop();
-    tasks_.cancelAll();
+    contact_.stop();
   }
 
   Co<void> close() override {
@@ -131,101 +133,9 @@ class KafkaModule final : public Module {
   }
 
  private:
-  // The broker prepares its successors itself, because no controller may be left when the whole cluster stops. Then its
-  // clients get a moment to learn of them from a response, which they handle better than a refused connection.
-  Co<void> handOver() {
-    constexpr Duration kRedirectsFor = 3500ms;  // consumers send a heartbeat every 3 s
-    const Duration limit = durationOfMs(node_.settings.shutdownTimeoutMs);
-    for (uint32_t i = 0; i < node_.servers.size(); ++i)
-      node_.first.post(i, [server = node_.servers[i]] { server->beginStop(); });
-    bool isReady = false;
-    for (const Instant end = node_.first.now() + limit / 5; !isReady && node_.first.now() < end;) {
-      auto handOvers = controller::handOversAtStop(*node_.controller->image(), node_.id);
-      std::erase_if(handOvers, [this](const auto& each) { return node_.neighbours->refusedAt(each.successor); });
-      isReady =
-          co_await node_.neighbours->prepareHandOvers(node_.id, handOvers)
-              .then([&](const std::vector<controller::HandOver>& ready) { return ready.size() == handOvers.size(); })
-              .exclusiveJoin(node_.first.after(end - node_.first.now()).then([] { return false; }));
-    }
-    if (!isReady)
-      node_.first.log().warning("successors-behind",
-                                "broker {} stops although other replicas lack its newest records, so records with "
-                                "acks=1 may be lost. It waits for a fifth of shutdown.timeout.ms",
-                                node_.id);
-    co_await registration_->leave(limit / 3);
-    const Instant end = node_.first.now() + std::min(kRedirectsFor, limit / 8);
-    const auto serves = [this](const auto& row) {
-      return row.first != node_.id && node_.controller->image()->broker(row.first)->mayHold() &&
-             !node_.neighbours->refusedAt(row.first);
-    };
-    while (acceptor_->connectionCount() > 0 && std::ranges::any_of(node_.controller->image()->brokers(), serves) &&
-           node_.first.now() < end)
-      co_await node_.first.after(20ms);
-  }
-
   kj::Promise<Result<std::string>> explain(const security::Principal& principal, const wire::ExplainRequest& question) {
     if (node_.api != nullptr) return api::answerQuestion(*node_.api, principal, question);
     return Result<std::string>(failure(Error::brokerNotAvailable, "Broker {} is starting or stopping.", node_.id));
-  }
-
-  // A stalled broker may be unable to apply the entry that has moved its partitions. Its clients must ask elsewhere.
-  void followState(const controller::BrokerState& state) {
-    judgeContact();
-    node_.isRelieved = state.isStalled;
-    const bool isStale = state.isStalled && node_.controller->waits().staleOffset;
-    const std::pair next(isStale, isStale && state.isFenced);
-    if (std::exchange(staleAndFenced_, next) == next) return;
-    for (uint32_t i = 0; i < node_.servers.size(); ++i)
-      node_.first.post(i, [server = node_.servers[i], next] { server->setMetadataStale(next.first, next.second); });
-  }
-
-  // By then the quorum has replaced this broker, and an idle follower has fetched several times.
-  void judgeContact() {
-    const Duration limit =
-        2 * durationOfMs(node_.settings.brokerSessionTimeoutMs) + durationOfMs(node_.settings.replicaLagMaxMs);
-    const bool isQuorumSilent = registration_->quorumSilence() >= limit;
-    if (!tasks_.isEmpty()) return;
-    if (std::exchange(wasQuorumSilent_, isQuorumSilent) || isQuorumSilent) tasks_.add(judgeLeaders(isQuorumSilent));
-  }
-
-  // Whether this shard leads a partition that an in-sync replica still follows.
-  static bool hasFollower(replica::Partitions& partitions, const metadata::Image& image, NodeId self) {
-    for (const auto& [name, topic] : image.topics()) {
-      for (int32_t index = 0; index < static_cast<int32_t>(topic->partitions.size()); ++index) {
-        if (topic->partition(index)->leader != self || topic->partition(index)->isr.size() < 2) continue;
-        const replica::Partition* led = partitions.find({topic->id, index});
-        if (led != nullptr && !led->isCutOff()) return true;
-      }
-    }
-    return false;
-  }
-
-  Co<void> judgeLeaders(bool isQuorumSilent) {
-    size_t cutOff = 0;
-    bool isFollowed = false;
-    for (uint32_t i = 0; i < node_.first.count(); ++i) {
-      auto judge = [partitions = node_.partitions[i], image = node_.controller->image(), self = node_.id,
-                    isQuorumSilent] {
-        const size_t count = partitions->judgeContact(isQuorumSilent);
-        return std::pair(count, hasFollower(*partitions, *image, self));
-      };
-      const std::pair<size_t, bool> found = co_await node_.first.call(i, std::move(judge));
-      cutOff += found.first;
-      isFollowed |= found.second;
-    }
-    // With one follower left, the broker may be on the side of the cut where its clients should stay.
-    node_.isIsolated = cutOff > 0 && !isFollowed;
-    for (uint32_t i = 0; i < node_.servers.size(); ++i)
-      node_.first.post(i, [server = node_.servers[i], is = node_.isIsolated] { server->setCutOff(is); });
-    if ((std::exchange(node_.cutOffLeaders, cutOff) > 0) == (cutOff > 0)) co_return;
-    if (cutOff > 0) {
-      node_.first.log().error("leader-cut-off",
-                              "broker {} hears neither the controllers nor the in-sync followers of {}, which may have "
-                              "new leaders. It refuses their clients until it hears either; check its network",
-                              node_.id, counted(cutOff, "partition"));
-    } else {
-      node_.first.log().info("leader-cut-off", "broker {} is no longer cut off", node_.id);
-    }
   }
 
   void storeIncarnation(bool isStopped) {
@@ -315,9 +225,7 @@ class KafkaModule final : public Module {
   std::shared_ptr<kafka::ServerBudgets> budgets_ =
       std::make_shared<kafka::ServerBudgets>(node_.settings, node_.clientMemory);
   std::unique_ptr<kafka::Acceptor> acceptor_;
-  std::pair<bool, bool> staleAndFenced_;  // as the servers were last told
-  bool wasQuorumSilent_ = false;          // as the partitions were last told
-  Tasks tasks_{node_.first.log(), "leader-contact-failed"};
+  ClusterContact contact_{node_};
 };
 
 }  // namespace

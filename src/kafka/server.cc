@@ -89,7 +89,7 @@ void Server::countFetched(const TopicIdPartition& id, uint64_t bytes) {
 }
 
 void Server::serve(kj::Own<Stream> stream, const ListenerOptions& listener, kj::Own<void> ticket) {
-  if (draining_ || refusesClients_) return;
+  if (!offers(Service::connection)) return;
   auto connection = kj::heap<Connection>(*this, kj::mv(stream), listener);
   uint64_t id = nextConnection_++;
   connections_.emplace(id, connection.get());
@@ -136,7 +136,7 @@ bool Server::closeIfStillIdle(Idlest idlest) {
 }
 
 kj::Promise<void> Server::drain() {
-  draining_ = true;
+  state_.isDraining = true;
   std::vector<Connection*> all;
   for (const auto& [id, connection] : connections_) all.push_back(connection);
   for (Connection* connection : all) connection->leave();
@@ -154,21 +154,21 @@ kj::Promise<void> Server::drain() {
   return kj::mv(paf.promise);
 }
 
-void Server::setMetadataStale(bool isStale, bool isFenced) {
-  refusesClients_ = isStale && isFenced;
-  isMetadataStale_ = isStale;
-  if (!isStale) return;
+void Server::setMetadataState(ServerState::Metadata metadata) {
+  state_.metadata = metadata;
+  if (offers(Service::metadata)) return;
   for (const auto& [id, connection] : connections_) connection->abort("this broker is stalled");
 }
 
-void Server::requireCurrentMetadata() const {
-  if (isMetadataStale_) kj::throwFatalException(KJ_EXCEPTION(DISCONNECTED, "this broker's metadata is out of date"));
+void Server::require(Service service) const {
+  if (const char* why = whyRefused(service, state_))
+    kj::throwFatalException(kj::Exception(kj::Exception::Type::DISCONNECTED, __FILE__, __LINE__, kj::str(why)));
 }
 
 void Server::requireCurrentLeaders(const Session& session, const metadata::Topic& topic) const {
   auto isReplicated = [](const metadata::PartitionRef& partition) { return partition->replicas.size() > 1; };
-  if (isCutOff_ && !session.isAdminTool() && std::ranges::any_of(topic.partitions, isReplicated))
-    kj::throwFatalException(KJ_EXCEPTION(DISCONNECTED, "this broker is cut off from its cluster"));
+  if (offers(Service::replicatedLeaders) || session.isAdminTool()) return;
+  if (std::ranges::any_of(topic.partitions, isReplicated)) require(Service::replicatedLeaders);
 }
 
 bool Server::isResuming() {

@@ -17,6 +17,7 @@
 #include "kafka/buffer_pool.h"
 #include "kafka/produce_batches.h"
 #include "kafka/request.h"
+#include "kafka/serving.h"
 #include "metrics/condition.h"
 #include "metrics/registry.h"
 #include "replica/partitions.h"
@@ -68,19 +69,15 @@ class Server : public admin::Context {
   // Serves a client until it goes. `ticket` is dropped when the connection has ended.
   void serve(kj::Own<Stream> stream, const ListenerOptions& listener, kj::Own<void> ticket);
 
-  // From now on acks=1 counts as acks=all: any replica with all committed records may lead next.
-  void beginStop() { isStopping_ = true; }
-  bool isStopping() const { return isStopping_; }
+  void beginStop() { state_.isHandingOver = true; }
   // Answers what is pending, long polls at once, and resolves when no connection is left. Serves nobody from then on.
   kj::Promise<void> drain();
-  // Closes all connections when the metadata becomes stale. While it is, requireCurrentMetadata() throws, which closes
-  // the connection of that request. Clients then turn to another broker. A stale broker that is fenced takes no
-  // connections.
-  void setMetadataStale(bool isStale, bool isFenced);
-  void requireCurrentMetadata() const;
-  // While leaders on this broker are cut off, its metadata about replicated topics is out of date. Then
-  // requireCurrentLeaders() throws too. Admin tools are served, because an operator may have no other broker to ask.
-  void setCutOff(bool is) { isCutOff_ = is; }
+  void setMetadataState(ServerState::Metadata metadata);  // closes all connections unless it is current
+  void setCutOff(bool is) { state_.isCutOff = is; }
+  bool offers(Service service) const { return whyRefused(service, state_) == nullptr; }
+  // A refusal throws, which closes the connection of the request. The client then turns to another broker.
+  void require(Service service) const;
+  // Admin tools are exempt, because an operator may have no other broker to ask.
   void requireCurrentLeaders(const Session& session, const metadata::Topic& topic) const;
   // The connection that has been idle for longest, of that address if one is given.
   struct Idlest {
@@ -166,8 +163,7 @@ class Server : public admin::Context {
 
   std::map<uint64_t, Connection*> connections_;  // by order of arrival
   uint64_t nextConnection_ = 0;
-  bool isStopping_ = false, draining_ = false;
-  bool isMetadataStale_ = false, refusesClients_ = false, isCutOff_ = false;
+  ServerState state_;
   kj::Own<kj::PromiseFulfiller<void>> drained_;
   kj::Own<void> subscription_;
   Tasks tasks_;  // last: what it runs uses the rest

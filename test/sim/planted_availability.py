@@ -24,7 +24,7 @@ FAULTS = {
     "stall: a broker keeps its partitions": forced(BROKERS, "isHung || (vitals.hasSlowDisk && dependants() == Dependants::none)", False),
     "stall: a slow voter takes the office": forced(CONTROLLER, "voters_.isFit(local_.core(), *next, shard_.now())", True),
     "stall: slow brokers take partitions": forced(BROKERS, "now.vitalsOf(id)->pace == Pace::normal", True),
-    "stall: old metadata is served": forced("src/broker/module_kafka.cc", "node_.controller->waits().staleOffset", False),
+    "stall: old metadata is served": forced("src/broker/cluster_contact.cc", "node_.controller->waits().staleOffset", False),
     "stall: /livez hears only shard 0": forced("src/broker/watchdog.cc", "shards_[i].response >= kStalledTicks", False),
     "clone: a refused process goes on": forced(CONTROLLER, "witness != kNoNode", False),
     "clone: a later registration is ignored": forced("src/broker/registration.cc", "latest->epoch <= epoch_", True),

@@ -39,7 +39,7 @@ Partition describe(const metadata::Image& image, int32_t index, const metadata::
 
 wire::DescribeTopicPartitionsResponse describeTopicPartitions(Request& request,
                                                               wire::DescribeTopicPartitionsRequest asked) {
-  request.server.requireCurrentMetadata();
+  request.server.require(Service::metadata);
   Server& server = request.server;
   const metadata::Image& image = server.image();
   wire::DescribeTopicPartitionsResponse response;

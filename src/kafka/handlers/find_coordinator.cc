@@ -46,7 +46,7 @@ Found find(const Request& request, const metadata::Topic& topic, std::string_vie
 }  // namespace
 
 Co<wire::FindCoordinatorResponse> findCoordinator(Request& request, wire::FindCoordinatorRequest asked) {
-  request.server.requireCurrentMetadata();
+  request.server.require(Service::metadata);
   bool isOne = request.version < kManyKeysFrom;
   if (isOne) asked.coordinatorKeys = {asked.key};
   std::vector<Found> found;

@@ -117,7 +117,7 @@ void logMissingTopic(const Request& request, const std::string& topic, std::stri
 
 Co<wire::MetadataResponse> metadata(Request& request, wire::MetadataRequest asked) {
   Server& server = request.server;
-  server.requireCurrentMetadata();
+  server.require(Service::metadata);
   bool all = !asked.topics || (request.version == 0 && asked.topics->empty());
 
   std::map<std::string, Failure> notCreated;

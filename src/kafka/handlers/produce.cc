@@ -136,7 +136,8 @@ Co<Response> whenSettled(Request& request, std::shared_ptr<ProduceBatches> batch
 kj::Promise<Response> produce(Request& request, wire::ProduceRequest asked) {
   bool byId = request.version >= 13;
   bool acksValid = asked.acks >= -1 && asked.acks <= 1;
-  if (asked.acks == 1 && (request.server.isStopping() || request.server.isResuming())) asked.acks = -1;
+  if (asked.acks == 1 && (!request.server.offers(Service::leaderOnlyAcks) || request.server.isResuming()))
+    asked.acks = -1;
 
   size_t count = 0;
   for (const auto& topic : asked.topicData) count += topic.partitionData.size();
