@@ -139,7 +139,7 @@ std::optional<Wait> Connection::nextWait() {
   BufferPool& pool = server_.pool();
   const ShardLoad load{.isResponseMemorySpent = pool.spent(),
                        .isResuming = server_.isResuming(),
-                       .isTurnOver = !server_.admission().hasTime() && server_.shard().now() >= ownTurnEnd_};
+                       .isTurnOver = !server_.admission().hasTime()};
   std::optional<Wait> reason = kafka::nextWait(&head, client, load);
   if (reason == Wait::disk) {
     permit_.backlog = pool.tryBacklog(head.bytes);
@@ -195,11 +195,7 @@ kj::Promise<void> Connection::whenOver(Wait reason, Permit& permit) {
           });
       return placed.exclusiveJoin(kj::mv(givenUp));
     }
-    case Wait::turn:
-      return admission.nextTurn(session_.application).then([this, &permit] {
-        permit.head.hasTurn = true;
-        ownTurnEnd_ = server_.shard().now() + kOwnTurn;
-      });
+    case Wait::turn: return admission.nextTurn(session_.application).then([&permit] { permit.head.hasTurn = true; });
     case Wait::memory: return reader_.room().then([this] { lacksMemory_ = false; });
   }
   MQ_CHECK(false, static_cast<int>(reason));

@@ -114,7 +114,7 @@ class Connection {
   bool isStopping_ = false;   // leave() was called
   bool lacksMemory_ = false;  // the reader has asked for room
   bool isLoggingIn_ = false;  // the login was not open when the last request started, or has been since
-  Instant lastActive_, ownTurnEnd_;
+  Instant lastActive_;
   std::optional<Instant> throttledUntil_;
   Duration inheritedDelay_{0};           // of the next response
   std::optional<Instant> frameSince_;    // half a frame is here, and the peer owes the rest since then

@@ -54,8 +54,6 @@ inline constexpr size_t kUnsentBytesMax = 256_KiB;  // of encoded responses
 inline constexpr size_t kSmallProduceBytes = 32_KiB;
 inline constexpr size_t kLargeRequestBytes = 4_KiB;
 inline constexpr Duration kTurnMax = 2ms;  // heartbeats, Raft and replication share the loop
-// A client's turn lasts some time, or small requests would go only as fast as another application's large ones.
-inline constexpr Duration kOwnTurn = 1ms;
 
 // What the first six bytes of a frame tell, and what it has been given since.
 struct RequestHead {
@@ -83,7 +81,7 @@ struct ClientState {
 struct ShardLoad {
   bool isResponseMemorySpent = false;
   bool isResuming = false;
-  bool isTurnOver = false;  // by kTurnMax and kOwnTurn
+  bool isTurnOver = false;  // by kTurnMax
 };
 
 // Such a client borrows from the node's backlog, so that a slow disk leaves memory to the producers of other disks.
