@@ -25,6 +25,13 @@ bool isForgettable(const Transaction& transaction) {
          transaction.state == State::completeAbort;
 }
 
+// EndTxn is answered before its markers are written, so the producer may have begun its next transaction.
+bool isAheadOfMarkers(const Transaction& transaction, const ProducerEpoch& producer) {
+  if (!transaction.isEnding()) return false;
+  if (transaction.next != kNoProducer) return producer == ProducerEpoch{transaction.next, 0};
+  return producer == ProducerEpoch{transaction.producer, transaction.epoch};
+}
+
 // What AddPartitionsToTxn comes to: an error, or the transaction as it then is.
 Result<Transaction> added(const Transaction& before, const Transactions::Add& asked, const Now& now) {
   if (before.producer != asked.producer.id) return Error::invalidProducerIdMapping;
@@ -74,7 +81,8 @@ void Transactions::init(const Init& asked, const Now& now, Answer<GivenProducer>
   }
   if (!isNew) {
     effects.after = entry->written;
-    bool isCurrent = !asked.expected || asked.expected->id == before.producer;
+    bool isCurrent =
+        !asked.expected || asked.expected->id == before.producer || isAheadOfMarkers(before, *asked.expected);
     bool wasExhausted = asked.expected && asked.expected->id == before.previous &&
                         asked.expected->epoch >= INT16_MAX - 1;  // it may not have heard of its new id
     if (!isCurrent && !wasExhausted) return effects.answer(std::move(answer), Error::producerFenced);
@@ -132,14 +140,10 @@ void Transactions::add(Add asked, const Now& now, Answer<Left> answer, Effects& 
   if (entry == nullptr) return effects.answer(std::move(answer), Error::invalidProducerIdMapping);
   effects.after = entry->written;
   const Transaction& before = entry->transaction;
-  if (before.isEnding()) {
-    ProducerEpoch then{before.producer, before.epoch};
-    if (before.next != kNoProducer) then = {before.next, 0};
-    if (asked.producer == then) {
-      waiting_.insert(asked.id);
-      entry->waiting.push_back({std::move(asked), std::move(answer), now.instant + kWaitForEnd});
-      return;
-    }
+  if (isAheadOfMarkers(before, asked.producer)) {
+    waiting_.insert(asked.id);
+    entry->waiting.push_back({std::move(asked), std::move(answer), now.instant + kWaitForEnd});
+    return;
   }
   auto after = added(before, asked, now);
   if (!after) return effects.answer(std::move(answer), after.failure());
@@ -209,6 +213,9 @@ void Transactions::end(const End& asked, const Now& now, Answer<GivenProducer> a
 
   const bool bumps = asked.clientVersion >= kEpochPerTransaction;
   const bool bumped = bumps && before.clientVersion >= kEpochPerTransaction;
+  // It aborts a transaction before any of its batches was sent (KAFKA-18464).
+  if (bumps && isAheadOfMarkers(before, asked.producer))
+    return effects.answer(std::move(answer), Error::concurrentTransactions);
   const bool overflown = bumped && before.previous == asked.producer.id && before.producer != asked.producer.id &&
                          asked.producer.epoch == INT16_MAX - 1 && before.epoch == 0;
   const bool isRetry = overflown || (bumped && before.epoch == asked.producer.epoch + 1);
