@@ -25,8 +25,9 @@ LOADS: dict[str, tuple[int, dict[str, str], list[str]]] = {
     "single records": (24, {}, ["mq produce $T lines -K: -c 3000 --linger 0 -X batch.num.messages=1"] * 4 + ["mq consume $T -g $T -n 12000"]),
     "one by one": (1, {}, ["mq bench e2e $T --rate 1000 -n 1500 -X linger.ms=0", "mq produce $T lines -c 1500 --rate 1k --acks 1 --linger 0"]),
     "Java": (96, {}, ["java_produce --num-records 60000 --command-property batch.size=1024 linger.ms=1", "java_consume --num-records 60000"]),
-    "Java's transactions": (24, {}, ["java_produce --num-records 8000 --transaction-duration-ms 1 --command-property batch.size=1024",
-                                     "mq consume $T -n 8000"]),
+    # On a busy machine, Java's producer can send the EndTxn of a much shorter transaction before its records, and then fails.
+    "Java's transactions": (24, {}, ["java_produce --num-records 40000 --transaction-duration-ms 100 --command-property batch.size=1024",
+                                     "mq consume $T -n 40000"]),
     "transactions": (24, {}, [f"mq produce $T lines -K: -c 3000 --linger 0 --txn $T-{n} --txn-every 30" for n in range(4)]),
     "commits": (6, {}, ["mq produce $T lines -K: -c 1000", "mq consume $T -g $T -n 1000 --exec cat"]),
     "fan-out": (12, {}, ["mq bench fanout $T --rate 200 -n 400 -X linger.ms=0"]),
