@@ -275,6 +275,7 @@ Result<std::vector<ConfigResource>> listConfigResources(Context& context, const 
   for (const ConfigType type : types) {
     switch (type) {
       case ConfigType::lostVote:
+      case ConfigType::unsynced:
       case ConfigType::tierStore:
       case ConfigType::nodeFile: break;  // not for clients
       case ConfigType::topic:

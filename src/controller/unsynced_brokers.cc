@@ -8,7 +8,7 @@ namespace mq::controller {
 namespace {
 
 // A mark is a config. Its name is the id of a broker or of a topic, and its value is the offset of the change.
-constexpr metadata::ResourceType kUnsynced{66};
+constexpr auto kUnsynced = metadata::ResourceType::unsynced;
 constexpr const char *kUnsyncedBrokers = "brokers", *kUnsyncedTopics = "topics";
 
 metadata::Record unsyncedRecord(const char* kind, std::string id, std::optional<std::string> offset) {

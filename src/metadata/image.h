@@ -126,7 +126,7 @@ struct Broker {
 };
 using BrokerRef = std::shared_ptr<const Broker>;
 
-// Kafka's numbers, except the last two, which clients cannot alter.
+// Kafka's numbers, except those from 64 on, which clients cannot alter.
 enum class ResourceType : int8_t {
   topic = 2,
   broker = 4,
@@ -135,6 +135,7 @@ enum class ResourceType : int8_t {
   group = 32,
   nodeFile = 64,   // the safety settings that a node was started with
   lostVote = 65,   // the node was a voter and has returned with a new disk
+  unsynced = 66,   // see controller/unsynced_brokers.h
   tierStore = 80,  // see store_claim.h
 };
 

@@ -24,6 +24,7 @@ std::string_view nameOf(ResourceType type) {
     case ResourceType::group: return "group";
     case ResourceType::nodeFile: return "node-file";
     case ResourceType::lostVote: return "lost-vote";
+    case ResourceType::unsynced: return "unsynced";
     case ResourceType::tierStore: return "tier-store";
   }
   return "unknown";
