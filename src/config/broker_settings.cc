@@ -293,6 +293,7 @@ constexpr Setting kLog[] = {
     {.name = "retention.disk.trim",
      .field = &kField<&B::retentionDiskTrim>,
      .change = Change::live,
+     .deletes = Deletes::byRetention,
      .doc = "Whether the broker deletes the oldest segments before their retention ends when it would otherwise refuse "
             "writes for lack of space. Each deletion is logged and counted."},
     {.name = "log.scrub.bytes.per.second",
@@ -446,6 +447,7 @@ constexpr Setting kGroups[] = {
      .field = &kField<&B::offsetsRetentionMinutes>,
      .min = 1,
      .change = Change::live,
+     .deletes = Deletes::withAnyPolicy,
      .doc =
          "A group's committed offsets are deleted this long after its last member has left, and never sooner than "
          "this long after their commit. A group with members loses only its old offsets in topics to which no member "

@@ -105,10 +105,11 @@ struct Setting {
   Change change = Change::restart;
   Deletes deletes = Deletes::nothing;
   Copied copied = Copied::yes;
-  bool transient = false;  // an operation sets it while it runs; never copied, exported, pruned or restored
-  bool unused = false;     // accepted because Kafka has it, but without effect; `doc` says so
-  bool secret = false;     // its value is shown to nobody
-  bool hidden = false;     // accepted, but listed nowhere (for tests)
+  std::string_view off = {};  // the value that turns this limit off, for links and restores
+  bool transient = false;     // an operation sets it while it runs; never copied, exported, pruned or restored
+  bool unused = false;        // accepted because Kafka has it, but without effect; `doc` says so
+  bool secret = false;        // its value is shown to nobody
+  bool hidden = false;        // accepted, but listed nowhere (for tests)
   std::array<int64_t, 2> sim = {0, 0};  // the simulation draws from [first, second]; {0, 0}: keeps the default
   std::string_view doc = {};            // sentences for an operator
 };

@@ -12,6 +12,7 @@ namespace {
 using T = TopicSettings;
 constexpr int64_t kHour = 3600000;
 constexpr Change kLive = Change::live;
+constexpr std::string_view kNeverMs = "9223372036854775807";
 
 constexpr Setting kDurability[] = {
     {.name = "durability",
@@ -154,6 +155,7 @@ constexpr Setting kSegments[] = {
      .field = &kField<&T::segmentMs>,
      .min = 1,
      .change = kLive,
+     .off = kNeverMs,
      .sim = {1000, 600000},
      .doc = "The log rolls to a new segment when the first record of the active one is older than this, so that "
             "retention and compaction can process it."},
@@ -209,6 +211,7 @@ constexpr Setting kCleanup[] = {
      .change = kLive,
      .deletes = Deletes::byRetention,
      .copied = Copied::always,
+     .off = "-1",
      .doc = "A segment is deleted when its newest record is older than this. -1: no time limit."},
     {.name = "retention.bytes",
      .broker = "log.retention.bytes",
@@ -217,6 +220,7 @@ constexpr Setting kCleanup[] = {
      .change = kLive,
      .deletes = Deletes::byRetention,
      .copied = Copied::always,
+     .off = "-1",
      .doc = "The oldest segment of a partition is deleted if the partition still has this size without it. The limit "
             "applies to each partition. -1 or any other negative value: no size limit."},
     {.name = "retention.policy",
@@ -240,6 +244,7 @@ constexpr Setting kCleanup[] = {
      .min = 0,
      .change = kLive,
      .deletes = Deletes::byCompaction,
+     .off = "0",
      .doc = "Minimum age of a record before compaction may remove it."},
     {.name = "max.compaction.lag.ms",
      .broker = "log.cleaner.max.compaction.lag.ms",
@@ -247,6 +252,7 @@ constexpr Setting kCleanup[] = {
      .min = 1,
      .change = kLive,
      .deletes = Deletes::byCompactingSooner,
+     .off = kNeverMs,
      .doc = "Maximum time before a record becomes eligible for compaction."},
     {.name = "delete.retention.ms",
      .broker = "log.cleaner.delete.retention.ms",
@@ -254,6 +260,7 @@ constexpr Setting kCleanup[] = {
      .min = 0,
      .change = kLive,
      .deletes = Deletes::byCompaction,
+     .off = kNeverMs,
      .doc = "Time that compaction keeps tombstones and transaction markers, so that consumers can read them. They are "
             "also kept until every replica of the partition has compacted past them."},
 };
@@ -383,6 +390,14 @@ Result<void> checkTopicValues(const TopicSettings& defaults, const Overrides& ov
 }  // namespace
 
 Table topicTable() { return kTopicSections; }
+
+const Setting* topicRowOf(std::string_view brokerSetting) {
+  for (const Section& section : topicTable()) {
+    for (const Setting& row : section.rows)
+      if (row.broker == brokerSetting || std::ranges::count(row.aliases, brokerSetting, &Alias::name) > 0) return &row;
+  }
+  return nullptr;
+}
 
 std::span<const std::string_view> topicNames() {
   static const std::vector<std::string_view> names = [] {

@@ -10,6 +10,7 @@
 #include "base/url_secrets.h"
 #include "base/wording.h"
 #include "config/security_names.h"
+#include "config/topic_settings.h"
 #include "metadata/fence_acl.h"
 
 namespace mq::controller {
@@ -86,6 +87,13 @@ ValueText shownSetting(metadata::ResourceType type, std::string_view name, const
   return name.ends_with(".url") ? maskedUrl(*value) : *value;
 }
 
+bool isDeletingSetting(metadata::ResourceType type, std::string_view name) {
+  const bool isOfTopic = type == metadata::ResourceType::topic;
+  const config::Setting* row = isOfTopic ? config::find(config::topicTable(), name) : config::topicRowOf(name);
+  if (row == nullptr) row = config::find(config::brokerTable(), name);
+  return row != nullptr && row->deletes != config::Deletes::nothing;
+}
+
 // Without values. The second is the flag of `mq config`.
 std::pair<Change, std::string> ownerOfSettings(const ConfigResource& resource) {
   const std::string& name = resource.name;
@@ -112,7 +120,7 @@ Change settingsBetween(const ConfigResource& resource, const metadata::Configs& 
   forEachDifference(before, after, [&](const std::string& name, const std::string* was, const std::string* is) {
     change.values.push_back({name, shownSetting(resource.type, name, was), shownSetting(resource.type, name, is)});
     losesSecret = losesSecret || change.values.back().from != valueText(was);
-    mayDelete = mayDelete || name.contains("retention.") || name.ends_with("cleanup.policy");
+    mayDelete = mayDelete || isDeletingSetting(resource.type, name);
     words += was != nullptr ? fmt::format(" {}={}", shellWord(name), shellWord(*was)) : " -d " + shellWord(name);
   });
   change.summary = summaryOfValues(change.summary, change.values);

@@ -17,14 +17,8 @@ bool decidesRetention(std::string_view name, bool isCompacted) {
 }
 
 std::string valueForMq(std::string_view name, const std::string& value) {
-  constexpr std::string_view kNever = "9223372036854775807";
-  constexpr std::pair<std::string_view, std::string_view> kWhenOff[] = {
-      {"delete.retention.ms", kNever}, {"max.compaction.lag.ms", kNever},
-      {"min.compaction.lag.ms", "0"},  {"retention.bytes", "-1"},
-      {"retention.ms", "-1"},          {"segment.ms", kNever}};
-  for (const auto& [setting, off] : kWhenOff)
-    if (setting == name && value.starts_with('-')) return std::string(off);
-  return value;
+  const config::Setting* row = config::find(config::topicTable(), name);
+  return row != nullptr && !row->off.empty() && value.starts_with('-') ? std::string(row->off) : value;
 }
 
 }  // namespace mq::link

@@ -112,6 +112,11 @@ def test_topics_settings_and_access():
         assert stage.route("topics.create", "topic-created", name="u")["principal"] == "User:admin"
         assert values_of(stage.request("CreatePartitions", "partitions-added", "mq topic alter t -p 3")) == {"partitions": ("2", "3")}
         assert stage.route("topics.add-partitions", "partitions-added", "u", partitions=2)["undo"] is None
+        for name, deletes in ("min.compaction.lag.ms", True), ("local.retention.ms", False):
+            event = stage.route("settings.change-topic", "config-changed", "u", settings={name: "5000"})
+            assert bool(event["undo_note"]) == deletes, event
+        for name, value in ("retention.disk.trim", "false"), ("log.cleaner.min.compaction.lag.ms", "5000"):
+            assert stage.route("settings.change-broker", "config-changed", 1, settings={name: value})["undo_note"], name
 
         with stage.restoring("mq config list -t t") as events:
             events.append(stage.request("IncrementalAlterConfigs", "config-changed", "mq config set -t t retention.ms=50d segment.ms=1h"))

@@ -139,7 +139,8 @@ int16_t Client::versionOf(int16_t apiKey, int16_t min, int16_t max, int32_t brok
       }
     }
     if (!current_ && problems.ends_with('?')) fail(exitFailed, "{} Use -b HOST:PORT for another broker", problems);
-    if (!current_) fail(exitFailed, "{}; use -b HOST:PORT for another broker, or start one with 'mq serve'", problems);
+    if (!current_)
+      fail(exitFailed, "{}; use -b HOST:PORT or MQ_BROKERS for another broker, or start one with 'mq serve'", problems);
   }
   auto served = current_->versions().find(apiKey);
   if (served == current_->versions().end()) return -1;

@@ -116,7 +116,7 @@ struct Blame {
     const std::string_view name = row != nullptr ? row->name : std::string_view(value.name);
     if (!isBasis(name) && !isBasis(fmt::format("{}={}", name, value.to.value_or("")))) return false;
     // Records stay lost when the change that deleted them is taken back.
-    if (replaced.contains(&value) && !name.starts_with("retention.") && name != "cleanup.policy") return false;
+    if (replaced.contains(&value) && (row == nullptr || row->deletes == config::Deletes::nothing)) return false;
     if (row != nullptr && change.topic.empty() && isOverridden(name, keys, settings.image)) return false;
     const std::optional<std::string> fallback = fallbackOf(change, value.name, settings);
     return kind == "offsets-changed" ||

@@ -19,16 +19,6 @@ bool decidesDeletion(std::string_view setting, config::CleanupPolicy cleanup) {
          (cleanup.compacts && row->deletes == byCompaction);
 }
 
-// The topic setting whose default the broker setting is; null if there is none.
-const config::Setting* topicRowOf(std::string_view brokerSetting) {
-  for (const config::Section& section : config::topicTable()) {
-    for (const config::Setting& row : section.rows)
-      if (row.broker == brokerSetting || std::ranges::count(row.aliases, brokerSetting, &config::Alias::name) > 0)
-        return &row;
-  }
-  return nullptr;
-}
-
 // A copy without topicDefaults proves only the dynamic values that applied to all brokers.
 Overrides knownDefaults(const MetadataCopy& copy) {
   Overrides known;
@@ -37,7 +27,7 @@ Overrides knownDefaults(const MetadataCopy& copy) {
   for (const MetadataCopy::CopiedResource& resource : copy.resources) {
     if (static_cast<metadata::ResourceType>(resource.resourceType) != metadata::ResourceType::broker) continue;
     for (const auto& setting : resource.settings) {
-      const config::Setting* row = topicRowOf(setting.name);
+      const config::Setting* row = config::topicRowOf(setting.name);
       if (row == nullptr) continue;
       if (!resource.name.empty()) {
         ofOneBroker.emplace_back(row->name, setting.value);
@@ -81,8 +71,11 @@ Overrides inheritedSettings(const SettingsSource& source, const Overrides& own, 
 Overrides cautiousSettings(const SettingsSource& source, const Overrides& known) {
   const bool wasCompacted = std::ranges::any_of(
       source.plans, [](const PartitionPlan& plan) { return plan.manifest && plan.manifest->compactedEnd > Offset(0); });
-  Overrides cautious = {
-      {"cleanup.policy", wasCompacted ? "compact" : "delete"}, {"retention.ms", "-1"}, {"retention.bytes", "-1"}};
+  Overrides cautious = {{"cleanup.policy", wasCompacted ? "compact" : "delete"}};
+  for (const config::Section& section : config::topicTable()) {
+    for (const config::Setting& row : section.rows)
+      if (row.deletes == config::Deletes::byRetention && !row.off.empty()) cautious.emplace(row.name, row.off);
+  }
   const config::TopicSettings settings = config::resolveTopic(config::resolveTopic({}, cautious), known);
   // The topic's own retention had no effect if the unknown cleanup.policy was compact.
   if (hasRetention(settings)) cautious["cleanup.policy"] = "";
@@ -116,7 +109,7 @@ void reconcileSettings(Overrides& settings, const Overrides& defaults) {
 
 // A topic of this cluster from which the broker setting could delete records; empty if there is none.
 std::string topicExposedTo(const MetadataCopy::CopiedSetting& setting, const metadata::Image& image) {
-  const config::Setting* row = topicRowOf(setting.name);
+  const config::Setting* row = config::topicRowOf(setting.name);
   if (row == nullptr || setting.value == "-1") return "";
   for (const auto& [name, topic] : image.topics()) {
     if (name == "__consumer_offsets" || name == "__transaction_state") continue;
