@@ -1,10 +1,9 @@
 """Nodes, each in a network namespace of its own, between which packets vanish: both ways, or one. Clients reach all."""
 import json
-import struct
 import subprocess
 import sys
 
-from support.many_shards import Consumer
+from support.many_shards import serves_consumers
 from support.quorum import Quorum
 from support.replication import Load, check, quorum_rows, send
 from support.wire import eventually
@@ -30,12 +29,6 @@ def is_acknowledged(node, acks=-1):
         return send(node, "probe", b"x", acks=acks, timeout=1) == 0
     except TimeoutError:
         return False
-
-
-def serves_consumers(node, partition):
-    with Consumer(node, [partition], has_session=False) as consumer:
-        consumer.send_fetch(0)
-        return struct.unpack_from(">h", consumer.receive(), 29)[0] == 0
 
 
 def sees_all_in_sync(cluster, node):

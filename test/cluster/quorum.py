@@ -77,7 +77,8 @@ class Quorum:
     def describe(self, topic, node=None):
         """partition -> {leader, replicas, isr}, as that node (default: any) sees it."""
         node = node or self.any()
-        rows = read_metadata(node.port, [topic], host=node.host)[2][topic]
+        # A new topic reaches the other nodes a moment after the one that created it.
+        rows = eventually(lambda: read_metadata(node.port, [topic], host=node.host)[2][topic])
         if rows is None:
             raise AssertionError(f"there is no topic {topic}")
         return rows

@@ -7,7 +7,7 @@ import struct
 import time
 
 from support import tiered
-from support.many_shards import Consumer, append, create_with_records, wake_ups, wake_ups_per_record
+from support.many_shards import Consumer, append, create_with_records, serves_consumers, wake_ups, wake_ups_per_record
 from support.node import Node, free_port
 from support.quorum import Quorum
 from support.records import Client, batch, produce, produced, string
@@ -146,6 +146,7 @@ def test_a_new_leader_tells_a_follower_with_consumers_of_each_high_watermark():
         cluster.create("t", retention_ms=-1)
         cluster.wait_in_sync("t")
         first, second, follower = cluster.describe("t")[0]["replicas"]
+        assert eventually(lambda: serves_consumers(cluster[follower], 0), 60)  # it may still be opening its log
         with Consumer(cluster[follower], [0]) as consumer:
             consumer.fetch_all(wait_ms=0)
             for leader in first, second:

@@ -82,3 +82,9 @@ def wake_ups_per_record(node, has_session, records=256):
             assert append(producer, number % 64, data) == 0
             assert [index for index, sizes in consumer.receive_fetch().items() if sizes] == [number % 64]
         return (wake_ups(node) - before) / records
+
+
+def serves_consumers(node, partition):
+    with Consumer(node, [partition], has_session=False) as consumer:
+        consumer.send_fetch(0)
+        return struct.unpack_from(">h", consumer.receive(), 29)[0] == 0
