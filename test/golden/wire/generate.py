@@ -48,6 +48,7 @@ def generate() -> list[str]:
     lines: list[str] = []
     missing = set(wanted_versions())
     for release in KAFKA_RELEASES:
+        print(f"Encoding with the classes of Kafka {release}", file=sys.stderr)
         lines += encode(release, missing)
         missing -= set(map(version_of, lines))
     if missing:
