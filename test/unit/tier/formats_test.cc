@@ -94,10 +94,11 @@ TEST_CASE("Pages and manifest together hold the objects after any appends, delet
     for (const NewPage& page : added) CHECK(store.emplace(page.key, page.bytes).second);
 
     const Manifest stored = decodeManifest(encodeManifest(manifest)).value();
+    const auto keys = manifest.keys();
     std::vector<ObjectEntry> all;
     for (const Page& page : stored.pages) {
       const std::string key = pageKey(kSomeFolder, page.attempt, page.offsets.first);
-      CHECK(manifest.keys().contains(key));
+      CHECK(keys.contains(key));
       std::ranges::copy(decodePage(store.at(key)).value(), std::back_inserter(all));
     }
     CHECK(stored.objects.size() < 4);
