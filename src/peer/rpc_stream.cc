@@ -24,6 +24,7 @@ struct Input {
 using Segments = kj::ArrayPtr<const kj::ArrayPtr<const capnp::word>>;
 
 kj::ArrayPtr<const capnp::word> wordsAt(const std::shared_ptr<void>& memory, size_t position, size_t bytes) {
+  // NOLINTNEXTLINE(bugprone-sizeof-expression): the division turns bytes into words
   return {static_cast<const capnp::word*>(memory.get()) + position / sizeof(capnp::word), bytes / sizeof(capnp::word)};
 }
 

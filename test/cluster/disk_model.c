@@ -52,8 +52,10 @@ static struct timespec enqueue(long bytes) {
   clock_gettime(CLOCK_MONOTONIC, &clock);
   const long now = clock.tv_sec * kSecond + clock.tv_nsec;
   pthread_mutex_lock(&mutex);
-  bytesUsedUntil = larger(bytesUsedUntil, now - kSavedUpMax) + bytes * kSecond / atol(setting("MODEL_BYTES"));
-  operationsUsedUntil = larger(operationsUsedUntil, now - kSavedUpMax) + kSecond / atol(setting("MODEL_OPERATIONS"));
+  bytesUsedUntil =
+      larger(bytesUsedUntil, now - kSavedUpMax) + bytes * kSecond / strtol(setting("MODEL_BYTES"), NULL, 10);
+  operationsUsedUntil =
+      larger(operationsUsedUntil, now - kSavedUpMax) + kSecond / strtol(setting("MODEL_OPERATIONS"), NULL, 10);
   const long due = larger(now, larger(bytesUsedUntil, operationsUsedUntil)) + kLatency;
   pthread_mutex_unlock(&mutex);
   return (struct timespec){due / kSecond, due % kSecond};
@@ -119,6 +121,6 @@ ssize_t pread64(int file, void* bytes, size_t size, off64_t at) {
 
 int statfs64(const char* path, struct statfs64* status) {
   const int result = REAL(statfs64)(path, status);
-  status->f_type = atol(setting("MODEL_FILE_SYSTEM"));
+  status->f_type = strtol(setting("MODEL_FILE_SYSTEM"), NULL, 10);
   return result;
 }

@@ -42,7 +42,8 @@ __attribute__((constructor)) static void mapFaults(void) {
 }
 
 static int diskOfPath(const char* path) {
-  return faults != NULL && strncmp(path, prefix, strlen(prefix)) == 0 ? atoi(path + strlen(prefix)) : -1;
+  return faults != NULL && strncmp(path, prefix, strlen(prefix)) == 0 ? (int)strtol(path + strlen(prefix), NULL, 10)
+                                                                      : -1;
 }
 
 static int diskOfFile(int file) {

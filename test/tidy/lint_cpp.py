@@ -17,8 +17,8 @@ from support.scripts import import_file
 
 unity = import_file(pathlib.Path(__file__).resolve().parents[2] / "etc/scripts/unity.py")
 
-TOOL = "clang-tidy-19"
-FAST_ALLOCATOR = {"LD_PRELOAD": "libmimalloc.so"}  # saves a fifth of the time; the loader only warns if it is missing
+TOOL = "clang-tidy-22"  # older ones also run every check on the system's headers
+FAST_ALLOCATOR = {"LD_PRELOAD": "libmimalloc.so", "MIMALLOC_LARGE_OS_PAGES": "1"}  # saves a fifth of the time; it may be missing
 BATCH_LINES_MAX = 6000  # larger batches save little more, and keep fewer cores busy
 ENTRY_POINTS = {"main", "fuzzOne"}
 INCLUDE = re.compile(r'^\s*#\s*include\s*[<"]([^>"]+)[>"]', re.M)
@@ -124,16 +124,14 @@ def batches_of(flags, root):
             batch.append(path)
         else:
             batches.append([path])
-    # A header joins its own source file, or another file that includes it anyway.
+    # A header joins its own source file, or another file that includes it anyway. The others share a batch.
     batch_of = {header: batch for batch in reversed(batches) if batch[0].suffix != ".c"
                 for path in batch for header in dependencies(path, flags[path])}
     batch_of |= {path.with_suffix(".h"): batch for batch in batches for path in batch if path.suffix != ".c"}
+    others = []
     for header in (path for path in flags if path.suffix == ".h"):
-        if header in batch_of:
-            batch_of[header].append(header)
-        else:
-            batches.append([header])
-    return sorted(batches, key=lines_of, reverse=True)
+        batch_of.get(header, others).append(header)
+    return sorted(filter(None, [*batches, others]), key=lines_of, reverse=True)
 
 
 def run_batch(paths, flags, root):
