@@ -19,7 +19,7 @@ size_t editDistance(std::string_view a, std::string_view b) {
     row[0] = i;
     for (size_t j = 1; j <= b.size(); ++j) {
       size_t above = row[j];
-      row[j] = std::min({row[j] + 1, row[j - 1] + 1, diagonal + (a[i - 1] == b[j - 1] ? 0 : 1)});
+      row[j] = std::min(std::min(above, row[j - 1]) + 1, diagonal + (a[i - 1] == b[j - 1] ? 0 : 1));
       diagonal = above;
     }
   }
@@ -54,6 +54,7 @@ std::string nearest(std::string_view misspelt, std::span<const std::string_view>
   std::string_view best;
   size_t bestDistance = std::max<size_t>(1, misspelt.size() / 3) + 1;
   for (std::string_view name : known) {
+    if (name.size() >= misspelt.size() + bestDistance || misspelt.size() >= name.size() + bestDistance) continue;
     size_t distance = editDistance(misspelt, name);
     if (distance >= bestDistance) continue;
     best = name;
