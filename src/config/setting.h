@@ -54,7 +54,7 @@ std::string_view nameOf(Source source);  // "dynamic topic", ..., "default", "dy
 
 enum class Change : uint8_t { live, restart };
 
-// How a topic setting decides which records the topic loses.
+// How a setting decides which records a topic loses.
 enum class Deletes : uint8_t {
   nothing,
   withAnyPolicy,       // whatever cleanup.policy is
