@@ -29,10 +29,7 @@ std::optional<double> limitIn(const std::optional<std::string>& text) {
 // The row of a topic setting, by its own name or by that of its default.
 const config::Setting* topicRowOf(const Change& change, std::string_view name) {
   if (!change.isSetting || change.subject.starts_with("group:")) return nullptr;
-  for (const config::Section& section : config::topicTable())
-    for (const config::Setting& row : section.rows)
-      if ((change.topic.empty() ? row.broker : row.name) == name) return &row;
-  return nullptr;
+  return change.topic.empty() ? config::topicRowOf(name) : config::find(config::topicTable(), name);
 }
 
 std::optional<std::string> fallbackOf(const Change& change, std::string_view name, const SettingsInForce& settings) {
