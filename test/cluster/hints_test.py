@@ -5,6 +5,7 @@ There is no MQ_BROKERS, so a suggestion that forgets the address fails.
 import json
 import re
 import shutil
+import socket
 import struct
 
 from support.disks import disk_node
@@ -52,6 +53,14 @@ def advice(node, check, *flags):
     todo = eventually(given, 60, 0.2)
     assert todo, check
     return todo
+
+
+def test_a_new_broker_is_suggested_only_where_nothing_listens():
+    with socket.create_server(("127.0.0.1", 0)) as silent, Shell() as sh:
+        command = f"mq topic list --request-timeout 200 -b 127.0.0.1:{silent.getsockname()[1]}"
+        sh.refuses(command, 1, "at this address? Use -b HOST:PORT for another broker")
+        silent.close()
+        sh.refuses(command, 1, "or start one with 'mq serve'")
 
 
 def test_wrong_words():

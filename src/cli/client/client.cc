@@ -1,6 +1,9 @@
 #include "cli/client/client.h"
 
+#include <fmt/ranges.h>
 #include <poll.h>
+
+#include <algorithm>
 
 #include "base/address.h"
 #include "base/escape.h"
@@ -125,7 +128,8 @@ int16_t Client::versionOf(int16_t apiKey, int16_t min, int16_t max, int32_t brok
       throw TransientError{{exitNotFound, fmt::format("broker {} is not in the cluster", id)}};
     current_ = &open(found->second);
   } else if (!current_) {
-    std::string problems;
+    std::vector<std::string> problems;
+    bool hasLastAccepted = false;
     std::vector<std::string> candidates = options_.brokers;
     for (const auto& [known, address] : addresses_)
       if (std::ranges::count(candidates, address) == 0) candidates.push_back(address);
@@ -133,14 +137,19 @@ int16_t Client::versionOf(int16_t apiKey, int16_t min, int16_t max, int32_t brok
       try {
         current_ = &open(address);
         break;
+      } catch (const BrokenConnection& error) {
+        problems.push_back(error.message);
+        hasLastAccepted = true;
       } catch (const CommandError& error) {
         if (error.exitCode != exitFailed) throw;
-        problems += (problems.empty() ? "" : "; ") + error.message;
+        problems.push_back(error.message);
+        hasLastAccepted = false;
       }
     }
-    if (!current_ && problems.ends_with('?')) fail(exitFailed, "{} Use -b HOST:PORT for another broker", problems);
     if (!current_)
-      fail(exitFailed, "{}; use -b HOST:PORT or MQ_BROKERS for another broker, or start one with 'mq serve'", problems);
+      fail(exitFailed, "{}{}", fmt::join(problems, "; "),
+           hasLastAccepted ? " Use -b HOST:PORT for another broker"
+                           : "; use -b HOST:PORT or MQ_BROKERS for another broker, or start one with 'mq serve'");
   }
   auto served = current_->versions().find(apiKey);
   if (served == current_->versions().end()) return -1;

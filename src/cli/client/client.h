@@ -23,6 +23,8 @@ class Connection;
 
 // An error that new metadata may cure: a broker is unreachable, or a partition has no leader or another one.
 struct TransientError : CommandError {};
+// Something accepted the connection, and then closed it or did not respond as a broker does.
+struct BrokenConnection : TransientError {};
 
 struct ClientOptions {
   std::vector<std::string> brokers;           // HOST:PORT, tried in order

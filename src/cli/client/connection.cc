@@ -65,8 +65,9 @@ Connection::Connection(std::string address, const ClientOptions& options)
 Connection::~Connection() = default;
 
 void Connection::broken(std::string_view doing, std::string_view reason) const {
-  throw TransientError{
-      {exitFailed, fmt::format("{}: {} (while {}); is the broker running at this address?", address_, reason, doing)}};
+  std::string message =
+      fmt::format("{}: {} (while {}); is the broker running at this address?", address_, reason, doing);
+  throw BrokenConnection{{{exitFailed, std::move(message)}}};
 }
 
 void Connection::wait(short events, Clock::time_point deadline, std::string_view doing) const {
