@@ -116,6 +116,7 @@ std::optional<Values> parseProfileSection(std::string_view text, std::string_vie
 }
 
 std::optional<std::string> readSmallFile(const std::string& path) {
+  // NOLINTNEXTLINE(clang-analyzer-unix.Stream): the unique_ptr closes it
   const std::unique_ptr<FILE, int (*)(FILE*)> file(std::fopen(path.c_str(), "re"), std::fclose);
   if (!file && errno == ENOENT) return std::nullopt;
   std::string text(file ? kSmallFileBytesMax + 1 : 0, '\0');

@@ -189,7 +189,8 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("paths", nargs="*", type=lambda text: pathlib.Path(text).resolve(), metavar="PATH")
     parser.add_argument("--build", type=pathlib.Path, default=ROOT / "build", help="a configured build directory")
-    parser.add_argument("--jobs", "-j", type=int, default=subprocess.check_output([ROOT / "etc/scripts/jobs"], text=True))
+    # clang-tidy takes the memory of two compilers.
+    parser.add_argument("--jobs", "-j", type=int, default=subprocess.check_output([ROOT / "etc/scripts/jobs", "2"], text=True))
     given = parser.parse_args()
     for path in given.paths:
         if not path.exists():

@@ -2,6 +2,7 @@
 
 Most of clang-tidy's time goes into the headers that every file includes. So many files are checked as one
 translation unit, and a file is checked again only when it, a project header that it includes, or its flags change.
+The analyzer checks a function that the same unit calls only with the arguments of those calls, so a file alone can have more findings.
 """
 import concurrent.futures
 import functools
@@ -19,8 +20,8 @@ unity = import_file(pathlib.Path(__file__).resolve().parents[2] / "etc/scripts/u
 
 TOOL = "clang-tidy-22"  # older ones also run every check on the system's headers
 FAST_ALLOCATOR = {"LD_PRELOAD": "libmimalloc.so", "MIMALLOC_LARGE_OS_PAGES": "1"}  # saves a fifth of the time; it may be missing
-BATCH_LINES_MAX = 6000  # larger batches save little more, and keep fewer cores busy
-ENTRY_POINTS = {"main", "fuzzOne"}
+LEFT_TO_THE_BUILD = ["-w", "-DFMT_CONSTEVAL="]  # warnings, and the check of format strings
+ENTRY_POINTS = {"main", "fuzzOne", "fuzzSeeds"}  # several files of a batch may define them
 INCLUDE = re.compile(r'^\s*#\s*include\s*[<"]([^>"]+)[>"]', re.M)
 DIAGNOSTIC = re.compile(r"^(?:(\S+?):\d+:\d+: )?(warning|error): ", re.M)
 
@@ -101,29 +102,18 @@ def lines_of(paths):
     return sum(unity.read(path).lines for path in paths if path.suffix != ".h")
 
 
-def area_of(path, root):
-    """Files of one area may share a batch."""
-    return path.relative_to(root).parts[0]
-
-
-def fits(path, batch, root):
-    """Whether this source file can join the batch without a clash of names."""
-    if {path.suffix, batch[0].suffix} != {".cc"} or area_of(path, root) != area_of(batch[0], root):
-        return False
-    source = unity.read(path)
-    return lines_of([path, *batch]) <= BATCH_LINES_MAX and not any(
-        unity.disturbs(source, other) or unity.disturbs(other, source) or source.declared & other.declared & ENTRY_POINTS
-        for other in map(unity.read, batch))
+def area_of(path, flags, root):
+    """Files of one area may share a batch. Plugins, and their tests, reuse names of src/, and no_PART.cc those of its part."""
+    is_of_plugin = any(header.is_relative_to(root / "plugins") for header in dependencies(path, flags))
+    return path.relative_to(root).parts[0], is_of_plugin, path.name.startswith("no_")
 
 
 def batches_of(flags, root):
     """Divides the files of `flags` (file -> its flags) into translation units, the largest first."""
-    batches = []
+    areas = {}
     for path in (path for path in flags if path.suffix != ".h"):
-        if batch := next((batch for batch in batches if fits(path, batch, root)), None):
-            batch.append(path)
-        else:
-            batches.append([path])
+        areas.setdefault(area_of(path, flags[path], root) if path.suffix == ".cc" else path, []).append(path)
+    batches = [[source.path for source in unit] for paths in areas.values() for unit in unity.join(paths, unity.UNIT_LINES_MAX)]
     # A header joins its own source file, or another file that includes it anyway. The others share a batch.
     batch_of = {header: batch for batch in reversed(batches) if batch[0].suffix != ".c"
                 for path in batch for header in dependencies(path, flags[path])}
@@ -132,6 +122,14 @@ def batches_of(flags, root):
     for header in (path for path in flags if path.suffix == ".h"):
         batch_of.get(header, others).append(header)
     return sorted(filter(None, [*batches, others]), key=lines_of, reverse=True)
+
+
+def text_of(paths):
+    lines = []
+    for number, path in enumerate(paths):
+        renamed = unity.read(path).declared & ENTRY_POINTS if number > 0 else ()
+        lines += [*(f"#define {name} {name}{number}" for name in renamed), f'#include "{path}"', *(f"#undef {name}" for name in renamed)]
+    return "".join(f"{line}\n" for line in lines)
 
 
 def run_batch(paths, flags, root):
@@ -145,10 +143,10 @@ def run_batch(paths, flags, root):
     with tempfile.TemporaryDirectory() as directory:
         # The analyzer looks into included source files only if the name of the main file has "UnifiedSource" in it.
         unit = pathlib.Path(directory) / ("UnifiedSource.c" if is_c else "UnifiedSource.cc")
-        unit.write_text("".join(f'#include "{path}"\n' for path in paths))
+        unit.write_text(text_of(paths))
         names = "|".join(re.escape(path.name) for path in paths)
         result = subprocess.run([TOOL, "--quiet", f"--config-file={root / '.clang-tidy'}", f"--header-filter=({names})$", unit,
-                                 "--", "-w", *flags], capture_output=True, text=True, env=os.environ | FAST_ALLOCATOR)
+                                 "--", *LEFT_TO_THE_BUILD, *flags], capture_output=True, text=True, env=os.environ | FAST_ALLOCATOR)
     findings, errors = {}, []
     starts = list(DIAGNOSTIC.finditer(result.stdout))
     for start, following in zip(starts, [*starts[1:], None]):

@@ -104,6 +104,16 @@ def test_folders_share_a_batch_unless_their_names_clash():
         assert sorted([path.name for path in batch] for batch in batches) == [["a.cc", "b.cc", "a.h"], ["c.c"], ["clash.cc"], ["unused.h"]]
 
 
+def test_programs_share_a_batch():
+    with project() as tree:
+        tree.write("test/a.cc", "int main() { return 0; }\n")
+        tree.write("test/b.cc", "int main() { int* p = nullptr; return *p; }\n")
+        flags = {tree.root / "test/a.cc": (), tree.root / "test/b.cc": ()}
+        [batch] = lint.lint_cpp.batches_of(flags, tree.root)
+        findings, errors = lint.lint_cpp.run_batch(batch, flags, tree.root)
+        assert not errors and list(findings) == [tree.root / "test/b.cc"], (findings, errors)
+
+
 def test_ruff_finds_an_undefined_name():
     expect_found("test/a.py", "print(1)\n", "print(missing)\n", "F821")
 
