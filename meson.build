@@ -58,6 +58,10 @@ elif get_option('b_sanitize') == 'address,undefined'
   # These checks guard every member access and call, and take two fifths of the compile time. The fuzzers keep them.
   add_project_arguments('-fno-sanitize=null,vptr,alignment,function', language: 'cpp')
 endif
+if get_option('b_sanitize') != 'none' and not get_option('fuzzers')
+  # The release build checks the same code for warnings and wrong format strings.
+  add_project_arguments('-w', '-DFMT_CONSTEVAL=', language: 'cpp')
+endif
 
 thread_dep = dependency('threads')
 fmt_dep = dependency('fmt')
@@ -111,7 +115,11 @@ elif get_option('profile') != ''
 endif
 profile_dep = declare_dependency(compile_args: profile_args)
 
-python = find_program('python3')
+# The system's Python comes first. One of a version manager is often built without optimization, and starts through a script.
+python = find_program('/usr/bin/python3', version: '>=3.11', required: false)
+if not python.found()
+  python = find_program('python3')
+endif
 
 # custom_target(kwargs: joined, input: SOURCES) joins a target's sources into a few translation units (etc/scripts/unity.py).
 # Each spare unit costs a start of the compiler, so only the large targets take joined_many.

@@ -1,6 +1,9 @@
 # Tests with real processes, files and sockets. Every SUBJECT_test.py of this folder is a test; MQ_BIN is the binary just built.
 cluster_variables = {'MQ_BIN': mq.full_path(), 'MQ_EOS_WORKER': eos_worker.full_path(), 'MQ_POWERLOSS': powerloss_dir,
   'MQ_CAPPED_DISK': capped_disk.full_path()}
+if allocator_link_args.length() > 0
+  cluster_variables += {'MALLOC_PERTURB_': '0'}  # mimalloc ignores it, so it would only slow down the clients
+endif
 cluster_env = environment(cluster_variables)
 cluster_depends = [mq, eos_worker, powerloss_library, plugin_files]
 cluster_files = run_command(python, '-c', 'import glob, sys; print(*sorted(glob.glob("*_test.py", root_dir=sys.argv[1])))',

@@ -115,8 +115,8 @@ class Console:
 @contextlib.contextmanager
 def chromium():
     with playwright.sync_playwright() as driver:
-        program = shutil.which("chromium")
-        assert program, "chromium is not on the PATH; ./dev test all installs it"
+        program = shutil.which("chromium-headless-shell")
+        assert program, "chromium-headless-shell is not on the PATH; ./dev test all installs it"
         with contextlib.closing(driver.chromium.launch(executable_path=program, args=CHROMIUM_FLAGS)) as browser:
             yield browser
 

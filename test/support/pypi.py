@@ -12,16 +12,17 @@ def environment_with(name, requirements):
     """The directory of the virtual environment."""
     folder = pathlib.Path(MQ).resolve().parent / name
     folder.mkdir(exist_ok=True)
+    wanted = " ".join([sys.implementation.cache_tag, *requirements])
     with open(folder / "installed", "a+") as stamp:
         fcntl.flock(stamp, fcntl.LOCK_EX)  # test files run side by side
         stamp.seek(0)
-        if stamp.read() != " ".join(requirements):
+        if stamp.read() != wanted:
             print(f"installing {name} into {folder}", file=sys.stderr, flush=True)
             subprocess.run([sys.executable, "-m", "venv", "--clear", folder / "venv"], check=True, timeout=120)
             subprocess.run([folder / "venv/bin/python", "-m", "pip", "install", "--quiet", "--no-compile", "--disable-pip-version-check", *requirements],
                            check=True, timeout=480)
             stamp.truncate(0)
-            stamp.write(" ".join(requirements))
+            stamp.write(wanted)
     return folder / "venv"
 
 
