@@ -95,7 +95,7 @@ void SharePartition::changed() {
   setTimer();
   requestCall();
   if (!isArchiving_ && std::ranges::any_of(states_->runs(), &Run::isArchiving)) commons_.tasks.add(archive());
-  for (Subscription* each : subscriptions_) each->member.tell(*each, News::possible);
+  markMembersDue();
   wakeLongestWaiter();
   if (std::ranges::none_of(subscriptions_, &Subscription::isFetched)) reviewSoon();
 }
@@ -181,8 +181,7 @@ void SharePartition::wakeLongestWaiter() {
 }
 
 void SharePartition::markMembersDue() {
-  for (Subscription* each : subscriptions_)
-    if (each->isFetched) each->member.markDue(true);
+  for (Subscription* each : subscriptions_) each->member.tell(*each, News::possible);
 }
 
 void SharePartition::tellPending() {

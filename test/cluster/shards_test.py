@@ -11,7 +11,7 @@ from support.many_shards import Consumer, append, create_with_records, serves_co
 from support.node import Node, free_port
 from support.quorum import Quorum
 from support.records import Client, batch, produce, produced, string
-from support.share_groups import Worker
+from support.share_groups import Worker, configure
 from support.tiered import metric, settings
 from support.transactional import Producer
 from support.wire import eventually, frame
@@ -42,6 +42,22 @@ def test_a_share_fetch_wakes_no_shard_without_news():
                 assert append(producer, index, SMALL, "jobs") == 0
                 assert worker.fetch() == [(1, 1, 1)]
             assert wake_ups(node) - before < 64 * 32
+
+
+def test_a_share_fetch_that_does_not_wait_finds_an_acknowledged_record():
+    """The fetch must overtake an event of the partition's shard, so it takes many rounds to go wrong."""
+    options = settings(shards=32, durability="page-cache", offsets_topic_num_partitions=1, group_share_max_record_lock_duration_ms=3600000)
+    with Node(*options) as node, Client(node.port) as producer:
+        assert producer.create_topic("jobs", 64) == 0
+        configure(node, "share.record.lock.duration.ms=3600000")
+        with Worker(node, partitions=64) as worker:
+            for index in range(64):
+                assert eventually(lambda index=index: append(producer, index, SMALL, "jobs") == 0, 60)
+                assert worker.records() == [(0, 0, 1)]
+            for offset in range(1, 150):
+                for index in range(64):
+                    assert append(producer, index, SMALL, "jobs") == 0
+                    assert worker.fetch() == [(offset, offset, 1)], (index, offset)
 
 
 def test_any_limits_give_every_record_once_and_no_empty_response():
