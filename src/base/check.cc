@@ -11,7 +11,6 @@ namespace mq {
 namespace {
 // Process-wide on purpose: both exist to describe a process that is about to end, or a test process.
 std::atomic<CheckHook> checkHook{nullptr};
-std::atomic<bool> slowChecksOn{false};
 }  // namespace
 
 void checkFailed(const char* file, int line, const char* condition, const std::string& values) {
@@ -26,7 +25,5 @@ void checkFailed(const char* file, int line, const char* condition, const std::s
 }
 
 void setCheckHook(CheckHook hook) { checkHook = hook; }
-void setSlowChecks(bool on) { slowChecksOn = on; }
-bool slowChecks() { return slowChecksOn.load(std::memory_order_relaxed); }
 
 }  // namespace mq

@@ -78,7 +78,6 @@ int runFile(const char* path) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  setSlowChecks(true);
   if (__sanitizer_set_death_callback)
     __sanitizer_set_death_callback(keepInput);
   else

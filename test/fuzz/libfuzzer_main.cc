@@ -18,7 +18,6 @@ extern "C" int LLVMFuzzerInitialize(int* argc, char*** argv) {
 }
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  mq::setSlowChecks(true);
   mq::fuzz::fuzzOne({data, size});
   return 0;
 }
