@@ -51,6 +51,18 @@ if cpp.has_link_argument('-fuse-ld=lld')
   add_project_link_arguments('-fuse-ld=lld', language: 'cpp')
 endif
 
+# Hardening as in Debian's packages. A sanitizer has its own checks, which the fortified functions of glibc would bypass.
+if get_option('b_sanitize') != 'none'
+  add_project_arguments('-D_GLIBCXX_ASSERTIONS', language: 'cpp')
+elif get_option('hardening')
+  add_project_arguments(cpp.get_supported_arguments('-fstack-protector-strong', '-fstack-clash-protection'), language: ['c', 'cpp'])
+  # Some compilers and packagers choose a level themselves.
+  if get_option('optimization') != '0' and cpp.get_define('_FORTIFY_SOURCE', args: '-O2') == ''
+    add_project_arguments('-D_FORTIFY_SOURCE=2', language: ['c', 'cpp'])
+  endif
+  add_project_link_arguments('-Wl,-z,relro,-z,now', language: ['c', 'cpp'])
+endif
+
 if get_option('fuzzers')
   # All code tells libFuzzer where it has been, not only the targets.
   add_project_arguments('-fsanitize=fuzzer-no-link', language: 'cpp')
@@ -141,7 +153,7 @@ subdir('src')
 # The linker keeps the first copy of each template instance. So the fully optimized libraries come first.
 data_path = [base_lib, runtime_lib, runtime_uv_lib, record_lib, wire_lib, storage_lib, replica_lib, kafka_lib, peer_lib,
              metadata_lib, metrics_lib, tls_lib, formats_lib, cli_lib]
-mq = executable('mq', 'src/main.cc', link_whole: data_path, dependencies: [cli_dep], install: true,
+mq = executable('mq', 'src/main.cc', link_whole: data_path, dependencies: [cli_dep], install: true, pie: true,
   # The tarball has its libraries there. Without new dtags, the path also holds for their libraries and for plugins.
   install_rpath: '$ORIGIN/../lib/mq/libraries',
   link_args: allocator_link_args + cpp.get_supported_link_arguments('-Wl,--disable-new-dtags', '-Wl,--gc-sections'))
