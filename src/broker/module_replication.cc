@@ -104,7 +104,7 @@ class ReplicationModule final : public Module {
 
   Co<void> join() override {
     if (node_.disks->isSeveral()) co_await watchDisks();
-    if (!node_.neighbours) co_return;
+    if (!node_.neighbours) co_return co_await connectAlone();
     const int16_t level = node_.controller->image()->level(metadata::kClusterVersion);
     const replica::ShardMap map{node_.first.count(), level >= replica::ShardMap::kRotatedFromLevel};
     node_.disks->setAskLeaders([this](std::vector<TopicIdPartition> ids) {
@@ -117,7 +117,7 @@ class ReplicationModule final : public Module {
         controller::ControllerClient client(shard, *node_.controller);
         replica::Peers peers{
             .leaders = &parts->links, .throttles = throttles, .isMetadataContinued = node_.isMetadataContinued};
-        peers.propose = [client](auto request) mutable { return client.alterPartitions(std::move(request)); };
+        peers.propose = proposer(shard);
         peers.withdraw = [client](auto request) mutable { return client.withdrawReplicas(std::move(request)); };
         peers.copy = [this, &shard](NodeId node, replica::CopyRequest request) {
           return shard.call(
@@ -165,6 +165,19 @@ class ReplicationModule final : public Module {
 
  private:
   using HandOvers = std::vector<controller::HandOver>;
+
+  // The only voter may start without its former brokers. Its leaders must still end the eligibility of their replicas.
+  Co<void> connectAlone() {
+    for (uint32_t i = 0; i < shards_.size() && node_.controller->image()->brokers().size() > 1; ++i)
+      co_await node_.first.call(
+          i, [this, parts = shards_[i]](Shard& shard) { parts->partitions.connect({.propose = proposer(shard)}); });
+  }
+
+  replica::ProposeInSync proposer(Shard& shard) {
+    return [client = controller::ControllerClient(shard, *node_.controller)](auto request) mutable {
+      return client.alterPartitions(std::move(request));
+    };
+  }
 
   Co<HandOvers> prepareHandOvers(HandOvers handOvers) {
     std::map<uint32_t, HandOvers> byShard;

@@ -48,6 +48,10 @@ void Followers::setReplicas(const std::vector<NodeId>& replicas, Instant now) {
 
 bool Followers::isInSync(NodeId node) const { return std::ranges::find(isr_, node) != isr_.end(); }
 
+bool Followers::mayCommit(size_t minInSync) const { return isr_.size() >= minInSync && eligible_.empty(); }
+
+bool Followers::hasEligibleToDrop(size_t minInSync) const { return isr_.size() >= minInSync && !mayCommit(minInSync); }
+
 bool Followers::counts(NodeId node) const {
   return isInSync(node) || std::ranges::count(proposed_, node) > 0 || maybe_.contains(node);
 }

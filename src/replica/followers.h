@@ -12,6 +12,9 @@
 //                                       answered(taken):   likewise, and the metadata will say so soon
 //
 //   A partition epoch above that of the proposal ends all of it: nothing of an earlier one can be taken any more.
+//
+// The controller may elect an eligible leader replica, so nothing is committed while there is one (KIP-966). Any
+// proposal of a large enough ISR ends their eligibility, also that of the unchanged ISR.
 #pragma once
 #include <map>
 #include <optional>
@@ -40,6 +43,7 @@ class Followers {
              Instant now);
   // The metadata has changed within the leader epoch.
   void commit(const std::vector<NodeId>& replicas, const std::vector<NodeId>& isr, int32_t partitionEpoch, Instant now);
+  void setEligible(std::vector<NodeId> nodes) { eligible_ = std::move(nodes); }
 
   // What followers say; `position` has been validated. False: not heard, since it is no replica or the session is old.
   bool placed(const FollowerId& who, Offset position, OffsetRange durable, Instant now);
@@ -51,6 +55,9 @@ class Followers {
   void grown(Offset end, Instant now);            // the log has
 
   const std::vector<NodeId>& inSync() const { return isr_; }
+  const std::vector<NodeId>& eligible() const { return eligible_; }
+  bool mayCommit(size_t minInSync) const;
+  bool hasEligibleToDrop(size_t minInSync) const;  // commits wait only for a proposal
   int32_t partitionEpoch() const { return partitionEpoch_; }
   bool isReplica(NodeId node) const { return node == self_ || others_.contains(node); }
   bool isInSync(NodeId node) const;
@@ -150,6 +157,7 @@ class Followers {
   const NodeId self_;
   std::vector<NodeId> replicas_;
   std::vector<NodeId> isr_;
+  std::vector<NodeId> eligible_;
   int32_t partitionEpoch_ = -1;
   std::map<NodeId, Other> others_;  // of all replicas but ourselves
   Offset end_{0};

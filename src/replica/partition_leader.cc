@@ -36,9 +36,10 @@ Offset latestExplainedStart(Offset least, const std::vector<storage::SegmentInfo
 
 storage::Log& LeaderRole::log() const { return *replica_.log_; }
 bool LeaderRole::isActive() const { return !replica_.stopped_ && replica_.isLeader(); }
+bool LeaderRole::hasEligibleToDrop() const { return followers_.hasEligibleToDrop(replica_.inSyncNeeded()); }
 
 bool LeaderRole::setEligible(const metadata::Partition& assignment) {
-  eligible_ = assignment.eligibleLeaders;
+  followers_.setEligible(assignment.eligibleLeaders);
   const std::vector<NodeId> wereEligible = std::exchange(verifiedEligible_, assignment.eligibleLeaders);
   std::erase_if(verifiedEligible_, [&](NodeId node) { return std::ranges::count(assignment.unverified, node) > 0; });
   auto leaves = [&](NodeId node) {
@@ -55,6 +56,9 @@ void LeaderRole::lead(const metadata::Partition& assignment, bool isNewEpoch) {
     const Instant now = shard_.now();
     if (assignment.partitionEpoch > followers_.partitionEpoch()) proposeAfter_ = now;
     followers_.commit(assignment.replicas, assignment.isr, assignment.partitionEpoch, now);
+    // At cluster.version 0 the controller may have a higher min.insync.replicas. No proposal ends an eligibility then.
+    epochsWithEligible_ = hasEligibleToDrop() ? epochsWithEligible_ + 1 : 0;
+    if (epochsWithEligible_ > std::ssize(assignment.replicas)) proposeAfter_ = now + 1s;
   }
   releaseDeletions();
   advanceHighWatermark();
@@ -74,8 +78,9 @@ void LeaderRole::beginEpoch(std::vector<NodeId> isr, int32_t partitionEpoch) {
 
 void LeaderRole::advanceHighWatermark(NodeId reporter) {
   KJ_DEFER(if (isHandingOver()) successors_.release(replica_.highWatermark_, shard_.now()));
-  // While fewer are in sync than min.insync.replicas asks for, the high watermark stands still (KIP-966).
-  if (!isActive() || replica_.needsTierSeed_ || followers_.inSync().size() < replica_.inSyncNeeded()) return;
+  if (!isActive() || replica_.needsTierSeed_) return;
+  if (hasEligibleToDrop()) lookAtFollowers(true);
+  if (!followers_.mayCommit(replica_.inSyncNeeded())) return;
   const Offset next = followers_.durableEnd(log().durableEnd());
   if (next > replica_.highWatermark_) replica_.setHighWatermark(next, reporter);
 }
@@ -153,7 +158,7 @@ bool LeaderRole::mayHaveBeenReplaced() const {
   constexpr Duration kReconnectsWithin = 3s;
   bool hasSuccessor = false;
   for (const NodeId node : replica_.replicas_) {
-    const bool isCandidate = followers_.counts(node) || std::ranges::count(eligible_, node) > 0;
+    const bool isCandidate = followers_.counts(node) || std::ranges::count(followers_.eligible(), node) > 0;
     if (node == replica_.self_ || (!isCandidate && !replica_.settings_.uncleanLeaderElection)) continue;
     if (isCandidate && followers_.wasConnectedSince(node, shard_.now() - kReconnectsWithin)) return false;
     hasSuccessor = true;
@@ -239,7 +244,7 @@ kj::Promise<void> LeaderRole::whenAllBeginAt(Offset start) {
 }
 
 void LeaderRole::releaseDeletions() {
-  if (followers_.inSync().size() < replica_.inSyncNeeded()) return;  // an eligible replica may lead next
+  if (!followers_.mayCommit(replica_.inSyncNeeded())) return;  // an eligible replica may lead next
   std::erase_if(deletions_, [&](Deletion& waiting) {
     if (!followers_.beginAt(waiting.end)) return false;
     waiting.passed->fulfill();
@@ -259,7 +264,7 @@ void LeaderRole::lookAtFollowers(bool mayEnter) {
   // Also a candidate that cannot be proposed just now: it may never say anything again.
   if (!isWatched_ && isInSyncWatched()) replica_.watcher_.lags(replica_);
   if (mayEnter && followers_.mayPropose() && shard_.now() >= proposeAfter_ &&
-      followers_.someoneMayEnter(wantedOfFollowers())) {
+      (hasEligibleToDrop() || followers_.someoneMayEnter(wantedOfFollowers()))) {
     isWatched_ = true;
     replica_.watcher_.hasCandidate(replica_);
   }
@@ -271,7 +276,7 @@ OffsetRange LeaderRole::wantedOfFollowers() const {
 }
 
 bool LeaderRole::isInSyncWatched() {
-  isWatched_ = isActive() && (followers_.isUndecided() || followers_.someoneLags() ||
+  isWatched_ = isActive() && (followers_.isUndecided() || followers_.someoneLags() || hasEligibleToDrop() ||
                               followers_.someoneMayEnter(wantedOfFollowers()));
   return isWatched_;
 }
@@ -297,7 +302,7 @@ std::optional<std::vector<NodeId>> LeaderRole::wantedInSync(
     if (quick.size() >= std::max<size_t>(2, replica_.inSyncNeeded())) wanted = std::move(quick);
   }
   // With a proposal of which nobody knows, any other one brings the partition epoch that settles it.
-  if (wanted == followers_.inSync() && !followers_.isUndecided()) return std::nullopt;
+  if (wanted == followers_.inSync() && !followers_.isUndecided() && !hasEligibleToDrop()) return std::nullopt;
   return wanted;
 }
 

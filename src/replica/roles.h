@@ -68,6 +68,7 @@ class LeaderRole {
   };
 
   bool isActive() const;  // the partition leads and has not stopped
+  bool hasEligibleToDrop() const;
   void heardFrom(NodeId node, Offset compacted);
   void lookAtFollowers(bool mayEnter);
   OffsetRange wantedOfFollowers() const;
@@ -79,11 +80,11 @@ class LeaderRole {
   Offset epochStart_{0};  // our log's end when the leader epoch began
   Followers followers_;
   Successors successors_{followers_};
-  std::vector<NodeId> eligible_;
   std::vector<NodeId> verifiedEligible_;  // the eligible leader replicas that are not unverified
   bool isWatched_ = false;
   bool isReadElsewhere_ = false;
   Instant proposeAfter_;
+  int32_t epochsWithEligible_ = 0;  // partition epochs in a row that have left an eligible replica to drop
   std::vector<Deletion> deletions_;
 };
 

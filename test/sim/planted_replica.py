@@ -27,7 +27,7 @@ FAULTS = {
         "src/controller/elections.cc", "if (isUnsynced(", "if (false && isUnsynced("),
     "high watermark: followers are not waited for": (FOLLOWERS, "  for (NodeId node : isr_) count(node);\n", ""),
     "high watermark: written counts as durable": (FOLLOWERS, "std::min(durable.end, position);", "position;"),
-    "high watermark: it moves below min.insync.replicas": (LEADER, " || followers_.inSync().size() < replica_.inSyncNeeded()", ""),
+    "high watermark: it moves below min.insync.replicas": (LEADER, "  if (!followers_.mayCommit(replica_.inSyncNeeded())) return;\n", ""),
     "ISR: who has not caught up comes in": (LEADER, "std::max(replica_.highWatermark_, epochStart_)", "log().start()"),
     "ISR: a candidate that has to wait is forgotten": (LEADER, "followers_.someoneMayEnter(wantedOfFollowers()));", "false);"),
     "ISR: a leader that comes back watches nobody": (

@@ -41,8 +41,8 @@ LedPartitionsView viewOfLed(replica::Partitions& partitions, const std::vector<T
       else if (row.durable <= partition->highWatermark())
         awaited = row.node;
     }
-    // Below min.insync.replicas the high watermark stands still by design, which is another finding.
-    const bool mayAdvance = partition->followers().inSync().size() >= partition->inSyncNeeded();
+    // Too few in-sync replicas and an absent controller are other findings.
+    const bool mayAdvance = partition->followers().mayCommit(partition->inSyncNeeded());
     if (mayAdvance && partition->stalledFor() >= kProduceStalledAfter)
       view.stalls.push_back({partition->name(), awaited, partition->stalledFor()});
   }

@@ -40,6 +40,19 @@ TEST_CASE("Followers: nobody is durable anywhere before its place was found righ
   CHECK(w.followers.durableEnd(Offset(100)) == Offset(-1));
 }
 
+TEST_CASE("Followers: nothing is committed while a replica outside the ISR is eligible") {
+  World w;
+  w.followers.commit(nodes({1, 2, 3}), nodes({1, 2}), 2, at(1));
+  w.followers.setEligible(nodes({3}));
+  CHECK_FALSE(w.followers.mayCommit(2));
+  CHECK(w.followers.hasEligibleToDrop(2));
+  CHECK_FALSE(w.followers.hasEligibleToDrop(3));
+  w.followers.setEligible({});
+  CHECK(w.followers.mayCommit(2));
+  CHECK_FALSE(w.followers.mayCommit(3));
+  CHECK_FALSE(w.followers.hasEligibleToDrop(2));
+}
+
 TEST_CASE("Followers: an older session is not heard, and a newer one may say less") {
   World w;
   w.followers.placed(follower(3), Offset(100), {Offset(0), Offset(100)}, at(1));
