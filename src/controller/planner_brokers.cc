@@ -75,7 +75,8 @@ class Comeback {
       std::erase(partition.away, id_);
     if (isMoved_) changeDirectory(partition, rules);
     if (!verifies_ && mayLack_ && !rules.isSynced) Elections::doubt(partition, id_, false);
-    if (verifies_ && isOutdated_ && Elections::candidatesOf(partition) == std::vector{id_})
+    // A directory that returns may be a backup of it.
+    if (verifies_ && (isOutdated_ || isMoved_) && Elections::candidatesOf(partition) == std::vector{id_})
       Elections::doubtSoleCandidate(partition);
     const std::vector<NodeId> candidates = Elections::candidatesOf(partition);
     const bool isSuspect = verifies_ && !isProven_;
