@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "controller/older_leaders.h"
 #include "controller/safety_settings.h"
 #include "controller/unsynced_brokers.h"
 
@@ -84,7 +85,9 @@ std::string whyLeaderless(const metadata::Image& image, const Partition& partiti
 }
 
 Elections::Elections(const metadata::Image& image, const config::BrokerSettings& settings)
-    : image_(image), defaults_(enforcedTopicDefaults(settings.topicDefaults, image)) {}
+    : image_(image),
+      defaults_(enforcedTopicDefaults(settings.topicDefaults, image)),
+      clusterVersion_(image.level(metadata::kClusterVersion)) {}
 
 std::vector<NodeId> Elections::candidatesOf(const Partition& partition) {
   std::vector<NodeId> candidates;
@@ -102,7 +105,7 @@ bool Elections::isSoleCandidateInDoubt(const Partition& partition) {
 }
 
 void Elections::trimEligible(Partition& partition, const PartitionRules& rules) {
-  if (partition.leader != kNoNode && partition.isr.size() >= rules.minInSync) partition.eligibleLeaders.clear();
+  older_leaders::dropEligible(partition, rules);
   std::erase_if(partition.eligibleLeaders,
                 [&](NodeId node) { return has(partition.isr, node) || !has(partition.replicas, node); });
   std::erase_if(partition.unverified, [&](NodeId node) {
@@ -155,14 +158,6 @@ void Elections::doubtSoleCandidate(Partition& partition) {
   markDiverged(partition);
 }
 
-void Elections::keepSecondCandidate(Partition& partition, const std::vector<NodeId>& isrBefore) {
-  if (partition.leader == kNoNode || candidatesOf(partition).size() != 1) return;
-  auto left = std::ranges::find_if(isrBefore, [&](NodeId node) { return node != partition.leader; });
-  if (left == isrBefore.end()) return;
-  partition.eligibleLeaders = {*left};
-  partition.unverified = {*left};
-}
-
 void Elections::lead(Partition& partition, NodeId leader, std::vector<NodeId> isr, const PartitionRules& rules) {
   for (NodeId member : partition.isr) insert(partition.eligibleLeaders, member);
   std::erase_if(partition.unverified, [&](NodeId node) { return has(isr, node); });
@@ -177,7 +172,7 @@ bool Elections::elect(Partition& partition, const Judge& judge, const PartitionR
   std::erase_if(secondCandidate, [&](NodeId node) { return !isUnverified(partition, node); });
   const bool hasLeader = findLeader(partition, judge, rules);
   trimEligible(partition, rules);
-  if (partition.leader == leaderBefore) keepSecondCandidate(partition, secondCandidate);
+  if (partition.leader == leaderBefore) older_leaders::keepSecondCandidate(partition, secondCandidate, rules);
   return hasLeader;
 }
 
@@ -273,8 +268,9 @@ PartitionRules Elections::rulesOf(const metadata::Topic& topic, size_t replicas)
   return rulesOf(settingsOf(topic), replicas);
 }
 
-PartitionRules Elections::rulesOf(const config::TopicSettings& settings, size_t replicas) {
+PartitionRules Elections::rulesOf(const config::TopicSettings& settings, size_t replicas) const {
   PartitionRules rules;
+  rules.clusterVersion = clusterVersion_;
   rules.minInSync = config::inSyncNeeded(settings, replicas);
   rules.unclean = settings.uncleanLeaderElection;
   rules.isSynced = settings.durability == config::Durability::fsync;

@@ -3,9 +3,9 @@
 //
 // What holds always (design: KIP-966 without a wait):
 //   - Every member of the ISR, and every eligible leader, holds all that was committed.
-//   - Whoever leaves the ISR while it is, or becomes, smaller than min.insync.replicas stays eligible: the high
-//     watermark stands still then, so it goes on holding all that was committed.
-//   - While a partition has no leader its high watermark stands still too, so no replica stops being eligible.
+//   - A replica that the controller takes out of the ISR stays eligible, and no leader commits while one is. Only a
+//     leader's proposal of at least min.insync.replicas ends that: the rest of the ISR may have died unnoticed.
+//     older_leaders.h has what differs below cluster.version 5.
 //   - The last member of the ISR stays in it, unless it has lost its log. Then the partition is offline until the
 //     operator accepts the loss (unclean.leader.election.enable, or an unclean ElectLeaders).
 //   - The exception to the first rule is an unverified replica (log_comparison.h). It leads only after a comparison of
@@ -31,6 +31,7 @@ struct PartitionRules {
   bool unclean = false;    // a replica that may lack records may lead, when no other can
   bool isSynced = true;    // durability=fsync: an unclean stop loses nothing that was acknowledged
   bool wasTiered = false;  // a recall may have lowered the log start
+  int16_t clusterVersion = 0;
 };
 
 // Whether a broker may be made a leader now; at need: it is drained (broker.drained), and leads only what no other can.
@@ -56,7 +57,7 @@ class Elections {
   // The only candidate may have lost records. It leads only after a comparison with the other live replicas.
   static bool isSoleCandidateInDoubt(const metadata::Partition& partition);
 
-  // The broker leaves the ISR and stops leading. It stays eligible until elect() finds a leader and a large enough ISR.
+  // The broker leaves the ISR and stops leading. It stays eligible.
   static void leave(metadata::Partition& partition, NodeId broker);
   // The broker may lack what it acknowledged: nobody counts on it any more, not even when it is the last; but when it
   // is the only replica, only if it has lost all.
@@ -65,9 +66,6 @@ class Elections {
   static void markAway(metadata::Partition& partition, NodeId broker);
   // The only candidate may have lost records, so any other replica may have the better log.
   static void doubtSoleCandidate(metadata::Partition& partition);
-  // The only remaining candidate may be dead too without being fenced yet, and may return with an older copy. So one
-  // replica that has just left the ISR stays eligible for a comparison, until the leader's next heartbeat.
-  static void keepSecondCandidate(metadata::Partition& partition, const std::vector<NodeId>& isrBefore);
   // A leader, unless the present one may go on. False: there is none now.
   static bool elect(metadata::Partition& partition, const Judge& judge, const PartitionRules& rules);
   // This one, if it is a verified member of the ISR. False: it is not, or leads already.
@@ -79,7 +77,7 @@ class Elections {
   static void markDiverged(metadata::Partition& partition);
   // The leader's proposal was found right.
   static void setInSync(metadata::Partition& partition, std::vector<NodeId> isr, const PartitionRules& rules);
-  // While the ISR is large enough the high watermark moves on, and who is not in it falls behind.
+  // Removes from the partition's other lists what its replicas, its ISR and its leader have made void.
   static void trimEligible(metadata::Partition& partition, const PartitionRules& rules);
   // Ends a reassignment when all its new replicas are in sync. False: it goes on, or there is none.
   static bool finishReassignment(metadata::Partition& partition, const Judge& judge, const PartitionRules& rules);
@@ -97,12 +95,13 @@ class Elections {
  private:
   metadata::Partition edited(const metadata::Topic& topic, int32_t index, const config::TopicSettings& settings,
                              const Edit& edit) const;
-  static PartitionRules rulesOf(const config::TopicSettings& settings, size_t replicas);
+  PartitionRules rulesOf(const config::TopicSettings& settings, size_t replicas) const;
   static bool findLeader(metadata::Partition& partition, const Judge& judge, const PartitionRules& rules);
   config::TopicSettings settingsOf(const metadata::Topic& topic) const;
 
   const metadata::Image& image_;
   config::TopicSettings defaults_;
+  int16_t clusterVersion_;
 };
 
 // Partitions whose state is not that of the image any more, as records: neighbours share one.

@@ -4,6 +4,8 @@
 
 #include <fmt/ranges.h>
 
+#include "controller/older_leaders.h"
+
 namespace mq::controller {
 namespace {
 
@@ -30,11 +32,10 @@ Result<metadata::Partition> givingWay(const Now& now, const metadata::Partition&
   if (!isInSync(impaired) || (!mayLeave && present.leader != impaired))
     return failure(Error::notEnoughReplicas, "only the replicas {} are in sync", fmt::join(present.isr, ","));
   metadata::Partition next = present;
-  if (mayLeave) Elections::doubt(next, impaired, true);
+  if (mayLeave) Elections::leave(next, impaired);
   if (!Elections::elect(next, mayTakeOver, rules))
     return failure(Error::eligibleLeadersNotAvailable, "no other in-sync replica with more disk space can lead");
-  // The new leader may have died unnoticed.
-  if (now.image.level(metadata::kClusterVersion) >= 1) Elections::keepSecondCandidate(next, present.isr);
+  older_leaders::keepSecondCandidate(next, present.isr, rules);
   Elections::setLeader(next, next.leader);
   return next;
 }

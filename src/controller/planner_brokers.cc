@@ -7,6 +7,7 @@
 #include "base/wording.h"
 #include "controller/elections.h"
 #include "controller/impaired_replicas.h"
+#include "controller/older_leaders.h"
 #include "controller/outage.h"
 #include "controller/planner.h"
 
@@ -82,10 +83,9 @@ class Comeback {
     const bool isSuspect = verifies_ && !isProven_;
     if (isSuspect && candidates.size() > 1 && has(candidates, id_) && !Elections::isUnverified(partition, id_))
       partition.unverified.push_back(id_);
+    if (Elections::isUnverified(partition, id_) && !older_leaders::mayExist(rules)) Elections::leave(partition, id_);
     if (partition.leader == id_) {
-      // Another replica takes over if there is one. The broker stays in the ISR: the others may have died too, and
-      // its log is needed for the comparison then. Otherwise a new epoch tells consumers where records may have been
-      // lost (KIP-320).
+      // Another replica takes over, or a new epoch tells consumers where records may have been lost (KIP-320).
       if (Elections::isUnverified(partition, id_) || (verifies_ && partition.isr.size() > 1))
         Elections::setLeader(partition, kNoNode);
       else if (partition.isr.size() > 1)
@@ -127,14 +127,11 @@ class Comeback {
   std::set<TopicIdPartition> away_;
 };
 
-// A heartbeat of `sender` has arrived. If it leads, it is alive, so the unverified replicas leave the ISR; it adds each
-// one again when that has caught up.
+// A heartbeat of `sender` has arrived.
 void settleUnverified(Partition& partition, const TopicIdPartition& id, NodeId sender, const ReplicaLogs* logs,
                       const Elections::Judge& judge, const PartitionRules& rules) {
   if (logs != nullptr) electByComparison(partition, id, *logs, judge, rules);
-  if (partition.leader != sender) return;
-  for (NodeId node : partition.unverified) Elections::leave(partition, node);
-  Elections::trimEligible(partition, rules);
+  if (partition.leader == sender) older_leaders::settleUnverified(partition, rules);
 }
 
 bool isAwaitedAsLeader(const Image& image, NodeId broker) {
@@ -268,8 +265,7 @@ Plan<std::monostate> Planner::fence(Now now, const std::map<NodeId, std::string>
                              const std::vector<NodeId> isrBefore = partition.isr;
                              for (NodeId node : gone) Elections::leave(partition, node);
                              Elections::elect(partition, alive, rules);
-                             if (now.image.level(metadata::kClusterVersion) >= 1)
-                               Elections::keepSecondCandidate(partition, isrBefore);
+                             older_leaders::keepSecondCandidate(partition, isrBefore, rules);
                            }));
   return plan;
 }
@@ -288,7 +284,7 @@ Plan<Result<BrokerState>> Planner::relieve(Now now, Broker stalled) const {
     Partition without = partition;
     Elections::leave(without, stalled.id);
     if (Elections::elect(without, others, rules)) {
-      if (now.image.level(metadata::kClusterVersion) >= 1) Elections::keepSecondCandidate(without, partition.isr);
+      older_leaders::keepSecondCandidate(without, partition.isr, rules);
       partition = std::move(without);
     }
     stillLeads |= partition.leader == stalled.id;

@@ -5,6 +5,7 @@
 
 #include "controller/elections.h"
 #include "controller/impaired_replicas.h"
+#include "controller/older_leaders.h"
 #include "controller/placement.h"
 #include "controller/planner.h"
 
@@ -93,6 +94,7 @@ Plan<AlterPartitionsResponse> Planner::alterPartitions(Now now, const AlterParti
         if (std::ranges::is_permutation(isr, present->isr))
           return failure(Error::ineligibleReplica, "the disk of the new replica is slow");
       }
+      if (isr.size() >= rules.minInSync) next.eligibleLeaders.clear();
       Elections::setInSync(next, std::move(isr), rules);
       Elections::finishReassignment(next, [&](NodeId node) { return mayLead(now.image, node); }, rules);
       if (auto ok = checkHandOver(now.prepared, asked.id, *present, next.leader); !ok) return ok;
@@ -119,7 +121,7 @@ static Partition withoutDisk(const Now& now, const Partition& present, NodeId br
       Elections::doubt(next, broker, true);
   }
   Elections::elect(next, [&](NodeId node) { return mayLead(now.image, node); }, rules);
-  if (!isForgotten) Elections::keepSecondCandidate(next, present.isr);
+  if (!isForgotten) older_leaders::keepSecondCandidate(next, present.isr, rules);
   Elections::setLeader(next, next.leader);
   return next;
 }

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "controller/elections.h"
+#include "controller/older_leaders.h"
 #include "controller/planner.h"
 #include "controller/safety_settings.h"
 #include "controller/unsynced_brokers.h"
@@ -42,12 +43,7 @@ std::vector<metadata::Record> Planner::withConsequences(Now now, std::vector<met
   const metadata::ImageRef next =
       metadata::apply(std::make_shared<const metadata::Image>(now.image), configs, now.index, now.image.epoch()).image;
   const Elections before(now.image, effective(now.image).settings()), after(*next, effective(*next).settings());
-  // A leader that hears of a lower minimum commits without the replicas that were eligible.
-  auto trim = [](metadata::Partition& partition, const PartitionRules& rules, const TopicIdPartition&) {
-    Elections::trimEligible(partition, rules);
-  };
-  auto hasEligible = [](const metadata::Partition& partition) { return !partition.eligibleLeaders.empty(); };
-  if (changesMinimum) std::ranges::move(after.change(hasEligible, trim), std::back_inserter(configs));
+  if (changesMinimum) std::ranges::move(older_leaders::atNewMinimum(after), std::back_inserter(configs));
   std::ranges::move(markUnsynced(now.image, before, after), std::back_inserter(configs));
   return configs;
 }

@@ -86,11 +86,13 @@ struct Feature {
 // Level 2: users, ACLs, quotas and tiered partitions in the metadata log.
 // Level 3: brokers with several disks, and links to other clusters.
 // Level 4: which topics, groups, ACLs and quotas this cluster has taken over from a link's source.
+// Level 5: only a leader's proposal ends the eligibility of a replica.
 inline constexpr char kClusterVersion[] = "cluster.version";
 inline constexpr int16_t kClusterVersionSecurityAndTiers = 2;
 inline constexpr int16_t kClusterVersionDisksAndLinks = 3;
 inline constexpr int16_t kClusterVersionLinkItems = 4;
-inline constexpr int16_t kClusterVersionMax = 4;
+inline constexpr int16_t kClusterVersionEligibility = 5;
+inline constexpr int16_t kClusterVersionMax = 5;
 // Level 1: share groups. Level 2: their dead letters.
 inline constexpr char kShareVersion[] = "share.version";
 inline constexpr int16_t kShareVersionDeadLetters = 2;

@@ -7,8 +7,9 @@
 
 namespace mq::metadata {
 
-// A restarted replica stays in the stored ISR until the leader's next heartbeat. It cannot take over meanwhile, so a
-// script that waits for a full ISR must not see it. Without a leader, the ISR names the logs that will be compared.
+// Below cluster.version 5, a restarted replica stays in the stored ISR until the leader's next heartbeat. It cannot
+// take over meanwhile, so a script that waits for a full ISR must not see it. Without a leader, the ISR names logs that
+// will be compared.
 inline std::vector<NodeId> reportedIsr(const Partition& partition) {
   std::vector<NodeId> isr = partition.isr;
   if (partition.leader != kNoNode)

@@ -40,10 +40,10 @@ FAULTS = {
     "cold: the middle of a slice is not looked at": ("src/storage/segment.cc", "if (disk == Disk::avoid) cached.probe(", "if (false) cached.probe("),
     "ISR: a wiped replica stays": ("src/controller/planner_brokers.cc", "if (isMoved_) changeDirectory", "if (false) changeDirectory"),
     "ISR: an unverified replica stays without catching up": (
-        "src/controller/planner_brokers.cc", "for (NodeId node : partition.unverified) Elections::leave(partition, node);", "partition.unverified.clear();"),
+        "src/controller/older_leaders.cc", "for (const NodeId node : partition.unverified) Elections::leave(partition, node);", "partition.unverified.clear();"),
     "election: any replica may lead": ("src/controller/planner_brokers.cc", " || !rules.unclean", ""),
     "election: who is eligible stays so while the others commit": (
-        ELECTIONS, "partition.isr.size() >= rules.minInSync", "partition.isr.size() > rules.minInSync"),
+        "src/controller/older_leaders.cc", "partition.isr.size() >= rules.minInSync", "partition.isr.size() > rules.minInSync"),
     "election: a removed replica stays eligible": (ELECTIONS, " || !has(partition.replicas, node)", ""),
     "epochs: a follower's last epoch is not looked at": (LEADER, "place.lastEpoch != kNoLeaderEpoch", "false"),
     "epochs: an empty log keeps an epoch that its leader has not": (FOLLOWER, "if (cut >= log().end() && log().start()", "if (false && log().start()"),
