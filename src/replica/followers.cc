@@ -150,7 +150,7 @@ Offset Followers::durableEnd(Offset own) const {
 NodeId Followers::slowest() const {
   NodeId found = kNoNode;
   for (const auto& [node, other] : others_)
-    if (isInSync(node) && (found == kNoNode || other.durable < others_.at(found).durable)) found = node;
+    if (counts(node) && (found == kNoNode || other.durable < others_.at(found).durable)) found = node;
   return found;
 }
 
@@ -215,8 +215,14 @@ bool Followers::someoneLags() const {
   });
 }
 
-void Followers::propose(const std::vector<NodeId>& isr) {
+bool Followers::isProposedAndLags(NodeId node, Instant now, Duration lagMax) const {
+  return counts(node) && lags(others_.at(node), now, lagMax);
+}
+
+void Followers::propose(const std::vector<NodeId>& isr, Instant now) {
   MQ_CHECK(!inFlight_, partitionEpoch_);  // a second proposal would hide the members of the first
+  for (auto& [node, other] : others_)     // a new member gets as much time as one of the ISR
+    if (!counts(node) && std::ranges::count(isr, node) > 0) other.caughtUp = now;
   inFlight_ = true;
   proposed_ = isr;
 }

@@ -68,7 +68,7 @@ class Followers {
   bool isAlone() const { return others_.empty(); }
   // The least durable end over all that count, `own` being ours; -1 while one of them has not been heard of.
   Offset durableEnd(Offset own) const;
-  // The in-sync follower with the least durable end; kNoNode if there is none.
+  // The in-sync or proposed follower with the least durable end; kNoNode if there is none.
   NodeId slowest() const;
   // The lowest compacted offset over all replicas, in sync or not. A replica that has not reported counts as 0.
   Offset compactedEnd(Offset own) const;
@@ -107,7 +107,9 @@ class Followers {
   // --- proposals
   bool mayPropose() const { return !inFlight_; }
   bool isUndecided() const { return inFlight_ || !maybe_.empty(); }
-  void propose(const std::vector<NodeId>& isr);
+  void propose(const std::vector<NodeId>& isr, Instant now);
+  // The high watermark waits for a proposed replica, which therefore always reaches it. Only time shows that it lags.
+  bool isProposedAndLags(NodeId node, Instant now, Duration lagMax) const;
   enum class Outcome { taken, refused, unknown };
   // To the proposal that was made at that partition epoch.
   void answered(int32_t partitionEpoch, Outcome outcome);

@@ -289,7 +289,7 @@ std::optional<std::vector<NodeId>> LeaderRole::wantedInSync(
   if (replica_.offlineReason() || replica_.needsTierSeed_) return std::nullopt;
   // A restarted follower is in the ISR at first, so it may catch up before a fetch finds that it has missed a recall.
   auto isWelcome = [&](NodeId node, const Uuid& incarnation) {
-    if (!mayEnter(node, incarnation)) return false;
+    if (!mayEnter(node, incarnation) || followers_.isProposedAndLags(node, now, lagMax)) return false;
     if (!mayHaveMissedRecall(node)) return true;
     const Offset start = latestExplainedStart(std::max(replica_.logStart(), replica_.tierHead()->end),
                                               replica_.segments(), replica_.settings_, shard_.wallNow());

@@ -32,7 +32,7 @@ class LeaderRole {
   // As they should be, if that is worth a proposal now.
   std::optional<std::vector<NodeId>> wantedInSync(
       Duration lagMax, const std::function<bool(NodeId node, const Uuid& incarnation)>& mayEnter) const;
-  void proposeInSync(const std::vector<NodeId>& isr) { followers_.propose(isr); }
+  void proposeInSync(const std::vector<NodeId>& isr) { followers_.propose(isr, shard_.now()); }
   void inSyncAnswered(LeaderEpoch leaderEpoch, int32_t partitionEpoch, Followers::Outcome outcome, Duration backoff);
   // Whether time may have something to say; false ends the watch that Watcher::lags() began.
   bool isInSyncWatched();

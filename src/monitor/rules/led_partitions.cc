@@ -38,8 +38,7 @@ LedPartitionsView viewOfLed(replica::Partitions& partitions, const std::vector<T
     for (const replica::Followers::Row& row : partition->followers().rows()) {
       if (!row.isInSync)
         view.lags.push_back({id.partition, row, partition->logEnd(), now - row.behindSince.value_or(now)});
-      else if (row.durable <= partition->highWatermark())
-        awaited = row.node;
+      if (partition->followers().counts(row.node) && row.durable <= partition->highWatermark()) awaited = row.node;
     }
     // Too few in-sync replicas and an absent controller are other findings.
     const bool mayAdvance = partition->followers().mayCommit(partition->inSyncNeeded());

@@ -53,6 +53,19 @@ TEST_CASE("Followers: nothing is committed while a replica outside the ISR is el
   CHECK_FALSE(w.followers.hasEligibleToDrop(2));
 }
 
+TEST_CASE("Followers: a proposed replica has as much time as a member of the ISR, however often it is proposed") {
+  World w;
+  w.followers.commit(nodes({1, 2, 3}), nodes({1, 2}), 2, at(0));
+  w.followers.grown(Offset(200), at(1));
+  w.followers.placed(follower(3), Offset(150), {Offset(0), Offset(150)}, at(100));
+  for (int second = 100; second <= 110; ++second) {
+    CHECK_FALSE(w.followers.isProposedAndLags(NodeId(3), at(second), kLag));
+    w.followers.propose(nodes({1, 2, 3}), at(second));
+    w.followers.answered(2, Followers::Outcome::unknown);
+  }
+  CHECK(w.followers.isProposedAndLags(NodeId(3), at(111), kLag));
+}
+
 TEST_CASE("Followers: an older session is not heard, and a newer one may say less") {
   World w;
   w.followers.placed(follower(3), Offset(100), {Offset(0), Offset(100)}, at(1));
@@ -151,7 +164,7 @@ TEST_CASE("Followers: who still holds what was deleted does not come in, and a d
   w.followers.reported(follower(3), {Offset(40), Offset(100)}, at(1));
   CHECK(w.followers.someoneMayEnter({Offset(40), Offset(100)}));
   w.followers.placed(follower(3, 2), Offset(100), {Offset(0), Offset(100)}, at(1));  // begun anew
-  w.followers.propose(nodes({1, 2, 3}));
+  w.followers.propose(nodes({1, 2, 3}), at(1));
   CHECK_FALSE(w.followers.beginAt(Offset(40)));
 }
 
@@ -163,7 +176,7 @@ TEST_CASE("Followers: the union counts while a proposal may still be taken") {
     w.followers.placed(follower(2), Offset(100), {Offset(0), Offset(100)}, at(1));
     w.followers.placed(follower(3), Offset(90), {Offset(0), Offset(90)}, at(1));
     CHECK(w.followers.durableEnd(Offset(100)) == Offset(100));
-    w.followers.propose(nodes({1, 2, 3}));
+    w.followers.propose(nodes({1, 2, 3}), at(1));
     CHECK_FALSE(w.followers.mayPropose());
     CHECK(w.followers.durableEnd(Offset(100)) == Offset(90));
   };
@@ -177,7 +190,7 @@ TEST_CASE("Followers: the union counts while a proposal may still be taken") {
     begin(epoch);
     w.followers.answered(epoch, outcome);
     CHECK(w.followers.durableEnd(Offset(100)) == Offset(90));
-    w.followers.propose(nodes({1, 2}));  // the refusal of a later one says nothing of the first
+    w.followers.propose(nodes({1, 2}), at(1));  // the refusal of a later one says nothing of the first
     w.followers.answered(epoch, Outcome::refused);
     CHECK(w.followers.durableEnd(Offset(100)) == Offset(90));
     CHECK(w.followers.isUndecided());
@@ -187,7 +200,7 @@ TEST_CASE("Followers: the union counts while a proposal may still be taken") {
   }
   // A shrink counts once it is committed.
   w.followers.commit(nodes({1, 2, 3}), nodes({1, 2, 3}), 20, at(1));
-  w.followers.propose(nodes({1, 2}));
+  w.followers.propose(nodes({1, 2}), at(1));
   CHECK(w.followers.durableEnd(Offset(100)) == Offset(90));
   w.followers.commit(nodes({1, 2, 3}), nodes({1, 2}), 21, at(1));
   CHECK(w.followers.durableEnd(Offset(100)) == Offset(100));
