@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/saturating.h"
+#include "controller/elections.h"
 #include "controller/hand_overs.h"
 #include "kafka/server.h"
 
@@ -10,17 +11,38 @@ namespace mq::broker {
 namespace {
 
 // The broker does this itself, because no controller may be left when the whole cluster stops.
-Co<bool> prepareSuccessors(NodeParts& node, Duration limit) {
-  bool isReady = false;
-  for (const Instant end = node.first.now() + limit; !isReady && node.first.now() < end;) {
-    auto handOvers = controller::handOversAtStop(*node.controller->image(), node.id);
+Co<Registration::Prepared> prepareSuccessors(NodeParts& node, Instant end) {
+  while (node.first.now() < end) {
+    const auto all = controller::handOversAtStop(*node.controller->image(), node.id);
+    auto handOvers = all;
     std::erase_if(handOvers, [&](const auto& each) { return node.neighbours->refusedAt(each.successor); });
-    isReady =
+    const bool isReady =
         co_await node.neighbours->prepareHandOvers(node.id, handOvers)
             .then([&](const std::vector<controller::HandOver>& ready) { return ready.size() == handOvers.size(); })
             .exclusiveJoin(node.first.after(end - node.first.now()).then([] { return false; }));
+    if (isReady) co_return all;
   }
-  co_return isReady;
+  node.first.log().warning("successors-behind",
+                           "broker {} stops although other replicas lack its newest records, so records with "
+                           "acks=1 may be lost. It waits for a fifth of shutdown.timeout.ms",
+                           node.id);
+  co_return std::nullopt;
+}
+
+// Whether a running leader commits nothing until its proposal has ended the eligibility of this broker.
+bool isProposalDue(NodeParts& node) {
+  const metadata::ImageRef image = node.controller->image();
+  const controller::Elections elections(*image, node.settings);
+  for (const auto& [name, topic] : image->topics()) {
+    for (const metadata::PartitionRef& partition : topic->partitions) {
+      if (std::ranges::count(partition->eligibleLeaders, node.id) > 0 &&
+          controller::mayLead(*image, partition->leader) != controller::MayLead::no &&
+          !node.neighbours->refusedAt(partition->leader) &&
+          partition->isr.size() >= elections.rulesOf(*topic, partition->replicationFactor()).minInSync)
+        return true;
+    }
+  }
+  return false;
 }
 
 bool isServedElsewhere(NodeParts& node) {
@@ -35,15 +57,20 @@ Co<void> handOverAtStop(NodeParts& node, Registration& registration, kafka::Acce
   const Duration limit = durationOfMs(node.settings.shutdownTimeoutMs);
   for (uint32_t i = 0; i < node.servers.size(); ++i)
     node.first.post(i, [server = node.servers[i]] { server->beginStop(); });
-  if (!co_await prepareSuccessors(node, limit / 5))
-    node.first.log().warning("successors-behind",
-                             "broker {} stops although other replicas lack its newest records, so records with "
-                             "acks=1 may be lost. It waits for a fifth of shutdown.timeout.ms",
-                             node.id);
-  co_await registration.leave(limit / 3);
+  const Instant preparedBy = node.first.now() + limit / 5;
+  auto left = Registration::Left::unprepared;
+  while (left == Registration::Left::unprepared) {  // the broker may be elected while it waits
+    Registration::Prepared prepared = co_await prepareSuccessors(node, preparedBy);
+    left = co_await registration.leave(std::min(limit / 3, preparedBy + limit / 3 - node.first.now()),
+                                       std::move(prepared));
+  }
   // Clients handle a response that names the new leaders better than a refused connection.
   constexpr Duration kRedirectsFor = 3500ms;  // consumers send a heartbeat every 3 s
   const Instant end = node.first.now() + std::min(kRedirectsFor, limit / 8);
+  // The quorum may need this node to commit those proposals.
+  while (left == Registration::Left::done && node.controller->leader() != kNoNode && isProposalDue(node) &&
+         node.first.now() < end)
+    co_await node.first.after(20ms);
   while (acceptor.connectionCount() > 0 && isServedElsewhere(node) && node.first.now() < end)
     co_await node.first.after(20ms);
 }

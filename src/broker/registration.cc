@@ -111,7 +111,8 @@ controller::BrokerHeartbeat Registration::heartbeat() const {
           .offset = controller_.image()->offset(),
           .wantsStop = wantsStop_,
           .load = load_,
-          .vitals = controller_.vitals()};
+          .vitals = controller_.vitals(),
+          .prepared = prepared_};
 }
 
 Co<Result<controller::BrokerState>> Registration::beatOnce(Duration limit, std::vector<controller::ReplicaLog> logs) {
@@ -182,22 +183,25 @@ bool Registration::stopIfReplaced() {
   return true;
 }
 
-kj::Promise<void> Registration::leave(Duration limit) {
-  if (!interval_ || epoch_ < 0) return kj::READY_NOW;
+Co<Registration::Left> Registration::leave(Duration limit, Prepared prepared) {
+  if (!interval_ || epoch_ < 0) co_return Left::unanswered;
   wantsStop_ = true;
-  auto run = [](Registration& self, Duration limit) -> Co<void> {
-    Instant end = self.shard_.now() + limit;
-    while (self.shard_.now() < end) {
-      auto state = co_await self.beatOnce(std::clamp<Duration>(end - self.shard_.now(), 1ms, kElectionWithin));
-      if (state && state->mayStop) co_return;
-      if (!state && self.controller_.leader() == kNoNode) break;  // as when all nodes are stopped at once
-      co_await self.shard_.after(kRetryEvery);
+  prepared_ = std::move(prepared);
+  for (const Instant end = shard_.now() + limit; shard_.now() < end;) {
+    // A controller of an older release does not check this.
+    if (prepared_ && !controller::isStopPrepared(*controller_.image(), broker_.id, *prepared_)) {
+      wantsStop_ = false;
+      prepared_.reset();
+      co_return Left::unprepared;
     }
-    self.shard_.log().warning("leave-unanswered",
-                              "broker {} stops without transferring its leaderships: no controller answered",
-                              self.broker_.id);
-  };
-  return run(*this, limit);
+    auto state = co_await beatOnce(std::clamp<Duration>(end - shard_.now(), 1ms, kElectionWithin));
+    if (state && state->mayStop) co_return Left::done;
+    if (!state && controller_.leader() == kNoNode) break;  // as when all nodes are stopped at once
+    co_await shard_.after(kRetryEvery);
+  }
+  shard_.log().warning("leave-unanswered",
+                       "broker {} stops without transferring its leaderships: no controller answered", broker_.id);
+  co_return Left::unanswered;
 }
 
 void Registration::stop() { tasks_.cancelAll(); }

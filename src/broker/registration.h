@@ -35,8 +35,10 @@ class Registration {
   Duration quorumSilence() const { return quorumSilence_; }
   void metadataChanged();  // a partition may have lost its leader
   // Resolves when what it led is led by others, as far as there are any; or when no controller is to be
-  // found, or `limit` has passed.
-  kj::Promise<void> leave(Duration limit);
+  // found, or `limit` has passed. `unprepared`: nothing has changed, since the stop needs more than `prepared`.
+  enum class Left : uint8_t { done, unanswered, unprepared };
+  using Prepared = std::optional<std::vector<controller::HandOver>>;  // as in BrokerHeartbeat
+  Co<Left> leave(Duration limit, Prepared prepared);
   void stop();
   int64_t epoch() const { return epoch_; }
 
@@ -55,6 +57,7 @@ class Registration {
   const std::optional<Duration> interval_;
   int64_t epoch_ = -1;
   bool wantsStop_ = false;
+  Prepared prepared_;
   Duration quorumSilence_{0};
   std::function<void(const controller::BrokerState&)> onState_;
   controller::BrokerLoad load_;

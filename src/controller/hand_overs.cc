@@ -1,5 +1,7 @@
 #include "controller/hand_overs.h"
 
+#include <algorithm>
+
 #include "controller/elections.h"
 
 namespace mq::controller {
@@ -52,6 +54,12 @@ std::vector<HandOver> handOversAtStop(const metadata::Image& image, NodeId broke
     }
   }
   return handOvers;
+}
+
+bool isStopPrepared(const metadata::Image& image, NodeId broker, const std::vector<HandOver>& prepared) {
+  const std::set<HandOver> known(prepared.begin(), prepared.end());
+  return std::ranges::all_of(handOversAtStop(image, broker),
+                             [&](const HandOver& each) { return known.contains(each); });
 }
 
 }  // namespace mq::controller

@@ -31,5 +31,6 @@ std::map<NodeId, std::vector<HandOver>> handOversOf(const metadata::Image& image
 
 // All that the stop of a broker may cause.
 std::vector<HandOver> handOversAtStop(const metadata::Image& image, NodeId broker);
+bool isStopPrepared(const metadata::Image& image, NodeId broker, const std::vector<HandOver>& prepared);
 
 }  // namespace mq::controller

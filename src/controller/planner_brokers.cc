@@ -315,7 +315,8 @@ Plan<Result<BrokerState>> Planner::heartbeat(Now now, const BrokerHeartbeat& bea
     return relieve(now, std::move(stalled));
   }
   bool comesBack = (broker->fenced || !broker->whyStalled.empty()) && !beat.wantsStop && beat.offset >= beat.epoch;
-  bool beginsStop = beat.wantsStop && !broker->stopping;
+  bool beginsStop =
+      beat.wantsStop && !broker->stopping && (!beat.prepared || isStopPrepared(now.image, beat.id, *beat.prepared));
   Plan<Result<BrokerState>> plan;
   if ((comesBack || beginsStop) && now.space != Space::none) {
     config::BrokerSettings settings = effective(now.image).settings();

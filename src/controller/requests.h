@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "base/types.h"
 #include "config/setting.h"
+#include "controller/hand_overs.h"
 #include "metadata/image.h"
 #include "metadata/store_claim.h"
 #include "raft/types.h"
@@ -218,6 +219,8 @@ struct BrokerHeartbeat {
   BrokerLoad load;
   std::vector<ReplicaLog> logs = {};
   Vitals vitals = {};
+  // With wantsStop: the stop begins only if it needs no other hand-overs. Unset: it begins in any case.
+  std::optional<std::vector<HandOver>> prepared = {};
 };
 struct BrokerState {
   bool isFenced = false;

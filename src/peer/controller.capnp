@@ -257,6 +257,11 @@ struct Vitals {
     replicas @2 :List(TopicIdPartition);
   }
 }
+struct HandOver {
+  id @0 :TopicIdPartition;
+  leaderEpoch @1 :Int32;
+  successor @2 :Int32;
+}
 struct BrokerHeartbeat {
   id @0 :Int32;
   epoch @1 :Int64;
@@ -266,6 +271,7 @@ struct BrokerHeartbeat {
   hottest @5 :List(Hot);
   logs @6 :List(ReplicaLog);  # from cluster.version 1
   vitals @7 :Vitals;
+  prepared @8 :List(HandOver);  # may be unset
   struct Hot {
     id @0 :TopicIdPartition;
     bytesPerSecond @1 :Int64;

@@ -222,6 +222,11 @@ void members(Fields& field, BrokerLoad::Partition& partition) {
   field("id", partition.id);
   field("bytesPerSecond", partition.bytesPerSecond);
 }
+void members(Fields& field, controller::HandOver& handOver) {
+  field("id", handOver.id);
+  field("leaderEpoch", handOver.leaderEpoch);
+  field("successor", handOver.successor);
+}
 void members(Fields& field, BrokerHeartbeat& beat) {
   field("id", beat.id, {.min = 0});
   field("epoch", beat.epoch);
@@ -231,6 +236,7 @@ void members(Fields& field, BrokerHeartbeat& beat) {
   field("vitals", beat.vitals);
   field("logs", beat.logs);
   field("hottest", beat.load.hottest);
+  field("prepared", beat.prepared);
 }
 void members(Fields& field, BrokerState& state) {
   field("isFenced", state.isFenced);

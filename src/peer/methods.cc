@@ -6,12 +6,6 @@
 
 namespace mq::peer {
 
-void members(Fields& field, controller::HandOver& handOver) {
-  field("id", handOver.id);
-  field("leaderEpoch", handOver.leaderEpoch);
-  field("successor", handOver.successor);
-}
-
 namespace {
 
 template <class Request>

@@ -40,11 +40,7 @@ struct Welcome {
   }
 }
 
-struct HandOver {
-  id @0 :Controller.TopicIdPartition;
-  leaderEpoch @1 :Int32;
-  successor @2 :Int32;
-}
+using HandOver = Controller.HandOver;
 
 interface Services {
   ping @0 () -> ();
