@@ -1,0 +1,76 @@
+// mq's own Planner as a function: a numbered image and a request in, the number of the next image out.
+#pragma once
+#include <array>
+
+#include "set.h"
+
+namespace mq::model {
+
+// What an image says of the partition and its brokers.
+struct Metadata {
+  Node leader = kNobody;
+  Set replicas, isr, eligible, unverified, diverged, away;
+  Set alive;        // the brokers that may be in an ISR
+  Set withSession;  // the brokers that the controller takes for running
+  Set unsynced;     // controller/unsynced_brokers.h
+  uint8_t minInSync = 0, level = 0;
+  bool isSynced = false;
+
+  Set candidates() const { return isr | eligible; }
+};
+
+enum class LastStop : uint8_t { crashed, clean, outdated, none };  // as a data directory shows it
+enum class Trouble : uint8_t { none, stalled, slowNode, slowDisk, fullDisk };
+
+struct Report {
+  enum class Kind : uint8_t { none, damaged, readable } kind = Kind::none;
+  uint8_t lastEpoch = 0, lastEpochStart = 0, start = 0, highWatermark = 0, end = 0;
+};
+
+struct Request {
+  enum class Kind : uint8_t {
+    registration,  // number: the directory; flag: the replica is away
+    heartbeat,
+    stop,  // flag: the heartbeat names `set` as the prepared successors
+    goodMinute,
+    fence,
+    proposal,  // set: the ISR; flag: it has an old partition epoch
+    withdrawAway,
+    withdrawDamaged,
+    withdrawForgotten,
+    withdrawFull,
+    setFsync,
+    setMinimum,
+    setLevel,
+    preferredElection,
+    uncleanElection,
+    drain,
+    reassignment,  // an empty set cancels
+  };
+  Kind kind;
+  Node node = 0;
+  Set set = {};
+  Set restarted = {};  // the members of a proposal that it names with an old broker epoch
+  uint8_t number = 0;
+  bool flag = false;
+  LastStop lastStop = LastStop::crashed;
+  Set prepared = {};  // the successors to which the leader may hand over
+};
+
+struct Controller {
+  // Images that differ only in epochs and offsets share a number.
+  uint32_t image = 0;
+  std::array<Report, kBrokersMax> reports = {};  // in the present leader epoch
+  std::array<Trouble, kBrokersMax> troubles = {};
+};
+
+struct Decision {
+  uint32_t image = 0;
+  bool isGranted = false, hasNewLeaderEpoch = false, hasNewPartitionEpoch = false;
+};
+
+uint32_t firstImage();
+const Metadata& metadataOf(uint32_t image);
+const Decision& decide(const Controller& controller, const Request& request);
+
+}  // namespace mq::model
