@@ -5,6 +5,8 @@ Most of a file's compile time goes to headers and templates that its neighbours 
 several times faster than its parts. Meson's own unity build joins files blindly, which makes every file-local name
 visible to the following files. This script joins two files only if neither can see a difference: no file mentions a
 local name of an earlier one. Units that are not needed stay empty, and an unchanged unit is not rewritten.
+
+The files that edited.txt in the build directory lists get those spare units, so that an edit compiles only them.
 """
 import argparse
 import dataclasses
@@ -17,6 +19,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 INCLUDE_DIRECTORIES = [ROOT / "src", ROOT / "test" / "sim"]
 UNIT_LINES_MAX = 14000  # larger units save little more, and an edit recompiles its whole unit
+EDITED = Path("edited.txt")
 NOT_CODE = re.compile(
     r"""//[^\n]*|/\*.*?\*/|R"(\w*)\(.*?\)\1"|"(?:[^"\\\n]|\\.)*"|(?<![\w])'(?:[^'\\\n]|\\.)+'|^#(?:[^\n\\]|\\.)*""", re.S | re.M
 )
@@ -143,6 +146,14 @@ def join(paths: list[Path], lines_max: int) -> list[list[Source]]:
     return units
 
 
+def with_edited_apart(units: list[list[Source]], edited: list[Path], count: int) -> list[list[Source]]:
+    """Moves the edited files into spare units; the last ones, if there are too few. No other file changes its unit."""
+    joined = {source.path: source for unit in units if len(unit) > 1 for source in unit}
+    own = [joined[path] for path in edited if path in joined]
+    apart = own[max(0, len(units) + len(own) - count):]
+    return [[source for source in unit if source not in apart] for unit in units] + [[source] for source in apart]
+
+
 def text_of(unit: list[Source], output: Path) -> str:
     """Includes the headers first, so that no header sees a local name."""
     paths = dict.fromkeys([header for source in unit if not source.stands_alone for header in source.includes])
@@ -159,6 +170,8 @@ def main() -> None:
     if len(units) > len(arguments.out):
         sys.exit(f"the target of {arguments.sources[0]} needs {len(units)} units and has {len(arguments.out)}: "
                  "use joined_many for it in meson.build, or split it")
+    if EDITED.exists():
+        units = with_edited_apart(units, [Path(line) for line in EDITED.read_text().splitlines()], len(arguments.out))
     for unit, output in zip(units + [[]] * len(arguments.out), arguments.out):
         text = text_of(unit, output.resolve())
         if not output.exists() or output.read_text() != text:

@@ -63,3 +63,19 @@ def test_no_more_compilers_start_than_the_memory_holds():
     assert jobs(first_version | {"sys/fs/cgroup/memory/memory.limit_in_bytes": 5 * GIB}) == "2"
     assert jobs({}, MQ_JOBS="40") == "40"
     assert "MQ_JOBS is '0'" in jobs({}, code=1, MQ_JOBS="0")
+
+
+def test_an_edited_file_gets_a_unit_of_its_own():
+    with tempfile.TemporaryDirectory() as scratch:
+        build = pathlib.Path(scratch).resolve()
+        for name in "abcd":
+            (build / f"{name}.cc").write_text(f"int {name}() {{ return 0; }}\n")
+
+        def units(edited):
+            (build / "edited.txt").write_text("".join(f"{build / name}.cc\n" for name in edited))
+            run("python3", ROOT / "etc/scripts/unity.py", "a.cc", "b.cc", "c.cc", "d.cc", "--out", "0", "1", "2", cwd=build)
+            return ["".join(re.findall(r"(\w)\.cc", (build / unit).read_text())) for unit in "012"]
+
+        assert units("") == ["abcd", "", ""]
+        assert units("bx") == ["acd", "b", ""]  # x is gone, or belongs to another target
+        assert units("bda") == ["bc", "d", "a"]
