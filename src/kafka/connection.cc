@@ -440,10 +440,8 @@ bool Connection::start(Frame frame) {
   updateQuotas();
   if (quotas_.any() && login_.isOpen() && key != wire::SaslHandshakeRequest::kApiKey) {
     request.throttleBy(security::QuotaKind::requestTime, quotas_.requestDelay(now));
-    if (api->kind == RequestClass::produce) {
-      inheritedDelay_ += quotas_.inheritedDelay(now);
+    if (api->kind == RequestClass::produce)
       request.throttleBy(security::QuotaKind::produce, quotas_.chargeProduce(request.frame.bytes.size(), now));
-    }
     if (request.throttle > 0s) throttledUntil_ = now + request.throttle;
   }
   serve(std::move(request), api->serve);
@@ -501,8 +499,6 @@ Co<void> Connection::transmit() {
       co_await oldestAnswered_.next();
     }
     while (server_.isResuming()) co_await server_.shard().after(kResumeCheckEvery);
-    if (inheritedDelay_ > 0s)
-      co_await server_.shard().after(std::exchange(inheritedDelay_, 0s)).exclusiveJoin(session_.leaving.addBranch());
     size_t bytes = 0;
     while (!pending_.empty() && pending_.front().done && bytes < kGatherBytesMax &&
            answers.size() < kGatherAnswersMax) {

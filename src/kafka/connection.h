@@ -34,7 +34,7 @@ class Server;
 class Connection {
  public:
   Connection(Server& server, kj::Own<Stream> stream, const ListenerOptions& listener);
-  ~Connection() noexcept(false) { quotas_.close(); }
+  ~Connection() noexcept(false) = default;
   KJ_DISALLOW_COPY(Connection);
 
   // Resolves when the connection has ended, whatever the reason. Then destroy it, and the socket closes.
@@ -116,7 +116,6 @@ class Connection {
   bool isLoggingIn_ = false;  // the login was not open when the last request started, or has been since
   Instant lastActive_;
   std::optional<Instant> throttledUntil_;
-  Duration inheritedDelay_{0};           // of the next response
   std::optional<Instant> frameSince_;    // half a frame is here, and the peer owes the rest since then
   std::optional<Instant> writingSince_;  // the peer owes us room in its window since then
 

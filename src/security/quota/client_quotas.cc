@@ -9,7 +9,6 @@ namespace {
 // A smaller debt is carried over to the next request. So a client that has waited as it was told is not delayed again
 // for its next small request.
 constexpr Duration kQuotaDelayMin = 100ms;
-constexpr Duration kInheritedDelayMax = 3s;
 
 Duration delayFor(Duration debt) { return debt < kQuotaDelayMin ? Duration(0) : debt; }
 
@@ -30,21 +29,7 @@ bool ClientQuotas::update(QuotaLedger& ledger, std::shared_ptr<const metadata::Q
 
 Duration ClientQuotas::chargeProduce(uint64_t bytes, Instant now) {
   QuotaMeter* produced = meter(QuotaKind::produce);
-  if (produced == nullptr) return Duration(0);
-  const Duration delay = delayFor(produced->charge(static_cast<double>(bytes), now));
-  produceDelayEnd_ = now + delay;
-  return delay;
-}
-
-void ClientQuotas::close() {
-  if (QuotaMeter* produced = meter(QuotaKind::produce); produced && produceDelayEnd_)
-    produced->leaveUnserved(*produceDelayEnd_);
-}
-
-Duration ClientQuotas::inheritedDelay(Instant now) const {
-  const QuotaMeter* produced = meter(QuotaKind::produce);
-  if (produced == nullptr || produceDelayEnd_) return Duration(0);
-  return delayFor(std::min({produced->unservedUntil() - now, produced->debt(now), kInheritedDelayMax}));
+  return produced ? delayFor(produced->charge(static_cast<double>(bytes), now)) : Duration(0);
 }
 
 Duration ClientQuotas::fetchDelay(Instant now) const {

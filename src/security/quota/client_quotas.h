@@ -2,7 +2,6 @@
 #pragma once
 #include <array>
 #include <memory>
-#include <optional>
 
 #include "security/quota/quota_ledger.h"
 
@@ -20,10 +19,6 @@ class ClientQuotas {
   void invalidate() { quotas_.reset(); }  // the user or the client id has changed
 
   Duration chargeProduce(uint64_t bytes, Instant now);
-  // A client must not escape its delays by reconnecting. So a connection that closes leaves the rest of its delay to
-  // the first Produce of new ones, whose response waits. That wait is shorter than any client's request timeout.
-  void close();
-  Duration inheritedDelay(Instant now) const;  // before chargeProduce()
 
   // A fetch waits for the debt of earlier ones. Otherwise it may return fetchBytesMax(), or one larger batch.
   Duration fetchDelay(Instant now) const;
@@ -44,7 +39,6 @@ class ClientQuotas {
   std::shared_ptr<const metadata::Quotas> quotas_;
   std::array<std::shared_ptr<QuotaMeter>, static_cast<size_t>(QuotaKind::connections)> meters_;
   Duration sample_{0};
-  std::optional<Instant> produceDelayEnd_;  // none: it has not produced under a quota
   bool any_ = false;
 };
 

@@ -33,16 +33,12 @@ class QuotaMeter {
   Duration charge(double amount, Instant now);  // returns the debt
   bool isFull(Instant now) const { return paid_.load() <= now - window_; }
 
-  // The end of the latest delay that a connection has left unserved when it closed.
-  Instant unservedUntil() const { return unservedUntil_; }
-  void leaveUnserved(Instant until) { unservedUntil_ = std::max(unservedUntil(), until); }
-
  private:
   Instant paidUntil(Instant paid, Instant now, double amount = 0) const;
 
   const double rate_;
   const Duration window_, debtMax_;
-  std::atomic<Instant> paid_{Instant::min()}, unservedUntil_{Instant()};
+  std::atomic<Instant> paid_{Instant::min()};
 };
 
 // The meters of a node. A connection looks its meters up once and keeps them, so requests take no lock.

@@ -49,22 +49,6 @@ TEST_CASE("Quota: the most specific of the eight entities wins") {
   }
 }
 
-TEST_CASE("Quota: a new connection waits once and briefly, and only for what a closed one has not served") {
-  auto quotas = std::make_shared<metadata::Quotas>();
-  quotas->set({{kClientIdEntity, std::nullopt}}, {{"producer_byte_rate", 1}});
-  QuotaLedger ledger({});
-  ClientQuotas leaves, stays, fresh;
-  for (ClientQuotas* each : {&leaves, &stays, &fresh}) each->update(ledger, quotas, "u", "c", kQuotaStart);
-  CHECK(leaves.chargeProduce(110, kQuotaStart) == 100s);
-  CHECK(stays.chargeProduce(100, kQuotaStart) == 200s);
-  CHECK(fresh.inheritedDelay(kQuotaStart) == 0s);
-  leaves.close();
-  CHECK(fresh.inheritedDelay(kQuotaStart) == 3s);
-  CHECK(fresh.inheritedDelay(kQuotaStart + 99s) == 1s);
-  CHECK(fresh.inheritedDelay(kQuotaStart + 100s) == 0s);
-  CHECK(stays.inheritedDelay(kQuotaStart) == 0s);
-}
-
 TEST_CASE("Quota: 100,000 names have an allowance each, and further ones share one") {
   metadata::Quotas quotas;
   quotas.set({{kClientIdEntity, std::nullopt}}, {{"producer_byte_rate", 1}});
