@@ -127,7 +127,7 @@ ClientState Connection::state() {
           .lacksMemory = lacksMemory_};
 }
 
-std::optional<Wait> Connection::nextWait() {
+std::optional<Wait> Connection::tryAdmit() {
   const ClientState client = state();
   const std::optional<int16_t> key = isAdmitted_ ? std::nullopt : reader_.nextKey();
   if (!key) return kafka::nextWait(nullptr, client, {});
@@ -166,7 +166,7 @@ Co<void> Connection::wait(Wait reason, Permit& permit) {
   co_await whenOver(reason, permit);
 }
 
-// Or when nextWait() should be asked again.
+// Or when tryAdmit() should be called again.
 kj::Promise<void> Connection::whenOver(Wait reason, Permit& permit) {
   Admission& admission = server_.admission();
   auto takePlace = [&permit](Permit::Place&& place) {
@@ -326,7 +326,7 @@ void Connection::reject(const std::string& mistake, bool isRecorded) {
 
 Co<void> Connection::receive() {
   for (size_t readThisTurn = 0;;) {
-    const std::optional<Wait> reason = nextWait();
+    const std::optional<Wait> reason = tryAdmit();
     if (isLoggingIn_ && reason != Wait::login && !followLogin(server_.shard().now())) break;
     if (reason) {
       co_await wait(*reason, permit_);
@@ -498,7 +498,7 @@ Co<void> Connection::transmit() {
       if (pending_.empty() && isStopping_) abort_->fulfill();
       co_await oldestAnswered_.next();
     }
-    while (server_.isResuming()) co_await server_.shard().after(kResumeCheckEvery);
+    while (server_.isResuming()) co_await wait(Wait::resuming, permit_);
     size_t bytes = 0;
     while (!pending_.empty() && pending_.front().done && bytes < kGatherBytesMax &&
            answers.size() < kGatherAnswersMax) {

@@ -72,7 +72,7 @@ class Connection {
   Co<void> receive();
   kj::Promise<size_t> whenBytesArrive(MutableBytes space);
   ClientState state();
-  std::optional<Wait> nextWait();
+  std::optional<Wait> tryAdmit();  // the next request, which may borrow memory; returns what it must wait for
   kj::Promise<void> whenOver(Wait reason, Permit& permit);
   Co<void> transmit();
   // False: the connection must end at once.
