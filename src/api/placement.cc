@@ -57,19 +57,19 @@ Result<NodeId> transactionCoordinator(admin::Context& context, const security::P
 Co<Result<NodeId>> placeOf(admin::Context& context, const Route& route, const security::Principal& principal,
                            const Json& arguments) {
   switch (route.place) {
-    case Place::here: break;
-    case Place::leader: co_return leaderOf(context, principal, arguments);
-    case Place::group: co_return co_await groupCoordinator(context, route, principal, arguments);
-    case Place::transaction: co_return transactionCoordinator(context, principal, arguments);
-    case Place::broker: co_return NodeId(arguments.at("broker").get<int32_t>());
+    case RunsAt::here: break;
+    case RunsAt::leader: co_return leaderOf(context, principal, arguments);
+    case RunsAt::group: co_return co_await groupCoordinator(context, route, principal, arguments);
+    case RunsAt::transaction: co_return transactionCoordinator(context, principal, arguments);
+    case RunsAt::broker: co_return NodeId(arguments.at("broker").get<int32_t>());
   }
   co_return context.node();
 }
 
-bool isMisplaced(Place place, Error error) {
-  if (place == Place::here || place == Place::broker) return false;
+bool isMisplaced(RunsAt place, Error error) {
+  if (place == RunsAt::here || place == RunsAt::broker) return false;
   if (error == Error::brokerNotAvailable) return true;
-  if (place == Place::leader) return error == Error::notLeaderOrFollower || error == Error::leaderNotAvailable;
+  if (place == RunsAt::leader) return error == Error::notLeaderOrFollower || error == Error::leaderNotAvailable;
   return error == Error::notCoordinator || error == Error::coordinatorNotAvailable ||
          error == Error::coordinatorLoadInProgress;
 }

@@ -9,6 +9,6 @@ Co<Result<NodeId>> placeOf(admin::Context& context, const Route& route, const se
                            const Json& arguments);
 
 // Whether the call did nothing because its leader or coordinator is changing, so that it may be sent again.
-bool isMisplaced(Place place, Error error);
+bool isMisplaced(RunsAt place, Error error);
 
 }  // namespace mq::api

@@ -25,7 +25,7 @@ using Reply = Co<Result<Json>>;  // the result is always a JSON object
 enum class Method : uint8_t { get, post, put, patch, remove };
 
 // Where the handler runs. The service forwards the call, and tries again while the leader or coordinator changes.
-enum class Place : uint8_t {
+enum class RunsAt : uint8_t {
   here,
   leader,       // of the arguments `topic` and `partition`
   group,        // the coordinator of the argument `group`
@@ -58,7 +58,7 @@ struct Route {
   // The server-sent events that the route sends to a client that accepts text/event-stream, by event name. The result
   // follows as the event `end`.
   std::span<const Field> events = {};
-  Place place = Place::here;
+  RunsAt place = RunsAt::here;
   Reply (*handle)(Call&) = nullptr;
 
   constexpr bool isInternal() const { return path.empty(); }

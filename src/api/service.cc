@@ -91,7 +91,7 @@ Reply Service::call(const Route& route, security::Principal principal, Json argu
     if (auto checked = checkFields(route.arguments, arguments); !checked) return Result<Json>(checked.failure());
     addFallbacks(route.arguments, arguments);
   }
-  if (route.place == Place::here)
+  if (route.place == RunsAt::here)
     return runHere(route, std::move(principal), std::move(arguments), receiver,
                    receiver.events ? kStreamTimeout : kCallTimeout);
   return guarded(runAtPlace(route, std::move(principal), std::move(arguments)), route, kFailoverWait + kCallTimeout);

@@ -13,15 +13,15 @@ kj::Promise<void> yieldToOthers(Shard& shard) {
   return kj::evalLast([&shard] { return shard.after(0ms); });
 }
 
-kj::Promise<Admission::Place> Admission::Queue::add(uint32_t application) {
-  auto wait = kj::newPromiseAndFulfiller<Place>();
+kj::Promise<Admission::QueueFront> Admission::Queue::add(uint32_t application) {
+  auto wait = kj::newPromiseAndFulfiller<QueueFront>();
   auto& own = waiting_[application];
   if (own.empty()) order_.push_back(application);
   own.push_back(kj::mv(wait.fulfiller));
   return kj::mv(wait.promise);
 }
 
-void Admission::Queue::grantNext(Place place) {
+void Admission::Queue::grantNext(QueueFront place) {
   const auto own = waiting_.find(order_.front());
   order_.pop_front();
   while (own->second.size() > 1 && !own->second.front()->isWaiting()) own->second.pop_front();
@@ -39,7 +39,7 @@ Admission::Admission(Shard& shard, const BufferPool& pool, Budget& logins)
 bool Admission::hasTime() const { return shard_.turnLength() < kTurnMax; }
 
 kj::Promise<void> Admission::nextTurn(uint32_t application) {
-  kj::Promise<Place> granted = requests_.add(application);
+  kj::Promise<QueueFront> granted = requests_.add(application);
   if (!std::exchange(requests_.isServed, true)) tasks_.add(serveRequests());
   return granted.ignoreResult();
 }
@@ -56,16 +56,16 @@ Co<void> Admission::serveRequests() {
   requests_.isServed = false;
 }
 
-kj::Promise<Admission::Place> Admission::nextListing(int16_t api, uint32_t application) {
+kj::Promise<Admission::QueueFront> Admission::nextListing(int16_t api, uint32_t application) {
   return nextPlace(listings_[api], application);
 }
 
-kj::Promise<Admission::Place> Admission::nextLargeRequest(uint32_t application) {
+kj::Promise<Admission::QueueFront> Admission::nextLargeRequest(uint32_t application) {
   return nextPlace(largeRequests_, application);
 }
 
-kj::Promise<Admission::Place> Admission::nextPlace(Queue& queue, uint32_t application) {
-  kj::Promise<Place> granted = queue.add(application);
+kj::Promise<Admission::QueueFront> Admission::nextPlace(Queue& queue, uint32_t application) {
+  kj::Promise<QueueFront> granted = queue.add(application);
   if (!std::exchange(queue.isServed, true)) tasks_.add(servePlaces(queue));
   return granted;
 }

@@ -25,12 +25,12 @@ class Admission {
 
   // A listing is a request whose response may be far larger than itself. The shard builds one of each API at a time,
   // and only while the node has memory for responses. The caller fulfills the result with the size of its response.
-  using Place = Permit::Place;
-  kj::Promise<Place> nextListing(int16_t api, uint32_t application);
+  using QueueFront = Permit::QueueFront;
+  kj::Promise<QueueFront> nextListing(int16_t api, uint32_t application);
 
   // A decoded request takes several times the memory of its frame. So the shard reads large requests one at a time,
   // and leaves half of that memory to waiting listings. The caller fulfills the result with the decoded size.
-  kj::Promise<Place> nextLargeRequest(uint32_t application);
+  kj::Promise<QueueFront> nextLargeRequest(uint32_t application);
 
   // Resolves when Pool::login has done the work of the logins that have begun.
   Co<void> nextLogin();
@@ -38,18 +38,18 @@ class Admission {
  private:
   class Queue {
    public:
-    kj::Promise<Place> add(uint32_t application);
-    void grantNext(Place place);
+    kj::Promise<QueueFront> add(uint32_t application);
+    void grantNext(QueueFront place);
     bool isEmpty() const { return order_.empty(); }
     bool isServed = false;
 
    private:
-    std::map<uint32_t, std::deque<kj::Own<kj::PromiseFulfiller<Place>>>> waiting_;
+    std::map<uint32_t, std::deque<kj::Own<kj::PromiseFulfiller<QueueFront>>>> waiting_;
     std::deque<uint32_t> order_;
   };
 
   Co<void> serveRequests();
-  kj::Promise<Place> nextPlace(Queue& queue, uint32_t application);
+  kj::Promise<QueueFront> nextPlace(Queue& queue, uint32_t application);
   Co<void> servePlaces(Queue& queue);
 
   Shard& shard_;

@@ -169,7 +169,7 @@ Co<void> Connection::wait(Wait reason, Permit& permit) {
 // Or when tryAdmit() should be called again.
 kj::Promise<void> Connection::whenOver(Wait reason, Permit& permit) {
   Admission& admission = server_.admission();
-  auto takePlace = [&permit](Permit::Place&& place) {
+  auto takePlace = [&permit](Permit::QueueFront&& place) {
     permit.place = kj::mv(place);
     permit.head.hasPlace = true;
   };

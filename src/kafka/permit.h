@@ -16,15 +16,15 @@ struct UnwrittenFrames {
 
 class Permit {
  public:
-  using Place = kj::Own<kj::PromiseFulfiller<size_t>>;  // at the front of one of Admission's queues
+  using QueueFront = kj::Own<kj::PromiseFulfiller<size_t>>;  // at the front of one of Admission's queues
 
   RequestHead head;
   Loan backlog;
-  Place place;
+  QueueFront place;
 
   // Lets the next request of the queue begin, now that this one is known to take so much memory.
   void leaveQueue(size_t bytes) {
-    if (place) std::exchange(place, Place())->fulfill(size_t{bytes});
+    if (place) std::exchange(place, QueueFront())->fulfill(size_t{bytes});
   }
   void countAmong(const std::shared_ptr<UnwrittenFrames>& frames) {
     ++frames->count;

@@ -111,7 +111,7 @@ Co<void> explainOffsetsLog(Call& call, std::string group, Explanation& into) {
 }
 
 constexpr Route kExplainGroupRoutes[] = {
-    {.name = kExplainGroupRoute, .place = Place::group, .handle = explainAtCoordinator}};
+    {.name = kExplainGroupRoute, .place = RunsAt::group, .handle = explainAtCoordinator}};
 
 }  // namespace
 

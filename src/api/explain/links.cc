@@ -10,10 +10,10 @@
 
 namespace mq::api {
 
-using monitor::LinkOutcome;
+using monitor::PeerProbe;
 template <>
-inline constexpr auto kMembers<LinkOutcome> = std::array{
-    member<&LinkOutcome::from>("from"), member<&LinkOutcome::to>("to"), member<&LinkOutcome::failure>("failure")};
+inline constexpr auto kMembers<PeerProbe> =
+    std::array{member<&PeerProbe::from>("from"), member<&PeerProbe::to>("to"), member<&PeerProbe::failure>("failure")};
 
 namespace {
 
@@ -23,10 +23,10 @@ constexpr Duration kLinkRetryPause = 250ms;
 constexpr size_t kLinkedBrokersMax = 8;  // each calls all others
 
 // Any answer counts, also that of an older version which does not know the route.
-Co<LinkOutcome> tryLink(Call& call, NodeId peer) {
+Co<PeerProbe> tryLink(Call& call, NodeId peer) {
   Shard& shard = call.context.shard();
   const Instant end = shard.now() + kLinkTriedFor;
-  LinkOutcome outcome{call.context.node(), peer, ""};
+  PeerProbe outcome{call.context.node(), peer, ""};
   while (shard.now() + kLinkRetryPause < end) {
     const Result<Json> answer = co_await call.askBroker(peer, kOwnLinksRoute, {}, end - shard.now());
     const bool isAnswered =
@@ -42,10 +42,10 @@ Co<LinkOutcome> tryLink(Call& call, NodeId peer) {
 Reply ownLinks(Call& call) {
   std::vector<NodeId> peers;
   if (call.has("peers")) decodeInto(call.at("peers"), peers);
-  std::vector<kj::Promise<LinkOutcome>> pending;
+  std::vector<kj::Promise<PeerProbe>> pending;
   for (const NodeId peer : peers)
     if (peer != call.context.node()) pending.push_back(tryLink(call, peer));
-  std::vector<LinkOutcome> outcomes;
+  std::vector<PeerProbe> outcomes;
   outcomes.reserve(pending.size());
   for (auto& attempt : pending) outcomes.push_back(co_await attempt);
   co_return Json{{"links", encoded(outcomes)}};
@@ -99,9 +99,9 @@ Co<void> explainLinks(Call& call, Subject subject, Explanation& into) {
   pending.reserve(brokers.size());
   for (const NodeId broker : brokers)
     pending.emplace_back(broker, call.askBroker(broker, kOwnLinksRoute, arguments, kLinkTriedFor + kBrokerTimeout));
-  std::vector<LinkOutcome> outcomes;
+  std::vector<PeerProbe> outcomes;
   for (auto& asked : pending) {
-    const auto links = decoded<std::vector<LinkOutcome>>(co_await asked.second, "links");
+    const auto links = decoded<std::vector<PeerProbe>>(co_await asked.second, "links");
     if (links)
       outcomes.insert(outcomes.end(), links->begin(), links->end());
     else if (isInService(call.context, asked.first))

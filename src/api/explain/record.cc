@@ -76,10 +76,10 @@ Co<Result<KeySearch>> findNewestOfKey(Call& call, metadata::TopicRef topic, std:
   co_await reader.locate();
   const std::vector<FoundRecord> found = co_await readPage(reader, Direction::backward, 1);
   KeySearch search{.scannedRecords = reader.scannedRecords()};
-  if (!found.empty()) search.newest = {topic, reader.lanes()[found.front().lane].partition, found.front().offset};
-  for (const Lane& lane : reader.lanes()) {
-    if (lane.failure && found.empty()) co_return *lane.failure;
-    search.isComplete &= lane.position <= lane.start;
+  if (!found.empty()) search.newest = {topic, reader.inputs()[found.front().input].partition, found.front().offset};
+  for (const InputPartition& input : reader.inputs()) {
+    if (input.failure && found.empty()) co_return *input.failure;
+    search.isComplete &= input.position <= input.start;
   }
   co_return std::move(search);
 }

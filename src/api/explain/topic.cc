@@ -108,8 +108,8 @@ Co<void> explainHotKeys(Call& call, TopicScope scope, Explanation& into) {
   reader.addUnavailableLeaders(into.unavailableBrokers);
   const bool mayRead = call.context.allows(call.principal, security::onTopic(admin::Operation::read, scope.topic));
   std::map<int32_t, int64_t> recent;
-  for (const Lane& lane : reader.lanes())
-    if (!lane.failure) recent[lane.partition] = lane.unread();
+  for (const InputPartition& input : reader.inputs())
+    if (!input.failure) recent[input.partition] = input.unread();
   const auto hottest = monitor::hotPartitions(recent, scope.partition);
   for (const monitor::HotPartition& hot : hottest) {
     Json arguments = {{"topic", scope.topic}, {"partition", hot.partition}, {"limit", 3}};

@@ -15,7 +15,7 @@ constexpr Duration kTailGatherPause = 20ms;  // on a busy topic, one scan then g
 constexpr Duration kTailRetryPause = 250ms;
 constexpr Duration kTailThrottlePauseMax = 2s;  // the quota may change
 // A cursor grows with the partitions. With more than these, only the event after each page has one.
-constexpr size_t kCursorPerRecordLanesMax = 64;
+constexpr size_t kCursorPerRecordInputsMax = 64;
 
 bool endsTail(Error error) {
   return error == Error::topicAuthorizationFailed || error == Error::corruptMessage ||
@@ -34,7 +34,7 @@ class Tail {
  private:
   Co<void> sendPage();
   kj::Promise<void> whenAnyLeaderAnswers(const metadata::Topic& topic);
-  Co<void> watch(NodeId leader, std::vector<size_t> lanes);
+  Co<void> watch(NodeId leader, std::vector<size_t> inputs);
 
   TopicReader& reader_;
   EventSink& events_;
@@ -49,10 +49,10 @@ class Tail {
 Co<void> Tail::send(std::vector<FoundRecord> records) {
   std::vector<int64_t> positions = reader_.positions();
   const std::string after = reader_.cursorAt(positions);
-  for (const FoundRecord& record : records) positions[record.lane] = std::min(positions[record.lane], record.offset);
+  for (const FoundRecord& record : records) positions[record.input] = std::min(positions[record.input], record.offset);
   for (FoundRecord& record : records) {
-    positions[record.lane] = record.offset + 1;
-    std::string id = positions.size() <= kCursorPerRecordLanesMax ? reader_.cursorAt(positions) : "";
+    positions[record.input] = record.offset + 1;
+    std::string id = positions.size() <= kCursorPerRecordInputsMax ? reader_.cursorAt(positions) : "";
     co_await events_.send("record", std::move(record.json), std::move(id));
   }
   reader_.call().memory.resize(0);
@@ -72,9 +72,9 @@ Co<Failure> Tail::follow() {
     const security::Access access = security::onTopic(admin::Operation::read, topic->name);
     if (auto allowed = context_.authorize(reader_.call().principal, access); !allowed) co_return allowed.failure();
     reader_.addNewPartitions(*topic);
-    for (const Lane& lane : reader_.lanes())
-      if (lane.failure && endsTail(lane.failure->error)) co_return *lane.failure;
-    if (std::ranges::any_of(reader_.lanes(), &Lane::unread))
+    for (const InputPartition& input : reader_.inputs())
+      if (input.failure && endsTail(input.failure->error)) co_return *input.failure;
+    if (std::ranges::any_of(reader_.inputs(), &InputPartition::unread))
       co_await sendPage();
     else
       co_await whenAnyLeaderAnswers(*topic);
@@ -96,17 +96,17 @@ kj::Promise<void> Tail::whenAnyLeaderAnswers(const metadata::Topic& topic) {
   auto answer = kj::newPromiseAndFulfiller<void>();
   answered_ = kj::mv(answer.fulfiller);
   std::map<NodeId, std::vector<size_t>> byLeader;
-  for (size_t lane = 0; lane < reader_.lanes().size(); ++lane)
-    byLeader[topic.partition(reader_.lanes()[lane].partition)->leader].push_back(lane);
-  for (auto& [leader, lanes] : byLeader)
-    if (watched_.insert(leader).second) watches_.add(watch(leader, std::move(lanes)));
+  for (size_t input = 0; input < reader_.inputs().size(); ++input)
+    byLeader[topic.partition(reader_.inputs()[input].partition)->leader].push_back(input);
+  for (auto& [leader, inputs] : byLeader)
+    if (watched_.insert(leader).second) watches_.add(watch(leader, std::move(inputs)));
   return kj::mv(answer.promise);
 }
 
-Co<void> Tail::watch(NodeId leader, std::vector<size_t> lanes) {
+Co<void> Tail::watch(NodeId leader, std::vector<size_t> inputs) {
   const Instant askAgainAt = context_.shard().now() + kTailRetryPause;  // a broker that is down fails at once
-  co_await reader_.awaitRecords(lanes);
-  if (std::ranges::none_of(lanes, [&](size_t lane) { return reader_.lanes()[lane].unread() > 0; }))
+  co_await reader_.awaitRecords(inputs);
+  if (std::ranges::none_of(inputs, [&](size_t input) { return reader_.inputs()[input].unread() > 0; }))
     co_await context_.shard().after(askAgainAt - context_.shard().now());
   watched_.erase(leader);
   answered_->fulfill();

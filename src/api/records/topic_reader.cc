@@ -28,20 +28,20 @@ size_t bytesOf(const std::vector<FoundRecord>& records) {
 TopicReader::TopicReader(Call& call, metadata::TopicRef topic, std::optional<int32_t> partition, bool isCommittedOnly,
                          ReadStart start)
     : call_(call), topic_(std::move(topic)), partition_(partition), isCommittedOnly_(isCommittedOnly), start_(start) {
-  if (partition) lanes_.push_back({.partition = *partition});
+  if (partition) inputs_.push_back({.partition = *partition});
   for (int32_t index = 0; !partition && index < topic_->partitionCount(); ++index)
-    lanes_.push_back({.partition = index});
+    inputs_.push_back({.partition = index});
 }
 
 void TopicReader::addNewPartitions(const metadata::Topic& current) {
-  for (auto index = static_cast<int32_t>(lanes_.size()); !partition_ && index < current.partitionCount(); ++index)
-    lanes_.push_back({.partition = index, .position = 0});
+  for (auto index = static_cast<int32_t>(inputs_.size()); !partition_ && index < current.partitionCount(); ++index)
+    inputs_.push_back({.partition = index, .position = 0});
 }
 
 std::vector<int64_t> TopicReader::positions() const {
   std::vector<int64_t> all;
-  all.reserve(lanes_.size());
-  for (const Lane& lane : lanes_) all.push_back(lane.position);
+  all.reserve(inputs_.size());
+  for (const InputPartition& input : inputs_) all.push_back(input.position);
   return all;
 }
 
@@ -61,51 +61,51 @@ Result<void> TopicReader::resume(std::string_view cursor) {
               quoteShort(cursor), quoteShort(topic_->name));
   const std::string prefix = cursorPrefix();
   if (!cursor.starts_with(prefix) || cursor.size() == prefix.size()) return foreign;
-  for (Lane& lane : lanes_) lane.position = 0;  // the partitions that were added since
-  auto lane = lanes_.begin();
+  for (InputPartition& input : inputs_) input.position = 0;  // the partitions that were added since
+  auto input = inputs_.begin();
   for (const auto part : std::views::split(cursor.substr(prefix.size()), '.')) {
-    if (lane == lanes_.end()) return foreign;
+    if (input == inputs_.end()) return foreign;
     const std::string_view number(part.begin(), part.end());
-    const auto [end, error] = std::from_chars(number.data(), number.data() + number.size(), lane->position);
-    if (error != std::errc() || end != number.data() + number.size() || lane->position < kNoPosition) return foreign;
-    ++lane;
+    const auto [end, error] = std::from_chars(number.data(), number.data() + number.size(), input->position);
+    if (error != std::errc() || end != number.data() + number.size() || input->position < kNoPosition) return foreign;
+    ++input;
   }
   return {};
 }
 
 Co<void> TopicReader::locate() {
-  std::vector<size_t> all(lanes_.size());
+  std::vector<size_t> all(inputs_.size());
   std::iota(all.begin(), all.end(), size_t{0});
   return askBounds(std::move(all), false);
 }
 
-Co<void> TopicReader::awaitRecords(std::vector<size_t> lanes) { return askBounds(std::move(lanes), true); }
+Co<void> TopicReader::awaitRecords(std::vector<size_t> inputs) { return askBounds(std::move(inputs), true); }
 
-Co<void> TopicReader::askBounds(std::vector<size_t> lanes, bool waits) {
+Co<void> TopicReader::askBounds(std::vector<size_t> inputs, bool waits) {
   LeaderRequest request{.route = kBoundsRoute, .patience = patience};
   request.arguments["committed"] = isCommittedOnly_;
   request.arguments["wait"] = waits;
-  for (const size_t index : lanes) {
+  for (const size_t index : inputs) {
     Json& item = request.partitions.emplace_back();
-    item["partition"] = lanes_[index].partition;
-    item["position"] = lanes_[index].position;
-    if (lanes_[index].position == kNoPosition && start_.kind == ReadStart::Kind::time)
+    item["partition"] = inputs_[index].partition;
+    item["position"] = inputs_[index].position;
+    if (inputs_[index].position == kNoPosition && start_.kind == ReadStart::Kind::time)
       request.arguments["time_ms"] = start_.value;
   }
   const std::vector<Result<Json>> answers = co_await askLeaders(call_, topic_, std::move(request));
-  for (size_t i = 0; i < lanes.size(); ++i) {
-    Lane& lane = lanes_[lanes[i]];
+  for (size_t i = 0; i < inputs.size(); ++i) {
+    InputPartition& input = inputs_[inputs[i]];
     const Result<Json>& answer = answers[i];
-    lane.failure = answer ? std::nullopt : std::optional(answer.failure());
+    input.failure = answer ? std::nullopt : std::optional(answer.failure());
     if (!answer) continue;
-    lane.start = answer->at("start").get<int64_t>();
-    lane.end = answer->at("end").get<int64_t>();
-    const bool isNamed = lane.position != kNoPosition || call_.has("offset");
-    if (lane.position == kNoPosition)
-      lane.position = start_.kind == ReadStart::Kind::offset ? start_.value : answer->value("at", lane.end);
-    if (isNamed && lane.position < lane.start) deletedOffsets_ += lane.start - lane.position;
-    if (lane.position < lane.start) lane.pendingSince.reset();
-    lane.position = std::max(lane.position, lane.start);
+    input.start = answer->at("start").get<int64_t>();
+    input.end = answer->at("end").get<int64_t>();
+    const bool isNamed = input.position != kNoPosition || call_.has("offset");
+    if (input.position == kNoPosition)
+      input.position = start_.kind == ReadStart::Kind::offset ? start_.value : answer->value("at", input.end);
+    if (isNamed && input.position < input.start) deletedOffsets_ += input.start - input.position;
+    if (input.position < input.start) input.pendingSince.reset();
+    input.position = std::max(input.position, input.start);
   }
 }
 
@@ -115,7 +115,7 @@ Co<std::vector<Scanned>> TopicReader::scan(std::vector<ScanRange> ranges) {
   if (call_.has("field")) request.route = kFieldScanRoute;
   for (const ScanRange& range : ranges) {
     Json& item = request.partitions.emplace_back();
-    item["partition"] = lanes_[range.lane].partition;
+    item["partition"] = inputs_[range.input].partition;
     item["from"] = range.from;
     item["to"] = range.to;
     item["limit"] = range.limit;
@@ -130,11 +130,11 @@ Co<std::vector<Scanned>> TopicReader::scan(std::vector<ScanRange> ranges) {
 
 Scanned TopicReader::takeScanned(const ScanRange& range, Result<Json>& answer) {
   if (!answer) {
-    lanes_[range.lane].failure = answer.failure();
+    inputs_[range.input].failure = answer.failure();
     return {.next = range.from};
   }
   Scanned scanned{.next = answer->at("next").get<int64_t>()};
-  std::optional<Instant>& pendingSince = lanes_[range.lane].pendingSince;
+  std::optional<Instant>& pendingSince = inputs_[range.input].pendingSince;
   if (scanned.next != range.from || !answer->value("pending", false))
     pendingSince.reset();
   else if (!pendingSince)
@@ -146,7 +146,7 @@ Scanned TopicReader::takeScanned(const ScanRange& range, Result<Json>& answer) {
   if (scanArguments.contains("decode"))
     undecodedRecords_ += answer->value("undecoded_records", answer->at("scanned_records").get<uint64_t>());
   for (Json& record : answer->at("records")) {
-    scanned.records.push_back({.lane = range.lane,
+    scanned.records.push_back({.input = range.input,
                                .offset = record.at("offset").get<int64_t>(),
                                .timestamp = record.at("ts").get<int64_t>(),
                                .bytes = answer->at("sizes").at(scanned.records.size()).get<size_t>(),
@@ -154,34 +154,35 @@ Scanned TopicReader::takeScanned(const ScanRange& range, Result<Json>& answer) {
   }
   if (const auto pause = answer->at("throttle_ms").get<int64_t>(); pause > 0 && scanned.next == range.from) {
     throttle_ = std::max(throttle_, durationOfMs(pause));
-    lanes_[range.lane].failure = fetchQuotaFailure(call_, durationOfMs(pause));
+    inputs_[range.input].failure = fetchQuotaFailure(call_, durationOfMs(pause));
   }
   return scanned;
 }
 
 void TopicReader::addUnavailableLeaders(std::vector<NodeId>& brokers) const {
-  for (const Lane& lane : lanes_) {
-    const metadata::Partition* partition = call_.context.image().partition({topic_->id, lane.partition});
-    const bool isSilent = lane.failure && lane.failure->error != Error::offsetNotAvailable;
+  for (const InputPartition& input : inputs_) {
+    const metadata::Partition* partition = call_.context.image().partition({topic_->id, input.partition});
+    const bool isSilent = input.failure && input.failure->error != Error::offsetNotAvailable;
     if (isSilent && partition != nullptr && partition->leader != kNoNode) brokers.push_back(partition->leader);
   }
 }
 
 Json TopicReader::errors() const {
   Json list = Json::array();
-  for (const Lane& lane : lanes_) {
-    if (lane.failure || lane.pendingSince)
+  for (const InputPartition& input : inputs_) {
+    if (input.failure || input.pendingSince)
       list.push_back(
-          partitionErrorJson(lane.partition, lane.failure.value_or(notReadyFailure(topic_->name, lane.partition))));
+          partitionErrorJson(input.partition, input.failure.value_or(notReadyFailure(topic_->name, input.partition))));
   }
   return list;
 }
 
 std::optional<Failure> TopicReader::overallFailure() const {
-  for (const Lane& lane : lanes_)
-    if (lane.failure && lane.failure->error == Error::throttlingQuotaExceeded) return lane.failure;
-  const bool haveAllFailed = std::ranges::all_of(lanes_, [](const Lane& lane) { return lane.failure.has_value(); });
-  return haveAllFailed ? lanes_.front().failure : std::nullopt;
+  for (const InputPartition& input : inputs_)
+    if (input.failure && input.failure->error == Error::throttlingQuotaExceeded) return input.failure;
+  const bool haveAllFailed =
+      std::ranges::all_of(inputs_, [](const InputPartition& input) { return input.failure.has_value(); });
+  return haveAllFailed ? inputs_.front().failure : std::nullopt;
 }
 
 Result<TopicReader> openReader(Call& call, ReadStart defaultStart) {

@@ -18,7 +18,7 @@ struct ReadStart {
 
 inline constexpr int64_t kNoPosition = -1;  // the partition's leader has not answered yet
 
-struct Lane {
+struct InputPartition {
   int32_t partition = 0;
   int64_t position = kNoPosition;
   int64_t start = 0, end = 0;                          // of the readable records, as of the last locate()
@@ -29,13 +29,13 @@ struct Lane {
 };
 
 struct ScanRange {
-  size_t lane = 0;
+  size_t input = 0;
   int64_t from = 0, to = 0;
   size_t limit = 0;  // of records
 };
 
 struct FoundRecord {
-  size_t lane = 0;
+  size_t input = 0;
   int64_t offset = 0, timestamp = 0;
   size_t bytes = 0;  // of its text
   Json json;
@@ -55,21 +55,21 @@ class TopicReader {
 
   Call& call() { return call_; }
   const metadata::TopicRef& topic() const { return topic_; }
-  std::vector<Lane>& lanes() { return lanes_; }
+  std::vector<InputPartition>& inputs() { return inputs_; }
   void addNewPartitions(const metadata::Topic& current);  // they are read from their start
 
   std::vector<int64_t> positions() const;
   std::string cursorAt(const std::vector<int64_t>& positions) const;
   Result<void> resume(std::string_view cursor);
 
-  // Learns the bounds of the lanes, and the positions that are unknown.
+  // Learns the bounds of the inputs, and the positions that are unknown.
   Co<void> locate();
-  // The same for some lanes, once one of them has more to read, or after a few seconds.
-  Co<void> awaitRecords(std::vector<size_t> lanes);
+  // The same for some inputs, once one of them has more to read, or after a few seconds.
+  Co<void> awaitRecords(std::vector<size_t> inputs);
 
   Json scanArguments = Json::object();  // the optional ones of kScanRoute
   Duration patience = kLeaderPatience;
-  // One result for each range, which may cover only its beginning or nothing. It moves no position. A lane whose
+  // One result for each range, which may cover only its beginning or nothing. It moves no position. An input whose
   // leader asks for a pause fails with THROTTLING_QUOTA_EXCEEDED.
   Co<std::vector<Scanned>> scan(std::vector<ScanRange> ranges);
   uint64_t scannedBytes() const { return scannedBytes_; }
@@ -78,13 +78,13 @@ class TopicReader {
   int64_t deletedOffsets() const { return deletedOffsets_; }
   Duration throttle() const { return throttle_; }  // the pause that the last scan() was asked for
 
-  void addUnavailableLeaders(std::vector<NodeId>& brokers) const;  // of the lanes that have failed
+  void addUnavailableLeaders(std::vector<NodeId>& brokers) const;  // of the inputs that have failed
   Json errors() const;                                             // for kPartitionErrorsResult
-  // Why a result without records would mislead: all lanes have failed, or the principal must wait.
+  // Why a result without records would mislead: all inputs have failed, or the principal must wait.
   std::optional<Failure> overallFailure() const;
 
  private:
-  Co<void> askBounds(std::vector<size_t> lanes, bool waits);
+  Co<void> askBounds(std::vector<size_t> inputs, bool waits);
   Scanned takeScanned(const ScanRange& range, Result<Json>& answer);
   std::string cursorPrefix() const;
 
@@ -93,7 +93,7 @@ class TopicReader {
   const std::optional<int32_t> partition_;
   const bool isCommittedOnly_;
   const ReadStart start_;
-  std::vector<Lane> lanes_;
+  std::vector<InputPartition> inputs_;
   uint64_t scannedBytes_ = 0, scannedRecords_ = 0, undecodedRecords_ = 0;
   int64_t deletedOffsets_ = 0;
   Duration throttle_{0};
@@ -114,7 +114,7 @@ inline constexpr Field kIsolationArgument = optional(
 // A reader for the arguments above, `topic`, `time_ms`, `decode` and `cut_bytes`. Needs Read on the topic.
 Result<TopicReader> openReader(Call& call, ReadStart defaultStart);
 
-// After locate(), the unread offsets of its lanes are those of the records that were written lately.
+// After locate(), the unread offsets of its inputs are those of the records that were written lately.
 inline constexpr Duration kRecentTime = 15min;
 TopicReader readerOfRecent(Call& call, metadata::TopicRef topic, std::optional<int32_t> partition);
 

@@ -91,19 +91,19 @@ Reply sampleKeys(Call& call) {
 
 // Each partition contributes as much as it had of the recent records, so a key's share of the sample is its share of
 // the traffic. Without recent records, all retained ones count.
-std::vector<Json> samplesOf(std::vector<Lane>& lanes, int64_t records) {
-  if (std::ranges::none_of(lanes, &Lane::unread))
-    for (Lane& lane : lanes) lane.position = lane.start;
+std::vector<Json> samplesOf(std::vector<InputPartition>& inputs, int64_t records) {
+  if (std::ranges::none_of(inputs, &InputPartition::unread))
+    for (InputPartition& input : inputs) input.position = input.start;
   double total = 0;
-  for (const Lane& lane : lanes) total += static_cast<double>(lane.unread());
+  for (const InputPartition& input : inputs) total += static_cast<double>(input.unread());
   std::vector<Json> samples;
-  for (const Lane& lane : lanes) {
-    if (lane.unread() == 0) continue;
-    const double share = static_cast<double>(lane.unread()) / total;
-    const auto count = std::min(lane.unread(), static_cast<int64_t>(std::ceil(share * static_cast<double>(records))));
-    samples.push_back({{"partition", lane.partition},
-                       {"from", lane.end - count},
-                       {"to", lane.end},
+  for (const InputPartition& input : inputs) {
+    if (input.unread() == 0) continue;
+    const double share = static_cast<double>(input.unread()) / total;
+    const auto count = std::min(input.unread(), static_cast<int64_t>(std::ceil(share * static_cast<double>(records))));
+    samples.push_back({{"partition", input.partition},
+                       {"from", input.end - count},
+                       {"to", input.end},
                        {"bytes_max", static_cast<uint64_t>(share * kSampleBytesMax)}});
   }
   return samples;
@@ -134,13 +134,13 @@ Reply listKeys(Call& call) {
   if (!topic) co_return topic.failure();
   TopicReader reader = readerOfRecent(call, *topic, partition);
   co_await reader.locate();
-  const std::vector<Json> samples = samplesOf(reader.lanes(), call.integer("sample"));
+  const std::vector<Json> samples = samplesOf(reader.inputs(), call.integer("sample"));
   LeaderRequest request{.route = kSampleKeysRoute, .partitions = samples};
   request.arguments["limit"] = call.integer("limit");
   std::vector<Result<Json>> answers = co_await askLeaders(call, *topic, std::move(request));
   for (size_t i = 0; i < answers.size(); ++i) {
-    const size_t lane = partition ? 0 : samples[i].at("partition").get<size_t>();
-    if (!answers[i]) reader.lanes()[lane].failure = answers[i].failure();
+    const size_t input = partition ? 0 : samples[i].at("partition").get<size_t>();
+    if (!answers[i]) reader.inputs()[input].failure = answers[i].failure();
   }
   if (const std::optional<Failure> failed = reader.overallFailure()) co_return *failed;
   auto join = [answers = std::move(answers), limit = call.integer("limit")]() mutable {

@@ -309,7 +309,7 @@ constexpr Route kProduceRoutes[] = {
      .arguments = kProduceBatchArguments,
      .result = kProduceBatchResult,
      .handle = produceMany},
-    {.name = kAppendRoute, .method = Method::post, .place = Place::leader, .handle = appendBatch},
+    {.name = kAppendRoute, .method = Method::post, .place = RunsAt::leader, .handle = appendBatch},
 };
 
 }  // namespace

@@ -24,12 +24,12 @@ Result<TopicReader> openPageReader(Call& call) {
 // `first` are the positions before the records, and the reader's are after them.
 Json recordPageJson(TopicReader& reader, std::vector<FoundRecord> records, const std::vector<int64_t>& first) {
   bool hasPrevious = false;
-  for (size_t lane = 0; lane < first.size(); ++lane) hasPrevious |= first[lane] > reader.lanes()[lane].start;
-  const auto isAtEnd = [](const Lane& lane) { return !lane.failure && lane.unread() == 0; };
+  for (size_t input = 0; input < first.size(); ++input) hasPrevious |= first[input] > reader.inputs()[input].start;
+  const auto isAtEnd = [](const InputPartition& input) { return !input.failure && input.unread() == 0; };
   Json result = {{"records", Json::array()},
                  {"cursor", reader.cursorAt(reader.positions())},
                  {"previous", hasPrevious ? Json(reader.cursorAt(first)) : Json()},
-                 {"at_end", std::ranges::all_of(reader.lanes(), isAtEnd)},
+                 {"at_end", std::ranges::all_of(reader.inputs(), isAtEnd)},
                  {"undecoded_records", reader.undecodedRecords()},
                  {"deleted_offsets", reader.deletedOffsets()},
                  {"errors", reader.errors()}};
@@ -54,7 +54,7 @@ Reply readRecords(Call& call) {
   std::vector<FoundRecord> records;
   if (call.has("last") && !call.has("cursor")) {
     records = co_await readPage(reader, Direction::backward, call.integer("last"));
-    for (size_t lane = 0; lane < first.size(); ++lane) std::swap(first[lane], reader.lanes()[lane].position);
+    for (size_t input = 0; input < first.size(); ++input) std::swap(first[input], reader.inputs()[input].position);
   } else if (call.events == nullptr) {
     records = co_await readPage(reader, Direction::forward, call.integer("limit"));
   }

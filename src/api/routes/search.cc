@@ -14,7 +14,7 @@ namespace mq::api {
 namespace {
 
 constexpr Duration kDocumentTimeMax = 20s;  // within kCallTimeout
-constexpr size_t kSearchLanesPerScan = 256;
+constexpr size_t kSearchInputsPerScan = 256;
 
 class Search {
  public:
@@ -69,7 +69,7 @@ Reply Search::run() {
 }
 
 std::string_view Search::stopReason() const {
-  if (std::ranges::none_of(reader_.lanes(), &Lane::unread)) return "end";
+  if (std::ranges::none_of(reader_.inputs(), &InputPartition::unread)) return "end";
   if (hits_ >= call_.integer("limit") || keptBytes_ >= kPageBytesMax) return "hits";
   if (std::cmp_greater_equal(reader_.scannedBytes(), call_.integer("max_bytes"))) return "bytes";
   return scans_ > 0 && shard_.now() >= deadline_ ? "time" : "";
@@ -78,13 +78,13 @@ std::string_view Search::stopReason() const {
 // A leader spends its budget on the first partitions that it is asked for, so each scan begins with another one.
 std::vector<ScanRange> Search::nextRanges() {
   std::vector<ScanRange> ranges;
-  for (size_t index = 0; index < reader_.lanes().size(); ++index) {
-    const Lane& lane = reader_.lanes()[index];
-    if (lane.unread() > 0)
-      ranges.push_back({index, lane.position, lane.end, static_cast<size_t>(call_.integer("limit") - hits_)});
+  for (size_t index = 0; index < reader_.inputs().size(); ++index) {
+    const InputPartition& input = reader_.inputs()[index];
+    if (input.unread() > 0)
+      ranges.push_back({index, input.position, input.end, static_cast<size_t>(call_.integer("limit") - hits_)});
   }
   std::rotate(ranges.begin(), ranges.begin() + static_cast<ptrdiff_t>(scans_++ % ranges.size()), ranges.end());
-  ranges.resize(std::min(ranges.size(), kSearchLanesPerScan));
+  ranges.resize(std::min(ranges.size(), kSearchInputsPerScan));
   return ranges;
 }
 
@@ -99,10 +99,10 @@ Co<std::vector<Scanned>> Search::scan(std::vector<ScanRange> ranges) {
 }
 
 Co<void> Search::takeHits(ScanRange range, Scanned scanned) {
-  Lane& lane = reader_.lanes()[range.lane];
+  InputPartition& input = reader_.inputs()[range.input];
   for (FoundRecord& hit : scanned.records) {
     if (hits_ >= call_.integer("limit") || keptBytes_ >= kPageBytesMax) {
-      lane.position = hit.offset;
+      input.position = hit.offset;
       co_return;
     }
     ++hits_;
@@ -113,18 +113,18 @@ Co<void> Search::takeHits(ScanRange range, Scanned scanned) {
       kept_.push_back(std::move(hit.json));
     }
   }
-  lane.position = scanned.next;
+  input.position = scanned.next;
 }
 
 // A search waits for its quota instead of failing.
 void Search::forgiveThrottling() {
-  for (Lane& lane : reader_.lanes())
-    if (lane.failure && lane.failure->error == Error::throttlingQuotaExceeded) lane.failure.reset();
+  for (InputPartition& input : reader_.inputs())
+    if (input.failure && input.failure->error == Error::throttlingQuotaExceeded) input.failure.reset();
 }
 
 Json Search::cost() const {
   int64_t remaining = 0;
-  for (const Lane& lane : reader_.lanes()) remaining = saturatingAdd(remaining, lane.unread());
+  for (const InputPartition& input : reader_.inputs()) remaining = saturatingAdd(remaining, input.unread());
   return {{"hits", hits_},
           {"scanned_bytes", reader_.scannedBytes()},
           {"scanned_records", reader_.scannedRecords()},

@@ -98,9 +98,9 @@ constexpr Route kSegmentRoutes[] = {
      .needs = "Describe and DescribeConfigs on the topic",
      .arguments = kSegmentsArguments,
      .result = kSegmentsResult,
-     .place = Place::leader,
+     .place = RunsAt::leader,
      .handle = listSegments},
-    {.name = kFindSegmentRoute, .place = Place::leader, .handle = findSegment},
+    {.name = kFindSegmentRoute, .place = RunsAt::leader, .handle = findSegment},
     {.name = kRetentionRoute, .handle = forecastDeletions},
 };
 

@@ -90,14 +90,14 @@ void addConditions(NodeId leader, const TopicScope& scope, admin::Conditions con
   }
 }
 
-std::vector<Finding> judgeLinks(const std::vector<LinkOutcome>& outcomes) {
+std::vector<Finding> judgeLinks(const std::vector<PeerProbe>& outcomes) {
   std::set<NodeId> running;
-  for (const LinkOutcome& link : outcomes) {
+  for (const PeerProbe& link : outcomes) {
     running.insert(link.from);
     if (link.failure.empty()) running.insert(link.to);
   }
   std::vector<Finding> findings;
-  for (const LinkOutcome& link : outcomes) {
+  for (const PeerProbe& link : outcomes) {
     if (link.failure.empty() || !running.contains(link.to)) continue;
     Finding finding{.cause = "link-broken",
                     .summary = fmt::format("Broker {} cannot reach the peer port of broker {}, although both run.",
@@ -106,7 +106,7 @@ std::vector<Finding> judgeLinks(const std::vector<LinkOutcome>& outcomes) {
                     .next = fmt::format("mq broker describe {}", link.to),
                     .subject = Subject::broker(link.from),
                     .involves = {Subject::broker(link.from), Subject::broker(link.to)}};
-    for (const LinkOutcome& other : outcomes) {
+    for (const PeerProbe& other : outcomes) {
       const bool isReverse = other.from == link.to && other.to == link.from;
       if (other.failure.empty() && (isReverse || other.to == link.to))
         finding.evidence.push_back(fmt::format("Broker {} reaches broker {}.", other.from, other.to));

@@ -15,11 +15,11 @@ Finding conditionFinding(NodeId broker, admin::ConditionId id, const std::vector
 void addConditions(NodeId leader, const TopicScope& scope, admin::Conditions conditions, std::vector<Finding>& into);
 
 // One broker's attempt to call another on its peer port.
-struct LinkOutcome {
+struct PeerProbe {
   NodeId from, to;
   std::string failure;  // empty: it was answered
 };
 // A link is broken only if its target runs: it has answered another broker, or has made attempts of its own.
-std::vector<Finding> judgeLinks(const std::vector<LinkOutcome>& outcomes);
+std::vector<Finding> judgeLinks(const std::vector<PeerProbe>& outcomes);
 
 }  // namespace mq::monitor

@@ -79,7 +79,7 @@ TEST_CASE("routes: a change has a dry run, and only a local read has events") {
     CHECK(hasField(route->arguments, api::kDryRunArgument.name) == isChange);
     CHECK(hasField(route->result, api::kDryRunResult.name) == isChange);
     // A change or a forwarded call would outlive the stream.
-    CHECK((route->events.empty() || (!isChange && route->place == api::Place::here)));
+    CHECK((route->events.empty() || (!isChange && route->place == api::RunsAt::here)));
     CHECK(!hasField(route->events, "end"));
     CHECK(!hasField(route->events, "error"));
   }
