@@ -65,6 +65,8 @@ MarkerWriter::MarkerWriter(Shard& shard, controller::MetadataFeed& feed, const C
 void MarkerWriter::write(EndedTransaction ended) { tasks_.add(run(std::move(ended))); }
 
 Co<void> MarkerWriter::run(EndedTransaction ended) {
+  // The caller may be in a step or at the end of its load, where it cannot take the result yet.
+  if (ended.partitions.empty()) co_await kj::evalLater([] {});
   std::vector<kj::Promise<void>> partitions;
   for (const TopicPartition& partition : ended.partitions) partitions.push_back(writeUntilDone(ended, partition));
   for (auto& partition : partitions) co_await partition;
