@@ -454,10 +454,10 @@ void Transactions::abortTimedOut(const Now& now, Effects& effects) {
   nextAborts_ = saturatingAdd(now.instant, settings_.abortEvery);
   for (const std::string& id : ongoing_) {
     Entry& entry = entries_.at(id);
-    const Transaction& transaction = entry.transaction;
-    // A clock that was set back must not keep it open: what is in the log has begun before it was read.
-    const WallMs started = entry.written == 0 ? std::min(transaction.started, loadedAt_) : transaction.started;
-    if (now.wall - started < transaction.timeoutMs) continue;
+    Transaction& transaction = entry.transaction;
+    // A clock that was set back must not keep it open. It has begun by now, and before it was read from the log.
+    transaction.started = std::min({transaction.started, now.wall, entry.written == 0 ? loadedAt_ : now.wall});
+    if (now.wall - transaction.started < transaction.timeoutMs) continue;
     if (effects.records.size() >= kRecordsPerStep) {
       nextAborts_ = now.instant;  // the rest in the next step
       return;
