@@ -90,6 +90,7 @@ class ClientMemory {
   bool isFilling() const { return level().used > limit_ / 2; }  // health warns
   bool needsForgetting() const { return usedWithSilent() > limit_ / 2; }
   bool isExceeded() const { return usedWithSilent() > limit_; }
+  bool hasManySilent() const { return bytesOf(Table::silentProducers) > limit_ / 16; }
   Table largestTable() const;
   std::vector<std::pair<std::string, size_t>> holdingsByPattern(Table table) const;
   std::string describeUse() const;  // names the largest holder

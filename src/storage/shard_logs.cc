@@ -431,10 +431,13 @@ Co<void> ShardLogs::expireProducersRegularly() {
 Co<void> ShardLogs::expireProducers(bool ofAllLogs) {
   const ClientMemory& memory = *options.producerMemory;
   const bool hasJustStarted = shard.now() - openedAt_ < ProducerState::kRecentMs * 1ms;
-  const bool forgets = hasJustStarted ? memory.isExceeded() : memory.needsForgetting();
+  const bool isTight = hasJustStarted ? memory.isExceeded() : memory.needsForgetting();
+  // A silent producer may be retrying through a long outage. That risk is not worth a few bytes.
+  const size_t producersMin = memory.isExceeded() && memory.hasManySilent() ? 0 : 100;
   Pace pace(shard);
   for (auto at = logs.begin(); at != logs.end();) {
     LogParts& parts = (at++)->second->parts();
+    const bool forgets = isTight && parts.appender.producers().size() >= producersMin;
     if (!ofAllLogs && !(forgets && parts.appender.hasSilentProducers())) continue;
     if (parts.unusable() || !parts.locks.admits(LogOp::append)) continue;
     parts.appender.expireProducers(
