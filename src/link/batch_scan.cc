@@ -19,7 +19,6 @@ std::string_view flawOfBatch(record::BatchView batch, Offset end, bool mayOverla
   if (batch.baseOffset() < Offset(0) || batch.lastOffsetDelta() < 0 || batch.recordCount() < 0 ||
       batch.nextOffset() <= end || (batch.baseOffset() < end && !mayOverlap))
     return "its offsets do not continue the log";
-  if (batch.lastOffset() - end > INT32_MAX) return "its offsets skip more than a segment can span";
   return {};
 }
 
@@ -37,6 +36,8 @@ BatchScan scanBatches(Bytes records, const ScanRules& rules) {
     if (next.kind != record::NextBatch::Kind::whole) return scan;
     const record::BatchView batch(next.batch);
     scan.why = flawOfBatch(batch, scan.end, rules.isLogEmpty && scan.batches.empty());
+    // The checksum does not cover the base offset.
+    if (batch.baseOffset() > std::max(scan.end, rules.highWatermark)) scan.why = "it lies beyond the high watermark";
     if (rules.checksCrc && !batch.crcOk()) scan.why = "its checksum is wrong";
     if (!scan.why.empty()) {
       scan.fault = metadata::StopReason::corruptBatch;

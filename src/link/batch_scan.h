@@ -12,6 +12,7 @@ struct ScanRules {
   bool isLogEmpty = false;  // then the first batch may begin below the log end
   bool checksCrc = false;   // the log checks it too, but refuses all batches for one
   bool acceptsGaps = false;
+  Offset highWatermark{INT64_MAX};  // of the source
 };
 
 struct BatchScan {

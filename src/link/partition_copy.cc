@@ -235,15 +235,8 @@ Co<void> PartitionCopy::takeFetched(FetchPosition asked, WallMs askedAt, const F
   if (!isFollowing() || Offset(fetched.highWatermark) <= end) co_return succeed();
 
   const bool acceptsGaps = topic_->acceptsGaps || replica_->settings().cleanup.compacts;
-  // Compaction may have removed more offsets from the source's beginning than a segment can span.
-  if (const record::NextBatch first = record::nextBatch(records);
-      acceptsGaps && end == Offset(0) && first.kind == record::NextBatch::Kind::whole) {
-    const record::BatchView batch(first.batch);
-    if (batch.lastOffset() > Offset(INT32_MAX) && batch.lastOffset() < Offset(fetched.highWatermark) &&
-        batch.baseOffset() > end)
-      co_return startAt(batch.baseOffset());
-  }
-  const BatchScan scan = scanBatches(records, {end, replica_->sizeBytes() == 0, checksCrc_, acceptsGaps});
+  const BatchScan scan =
+      scanBatches(records, {end, replica_->sizeBytes() == 0, checksCrc_, acceptsGaps, Offset(fetched.highWatermark)});
   if (mayAppend(scan, askedAt)) co_await append(scan, frame);
 }
 

@@ -217,6 +217,7 @@ void LogAppender::checkCopied(AppendEntry& pending) {
   pending.checked = true;
   MutableBytes left = pending.request.bytes;
   size_t count = 0;
+  std::optional<std::tuple<MutableBytes, size_t, Offset>> beforeGap;  // if the previous batch followed one
   for (;; ++count) {
     record::NextBatch next = record::nextBatch(left);
     if (next.kind == record::NextBatch::Kind::end) break;
@@ -233,6 +234,13 @@ void LogAppender::checkCopied(AppendEntry& pending) {
           failure(Error::corruptMessage, "batch {} of {} from the leader has invalid offsets", count, log_.name);
       return;
     }
+    if (count > 0 && batch.baseOffset() < pending.copiedEnd && beforeGap) {
+      // The gap was a damaged base offset. The leader notices that when a fetch begins there.
+      std::tie(left, count, pending.copiedEnd) = *beforeGap;
+      break;
+    }
+    beforeGap.reset();
+    if (count > 0 && batch.baseOffset() > pending.copiedEnd) beforeGap = {left, count, pending.copiedEnd};
     pending.copiedEnd = batch.nextOffset();
     left = left.subspan(next.sizeBytes);
   }
@@ -328,16 +336,13 @@ Result<void> LogAppender::queueBatch(Pending& pending, MutableBytes bytes, bool 
   // A log without segments may start within the first batch that its leader has: then it holds the whole of it.
   const bool isFirst = origin == Origin::replica && log_.segments.empty() && batch.baseOffset().value() >= 0 &&
                        batch.baseOffset() < next_ && next_ < batch.nextOffset();
-  const Offset first = isFirst ? batch.baseOffset() : std::max(next_, batch.baseOffset());
-  const Offset before = next_;
   const WallMs now = log_.home->wall.now();
   const WallMs appended = pending->request.isBacklog ? appendTimeOf(batch.maxTimestamp(), now) : now;
-  if (auto full = makeRoom(bytes.size(), {isFirst ? first : next_, first + batch.lastOffsetDelta()}, appended,
-                           pending->request.isBacklog))
+  if (origin == Origin::replica) {
+    if (auto made = makeRoomForCopy(*pending, batch, isFirst ? batch.baseOffset() : next_, appended); !made)
+      return made;
+  } else if (auto full = makeRoom(bytes.size(), {next_, next_ + batch.lastOffsetDelta()}, appended, false)) {
     return *full;
-  // A copy keeps its offsets: behind batches that were taken back it would leave a hole, which passes for compaction's.
-  if (origin == Origin::replica && next_ != before) {
-    return failure(Error::kafkaStorageError, "no space for offsets [{}, {}) of {}", next_, before, log_.name);
   }
   Queued queued;
   std::optional<ProducerMarker> marker = markerOf(batch, log_.home->workspace);
@@ -349,55 +354,13 @@ Result<void> LogAppender::queueBatch(Pending& pending, MutableBytes bytes, bool 
   const WallMs producedAt = trustsTimestamp ? appendTimeOf(batch.maxTimestamp(), pending->now) : pending->now;
   if (marker) marker->timestamp = producedAt;
 
-  if (origin == Origin::replica) {
-    if (batch.baseOffset() < next_ && !isFirst) {
-      return failure(Error::offsetOutOfRange, "{} continues at offset {}, but the leader sent offset {}", log_.name,
-                     next_, batch.baseOffset());
-    }
-    // Compaction has left a gap at the leader, perhaps when its topic had another policy.
-    if (batch.baseOffset() > next_) {
-      if (auto failed = noteGaps(pending->copiedEnd)) return *failed;
-    }
-  } else if (marker) {
+  if (origin != Origin::replica && marker) {
     if (auto allowed = producers_.check(*marker); !allowed) return allowed.failure();
-  } else if (auto data = producerBatch(batch, pending->now)) {
-    // A coordinator's batches have no sequence numbers; a fence is for them too.
-    auto duplicate = producers_.check(*data);
-    if (pending->request.startsAtSequenceZero && data->transactional && data->firstSequence != 0 &&
-        !producers_.producers().contains(data->producer)) {
-      duplicate = failure(Error::outOfOrderSequenceNumber, "producer {} begins a transaction with sequence {}, not 0",
-                          data->producer, data->firstSequence);
-    }
-    const bool isFenced = !duplicate && duplicate.failure().error == Error::invalidProducerEpoch;
-    if (origin == Origin::coordinator && !isFenced) duplicate = std::optional<Duplicate>();
-    const bool isDuplicate = duplicate && *duplicate;
-    if (!isDuplicate && !isFenced && data->transactional &&
-        !admitsTransaction(data->producer, data->epoch, pending->request.guard)) {
-      return failure(Error::invalidTxnState, "producer {} epoch {} has no transaction open on {}", data->producer,
-                     data->epoch, log_.name);
-    }
-    if (origin == Origin::client && mayHaveOvertaken(*data, duplicate.errorCode(), pending->request)) {
-      return failure(Error::notEnoughReplicas,
-                     "the batch of producer {} before sequence {} has not arrived: resend the unacknowledged batches",
-                     data->producer, data->firstSequence);
-    }
+  } else if (auto data = producerBatch(batch, pending->now); data && origin != Origin::replica) {
+    const auto duplicate = checkProducer(*data, pending->request);
     if (!duplicate) return duplicate.failure();
-    if (origin == Origin::client && !producers_.producers().contains(data->producer)) {
-      if (auto admitted = producerMemory_.admit(pending->request.client); !admitted) {
-        log_.home->shard.log().info("client-state-full", "a new producer of {}: {}", log_.name,
-                                    admitted.failure().message);
-        return admitted;
-      }
-    }
-    if (isDuplicate) {
-      Appended first{.offsets = {(*duplicate)->firstOffset, (*duplicate)->lastOffset + 1}, .duplicate = true};
-      if (log_.settings().timestampType == config::TimestampType::logAppendTime)
-        first.logAppendTime = (*duplicate)->timestamp;
-      queued.answer = first;
-      queued.pending = std::move(pending);
-      log_.metrics.duplicateBatches.add();
-      // Behind what it repeats, which may itself be queued still: both succeed or fail together.
-      writes_.push_back(std::move(queued));
+    if (*duplicate) {
+      queueDuplicate(std::move(pending), **duplicate);
       return {};
     }
   }
@@ -437,6 +400,82 @@ Result<void> LogAppender::queueBatch(Pending& pending, MutableBytes bytes, bool 
   writes_.push_back(std::move(queued));
   if (isFirst) log_.start.storeInsideBatch(base);
   return {};
+}
+
+// `base`: where the log continues.
+Result<void> LogAppender::makeRoomForCopy(const AppendEntry& copy, const record::BatchView& batch, Offset base,
+                                          WallMs appended) {
+  if (batch.baseOffset() < base) {
+    return failure(Error::offsetOutOfRange, "{} continues at offset {}, but the leader sent offset {}", log_.name,
+                   next_, batch.baseOffset());
+  }
+  const Offset before = next_;
+  // Compaction may have left a larger gap than one segment can span. Then the next segment begins at the batch.
+  const bool isFar = batch.lastOffset() - base > INT32_MAX;
+  if (isFar) flush();
+  // Even then the first segment begins at the log start, or a recovery would take it for lost.
+  if (!isFar || log_.segments.empty()) {
+    if (auto full = makeRoom(batch.sizeBytes(), {base, batch.lastOffset()}, appended, copy.request.isBacklog))
+      return *full;
+  }
+  // A copy keeps its offsets: behind batches that were taken back it would leave a hole, which passes for compaction's.
+  if (next_ != before)
+    return failure(Error::kafkaStorageError, "no space for offsets [{}, {}) of {}", next_, before, log_.name);
+  // Compaction has left a gap at the leader, perhaps when its topic had another policy.
+  if (batch.baseOffset() > next_) {
+    if (auto failed = noteGaps(copy.copiedEnd)) return *failed;
+  }
+  if (!isFar) return {};
+  log_.journal.bypassUntilSynced();
+  end_ = next_ = batch.baseOffset();
+  const auto full = makeRoom(batch.sizeBytes(), {next_, batch.lastOffset()}, appended, copy.request.isBacklog);
+  if (!full) return {};
+  end_ = next_ = before;
+  return *full;
+}
+
+// Returns the batch that this one repeats, if any.
+Result<std::optional<Duplicate>> LogAppender::checkProducer(const ProducerBatch& batch, const AppendRequest& request) {
+  auto duplicate = producers_.check(batch);
+  if (request.startsAtSequenceZero && batch.transactional && batch.firstSequence != 0 &&
+      !producers_.producers().contains(batch.producer)) {
+    duplicate = failure(Error::outOfOrderSequenceNumber, "producer {} begins a transaction with sequence {}, not 0",
+                        batch.producer, batch.firstSequence);
+  }
+  // A coordinator's batches have no sequence numbers; a fence is for them too.
+  const bool isFenced = !duplicate && duplicate.failure().error == Error::invalidProducerEpoch;
+  if (request.origin == Origin::coordinator && !isFenced) duplicate = std::optional<Duplicate>();
+  const bool isDuplicate = duplicate && *duplicate;
+  if (!isDuplicate && !isFenced && batch.transactional &&
+      !admitsTransaction(batch.producer, batch.epoch, request.guard)) {
+    return failure(Error::invalidTxnState, "producer {} epoch {} has no transaction open on {}", batch.producer,
+                   batch.epoch, log_.name);
+  }
+  if (request.origin != Origin::client) return duplicate;
+  if (mayHaveOvertaken(batch, duplicate.errorCode(), request)) {
+    return failure(Error::notEnoughReplicas,
+                   "the batch of producer {} before sequence {} has not arrived: resend the unacknowledged batches",
+                   batch.producer, batch.firstSequence);
+  }
+  if (duplicate && !producers_.producers().contains(batch.producer)) {
+    if (auto admitted = producerMemory_.admit(request.client); !admitted) {
+      log_.home->shard.log().info("client-state-full", "a new producer of {}: {}", log_.name,
+                                  admitted.failure().message);
+      return admitted.failure();
+    }
+  }
+  return duplicate;
+}
+
+// Behind what it repeats, which may itself be queued still: both succeed or fail together.
+void LogAppender::queueDuplicate(Pending pending, const Duplicate& first) {
+  Queued queued;
+  queued.answer = {.offsets = {first.firstOffset, first.lastOffset + 1}, .duplicate = true};
+  if (log_.settings().timestampType == config::TimestampType::logAppendTime)
+    queued.answer.logAppendTime = first.timestamp;
+  queued.pending = std::move(pending);
+  log_.metrics.duplicateBatches.add();
+  writes_.push_back(std::move(queued));
 }
 
 // `verdict`: of the producer state.

@@ -93,6 +93,9 @@ class LogAppender {
   void checkCopied(AppendEntry& pending);
   void sequence(Pending pending);
   Result<void> queueBatch(Pending& pending, MutableBytes batch, bool last);
+  Result<void> makeRoomForCopy(const AppendEntry& copy, const record::BatchView& batch, Offset base, WallMs appended);
+  Result<std::optional<Duplicate>> checkProducer(const ProducerBatch& batch, const AppendRequest& request);
+  void queueDuplicate(Pending pending, const Duplicate& first);
   bool mayHaveOvertaken(const ProducerBatch& batch, Error verdict, const AppendRequest& request);
   std::optional<Failure> makeRoom(uint64_t bytes, OffsetRange batch, WallMs now, bool isBacklog);
   std::optional<Failure> noteGaps(Offset below);

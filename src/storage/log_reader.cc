@@ -9,6 +9,7 @@
 #include "record/records.h"
 #include "storage/batch_verdict.h"
 #include "storage/batch_walk.h"
+#include "storage/clean_job.h"
 #include "storage/file_names.h"
 #include "storage/partition_metadata.h"
 
@@ -220,6 +221,7 @@ void LogReader::verify() {
   std::map<Offset, const LogFileName*> logs;
   Offset end{0};
   bool compacted = false;  // gaps are as they should be
+  const Offset gapsEnd = gapsBelow(system_, directory_);
   struct Border {
     const LogFileName* file;
     Offset before;
@@ -231,7 +233,7 @@ void LogReader::verify() {
     if (file.kind == LogFileKind::log) {
       if (!logs.empty() && file.base < end)
         problem(file, 0, fmt::format("begins below {}, the end of the segment before it", end));
-      if (!logs.empty() && file.base > end) borders.push_back({&file, end});
+      if (!logs.empty() && file.base > std::max(end, gapsEnd)) borders.push_back({&file, end});
       logs.emplace(file.base, &file);
     }
     Offset next = file.base;

@@ -70,7 +70,7 @@ FAULTS = {
     "reads: a gap behind a damaged batch is believed": ("src/storage/segment.cc", "passedBytes > 0 &&", "false &&"),
     "reads: an unreadable replica stays": (HEALER, " || partition.isUnreadable()", ""),
     "healing: an offline leader drops its followers": (LEADER, "replica_.offlineReason() || ", ""),
-    "full disk: a copy goes on behind a write that failed": ("src/storage/log_append.cc", " && next_ != before", " && next_ != before && false"),
+    "full disk: a copy goes on behind a write that failed": ("src/storage/log_append.cc", "if (next_ != before)", "if (false)"),
 }
 
 TARGETS = ["test/sim/cluster/mq_sim", "test/unit/replica/replica_test", "test/scenario/controller_scenario", "mq"]
