@@ -63,6 +63,8 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
   const bool rechecks = asLeader_.setEligible(assignment) && wasLeader && tierHead()->sequence > 0;
   const bool wasInSync = std::exchange(isInSync_, std::ranges::count(assignment.isr, self_) > 0);
   inSyncCount_ = assignment.isr.size();
+  // A replica that copies the log may have stopped between the records of a transaction and its marker.
+  log_->keepMarkers(inSyncCount_ < replicas_.size());
   if (isNews) isCutOff_ = false;
   isDiverged_ = std::ranges::count(assignment.diverged, self_) > 0;
   callHealer();

@@ -281,6 +281,7 @@ Result<void> CleanJob::map(uint64_t bytes) {
                                                         .mapped = end(),
                                                         .uncleanable = plan_.uncleanable,
                                                         .expiresBelow = plan_.expiresBelow,
+                                                        .keepsMarkers = plan_.keepsMarkers,
                                                         .producers = std::move(plan_.producers),
                                                         .isTail = plan_.isTail});
   at_ = 0;

@@ -43,6 +43,7 @@ struct CleanPlan {
   size_t ioBytes = 0;
   uint64_t seed = 0;
   Offset expiresBelow{INT64_MAX};  // see FilterRules
+  bool keepsMarkers = false;       // likewise
   bool isTail = false;             // likewise
 };
 

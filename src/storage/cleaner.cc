@@ -190,7 +190,7 @@ Result<FilterPass::Fate> FilterPass::filterMarker(const BatchView& batch, record
   auto marker = transactions_.marker(batch, workspace);
   if (!marker) return marker.failure();
   if (rules_.isTail) marker->isBare = false;
-  bool isOver = marker->isBare && isExpired(batch);
+  bool isOver = marker->isBare && isExpired(batch) && !rules_.keepsMarkers;
   if ((isOver || batch.recordCount() == 0) && !staysEmpty(batch)) return Fate::dropped;
   if (marker->aborted && !marker->isBare) abortedKept_.push_back(*marker->aborted);
   figures_.recordsKept += static_cast<uint64_t>(batch.recordCount());

@@ -124,6 +124,7 @@ struct FilterRules {
   Offset mapped;                   // end() of the KeyPass
   Offset uncleanable;              // the batch that ends here is kept
   Offset expiresBelow{INT64_MAX};  // tombstones and markers from here on stay, whatever their delete horizon
+  bool keepsMarkers = false;       // all of them
   std::map<ProducerId, LastOfProducer> producers;
   // Earlier records exist outside this walk. So tombstones and markers stay, and get no delete horizon.
   bool isTail = false;

@@ -44,6 +44,7 @@ Offset Log::highWatermark() const { return parts_->offsets.highWatermark(); }
 void Log::setHighWatermark(Offset highWatermark) { parts_->offsets.setHighWatermark(highWatermark); }
 Offset Log::lastStableOffset(Offset highWatermark) const { return parts_->offsets.lastStable(highWatermark); }
 Offset Log::compactedEverywhere() const { return parts_->offsets.compactedEverywhere(); }
+void Log::keepMarkers(bool keeps) { parts_->offsets.keepMarkers(keeps); }
 void Log::setCompactedEverywhere(Offset offset) { parts_->offsets.setCompactedEverywhere(offset); }
 
 uint64_t Log::sizeBytes() const { return parts_->segments.bytes(); }

@@ -252,6 +252,7 @@ class Log final {
   // because no replica still needs them. The limit applies from the first call of the setter on. It is stored.
   Offset compactedEverywhere() const;
   void setCompactedEverywhere(Offset offset);
+  void keepMarkers(bool keeps);  // also below that offset
 
   // Resolves when written. The caller keeps the bytes alive and untouched until then, also if it stops waiting:
   // dropping the promise does not take the append back. Errors are Kafka's for Produce: CORRUPT_MESSAGE,

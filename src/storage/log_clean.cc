@@ -82,6 +82,7 @@ std::optional<CleanPlan> LogCleaning::planClean(CleanRange range) {
   plan.isTail = isCleaningTail_ = log_.settings().remoteStorage;
   plan.now = log_.home->wall.now();
   if (log_.offsets.limitsExpiry()) plan.expiresBelow = log_.offsets.compactedEverywhere();
+  plan.keepsMarkers = log_.offsets.keepsMarkers();
   plan.deleteRetentionMs = log_.home->wall.extended(log_.settings().deleteRetentionMs);
   plan.segmentBytesMax = static_cast<uint64_t>(log_.settings().segmentBytes);
   plan.indexBytesMax = static_cast<uint64_t>(log_.settings().segmentIndexBytes);

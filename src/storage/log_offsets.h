@@ -16,6 +16,8 @@ class LogOffsets {
   void setHighWatermark(Offset highWatermark);
   void setCompactedEverywhere(Offset offset);
   Offset compactedEverywhere() const { return compactedEverywhere_; }
+  void keepMarkers(bool keeps) { keepsMarkers_ = keeps; }
+  bool keepsMarkers() const { return keepsMarkers_; }
   Offset lastStable(Offset highWatermark) const;
   bool limitsExpiry() const { return limitsExpiry_; }  // to offsets below compactedEverywhere()
 
@@ -40,6 +42,7 @@ class LogOffsets {
   Offset highWatermark_;
   Offset compactedEverywhere_;
   bool limitsExpiry_ = false;
+  bool keepsMarkers_ = false;
   StoredOffsets sent_;
   std::optional<Offset> cutTo_;
 };
