@@ -148,7 +148,8 @@ class CleanJob::Writer {
                         .maxTimestamp = facts_.maxTimestamp,
                         .maxTimestampOffset = facts_.maxTimestampOffset,
                         .mended = {}},
-            .aborted = aborted_.size()};
+            .aborted = aborted_.size(),
+            .abortedSum = sumOf(aborted_)};
   }
 
  private:
@@ -229,6 +230,8 @@ Result<std::vector<AbortedTransaction>> CleanJob::readAborted(Offset from) {
     auto decoded = decodeTransactionIndex(bytes, index.base, Offset(INT64_MAX));
     if (!decoded.problem.empty() || decoded.entries.size() != index.count)
       return failure(Error::corruptMessage, "{}: {}", file->path(), decoded.problem);
+    if (index.sum && index.sum != sumOf(decoded.entries))
+      return failure(Error::corruptMessage, "{} is damaged. Restart the node to rebuild it", file->path());
     for (const AbortedTransaction& entry : decoded.entries) {
       if (entry.overlaps(from, plan_.uncleanable)) found.push_back(entry);
     }

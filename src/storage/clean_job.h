@@ -26,6 +26,7 @@ struct CleanPlan {
   struct Aborted {  // the first `count` entries of a segment's transaction index
     Offset base;
     size_t count = 0;
+    std::optional<uint32_t> sum = {};
   };
   std::string directory;
   std::vector<SegmentFacts> segments;  // sealed, in order: from the log start, all below `uncleanable`
@@ -51,6 +52,7 @@ struct CleanedSegment {
   SegmentFacts facts;
   IndexCounts indexes;
   size_t aborted = 0;
+  uint32_t abortedSum = 0;
 };
 
 struct CleanedGroup {

@@ -69,11 +69,13 @@ bool TransactionWalk::isAborted(const BatchView& data) {
     return true;
   }
   committing_.insert(data.producerId());
+  if (data.recordCount() > 0) keptRecords_.insert(data.producerId());
   return false;
 }
 
 Result<TransactionWalk::Marker> TransactionWalk::marker(const BatchView& control, record::Workspace& workspace) {
   advance(control.lastOffset());
+  const bool hasKeptRecords = keptRecords_.erase(control.producerId()) > 0;
   if (control.recordCount() == 0) return Marker{.isBare = true, .aborted = {}};  // emptied by Kafka
   auto read = record::readControlRecord(control, workspace);
   if (!read) return read.failure();
@@ -82,6 +84,11 @@ Result<TransactionWalk::Marker> TransactionWalk::marker(const BatchView& control
       return Marker{.isBare = committing_.erase(control.producerId()) == 0, .aborted = {}};
     case record::ControlType::abort: {
       auto found = aborting_.find(control.producerId());
+      if (hasKeptRecords)
+        return failure(Error::corruptMessage,
+                       "the transaction index lacks the abort at offset {}. Remove the .txnindex of that segment, and "
+                       "restart the node to rebuild it",
+                       control.lastOffset());
       if (found == aborting_.end()) return Marker{.isBare = true, .aborted = {}};
       Aborting aborting = found->second;
       aborting_.erase(found);

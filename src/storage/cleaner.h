@@ -93,6 +93,7 @@ class TransactionWalk {
   size_t next_ = 0;
   std::map<ProducerId, Aborting> aborting_;
   std::set<ProducerId> committing_;
+  std::set<ProducerId> keptRecords_;  // those of them whose batches are not all empty
 };
 
 class KeyPass {

@@ -2,13 +2,18 @@
 
 #include <algorithm>
 
+#include "base/crc32c.h"
+#include "storage/checksums.h"
 #include "storage/file_names.h"
 #include "storage/shard_logs.h"
 
 namespace mq::storage {
 
 DerivedFiles::DerivedFiles(LogParts& log, const RecoveredLog& recovered)
-    : log_(log), changed_(recovered.exists && !recovered.wasClean), epochsDirty_(recovered.epochsChanged) {}
+    : log_(log),
+      changed_(recovered.exists && !recovered.wasClean),
+      epochsDirty_(recovered.epochsChanged),
+      epochsSum_(recovered.epochsSum) {}
 
 std::optional<Offset> DerivedFiles::firstPending() const {
   return sealed_.empty() ? std::nullopt : std::optional(sealed_.front());
@@ -26,14 +31,23 @@ void DerivedFiles::startWork() {
   log_.tasks.add(work(log_.locks.begin(LogOp::derive)));
 }
 
+void DerivedFiles::storeChecksums() {
+  checksumsDirty_ = true;
+  startWork();
+}
+
 // Writes producer snapshots and the epoch checkpoint, and syncs the indexes of sealed segments, until nothing is left.
 // They are derived, so lack of space only means that the durable mark stays behind and a later round tries again.
 Co<void> DerivedFiles::work(LogLock lock) {
   co_await kj::evalLater([] {});  // after the write that the work belongs to
   bool full = false;
-  while (!full && !log_.offline() && !log_.isRemoved() && (epochsDirty_ || !snapshots_.empty() || !sealed_.empty())) {
+  while (!full && !log_.offline() && !log_.isRemoved() &&
+         (epochsDirty_ || checksumsDirty_ || !snapshots_.empty() || !sealed_.empty())) {
     std::string epochs = epochsDirty_ ? log_.appender.epochs().encode() : std::string();
-    epochsDirty_ = false;
+    if (epochsDirty_) epochsSum_ = crc32c(asBytes(epochs));
+    epochsDirty_ = checksumsDirty_ = false;
+    Checksums checksums{.epochs = epochsSum_};
+    for (const auto& [base, held] : log_.segments) checksums.add(held.segment->facts(), held.segment->abortedSum());
     auto snapshots = std::exchange(snapshots_, {});
     std::vector<Offset> sealed = sealed_;
     bool moved = !sealed.empty();
@@ -45,7 +59,7 @@ Co<void> DerivedFiles::work(LogLock lock) {
     try {
       co_await log_.home->runRetrying(
           Pool::sync, [&system = log_.home->shard.files(), directory = log_.directory, epochs = std::move(epochs),
-                       snapshots = std::move(snapshots), sealed, sync] {
+                       snapshots = std::move(snapshots), checksums = std::move(checksums), sealed, sync] {
             for (const auto& [offset, bytes] : snapshots) {
               if (offset.value() == 0) continue;
               FileRef file = system.open(filePath(directory, offset, kSnapshotSuffix), OpenMode::create);
@@ -67,6 +81,7 @@ Co<void> DerivedFiles::work(LogLock lock) {
             }
             if (names) system.syncDirectory(directory);
             if (!epochs.empty()) system.replaceFile(directory + "/" + std::string(kLeaderEpochFile), epochs);
+            writeChecksums(system, directory, checksums);
           });
     } catch (...) {
       failed.emplace(caughtException());

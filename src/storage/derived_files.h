@@ -1,5 +1,5 @@
-// DerivedFiles: writes the files beside the segments of one log on a pool: producer snapshots and the leader epoch
-// checkpoint. It also syncs the indexes of sealed segments. The recovery point waits for that.
+// DerivedFiles: writes the files beside the segments of one log on a pool: producer snapshots, the leader epoch
+// checkpoint and the checksums. It also syncs the indexes of sealed segments. The recovery point waits for that.
 #pragma once
 #include <optional>
 #include <utility>
@@ -26,6 +26,7 @@ class DerivedFiles {
   void noteEpochsChanged() { epochsDirty_ = true; }
   void noteSealed(Offset base);  // also takes the producer snapshot at the log end
   void startWork();
+  void storeChecksums();  // all other work does that too
   // For a clean stop: begins to store the state at the log end, so that the next start reads no record.
   Co<void> writeFinalState();
 
@@ -37,6 +38,8 @@ class DerivedFiles {
   bool epochsDirty_;  // saved with the next work: recovery reads the epochs of the active segment from its batches
   std::vector<std::pair<Offset, Buffer>> snapshots_;  // to be written
   std::vector<Offset> sealed_;
+  std::optional<uint32_t> epochsSum_;  // of the file
+  bool checksumsDirty_ = false;
   bool diskFull_ = false;
   bool stopping_ = false;  // only the final state is left to write
 };

@@ -14,7 +14,8 @@ namespace mq::storage {
 
 bool isPartitionFile(std::string_view name) {
   constexpr std::string_view kTemporarySuffix = ".tmp";
-  constexpr std::array kNames = {kLeaderEpochFile, kPartitionMetadataFile, kCompactedFile, kSetAsideFile};
+  constexpr std::array kNames = {kLeaderEpochFile, kPartitionMetadataFile, kCompactedFile, kChecksumsFile,
+                                 kSetAsideFile};
   constexpr std::array kSuffixes = {kLogSuffix,      kOffsetIndexSuffix, kTimeIndexSuffix, kTransactionIndexSuffix,
                                     kSnapshotSuffix, kCutSuffix,         kDeletedSuffix,   kCleanedSuffix,
                                     kSwapSuffix};

@@ -8,6 +8,7 @@
 //   *.deleted                                               renamed, about to be removed
 //   *.cleaned  *.swap                                       written by compaction; whole and about to take its place
 //   compacted                                               ours: an offset below which compaction leaves gaps
+//   checksums                                               ours: of the files that have none
 //
 // Pure: any thread.
 #pragma once
@@ -31,6 +32,7 @@ inline constexpr std::string_view kSwapSuffix = ".swap";
 inline constexpr std::string_view kLeaderEpochFile = "leader-epoch-checkpoint";
 inline constexpr std::string_view kPartitionMetadataFile = "partition.metadata";
 inline constexpr std::string_view kCompactedFile = "compacted";
+inline constexpr std::string_view kChecksumsFile = "checksums";
 
 std::string fileName(Offset base, std::string_view suffix);                              // "00000000000000004096.log"
 std::string filePath(std::string_view directory, Offset base, std::string_view suffix);  // directory + "/" + fileName

@@ -535,6 +535,7 @@ std::optional<Failure> LogAppender::noteGaps(Offset below) {
     if (isNew) log_.durability.noteName();
     log_.journal.bypassUntilSynced();
     log_.segments.setGapsEnd(below);
+    log_.derived.storeChecksums();
   } catch (...) {
     return log_.ioFailed("recording offset gaps in " + log_.directory, caughtException());
   }

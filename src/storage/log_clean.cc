@@ -93,7 +93,7 @@ std::optional<CleanPlan> LogCleaning::planClean(CleanRange range) {
     if (base < range.uncleanable) plan.segments.push_back(segment.facts());
     if (segment.abortedCount() == 0) continue;
     segment.flushIndexes();
-    plan.aborted.push_back({base, segment.abortedCount()});
+    plan.aborted.push_back({base, segment.abortedCount(), segment.abortedSum()});
   }
   for (const auto& [id, producer] : log_.appender.producers().producers()) {
     LastOfProducer last{.epoch = producer.epoch};
@@ -169,6 +169,7 @@ Co<bool> LogCleaning::replaceSegments(const CleanedGroup& group, const LogLock& 
     }
   }
   lock = {};
+  log_.derived.storeChecksums();
   log_.start.dropSegmentsBelowStart();
   co_return !failed && !log_.isRemoved() && !log_.offline();
 }
@@ -193,7 +194,7 @@ void LogCleaning::placeSegments(const CleanedGroup& group, const LogLock& lock) 
     HeldSegment held;
     held.segment = std::make_unique<Segment>(log_.segments.context(), cleaned.facts);
     held.segment->adoptIndexes(cleaned.indexes);
-    held.segment->adoptTransactions(cleaned.aborted);
+    held.segment->adoptTransactions(cleaned.aborted, cleaned.abortedSum);
     held.firstAppend = joined.firstAppend;
     held.lastAppend = joined.lastAppend;
     held.replacement = replacement;

@@ -113,7 +113,7 @@ Co<void> LogTruncation::insertOlder(const OlderSegment& older, CheckedSegment ch
   const IndexCounts indexes = co_await log_.home->shard.run(Pool::sync, std::move(place));
   auto segment = std::make_unique<Segment>(log_.segments.context(), checked.facts);
   segment->adoptIndexes(indexes);
-  segment->adoptTransactions(older.aborted.size());
+  segment->adoptTransactions(older.aborted.size(), sumOf(older.aborted));
   log_.segments.insert(
       {.segment = std::move(segment), .firstAppend = older.lastAppend, .lastAppend = older.lastAppend});
   log_.segments.setGapsEnd(std::nullopt);

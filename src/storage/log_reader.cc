@@ -227,6 +227,8 @@ void LogReader::verify() {
     Offset before;
   };
   std::vector<Border> borders;
+  std::map<ProducerId, Offset> open;                         // transactions, with their first records
+  std::map<Offset, std::vector<AbortedTransaction>> aborts;  // by the segment of their markers
 
   for (const LogFileName& file : files_) {
     if (!isLogLike(file.kind)) continue;
@@ -242,6 +244,13 @@ void LogReader::verify() {
       const BatchView& batch = dumped.batch;
       compacted |= batch.baseOffset() > next || batch.recordCount() <= batch.lastOffsetDelta();
       next = batch.nextOffset();
+      if (batch.isControl()) {
+        const auto ended = open.extract(batch.producerId());
+        if (const auto marker = markerOf(batch, workspace); ended && marker && marker->aborted)
+          aborts[file.base].push_back({ended.key(), ended.mapped(), marker->offset, {}});
+      } else if (batch.isTransactional() && batch.recordCount() > 0) {
+        open.try_emplace(batch.producerId(), batch.baseOffset());
+      }
       auto records = record::openRecords(batch, workspace);
       if (!records) return problem(file, dumped.position, records.failure().message);
       record::RecordView record;
@@ -264,7 +273,19 @@ void LogReader::verify() {
     switch (file.kind) {
       case LogFileKind::offsetIndex: readOffsetIndex(file, true); break;
       case LogFileKind::timeIndex: readTimeIndex(file, true); break;
-      case LogFileKind::transactionIndex: readTransactionIndex(file); break;
+      case LogFileKind::transactionIndex: {
+        const std::vector<AbortedTransaction> entries = readTransactionIndex(file);
+        if (logs.upper_bound(file.base) == logs.end()) break;  // those of the active segment may be in memory
+        for (const AbortedTransaction& abort : aborts[file.base]) {
+          const auto entry = std::ranges::lower_bound(entries, abort.last, {}, &AbortedTransaction::last);
+          if (entry != entries.end() && entry->producer == abort.producer && entry->first <= abort.first) continue;
+          problem(file, 0,
+                  fmt::format("lacks the aborted transaction of producer {} at offsets {} to {}", abort.producer,
+                              abort.first, abort.last));
+          break;
+        }
+        break;
+      }
       case LogFileKind::snapshot: {
         if (file.base > end)
           problem(file, 0, fmt::format("the snapshot is at offset {}, past the log's end {}", file.base, end));

@@ -18,4 +18,12 @@ Result<TopicId> decodePartitionMetadata(std::string_view text) {
   return *topic;
 }
 
+bool namesOtherTopic(std::string_view text, TopicId expected) {
+  if (!decodePartitionMetadata(text)) return false;
+  const std::string own = encodePartitionMetadata(expected);
+  size_t differences = 0;
+  for (size_t i = 0; i < own.size(); ++i) differences += i >= text.size() || text[i] != own[i];
+  return differences > 1;
+}
+
 }  // namespace mq::storage

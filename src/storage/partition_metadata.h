@@ -12,5 +12,7 @@ namespace mq::storage {
 
 std::string encodePartitionMetadata(TopicId topic);
 Result<TopicId> decodePartitionMetadata(std::string_view text);  // errors: corruptMessage with the reason
+// Topic ids are random. One that differs from the expected id in a single character is that id, damaged.
+bool namesOtherTopic(std::string_view text, TopicId expected);
 
 }  // namespace mq::storage

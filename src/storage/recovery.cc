@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/check.h"
+#include "base/crc32c.h"
 #include "base/wording.h"
 #include "record/batch.h"
 #include "runtime/coro.h"
@@ -14,7 +15,9 @@
 #include "runtime/tasks.h"
 #include "storage/append_time.h"
 #include "storage/batch_walk.h"
+#include "storage/checksums.h"
 #include "storage/clean_job.h"
+#include "storage/epoch_check.h"
 #include "storage/file_names.h"
 #include "storage/partition_metadata.h"
 #include "storage/producer_memory.h"
@@ -85,13 +88,13 @@ class Recovery {
     if (!log_.exists) return std::move(log_);
     checkMetadata();
     if (log_.damage) return std::move(log_);
-    gapsBelow_ = settings_.gapsAllowed ? Offset(INT64_MAX) : gapsBelow(files_, directory_);
+    checksums_ = readChecksums(files_, directory_);
+    loadGaps();
     std::vector<DirectoryEntry> entries = files_.list(directory_);
     finishReplacements(entries);
     if (changedNames_) entries = files_.list(directory_);
     Found found = survey(entries);
     dropBelowStart(found);
-    loadEpochs();
 
     if (!found.bases.empty() && found.bases.front() > settings_.start && settings_.mark > settings_.start) {
       damage(
@@ -102,6 +105,7 @@ class Recovery {
     size_t first = firstToScan(found.bases);
     const bool clean = settings_.clean && !found.bases.empty() && found.bases.back() <= settings_.mark;
     size_t trusted = clean ? found.bases.size() - 1 : first;
+    loadEpochs(std::span(found.bases).first(clean ? found.bases.size() : first));
     for (size_t i = 0; i < trusted && !log_.damage; ++i) inspect(found.bases[i], found.bases[i + 1]);
     if (!log_.damage && !found.bases.empty() && !(clean && resumeClean(found.bases.back()))) {
       log_.segments.resize(std::min(first, log_.segments.size()));
@@ -120,6 +124,7 @@ class Recovery {
     removeUselessSnapshots(found);
     dateActiveSegment();
     finishEpochs();
+    finishChecksums();
     if (!log_.wasClean) syncLastChanges();
     if (changedNames_) files_.syncDirectory(directory_);
     return std::move(log_);
@@ -149,10 +154,12 @@ class Recovery {
     std::string path = directory_ + "/" + std::string(kPartitionMetadataFile);
     std::string problem = "is missing";
     if (files_.exists(path)) {
-      auto topic = decodePartitionMetadata(files_.readFile(path, kMetadataBytesMax));
+      const std::string text = files_.readFile(path, kMetadataBytesMax);
+      auto topic = decodePartitionMetadata(text);
       if (topic && *topic == *settings_.topic) return;
-      if (topic) return damage("{} belongs to topic id {}, not to {}", directory_, *topic, *settings_.topic);
-      problem = "is damaged (" + topic.failure().message + ")";
+      if (namesOtherTopic(text, *settings_.topic))
+        return damage("{} belongs to topic id {}, not to {}", directory_, *topic, *settings_.topic);
+      problem = "is damaged (" + (topic ? "one character of the topic id" : topic.failure().message) + ")";
     }
     unlessFull([&] { files_.replaceFile(path, encodePartitionMetadata(*settings_.topic)); });
     note("{} {} and was rebuilt", path, problem);
@@ -279,19 +286,37 @@ class Recovery {
     }
   }
 
-  void loadEpochs() {
+  // The offset in the file `compacted` only grows.
+  void loadGaps() {
+    gapsBelow_ = settings_.gapsAllowed ? Offset(INT64_MAX) : gapsBelow(files_, directory_);
+    if (gapsBelow_ >= checksums_.gapsEnd) return;
+    gapsBelow_ = checksums_.gapsEnd;
+    const std::string path = directory_ + "/" + std::string(kCompactedFile);
+    unlessFull([&] { files_.replaceFile(path, fmt::format("{}\n", gapsBelow_)); });
+    note("{} was missing or out of date, and was rebuilt", path);
+  }
+
+  // `trusted`: the segments whose epochs come from the file.
+  void loadEpochs(std::span<const Offset> trusted) {
     std::string path = directory_ + "/" + std::string(kLeaderEpochFile);
     if (!files_.exists(path)) {
       epochsLost_ = true;
       return;
     }
-    auto decoded = LeaderEpochs::decode(files_.readFile(path, kEpochFileBytesMax));
+    const std::string text = files_.readFile(path, kEpochFileBytesMax);
+    const uint32_t sum = crc32c(asBytes(text));
+    auto decoded = LeaderEpochs::decode(text);
+    if (decoded && checksums_.epochs.value_or(sum) != sum &&
+        !epochsAgree(files_, directory_, decoded->entries(), trusted, settings_.start))
+      decoded = Failure(Error::corruptMessage, "the batches have other epochs");
     if (decoded) {
+      log_.epochsSum = sum;
       log_.epochs = std::move(*decoded);
       epochsOnDisk_ = log_.epochs.entries();
       epochsLost_ = log_.epochs.entries().empty();
     } else {
       note("{} is damaged ({}) and is rebuilt", path, decoded.failure().message);
+      removeFile(std::string(kLeaderEpochFile));
       epochsLost_ = true;
     }
   }
@@ -335,10 +360,32 @@ class Recovery {
     }
   }
 
+  // The largest timestamp comes from the time index, and retention deletes by it.
+  SegmentFacts factsOf(Offset base, std::string* problem) {
+    SegmentFacts facts = inspectSegment(files_, directory_, base, problem);
+    const Checksums::OfSegment* noted = checksums_.find(facts);
+    if (noted == nullptr || noted->maxTimestamp == facts.maxTimestamp) return facts;
+    const std::string index = pathOf(base, kTimeIndexSuffix);
+    if (!files_.exists(index)) return facts;
+    note("{} does not match its checksum, and is rebuilt", index);
+    removeFile(fileName(base, kTimeIndexSuffix));
+    return inspectSegment(files_, directory_, base, problem);
+  }
+
+  // Among the gaps of compaction, the next segment does not show that. A compaction would have rewritten the indexes.
+  bool hasLostItsEnd(const SegmentFacts& facts) {
+    const auto noted = checksums_.segments.find(facts.base);
+    if (noted == checksums_.segments.end() || noted->second.bytes <= facts.size ||
+        !indexesReachFurther(files_, directory_, facts))
+      return false;
+    damage("{} has only {} of its {} bytes", pathOf(facts.base, kLogSuffix), facts.size, noted->second.bytes);
+    return true;
+  }
+
   // A sealed segment below the mark: its headers have to lead to its end, and its end to the next segment.
   void inspect(Offset base, Offset next) {
     std::string problem;
-    SegmentFacts facts = inspectSegment(files_, directory_, base, &problem);
+    SegmentFacts facts = factsOf(base, &problem);
     if (!problem.empty()) {
       return damage("{} is damaged below the recovery point {}, after offset {}: {}", pathOf(base, kLogSuffix),
                     settings_.mark, facts.end, problem);
@@ -347,6 +394,7 @@ class Recovery {
       return damage("{} ends at offset {}, but the next segment is {}: {} missing", pathOf(base, kLogSuffix), facts.end,
                     fileName(next, kLogSuffix), counted(next - facts.end, "record is", "records are"));
     }
+    if (facts.end < next && hasLostItsEnd(facts)) return;
     if (epochsLost_) {
       FileRef log = files_.open(pathOf(base, kLogSuffix), OpenMode::read);
       scanSegment(
@@ -369,7 +417,7 @@ class Recovery {
   bool resumeClean(Offset base) {
     if (epochsLost_ && settings_.mark > settings_.start) return false;
     std::string problem;
-    SegmentFacts facts = inspectSegment(files_, directory_, base, &problem);
+    SegmentFacts facts = factsOf(base, &problem);
     if (!problem.empty() || facts.end != settings_.mark) return false;
     if (!lastBatchGood(facts)) return false;
     if (log_.segments.empty() ? false : !joins(log_.segments.back().facts.end, base)) return false;
@@ -497,6 +545,7 @@ class Recovery {
     log_.scannedBytes += scan.validEnd;
     if (progress_ != nullptr) *progress_ += scan.fileSize;
 
+    if (!isLast && !dense && facts.end < settings_.mark && hasLostItsEnd(facts)) return false;
     bool cut = scan.stop != ScanStop::end;
     if (cut) {
       uint64_t size = scan.fileSize;
@@ -540,6 +589,7 @@ class Recovery {
   void writeAborted(RecoveredSegment& segment, std::vector<AbortedTransaction> aborted) {
     std::string path = pathOf(segment.facts.base, kTransactionIndexSuffix);
     segment.aborted = aborted.size();
+    segment.abortedSum = sumOf(aborted);
     bool written = unlessFull([&] {
       if (aborted.empty()) {
         FileRef file = files_.open(path, OpenMode::create);
@@ -552,7 +602,7 @@ class Recovery {
     });
     if (written) return;
     if (files_.exists(path)) files_.remove(path);
-    segment.aborted = 0;
+    segment.aborted = segment.abortedSum = 0;
     segment.abortedUnwritten = std::move(aborted);
   }
 
@@ -564,8 +614,10 @@ class Recovery {
       const Offset base = segment.facts.base;
       auto bytes = transactionIndexBytes_.find(base);
       if (bytes != transactionIndexBytes_.end()) {
-        segment.aborted = bytes->second == 0 ? 0 : checkTransactionIndex(files_, directory_, segment.facts);
-        if (segment.aborted) continue;
+        segment.aborted =
+            bytes->second == 0 ? 0 : checkTransactionIndex(files_, directory_, segment.facts, &segment.abortedSum);
+        const Checksums::OfSegment* noted = checksums_.find(segment.facts);
+        if (segment.aborted && (noted == nullptr || noted->aborted == segment.abortedSum)) continue;
       }
       ProducerState producers = rebuildProducers(files_, directory_, factsBelow(base), base, settings_.now);
       std::vector<AbortedTransaction> aborted;
@@ -639,6 +691,14 @@ class Recovery {
     const std::string path = directory_ + "/" + std::string(kLeaderEpochFile);
     log_.epochsChanged = !unlessFull([&] { files_.replaceFile(path, log_.epochs.encode()); });
     if (log_.epochsChanged && files_.exists(path)) removeFile(std::string(kLeaderEpochFile));
+    log_.epochsSum = crc32c(asBytes(log_.epochs.encode()));
+  }
+
+  // A log without sealed segments gets the file at its next clean stop.
+  void finishChecksums() {
+    Checksums now{.gapsEnd = gapsBelow_, .epochs = log_.epochsSum};
+    for (const RecoveredSegment& segment : log_.segments) now.add(segment.facts, segment.abortedSum);
+    if (now != checksums_ && (log_.wasClean || log_.segments.size() > 1)) writeChecksums(files_, directory_, now);
   }
 
   FileSystem& files_;
@@ -646,6 +706,7 @@ class Recovery {
   const RecoverySettings& settings_;
   RecoveryProgress* progress_;
   Offset gapsBelow_{0};
+  Checksums checksums_;  // as they were found
   RecoveredLog log_;
   std::map<Offset, WallMs> modified_;                 // of .log files, by base: when they were last appended to
   std::map<Offset, uint64_t> transactionIndexBytes_;  // of .txnindex files, by base

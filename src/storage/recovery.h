@@ -12,9 +12,9 @@
 //
 // After a clean stop the mark is the log end, so no batch is read but the headers behind the last index entry.
 // Otherwise the headers from the newest usable producer snapshot on are read, and from the mark on the batches whole.
-// Derived files (indexes, snapshots, epoch checkpoint, partition.metadata) that are missing or wrong are rebuilt; but a
-// partition.metadata that names another topic is damage: somebody moved directories. `.deleted` and `.cleaned`
-// files are removed, complete `.swap` ones put in place.
+// Derived files (indexes, snapshots, epoch checkpoint, partition.metadata) that are missing or wrong are rebuilt
+// (checksums.h); but a partition.metadata that names another topic is damage: somebody moved directories. `.deleted`
+// and `.cleaned` files are removed, complete `.swap` ones put in place.
 #pragma once
 #include <atomic>
 #include <functional>
@@ -56,6 +56,7 @@ struct RecoveredSegment {
   std::optional<IndexCounts> indexes;  // checked or rebuilt; unset: to be checked on first use
   std::optional<size_t> aborted;       // entries of its transaction index; unset only when there are no records
   std::vector<AbortedTransaction> abortedUnwritten;  // and those that there was no space for
+  uint32_t abortedSum = 0;                           // of the entries
 };
 
 // The offsets of a log that the data directory stores every few seconds.
@@ -77,7 +78,8 @@ struct RecoveredLog {
   StoredOffsets stored;
   std::vector<RecoveredSegment> segments;
   LeaderEpochs epochs;
-  bool epochsChanged = false;  // the file must be written
+  bool epochsChanged = false;         // the file must be written
+  std::optional<uint32_t> epochsSum;  // of the file, if it is sound
   ProducerState producers;
   std::optional<std::string> damage;
   bool wasClean = false;  // nothing had to be looked at

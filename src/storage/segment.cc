@@ -388,6 +388,7 @@ void Segment::append(std::span<const Bytes> pieces, std::span<const BatchMark> b
 void Segment::noteAborted(const AbortedTransaction& aborted) {
   MQ_CHECK(transactionsChecked_, facts_.base);
   transactionIndex_.append(aborted);
+  abortedSum_ += sumOf({aborted});
 }
 
 void Segment::flushIndexes() {
@@ -433,7 +434,12 @@ void Segment::truncate(uint64_t position, Offset end) {
   facts_.end = end;
   hints_ = {};
   if (transactionsChecked_) {
-    transactionIndex_.truncate(transactions.get(), [&](const AbortedTransaction& entry) { return entry.last < end; });
+    const auto stays = [&](const AbortedTransaction& entry) { return entry.last < end; };
+    transactionIndex_.visitAfter(transactions.get(), stays, [&](const AbortedTransaction& entry) {
+      abortedSum_ -= sumOf({entry});
+      return true;
+    });
+    transactionIndex_.truncate(transactions.get(), stays);
   }
   if (!indexesChecked_) {
     facts_.maxTimestamp = kNoTimestamp;
@@ -565,7 +571,8 @@ void Segment::adoptIndexes(const IndexCounts& counts) {
   badIndex_ = resumed_ = false;
 }
 
-void Segment::adoptTransactions(size_t count) {
+void Segment::adoptTransactions(size_t count, uint32_t sum) {
+  abortedSum_ = sum;
   transactionSlot_.close();
   transactionIndex_ = TransactionIndex(facts_.base, count);
   transactionsChecked_ = true;

@@ -160,9 +160,10 @@ class Segment {
   // What checkIndexes() answered for facts(): also brings the largest timestamp.
   void adoptIndexes(const IndexCounts& counts);
   bool transactionsChecked() const { return transactionsChecked_; }
+  uint32_t abortedSum() const { return abortedSum_; }
   size_t abortedCount() const { return transactionIndex_.count(); }
   // How many entries the file has, once it is known to be good.
-  void adoptTransactions(size_t count);
+  void adoptTransactions(size_t count, uint32_t sum);
   // A look-up met an index entry that is not its batch's: indexesChecked() is false from then on, answers stay right.
   bool badIndex() const { return badIndex_; }
 
@@ -196,6 +197,7 @@ class Segment {
   IndexBuilder builder_;
   bool indexesChecked_ = false;
   bool transactionsChecked_ = false;
+  uint32_t abortedSum_ = 0;
   bool resumed_ = false;  // builder_ knows where the indexes stopped
   bool badIndex_ = false;
   FileRef unsynced_;

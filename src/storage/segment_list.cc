@@ -17,7 +17,7 @@ SegmentList::SegmentList(SegmentContext context, const std::vector<RecoveredSegm
   for (const RecoveredSegment& found : recovered) {
     auto segment = std::make_unique<Segment>(context_, found.facts);
     if (found.indexes) segment->adoptIndexes(*found.indexes);
-    if (found.aborted) segment->adoptTransactions(*found.aborted);
+    if (found.aborted) segment->adoptTransactions(*found.aborted, found.abortedSum);
     for (const AbortedTransaction& aborted : found.abortedUnwritten) segment->noteAborted(aborted);
     insert({.segment = std::move(segment), .firstAppend = found.firstAppend, .lastAppend = found.lastAppend});
   }

@@ -38,6 +38,14 @@ FileRef openIfThere(FileSystem& system, const std::string& path) {
   return system.exists(path) ? system.open(path, OpenMode::read) : nullptr;
 }
 
+template <class Entry>
+std::optional<Entry> lastEntryOf(FileSystem& system, const std::string& directory, Offset base,
+                                 std::string_view suffix) {
+  FileRef file = openIfThere(system, filePath(directory, base, suffix));
+  if (file == nullptr || file->size() < Entry::kBytes || file->size() % Entry::kBytes != 0) return std::nullopt;
+  return FileEntries<Entry>(file.get(), file->size() / Entry::kBytes, base).at(file->size() / Entry::kBytes - 1);
+}
+
 // The whole file; empty if it is missing or larger than any good one.
 Buffer readDerived(FileSystem& system, const std::string& path, size_t sizeMax, std::string* problem) {
   FileRef file = openIfThere(system, path);
@@ -259,13 +267,8 @@ SegmentFacts inspectSegment(FileSystem& system, const std::string& directory, Of
   ScanOptions options{.from = 0, .nextOffset = base, .checkCrc = false};
 
   // Only the last entries are looked at: opening thousands of partitions reads a few blocks of each.
-  auto lastOf = [&]<class Entry>(std::string_view suffix, std::type_identity<Entry>) -> std::optional<Entry> {
-    FileRef file = openIfThere(system, filePath(directory, base, suffix));
-    if (file == nullptr || file->size() < Entry::kBytes || file->size() % Entry::kBytes != 0) return std::nullopt;
-    return FileEntries<Entry>(file.get(), file->size() / Entry::kBytes, base).at(file->size() / Entry::kBytes - 1);
-  };
-  auto lastOffset = lastOf(kOffsetIndexSuffix, std::type_identity<OffsetIndexEntry>());
-  auto lastTime = lastOf(kTimeIndexSuffix, std::type_identity<TimeIndexEntry>());
+  auto lastOffset = lastEntryOf<OffsetIndexEntry>(system, directory, base, kOffsetIndexSuffix);
+  auto lastTime = lastEntryOf<TimeIndexEntry>(system, directory, base, kTimeIndexSuffix);
   if (lastOffset && lastTime && lastOffset->position > 0 && lastOffset->position < size && lastOffset->offset > base &&
       lastTime->timestamp >= WallMs(0) && lastTime->offset >= base && agrees(*log, *lastOffset, size)) {
     FileRef index = system.open(filePath(directory, base, kOffsetIndexSuffix), OpenMode::read);
@@ -288,6 +291,12 @@ SegmentFacts inspectSegment(FileSystem& system, const std::string& directory, Of
   }
   *problem = std::move(scan.problem);
   return facts;
+}
+
+bool indexesReachFurther(FileSystem& system, const std::string& directory, const SegmentFacts& facts) {
+  const auto isBehind = [&](const auto& entry) { return entry && entry->offset >= facts.end; };
+  return isBehind(lastEntryOf<OffsetIndexEntry>(system, directory, facts.base, kOffsetIndexSuffix)) ||
+         isBehind(lastEntryOf<TimeIndexEntry>(system, directory, facts.base, kTimeIndexSuffix));
 }
 
 bool IndexBuilder::add(Offset lastOffset, WallMs maxTimestamp, uint64_t position, uint32_t size) {
@@ -357,14 +366,15 @@ IndexCounts rebuildIndexes(FileSystem& system, const std::string& directory, con
   return complete(system, directory, facts, intervalBytes, {}, {}, "rebuilt");
 }
 
-std::optional<size_t> checkTransactionIndex(FileSystem& system, const std::string& directory,
-                                            const SegmentFacts& facts) {
+std::optional<size_t> checkTransactionIndex(FileSystem& system, const std::string& directory, const SegmentFacts& facts,
+                                            uint32_t* sum) {
   std::string problem;
   Buffer bytes = readDerived(system, filePath(directory, facts.base, kTransactionIndexSuffix),
                              kTransactionIndexBytesMax, &problem);
   if (!problem.empty()) return std::nullopt;
   auto decoded = decodeTransactionIndex(bytes, facts.base, facts.end);
   if (!decoded.problem.empty() || decoded.zeroPadded) return std::nullopt;
+  if (sum != nullptr) *sum = sumOf(decoded.entries);
   return decoded.entries.size();
 }
 

@@ -71,6 +71,8 @@ struct SegmentFacts {
 // passed over. `problem` is set (and the facts are those of the good prefix) if the headers do not lead exactly to the
 // end.
 SegmentFacts inspectSegment(FileSystem& system, const std::string& directory, Offset base, std::string* problem);
+// Whether the last entry of one of its indexes names an offset behind the segment's end.
+bool indexesReachFurther(FileSystem& system, const std::string& directory, const SegmentFacts& facts);
 
 // Builds index entries while batches go by: the one place that knows when Kafka writes an entry.
 class IndexBuilder {
@@ -122,8 +124,8 @@ IndexCounts rebuildIndexes(FileSystem& system, const std::string& directory, con
                            uint32_t intervalBytes);
 
 // How many aborted transactions a segment's .txnindex lists; 0 without the file. nullopt: the file is damaged.
-std::optional<size_t> checkTransactionIndex(FileSystem& system, const std::string& directory,
-                                            const SegmentFacts& facts);
+std::optional<size_t> checkTransactionIndex(FileSystem& system, const std::string& directory, const SegmentFacts& facts,
+                                            uint32_t* sum = nullptr);
 // What a batch says to producer state. nullopt: it has no producer, is a control batch (producerBatchOf) or none that
 // ends a transaction (markerOf). Timestamps are the batch's; the caller may put another one in.
 std::optional<ProducerBatch> producerBatchOf(const record::BatchView& batch);

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "base/crc32c.h"
+
 namespace mq::storage {
 namespace {
 constexpr int16_t kVersion = 0;
@@ -18,6 +20,16 @@ void AbortedTransaction::encode(uint8_t* into, Offset) const {
 AbortedTransaction AbortedTransaction::decode(const uint8_t* from, Offset) {
   return {ProducerId(loadBigEndian<int64_t>(from + 2)), Offset(loadBigEndian<int64_t>(from + 10)),
           Offset(loadBigEndian<int64_t>(from + 18)), Offset(loadBigEndian<int64_t>(from + 26))};
+}
+
+uint32_t sumOf(const std::vector<AbortedTransaction>& entries) {
+  uint32_t sum = 0;
+  for (const AbortedTransaction& entry : entries) {
+    uint8_t bytes[AbortedTransaction::kBytes];
+    entry.encode(bytes, Offset(0));
+    sum += crc32c(Bytes(bytes));
+  }
+  return sum;
 }
 
 DecodedIndex<AbortedTransaction> decodeTransactionIndex(Bytes file, Offset base, Offset end) {

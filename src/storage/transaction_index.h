@@ -30,6 +30,9 @@ struct AbortedTransaction {
   friend bool operator==(const AbortedTransaction&, const AbortedTransaction&) = default;
 };
 
+// The checksum of an index. It is the sum of those of its entries, so appends and truncations can update it.
+uint32_t sumOf(const std::vector<AbortedTransaction>& entries);
+
 using TransactionIndex = IndexFile<AbortedTransaction>;
 
 // Good entries have version 0, first <= last, last in [base, end) and growing strictly, lastStable in [0, last + 1].

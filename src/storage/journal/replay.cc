@@ -82,9 +82,9 @@ class JournalReplay {
   bool claimDirectory(const std::string& path, const TopicId& topic, bool isFirstWrite) {
     const std::string metadata = fmt::format("{}/{}", path, kPartitionMetadataFile);
     if (files_.exists(metadata)) {
-      if (const auto owner = decodePartitionMetadata(files_.readFile(metadata, 64_KiB)); owner && *owner != topic) {
+      if (const std::string text = files_.readFile(metadata, 64_KiB); namesOtherTopic(text, topic)) {
         log_.warning("journal-skipped", "{} belongs to topic id {}: journal entries of topic id {} are not replayed",
-                     path, *owner, topic);
+                     path, *decodePartitionMetadata(text), topic);
         return false;
       }
     }

@@ -27,7 +27,7 @@ struct World : TestDirectory {
     CHECK(problem == "");
     auto segment = std::make_unique<Segment>(context, facts);
     segment->adoptIndexes(checkIndexes(*system, path(), facts, context.indexIntervalBytes));
-    segment->adoptTransactions(checkTransactionIndex(*system, path(), facts).value());
+    segment->adoptTransactions(checkTransactionIndex(*system, path(), facts).value(), 0);
     return segment;
   }
 };
