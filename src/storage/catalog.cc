@@ -11,6 +11,8 @@ constexpr std::array<std::string_view, Catalog::kColumns> kColumnFiles = {
     "cleaner-offset-checkpoint", "log-start-offset-checkpoint", "recovery-point-offset-checkpoint",
     "high-watermark-checkpoint", "compacted-everywhere-checkpoint"};
 constexpr std::string_view kListFile = "partitions";
+constexpr std::string_view kOffsetsFile = "offsets";
+constexpr uint32_t kAllColumns = (1U << Catalog::kColumns) - 1;
 constexpr size_t kListKind = Catalog::kColumns;
 constexpr size_t kCatalogFileBytesMax = 1_GiB;
 constexpr uint64_t kJournalBytesMin = 64_KiB;
@@ -52,16 +54,49 @@ Catalog::List decodeList(std::string_view text, const std::string& path) {
   return listed;
 }
 
+std::string encodeMarked(const Checkpoint& offsets) { return encodeCheckpoint(offsets).insert(2, "0"); }
+
+bool isOfOlderRelease(std::string_view text) {
+  const Result<Checkpoint> offsets = decodeCheckpoint(text);
+  return offsets && text.starts_with(fmt::format("0\n{}\n", offsets->size()));
+}
+
 }  // namespace
 
 void Catalog::load(FileSystem& files, Logger& log, bool mayHaveJournal) {
   if (files.exists(path(kListFile))) {
     listed_ = decodeList(files.readFile(path(kListFile), kCatalogFileBytesMax), path(kListFile));
   }
+  loadOffsets(files, log);
+  if (!mayHaveJournal && files.exists(path(kCatalogJournalFile))) {
+    log.warning("stale-file", "{} is older than the last clean stop and is removed", path(kCatalogJournalFile));
+    files.remove(path(kCatalogJournalFile));
+  }
+  hasJournal_ = files.exists(path(kCatalogJournalFile));
+  if (hasJournal_) replay(files.readFile(path(kCatalogJournalFile), kCatalogFileBytesMax));
+  lostList_ = listed_.empty() && !columns_[recoveryPoint].empty() && !files.exists(path(kListFile));
+}
+
+void Catalog::loadOffsets(FileSystem& files, Logger& log) {
+  std::map<size_t, std::string> texts;
+  for (size_t column = 0; column < kColumns; ++column)
+    if (const std::string file = path(kColumnFiles[column]); files.exists(file))
+      texts[column] = files.readFile(file, kCatalogFileBytesMax);
+  const bool hasOlder = std::ranges::any_of(texts, [](const auto& file) { return isOfOlderRelease(file.second); });
+  hasCheckedOffsets_ = !hasOlder && loadCheckedOffsets(files, log);
+  staleFiles_ = 0;
   for (size_t column = 0; column < kColumns; ++column) {
     const std::string file = path(kColumnFiles[column]);
-    if (!files.exists(file)) continue;
-    auto decoded = decodeCheckpoint(files.readFile(file, kCatalogFileBytesMax));
+    if (!texts.contains(column) && columns_[column].empty()) continue;
+    if (hasCheckedOffsets_ && texts[column] == encodeMarked(columns_[column])) continue;
+    staleFiles_ |= 1U << column;
+    needsRewrite_ = true;
+    if (hasCheckedOffsets_) {
+      log.warning("checkpoint-damaged", "{} is damaged or out of date, and is rebuilt from {}", file,
+                  path(kOffsetsFile));
+      continue;
+    }
+    auto decoded = decodeCheckpoint(texts[column]);
     if (decoded) {
       columns_[column] = std::move(*decoded);
       continue;
@@ -76,15 +111,25 @@ void Catalog::load(FileSystem& files, Logger& log, bool mayHaveJournal) {
           file);
     }
     lostRecoveryPoints_ |= column == recoveryPoint;
-    staleFiles_ |= 1U << column;
   }
-  if (!mayHaveJournal && files.exists(path(kCatalogJournalFile))) {
-    log.warning("stale-file", "{} is older than the last clean stop and is removed", path(kCatalogJournalFile));
-    files.remove(path(kCatalogJournalFile));
-  }
-  hasJournal_ = files.exists(path(kCatalogJournalFile));
-  if (hasJournal_) replay(files.readFile(path(kCatalogJournalFile), kCatalogFileBytesMax));
-  lostList_ = listed_.empty() && !columns_[recoveryPoint].empty() && !files.exists(path(kListFile));
+}
+
+bool Catalog::loadCheckedOffsets(FileSystem& files, Logger& log) {
+  if (!files.exists(path(kOffsetsFile))) return false;
+  const std::string text = files.readFile(path(kOffsetsFile), kCatalogFileBytesMax);
+  forEachCheckedLine(text, [this](std::string_view line) { return apply(line); });
+  if (encodeCheckedOffsets() == text) return true;
+  columns_ = {};
+  log.warning("checkpoint-damaged", "{} is damaged, and is rebuilt from the checkpoint files", path(kOffsetsFile));
+  return false;
+}
+
+std::string Catalog::encodeCheckedOffsets() const {
+  std::string text;
+  for (size_t column = 0; column < kColumns; ++column)
+    for (const auto& [key, offset] : columns_[column])
+      text += fmt::format("{} {} {} {}\n", column, key.topic, key.partition, offset);
+  return text + crcLine(text);
 }
 
 std::string Catalog::fingerprint() const {
@@ -192,13 +237,14 @@ Catalog::Write Catalog::beginWrite(bool isLast) {
     hasJournal_ = true;
   }
   const uint64_t bytesMax = std::max<uint64_t>(kJournalBytesMin, listed_.size() * kJournalBytesPerPartition);
-  write.rewrites =
-      !write.journalAt || isLast || listed_.size() < journalFrom_ || journalBytes_ + write.lines.size() > bytesMax;
+  write.rewrites = std::exchange(needsRewrite_, false) || !write.journalAt || isLast || listed_.size() < journalFrom_ ||
+                   journalBytes_ + write.lines.size() > bytesMax;
   if (!write.rewrites) return write;
   write.fileBits = std::exchange(staleFiles_, 0);
+  if ((write.fileBits & kAllColumns) != 0) write.files.emplace_back(path(kOffsetsFile), encodeCheckedOffsets());
   for (size_t column = 0; column < kColumns; ++column) {
     if ((write.fileBits & (1U << column)) == 0) continue;
-    write.files.emplace_back(path(kColumnFiles[column]), encodeCheckpoint(columns_[column]));
+    write.files.emplace_back(path(kColumnFiles[column]), encodeMarked(columns_[column]));
   }
   if ((write.fileBits & (1U << kListKind)) != 0) write.files.emplace_back(path(kListFile), encodeList(listed_));
   return write;

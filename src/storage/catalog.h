@@ -11,6 +11,10 @@
 // The files are rewritten with exactly the state that the journal ends in, so replaying the journal over old or new
 // files gives the same result. A bad last block is a torn write and was never acknowledged.
 //
+// The files of the offsets have Kafka's format, without a checksum. So `offsets` has all of them as one block of the
+// journal's lines, and is written first. The others count only if it is lost, or if an older release has written one
+// of them since. This release writes the number of their lines with a leading zero, which tells the two apart.
+//
 // The catalog belongs to shard 0. Only the functions of a Write run on a pool.
 #pragma once
 #include <array>
@@ -45,6 +49,8 @@ class Catalog {
   bool lostList() const { return lostList_; }  // offsets are stored, but the list of their partitions is gone
   // A line with a checksum of the list, the log starts and the recovery points.
   std::string fingerprint() const;
+  bool hasCheckedOffsets() const { return hasCheckedOffsets_; }  // load() has taken them from `offsets`
+  bool needsRewrite() const { return needsRewrite_; }            // one of their two copies is missing or wrong
   bool lostRecoveryPoints() const { return lostRecoveryPoints_; }
 
   const List& listed() const { return listed_; }
@@ -82,6 +88,9 @@ class Catalog {
  private:
   static TopicPartition keyOf(Column column, const TopicPartition& name, const TopicId& topic);
   void note(size_t kind, const TopicPartition& key, std::string_view value);
+  void loadOffsets(FileSystem& files, Logger& log);
+  bool loadCheckedOffsets(FileSystem& files, Logger& log);
+  std::string encodeCheckedOffsets() const;
   void replay(std::string_view journal);
   bool apply(std::string_view line);
   std::string path(std::string_view name) const { return directory_ + "/" + std::string(name); }
@@ -96,6 +105,8 @@ class Catalog {
   uint64_t journalBytes_ = 0;  // that this process has synced
   bool lostRecoveryPoints_ = false;
   bool lostList_ = false;
+  bool hasCheckedOffsets_ = false;
+  bool needsRewrite_ = false;
   uint64_t writes_ = 0;                              // that have begun
   std::map<TopicPartition, uint64_t> erasedStarts_;  // not durably; with the value of `writes_` at the time
 };

@@ -10,7 +10,7 @@ constexpr int64_t kPlainFormat = 1;
 constexpr int64_t kJournalFormat = 2;
 constexpr int64_t kDisksFormat = 3;
 
-std::string encodeIdentity(const DirectoryIdentity& identity) {
+std::string encodeValues(const DirectoryIdentity& identity) {
   auto unlessZero = [](std::string_view key, const Uuid& id) {
     return id.isZero() ? "" : fmt::format("{}={}\n", key, id);
   };
@@ -18,23 +18,30 @@ std::string encodeIdentity(const DirectoryIdentity& identity) {
                                  ? std::to_string(identity.format)
                                  : fmt::format("{}\nlog.format={}\ndisk.role={}", kDisksFormat, identity.format,
                                                identity.role == DiskRole::home ? "home" : "other");
-  return fmt::format(
-      "# The identity of this mq data directory. Not to be edited.\nformat={}\n{}node.id={}\ndirectory.id={}\n{}",
-      format, unlessZero("cluster.id", identity.clusterId), identity.node, identity.directoryId,
-      unlessZero("journal.id", identity.journalId));
+  return fmt::format("format={}\n{}node.id={}\ndirectory.id={}\n{}", format,
+                     unlessZero("cluster.id", identity.clusterId), identity.node, identity.directoryId,
+                     unlessZero("journal.id", identity.journalId));
+}
+
+// The checksum comes first, so that a shortened file still has it. An older release skips it, and writes none.
+std::string encodeIdentity(const DirectoryIdentity& identity) {
+  const std::string values = encodeValues(identity);
+  return fmt::format("# The identity of this mq data directory. Not to be edited.\ncrc={}\n{}", crc32c(asBytes(values)),
+                     values);
 }
 
 }  // namespace
 
 DirectoryIdentity IdentityFile::read() const {
   const std::string content = files_.readFile(path(), 64_KiB);
-  std::optional<int64_t> format, logFormat, node;
+  std::optional<int64_t> format, logFormat, node, crc;
   DiskRole role = DiskRole::only;
   std::optional<Uuid> cluster = Uuid(), journal = Uuid(), directory;
   for (std::string_view text = content; auto line = takeLine(text);) {
     const size_t equals = line->find('=');
     if (line->starts_with('#') || equals == std::string_view::npos) continue;
     const std::string_view key = line->substr(0, equals), value = line->substr(equals + 1);
+    if (key == "crc") crc = parseNumber(value, UINT32_MAX);
     if (key == "format") format = parseNumber(value, INT64_MAX);
     if (key == "log.format") logFormat = parseNumber(value, kJournalFormat);
     if (key == "disk.role") role = value == "home" ? DiskRole::home : DiskRole::other;
@@ -52,12 +59,18 @@ DirectoryIdentity IdentityFile::read() const {
   if (!format || *format < kPlainFormat || !cluster || !node || !directory || !journal) {
     refuseDirectory("{} is damaged", path());
   }
-  return {.format = *format,
-          .clusterId = *cluster,
-          .node = static_cast<int32_t>(*node),
-          .directoryId = *directory,
-          .journalId = *format == kJournalFormat ? *journal : Uuid(),
-          .role = role};
+  const DirectoryIdentity found{.format = *format,
+                                .clusterId = *cluster,
+                                .node = static_cast<int32_t>(*node),
+                                .directoryId = *directory,
+                                .journalId = *format == kJournalFormat ? *journal : Uuid(),
+                                .role = role};
+  if (crc && *crc != crc32c(asBytes(encodeValues(found))))
+    refuseDirectory(
+        "{} is damaged: its values do not match its line crc. Copy the ids from a backup of this file, and remove that "
+        "line",
+        path());
+  return found;
 }
 
 std::unique_ptr<FileLock> IdentityFile::lockDirectory() const {

@@ -11,7 +11,8 @@
 //   cleaner-offset-checkpoint         how far compacted logs are compacted; without it that begins anew
 //   high-watermark-checkpoint         by topic id; written with the durable marks
 //   compacted-everywhere-checkpoint   by topic id; see Log::compactedEverywhere()
-//   partitions.journal                recent changes to the six files above (catalog.h)
+//   offsets                           the five files above once more, with a checksum
+//   partitions.journal                recent changes to the seven files above (catalog.h)
 //   journal/                          recent appends of all logs, until their segments are synced (journal/journal.h)
 //   clean-shutdown                    after a clean stop, with the catalog's fingerprint; a start removes it first
 //   reserve                           space that is given up when the disk is full at start

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "storage/directory_files.h"
+#include "storage/file_names.h"
 #include "storage/log_directory_state.h"
 #include "storage/partition_directories.h"
 #include "storage/set_aside.h"
@@ -17,6 +18,19 @@ bool isIncompressible(FileSystem& files, const std::string& path) {
   uint8_t start[16] = {};
   files.open(path, OpenMode::read)->read(0, start);
   return std::ranges::any_of(start, [](uint8_t byte) { return byte != 0; });
+}
+
+// Lowers each log start to the first segment of its log, so that it deletes nothing.
+void distrustLogStarts(FileSystem& files, const std::string& root, Catalog& catalog) {
+  for (const auto& [name, topic] : catalog.listed()) {
+    const std::string directory = root + "/" + directoryName(name);
+    Offset start = catalog.get(Catalog::logStart, name, topic);
+    if (start == Offset(0) || !files.exists(directory)) continue;
+    for (const DirectoryEntry& entry : files.list(directory))
+      if (const auto file = parseFileName(entry.name); file && file->suffix == kLogSuffix)
+        start = std::min(start, file->base);
+    catalog.set(Catalog::logStart, name, topic, start);
+  }
 }
 
 }  // namespace
@@ -121,6 +135,8 @@ void LogDirectory::State::readLists() {
     shard.log().warning("directory-altered",
                         "the list of partitions in {} or their offsets have changed since the node stopped",
                         options.path);
+  if (altered && !catalog.hasCheckedOffsets() && !catalog.lostRecoveryPoints())
+    distrustLogStarts(files, options.path, catalog);
   clean = wasStopped && !altered && !catalog.lostRecoveryPoints();  // otherwise every log is scanned
   setAside = describeSetAside(files, options.path);
   for (const std::string& line : setAside) shard.log().error("records-set-aside", "{}", line);
@@ -163,6 +179,7 @@ void LogDirectory::State::startTasks() {
   tasks.add(ready.then([this] {
     for (const std::string& name : std::exchange(deleted, {})) tasks.add(unlinkDirectory(name));
   }));
+  if (catalog.needsRewrite()) noteOffsets({});
   if (options.spaceCheckInterval > Duration(0)) {
     tasks.add(watchSpace());
     tasks.add(watchSetAside());
