@@ -5,6 +5,7 @@
 //   mq_sim --fresh N                            N seeds that nobody has seen
 //   mq_sim --suite                              for the tests: fixed seeds, some of them twice
 //
+// --runs and --fresh use all cores, or --jobs N of them.
 // Each of these with --nodes N: so many brokers, whatever the seeds say; above 5 with 500 partitions for each.
 // With --fault KIND, which may be repeated: these kinds of fault_kinds.h instead of the drawn ones; `none` for none.
 // With --availability, except --suite: the runs of availability.h instead. Likewise --queues, --recovery, --restores,
@@ -17,12 +18,14 @@
 #include <chrono>
 #include <cstdlib>
 #include <cstring>
+#include <numeric>
 #include <random>
 #include <string>
 #include <vector>
 
 #include "availability.h"
 #include "links.h"
+#include "many_seeds.h"
 #include "queue_stories.h"
 #include "recoveries.h"
 #include "restores.h"
@@ -41,6 +44,7 @@ constexpr uint64_t kTwiceOneIn = 5;
 std::optional<uint32_t> nodes;    // of every run; none: as the seed says
 std::optional<FaultKinds> kinds;  // likewise
 RunResult (*runKind)(const RunOptions&) = runCluster;
+uint64_t jobs = 0;
 std::string runFlag;  // that has chosen runKind
 
 RunResult runOf(uint64_t seed) {
@@ -83,29 +87,26 @@ int one(uint64_t seed, bool trace, std::optional<Duration> until) {
 }
 
 int many(uint64_t from, uint64_t runs, bool keepsGoing) {
+  std::vector<uint64_t> seeds(runs);
+  std::iota(seeds.begin(), seeds.end(), from);
   std::map<std::string, uint64_t> sum;
   uint64_t failed = 0;
-  for (uint64_t seed = from; seed < from + runs; ++seed) {
-    RunResult result = runOf(seed);
+  // A large cluster takes gigabytes.
+  runSeeds(seeds, jobs == 0 && nodes > 5U ? 1 : jobs, runOf, [&](uint64_t seed, const RunResult& result) {
     failed += !report(seed, result);
-    if (failed > 0 && !keepsGoing) return 1;
     add(sum, result);
-  }
+    return failed == 0 || keepsGoing;
+  });
+  if (failed > 0 && !keepsGoing) return 1;
   fmt::print("{} runs from seed {}{}\n", runs, from, failed == 0 ? " are good" : fmt::format(": {} failed", failed));
   print(sum);
   return failed == 0 ? 0 : 1;
 }
 
 int fresh(uint64_t runs) {
-  std::random_device chance;
-  int failed = 0;
-  for (; runs > 0; --runs) {
-    uint64_t seed = chance();
-    fmt::print("seed {}\n", seed);
-    std::fflush(stdout);  // before a run that may end the process
-    if (!report(seed, runOf(seed))) ++failed;
-  }
-  return failed == 0 ? 0 : 1;
+  const uint64_t from = std::random_device()();
+  fmt::print("seeds from {}\n", from);
+  return many(from, runs, true);
 }
 
 // The rare things that a suite has to come by: a run without them proves nothing.
@@ -220,7 +221,8 @@ int usage() {
   for (const FaultKindInfo& info : kFaultKinds) names += fmt::format("{}, ", info.name);
   fmt::print(stderr,
              "usage: mq_sim SEED [--trace] [--until SECONDS] | --runs N [--from SEED] [--keep-going] | --fresh N |"
-             " --suite\n       each with [--nodes N] [--fault KIND]..., or with --availability, --queues, --recovery, "
+             " --suite\n       each with [--jobs N] [--nodes N] [--fault KIND]..., or with --availability, --queues, "
+             "--recovery, "
              "--restores, --links "
              "or --tiers\n"
              "KIND is one of: {}none\n",
@@ -288,6 +290,9 @@ int main(int count, char** arguments) {
     } else if (word == "--nodes") {
       if (!value() || number == 0 || number > 60) return usage();
       nodes = static_cast<uint32_t>(number);
+    } else if (word == "--jobs") {
+      if (!value()) return usage();
+      jobs = number;
     } else if (word == "--from") {
       if (!value()) return usage();
       from = number;

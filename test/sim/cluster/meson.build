@@ -3,7 +3,7 @@ mq_sim_sources = files(
   'availability.cc', 'monitor.cc',
   'disk_caps.cc', 'disk_faults.cc', 'disk_operator.cc',
   'answers.cc', 'cluster_client.cc', 'fleet.cc', 'group_history.cc', 'group_members.cc', 'history.cc', 'kafka_client.cc',
-  'last_epoch.cc', 'main.cc', 'operator.cc', 'outages.cc', 'peer_tls.cc', 'replicas.cc', 'reused_name.cc', 'rollback.cc', 'run.cc',
+  'last_epoch.cc', 'main.cc', 'many_seeds.cc', 'operator.cc', 'outages.cc', 'peer_tls.cc', 'replicas.cc', 'reused_name.cc', 'rollback.cc', 'run.cc',
   'safety_settings.cc', 'scarcity.cc', 'sim_store.cc', 'table.cc', 'tier_episodes.cc', 'tiering.cc', 'transactions.cc',
   'link_owners.cc', 'links.cc', 'restores.cc', 'twin_tables.cc', 'twins.cc', 'workload.cc', 'ledger.cc', 'recoveries.cc')
 # A run spends much of its time in the allocator. The other tests keep glibc's, in which Meson poisons freed memory.
@@ -11,18 +11,18 @@ sim_allocator = get_option('b_sanitize') == 'none' ? cpp.find_library('mimalloc'
 mq_sim = executable('mq_sim', custom_target(kwargs: joined_many, input: mq_sim_sources),
   override_options: cold_options, cpp_args: '-fPIC',  # as the precompiled header
   dependencies: [replica_pch_dep, sim_world_dep, broker_dep, tier_dep, wire_dep, record_dep, sim_allocator])
-test('sim availability', mq_sim, args: ['--availability', '--runs', '84'], suite: 'sim', timeout: 900)
+test('sim availability', mq_sim, args: ['--availability', '--jobs', '1', '--runs', '84'], suite: 'sim', timeout: 900)
 test('sim cluster', mq_sim, args: ['--suite'], suite: 'sim', timeout: 1500, priority: 50)
 test('sim scrub of a closed log', mq_sim, args: ['2031722951'], suite: 'sim', timeout: 120)
 test('sim missed recall', mq_sim, args: ['1001544464'], suite: 'sim', timeout: 120)  # with uncommitted records
 test('sim fsync after a power loss', mq_sim, args: ['317269155'], suite: 'sim', timeout: 120)
-test('sim links', mq_sim, args: ['--links', '--runs', '15'], suite: 'sim', timeout: 900)
+test('sim links', mq_sim, args: ['--links', '--jobs', '1', '--runs', '15'], suite: 'sim', timeout: 900)
 test('sim interrupted first copy', mq_sim, args: ['--links', '1198824199'], suite: 'sim')  # of a compacted topic
 test('sim hidden divergence', mq_sim, args: ['--links', '1970232541'], suite: 'sim')  # below the source's log start
-test('sim queues', mq_sim, args: ['--queues', '--runs', '100'], suite: 'sim', timeout: 900)
-test('sim recovery', mq_sim, args: ['--recovery', '--runs', '30'], suite: 'sim', timeout: 900)
+test('sim queues', mq_sim, args: ['--queues', '--jobs', '1', '--runs', '100'], suite: 'sim', timeout: 900)
+test('sim recovery', mq_sim, args: ['--recovery', '--jobs', '1', '--runs', '30'], suite: 'sim', timeout: 900)
 test('sim full store', mq_sim, args: ['--tiers', '7330113'], suite: 'sim')  # it fills between an upload and its manifest
 test('sim rival quorums', mq_sim, args: ['--recovery', '7310093'], suite: 'sim')  # an empty node joins the one that gives way
-test('sim restores', mq_sim, args: ['--restores', '--runs', '20'], suite: 'sim', timeout: 900)
-test('sim more seeds', mq_sim, args: ['--runs', '10', '--from', '1307225378'], suite: ['sim', 'quick'], timeout: 900)
-test('sim tiers', mq_sim, args: ['--tiers', '--runs', '27'], suite: 'sim', timeout: 900)
+test('sim restores', mq_sim, args: ['--restores', '--jobs', '1', '--runs', '20'], suite: 'sim', timeout: 900)
+test('sim more seeds', mq_sim, args: ['--jobs', '1', '--runs', '10', '--from', '1307225378'], suite: ['sim', 'quick'], timeout: 900)
+test('sim tiers', mq_sim, args: ['--tiers', '--jobs', '1', '--runs', '27'], suite: 'sim', timeout: 900)
