@@ -224,9 +224,12 @@ class Cluster {
     if (event == "raft-snapshot") ++marks["snapshot-installed"];
     // A disk that returns cannot be told from an older copy, and deleted records cannot be compared.
     if (disks_ && event == "directory-altered") noteAltered(NodeId(static_cast<int32_t>(node)));
-    const bool explains = event == "offsets-deleted" && altered_.contains(std::string(text.substr(0, text.find(':'))));
+    const auto isAltered = [&] { return altered_.contains(std::string(text.substr(0, text.find(':')))); };
+    const bool explains = event == "offsets-deleted" && isAltered();
+    // Nor can the other replicas tell whether that disk has lost records that lie above their high watermarks.
+    const bool isUnknown = event == "committed-records-lost" && text.contains("possibly committed") && isAltered();
     // Nothing tells an empty home whether its other disks missed an unclean election.
-    const bool isExplained = std::exchange(explainsNextLine_, explains) || wipedHomes_.contains(node);
+    const bool isExplained = std::exchange(explainsNextLine_, explains) || isUnknown || wipedHomes_.contains(node);
     if (event == "committed-records-lost" && lost_.empty() && !isExplained && !text.starts_with(kLooseTopic))
       lost_ = text;
   }
