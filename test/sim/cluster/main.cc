@@ -9,7 +9,7 @@
 // Each of these with --nodes N: so many brokers, whatever the seeds say; above 5 with 500 partitions for each.
 // With --fault KIND, which may be repeated: these kinds of fault_kinds.h instead of the drawn ones; `none` for none.
 // With --availability, except --suite: the runs of availability.h instead. Likewise --queues, --recovery, --restores,
-// --links and --tiers.
+// --cascades, --links and --tiers.
 //
 // Prints a line per run; exit 1 when a promise was broken, with the command that repeats it.
 #include <fmt/format.h>
@@ -24,6 +24,7 @@
 #include <vector>
 
 #include "availability.h"
+#include "cascades.h"
 #include "links.h"
 #include "many_seeds.h"
 #include "queue_stories.h"
@@ -147,6 +148,7 @@ constexpr const char* kMarks[] = {"acknowledged",
                                   "reassigned",
                                   "broker-moved",
                                   "batch-overtook",
+                                  "level-lowered",
                                   "voter-added",
                                   "voter-removed",
                                   "reassignment-cancelled",
@@ -223,7 +225,7 @@ int usage() {
              "usage: mq_sim SEED [--trace] [--until SECONDS] | --runs N [--from SEED] [--keep-going] | --fresh N |"
              " --suite\n       each with [--jobs N] [--nodes N] [--fault KIND]..., or with --availability, --queues, "
              "--recovery, "
-             "--restores, --links "
+             "--restores, --cascades, --links "
              "or --tiers\n"
              "KIND is one of: {}none\n",
              names);
@@ -260,6 +262,9 @@ int main(int count, char** arguments) {
     } else if (word == "--tiers") {
       runKind = runTierEpisodes;
       runFlag = " --tiers";
+    } else if (word == "--cascades") {
+      runKind = runCascades;
+      runFlag = " --cascades";
     } else if (word == "--links") {
       runKind = runLinks;
       runFlag = " --links";
