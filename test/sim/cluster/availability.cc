@@ -1,6 +1,7 @@
 #include "availability.h"
 
 #include "fleet.h"
+#include "half_done.h"
 #include "monitor.h"
 
 namespace mq::sim {
@@ -290,6 +291,7 @@ class AvailabilityRun {
       co_await (this->*kEpisodes[number % kEpisodes.size()])();
       co_await heal();
     }
+    co_await checkNothingHalfDone(shard, fleet_);
   }
 
   const uint64_t seed_;

@@ -2,6 +2,7 @@
 
 #include "answers.h"
 #include "fleet.h"
+#include "half_done.h"
 #include "operator.h"
 #include "run_to_end.h"
 
@@ -63,6 +64,7 @@ class CascadeRun {
     co_await reader;
     history_.check(co_await readAll(w));
     if (!fleet_.metadata.violation.empty()) violated("{}", fleet_.metadata.violation);
+    co_await checkNothingHalfDone(shard, fleet_);
     marks["acknowledged"] = history_.ackedRecords();
   }
 

@@ -4,6 +4,7 @@
 
 #include "base/crc32c.h"
 #include "fleet.h"
+#include "half_done.h"
 #include "link_owners.h"
 #include "record/builder.h"
 #include "run_to_end.h"
@@ -116,6 +117,7 @@ class LinkRun {
     if (target_.image().topic(kScratch) != nullptr) violated("link-owner: a promoted topic is copied again");
     co_await compare(target_, source_);
     if (!store_.violation.empty()) violated("{}", store_.violation);
+    for (Fleet* fleet : {&source_.fleet, &target_.fleet}) co_await checkNothingHalfDone(shard, *fleet);
   }
 
   // --- the clusters

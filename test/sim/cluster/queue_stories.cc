@@ -4,6 +4,7 @@
 
 #include "answers.h"
 #include "fleet.h"
+#include "half_done.h"
 #include "runtime/tasks.h"
 #include "share_clients.h"
 #include "sim_store.h"
@@ -133,6 +134,7 @@ class QueueStory {
     co_await createTopic(kJobTopic, 2, *leader_, follower_);
     co_await admin.reset(kJobTopic, 2, 0);
     co_await (this->*kStories[seed_ % kStories.size()])();
+    co_await checkNothingHalfDone(shard, fleet_);
   }
 
   // --- steps

@@ -6,6 +6,7 @@
 #include "controller/elections.h"
 #include "controller/metadata_position.h"
 #include "controller/quorum_recovery.h"
+#include "half_done.h"
 #include "ledger.h"
 #include "runtime/tasks.h"
 #include "wire/alter_partition_reassignments_request.h"
@@ -95,6 +96,7 @@ class RecoveryRun {
       co_await attempted(resumeCleanup());
       co_await ledger_->check();
     }
+    co_await checkNothingHalfDone(*shard_, fleet_);
   }
 
   // --- episodes

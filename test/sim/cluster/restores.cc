@@ -3,6 +3,7 @@
 #include "answers.h"
 #include "cluster_client.h"
 #include "fleet.h"
+#include "half_done.h"
 #include "record/builder.h"
 #include "run_to_end.h"
 #include "sim_store.h"
@@ -83,6 +84,7 @@ class RestoreRun {
       co_await compareWithTwin();
     }
     co_await deleteTopic(ownsAll);
+    co_await checkNothingHalfDone(shard, fleet());
     if (!store_.violation.empty()) violated("{}", store_.violation);
   }
 

@@ -12,6 +12,7 @@
 #include "disk_operator.h"
 #include "fleet.h"
 #include "group_members.h"
+#include "half_done.h"
 #include "last_epoch.h"
 #include "operator.h"
 #include "outages.h"
@@ -702,6 +703,7 @@ class Cluster {
     if (safety_) co_await safety_->check(w);
     if (tiering_) co_await tiering_->checkAtRest();
     if (tiering_) co_await twins->check();
+    co_await checkNothingHalfDone(shard, fleet_);
     using Outcome = TransactionHistory::Outcome;
     marks["txn-committed"] += transactions_.count(Outcome::committed);
     marks["txn-aborted"] += transactions_.count(Outcome::aborted);

@@ -1,6 +1,7 @@
 #include "tier_episodes.h"
 
 #include "fleet.h"
+#include "half_done.h"
 #include "runtime/tasks.h"
 #include "sim_store.h"
 #include "tier/actions.h"
@@ -347,6 +348,7 @@ class TierEpisodes {
       while (episode->nodes > 0 && episode->nodes != fleet().brokers.size());
     }
     co_await tables.compare("all episodes");
+    co_await checkNothingHalfDone(shard, fleet());
     co_await tables.clear();
     co_await expectEmptyStore();
     if (!store_.violation.empty()) violated("{}", store_.violation);

@@ -84,6 +84,9 @@ class Producer {
         continue;
       }
       co_await transaction();
+      // Java aborts before its first batch has left, and an application may do so again and again.
+      for (uint64_t left = isNew_ && random_.chance(1, 4) ? random_.between(1, 40) : 0; left > 0 && producerId_; --left)
+        co_await end(false);
       if (random_.chance(1, 12)) co_await beReplaced();
     }
     // Vanishes in the middle of one: only its time-out ends it.
@@ -192,7 +195,7 @@ class Producer {
   }
 
   Co<Told> add(TopicPartition to) {
-    if (added_.contains(to)) co_return Told::done;
+    if (added_.contains(to) && random_.chance(3, 4)) co_return Told::done;
     auto ask = [this, to]() -> Co<Error> {
       wire::AddPartitionsToTxnRequest request{.v3AndBelowTransactionalId = name_,
                                               .v3AndBelowProducerId = producerId_->value(),
@@ -266,6 +269,8 @@ class Producer {
       co_return answer.message.errorCode;
     };
     Told told = co_await untilAnswered(ask, "EndTxn", 100, &wasUnanswered);
+    // As after a lost response. The outcome stands, whatever the answer.
+    if (told == Told::done && random_.chance(1, 10)) co_await attempted(ask().ignoreResult());
     if (told != Told::done) {
       producerId_.reset();
       co_return commits&& wasUnanswered ? Outcome::unknown : Outcome::aborted;
