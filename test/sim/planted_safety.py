@@ -33,6 +33,8 @@ FAULTS = {
     "skew: one node allows unclean elections": (
         SAFETY, "safest.isUncleanAllowed && safety.isUncleanAllowed", "safest.isUncleanAllowed || safety.isUncleanAllowed"),
     "skew: the lowest min.insync.replicas wins": (SAFETY, "std::ranges::max(safest.minInSync", "std::ranges::min(safest.minInSync"),
+    "old: a segment takes a gap of any size": ("src/storage/log_append.cc", "isFar = batch", "isFar = false && batch"),
+    "limits: a loaded abort without partitions ends at once": ("src/coordinator/marker_writer.cc", "if (ended.partitions.empty())", "if (false)"),
     "expiry: tombstones expire whatever other replicas hold": (
         "src/storage/log_clean.cc", "if (log_.offsets.limitsExpiry()) plan.", "if (false) plan."),
 }

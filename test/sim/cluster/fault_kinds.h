@@ -25,7 +25,8 @@ enum class FaultKind : uint8_t {
   tiered,
   tls,
   disks,
-  caps
+  caps,
+  old
 };
 using FaultKinds = std::set<FaultKind>;
 
@@ -68,6 +69,7 @@ inline constexpr FaultKindInfo kFaultKinds[] = {
      {"move-accepted", "fault-near-commit", "disk-failed", "disk-filled", "disk-slowed", "disk-squeezed", "disk-paused",
       "disk-missing", "disks-swapped", "disk-drained", "disk-replaced", "disk-rolled-back"}},
     {FaultKind::caps, "caps", 1, 4, {"journal-left", "journal-rejoined"}},
+    {FaultKind::old, "old", 1, 5, {"aged"}},
 };
 
 // Coverage counters by name: how often a run went through something.

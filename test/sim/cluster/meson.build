@@ -3,7 +3,7 @@ mq_sim_sources = files(
   'availability.cc', 'cascades.cc', 'monitor.cc',
   'disk_caps.cc', 'disk_faults.cc', 'disk_operator.cc',
   'answers.cc', 'cluster_client.cc', 'fleet.cc', 'group_history.cc', 'group_members.cc', 'half_done.cc', 'history.cc', 'kafka_client.cc',
-  'last_epoch.cc', 'main.cc', 'many_seeds.cc', 'operator.cc', 'outages.cc', 'peer_tls.cc', 'replicas.cc', 'reused_name.cc', 'rollback.cc', 'run.cc',
+  'last_epoch.cc', 'main.cc', 'many_seeds.cc', 'old_age.cc', 'operator.cc', 'outages.cc', 'peer_tls.cc', 'replicas.cc', 'reused_name.cc', 'rollback.cc', 'run.cc',
   'safety_settings.cc', 'scarcity.cc', 'sim_store.cc', 'table.cc', 'tier_episodes.cc', 'tiering.cc', 'transactions.cc',
   'link_owners.cc', 'links.cc', 'restores.cc', 'twin_tables.cc', 'twins.cc', 'workload.cc', 'ledger.cc', 'recoveries.cc')
 # A run spends much of its time in the allocator. The other tests keep glibc's, in which Meson poisons freed memory.

@@ -14,6 +14,7 @@
 #include "group_members.h"
 #include "half_done.h"
 #include "last_epoch.h"
+#include "old_age.h"
 #include "operator.h"
 #include "outages.h"
 #include "peer_tls.h"
@@ -57,7 +58,7 @@ FaultKinds kindsOf(const RunOptions& options, uint32_t nodes) {
       kinds.insert(info.kind);
   }
   // These look for logs in the home alone.
-  for (const FaultKind kind : {FaultKind::rollback, FaultKind::limits, FaultKind::skew})
+  for (const FaultKind kind : {FaultKind::rollback, FaultKind::limits, FaultKind::skew, FaultKind::old})
     if (kinds.contains(kind)) kinds.erase(FaultKind::disks);
   return kinds;
 }
@@ -638,7 +639,8 @@ class Cluster {
     if (!isAlone()) co_await createLooseTopic(w);
     if (isLarge()) co_await createWideTopics(w, kPartitionsPerBroker * static_cast<int32_t>(fleet_.brokers.size()));
     Table table(w);
-    co_await table.create();
+    co_await table.create(has(FaultKind::old) ? int16_t{1} : w.replicas);
+    if (has(FaultKind::old)) co_await ageCluster(fleet_, w, table);
     const bool hasCachedTopic = has(FaultKind::crashAll) && fleet_.isSynced;
     if (hasCachedTopic) co_await createCachedTopic(w);
     if (has(FaultKind::scarcity)) co_await createBulkTopic(w);

@@ -27,8 +27,13 @@ std::optional<std::string> valueAt(int64_t offset) {
 
 }  // namespace
 
-Co<void> Table::create() {
-  wire::CreateTopicsRequest::CreatableTopic topic{.name = kTopic, .numPartitions = 1, .replicationFactor = w_.replicas};
+void Table::beginAfter(std::set<int64_t> old) {
+  old_ = std::move(old);
+  base_ = *old_.rbegin() + 1;
+}
+
+Co<void> Table::create(int16_t replicas) {
+  wire::CreateTopicsRequest::CreatableTopic topic{.name = kTopic, .numPartitions = 1, .replicationFactor = replicas};
   if (w_.hasExpiry) topic.configs = expiringConfigs(random_);
   topic.configs.push_back({.name = "cleanup.policy", .value = "compact"});
   topic.configs.push_back({.name = "internal.segment.bytes", .value = std::to_string(random_.between(2000, 20'000))});
@@ -80,7 +85,7 @@ Co<void> Table::send(ClusterClient& client, const Buffer& batch) {
   auto answer = co_await client.call(std::move(request), 9, kPatience);
   const auto& result = answer.message.responses.at(0).partitionResponses.at(0);
   if (result.errorCode == Error::none) {
-    if (result.baseOffset != acknowledged_)
+    if (result.baseOffset != base_ + acknowledged_)
       violated("table-once: the batch for offset {} is at {}", acknowledged_, result.baseOffset);
     acknowledged_ = std::ssize(keys_);
   } else if (!isPassing(result.errorCode)) {
@@ -105,7 +110,9 @@ Co<void> Table::produceUntilStopped() {
 }
 
 void Table::checkLeftOut(int64_t first, int64_t end) const {
-  for (int64_t offset = first; offset < end; ++offset) {
+  if (const auto old = old_.lower_bound(base_ + first); old != old_.end() && *old < base_ + end)
+    violated("table-whole: the old record at {} is left out", *old);
+  for (int64_t offset = std::max<int64_t>(first, 0); offset < end; ++offset) {
     const std::string& key = keys_.at(static_cast<size_t>(offset));
     if (latest_.at(key) != offset) continue;
     if (w_.hasExpiry && !valueAt(offset))
@@ -118,12 +125,12 @@ void Table::checkLeftOut(int64_t first, int64_t end) const {
 Co<int64_t> Table::read(KafkaClient& broker, int64_t from, std::set<std::string>& present) {
   const auto bytesMax = static_cast<int32_t>(random_.between(1, 20'000));
   wire::FetchRequest request{.maxWaitMs = 0, .minBytes = 0, .maxBytes = bytesMax};
-  request.topics = {{.topic = kTopic, .partitions = {{.fetchOffset = from, .partitionMaxBytes = bytesMax}}}};
+  request.topics = {{.topic = kTopic, .partitions = {{.fetchOffset = base_ + from, .partitionMaxBytes = bytesMax}}}};
   auto answer = co_await broker.call(std::move(request), 12, kPatience);
   if (errorOf(answer.message) != Error::none) co_return from;
   const auto& part = answer.message.responses.at(0).partitions.at(0);
   const auto& bytes = part.records;
-  if ((!bytes || bytes->size() == 0) && from < part.highWatermark) {  // a gap, as brod sees it
+  if ((!bytes || bytes->size() == 0) && base_ + from < part.highWatermark) {  // a gap, as brod sees it
     checkLeftOut(from, from + 1);
     co_return from + 1;
   }
@@ -135,11 +142,16 @@ Co<int64_t> Table::read(KafkaClient& broker, int64_t from, std::set<std::string>
     const record::BatchView view(batch.batch);
     if (!view.crcOk() && w_.isDamaged) co_return from;
     auto records = record::openRecords(view, workspace);
-    if (!view.crcOk() || !records || view.nextOffset().value() > std::ssize(keys_))
+    const int64_t end = view.nextOffset().value() - base_;
+    if (!view.crcOk() || !records || end > std::ssize(keys_))
       violated("table-right: the batch at {} is broken", view.baseOffset());
     for (record::RecordView record; records->next(record);) {
-      const int64_t offset = record.offset.value();
+      const int64_t offset = record.offset.value() - base_;
       if (offset < from) continue;
+      if (old_.contains(base_ + offset)) {
+        checkLeftOut(std::exchange(from, offset + 1), offset);
+        continue;
+      }
       auto text = [](Bytes field) { return std::string(field.begin(), field.end()); };
       if (record.key.transform(text) != keys_.at(static_cast<size_t>(offset)) ||
           record.value.transform(text) != valueAt(offset))
@@ -151,8 +163,8 @@ Co<int64_t> Table::read(KafkaClient& broker, int64_t from, std::set<std::string>
         present.erase(key);
       checkLeftOut(std::exchange(from, offset + 1), offset);
     }
-    checkLeftOut(from, view.nextOffset().value());
-    from = std::max(from, view.nextOffset().value());
+    checkLeftOut(from, end);
+    from = std::max(from, end);
   }
 }
 
@@ -161,7 +173,9 @@ Co<void> Table::readUntilStopped() {
   for (const Address& broker : w_.brokers) brokers.emplace_back(w_.shard, broker);
   while (!w_.stopping) {
     co_await w_.shard.after(random_.between(1, 200) * 1ms);
-    const auto from = static_cast<int64_t>(random_.between(0, static_cast<uint64_t>(acknowledged_)));
+    auto from = static_cast<int64_t>(random_.between(0, static_cast<uint64_t>(acknowledged_)));
+    if (base_ > 0 && random_.chance(1, 4))
+      from = -static_cast<int64_t>(random_.between(0, static_cast<uint64_t>(base_)));
     std::set<std::string> present;
     co_await attempted(read(brokers[random_.below(brokers.size())], from, present).ignoreResult());
   }
@@ -170,7 +184,7 @@ Co<void> Table::readUntilStopped() {
 Co<std::set<std::string>> Table::revivedAt(int32_t replica) {
   KafkaClient broker(w_.shard, w_.brokers.at(static_cast<size_t>(replica) - 1));
   std::set<std::string> present;
-  for (int64_t from = 0; from < acknowledged_;) {
+  for (int64_t from = -base_; from < acknowledged_;) {
     const std::string what = fmt::format("the table at node {} from {} of {}", replica, from, acknowledged_);
     from = co_await patiently<int64_t>(w_.shard, what.c_str(), [&]() -> Co<std::optional<int64_t>> {
       const int64_t next = co_await read(broker, from, present);

@@ -21,7 +21,8 @@ class Table {
  public:
   explicit Table(Workload& workload) : w_(workload), random_(workload.random.fork()) {}
 
-  Co<void> create();
+  Co<void> create(int16_t replicas);
+  void beginAfter(std::set<int64_t> old);  // the offsets of records that the log has already, each with its own key
   Co<void> produceUntilStopped();
   Co<void> readUntilStopped();  // anywhere in it, at any broker
   Co<void> checkReplicas();     // when all is healed and in sync
@@ -43,6 +44,8 @@ class Table {
   std::map<std::string, int64_t> latest_;  // the last offset of each key
   std::vector<std::string> toDelete_;      // keys that get one value, later one tombstone, and nothing else
   int64_t acknowledged_ = 0;
+  std::set<int64_t> old_;
+  int64_t base_ = 0;  // behind them. All other offsets of this class count from here
 };
 
 }  // namespace mq::sim
