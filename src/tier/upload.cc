@@ -49,7 +49,8 @@ bool cutNextPiece(CutSegment& cut, const PinnedSegments::Segment& segment, Objec
 // This also brings the segment into the page cache, from where the store reads it.
 Co<CutSegment> cutIntoObjects(Shard& shard, PinnedSegments::Segment segment, ObjectSizes sizes) {
   const storage::LogSlice& slice = segment.slice;
-  const auto cut = std::make_shared<CutSegment>(CutSegment{.validEnd = slice.base, .position = slice.position});
+  const auto cut =
+      std::make_shared<CutSegment>(CutSegment{.validEnd = segment.offsets.first, .position = slice.position});
   cut->objects.push_back({{.offsets = segment.offsets, .chunks = {}, .aborted = {}}, slice.position});
   for (bool hasMore = slice.file != nullptr; hasMore;) {
     const DiskIndex disk = slice.file->disk();
@@ -108,8 +109,8 @@ Result<PinnedSegments> pinSegments(storage::Log& log, Segments segments, Offset 
     Result<std::optional<storage::LogSlice>> slice = sliceOf(log, segment, first);
     if (!slice && pinned.segments.empty()) return slice.failure();
     if (!slice || !*slice) break;
-    // DeleteRecords may have put the log start inside a batch.
-    const OffsetRange offsets{std::min(first, (*slice)->base), segment.end};
+    // DeleteRecords may have put the log start inside a batch. A base below the segment's is damage: the scan finds it.
+    const OffsetRange offsets{std::clamp((*slice)->base, segment.base, first), segment.end};
     pinned.segments.push_back({offsets, segment.ageFrom, std::move(**slice)});
   }
   if (pinned.segments.empty()) return pinned;

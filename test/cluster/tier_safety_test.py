@@ -197,3 +197,16 @@ def test_compaction_does_not_merge_what_retention_deletes_separately():
             send(node, keyed([(b"%d" % number, b"." * 3000)], int(time.time() * 1000)))
         wait_local_base(node, 3)
         assert [row["start"] for row in rows(node, "tier", "list", "t")] == [0, 1, 2]
+
+
+def test_a_segment_whose_first_base_offset_was_lowered_is_not_uploaded():
+    with Store() as store, Node(*store.arguments) as node:
+        create(node, remote_log_copy_disable="true", local_retention_bytes=-2)
+        fill(node, 0, 150)
+        second = sorted((node.data / "t-0").glob("*.log"))[1]
+        with second.open("r+b") as file:
+            file.write((int(second.stem) - 1).to_bytes(8, "big"))
+        configure(node, "remote.log.copy.disable=false")
+        assert eventually(lambda: "tier-failed" in node.log(), WITHIN), node.log()
+        assert all(base < int(second.stem) - 1 for base in store.bases())
+        fill(node, 150, 155)
