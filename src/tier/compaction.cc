@@ -168,8 +168,11 @@ class Compaction {
     ObjectMeta meta = std::exchange(passes_->meta, {});
     meta.offsets = std::exchange(pending_, {pending_.end, pending_.end});
     meta.aborted = passes_->filtering->takeAborted();  // their records are gone, and only the markers are left
-    for (const storage::AbortedTransaction& aborted : meta.aborted)
-      MQ_CHECK(aborted.last >= meta.offsets.first && aborted.last < meta.offsets.end, aborted.last, meta.offsets.end);
+    for (const storage::AbortedTransaction& aborted : meta.aborted) {
+      if (aborted.last < meta.offsets.first || aborted.last >= meta.offsets.end)
+        co_return failure(Error::corruptMessage, "cannot compact: the marker at offset {} lies outside its object",
+                          aborted.last);
+    }
     if (meta.maxTimestamp() >= WallMs(0)) ageFrom_ = std::min(ageFrom_, meta.maxTimestamp());
     const ObjectEntry object{manifest_.folder, manifest_.attempt,   meta.offsets,
                              meta.bytes(),     meta.maxTimestamp(), std::exchange(ageFrom_, kNoTimestamp)};

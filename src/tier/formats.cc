@@ -127,7 +127,8 @@ bool isValidManifest(const Manifest& manifest) {
   std::optional<Offset> next;
   const auto isOutOfOrder = [](const auto& a, const auto& b) { return a.epoch >= b.epoch || a.start > b.start; };
   return manifest.start.value() >= 0 && isContiguous(manifest.pages, next) && isContiguous(manifest.objects, next) &&
-         std::ranges::adjacent_find(manifest.epochs, isOutOfOrder) == manifest.epochs.end();
+         std::ranges::adjacent_find(manifest.epochs, isOutOfOrder) == manifest.epochs.end() &&
+         std::ranges::count(manifest.adopted, manifest.folder) == 0;
 }
 
 bool isValidMeta(const ObjectMeta& meta) {

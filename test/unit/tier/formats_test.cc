@@ -78,6 +78,12 @@ TEST_CASE("A manifest whose objects leave a gap or overlap is refused despite a 
   }
 }
 
+TEST_CASE("A manifest that adopts its own folder is refused, because a sweep would take it for garbage") {
+  Manifest manifest = manifestOfTwo();
+  manifest.adopted.push_back(manifest.folder);
+  CHECK(decodeManifest(encodeManifest(manifest)).errorCode() == Error::corruptMessage);
+}
+
 TEST_CASE("Pages and manifest together hold the objects after any appends, deletions and replacements") {
   Prng random(1);
   Manifest manifest{.folder = kSomeFolder};
