@@ -184,9 +184,12 @@ Co<Result<void>> Runtime::load() {
     for (auto next = record::nextBatch(left); next.kind == record::NextBatch::Kind::whole;
          next = record::nextBatch(left)) {
       record::BatchView batch(next.batch);
-      if (!batch.crcOk()) {
+      // The checksum does not cover the base offset, and a wrong one would make the load skip batches.
+      const bool isMisplaced = (at > before && batch.baseOffset() < at) || batch.nextOffset() > fetched.highWatermark;
+      if (isMisplaced || !batch.crcOk()) {
         if ((partition = partitions_.find(options_.partition))) partition->suspect(at);
-        co_return failure(Error::corruptMessage, "the batch at offset {} has a wrong checksum", at);
+        co_return failure(Error::corruptMessage, "the batch at offset {} has a wrong {}", at,
+                          batch.crcOk() ? "base offset" : "checksum");
       }
       if (batch.nextOffset() > at) apply(left.first(batch.sizeBytes()));
       at = std::max(at, batch.nextOffset());
