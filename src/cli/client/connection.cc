@@ -254,7 +254,8 @@ Bytes Connection::exchange(int16_t key, int16_t version, Bytes body) {
   wire::RequestHeader header;
   header.requestApiKey = key;
   header.requestApiVersion = version;
-  header.correlationId = ++correlation_;
+  correlation_ = correlation_ % INT32_MAX + 1;
+  header.correlationId = correlation_;
   header.clientId = options_.clientId;
   if (options_.showsRequests)
     complain(fmt::format("{}: {} v{}, {}", address_, wire::findApi(key)->name, version, counted(body.size(), "byte")));
