@@ -134,6 +134,8 @@ Co<void> LogTruncation::truncateNow(Offset offset, Removed removed, Answer answe
     log_.reads.checkIndexesNow(holder);
     if (holder.end() > offset && holder.base() < offset) {
       auto batch = holder.read({.offset = offset, .upper = holder.end(), .bytesMax = 1, .atLeastOneBatch = true});
+      if (batch && batch->length > 0 && batch->base < holder.base())
+        batch = failure(Error::corruptMessage, "{}: a batch at offset {} has a damaged header", holder.path(), offset);
       if (!batch) {
         log_.home->suspect(log_.name, offset);
         failed = batch.failure();
