@@ -164,6 +164,20 @@ TEST_CASE("ISR: an unknown outcome keeps the union until the metadata is newer")
   });
 }
 
+TEST_CASE("ISR: a proposed replica that lags is proposed no longer") {
+  withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
+    w.answers = Answers::lose;  // as while its hand-over is not ready
+    w.lead(1, {1, 2});
+    CHECK(co_await w.within(3s, [&] { return w.proposals.size() == 1; }));
+    w.partition(3).holdBack(true);
+    w.produce(1, 5);
+    co_await w.sleep(40s);
+    w.answers = Answers::take;
+    CHECK(co_await w.within(35s, [&] { return w.partition(1).highWatermark() == Offset(5) || w.isr() != "1 2"; }));
+    CHECK(w.isr() == "1 2");
+  });
+}
+
 TEST_CASE("ISR: a try after an unknown outcome asks for the ISR as it is, if nothing else, so that it is settled") {
   withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
     w.answers = Answers::lose;

@@ -1,0 +1,123 @@
+"""The counterexamples of test/model on real processes. Node 1 is the only controller, and sees the brokers die one by one."""
+import contextlib
+import os
+import shutil
+import signal
+import time
+
+from support.quorum import Quorum
+from support.traffic import place, send
+from support.wire import Raw, eventually
+
+RARE_HEARTBEATS = ["--set=broker.heartbeat.interval.ms=25000", "--set=broker.session.timeout.ms=120000"]
+
+
+def create(cluster, replicas, topic="t", **configs):
+    """With one record."""
+    place(cluster[replicas[0]], topic, replicas, **configs)
+    assert eventually(lambda: send(cluster[replicas[0]], topic, batches=1), 60)
+    cluster.wait_in_sync(topic, 60, len(replicas))
+
+
+def count_records(cluster):
+    assert eventually(lambda: (leader := cluster.leader("t")) and leader.running(), 60)
+    return len(cluster.mq("consume", "t", "-e").stdout.split())
+
+
+@contextlib.contextmanager
+def paused(*nodes):
+    for node in nodes:
+        node.process.send_signal(signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        for node in nodes:
+            node.process.send_signal(signal.SIGCONT)
+
+
+def test_the_only_intact_log_counts_although_its_broker_was_fenced_first():
+    with Quorum(1, *RARE_HEARTBEATS, brokers=4) as cluster:
+        create(cluster, [2, 3, 4], durability="page-cache")
+        segments = [next((cluster[number].data / "t-0").glob("*.log")) for number in (2, 3)]
+        first_batch = segments[0].stat().st_size
+        assert send(cluster[2], "t")
+        with paused(cluster[2], cluster[3]):
+            cluster[4].kill()
+            assert eventually(lambda: 4 not in cluster.describe("t", cluster[5])[0]["isr"], 60)
+            cluster[2].kill()
+            cluster[3].kill()
+        for segment in segments:
+            os.truncate(segment, first_batch)
+        assert count_records(cluster.start()) == 11
+
+
+def test_a_follower_that_missed_commits_does_not_replace_an_unmounted_volume():
+    for level in 4, 5:
+        with Quorum(1, *RARE_HEARTBEATS, brokers=2) as cluster:
+            leader, follower = cluster[2], cluster[3]
+            cluster.mq("cluster", "finalize", f"cluster.version={level}", "--downgrade", "--yes")
+            create(cluster, [2, 3])
+            follower.kill()
+            assert send(leader, "t")
+            leader.kill()
+            volume = leader.data.rename(leader.base / "volume")
+            assert cluster.start().describe("t", leader)[0]["leader"] == -1
+            leader.stop()
+            shutil.rmtree(leader.data)
+            volume.rename(leader.data)
+            assert count_records(cluster.start()) == 11
+
+
+def test_a_backup_after_a_start_on_an_empty_disk_is_compared():
+    with Quorum(1, brokers=2) as cluster:
+        lost, complete = cluster[2], cluster[3]
+        create(cluster, [2, 3])
+        lost.stop()
+        backup = shutil.copytree(lost.data, lost.base / "backup")
+        cluster.start().wait_in_sync("t", 60, 2)
+        assert send(complete, "t")
+        complete.stop()
+        lost.stop()
+        shutil.rmtree(lost.data)
+        cluster.start()
+        lost.stop()
+        shutil.rmtree(lost.data)
+        backup.rename(lost.data)
+        assert count_records(cluster.start()) == 11
+
+
+def test_a_broker_that_is_elected_during_its_stop_prepares_that_partition_too():
+    patient = [*RARE_HEARTBEATS, "--set=replica.lag.time.max.ms=120000", "--set=shutdown.timeout.ms=120000"]
+    with Quorum(1, *patient, brokers=4) as cluster, Raw(cluster[2].port, 60) as admin:
+        stopping, lagging, slow = cluster[3], cluster[4], cluster[5]
+        create(cluster, [2, 3, 4])
+        create(cluster, [3, 5], "other")
+        admin.call("AlterPartitionReassignments", 0, topics=[{"name": "t", "partitions": [{"partitionIndex": 0, "replicas": [3, 4, 2]}]}])
+        with paused(lagging):
+            with paused(slow):
+                assert send(stopping, "other", acks=1) and all(send(cluster[2], "t", batches=1, acks=1) for _ in range(10))
+                stopping.terminate()
+                time.sleep(0.15)
+                admin.call("ElectLeaders", 2, topicPartitions=[{"topic": "t", "partitions": [0]}])
+            time.sleep(1)  # enough for a hand-over that does not wait
+        assert stopping.stop(120) == 0
+        assert count_records(cluster) == 11
+
+
+def test_commits_go_on_after_the_only_voter_has_stopped():
+    with Quorum(1, "--set=shutdown.timeout.ms=120000") as cluster:
+        other = cluster.add(2)
+        create(cluster, [1, 2])
+        assert cluster[1].stop(120) == 0
+        assert send(other, "t")
+
+
+def test_a_voter_that_starts_alone_can_lower_its_minimum():
+    with Quorum(1) as cluster:
+        alone, other = cluster[1], cluster.add(2)
+        create(cluster, [1, 2], min_insync_replicas=2)
+        other.stop()
+        alone.stop()
+        alone.arguments = ["--node-id", "1"]
+        alone.start().mq("config", "set", "--topic", "t", "min.insync.replicas=1")
+        assert eventually(lambda: send(alone, "t"), 60)
