@@ -335,16 +335,20 @@ def test_silent_producers_make_room_for_groups_and_may_return_unless_they_are_fe
     # With two shards, that of t could make enough room before that of u has forgotten anything.
     with Node(*SMALL, "--set=shards=1", "--set=transaction.max.timeout.ms=9000000", start=False) as node:
         clock = MovedClock(node)
-        loaded(node.start()).mq("topic", "create", "t", "u")
+        loaded(node.start()).mq("topic", "create", "t", "u", "few")
         fenced, returns, stays_open = (Producer(node, name, 9_000_000).init() for name in ("fenced", "returns", "open"))
         for producer in fenced, returns, stays_open:
             assert producer.add("u", [0]) == producer.write("u", 0, [producer.name.encode()]) == 0
         assert returns.end(True) == 0
         Producer(node, "fenced").init()
         with Client(node.port, 60) as client:
+            for topic, number in [("few", 1 << 34), *(("u", (1 << 33) + number) for number in range(100))]:
+                client.send(storms.first_batches(topic, 1, number))
+                client.receive()
             first_refusal(client, (storms.first_batches("t", 1, number) for number in itertools.count(1 << 32)), 19)
             clock.advance(16)
             assert eventually(lambda: len(node.mq("txn", "producers", "u", "-J").stdout.splitlines()) == 1, 60)
+            assert node.mq("txn", "producers", "few", "-J").stdout  # forgetting it would free next to nothing
             assert eventually(lambda: not warning(node), 60)
             assert not any(error_of(client, storms.commit(f"app-{number}", "t"), -2) for number in range(250))
             assert append(client, 0, batch([b"x"], int(time.time() * 1000), 1 << 32, 0, 1)) == 0
