@@ -41,6 +41,7 @@ foreach name, args : {
   'two weeks of clients': [files('run.py', 'client_state_test.py'), 'two_weeks_at_full_size'],
   'routine': [routine, 'all_operations', 'groups_of_three', 'tls_logins_and_acls', 'dedicated_controllers_and_two_disks', 'upgrade',
     'upgrade_from_the_last_release'],
+  'damaged files': [files('run.py', 'damaged_files_test.py'), 'every_damage'],
   'soak': files('soak.py'),
   'a million jobs': files('../queue/million_jobs.py'),
   'mixed jobs': [files('run.py', 'mixed_jobs_test.py'), 'long_mixed_workloads'],
@@ -62,6 +63,7 @@ endforeach
 test('long upgrades', python, args: files('run.py', '../released/upgrade_test.py'), suite: 'long', env: cluster_env, timeout: 0,
   is_parallel: false)
 test('long sim cluster', mq_sim, args: ['--fresh', '2000'], suite: 'long', timeout: 0)
+test('long sim cascades', mq_sim, args: ['--cascades', '--fresh', '1000'], suite: 'long', timeout: 0)
 test('long sim disks', mq_sim, args: ['--fault', 'disks', '--fresh', '500'], suite: 'long', timeout: 0)
 test('long sim share', mq_sim, args: ['--fault', 'share', '--fresh', '1000'], suite: 'long', timeout: 0)
 test('long sim restores', mq_sim, args: ['--restores', '--fresh', '1000'], suite: 'long', timeout: 0)
