@@ -56,6 +56,13 @@ bool isBetter(const ReplicaLog& one, const ReplicaLog& other, const PartitionRul
   return rankOf(one) != rankOf(other) ? rankOf(one) > rankOf(other) : isMoreComplete(one, other, rules);
 }
 
+// Whether a later leader has written other records at the offsets of `earlier`, of which none is known to be committed.
+// The replica of `earlier` may have led again since, and committed its own without writing in a new epoch.
+bool onlyContradicts(const ReplicaLog& log, const ReplicaLog& earlier) {
+  return rankOf(log) == LogRank::hasRecords && log.lastEpoch > earlier.lastEpoch &&
+         log.highWatermark <= log.lastEpochStart && log.lastEpochStart < earlier.end;
+}
+
 std::string describeLoss(const metadata::Partition& partition, const ReportedLog& best,
                          const std::vector<ReportedLog>& live) {
   const ReplicaLog& log = *best.log;
@@ -104,8 +111,11 @@ Result<std::string> electBestLog(metadata::Partition& partition, const TopicIdPa
                       std::ranges::count(partition.lastKnownEligible, one.node), judge(one.node));
   });
   ReportedLog best = live.front();
-  for (const ReportedLog& one : live)
+  const bool isFirstSoleCandidate = Elections::candidatesOf(partition) == std::vector{best.node};
+  for (const ReportedLog& one : live) {
+    if (isFirstSoleCandidate && onlyContradicts(*one.log, *live.front().log)) continue;
     if (isBetter(*one.log, *best.log, rules)) best = one;
+  }
   std::string loss = describeLoss(partition, best, live);
   Elections::markDiverged(partition);
   partition.isr.clear();

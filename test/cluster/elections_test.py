@@ -24,6 +24,15 @@ def count_records(cluster):
     return len(cluster.mq("consume", "t", "-e").stdout.split())
 
 
+def start_once_without_volume(cluster, node):
+    volume = node.data.rename(node.base / "volume")
+    assert cluster.start().describe("t", node)[0]["leader"] == -1
+    node.stop()
+    shutil.rmtree(node.data)
+    volume.rename(node.data)
+    node.start()
+
+
 @contextlib.contextmanager
 def paused(*nodes):
     for node in nodes:
@@ -60,12 +69,25 @@ def test_a_follower_that_missed_commits_does_not_replace_an_unmounted_volume():
             follower.kill()
             assert send(leader, "t")
             leader.kill()
-            volume = leader.data.rename(leader.base / "volume")
-            assert cluster.start().describe("t", leader)[0]["leader"] == -1
-            leader.stop()
-            shutil.rmtree(leader.data)
-            volume.rename(leader.data)
-            assert count_records(cluster.start()) == 11
+            start_once_without_volume(cluster, leader)
+            assert count_records(cluster) == 11
+
+
+def test_a_returning_volume_beats_uncommitted_records_of_a_later_epoch():
+    with Quorum(1, "--set=log.flush.offset.checkpoint.interval.ms=600000", brokers=2) as cluster:
+        complete, stale = cluster[2], cluster[3]
+        create(cluster, [2, 3], min_insync_replicas=2)
+        stale.stop()
+        assert send(complete, "t", batches=1, value=b"kept", acks=1)
+        complete.stop()
+        stale.start()
+        assert eventually(lambda: send(stale, "t", batches=2, value=b"uncommitted", acks=1), 60)
+        stale.kill()
+        complete.start().mq("config", "set", "--topic", "t", "min.insync.replicas=1")
+        assert eventually(lambda: count_records(cluster) == 2, 60)
+        complete.kill()
+        start_once_without_volume(cluster, complete)
+        assert count_records(cluster) == 2 and cluster.mq("consume", "t", "-e").stdout.split() == ["x", "kept"]
 
 
 def test_a_backup_after_a_start_on_an_empty_disk_is_compared():
