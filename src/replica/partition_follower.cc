@@ -70,7 +70,11 @@ std::optional<FollowerRole::Next> FollowerRole::replicate(const Followed& news,
     // The leader then has older records that the store lacks, and all committed ones of a log that has not diverged.
     const Offset lacksFrom = missedRecall && !replica_.isDiverged_ ? news.highWatermark : news.logStart;
     const bool isCovered = missedRecall && log().end() <= news.highWatermark;
-    if (!isCovered && replica_.tiered_.isBehind(log(), news)) return Next::later;
+    // An emptied log that has diverged has nothing to lose, and its start is wrong.
+    const bool isEmptied = replica_.isDiverged_ && log().lastEpoch() == kNoLeaderEpoch &&
+                           log().start() == log().end() &&
+                           log().start() > std::max(news.logStart, replica_.tierHead()->end);
+    if (!isCovered && !isEmptied && replica_.tiered_.isBehind(log(), news)) return Next::later;
     if (isCovered || !replica_.awaitsTierSeed(news.logStart)) beginAt(news.logStart, fateOf(lacksFrom));
     return Next::stay;
   }

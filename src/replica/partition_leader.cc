@@ -40,6 +40,7 @@ bool LeaderRole::hasEligibleToDrop() const { return followers_.hasEligibleToDrop
 
 bool LeaderRole::setEligible(const metadata::Partition& assignment) {
   followers_.setEligible(assignment.eligibleLeaders);
+  diverged_ = assignment.diverged;
   const std::vector<NodeId> wereEligible = std::exchange(verifiedEligible_, assignment.eligibleLeaders);
   std::erase_if(verifiedEligible_, [&](NodeId node) { return std::ranges::count(assignment.unverified, node) > 0; });
   auto leaves = [&](NodeId node) {
@@ -119,6 +120,9 @@ Followed LeaderRole::follow(const FollowerId& who, const FollowPlace& place, boo
     // may have held other records, and would remember their producers: it begins anew, as a shorter one does.
     const bool isKnown = end.end > log().start() || place.lastEpoch == log().lastEpoch();
     isForeign = !isKnown && place.from == log().start() && !followers_.isInSync(who.node);
+  } else if (place.lastEpoch == kNoLeaderEpoch && std::ranges::count(diverged_, who.node) > 0) {
+    // An emptied log has deleted other records than those that got its offsets after an unclean election.
+    isForeign = place.from > std::max(log().start(), replica_.tierHead()->end) && !followers_.isInSync(who.node);
   }
   // A disk that was copied before a recall lacks records that have left the store. As leader it would delete them.
   const bool missedRecall =

@@ -81,6 +81,7 @@ class LeaderRole {
   Followers followers_;
   Successors successors_{followers_};
   std::vector<NodeId> verifiedEligible_;  // the eligible leader replicas that are not unverified
+  std::vector<NodeId> diverged_;
   bool isWatched_ = false;
   bool isReadElsewhere_ = false;
   Instant proposeAfter_;

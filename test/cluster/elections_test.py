@@ -108,6 +108,21 @@ def test_a_backup_after_a_start_on_an_empty_disk_is_compared():
         assert count_records(cluster.start()) == 11
 
 
+def test_an_emptied_log_does_not_delete_what_was_written_after_an_unclean_election():
+    with Quorum(1, brokers=2) as cluster:
+        emptied, elected = cluster[2], cluster[3]
+        create(cluster, [2, 3], unclean_leader_election_enable="true")
+        elected.stop()
+        assert send(emptied, "t")
+        emptied.mq("topic", "trim", "t:0", "--before", "11", "--yes")
+        emptied.stop()
+        elected.start()
+        assert eventually(lambda: send(elected, "t", batches=1), 60) and send(elected, "t", batches=19)
+        cluster.start().wait_in_sync("t", 60, 2)
+        elected.stop()
+        assert count_records(cluster) == 21
+
+
 def test_a_broker_that_is_elected_during_its_stop_prepares_that_partition_too():
     patient = [*RARE_HEARTBEATS, "--set=replica.lag.time.max.ms=120000", "--set=shutdown.timeout.ms=120000"]
     with Quorum(1, *patient, brokers=4) as cluster, Raw(cluster[2].port, 60) as admin:

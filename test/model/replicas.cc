@@ -43,7 +43,7 @@ void setAside(State& state, Node node, uint8_t from) {
 // FollowerRole::fateOf()
 bool keepsRecords(const State& state, Node node, uint8_t from, uint8_t leaderStart) {
   const Log& log = state.disks[node].log;
-  const bool isDiverged = state.brokers[node].view.isDiverged;
+  const bool isDiverged = state.brokers[node].view.diverged.has(node);
   from = isDiverged && from <= leaderStart ? log.start : std::max({from, leaderStart, log.start});
   return from < (isDiverged ? log.end : log.highWatermark);
 }
@@ -105,12 +105,12 @@ void applyMetadata(State& state, Node node) {
                  .replicas = now.replicas,
                  .isr = now.isr,
                  .eligible = leads && !state.older.has(node) ? now.eligible : Set(),
+                 .diverged = options.divergedDiscard ? Set() : now.diverged,
                  .alive = leads ? now.alive : Set(),
                  .minInSync = leads ? now.minInSync : uint8_t{0},
-                 .isSynced = now.isSynced,
-                 .isDiverged = now.diverged.has(node) && !options.divergedDiscard};
+                 .isSynced = now.isSynced};
   if (now.replicas.has(node)) return;
-  if (broker.view.isDiverged) setAside(state, node, 0);
+  if (broker.view.diverged.has(node)) setAside(state, node, 0);
   state.disks[node].log = {};
   state.disks[node].fault = Disk::Fault::none;
 }
@@ -155,6 +155,8 @@ void fetch(State& state, Node follower) {
       return truncateLog(state, follower, boundary, source.start);
     const bool isKnown = (boundary.epoch != 0 && boundary.end > source.start) || last == source.lastEpoch();
     isForeign = !isKnown && log.end == source.start && !leader.view.isr.has(follower);
+  } else {
+    isForeign = log.end > source.start && (leader.view.diverged - leader.view.isr).has(follower);
   }
   if (isForeign || log.end < source.start || log.end > source.end)
     return restartLog(state, follower, source.start, source.start);

@@ -21,9 +21,9 @@ struct Disk {
 struct View {
   Node leader = kNobody;
   uint8_t epoch = 0;
-  Set replicas, isr, eligible, alive;
+  Set replicas, isr, eligible, diverged, alive;
   uint8_t minInSync = 0;
-  bool isSynced = false, isDiverged = false;
+  bool isSynced = false;
 };
 
 // What a leader knows in its leader epoch.
