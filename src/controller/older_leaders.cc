@@ -26,11 +26,20 @@ void settleUnverified(metadata::Partition& partition, const PartitionRules& rule
   Elections::trimEligible(partition, rules);
 }
 
-std::vector<metadata::Record> atNewMinimum(const Elections& elections) {
+std::vector<metadata::Record> dropAllEligible(const Elections& elections) {
   return elections.change([](const metadata::Partition& partition) { return !partition.eligibleLeaders.empty(); },
                           [](metadata::Partition& partition, const PartitionRules& rules, const TopicIdPartition&) {
                             Elections::trimEligible(partition, rules);
                           });
+}
+
+metadata::ImageRef lowerLevel(const metadata::Image& image, std::vector<metadata::Record>& records) {
+  if (image.level(metadata::kClusterVersion) < metadata::kClusterVersionEligibility) return nullptr;
+  const std::vector<metadata::Record> change{
+      metadata::FeatureRecord{metadata::kClusterVersion, metadata::kClusterVersionEligibility - 1, {}}};
+  records.push_back(change.front());
+  return metadata::apply(std::make_shared<const metadata::Image>(image), change, image.offset() + 1, image.epoch())
+      .image;
 }
 
 }  // namespace mq::controller::older_leaders

@@ -21,7 +21,11 @@ void keepSecondCandidate(metadata::Partition& partition, const std::vector<NodeI
 // be dropped. This takes it out, also if the level has been raised meanwhile.
 void settleUnverified(metadata::Partition& partition, const PartitionRules& rules);
 
-// The records that go with a change of min.insync.replicas. `elections` has the new settings.
-std::vector<metadata::Record> atNewMinimum(const Elections& elections);
+// dropEligible() for all partitions, after a change of min.insync.replicas or of the level. `elections` has the change.
+std::vector<metadata::Record> dropAllEligible(const Elections& elections);
+
+// An older release ignores a level that it does not know. So the level falls when such a broker appears. If it must,
+// this adds that record, and returns the image after it.
+metadata::ImageRef lowerLevel(const metadata::Image& image, std::vector<metadata::Record>& records);
 
 }  // namespace mq::controller::older_leaders

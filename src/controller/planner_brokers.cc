@@ -231,7 +231,8 @@ Plan<Result<RegisteredBroker>> Planner::registerBroker(Now now, const BrokerRegi
   plan.response = RegisteredBroker{next.epoch};
   plan.records.push_back(metadata::recordOf(next));
   config::BrokerSettings settings = effective(now.image).settings();
-  Elections elections(now.image, settings);
+  const auto lowered = registration.isOlderRelease ? older_leaders::lowerLevel(now.image, plan.records) : nullptr;
+  Elections elections(lowered ? *lowered : now.image, settings);
   Comeback comeback(now.image, next, present, registration);
   append(plan.records,
          elections.change([&](const Partition& partition) { return comeback.concerns(partition); }, comeback));
@@ -305,6 +306,13 @@ Plan<Result<BrokerState>> Planner::heartbeat(Now now, const BrokerHeartbeat& bea
   const Broker* broker = now.image.broker(beat.id);
   if (!broker || broker->epoch != beat.epoch)
     return {failure(Error::staleBrokerEpoch, "broker {} is not registered with epoch {}", beat.id, beat.epoch), {}};
+  // It may have registered with a controller of its own release.
+  if (std::vector<Record> records; beat.isOlderRelease && now.space != Space::none) {
+    if (const auto lowered = older_leaders::lowerLevel(now.image, records)) {
+      append(records, older_leaders::dropAllEligible(Elections(*lowered, effective(now.image).settings())));
+      return {BrokerState{.isFenced = broker->fenced, .isStalled = !broker->whyStalled.empty()}, std::move(records)};
+    }
+  }
   auto dependants = [&] {
     return dependantsOf(now.image, Elections(now.image, effective(now.image).settings()), beat.id);
   };

@@ -43,7 +43,7 @@ std::vector<metadata::Record> Planner::withConsequences(Now now, std::vector<met
   const metadata::ImageRef next =
       metadata::apply(std::make_shared<const metadata::Image>(now.image), configs, now.index, now.image.epoch()).image;
   const Elections before(now.image, effective(now.image).settings()), after(*next, effective(*next).settings());
-  if (changesMinimum) std::ranges::move(older_leaders::atNewMinimum(after), std::back_inserter(configs));
+  if (changesMinimum) std::ranges::move(older_leaders::dropAllEligible(after), std::back_inserter(configs));
   std::ranges::move(markUnsynced(now.image, before, after), std::back_inserter(configs));
   return configs;
 }

@@ -147,7 +147,8 @@ struct BrokerRegistration {
   Uuid stoppedIncarnation = {};
   std::vector<TopicIdPartition> away = {};  // its replicas on disks that have failed or are missing
   bool hasSeveralDisks = false;
-  bool isCordoned = false;  // as in metadata::Broker
+  bool isCordoned = false;      // as in metadata::Broker
+  bool isOlderRelease = false;  // see older_leaders.h
 };
 struct RegisteredBroker {
   int64_t epoch = -1;
@@ -221,6 +222,7 @@ struct BrokerHeartbeat {
   Vitals vitals = {};
   // With wantsStop: the stop begins only if it needs no other hand-overs. Unset: it begins in any case.
   std::optional<std::vector<HandOver>> prepared = {};
+  bool isOlderRelease = false;  // see older_leaders.h
 };
 struct BrokerState {
   bool isFenced = false;

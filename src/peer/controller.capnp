@@ -244,6 +244,7 @@ struct BrokerRegistration {
   away @9 :List(TopicIdPartition);  # from cluster.version 3
   hasSeveralDisks @10 :Bool;  # from cluster.version 3
   isCordoned @11 :Bool;
+  isOlderRelease @12 :Bool = true;  # up to 0.7.0
 }
 struct Vitals {
   pace @0 :UInt8;
@@ -272,6 +273,7 @@ struct BrokerHeartbeat {
   logs @6 :List(ReplicaLog);  # from cluster.version 1
   vitals @7 :Vitals;
   prepared @8 :List(HandOver);  # may be unset
+  isOlderRelease @9 :Bool = true;  # up to 0.7.0
   struct Hot {
     id @0 :TopicIdPartition;
     bytesPerSecond @1 :Int64;

@@ -178,6 +178,7 @@ void members(Fields& field, BrokerRegistration& broker) {
   field("away", broker.away);
   field("hasSeveralDisks", broker.hasSeveralDisks);
   field("isCordoned", broker.isCordoned);
+  field("isOlderRelease", broker.isOlderRelease);
 }
 void members(Fields& field, UnregisterBrokerRequest& request) { field("id", request.id); }
 
@@ -237,6 +238,7 @@ void members(Fields& field, BrokerHeartbeat& beat) {
   field("logs", beat.logs);
   field("hottest", beat.load.hottest);
   field("prepared", beat.prepared);
+  field("isOlderRelease", beat.isOlderRelease);
 }
 void members(Fields& field, BrokerState& state) {
   field("isFenced", state.isFenced);

@@ -123,6 +123,7 @@ class Planning {
     controller::BrokerRegistration broker{
         .id = node, .incarnation = random_.uuid(), .listeners = {{"PLAINTEXT", "", 9092, 0}}};
     broker.directories = {Uuid::fromHalves(request.node + 1, request.number)};
+    broker.isOlderRelease = request.isOlderRelease;
     broker.mayLack = request.lastStop == LastStop::crashed;
     if (request.lastStop == LastStop::clean) broker.stoppedIncarnation = image_->broker(node)->incarnation;
     if (request.lastStop == LastStop::outdated) broker.stoppedIncarnation = controller::kAlteredDirectory;

@@ -54,7 +54,9 @@ struct Request {
   uint8_t number = 0;
   bool flag = false;
   LastStop lastStop = LastStop::crashed;
-  Set prepared = {};  // the successors to which the leader may hand over
+  Set prepared = {};            // the successors to which the leader may hand over
+  bool isOlderRelease = false;  // of `node`
+  std::array<uint8_t, 3> padding = {};
 };
 
 struct Controller {

@@ -198,6 +198,7 @@ void refill(State& state, Node node) {
 const Decision& send(State& state, Request request) {
   const Node leader = state.metadata().leader;
   request.prepared = options.acksOne && leader != kNobody ? readySuccessors(state, leader) : options.brokers;
+  request.isOlderRelease = state.older.has(request.node);
   const Decision& decision = decide(state.controller, request);
   state.controller.image = decision.image;
   if (decision.hasNewLeaderEpoch) beginLeaderEpoch(state);

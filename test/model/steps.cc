@@ -443,9 +443,7 @@ void addSettings(StepList& list) {
 void addUpgrades(StepList& list) {
   constexpr uint8_t kNew = metadata::kClusterVersionEligibility;
   if (options.has("upgrade"))
-    list.add(
-        "{} gets the other release", [](const State& s, Node n) { return isDown(s, n) && s.metadata().level < kNew; },
-        [](State& s, Node n) { s.older.put(n, !s.older.has(n)); });
+    list.add("{} gets the other release", isDown, [](State& s, Node n) { s.older.put(n, !s.older.has(n)); });
   if (!options.has("finalize")) return;
   addRequest(list, "cluster.version is raised", {.kind = Kind::setLevel, .number = kNew},
              [](const State& s) { return s.older.isEmpty(); });

@@ -7,6 +7,7 @@
 //   broker ID starting proven         restarts after a clean stop; without `proven` its directory may be an older copy
 //   broker ID starting [disk=N] [altered]  on that data directory; with files that changed after a clean stop
 //   broker ID [away=TOPIC-P ...] [cordoned]  with replicas on a missing disk; with cordoned.log.dirs=*
+//   broker ID older, beat ID older    it runs a release up to 0.7.0
 //   version LEVEL                     sets cluster.version
 //   log ID TOPIC-P EPOCH END [HIGH-WATERMARK EPOCH-START]  a heartbeat that reports this log; END -1: unreadable
 //   overdue ID TOPIC-P                that broker has not reported its log in time
@@ -181,6 +182,7 @@ class ControllerWorld {
       if (words[i].starts_with("disk="))
         registration.directories = {Uuid::fromHalves(2, static_cast<uint64_t>(numberOf(words[i].substr(5))))};
       if (words[i].starts_with("away=")) registration.away.push_back(idOf(words[i].substr(5)));
+      if (words[i] == "older") registration.isOlderRelease = true;
       if (words[i] == "cordoned") registration.isCordoned = true;
       if (words[i] == "may-lack") registration.mayLack = true;
       if (words[i] == "wiped") registration.directories = {random_.uuid()};
@@ -362,6 +364,7 @@ class ControllerWorld {
     const metadata::Broker* broker = image_->broker(beat.id);
     beat.epoch = broker ? broker->epoch : 1;
     beat.offset = has("behind") ? beat.epoch - 1 : image_->offset();
+    beat.isOlderRelease = has("older");
     beat.wantsStop = has("stop");
     beat.vitals = {has("stalled") ? Pace::stalled : has("slow") ? Pace::slow : Pace::normal, "its disk hangs"};
     for (const std::string& word : words) {
