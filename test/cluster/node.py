@@ -22,6 +22,7 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 MQ = os.environ.get("MQ_BIN") or str(ROOT / "build" / "mq")
 os.environ.setdefault("MQ_POWERLOSS", str(ROOT / "build" / "test" / "powerloss"))  # for tests that are started by hand
+os.environ.setdefault("MQ_EOS_WORKER", str(ROOT / "build" / "test" / "eos" / "eos_worker"))
 
 
 _ports = itertools.count(random.randrange(20000))

@@ -1,38 +1,46 @@
 #!/usr/bin/env python3
-"""Runs the test functions of a module: run.py FILE [NAME...]. Each prints ok, skipped (it raised Skip, and why) or FAILED; exit 1 if any failed, 77 if it skipped all."""
-import importlib.util
-import pathlib
+"""Runs the tests of a file with pytest: run.py FILE [NAME...]. Each prints ok, skipped (and why) or FAILED; exit 1 if any failed, 77 if it skipped all."""
+import collections
+import os
 import sys
-import time
-import traceback
-import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
+DEBIAN_PYTHON = "/usr/bin/python3"
+
+try:
+    import pytest
+except ImportError:
+    if sys.executable != DEBIAN_PYTHON and os.path.exists(DEBIAN_PYTHON):
+        os.execv(DEBIAN_PYTHON, [DEBIAN_PYTHON, *sys.argv])
+    sys.exit("The tests need pytest: apt-get install python3-pytest")
+
+
+class Lines:
+    """A plugin that prints the lines which tally.py reads, in place of pytest's dots."""
+
+    def __init__(self):
+        self.outcomes = {}
+
+    def pytest_report_teststatus(self, report):
+        return report.outcome, "", report.outcome
+
+    def pytest_runtest_logreport(self, report):
+        if report.passed and report.when != "call":
+            return
+        self.outcomes[report.nodeid] = report.outcome
+        if report.skipped:
+            print(f"skipped {report.head_line}: {report.longrepr[2].removeprefix('Skipped: ')}", flush=True)
+        else:
+            print(f"{'ok' if report.passed else 'FAILED':8}{report.head_line} ({report.duration:.1f} s)", flush=True)
 
 
 def main():
-    path = pathlib.Path(sys.argv[1]).resolve()
-    sys.path.insert(0, str(path.parent))
-    spec = importlib.util.spec_from_file_location(path.stem, path)
-    module = importlib.util.module_from_spec(spec)
-    spec.loader.exec_module(module)
-    names = sys.argv[2:] or [name for name in vars(module) if name.startswith("test_")]
-    failed = skipped = 0
-    for name in names:
-        begin = time.monotonic()
-        try:
-            getattr(module, name)()
-            print(f"ok      {name} ({time.monotonic() - begin:.1f} s)", flush=True)
-        except unittest.SkipTest as why:
-            skipped += 1
-            print(f"skipped {name}: {why}", flush=True)
-        except Exception:
-            failed += 1
-            print(f"FAILED  {name} ({time.monotonic() - begin:.1f} s)", flush=True)
-            traceback.print_exc(file=sys.stdout)
-    passed = len(names) - failed - skipped
-    print(f"{passed} passed, {failed} failed, {skipped} skipped")
-    return 1 if failed or not names else 0 if passed else 77
+    file, *names = sys.argv[1:] or sys.exit(__doc__)
+    os.environ["PYTEST_DISABLE_PLUGIN_AUTOLOAD"] = "1"
+    lines = Lines()
+    code = pytest.main(["-qq", "-rN", *([f"{file}::{name}" for name in names] or [file])], [lines])
+    counts = collections.Counter(lines.outcomes.values())
+    print(f"{counts['passed']} passed, {counts['failed']} failed, {counts['skipped']} skipped")
+    return 1 if code else 0 if counts["passed"] else 77
 
 
 if __name__ == "__main__":

@@ -2,6 +2,7 @@
 import fcntl
 import importlib
 import pathlib
+import pkgutil
 import subprocess
 import sys
 
@@ -31,4 +32,7 @@ def import_from(environment, module):
     packages = str(next(environment.glob("lib/python*/site-packages")))
     if packages not in sys.path:
         sys.path.insert(0, packages)
+        own = {found.name for found in pkgutil.iter_modules([packages])}
+        for name in [name for name in sys.modules if name.partition(".")[0] in own]:
+            del sys.modules[name]  # pytest has imported the system's version, for example of attrs
     return importlib.import_module(module)
