@@ -2,7 +2,7 @@
 import contextlib
 import json
 
-from support.api import Api, api_cluster, assert_no_api_fault, with_api
+from support.api import Api, api_cluster, with_api
 from support.api_data import STEADY, TWO_OFFSETS_PARTITIONS, WITHIN, complete
 from support.health import frozen
 from support.logins import SaslNode
@@ -250,8 +250,6 @@ def test_a_dedicated_controller():
         wait_for(lambda: api.get("/cluster")["controller"] == 1, cluster.logs)
         check_voters(api)
         check_decommission(cluster)
-        for node in cluster.nodes.values():
-            assert_no_api_fault(node)
 
 
 def check_plugins(cluster, api):
@@ -321,8 +319,6 @@ def test_tiers_and_plugins():
         wait_for(collectable, lambda: api.post("/tiers/gc", dry_run=True))
         api.post("/tiers/gc")
         assert not first.exists()
-        for node in cluster.nodes.values():
-            assert_no_api_fault(node)
 
 
 def test_a_user_without_rights():
@@ -353,4 +349,3 @@ def test_a_user_without_rights():
         assert all(broker[name] is None for name in ("disk", "listeners", "drained", "version", "voter")), broker
         assert health["healthy"] and [row["name"] for row in health["conditions"]] == ["conditions-denied"], health
         assert eve.get("/cluster/features")["features"]
-        assert_no_api_fault(node)

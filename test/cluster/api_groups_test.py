@@ -4,7 +4,7 @@ import signal
 import time
 
 from support import openmetrics
-from support.api import Api, api_cluster, api_node, assert_no_api_fault, quoted, with_api
+from support.api import Api, api_cluster, api_node, quoted, with_api
 from support.group_members import PATIENT, ClassicMember, ConsumerMember, Outsider, append
 from support.logins import ADMIN, SaslNode, flags
 from support.transactional import Producer, forget_transactions, settled, visible
@@ -297,4 +297,3 @@ def test_rights():
         assert viewer.items("/groups", topic="secret") == []
         viewer.get("/groups/g/curve", status=403)
         assert committed(admin, "g") == {("open", 0): 0, ("secret", 0): 0}
-        assert_no_api_fault(node)

@@ -5,7 +5,7 @@ import struct
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from support.api import Api, TlsApi, api_node, assert_no_api_fault, with_api
+from support.api import Api, TlsApi, api_node, with_api
 from support.certificates import Authority
 from support.logins import ADMIN, SaslNode, flags
 from support.quorum import Quorum
@@ -27,7 +27,6 @@ def guarded(settings=None):
         admin.post("/topics", {"name": "t"})
         admin.post("/acls", {"principal": "app", "topics": ["t"], "operations": ["Read", "Write"]})
         yield node, admin, app
-        assert_no_api_fault(node)
 
 
 def silent(stack, node):

@@ -7,7 +7,7 @@ import signal
 import subprocess
 
 from support import openmetrics
-from support.api import Api, api_cluster, api_node, assert_no_api_fault, with_api
+from support.api import Api, api_cluster, api_node, with_api
 from support.api_data import SMALL, STEADY, WITHIN, create, post_all, served
 from support.logins import ADMIN, SaslNode
 from support.tiered import DirectoryStore, fill, rows, settings, value, wait_tiered
@@ -422,4 +422,3 @@ def test_rights_and_quotas():
     with with_api(1, SaslNode(secured, start=False)).start() as node:
         check_rights(node, Api(node, *ADMIN))
         check_quotas_and_the_limit_of_searches(node, Api(node, *ADMIN))
-        assert_no_api_fault(node)

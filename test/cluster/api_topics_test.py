@@ -1,5 +1,5 @@
 """The API's routes for topics, partitions and settings, asked at brokers that do not lead and compared with the CLI."""
-from support.api import Api, api_cluster, api_node, assert_no_api_fault, quoted, with_api
+from support.api import Api, api_cluster, api_node, quoted, with_api
 from support.api_data import STEADY, TWO_OFFSETS_PARTITIONS, WITHIN, complete
 from support.certificates import self_signed
 from support.logins import ADMIN, SaslNode
@@ -215,7 +215,6 @@ def test_rights_and_the_mutation_quota():
         admin.post("/topics/big/partitions", {"partitions": 6}, status=429)
         admin.delete("/topics/big", status=429)
         assert [row["name"] for row in admin.items("/topics")] == ["big", "secret", "shared"]
-        assert_no_api_fault(node)
 
 
 def test_a_new_topic_takes_the_field_names_of_declarations():

@@ -4,6 +4,7 @@ import shutil
 
 from support.api import with_api
 from support.disk_troubles import with_gated_syncs
+from support.endings import FAILED_STOP
 from support.health import assert_reported, by_name, health, with_http
 from support.node import Node
 from support.quorum import Quorum
@@ -13,6 +14,8 @@ from support.wire import eventually
 
 def test_a_producer_goes_on_while_the_disk_of_the_active_controller_hangs():
     with Quorum(3, "--set", "node.stall.timeout.ms=4000", "--set", "shutdown.timeout.ms=3000", prepare=with_gated_syncs) as cluster:
+        for node in cluster.nodes.values():
+            node.expected = {FAILED_STOP}  # on a busy machine, the timeout is also too short for a healthy node
         cluster.create("t", partitions=3)
         cluster.wait_in_sync("t")
         load = Load(cluster, "t")

@@ -10,7 +10,7 @@ import signal
 import struct
 import time
 
-from support.api import assert_no_api_fault, quoted, with_api
+from support.api import quoted, with_api
 from support.api_users import api_of, cluster_with_users
 from support.disks import disk_node
 from support.group_members import PATIENT, ClassicMember, Outsider, append, compact
@@ -210,7 +210,6 @@ def test_groups_and_transactions():
         stage.route("transactions.abort", "transaction-ended", "x")
         stage.route("transactions.abort-producer", "transaction-ended", "t", 0, begin(), force=True)
         stage.request("WriteTxnMarkers", "transaction-ended", f"mq txn abort t:0 --producer {begin()} --force --yes")
-        assert_no_api_fault(node)
 
 
 def test_replicas_and_nodes_and_a_failover():

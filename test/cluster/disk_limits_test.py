@@ -11,7 +11,7 @@ import time
 import unittest
 
 from support import openmetrics
-from support.api import assert_no_api_fault, with_api
+from support.api import with_api
 from support.disks import disk_node
 from support.log_dirs import alter_log_dir
 from support.node import Node
@@ -33,7 +33,6 @@ def modelled_node(*arguments, bytes_per_second=UNCAPPED, operations=UNCAPPED, fi
                        f"MODEL_BYTES={bytes_per_second}", f"MODEL_OPERATIONS={operations}", f"MODEL_FILE_SYSTEM={file_system}",
                        f"MODEL_FULL={node.full}"]
         yield node
-        assert_no_api_fault(node)
 
 
 def metric(node, name):

@@ -9,7 +9,7 @@ import threading
 import time
 from pathlib import Path
 
-from support.api import api_cluster, api_node, assert_no_api_fault, with_api
+from support.api import api_cluster, api_node, with_api
 from support.explanations import expect, explain
 from support.group_members import PATIENT, ClassicMember, Outsider, append
 from support.logins import Client, flags
@@ -50,7 +50,6 @@ def test_a_connection_leak_is_named_before_the_real_limit():
                 leak()
                 opened += 1
         assert abs(opened - limit) <= 10, (opened, limit)
-        assert_no_api_fault(node)
 
 
 def test_a_disk_that_another_program_fills():
@@ -64,7 +63,6 @@ def test_a_disk_that_another_program_fills():
                 other.write(bytes(max(0, int((time.monotonic() - began) * 600_000) - other.tell())))
             finding = expect(node, "broker 1", "disk-filling", "data outside its logs grows fastest", "no logs of this broker", meanwhile=fill)
         assert finding["severity"] == "problem" and 10_000 < finding["harm_in_ms"] < 300_000, finding
-        assert_no_api_fault(node)
 
 
 def test_small_segments_use_up_the_inodes():
@@ -99,7 +97,6 @@ def test_a_full_group_whose_member_commits_old_offsets():
             assert "offsets-rewound" not in concerns(node, "group g")
             expect(node, "", "offsets-rewound", member.id[:20], "t:1", "from 10 to 3", meanwhile=lambda: member.commit({1: 10}).commit({1: 3}))
             assert eventually(lambda: [resource(node, "group-members")[key] for key in ("used", "limit")] == [1, 1], 60)
-        assert_no_api_fault(node)
 
 
 def test_groups_that_pile_up():
@@ -115,7 +112,6 @@ def test_groups_that_pile_up():
         node.start()
         assert eventually(lambda: node.api.get("/cluster/resources")["items"] and resource(node, "groups")["used"] == 1101, 60)
         assert "resource-growing" not in concerns(node, "broker 1")
-        assert_no_api_fault(node)
 
 
 def test_what_retention_and_compaction_last_did():
@@ -136,7 +132,6 @@ def test_what_retention_and_compaction_last_did():
             return json.dumps(node.api.causes(f"topic/{topic}")["retention-compaction"])
         assert eventually(lambda: "its keys do not repeat" in after_more("unique", os.urandom(8).hex()), 60, 0.2)
         assert eventually(lambda: re.search(r"removed [1-9]", told := after_more("same", "k")) and "do not repeat" not in told, 60, 0.2)
-        assert_no_api_fault(node)
 
 
 class OneWayCut(contextlib.ExitStack):
@@ -217,7 +212,6 @@ def test_a_job_is_healthy_until_it_stops_or_dies_at_one_record():
         assert "mq group seek" not in str(finding), finding
         assert json.loads(node.mq(*finding["next"].split()[1:]).stdout)["offset"] == 0
         expect(node, "group job", "consumer-absent", "usually pauses for up to", "has not run for")
-        assert_no_api_fault(node)
 
 
 def test_a_silence_holds_at_every_broker_until_its_time():
@@ -244,5 +238,3 @@ def test_a_silence_holds_at_every_broker_until_its_time():
         expect(two, "group paused", "consumer-absent")
         for words, code in (("evidence-missing", "--for", "1h"), 1), (("x",), 2), (("x", "group", "--end"), 2), (("x", "--for", "31d"), 2):
             assert one.mq("explain", "silence", *words, check=False).returncode == code, words
-        for node in cluster.nodes.values():
-            assert_no_api_fault(node)

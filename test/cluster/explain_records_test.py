@@ -2,7 +2,7 @@
 import shlex
 import time
 
-from support.api import Api, api_cluster, api_node, assert_no_api_fault, with_api
+from support.api import Api, api_cluster, api_node, with_api
 from support.api_data import SMALL, STEADY, WITHIN, create, post_all
 from support.logins import ADMIN, SaslNode
 from support.tiered import DirectoryStore, fill, settings, wait_tiered
@@ -200,4 +200,3 @@ def test_describe_shows_no_key_and_no_setting():
         assert "secret" not in shown and "retention" not in shown, shown
         expect(node, "partition/t/0", "record-located", eve, offset=0)
         expect(node, "topic/t", "record-unknown", eve, key="secret")
-        assert_no_api_fault(node)

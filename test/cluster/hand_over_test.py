@@ -94,6 +94,7 @@ def test_a_drain_ends_although_the_successor_is_always_behind():
         assert not eventually(writes_and_has_moved, 2)
         cluster[2].mq("config", "set", "--broker", "2", "broker.drained=true")
         assert eventually(writes_and_has_moved, 60)
+        cluster[3].disks[0].repair()  # for a quick stop
 
 
 def test_another_broker_answers_a_transactional_commit_with_not_coordinator():

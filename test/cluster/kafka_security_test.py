@@ -8,6 +8,7 @@ import socket
 from pathlib import Path
 
 from support.certificates import Authority
+from support.endings import judge
 from support.node import ROOT, free_port
 from support.settings import variable
 from support.shell import Shell
@@ -54,6 +55,7 @@ class Served:
     def __exit__(self, *_):
         self.process.terminate()
         self.process.communicate(timeout=60)
+        judge(self.process.args[-1], self.process.returncode, self.log())
 
     def log(self):
         return self.path.read_text() if self.path.exists() else ""

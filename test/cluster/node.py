@@ -19,6 +19,8 @@ import subprocess
 import tempfile
 import time
 
+from support.endings import judge, keep_log
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 MQ = os.environ.get("MQ_BIN") or str(ROOT / "build" / "mq")
 os.environ.setdefault("MQ_POWERLOSS", str(ROOT / "build" / "test" / "powerloss"))  # for tests that are started by hand
@@ -54,7 +56,19 @@ def free_port():
             return port
 
 
+def close_all(nodes):
+    """The nodes stop side by side, and each is judged."""
+    with contextlib.ExitStack() as closing:
+        for node in nodes:
+            closing.callback(node.close)
+            node.terminate()
+
+
 class Node:
+    unclosed = []
+    expected = frozenset()  # the faults of support/endings.py that the test causes on purpose
+    stop_seconds = 120  # mq itself gives up after shutdown.timeout.ms, so only a stuck process takes this long
+
     def __init__(self, *arguments, directory=None, environment=None, start=True, keep=False):
         self.base = pathlib.Path(tempfile.mkdtemp(prefix="mq-test-"))
         self.data = pathlib.Path(directory) if directory else self.base / "data"
@@ -67,6 +81,9 @@ class Node:
         self.environment = dict(os.environ, **(environment or {}))
         self.log_path = self.base / "log"
         self.process = None
+        self.terminated = self.judged = None  # the last process that got SIGTERM, and the last that was judged
+        self.began = 0
+        Node.unclosed.append(self)
         self.keep = keep
         self.binary = self.binary_of_commands = MQ
         if start:
@@ -88,6 +105,7 @@ class Node:
 
     def spawn(self):
         """Starts the process; ready() waits for it."""
+        self.judge()
         with open(self.log_path, "ab") as log:
             self.began = log.tell()
             self.process = subprocess.Popen(self.command(), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
@@ -110,9 +128,16 @@ class Node:
     def running(self):
         return self.process is not None and self.process.poll() is None
 
+    def terminate(self):
+        """Sends SIGTERM only once, because a second one would skip the orderly stop. A paused node resumes."""
+        if self.running() and self.terminated is not self.process:
+            self.terminated = self.process
+            self.process.send_signal(signal.SIGCONT)
+            self.process.terminate()
+
     def stop(self, wait=30.0):
         """SIGTERM; returns the exit code."""
-        self.process.send_signal(signal.SIGTERM)
+        self.terminate()
         return self.process.wait(wait)
 
     def kill(self):
@@ -126,6 +151,7 @@ class Node:
         """Runs a command of the binary against this node; returns the CompletedProcess."""
         environment = dict(self.environment, MQ_BROKERS=self.address)
         result = subprocess.run([self.binary_of_commands, *arguments], input=input, capture_output=True, text=text, timeout=timeout, env=environment)
+        judge(f"mq {' '.join(map(str, arguments))}", result.returncode, result.stderr)
         if check and result.returncode != 0:
             raise AssertionError(f"mq {' '.join(arguments)}: exit {result.returncode}\n{result.stderr}\n--- node:\n{self.log()}")
         return result
@@ -138,18 +164,29 @@ class Node:
     def descriptors(self):
         return len(os.listdir(f"/proc/{self.process.pid}/fd"))
 
+    def judge(self, has_hung=False):
+        if self.judged is not self.process:
+            self.judged = self.process
+            output = self.log_path.read_bytes()[self.began:] if self.log_path.exists() else b""
+            judge(f"the node at {self.address}", self.process.poll(), output, self.expected, has_hung)
+
     def close(self):
-        if self.process and self.process.poll() is None:
-            self.process.terminate()
-            try:
-                self.process.wait(10)
-            except subprocess.TimeoutExpired:
+        if self not in Node.unclosed:
+            return
+        Node.unclosed.remove(self)
+        try:
+            self.terminate()
+            if self.running():
+                with contextlib.suppress(subprocess.TimeoutExpired):
+                    self.process.wait(self.stop_seconds)
+            self.judge(has_hung=self.running())
+        finally:
+            if self.running():
                 self.kill()
-        lines = self.log_path.read_bytes().splitlines() if self.log_path.exists() else []
-        unlisted = [line for line in lines if b"unlisted-error" in line]
-        if not self.keep:
-            shutil.rmtree(self.base, ignore_errors=True)
-        assert not unlisted, unlisted[:5]
+            if self.log_path.exists():
+                keep_log(self.log_path, f"{self.address}-{self.base.name}.log")
+            if not self.keep:
+                shutil.rmtree(self.base, ignore_errors=True)
 
     def __enter__(self):
         return self

@@ -8,9 +8,7 @@
 Quorum(3, brokers=2): nodes 1 to 3 are controllers only, 4 and 5 brokers without a vote.
 Leaders stay where a test has put them, unless it passes leaders_return=True for the default of mq.
 """
-import contextlib
-
-from support.node import Node
+from support.node import Node, close_all
 from support.wire import eventually, read_metadata
 
 
@@ -115,12 +113,7 @@ class Quorum:
         return "".join(f"--- node {number}\n{node.log()[-3000:]}" for number, node in self.nodes.items())
 
     def close(self):
-        for node in self.nodes.values():
-            if node.running():
-                node.process.terminate()
-        with contextlib.ExitStack() as closing:
-            for node in self.nodes.values():
-                closing.callback(node.close)
+        close_all(self.nodes.values())
 
     def __enter__(self):
         return self

@@ -11,6 +11,7 @@ import threading
 import time
 import unittest
 
+from support.endings import judge
 from support.node import MQ, Node, free_port
 from support.wire import Raw, eventually, fetch_request, metadata_request
 
@@ -181,7 +182,7 @@ def test_dev_mode_creates_topics_and_throws_its_data_away():
         assert got.stdout == b"hello\n"
     finally:
         process.send_signal(signal.SIGINT)
-        process.wait(20)
+        judge("mq serve --dev", process.wait(20), process.stderr.read())
     assert not pathlib.Path(ready["data"]).exists()
 
 
@@ -194,7 +195,8 @@ def test_ipv6_with_brackets():
     port = free_port()
     node = Node(start=False)
     command = [MQ, "serve", "--data-dir", str(node.data), "--listen", f"[::1]:{port}", "--peer-listen", f"[::1]:{free_port()}"]
-    process = subprocess.Popen(command, stderr=subprocess.DEVNULL)
+    node.command = lambda: command
+    node.spawn()
     try:
         for _ in range(1500):
             try:
@@ -206,8 +208,6 @@ def test_ipv6_with_brackets():
         assert json.loads(listing.stdout)["brokers"][0]["name"] == f"::1:{port}", listing.stdout
         subprocess.run([MQ, "topic", "create", "t", "-b", f"[::1]:{port}"], check=True, capture_output=True, timeout=30)
     finally:
-        process.terminate()
-        process.wait(20)
         node.close()
 
 

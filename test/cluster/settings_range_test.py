@@ -13,6 +13,7 @@ import struct
 import sys
 import time
 
+from support.endings import FAILED_STOP
 from support.group_members import ShareAdmin, StreamsMember
 from support.node import Node
 from support.quorum import Quorum
@@ -116,6 +117,8 @@ def running(settings):
                       "transaction.state.log.num.partitions": 1, "group.initial.rebalance.delay.ms": 0} | settings),
               start=False) as node:
         under_quota(node)
+        if settings.get("shutdown.timeout.ms", 30_000) < 30_000:
+            node.expected = {FAILED_STOP}
         try:
             yield node.start(PATIENCE)
             assert_idle(node)

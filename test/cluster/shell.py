@@ -10,6 +10,7 @@ import tempfile
 import termios
 import time
 
+from support.endings import judge
 from support.node import MQ
 
 
@@ -20,6 +21,7 @@ class Shell:
         (self.home / "bin").mkdir()
         (self.home / "bin/mq").symlink_to(os.path.abspath(MQ))
         self.environment = {"PATH": f"{self.home}/bin:{os.environ['PATH']}", "HOME": str(self.home), "TERM": "vt100", "LANG": "C.UTF-8"}
+        self.environment |= {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}
         if brokers:
             self.environment["MQ_BROKERS"] = brokers
         self.processes = []
@@ -34,6 +36,7 @@ class Shell:
         """stdout and stderr, of a line that must end with that code."""
         process = self.start(line)
         out, err = process.communicate(timeout=90)
+        judge(line, process.returncode, err)
         assert process.returncode == code, f"{line}: exit {process.returncode}, not {code}\n{out}{err}"
         return out, err
 
@@ -55,6 +58,8 @@ class Shell:
                 os.killpg(process.pid, signal.SIGKILL)
                 process.wait()
         self.scratch.cleanup()
+        for process in self.processes:
+            judge(process.args[-1], process.returncode)
 
 
 class Terminal:

@@ -3,7 +3,7 @@ import json
 import re
 import shutil
 
-from support.api import api_node, assert_no_api_fault, with_api
+from support.api import api_node, with_api
 from support.api_users import api_of, cluster_with_users, login_of
 from support.group_members import PATIENT, ClassicMember
 from support.logins import flags
@@ -126,7 +126,6 @@ def test_replicas_and_leaders():
         check_moves(node)
         check_a_slow_move(node)
         check_a_stopped_broker(node, other)
-        assert_no_api_fault(node)
 
 
 def test_offsets_and_traffic():

@@ -114,29 +114,16 @@ def with_api(_, node):
     return node
 
 
-def assert_no_api_fault(node):
-    lines = node.log_path.read_text(errors="replace").splitlines() if node.log_path.exists() else []
-    faults = [line for line in lines if "api-result-mismatch" in line or "api-failed" in line]
-    assert not faults, "\n".join(faults)
-
-
 @contextlib.contextmanager
 def api_node(*arguments, **options):
-    with with_api(1, Node(*arguments, start=False, **options)).start() as node:
-        try:
-            yield node
-        finally:
-            assert_no_api_fault(node)
+    with with_api(1, Node(*arguments, start=False, **options)) as node:
+        yield node.start()
 
 
 @contextlib.contextmanager
 def api_cluster(*arguments, **options):
     with Quorum(3, *arguments, prepare=with_api, **options) as cluster:
-        try:
-            yield cluster
-        finally:
-            for node in cluster.nodes.values():
-                assert_no_api_fault(node)
+        yield cluster
 
 
 class TlsApi(Api):

@@ -2,7 +2,7 @@
 import contextlib
 import tempfile
 
-from support.api import Api, assert_no_api_fault, with_api
+from support.api import Api, with_api
 from support.certificates import Authority
 from support.logins import Client, flags, password_flags
 from support.node import free_port
@@ -65,8 +65,4 @@ def cluster_with_users(count, *users):
             cluster.mq("user", "add", user, input=password_of(user))
         for node in cluster.nodes.values():
             assert eventually(lambda: node.mq("user", "list", "admin", *users, check=False).returncode == 0, 30), node.log()
-        try:
-            yield cluster
-        finally:
-            for node in cluster.nodes.values():
-                assert_no_api_fault(node)
+        yield cluster

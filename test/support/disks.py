@@ -16,7 +16,8 @@ import struct
 import subprocess
 import tempfile
 
-from support.api import assert_no_api_fault, with_api
+from support.api import with_api
+from support.endings import FAILED_STOP
 from support.node import Node
 from support.quorum import Quorum
 from support.wire import eventually
@@ -69,6 +70,7 @@ class Disk:
         self._set(calls, 0, 0, 0)
 
     def hang(self, calls=ALL_CALLS):
+        self.disks.node.expected |= {FAILED_STOP}
         self._set(0, calls, 0, 0)
 
     def slow(self, seconds, megabytes_per_second=None):
@@ -146,7 +148,6 @@ def disk_node(count, *arguments, start=True, **options):
     with Node(*arguments, start=False) as node, Disks(node, count, **options):
         with_api(1, node)
         yield node.start() if start else node
-        assert_no_api_fault(node)
 
 
 @contextlib.contextmanager
@@ -155,7 +156,4 @@ def disk_cluster(count, *arguments, nodes=3, brokers=0, start=True, **options):
         def prepare(number, node):
             with_api(number, node)
             stack.enter_context(Disks(node, count, **options))
-        cluster = stack.enter_context(Quorum(nodes, *arguments, brokers=brokers, start=start, prepare=prepare))
-        yield cluster
-        for node in cluster.nodes.values():
-            assert_no_api_fault(node)
+        yield stack.enter_context(Quorum(nodes, *arguments, brokers=brokers, start=start, prepare=prepare))

@@ -3,7 +3,7 @@ import contextlib
 import threading
 
 from support import tiered
-from support.api import assert_no_api_fault, with_api
+from support.api import with_api
 from support.node import Node
 from support.s3 import Bucket
 from support.wire import eventually
@@ -31,4 +31,3 @@ def node_with_held_store(topic, *arguments):
                 yield node
             finally:
                 node.store_answers.set()
-            assert_no_api_fault(node)

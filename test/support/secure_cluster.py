@@ -3,7 +3,7 @@ import json
 import os
 import subprocess
 
-from support.node import MQ, Node
+from support.node import MQ, Node, close_all
 from support.shell import Shell
 from support.wire import eventually
 
@@ -76,20 +76,15 @@ class SecureCluster:
         self.sh("mq security renew")
         assert len(old) == 2 * len(self.nodes) and eventually(lambda: not old & self.serial_numbers(), 30, 0.2)
 
-    def logs(self):
-        return "".join(f"--- node {number}\n{node.log()[-2500:]}" for number, node in self.nodes.items())
-
     def __enter__(self):
         return self
 
-    def __exit__(self, failure, *_):
-        if failure:
-            print(self.logs())
+    def __exit__(self, *_):
         for node in self.nodes.values():
             if node.running():
                 node.kill()
-            node.close()
-        self.sh.__exit__()
+        with self.sh:
+            close_all(self.nodes.values())
 
 
 class Writer:

@@ -15,6 +15,7 @@ import subprocess
 import time
 from collections.abc import Callable
 
+from support.endings import judge
 from support.manual import code_blocks, guide
 from support.node import ROOT
 from support.shell import Shell
@@ -79,10 +80,9 @@ def is_shown(printed, shown, varies=False):
 
 class Session:
     def __init__(self, sh):
-        self.process = sh.start("exec unshare --map-root-user --net --mount bash -o pipefail", stdin=subprocess.PIPE,
-                                stderr=subprocess.DEVNULL)
         self.outputs = sh.home / ".outputs"  # a file for each line, since a node keeps writing to that of its own line
         self.outputs.mkdir()
+        self.process = sh.start(f"exec unshare --map-root-user --net --mount bash -o pipefail 2>{self.outputs}/shell", stdin=subprocess.PIPE)
         self.lines = []
         self.deadline = time.monotonic() + SESSION_SECONDS
 
@@ -138,6 +138,8 @@ def run_session(steps, *cues, rewrite=str):
             # The shell is not reaped yet, so its process group still exists when the nodes in it are killed.
             os.killpg(session.process.pid, signal.SIGKILL)
             session.process.communicate()
+            for output in session.outputs.iterdir():
+                judge("a process of the session", None, output.read_bytes())
     assert not cues, f"the page has no command for {cues[0]}"
 
 
