@@ -3,6 +3,8 @@ import socket
 import struct
 import time
 
+from support.codec import decode_response, encode_request
+
 
 def frame(api, version, body=b"", correlation=1, client=b"raw", flexible=False):
     header = struct.pack(">hhih", api, version, correlation, len(client)) + client + (b"\0" if flexible else b"")
@@ -10,6 +12,8 @@ def frame(api, version, body=b"", correlation=1, client=b"raw", flexible=False):
 
 
 class Raw:
+    client_id = "raw"
+
     def __init__(self, port, timeout=10, host="127.0.0.1"):
         self.socket = socket.create_connection((host, port), timeout=timeout)
 
@@ -20,6 +24,20 @@ class Raw:
         """One answer without its length; None once the peer has closed."""
         head = self._exactly(4)
         return None if head is None else self._exactly(struct.unpack(">i", head)[0])
+
+    def call(self, api, version, /, **fields):
+        """A request and its response, with the names of support/codec.py."""
+        self.send_request(api, version, **fields)
+        return self.receive_response(api, version)
+
+    def send_request(self, api, version, /, **fields):
+        self.send(encode_request(api, version, self.client_id, **fields))
+
+    def receive_response(self, api, version):
+        data = self.receive()
+        if data is None:
+            raise ConnectionError("closed")
+        return decode_response(api, version, data)
 
     def closed(self, within=10):
         """Whether the peer closes (or resets) within so many seconds."""
