@@ -13,7 +13,7 @@ import time
 from support.api import quoted, with_api
 from support.api_users import api_of, cluster_with_users
 from support.disks import disk_node
-from support.group_members import PATIENT, ClassicMember, Outsider, append, compact
+from support.group_members import PATIENT, ClassicMember, Outsider, append
 from support.links import LINK, linked_topic, target_node, wait_topic
 from support.logins import flags
 from support.node import Node
@@ -24,7 +24,7 @@ from support.tier_topics import Store, tiered_topic
 from support.tiered import send
 from support.traffic import place
 from support.transactional import Producer, text
-from support.wire import eventually, frame, read_metadata
+from support.wire import eventually, read_metadata
 
 READS = """ListOffsets Metadata OffsetFetch FindCoordinator DescribeGroups ListGroups ApiVersions OffsetForLeaderEpoch DescribeAcls DescribeConfigs
     DescribeLogDirs ListPartitionReassignments DescribeClientQuotas DescribeUserScramCredentials DescribeQuorum DescribeCluster DescribeProducers
@@ -193,8 +193,8 @@ def test_groups_and_transactions():
             stage.route("groups.remove-member", "member-removed", "g", member.id)
         with Outsider(node, "g", "t") as tool:
             stage.event_of("OffsetCommit", "offsets-changed", lambda: tool.commit({0: 10}))
-            start = compact("s") + b"\2" + compact("t") + b"\2" + struct.pack(">iq", 0, 4) + b"\0\0"
-            stage.event_of("AlterShareGroupOffsets", "offsets-changed", lambda: tool.ask_flexible(91, 0, start))
+            start = dict(topicName="t", partitions=[dict(partitionIndex=0, startOffset=4)])
+            stage.event_of("AlterShareGroupOffsets", "offsets-changed", lambda: tool.call("AlterShareGroupOffsets", 0, groupId="s", topics=[start]))
         for name, line in (("AlterShareGroupOffsets", "mq group seek s t:0=9"), ("DeleteShareGroupOffsets", "mq group delete-offsets s t --yes")):
             with stage.restoring("mq group lag s --format csv | cut -d, -f1-4") as events:
                 events.append(stage.request(name, "offsets-changed", line))
@@ -249,9 +249,8 @@ def test_replicas_and_nodes_and_a_failover():
                 with Client(cluster[1].port) as tool:
                     assert eventually(lambda: 4 in read_metadata(cluster[1].port)[0], 30)
                     added.process.send_signal(signal.SIGSTOP)  # so the move cannot end
-                    move = b"\2" + compact("t") + b"\2" + struct.pack(">ibii", 0, 3, 1, 4) + b"\0\0\0"
-                    tool.send(frame(45, 0, struct.pack(">i", 30_000) + move, flexible=True))
-                    tool.receive()
+                    move = dict(name="t", partitions=[dict(partitionIndex=0, replicas=[1, 4])])
+                    tool.call("AlterPartitionReassignments", 0, timeoutMs=30_000, topics=[move])
                 stage.route("reassignments.cancel", "reassignment-ended", all=True)
                 added.process.send_signal(signal.SIGCONT)
             assert added.stop() == 0

@@ -9,7 +9,8 @@ import time
 import uuid
 
 from support import storms
-from support.group_members import ClassicMember, ConsumerMember, Outsider, ShareAdmin, blob, compact, until_ready
+from support.codec import encode_request
+from support.group_members import ClassicMember, ConsumerMember, Outsider, ShareAdmin, until_ready
 from support.many_shards import Consumer, append, create_with_records
 from support.moved_clock import MovedClock, show_memory_limit
 from support.node import Node
@@ -77,10 +78,11 @@ def test_similar_groups_that_all_grow_leave_room_to_others():
 def test_similar_groups_with_members_grow_only_to_the_setting_and_go_on_working():
     with small_node() as node, ClassicMember(node, "", "t") as member:
         node.mq("topic", "create", "t", "-p", "10")
-        identities = []
+        commits, partitions = [], [dict(partitionIndex=index, committedMetadata="x" * 4000) for index in range(10)]
         for member.group, member.id in [*((f"run-{number}", "") for number in range(60)), ("billing", "")]:
-            identities.append(member.join().identity())
-        commits = [frame(8, 2, each + struct.pack(">q", -1) + storms.each_partition("t", 10, bytes(8) + string("x" * 4000))) for each in identities]
+            member.join()
+            commits.append(encode_request("OffsetCommit", 2, groupId=member.group, generationIdOrMemberEpoch=member.generation,
+                                          memberId=member.id, topics=[dict(name="t", partitions=partitions)]))
         count, error = first_refusal(member, commits, -2)
         assert error == LOADING and 12 < count < 18
         assert error_of(member, commits[0], -2) == error_of(member, commits[-1], -2) == 0
@@ -171,9 +173,9 @@ def test_assignments_and_the_metadata_of_offsets_count_as_the_memory_of_groups()
 def test_subscriptions_open_transactions_and_slowly_growing_metadata_count_too():
     with small_node() as node, Outsider(node, "billing", "t") as client:
         node.mq("topic", "create", "t")
-        topics = b"\x65" + b"".join(compact(f"{number:0100}") for number in range(100))
-        rest = compact("member") + struct.pack(">ihi", 0, 0, 600_000) + topics + b"\0\1\0"
-        count, error = first_refusal(client, (frame(68, 0, compact(f"run-{n}") + rest, flexible=True) for n in itertools.count()), 9)
+        join = dict(memberId="member", rebalanceTimeoutMs=600_000, subscribedTopicNames=[f"{n:0100}" for n in range(100)], topicPartitions=[])
+        joins = (encode_request("ConsumerGroupHeartbeat", 0, groupId=f"run-{n}", **join) for n in itertools.count())
+        count, error = first_refusal(client, joins, 9)
         assert error == LOADING and 5 < count < 30
         client.commit({0: 1})
     with small_node() as node, Outsider(node, "billing", "t") as client:
@@ -198,9 +200,8 @@ def test_a_full_budget_refuses_large_assignments_except_those_of_a_working_group
     with small_node() as node, ClassicMember(node, "", "t") as member:
         node.mq("topic", "create", "t")
         assert error_of(member, storms.commit("run-9", "t"), -2) == 0
-        identities = [member.join_only().identity() + struct.pack(">i", 1) + string(member.id)
-                      for member.group, member.id in ((f"run-{number}", "") for number in range(10))]
-        syncs = [frame(14, 1, each + blob(bytes(200_000))) for each in identities]
+        syncs = [encode_request("SyncGroup", 1, **member.join_only().identity(), assignments=[dict(memberId=member.id, assignment=bytes(200_000))])
+                 for member.group, member.id in ((f"run-{number}", "") for number in range(10))]
         assert first_refusal(member, syncs, 8) == (3, NO_COORDINATOR)
         assert error_of(member, syncs[0], 8) == error_of(member, syncs[9], 8) == 0
 
@@ -431,11 +432,12 @@ def served(clients, requests, error_at):
 def commit_a_record_each(clients, names):
     """To the topic u, in new transactions. Produce v12 adds the partition itself."""
     producers = [each[10:20] for each in served(clients, list(map(storms.init_transactions, names)), 8)]
-    writes, ends, partition = [], [], struct.pack(">hi", -1, 120_000) + b"\2" + compact("u") + b"\2" + bytes(4)
-    for name, producer in zip(map(compact, names), producers, strict=True):
-        data = transactional([b"x"], *struct.unpack(">qh", producer), 0)
-        writes.append(frame(0, 12, name + partition + bytes([len(data) + 1]) + data + bytes(3), flexible=True))
-        ends.append(frame(26, 5, name + producer + b"\1\0", flexible=True))
+    writes, ends = [], []
+    for name, producer in zip(names, producers, strict=True):
+        number, epoch = struct.unpack(">qh", producer)
+        topic = dict(name="u", partitionData=[dict(index=0, records=transactional([b"x"], number, epoch, 0))])
+        writes.append(encode_request("Produce", 12, transactionalId=name, acks=-1, timeoutMs=120_000, topicData=[topic]))
+        ends.append(encode_request("EndTxn", 5, transactionalId=name, producerId=number, producerEpoch=epoch, committed=True))
     served(clients, writes, 13)
     served(clients, ends, 9)
 

@@ -57,7 +57,7 @@ def test_a_leak_is_shown_with_its_holder_and_silenced():
     with (api_node("--set", "max.connections=100") as node, chromium() as browser, open_console(browser, node) as console,
           contextlib.ExitStack() as held):
         for _ in range(85):
-            assert held.enter_context(Client(node.port, "<b>leaky")).call(3, 3, b"\xff" * 4)
+            assert held.enter_context(Client(node.port, "<b>leaky")).call("Metadata", 3, topics=None)
         console.go("resources")
         row = console.main.locator("tbody tr").filter(has=console.page.get_by_text("connections", exact=True))
         for width in 1440, 390:

@@ -5,11 +5,10 @@ import http.client
 import re
 import socket
 import ssl
-import struct
 
 from support.api import Api, TlsApi, with_api
 from support.certificates import Authority
-from support.logins import ADMIN, Client, Issuer, SaslNode, flags, string
+from support.logins import ADMIN, Client, Issuer, SaslNode, flags
 from support.node import free_port
 from support.quorum import Quorum
 from support.shell import Shell
@@ -52,12 +51,12 @@ def at_kafka(node, credential):
     """The principal, as the denial of a DescribeConfigs request names it; None if the credential is refused."""
     port = node.logins_port if credential.account or credential.token else node.certs_port
     with contextlib.suppress(OSError), secured_client(node, port, credential) as client:
-        if not client.call(18, 0, b"") or (credential.account and client.scram(*credential.account) != 0):
+        if not client.call("ApiVersions", 0) or (credential.account and client.scram(*credential.account) != 0):
             return None
         if credential.token and client.bearer(credential.token) != 0:
             return None
-        denial = client.call(32, 1, struct.pack(">ib", 1, 2) + string("t") + struct.pack(">ib", -1, 0))
-        return re.search(rb"(User:.*) lacks", denial)[1].decode()
+        [denial] = client.call("DescribeConfigs", 1, resources=[dict(resourceType=2, resourceName="t", configurationKeys=None)]).results
+        return re.search(r"(User:.*) lacks", denial.errorMessage)[1]
     return None
 
 

@@ -10,13 +10,13 @@ from support import records, storms
 from support.api import api_node
 from support.api_users import cluster_with_users, connect, login_of
 from support.explanations import concerns, screen, wait_for
-from support.group_members import LONG_MS, PATIENT, ClassicMember, ConsumerMember, Outsider, append, blob, compact
+from support.group_members import LONG_MS, PATIENT, ClassicMember, ConsumerMember, Outsider, append
 from support.logins import Client, flags, password_flags
 from support.node import Node
 from support.quorum import Quorum
 from support.shell import Shell
 from support.traffic import place, send
-from support.transactional import Producer, text
+from support.transactional import Producer
 from support.wire import eventually, frame
 
 
@@ -285,14 +285,14 @@ def test_an_unused_member_id_a_cleaner_that_is_off_and_a_busy_client_are_named()
     with api_node(*flags({**PATIENT, "log.cleaner.enable": "false"})) as node:
         node.mq("topic", "create", "t", "-p", "100", "-c", "cleanup.policy=compact")
         with ClassicMember(node, "g", "t").join() as member, Client(node.port, "vanished") as lost:
-            lost.call(11, 4, text("g") + struct.pack(">ii", LONG_MS, LONG_MS) + text("") + text("consumer") + b"\0\0\0\1" + text("range") + blob(b""))
+            lost.call("JoinGroup", 4, groupId="g", sessionTimeoutMs=LONG_MS, rebalanceTimeoutMs=LONG_MS, protocolType="consumer", protocols=[dict(name="range")])
             member.begin_join()
             wait_for(node, "group g", "rebalance-stuck", "vanished-")
         wait_for(node, "topic t", "compaction-stopped", "log.cleaner.enable")
         with Client(node.port, "restless") as busy:
             def is_named():
                 for _ in range(1000):
-                    busy.call(3, 3, b"\xff" * 4)
+                    busy.call("Metadata", 3, topics=None)
                 return any("ms per second" in line and "restless" in line for line in node.mq("explain", "broker", "1", "--all", check=False).stdout.splitlines())
             assert eventually(is_named, 90, 0)
 
@@ -339,8 +339,8 @@ def test_a_group_shows_idle_members_and_different_subscriptions():
         assert eventually(lambda: all(fact in " ".join(node.mq("explain", "group", "g", check=False).stdout.split()) for fact in facts), 60, 0.5), screen(node, "group g")
         with ConsumerMember(node, "h", "a") as named, ConsumerMember(node, "h", "") as matching:
             named.join()
-            body = compact("h") + compact("m") + struct.pack(">ihib", 0, 0, LONG_MS, 1) + compact("b.*") + b"\0\1"
-            assert matching.ask_past_throttle(68, 1, body)[:2] == bytes(2)
+            join = dict(rebalanceTimeoutMs=LONG_MS, subscribedTopicNames=[], subscribedTopicRegex="b.*", topicPartitions=[])
+            assert matching.call("ConsumerGroupHeartbeat", 1, groupId="h", memberId="m", **join).errorCode == 0
             assert eventually(lambda: "subscribes to b." in " ".join(node.mq("explain", "group", "h", check=False).stdout.split()), 60, 0.5)
 
 

@@ -33,7 +33,7 @@ def test_a_connection_leak_is_named_before_the_real_limit():
         node.start()
 
         def leak():
-            assert held.enter_context(Client(node.port, "leaky")).call(3, 3, b"\xff" * 4)
+            assert held.enter_context(Client(node.port, "leaky")).call("Metadata", 3, topics=None)
         assert eventually(lambda: node.api.get("/cluster/resources")["items"], 60)
         limit = resource(node, "connections")["limit"]
         opened = limit * 85 // 100

@@ -66,7 +66,7 @@ def test_a_single_error_is_shown_without_a_warning():
         with ClassicMember(node, "absent", "short") as stranger:
             stranger.id = "stranger"
             # UNKNOWN_MEMBER_ID. A coordinator that is still loading accepts every heartbeat.
-            assert eventually(lambda: struct.unpack(">h", stranger.ask(12, 1, stranger.identity())[-2:])[0] == 25, 60)
+            assert eventually(lambda: stranger.call("Heartbeat", 1, **stranger.identity()).errorCode == 25, 60)
         node.api.get("/explain/group/absent", status=404)
 
 

@@ -2,17 +2,14 @@
 import json
 import re
 import shlex
-import struct
 
 from support.api import quoted
 from support.api_users import api_of, can_log_in, cluster_with_users, connect, login_of
-from support.logins import Client, flags, string
+from support.logins import Client, flags
 from support.manual import REFERENCE
 from support.node import ROOT, Node
 from support.shell import Shell
 from support.wire import eventually, frame
-
-EXPLAIN = 23001
 
 
 def concerns(api, subject):
@@ -145,9 +142,8 @@ def test_the_command_without_the_http_port():
 
         # The request reaches no route but those of explanations.
         with Client(node.port) as client:
-            for subject in b"../users.list", b"", b"status":
-                body = b"\0" + bytes([len(subject) + 1]) + subject + b"\2x" + bytes(4) + b"\xff" * 8 + b"\0\0"
-                assert b"cannot explain" in client.call(EXPLAIN, 0, body)
+            for subject in "../users.list", "", "status":
+                assert "cannot explain" in client.call("Explain", 0, subject=subject, name="x").errorMessage
 
 
 def test_each_kind_of_quota_is_named():
@@ -161,8 +157,8 @@ def test_each_kind_of_quota_is_named():
         with Client(node.port) as writer, Client(node.port, "reader") as reader, Client(node.port, "busy") as busy, Client(node.port, "maker") as maker:
             writer.produce("t", 100_000)
             assert reader.fetch("t", 0)[0] > 0
-            assert eventually(lambda: busy.call(3, 3, b"\xff" * 4)[:4] != bytes(4), 30, 0)
-            maker.call(19, 4, struct.pack(">i", 1) + string("new") + struct.pack(">ihiiib", 3, 1, 0, 0, 30000, 0))
+            assert eventually(lambda: busy.call("Metadata", 3, topics=None).throttleTimeMs, 30, 0)
+            maker.call("CreateTopics", 4, topics=[dict(name="new", numPartitions=3, replicationFactor=1)], timeoutMs=30000)
         assert throttled("reader", "consumer_byte_rate") == throttled("busy", "request_percentage") == "mq quota list"
         assert throttled("maker", "controller_mutation_rate") and not throttled("raw", "")
 

@@ -77,10 +77,10 @@ def test_explain_says_why_a_streams_group_is_not_ready():
 def test_a_member_with_an_older_topology_needs_describe_on_the_topics_of_the_group():
     with Node(*SETTINGS, *ACLS) as node, StreamsMember(node, "app", "secret") as new, StreamsMember(node, "app", "t") as old:
         assert until_ready(lambda: new.join("store", topology_epoch=1)[0]) == 0
-        assert b"secret" in old.join("store")[1]
+        assert "secret" in old.join("store")[1]
         with denied(node, "describe", "secret"):
             error, response = old.join("store")
-            assert error == TOPIC_DENIED and b"secret" not in response, response
+            assert error == TOPIC_DENIED and "secret" not in response, response
 
 
 def test_each_request_checks_its_topics():
@@ -96,7 +96,7 @@ def test_each_request_checks_its_topics():
         assert alter(admin, GROUP, "g", {"errors.deadletterqueue.topic.name": "dlq.t"}) == ""
         node.mq("acl", "add", "--allow-principal", "User:ANONYMOUS", "--cluster", "--operation", "alter")  # so no Create on the cluster
         with denied(node, "create", "store"):
-            assert eventually(lambda: b"Creating store failed with TOPIC_AUTHORIZATION_FAILED" in member.join("store")[1], 60)
+            assert eventually(lambda: "Creating store failed with TOPIC_AUTHORIZATION_FAILED" in member.join("store")[1], 60)
         with denied(node, "describe", "t"):
             assert (admin.join(), admin.describe(), member.join("store")[0]) == (TOPIC_DENIED,) * 3 and admin.progress() == []
             assert "TOPIC_AUTHORIZATION_FAILED" in node.mq("group", "describe", "app", check=False).stderr

@@ -7,13 +7,12 @@ import subprocess
 import time
 
 from support.certificates import Authority
-from support.group_members import only_topic
 from support.links import (JAVA, WITHIN, KafkaNode, create_link, kafka_jars, linked_topic, target_cluster, target_node, wait_copied,
                            wait_topic)
 from support.node import free_port
-from support.records import Client, batch, produce, produced, string
+from support.records import Client, batch, produce, produced
 from support.transactional import Producer
-from support.wire import eventually, frame
+from support.wire import eventually
 
 OLDEST = "2.8.2"
 SMALL = ["--set=shards=1", "--set=offsets.topic.num.partitions=1", "--set=group.initial.rebalance.delay.ms=0"]
@@ -198,10 +197,8 @@ def test_the_oldest_release():
 
 
 def elect(client, topic, replicas):
-    """AlterPartitionReassignments, then ElectLeaders."""
-    client.send(frame(45, 0, struct.pack(">i", 60_000) + only_topic(topic, struct.pack(">ibiib", 0, 3, *replicas, 0)) + b"\0", flexible=True))
-    client.receive()
-    client.ask(43, 0, struct.pack(">i", 1) + string(topic) + struct.pack(">iii", 1, 0, 60_000))
+    client.call("AlterPartitionReassignments", 0, topics=[dict(name=topic, partitions=[dict(partitionIndex=0, replicas=replicas)])])
+    client.call("ElectLeaders", 0, topicPartitions=[dict(topic=topic, partitions=[0])], timeoutMs=60_000)
 
 
 def test_groups_read_on_after_2000_elections():

@@ -1,9 +1,8 @@
 """Quotas as clients meet them, and `mq quota`. A slow machine only shortens throttle times, so most bounds are upper ones."""
 import json
-import struct
 import time
 
-from support.logins import Client, SaslNode, flags, string
+from support.logins import Client, SaslNode, flags
 from support.node import Node
 from support.wire import read_metadata
 
@@ -71,7 +70,7 @@ def test_request_time_delays_a_client_by_one_sample_at_most():
     with Node() as node, Client(node.port) as client:
         node.mq("quota", "set", "--client-id", "raw", "request_percentage=0.001")
         for _ in range(1000):
-            if throttle := struct.unpack_from(">i", client.call(3, 3, struct.pack(">i", -1)))[0]:
+            if throttle := client.call("Metadata", 3, topics=None).throttleTimeMs:
                 break
         assert 0 < throttle <= 1000
 
@@ -80,12 +79,8 @@ def test_controller_mutations_are_refused_in_debt_and_old_versions_are_delayed()
     def create(name, partitions, version=6):
         """(error code, whether it was throttled)"""
         with Client(node.port) as client:
-            if version < 5:
-                answer = client.call(19, version, struct.pack(">i", 1) + string(name) + struct.pack(">ihiiib", partitions, 1, 0, 0, 30000, 0))
-                return struct.unpack_from(">h", answer, 10 + len(name))[0], answer[:4] != bytes(4)
-            topic = bytes([len(name) + 1]) + name.encode() + struct.pack(">ih", partitions, 1) + b"\1\1\0"
-            answer = client.call(19, version, b"\0\2" + topic + struct.pack(">ibb", 30000, 0, 0))
-            return struct.unpack_from(">h", answer, 7 + len(name))[0], answer[1:5] != bytes(4)
+            response = client.call("CreateTopics", version, topics=[dict(name=name, numPartitions=partitions, replicationFactor=1)], timeoutMs=30000)
+            return response.topics[0].errorCode, response.throttleTimeMs != 0
 
     with Node() as node:
         node.mq("quota", "set", "--client-id", "raw", "controller_mutation_rate=0.01")

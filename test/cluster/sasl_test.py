@@ -89,11 +89,11 @@ def test_cve_class_impersonation_no_login_acts_as_another_user():
 def test_cve_class_memory_before_login_three_apis_64_kib_and_a_deadline():
     with SaslNode({"connection.authentication.timeout.ms": 3000}) as node:
         with node.client() as client:
-            assert client.call(18, 0, b"")[:2] == b"\0\0" and not client.is_served()
+            assert client.call("ApiVersions", 0).errorCode == 0 and not client.is_served()
         assert outcome(node, lambda client: client.handshake("PLAIN")) == (0, False)
         with node.client() as client:  # ApiVersions ends a login with ILLEGAL_SASL_STATE
             client.handshake("PLAIN")
-            assert client.call(18, 0, b"")[:2] == struct.pack(">h", 34) and client.closed()
+            assert client.call("ApiVersions", 0).errorCode == 34 and client.closed()
         for version in (0, 1):
             with node.client() as client:
                 client.handshake("PLAIN", version)

@@ -1,6 +1,4 @@
 """UnregisterController, as Kafka's admin client sends it."""
-import struct
-
 from support.logins import Client
 from support.quorum import Quorum
 from support.wire import eventually
@@ -12,8 +10,8 @@ def test_only_a_stopped_controller_that_is_no_voter_is_forgotten():
     with Quorum(2, "--set", "broker.session.timeout.ms=5000", brokers=1) as cluster, Client(cluster[3].port, timeout=90) as client:
         def unregister(node):
             """The error code and the message."""
-            response = client.call(94, 0, struct.pack(">xix", node))
-            return struct.unpack_from(">h", response, 5)[0], response[8:-1].decode()
+            response = client.call("UnregisterController", 0, controllerId=node)
+            return response.errorCode, response.errorMessage
 
         def is_refused(node, error, words):
             return eventually(lambda: (result := unregister(node))[0] == error and words in result[1], 60)

@@ -2,7 +2,6 @@
 import ctypes
 import os
 import socket
-import struct
 
 from support.logins import Client
 from support.node import ROOT, free_port
@@ -108,7 +107,7 @@ class Ticket:
                     gss("wrap", self.context, 0, 0, bytes([layer, 0, 0, 0]) + act_as.encode(), None, ctypes.byref(choice))
                     self.choice = choice.bytes()
                 if version == 0:  # the next response must be that of the next request
-                    client.send(struct.pack(">i", len(self.choice)) + self.choice)
-                    return bool(client.call(18, 0, b""))
+                    client.send(len(self.choice).to_bytes(4) + self.choice)
+                    return bool(client.call("ApiVersions", 0))
                 client.step(self.choice)
             return client.is_served()

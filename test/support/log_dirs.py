@@ -1,52 +1,29 @@
 """Raw requests about log directories."""
-import io
-import struct
-
-from support.records import Client, string
+from support.wire import Raw
 
 
-class Response(io.BytesIO):
-    def take(self, form):
-        values = struct.unpack(">" + form, self.read(struct.calcsize(">" + form)))
-        return values if len(values) > 1 else values[0]
-
-    def text(self):
-        return self.read(max(self.take("h"), 0)).decode()
-
-    def items(self):
-        return range(self.take("i"))
-
-
-def ask(node, api, version, body):
-    """Returns the response after its throttle time."""
-    with Client(node.port, timeout=60) as client:
-        return Response(client.ask(api, version, body)[4:])
+def call(node, api, version, **fields):
+    with Raw(node.port, timeout=60) as client:
+        return client.call(api, version, **fields)
 
 
 def describe_log_dirs(node):
     """{path: its error, or {replica: (size, lag, is a future)}}"""
-    response, found = ask(node, 35, 1, struct.pack(">i", -1)), {}
-    for _ in response.items():
-        error, path, replicas = response.take("h"), response.text(), {}
-        for _ in response.items():
-            topic = response.text()
-            replicas |= {f"{topic}-{response.take('i')}": response.take("qq?") for _ in response.items()}
-        assert path not in found and not (error and replicas)
-        found[path] = error or replicas
+    found = {}
+    for result in call(node, "DescribeLogDirs", 1, topics=None).results:
+        replicas = {f"{topic.name}-{row.partitionIndex}": (row.partitionSize, row.offsetLag, row.isFutureKey)
+                    for topic in result.topics for row in topic.partitions}
+        assert result.logDir not in found and not (result.errorCode and replicas)
+        found[result.logDir] = result.errorCode or replicas
     return found
 
 
 def alter_log_dir(node, path, topic, partition=0):
-    body = struct.pack(">i", 1) + string(path) + struct.pack(">i", 1) + string(topic) + struct.pack(">ii", 1, partition)
-    return int.from_bytes(ask(node, 34, 1, body).read()[-2:], "big")
+    response = call(node, "AlterReplicaLogDirs", 1, dirs=[dict(path=path, topics=[dict(name=topic, partitions=[partition])])])
+    return response.results[0].partitions[0].errorCode
 
 
 def leader_and_offline(node, topic):
     """Of a topic with one partition, from Metadata."""
-    response = ask(node, 3, 5, struct.pack(">i", 1) + string(topic) + b"\0")
-    for _ in response.items():
-        _ = response.take("i"), response.text(), response.take("i"), response.text()
-    _ = response.text(), response.take("iih"), response.text(), response.take("?ihi")
-    leader = response.take("i")
-    _, _, offline = [[response.take("i") for _ in response.items()] for _ in range(3)]
-    return leader, offline
+    row = call(node, "Metadata", 5, topics=[dict(name=topic)], allowAutoTopicCreation=False).topics[0].partitions[0]
+    return row.leaderId, row.offlineReplicas

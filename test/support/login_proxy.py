@@ -1,11 +1,10 @@
 """A proxy that demands a SASL login and refuses requests, as a secured Kafka does."""
 import contextlib
 import re
-import struct
 
+from support.codec import encode
 from support.node import Node
 from support.proxy import Proxy, Session, patched, with_versions
-from support.records import string
 
 PASSWORD = "hunter2"
 PLAIN = "-X security.protocol=sasl_plaintext -X sasl.mechanism=PLAIN"
@@ -22,13 +21,14 @@ class Guarded(Session):
             return with_versions(super().answer(api, version, request),
                                  {PRODUCE: (0, 12), FETCH: (4, 12), FIND_COORDINATOR: (0, 2), HANDSHAKE: (0, 1), AUTHENTICATE: (0, 0)})
         if api == HANDSHAKE:
-            return head + struct.pack(">hi", 0 if request.endswith(b"PLAIN") else 33, 1) + string("PLAIN")
+            return head + encode("SaslHandshakeResponse", version, errorCode=0 if request.endswith(b"PLAIN") else 33, mechanisms=["PLAIN"])
         if api == AUTHENTICATE:
             user, password = request.split(b"\0")[-2:]
             if password.decode() != PASSWORD:
-                return head + struct.pack(">h", 58) + string("Authentication failed: Invalid username or password") + bytes(4)
+                return head + encode("SaslAuthenticateResponse", version, errorCode=58,
+                                     errorMessage="Authentication failed: Invalid username or password")
             self.user = user
-            return head + bytes(8)
+            return head + encode("SaslAuthenticateResponse", version)
         if self.user == b"guest":
             return self.deny(api, version, request)
         return self.user and super().answer(api, version, request)
@@ -42,7 +42,7 @@ class Guarded(Session):
         if api == CONFIGS:
             return patched(answer, 10, ">h", 29)
         if api == FIND_COORDINATOR:
-            return answer[:8] + struct.pack(">hhihi", 53 if request[-1] else 30, -1, -1, 0, -1)
+            return answer[:4] + encode("FindCoordinatorResponse", version, errorCode=53 if request[-1] else 30, errorMessage=None, nodeId=-1, port=-1)
         unknown = rb"()\x00\x03(?=.{1,2}absent)" if api == METADATA else rb"(absent.{5,8}?)\x00\x03"
         return re.sub(unknown, b"\\1\x00\x1d", answer, flags=re.S).replace(b"absent", name)
 

@@ -5,7 +5,6 @@ import hmac
 import http.server
 import json
 import os
-import struct
 import subprocess
 import tempfile
 import threading
@@ -13,7 +12,7 @@ import time
 
 from support import records
 from support.node import Node, free_port
-from support.wire import Raw, frame, metadata_request
+from support.wire import Raw, metadata_request
 
 ADMIN = ("admin", "admin-secret")
 MECHANISMS = ("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512")
@@ -22,10 +21,6 @@ UNSUPPORTED_SASL_MECHANISM, ILLEGAL_SASL_STATE, SASL_AUTHENTICATION_FAILED = 33,
 
 def flags(settings):
     return [word for key, value in settings.items() for word in ("--set", f"{key}={value}")]
-
-
-def string(text):
-    return struct.pack(">h", len(text.encode())) + text.encode()
 
 
 class SaslNode(Node):
@@ -81,7 +76,7 @@ class Client(Raw):
 
     def __init__(self, port, client_id="raw", timeout=30):
         super().__init__(port, timeout)
-        self.client_id = client_id.encode()
+        self.client_id = client_id
         self.is_bare = False
         self.message = self.lifetime_ms = self.challenge = None
 
@@ -91,10 +86,11 @@ class Client(Raw):
         except ConnectionResetError:
             return None
 
-    def call(self, api, version, body):
-        self.send(frame(api, version, body, client=self.client_id))
-        answer = self.receive()
-        return answer and answer[4:]
+    def receive_response(self, api, version):
+        try:
+            return super().receive_response(api, version)
+        except ConnectionError:
+            return None
 
     def is_served(self):
         try:
@@ -105,21 +101,19 @@ class Client(Raw):
 
     def handshake(self, mechanism, version=1):
         self.is_bare = version == 0
-        return struct.unpack_from(">h", self.call(17, version, string(mechanism)))[0]
+        return self.call("SaslHandshake", version, mechanism=mechanism).errorCode
 
     def step(self, data):
         """(error code, the broker's SASL message)"""
         if self.is_bare:
-            self.send(struct.pack(">i", len(data)) + data)
+            self.send(len(data).to_bytes(4) + data)
             answer = self.receive()
             return (None, b"") if answer is None else (0, answer)
-        answer = self.call(36, 1, struct.pack(">i", len(data)) + data)
-        if answer is None:
+        response = self.call("SaslAuthenticate", 1, authBytes=data)
+        if response is None:
             return None, b""
-        code, length = struct.unpack_from(">hh", answer)
-        length = max(length, 0)
-        self.message, self.lifetime_ms = answer[4:4 + length].decode(), struct.unpack(">q", answer[-8:])[0]
-        return code, answer[8 + length:-8]
+        self.message, self.lifetime_ms = response.errorMessage or "", response.sessionLifetimeMs
+        return response.errorCode, response.authBytes
 
     def plain(self, user, password, act_as="", version=1):
         return self.handshake("PLAIN", version) or self.step(f"{act_as}\0{user}\0{password}".encode())[0]
@@ -155,18 +149,17 @@ class Client(Raw):
     def produce(self, topic, size):
         """The throttle time in ms."""
         data = records.batch([os.urandom(size)], int(time.time() * 1000))
-        answer = self.call(0, 3, struct.pack(">hhii", -1, 1, 30000, 1) + string(topic) + struct.pack(">iii", 1, 0, len(data)) + data)
-        assert struct.unpack_from(">h", answer, 14 + len(topic))[0] == 0, answer
-        return struct.unpack(">i", answer[-4:])[0]
+        response = self.call("Produce", 3, acks=1, timeoutMs=30000, topicData=[dict(name=topic, partitionData=[dict(index=0, records=data)])])
+        assert response.responses[0].partitionResponses[0].errorCode == 0
+        return response.throttleTimeMs
 
     def fetch(self, topic, offset, session=(0, -1)):
         """(throttle time in ms, the values, the session id)"""
-        body = struct.pack(">iiiibiii", -1, 0, 1, 1 << 24, 0, *session, 1) + string(topic)
-        answer = self.call(1, 7, body + struct.pack(">iiqqii", 1, 0, offset, -1, 1 << 24, 0))
-        throttle, error, session_id, topics = struct.unpack_from(">ihii", answer)
-        assert error == 0, error
-        data = answer[14 + 2 + len(topic) + 4 + 38:] if topics else b""
-        return throttle, [value for _, values in records.batches(data) for value in values], session_id
+        wanted = dict(topic=topic, partitions=[dict(partition=0, fetchOffset=offset, partitionMaxBytes=1 << 24)])
+        response = self.call("Fetch", 7, minBytes=1, maxBytes=1 << 24, sessionId=session[0], sessionEpoch=session[1], topics=[wanted])
+        assert response.errorCode == 0
+        data = b"".join(each.partitions[0].records or b"" for each in response.responses)
+        return response.throttleTimeMs, [value for _, values in records.batches(data) for value in values], response.sessionId
 
 
 def openssl(*words, data=b""):

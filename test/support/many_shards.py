@@ -3,8 +3,8 @@ import pathlib
 import re
 import struct
 
-from support.records import Client, batch, produce, produced, string
-from support.wire import eventually, frame
+from support.records import Client, batch, produce, produced
+from support.wire import eventually
 
 
 class Consumer(Client):
@@ -16,31 +16,29 @@ class Consumer(Client):
         self.session, self.epoch = 0, 0 if has_session else -1
 
     def send_fetch(self, wait_ms=30_000, bytes_min=1, bytes_max=50 << 20, partition_bytes_max=1 << 20):
-        wanted = [struct.pack(">iiqqi", index, -1, offset, -1, partition_bytes_max) for index, offset in self.offsets.items()
+        wanted = [dict(partition=index, fetchOffset=offset, partitionMaxBytes=partition_bytes_max) for index, offset in self.offsets.items()
                   if not self.session or self.named.get(index) != (offset, partition_bytes_max)]
         self.named = {index: (offset, partition_bytes_max) for index, offset in self.offsets.items()}
-        head = struct.pack(">4ib3i", -1, wait_ms, bytes_min, bytes_max, 0, self.session, self.epoch, 1) + string("t")
-        self.send(frame(1, 11, head + struct.pack(">i", len(wanted)) + b"".join(wanted) + bytes(4) + string(self.rack)))
+        self.send_request("Fetch", 11, maxWaitMs=wait_ms, minBytes=bytes_min, maxBytes=bytes_max, sessionId=self.session,
+                          sessionEpoch=self.epoch, topics=[dict(topic="t", partitions=wanted)], rackId=self.rack)
 
     def receive_fetch(self):
         """{partition: the sizes of its batches}, for each partition of the response."""
-        data = self.receive()
-        error, self.session, topics = struct.unpack_from(">hii", data, 8)
-        assert error == 0, error
+        response = self.receive_response("Fetch", 11)
+        self.session = response.sessionId
+        assert response.errorCode == 0
         self.epoch += self.session != 0
-        found, at = {}, 18
-        for _ in range(topics):
-            at += 7
-            for _ in range(struct.unpack_from(">i", data, at - 4)[0]):
-                index, error, *_, length = struct.unpack_from(">ih3q3i", data, at)
-                assert error == 0, (index, error)
-                found[index], end, at = [], at + 42 + max(length, 0), at + 42
-                while at < end:
-                    base, size, last = struct.unpack_from(">qi11xi", data, at)
-                    assert base == self.offsets[index], (index, base, self.offsets[index])
-                    self.offsets[index] = base + last + 1
-                    found[index].append(size + 12)
-                    at += size + 12
+        found = {}
+        for row in (row for topic in response.responses for row in topic.partitions):
+            index, at = row.partitionIndex, 0
+            assert row.errorCode == 0, (index, row.errorCode)
+            found[index] = []
+            while at < len(row.records or b""):
+                base, size, last = struct.unpack_from(">qi11xi", row.records, at)
+                assert base == self.offsets[index], (index, base, self.offsets[index])
+                self.offsets[index] = base + last + 1
+                found[index].append(size + 12)
+                at += size + 12
         return found
 
     def fetch_all(self, **limits):
@@ -87,4 +85,4 @@ def wake_ups_per_record(node, has_session, records=256):
 def serves_consumers(node, partition):
     with Consumer(node, [partition], has_session=False) as consumer:
         consumer.send_fetch(0)
-        return struct.unpack_from(">h", consumer.receive(), 29)[0] == 0
+        return consumer.receive_response("Fetch", 11).responses[0].partitions[0].errorCode == 0

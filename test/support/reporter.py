@@ -1,4 +1,4 @@
-"""The requests of a client that pushes its metrics (KIP-714). Every list and text in them must be shorter than 127 bytes."""
+"""The requests of a client that pushes its metrics (KIP-714)."""
 import struct
 
 
@@ -18,21 +18,13 @@ class Reporter:
     def __init__(self, client):
         self.client, self.instance, self.subscription = client, bytes(16), 0
 
-    def call(self, key, body):
-        """Returns the error code and the rest of the response."""
-        response = self.client.call(key, 0, b"\0" + body + b"\0")
-        return struct.unpack_from(">h", response, 5)[0], response[7:]
-
     def subscribe(self):
         """Begins as a new instance. Returns the interval and the prefixes."""
-        error, rest = self.call(71, bytes(16))
-        assert error == 0, error
-        self.instance, self.subscription, interval, count = struct.unpack_from(">16si5xi5xB", rest)
-        rest, prefixes = rest[35:], []
-        for _ in range(count - 1):
-            prefixes.append(rest[1:rest[0]].decode())
-            rest = rest[rest[0]:]
-        return interval, prefixes
+        response = self.client.call("GetTelemetrySubscriptions", 0)
+        assert response.errorCode == 0
+        self.instance, self.subscription = response.clientInstanceId, response.subscriptionId
+        return response.pushIntervalMs, response.requestedMetrics
 
     def push(self, metrics, is_last=False):
-        return self.call(72, self.instance + struct.pack(">i?bb", self.subscription, is_last, 0, len(metrics) + 1) + metrics)[0]
+        return self.client.call("PushTelemetry", 0, clientInstanceId=self.instance, subscriptionId=self.subscription, terminating=is_last,
+                                metrics=metrics).errorCode

@@ -2,10 +2,8 @@
 import functools
 import pathlib
 import re
-import struct
 
 from support.node import MQ
-from support.records import string
 
 TOPIC, BROKER, GROUP = 2, 4, 32
 
@@ -22,11 +20,9 @@ def variable(key):
 
 def alter(client, kind, name, settings, validate_only=False):
     """IncrementalAlterConfigs. Returns the error message, which is empty on success."""
-    body = struct.pack(">ib", 1, kind) + string(name) + struct.pack(">i", len(settings))
-    body += b"".join(string(key) + b"\0" + string(str(value)) for key, value in settings.items())
-    answer = client.ask(44, 0, body + bytes([validate_only]))
-    error, length = struct.unpack_from(">hh", answer, 8)
-    return f"error {error}: {answer[12:12 + max(length, 0)].decode()}" if error else ""
+    resource = dict(resourceType=kind, resourceName=name, configs=[dict(name=key, value=str(value)) for key, value in settings.items()])
+    [result] = client.call("IncrementalAlterConfigs", 0, resources=[resource], validateOnly=validate_only).responses
+    return f"error {result.errorCode}: {result.errorMessage or ''}" if result.errorCode else ""
 
 
 def flags(settings):

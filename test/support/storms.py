@@ -1,4 +1,5 @@
-"""Applications that misbehave, as raw requests: for the tests of limits, the soak and perf/neighbours.py."""
+"""Applications that misbehave, as raw requests: for the tests of limits, the soak and perf/neighbours.py.
+They pack their own bytes, because the codec is too slow for a storm."""
 import asyncio
 import contextlib
 import resource

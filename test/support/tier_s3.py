@@ -1,9 +1,7 @@
 """Settings and checks for topics that are tiered to S3."""
 import hashlib
-import struct
 
 from support import records
-from support.wire import frame
 
 EARLIEST, LATEST, EARLIEST_LOCAL = -2, -1, -4
 QUICK = {"remote.log.manager.task.interval.ms": 100, "remote.log.manager.task.retry.backoff.ms": 50,
@@ -21,11 +19,10 @@ def flags(bucket, **settings):
 
 def offset(node, topic, which, partition=0):
     """By ListOffsets v9, which knows the offsets of tiered storage. None after an error."""
-    name = bytes([len(topic) + 1]) + topic.encode()
+    wanted = dict(name=topic, partitions=[dict(partitionIndex=partition, timestamp=which)])
     with records.Client(node.port) as client:
-        client.send(frame(2, 9, struct.pack(">ibb", -1, 0, 2) + name + struct.pack(">biiq3x", 2, partition, -1, which), flexible=True))
-        code, _, found = struct.unpack_from(">hqq", client.receive(), 10 + len(name) + 5)
-    return None if code else found
+        [row] = client.call("ListOffsets", 9, replicaId=-1, topics=[wanted]).topics[0].partitions
+    return None if row.errorCode else row.offset
 
 
 def is_only_remote(node, topic, partition=0):

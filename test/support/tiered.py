@@ -3,11 +3,10 @@ import json
 import os
 import pathlib
 import shutil
-import struct
 import tempfile
 
-from support.records import Client, batch, keyed_records, produce, produced, string
-from support.wire import eventually, frame
+from support.records import Client, batch, keyed_records, produce, produced
+from support.wire import eventually
 
 WITHIN = 60
 OUT_OF_RANGE, NOT_LEADER, TIMED_OUT, STORAGE_ERROR = 1, 6, 7, 56
@@ -106,12 +105,11 @@ class Reader(Client):
 
     def wait_fetch(self, topic, offset, bytes_max=1 << 20, committed=False, partition=0, wait_ms=WITHIN * 500):
         """Fetch v6: (error, high watermark, last stable offset, log start, [(producer, first offset)], bytes)"""
-        body = struct.pack(">iiiibi", -1, wait_ms, 1, bytes_max, committed, 1) + string(topic)
-        answer = self.ask(1, 6, body + struct.pack(">iiqqi", 1, partition, offset, -1, bytes_max))
-        at = 4 + 4 + 2 + len(topic) + 4 + 4
-        *head, count = struct.unpack_from(">hqqqi", answer, at)
-        aborted = [struct.unpack_from(">qq", answer, at + 30 + 16 * i) for i in range(count)]
-        return *head, aborted, answer[at + 30 + 16 * len(aborted) + 4:]
+        wanted = dict(topic=topic, partitions=[dict(partition=partition, fetchOffset=offset, partitionMaxBytes=bytes_max)])
+        response = self.call("Fetch", 6, maxWaitMs=wait_ms, minBytes=1, maxBytes=bytes_max, isolationLevel=committed, topics=[wanted])
+        [row] = response.responses[0].partitions
+        aborted = [(each.producerId, each.firstOffset) for each in row.abortedTransactions or []]
+        return row.errorCode, row.highWatermark, row.lastStableOffset, row.logStartOffset, aborted, row.records or b""
 
     def values(self, topic, first, end, partition=0, bytes_max=1 << 20):
         """{offset: value} of uncompressed records."""
@@ -126,15 +124,14 @@ class Reader(Client):
 
     def position(self, topic, timestamp, timeout_ms=0):
         """ListOffsets v11 of partition 0: (error, timestamp, offset, leader epoch)"""
-        body = struct.pack(">ibBB", -1, 0, 2, len(topic) + 1) + topic.encode()
-        self.send(frame(2, 11, body + struct.pack(">BiiqBBiB", 2, 0, -1, timestamp, 0, 0, timeout_ms, 0), flexible=True))
-        return struct.unpack_from(">hqqi", self.receive(), 4 + 1 + 4 + 1 + 1 + len(topic) + 1 + 4)
+        wanted = dict(name=topic, partitions=[dict(timestamp=timestamp)])
+        [row] = self.call("ListOffsets", 11, replicaId=-1, topics=[wanted], timeoutMs=timeout_ms).topics[0].partitions
+        return row.errorCode, row.timestamp, row.offset, row.leaderEpoch
 
     def epoch_end(self, topic, epoch):
         """OffsetForLeaderEpoch v2 of partition 0: (error, epoch, end offset)"""
-        answer = self.ask(23, 2, struct.pack(">i", 1) + string(topic) + struct.pack(">iiii", 1, 0, -1, epoch))
-        error, _, found, end = struct.unpack_from(">hiiq", answer, 4 + 4 + 2 + len(topic) + 4)
-        return error, found, end
+        [row] = self.call("OffsetForLeaderEpoch", 2, topics=[dict(topic=topic, partitions=[dict(leaderEpoch=epoch)])]).topics[0].partitions
+        return row.errorCode, row.leaderEpoch, row.endOffset
 
 
 def expected(first, end, size=100):

@@ -1,21 +1,19 @@
 """Topics at known places and traffic of known size, for the tests of metrics, samples and explanations."""
-import struct
 import time
 
-from support.records import Client, batch, produce, produced, string
+from support.records import Client, batch, produce, produced
 from support.wire import eventually, read_metadata
 
 
 def place(node, topic, *replica_lists, **configs):
     """Creates a topic with one partition for each list of replicas, as soon as those brokers are online."""
-    body = struct.pack(">i", 1) + string(topic) + struct.pack(">ihi", -1, -1, len(replica_lists))
-    for partition, replicas in enumerate(replica_lists):
-        body += struct.pack(f">ii{len(replicas)}i", partition, len(replicas), *replicas)
-    body += struct.pack(">i", len(configs)) + b"".join(string(key.replace("_", ".")) + string(str(value)) for key, value in configs.items())
+    wanted = dict(name=topic, numPartitions=-1, replicationFactor=-1,
+                  assignments=[dict(partitionIndex=index, brokerIds=replicas) for index, replicas in enumerate(replica_lists)],
+                  configs=[dict(name=key.replace("_", "."), value=str(value)) for key, value in configs.items()])
     assert eventually(lambda: all(broker in read_metadata(node.port, [])[0] for replicas in replica_lists for broker in replicas), 60), node.log()
     with Client(node.port, timeout=60) as client:
-        answer = client.ask(19, 2, body + struct.pack(">ib", 30000, 0))
-    assert struct.unpack_from(">h", answer, 10 + len(topic))[0] == 0, answer
+        [result] = client.call("CreateTopics", 2, topics=[wanted], timeoutMs=30000).topics
+    assert result.errorCode == 0, result
 
 
 def send(node, topic, partition=0, batches=10, value=b"x", acks=-1):

@@ -1,12 +1,11 @@
 """Topics for a scenario, through plain requests that mq and Kafka both serve."""
 import contextlib
 import itertools
-import struct
 import time
 from collections.abc import Iterator
 
 from support.bench.brokers import BenchError, Cluster, Kafka
-from support.records import Client, batch, produce, produced, string
+from support.records import Client, batch, produce, produced
 from support.wire import read_metadata
 
 _numbers = itertools.count()
@@ -16,10 +15,10 @@ def create(cluster: Cluster, partitions: int = 6, settings: dict[str, str] | Non
     """A new topic with a replica on every node. Returns its name once all replicas are in sync."""
     name, replicas = f"bench-{next(_numbers)}", len(cluster.ports)
     configs = {"min.insync.replicas": str(min(2, replicas)), **(settings or {})}
-    body = struct.pack(">i", 1) + string(name) + struct.pack(">ihii", partitions, replicas, 0, len(configs))
-    body += b"".join(string(key) + string(value) for key, value in configs.items()) + struct.pack(">ib", 120_000, 0)
+    topic = dict(name=name, numPartitions=partitions, replicationFactor=replicas,
+                 configs=[dict(name=key, value=value) for key, value in configs.items()])
     with Client(cluster.ports[1], 130) as client:
-        error, = struct.unpack_from(">h", client.ask(19, 2, body), 10 + len(name))  # CreateTopics
+        error = client.call("CreateTopics", 2, topics=[topic], timeoutMs=120_000).topics[0].errorCode
     if error:
         raise BenchError(f"creating a topic of {partitions} partitions failed with error code {error}")
     wait_for_leaders(cluster, name)
@@ -27,9 +26,9 @@ def create(cluster: Cluster, partitions: int = 6, settings: dict[str, str] | Non
 
 
 def grow(cluster: Cluster, name: str, partitions: int) -> None:
-    body = struct.pack(">i", 1) + string(name) + struct.pack(">iiib", partitions, -1, 120_000, 0)
     with Client(cluster.ports[1], 130) as client:
-        error, = struct.unpack_from(">h", client.ask(37, 0, body), 10 + len(name))  # CreatePartitions
+        topic = dict(name=name, count=partitions, assignments=None)
+        error = client.call("CreatePartitions", 0, topics=[topic], timeoutMs=120_000).results[0].errorCode
     if error:
         raise BenchError(f"growing a topic to {partitions} partitions failed with error code {error}")
     cluster.wait(f"the new partitions of {name}", lambda: len(read_metadata(cluster.ports[1])[2][name]) == partitions)
