@@ -12,6 +12,7 @@ pytest.register_assert_rewrite("support")
 
 from support.endings import LOGS_VARIABLE, judge
 from support.node import Node, close_all
+from support.sanitizers import reason_to_skip
 
 SHOWN_LOGS, SHOWN_LINES = 10, 15
 
@@ -29,6 +30,8 @@ def pytest_configure(config):
 
 
 def pytest_runtest_setup(item):
+    if reason := reason_to_skip(item.path, item.name):
+        pytest.skip(reason)
     item.obj = judged(item, pathlib.Path(os.environ[LOGS_VARIABLE]))(item.obj)
 
 

@@ -13,7 +13,7 @@ from support.allocation_counter import AllocationCounter
 from support.node import MQ, Node
 from support.quorum import Quorum
 from support.records import Client, batch, string
-from support.settings import flags, is_sanitized
+from support.settings import flags
 from support.storms import each_partition
 from support.wire import eventually
 
@@ -83,7 +83,7 @@ def test_an_append_of_a_follower_allocates_little():
 def require_mimalloc():
     path = pathlib.Path(MQ).parent / "meson-info/intro-buildoptions.json"
     options = {option["name"]: option["value"] for option in json.loads(path.read_text())} if path.exists() else {}
-    if is_sanitized() or options.get("allocator") == "system":
+    if options.get("allocator") == "system":
         raise unittest.SkipTest("this build does not link mimalloc")
 
 

@@ -2,7 +2,6 @@
 import contextlib
 import socket
 import struct
-import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from support.api import Api, TlsApi, api_node, with_api
@@ -11,7 +10,7 @@ from support.logins import ADMIN, SaslNode, flags
 from support.quorum import Quorum
 from support.raw_http import JSON, head, problem, read_response
 from support.records import string
-from support.settings import is_sanitized
+from support.sanitizers import is_sanitized
 from support.shell import Shell
 from support.wire import Raw, eventually, frame
 
@@ -134,8 +133,6 @@ def test_odd_group_ids_break_neither_paging_nor_metrics():
 
 
 def test_requests_that_measure_all_groups_take_turns():
-    if is_sanitized():
-        raise unittest.SkipTest("a sanitizer keeps freed memory")
     with api_node(*flags({"shards": 1, "durability": "page-cache", "offsets.topic.num.partitions": 1})) as node:
         node.mq("topic", "create", "t", "-p", "200", "--request-timeout", "60s")
         node.mq("group", "import", input="".join(f"g{group},t,{index},0\n" for group in range(100) for index in range(200)), timeout=120)

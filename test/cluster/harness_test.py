@@ -12,6 +12,7 @@ from support.disk_troubles import with_gated_syncs
 from support.endings import CRASH, FAILED_STOP
 from support.node import Node
 from support.quorum import Quorum
+from support.sanitizers import LEFT_OUT, matches
 from support.session import Step, run_session
 from support.shell import Shell
 from support.wire import eventually
@@ -150,3 +151,8 @@ def test_an_expected_crash_and_a_skip_are_no_failures_and_leave_no_files():
     code, output, logs = outcome(nothing_can_run)
     assert (code, output.splitlines()[-1], logs) == (77, "0 passed, 0 failed, 1 skipped", [])
     assert "skipped nothing_can_run: the reason" in output.splitlines()
+
+
+def test_each_name_that_sanitizers_leave_out_is_a_test():
+    tests = [(path, name) for path in pathlib.Path(__file__).parent.glob("*.py") for name in re.findall(r"def (test_\w+)", path.read_text())]
+    assert [pattern for patterns in LEFT_OUT.values() for pattern in patterns if not any(matches(pattern, *test) for test in tests)] == []

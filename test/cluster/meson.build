@@ -14,10 +14,13 @@ cluster_alone = ['eos', 'hostile', 'members', 'mixed_jobs', 'network', 'quorum',
 # These are also part of `./dev test`.
 cluster_quick = ['kcat', 'tour', 'transactions', 'hand_over', 'retention_policy', 'api_topics']
 cluster_many_shards = ['kcat', 'tour', 'transactions']
+# The suite `threads`, which `./dev test sanitized` runs under TSan.
+cluster_threads = cluster_quick + ['shards', 'journal', 'replicas', 'share', 'tier_read', 'link_copy', 'sasl', 'tls']
 
 foreach file : cluster_files
   name = file.replace('_test.py', '')
-  test('cluster ' + name, python, args: files('run.py', file), suite: name in cluster_quick ? ['cluster', 'quick'] : 'cluster',
+  suites = ['cluster'] + (name in cluster_quick ? ['quick'] : []) + (name in cluster_threads ? ['threads'] : [])
+  test('cluster ' + name, python, args: files('run.py', file), suite: suites,
     env: cluster_env, depends: cluster_depends, timeout: 600, is_parallel: name not in cluster_alone,
     priority: name in cluster_alone ? -2 : -1)
   # A test that sets its own number of shards keeps it.
@@ -64,6 +67,7 @@ test('long upgrades', python, args: files('run.py', '../released/upgrade_test.py
   is_parallel: false)
 test('long sim cluster', mq_sim, args: ['--fresh', '2000'], suite: 'long', timeout: 0)
 test('long sim cascades', mq_sim, args: ['--cascades', '--fresh', '1000'], suite: 'long', timeout: 0)
+test('sim under ASan', mq_sim, args: ['--fresh', '100'], suite: 'long-asan', timeout: 0)
 test('long sim disks', mq_sim, args: ['--fault', 'disks', '--fresh', '500'], suite: 'long', timeout: 0)
 test('long sim share', mq_sim, args: ['--fault', 'share', '--fresh', '1000'], suite: 'long', timeout: 0)
 test('long sim restores', mq_sim, args: ['--restores', '--fresh', '1000'], suite: 'long', timeout: 0)

@@ -18,7 +18,8 @@ from support.group_members import ShareAdmin, StreamsMember
 from support.node import Node
 from support.quorum import Quorum
 from support.records import Client, keyed, keyed_records, produce, produced, string
-from support.settings import BROKER, GROUP, TOPIC, alter, flags, is_sanitized
+from support.sanitizers import is_sanitized
+from support.settings import BROKER, GROUP, TOPIC, alter, flags
 from support.transactional import Producer, committed_offset
 from support.wire import eventually
 

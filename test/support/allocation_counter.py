@@ -2,18 +2,14 @@
 import pathlib
 import subprocess
 import sys
-import unittest
 
 from support.node import Node
-from support.settings import is_sanitized
 
 
 class AllocationCounter:
     """For a node that has not started."""
 
     def __init__(self, node: Node) -> None:
-        if is_sanitized():
-            raise unittest.SkipTest("a sanitizer has its own allocator")
         self.path, library = node.base / "allocations", node.base / "allocation_counter.so"
         subprocess.run(["cc", "-O", "-shared", "-fPIC", pathlib.Path(__file__).with_suffix(".c"), "-o", library], check=True)
         self.path.write_bytes(bytes(8))

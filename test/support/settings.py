@@ -1,10 +1,4 @@
 """Gives settings to a node as flags, as Kafka's variables and by request."""
-import functools
-import pathlib
-import re
-
-from support.node import MQ
-
 TOPIC, BROKER, GROUP = 2, 4, 32
 
 
@@ -27,8 +21,3 @@ def alter(client, kind, name, settings, validate_only=False):
 
 def flags(settings):
     return [f"--set={name}={value}" for name, value in settings.items()]
-
-
-@functools.cache
-def is_sanitized():
-    return re.search(rb"__[at]san_init", pathlib.Path(MQ).read_bytes()) is not None

@@ -1,0 +1,56 @@
+"""The process tests that are skipped when mq is built with a sanitizer."""
+import fnmatch
+import functools
+import pathlib
+import re
+
+from support.node import MQ
+
+# What the tests do, and patterns for SUBJECT:NAME, which stands for the function test_NAME of SUBJECT_test.py.
+LEFT_OUT = {
+    "measures or limits memory": [
+        "allocations:*",
+        "api_limits:requests_that_measure_all_groups_*",
+        "apply:*_in_bounded_memory",
+        "hostile:a_browser_in_a_loop_*", "hostile:*_cost*_little*", "hostile:a_huge_length_*", "hostile:a_shard_does_not_keep_*",
+        "hostile:batches_that_expand_*",
+        "neighbours:a_burst_of_*_little_memory", "neighbours:a_burst_of_large_requests_*",
+        "share:*_take_little_memory",
+        "tls:an_idle_connection_costs_*",
+    ],
+    "loads a plugin into Python": ["store:*", "store_credentials:*"],
+    "preloads a library": [
+        "client_state:a_group_without_members_and_offsets_*", "client_state:silent_producers_make_room_*", "client_state:a_node_carries_*",
+        "durability:power_cuts_*", "journal:power_cuts_*", "replicas:power_cuts_*",
+        "explain_brokers:a_slow_and_a_stuck_disk", "explain_brokers:why_the_isr_shrank_*",
+        "harness:an_abort_at_the_exit_*", "harness:a_stop_that_hangs_*",
+        "inputs:a_slow_resolver_*", "names:*", "ready:*_whose_name_is_unknown", "ready:*_stale_or_unknown",
+        "storage:a_disk_that_fails_*",
+    ],
+    "preloads a library that fails or delays a disk": [
+        "disk_*:*", "link_disks:*",
+        "availability:*_active_controller_hangs",
+        "change_events:disks",
+        "file_systems:trims_and_retention_*", "file_systems:*_takes_every_free_block",
+        "hand_over:*_successor_is_always_behind",
+        "hints:*several_disks_*",
+        "neighbours:*_to_a_producer_on_another",
+        "uptime:a_follower_with_a_slow_disk_*",
+    ],
+}
+
+
+@functools.cache
+def is_sanitized():
+    return re.search(rb"__[at]san_init", pathlib.Path(MQ).read_bytes()) is not None
+
+
+def matches(pattern, path, function):
+    return fnmatch.fnmatchcase(f"{path.name}:{function}", pattern.replace(":", "_test.py:test_"))
+
+
+def reason_to_skip(path, function):
+    for reason, patterns in LEFT_OUT.items():
+        if any(matches(pattern, path, function) for pattern in patterns) and is_sanitized():
+            return f"mq is built with a sanitizer, and the test {reason}"
+    return None
