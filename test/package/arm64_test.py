@@ -10,7 +10,7 @@ import tempfile
 import zipfile
 
 from machine import run
-from packages import VERSION, Packages, check_symbol_versions
+from packages import VERSION, Packages, check_hardening, check_symbol_versions
 from support.node import ROOT
 
 
@@ -39,6 +39,7 @@ def test_qemu_has_pages_of_that_size():
 def test_the_packages():
     scratch, packages = made()
     check_symbol_versions(scratch / "mq", packages)
+    check_hardening(scratch / "mq")
     assert packages.tarball.name.endswith("-aarch64.tar.gz") and packages.wheel.name.endswith("_aarch64.whl")
     assert run("dpkg-deb", "--field", packages.deb, "Architecture") == "arm64\n"
     assert "librdkafka1 (>= " in run("dpkg-deb", "--field", packages.deb, "Depends")

@@ -13,7 +13,7 @@ import unittest
 
 from image import LIMITS, build_image
 from machine import OWN_RELEASE, RELEASES, Machine, bootstrap, chroot, mmdebstrap, run
-from packages import VERSION, Packages, check_symbol_versions
+from packages import VERSION, Packages, check_hardening, check_symbol_versions
 from support.node import ROOT, free_port
 from support.wire import eventually
 
@@ -179,6 +179,7 @@ def test_the_tarball_needs_only_the_runtimes_of_c_and_cpp():
     named = {line.split(":")[0] for line in (licences / "SOURCES").read_text().splitlines()}
     assert named == set(os.listdir(tree / "lib/mq/libraries")) and (licences / "libzstd1").stat().st_size > 0
     check_symbol_versions(tree, made()[1])
+    check_hardening(tree)
 
 
 def test_the_tarball_runs_on_glibc_2_34():

@@ -1,5 +1,7 @@
 """What etc/scripts/package makes, and the checks that hold for every architecture."""
+import json
 import os
+import pathlib
 import re
 import shutil
 
@@ -35,3 +37,26 @@ def check_symbol_versions(tree, packages):
     if OWN_RELEASE == "bookworm":
         for prefix, most in {"GLIBC_": (2, 34), "GLIBCXX_": (3, 4, 29), "CXXABI_": (1, 3, 13), "GCC_": (7, 0, 0)}.items():
             assert newest(prefix) <= most, (prefix, newest(prefix))
+
+
+def check_hardened_file(path, *more_signs):
+    """It has a stack protector and full RELRO, and its stack is not executable."""
+    shown = run("readelf", "--wide", "--segments", "--dynamic", "--dyn-syms", path)
+    missing = [sign for sign in ("__stack_chk_fail", "GNU_RELRO", "BIND_NOW", "GNU_STACK .* RW  ", *more_signs) if not re.search(sign, shown)]
+    assert not missing, f"{path} lacks {missing}"
+
+
+def check_hardening(tree):
+    """Fortified calls and stack probes appear only where code needs them, and Debian's static libraries bring some of their own.
+    So the commands of the build are checked too."""
+    plugins = list(tree.glob("lib/mq/plugins/*.so"))
+    assert plugins
+    for plugin in plugins:
+        check_hardened_file(plugin)
+    check_hardened_file(tree / "bin/mq", r"FLAGS_1.* PIE", r"__\w+_chk@")
+    commands = json.loads(pathlib.Path(MQ).with_name("compile_commands.json").read_text())
+    shipped = [each for each in commands if each["output"].startswith(("mq.p/", "src/", "plugins/"))]
+    assert shipped
+    for flag in "-fstack-protector-strong", "-fstack-clash-protection", "-D_FORTIFY_SOURCE=2":
+        lacking = [each["output"] for each in shipped if flag not in each["command"]]
+        assert not lacking, f"compiled without {flag}: {lacking}"
