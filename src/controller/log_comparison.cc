@@ -111,9 +111,10 @@ Result<std::string> electBestLog(metadata::Partition& partition, const TopicIdPa
                       std::ranges::count(partition.lastKnownEligible, one.node), judge(one.node));
   });
   ReportedLog best = live.front();
-  const bool isFirstSoleCandidate = Elections::candidatesOf(partition) == std::vector{best.node};
+  // A directory that is back after a crash and an absence is probably complete.
+  const bool hasFirstReturned = partition.isr.empty() && partition.eligibleLeaders == std::vector{best.node};
   for (const ReportedLog& one : live) {
-    if (isFirstSoleCandidate && onlyContradicts(*one.log, *live.front().log)) continue;
+    if (hasFirstReturned && onlyContradicts(*one.log, *live.front().log)) continue;
     if (isBetter(*one.log, *best.log, rules)) best = one;
   }
   std::string loss = describeLoss(partition, best, live);

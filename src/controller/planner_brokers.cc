@@ -65,6 +65,8 @@ class Comeback {
                     !registration.stoppedIncarnation.isZero()),
         isUsed_(mayLack_ || !registration.stoppedIncarnation.isZero()),
         formerDirectory_(isMoved_ ? before->directories.front() : Uuid()),
+        formerIncarnation_(isMoved_ ? before->incarnation : Uuid()),
+        stoppedIncarnation_(registration.stoppedIncarnation),
         away_(registration.away.begin(), registration.away.end()) {}
 
   bool concerns(const Partition& partition) const { return has(partition.replicas, id_); }
@@ -76,8 +78,7 @@ class Comeback {
       std::erase(partition.away, id_);
     if (isMoved_) changeDirectory(partition, rules);
     if (!verifies_ && mayLack_ && !rules.isSynced) Elections::doubt(partition, id_, false);
-    // A directory that returns may be a backup of it.
-    if (verifies_ && (isOutdated_ || isMoved_) && Elections::candidatesOf(partition) == std::vector{id_})
+    if (verifies_ && isOutdated_ && Elections::candidatesOf(partition) == std::vector{id_})
       Elections::doubtSoleCandidate(partition);
     const std::vector<NodeId> candidates = Elections::candidatesOf(partition);
     const bool isSuspect = verifies_ && !isProven_;
@@ -104,15 +105,27 @@ class Comeback {
  private:
   // The former directory may come back, as when a volume was not mounted. It counts again if no replica has led since.
   void changeDirectory(Partition& partition, const PartitionRules& rules) const {
-    if (has(Elections::candidatesOf(partition), id_) && !Elections::isUnverified(partition, id_))
+    if (has(Elections::candidatesOf(partition), id_) && !Elections::isUnverified(partition, id_)) {
       partition.absentDirectories.push_back(formerDirectory_);
+      if (comparesLogs(partition)) partition.absentDirectories.push_back(formerIncarnation_);
+    }
     Elections::doubt(partition, id_, true);
     if (isUsed_ && !has(partition.diverged, id_)) partition.diverged.push_back(id_);
     const bool isBack =
         !broker_.directories.empty() && std::erase(partition.absentDirectories, broker_.directories.front()) > 0;
-    if (isBack && (rules.isSynced || !mayLack_ || partition.replicas.size() == 1))
-      partition.eligibleLeaders.push_back(id_);
+    if (isBack && (rules.isSynced || !mayLack_ || partition.replicas.size() == 1)) takeBack(partition);
   }
+
+  // A directory that returns may be a backup of it, unless it shows the clean stop of its last incarnation.
+  void takeBack(Partition& partition) const {
+    const bool isProven = std::erase(partition.absentDirectories, stoppedIncarnation_) > 0;
+    const bool isInDoubt = comparesLogs(partition) && !isProven && Elections::candidatesOf(partition).empty();
+    // Another clean stop shows an older copy. That is compared like any older copy of the last in-sync replica.
+    (isInDoubt && !stoppedIncarnation_.isZero() ? partition.isr : partition.eligibleLeaders).push_back(id_);
+    if (isInDoubt) Elections::doubtSoleCandidate(partition);
+  }
+
+  bool comparesLogs(const Partition& partition) const { return verifies_ && partition.replicas.size() > 1; }
 
   const Image& image_;
   const Broker& broker_;
@@ -123,7 +136,7 @@ class Comeback {
   bool isProven_;    // its directory is the one that its last registration left at a clean stop
   bool isOutdated_;  // its directory is an older copy, or its files have changed since the stop
   bool isUsed_;      // its directory is not new
-  Uuid formerDirectory_;
+  Uuid formerDirectory_, formerIncarnation_, stoppedIncarnation_;
   std::set<TopicIdPartition> away_;
 };
 

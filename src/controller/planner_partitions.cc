@@ -44,7 +44,9 @@ Result<void> checkProposal(const Image& image, NodeId leader, const Partition& n
       return failure(Error::invalidRequest, "broker {} is not a replica, or is named twice", member.node);
     if (member.node == leader) continue;
     const Broker* broker = image.broker(member.node);
-    if (!broker || !broker->mayHold() || broker->epoch != member.brokerEpoch)
+    // Nothing is committed until this proposal is granted, so a member that the controller has left in may stay.
+    const bool mayStay = has(now.isr, member.node) && !now.eligibleLeaders.empty();
+    if (!broker || !(broker->mayHold() || mayStay) || broker->epoch != member.brokerEpoch)
       return failure(Error::ineligibleReplica, "broker {} is fenced, is stopping, or has restarted", member.node);
     if (now.isAway(member.node))
       return failure(Error::ineligibleReplica, "the disk of broker {} has failed", member.node);
@@ -91,7 +93,7 @@ Plan<AlterPartitionsResponse> Planner::alterPartitions(Now now, const AlterParti
       const auto slow = static_cast<size_t>(std::ranges::count_if(isr, staysOut));
       if (slow > 0 && isr.size() - slow >= rules.minInSync) {
         std::erase_if(isr, staysOut);
-        if (std::ranges::is_permutation(isr, present->isr))
+        if (std::ranges::is_permutation(isr, present->isr) && present->eligibleLeaders.empty())
           return failure(Error::ineligibleReplica, "the disk of the new replica is slow");
       }
       if (isr.size() >= rules.minInSync) next.eligibleLeaders.clear();

@@ -43,8 +43,8 @@ struct Partition {
   // Brokers that may hold acknowledged records which the leader lacks, after an unclean election or a rebuilt quorum.
   // Until they are in sync again, they set aside what they would otherwise truncate or delete.
   std::vector<NodeId> diverged = {};
-  // Data directories that hold all committed records, but whose brokers have registered another one. Empty while the
-  // partition has a leader.
+  // Data directories that hold all committed records, but whose brokers have registered another one. With them are the
+  // incarnations that last ran on them. Empty while the partition has a leader.
   std::vector<Uuid> absentDirectories = {};
   // Replicas on a disk that has failed or is missing. They count as down, although their brokers run.
   std::vector<NodeId> away = {};

@@ -73,7 +73,7 @@ void Catalog::load(FileSystem& files, Logger& log, bool mayHaveJournal) {
     files.remove(path(kCatalogJournalFile));
   }
   hasJournal_ = files.exists(path(kCatalogJournalFile));
-  if (hasJournal_) replay(files.readFile(path(kCatalogJournalFile), kCatalogFileBytesMax));
+  if (hasJournal_) replay(files.readFile(path(kCatalogJournalFile), kCatalogFileBytesMax), log);
   lostList_ = listed_.empty() && !columns_[recoveryPoint].empty() && !files.exists(path(kListFile));
 }
 
@@ -92,8 +92,7 @@ void Catalog::loadOffsets(FileSystem& files, Logger& log) {
     staleFiles_ |= 1U << column;
     needsRewrite_ = true;
     if (hasCheckedOffsets_) {
-      log.warning("checkpoint-damaged", "{} is damaged or out of date, and is rebuilt from {}", file,
-                  path(kOffsetsFile));
+      log.warning("stale-file", "{} is out of date or damaged, and is rebuilt from {}", file, path(kOffsetsFile));
       continue;
     }
     auto decoded = decodeCheckpoint(texts[column]);
@@ -139,16 +138,23 @@ std::string Catalog::fingerprint() const {
 
 // The last process may not have synced what is read here. So the lines become pending again, and the first write
 // replaces the journal.
-void Catalog::replay(std::string_view journal) {
-  const std::optional<size_t> damage = forEachCheckedLine(journal, [this](std::string_view change) {
+void Catalog::replay(std::string_view journal, Logger& log) {
+  size_t goodBytes = 0;
+  const std::optional<size_t> damage = forEachCheckedLine(journal, [&](std::string_view change) {
+    goodBytes = static_cast<size_t>(change.data() - journal.data()) + change.size() + 1 + crcLine({}).size();
     pending_.append(change) += '\n';
     return apply(change);
   });
-  if (!damage) return;
+  if (!damage && goodBytes > 0) {  // the first block arrives by a rename, so no crash tears it
+    if (goodBytes < journal.size())
+      log.warning("stale-file", "{} ends in an incomplete or damaged change at byte {}, which is ignored",
+                  path(kCatalogJournalFile), goodBytes);
+    return;
+  }
   refuseDirectory(
       "{} is damaged before byte {}. Remove only this file. Deleted records may then reappear, and a log "
       "whose first segments were deleted counts as damaged; see: mq help recovery",
-      path(kCatalogJournalFile), *damage);
+      path(kCatalogJournalFile), damage.value_or(journal.size()));
 }
 
 bool Catalog::apply(std::string_view line) {

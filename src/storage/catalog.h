@@ -91,7 +91,7 @@ class Catalog {
   void loadOffsets(FileSystem& files, Logger& log);
   bool loadCheckedOffsets(FileSystem& files, Logger& log);
   std::string encodeCheckedOffsets() const;
-  void replay(std::string_view journal);
+  void replay(std::string_view journal, Logger& log);
   bool apply(std::string_view line);
   std::string path(std::string_view name) const { return directory_ + "/" + std::string(name); }
 

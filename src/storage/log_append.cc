@@ -234,16 +234,19 @@ void LogAppender::checkCopied(AppendEntry& pending) {
           failure(Error::corruptMessage, "batch {} of {} from the leader has invalid offsets", count, log_.name);
       return;
     }
-    if (count > 0 && batch.baseOffset() < pending.copiedEnd && beforeGap) {
-      // The gap was a damaged base offset. The leader notices that when a fetch begins there.
-      std::tie(left, count, pending.copiedEnd) = *beforeGap;
-      break;
+    if (count > 0 && batch.baseOffset() < pending.copiedEnd && beforeGap) break;
+    if (count == 1 && batch.baseOffset() < pending.copiedEnd &&
+        record::BatchView(record::nextBatch(pending.request.bytes).batch).baseOffset() > batch.baseOffset()) {
+      pending.refused = failure(Error::corruptMessage, "batch 0 of {} from the leader has invalid offsets", log_.name);
+      return;
     }
     beforeGap.reset();
     if (count > 0 && batch.baseOffset() > pending.copiedEnd) beforeGap = {left, count, pending.copiedEnd};
     pending.copiedEnd = batch.nextOffset();
     left = left.subspan(next.sizeBytes);
   }
+  // A gap that no next batch confirms may be a damaged base offset. The leader notices that when a fetch begins there.
+  if (beforeGap && (!left.empty() || !pending.request.isLinked)) std::tie(left, count, pending.copiedEnd) = *beforeGap;
   pending.stored = pending.request.bytes.first(pending.request.bytes.size() - left.size());
   if (count == 0) pending.refused = Failure(Error::corruptMessage, "the leader sent no complete batch");
 }

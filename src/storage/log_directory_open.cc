@@ -129,14 +129,22 @@ void LogDirectory::State::readLists() {
   altered = catalog.lostList();
   if (wasStopped) {
     const std::string stop = files.readFile(path(kCleanFile), 64_KiB);
-    altered |= stop != kCleanVersion && stop != std::string(kCleanVersion) + catalog.fingerprint();
+    const std::string expected = std::string(kCleanVersion) + catalog.fingerprint();
+    // A file of another length is itself damaged.
+    if (!altered && stop != expected && stop.size() == expected.size() && stop.starts_with(kCleanVersion) &&
+        !catalog.hasCheckedOffsets() && !catalog.lostRecoveryPoints()) {
+      shard.log().warning("checkpoint-damaged",
+                          "{} does not match the stored offsets, so log-start-offset-checkpoint deletes no segment. "
+                          "Deleted records may reappear",
+                          path(kCleanFile));
+      distrustLogStarts(files, options.path, catalog);
+    }
+    altered |= stop != kCleanVersion && stop != expected;
   }
   if (altered)
     shard.log().warning("directory-altered",
                         "the list of partitions in {} or their offsets have changed since the node stopped",
                         options.path);
-  if (altered && !catalog.hasCheckedOffsets() && !catalog.lostRecoveryPoints())
-    distrustLogStarts(files, options.path, catalog);
   clean = wasStopped && !altered && !catalog.lostRecoveryPoints();  // otherwise every log is scanned
   setAside = describeSetAside(files, options.path);
   for (const std::string& line : setAside) shard.log().error("records-set-aside", "{}", line);

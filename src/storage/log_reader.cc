@@ -275,7 +275,11 @@ void LogReader::verify() {
       case LogFileKind::timeIndex: readTimeIndex(file, true); break;
       case LogFileKind::transactionIndex: {
         const std::vector<AbortedTransaction> entries = readTransactionIndex(file);
-        if (logs.upper_bound(file.base) == logs.end()) break;  // those of the active segment may be in memory
+        // Those of the active segment may be in memory, until a clean stop leaves a snapshot at the end.
+        const auto isAtEnd = [&](const LogFileName& one) {
+          return one.kind == LogFileKind::snapshot && one.base == end;
+        };
+        if (logs.upper_bound(file.base) == logs.end() && std::ranges::none_of(files_, isAtEnd)) break;
         for (const AbortedTransaction& abort : aborts[file.base]) {
           const auto entry = std::ranges::lower_bound(entries, abort.last, {}, &AbortedTransaction::last);
           if (entry != entries.end() && entry->producer == abort.producer && entry->first <= abort.first) continue;

@@ -20,7 +20,7 @@ FAULTS = {
     "cascades: a leader commits beside an eligible replica": (*LEADER_COMMITS[:2], " && true"),
     "page-cache-outage: the controller ends an eligibility": CONTROLLER_DROPS,
     "cascades: the controller ends an eligibility": (*CONTROLLER_DROPS[:2], "!false"),
-    "backup-after-new-disk: a directory that returns is trusted": (BROKERS, "(isOutdated_ || isMoved_)", "isOutdated_"),
+    "backup-after-new-disk: a directory that returns is trusted": (BROKERS, "&& !isProven &&", "&& !isProven && false &&"),
     "stops: a stop begins unprepared": (BROKERS, "!beat.prepared ||", "true ||"),
     "page-cache-to-fsync: two logs suffice at once": ("src/controller/elections.cc", "if (isUnsynced(", "if (false && isUnsynced("),
     "deletions: an older copy beats an emptied log": ("src/controller/log_comparison.cc", "&& log.start >= other.end", "&& false"),

@@ -40,8 +40,9 @@ LedPartitionsView viewOfLed(replica::Partitions& partitions, const std::vector<T
         view.lags.push_back({id.partition, row, partition->logEnd(), now - row.behindSince.value_or(now)});
       if (partition->followers().counts(row.node) && row.durable <= partition->highWatermark()) awaited = row.node;
     }
-    // Too few in-sync replicas and an absent controller are other findings.
-    const bool mayAdvance = partition->followers().mayCommit(partition->inSyncNeeded());
+    if (partition->followers().hasEligibleToDrop(partition->inSyncNeeded())) awaited = kNoNode;
+    // Below min.insync.replicas the high watermark stands still by design, which is another finding.
+    const bool mayAdvance = partition->followers().inSync().size() >= partition->inSyncNeeded();
     if (mayAdvance && partition->stalledFor() >= kProduceStalledAfter)
       view.stalls.push_back({partition->name(), awaited, partition->stalledFor()});
   }
@@ -66,8 +67,11 @@ void addStalls(NodeId leader, const std::vector<ProduceStall>& stalls, std::vect
     longest = std::max(longest, stall.since);
   }
   for (const auto& [key, stalled] : byAwaited) {
-    const auto& [awaited, topic] = key;
-    const std::string what = awaited == leader ? "its own disk" : fmt::format("follower {}", awaited);
+    const auto& [node, topic] = key;
+    const NodeId awaited = node == kNoNode ? leader : node;
+    const std::string what = node == kNoNode  ? "the controller to confirm its in-sync replicas"
+                             : node == leader ? "its own disk"
+                                              : fmt::format("follower {}", awaited);
     findings.push_back({.cause = "produce-stalled",
                         .summary = fmt::format("Producers get no answer because broker {} waits for {}.", leader, what),
                         .evidence = {fmt::format("The high watermark of {} has stood still for {} s.",
