@@ -24,10 +24,11 @@ def count_records(cluster):
     return len(cluster.mq("consume", "t", "-e").stdout.split())
 
 
-def start_once_without_volume(cluster, node):
+def start_once_without_volume(cluster, node, then=lambda: None):
     volume = node.data.rename(node.base / "volume")
     assert cluster.start().describe("t", node)[0]["leader"] == -1
     node.stop()
+    then()
     shutil.rmtree(node.data)
     volume.rename(node.data)
     node.start()
@@ -88,6 +89,16 @@ def test_a_returning_volume_beats_uncommitted_records_of_a_later_epoch():
         complete.kill()
         start_once_without_volume(cluster, complete)
         assert count_records(cluster) == 2 and cluster.mq("consume", "t", "-e").stdout.split() == ["x", "kept"]
+
+
+def test_a_volume_that_returns_with_its_clean_stop_needs_no_second_replica():
+    with Quorum(1, brokers=2) as cluster:
+        create(cluster, [2, 3])
+        cluster[3].stop()
+        assert send(cluster[2], "t")
+        cluster[2].stop()
+        start_once_without_volume(cluster, cluster[2], then=cluster[3].stop)
+        assert count_records(cluster) == 11
 
 
 def test_a_backup_after_a_start_on_an_empty_disk_is_compared():

@@ -120,6 +120,22 @@ def test_a_coordinator_does_not_take_a_damaged_base_offset_for_a_gap():
         assert eventually(lambda: "wrong base offset" in node.log() or "cannot read at offset" in node.log(), WITHIN), node.log()
 
 
+def test_a_follower_does_not_take_a_damaged_last_base_offset_for_a_gap():
+    with Quorum(3, *ARGUMENTS) as cluster:
+        place(cluster[1], "t", [1, 2, 3], internal_segment_bytes=2000, compression_type="producer")
+        cluster.wait_in_sync("t")
+        cluster[3].stop()
+        for _ in range(8):
+            send(cluster[1], "t", keyed([(b"key", bytes(500))], now_ms()))
+        with min((cluster[1].data / "t-0").glob("*.log")).open("r+b") as segment:
+            segment.seek(len(segment.read()) // 3 * 2 + 3)  # the third batch, and bit 32 of its base offset
+            segment.write(b"\1")
+        cluster[3].start()
+        cluster.wait_in_sync("t")
+        assert max(int(path.stem) for path in (cluster[3].data / "t-0").glob("*.log")) < 8
+        assert cluster.mq("consume", "t", "-e", "-f", "%o ").stdout.split() == list("01234567")
+
+
 def test_an_old_log_moves_between_disks():
     with Node(*ARGUMENTS, start=False) as node:
         disks = [str(node.base / name) for name in "ab"]

@@ -68,7 +68,7 @@ class Planning {
     const auto bytes = std::bit_cast<std::array<char, sizeof shown>>(shown);
     std::string key = std::string(bytes.begin(), bytes.end()) +
                       fmt::format("{}{}{}{}{}{}{}", p.replicas, p.isr, p.lastKnownEligible, p.adding, p.removing,
-                                  p.absentDirectories, *image_->topicConfigs("t"));
+                                  absentDirectories(), *image_->topicConfigs("t"));
     for (const auto& [node, broker] : image_->brokers())
       key += fmt::format("{}{}{}{}", broker->fenced, broker->stopping, broker->whyStalled, broker->directories);
     const auto [found, isNew] = numbers.try_emplace(key, numberedImages.size());
@@ -92,6 +92,20 @@ class Planning {
     return std::move(plan.response);
   }
   bool commitForPartition(auto plan) { return commit(std::move(plan)).partitions.at(0).result.has_value(); }
+
+  // Without the incarnations among them, which are random.
+  std::vector<Uuid> absentDirectories() const {
+    std::vector<Uuid> ids = partition().absentDirectories;
+    std::ranges::replace_if(ids, [](const Uuid& id) { return !directories_.contains(id); }, Uuid());
+    return ids;
+  }
+
+  Uuid lastIncarnationOn(NodeId node, const Uuid& directory) const {
+    if (image_->broker(node)->directories.front() == directory) return image_->broker(node)->incarnation;
+    const std::vector<Uuid>& absent = partition().absentDirectories;
+    const auto at = std::ranges::find(absent, directory);
+    return absent.end() - at > 1 && !directories_.contains(at[1]) ? at[1] : controller::kAlteredDirectory;
+  }
 
   bool perform(const Request& request) {
     using enum Request::Kind;
@@ -123,9 +137,11 @@ class Planning {
     controller::BrokerRegistration broker{
         .id = node, .incarnation = random_.uuid(), .listeners = {{"PLAINTEXT", "", 9092, 0}}};
     broker.directories = {Uuid::fromHalves(request.node + 1, request.number)};
+    directories_.insert(broker.directories.front());
     broker.isOlderRelease = request.isOlderRelease;
     broker.mayLack = request.lastStop == LastStop::crashed;
-    if (request.lastStop == LastStop::clean) broker.stoppedIncarnation = image_->broker(node)->incarnation;
+    if (request.lastStop == LastStop::clean)
+      broker.stoppedIncarnation = lastIncarnationOn(node, broker.directories.front());
     if (request.lastStop == LastStop::outdated) broker.stoppedIncarnation = controller::kAlteredDirectory;
     if (request.flag) broker.away = {id()};
     MQ_CHECK(commit(planner().registerBroker(now(), broker)).has_value(), node);
@@ -255,6 +271,7 @@ class Planning {
   }
 
   static inline Prng random_{1};
+  static inline std::set<Uuid> directories_;
   metadata::ImageRef image_;
   controller::ReplicaLogs logs_;
   controller::BrokerVitals vitals_;

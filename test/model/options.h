@@ -66,6 +66,7 @@ class Options {
   bool leadersListAtOnce = has("plant_leader_lists_at_once");
   bool reportsAreLost = has("plant_lost_reports");
   bool divergedDiscard = has("plant_diverged_discard");
+  bool proposalsAreStale = has("plant_stale_proposals");
   bool stopsUnchecked = has("plant_unchecked_stop");
 };
 

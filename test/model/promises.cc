@@ -1,5 +1,7 @@
 #include "promises.h"
 
+#include "replicas.h"
+
 namespace mq::model {
 namespace {
 
@@ -49,6 +51,21 @@ bool isLeaderPromised(const State& state, Set serving) {
          (options.isUncleanEnabled && !serving.isEmpty());
 }
 
+// The leader has to end an eligibility before it commits, and its proposal would not do that.
+bool waitsForEver(const State& state) {
+  const Metadata& now = state.metadata();
+  if (!state.leads(now.leader) || !state.isInformed(now.leader) || !now.alive.has(now.leader)) return false;
+  const LeaderRules rules = rulesOfLeader(state, now.leader);
+  if (!rules.hasEligibleToDrop || rules.wantedIsr.size() < now.minInSync) return false;
+  const Request proposal{.kind = Request::Kind::proposal,
+                         .node = now.leader,
+                         .set = rules.wantedIsr,
+                         .flag = options.proposalsAreStale,
+                         .prepared = options.brokers};
+  const Metadata& next = metadataOf(decide(state.controller, proposal).image);
+  return next.leader == now.leader && !next.eligible.isEmpty();
+}
+
 Set namesOnDisks(const State& state) {
   Set names = state.losses.setAside;
   if (state.spare == State::Spare::volume) names = names | state.spareDisk.log.namesFrom(0);
@@ -79,6 +96,7 @@ const char* brokenPromise(const State& before, State& state) {
   const Metadata& now = state.metadata();
   const Set serving = state.running.where([&](Node node) { return state.serves(node); });
   if (now.leader == kNobody && isLeaderPromised(state, serving) && hasHeardEverything(state)) return "leader";
+  if (waitsForEver(state)) return "commits";
   if (state.losses.isAccepted) return hasDiscardedLastCopy(before, state) ? "set-aside" : nullptr;
 
   const Set complete = completeReplicas(state);

@@ -57,7 +57,8 @@ void startUp(State& s, Node n) {
   s.running.put(n);
   s.controller.reports[n] = {};
   s.brokers[n].proposal = {};
-  if (s.spareOwner == n && s.spareDisk.lastStop == LastStop::clean) s.spareDisk.lastStop = LastStop::outdated;
+  if (s.spareOwner == n && s.spareDisk.directory == disk.directory && s.spareDisk.lastStop == LastStop::clean)
+    s.spareDisk.lastStop = LastStop::outdated;
   for (const Node other : options.brokers) {
     Broker& broker = s.brokers[other];
     broker.unknownRestarts.put(n);
