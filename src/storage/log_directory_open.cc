@@ -20,6 +20,8 @@ bool isIncompressible(FileSystem& files, const std::string& path) {
   return std::ranges::any_of(start, [](uint8_t byte) { return byte != 0; });
 }
 
+constexpr std::string_view kOwnFile = "partitions";  // mq has Kafka's checkpoint files too
+
 // Lowers each log start to the first segment of its log, so that it deletes nothing.
 void distrustLogStarts(FileSystem& files, const std::string& root, Catalog& catalog) {
   for (const auto& [name, topic] : catalog.listed()) {
@@ -36,6 +38,7 @@ void distrustLogStarts(FileSystem& files, const std::string& root, Catalog& cata
 }  // namespace
 
 std::optional<ForeignFile> findForeignFile(FileSystem& files, const Options& options) {
+  if (files.exists(fmt::format("{}/{}", options.path, kOwnFile))) return ForeignFile{std::string(kOwnFile)};
   for (std::string_view name : kKafkaFiles)
     if (files.exists(fmt::format("{}/{}", options.path, name))) return ForeignFile{std::string(name), true};
   for (const DirectoryEntry& entry : files.list(options.path)) {
@@ -48,6 +51,12 @@ std::optional<ForeignFile> findForeignFile(FileSystem& files, const Options& opt
 }
 
 void refuseForeignFile(const std::string& directory, const ForeignFile& file) {
+  if (file.name == kOwnFile) {
+    refuseDirectory(
+        "{}/{} is missing, although the directory has mq's file {}. Restore it from a backup, or choose another "
+        "directory",
+        directory, kIdentityFile, kOwnFile);
+  }
   if (file.isKafkas) {
     refuseDirectory(
         "{} is a data directory of Apache Kafka ({} is there); mq does not touch it. Choose another directory",

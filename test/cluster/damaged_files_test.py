@@ -20,10 +20,12 @@ REPAIRED = [
     "P/N.txnindex", "P/N.timeindex", "P/compacted", "P/N.index", "P/leader-epoch-checkpoint", "P/N.snapshot", "P/checksums", "offsets",
     "log-start-offset-checkpoint", "cleaner-offset-checkpoint", "high-watermark-checkpoint", "compacted-everywhere-checkpoint",
     "P/partition.metadata", "recovery-point-offset-checkpoint", "clean-shutdown", ".lock", "reserve", "metadata-position",
+    "broker-incarnation", "events.jsonl", "metadata/committed", "last-run", ".probe",
 ]
-REMOVABLE = ["partitions"]  # by mq-recovery(7), if the start refuses it
-MAY_REFUSE = ["mq-directory"]
-RECORDS = ["P/N.log", "journal/N", "journal/head"]  # only other replicas can make up for these
+REMOVABLE = ["partitions", "partitions.journal"]  # by mq-recovery(7), if the start refuses it
+MAY_REFUSE = ["mq-directory", "metadata/state", "disks"]
+RECORDS = ["P/N.log", "journal/N", "journal/head", "metadata/N.log"]  # only other replicas can make up for these
+OF_LARGE_NODES = ["partitions.journal", "disks", "last-run", ".probe"]  # with a second disk and 256 partitions
 SETTINGS = ["shards=1", "log.cleaner.backoff.ms=100", "log.retention.check.interval.ms=100", "log.flush.offset.checkpoint.interval.ms=100",
             "disk.reserve.bytes=100000", "log.journal.bytes=262144", "transaction.state.log.num.partitions=1", "compression.type=producer",
             "log.segment.delete.delay.ms=0", "log.index.interval.bytes=1", "controller.quorum.election.timeout.ms=300"]
@@ -32,11 +34,15 @@ PADDING = b"." * 300  # five records fill a segment
 
 
 def kind_of(node, path):
-    return re.sub(r"\d+", "N", re.sub(r"^[^/]+-\d+/", "P/", str(path.relative_to(node.data))))
+    return re.sub(r"\d+", "N", re.sub(r"^[^/]+-\d+/", "P/", "/".join(path.relative_to(node.base).parts[1:])))
+
+
+def directories_of(node):
+    return [node.data, *node.base.glob("disk")]
 
 
 def files_of(node):
-    return sorted(path for path in node.data.rglob("*") if path.is_file())
+    return sorted(path for directory in directories_of(node) for path in directory.rglob("*") if path.is_file())
 
 
 def flip(path):
@@ -81,7 +87,7 @@ class Site:
             assert eventually(lambda: client.call("Produce", 7, **request).responses[0].partitionResponses[0].errorCode == 0, 60)
 
     def read(self, topic):
-        ran = self.cluster.mq("consume", topic, "-e", "-f", "%k=%s\\n", "-X", "isolation.level=read_committed", check=False)
+        ran = self.cluster.mq("consume", topic, "-e", "-f", "%k=%s\\n", check=False)
         return [line.rstrip(".") for line in ran.stdout.split()]
 
     def lead(self):
@@ -142,8 +148,9 @@ class Site:
 
     def try_damage(self, kind, damage):
         for node in self.cluster.nodes.values():
-            shutil.rmtree(node.data)
-            shutil.copytree(node.base / "saved", node.data)
+            for directory in directories_of(node):
+                shutil.rmtree(directory)
+                shutil.copytree(directory.with_suffix(".saved"), directory)
         paths = [path for path in files_of(self.node) if kind_of(self.node, path) == kind]
         if kind == "P/N.log":
             paths = [next(path for path in paths if path.parent.name == name) for name in ("log-0", "table-0")]
@@ -152,7 +159,7 @@ class Site:
         others = [self.cluster[number].spawn() for number in self.replicas[1:]]
         if not self.starts():
             assert kind not in REPAIRED
-            assert str(self.node.data / kind.partition("/")[0]) in self.node.log().splitlines()[-1]
+            assert any(str(each / kind.partition("/")[0]) in self.node.log().splitlines()[-1] for each in directories_of(self.node))
             if kind in REMOVABLE:
                 paths[0].unlink()
                 assert self.starts()
@@ -168,18 +175,29 @@ class Site:
             node.kill()
 
 
-def damage_each_kind(nodes, ending, damages_of):
-    with Quorum(nodes, *(f"--set={each}" for each in SETTINGS)) as cluster:
+def damage_each_kind(nodes, ending, damages_of, is_large=False):
+    def add_disk(number, node):
+        if is_large and number == 1:
+            node.arguments.append(f"--set=log.dirs={node.base / 'disk'}")
+
+    with Quorum(nodes, *(f"--set={each}" for each in SETTINGS), prepare=add_disk) as cluster:
+        if is_large:
+            with Client(cluster[1].port, 60) as client:
+                assignments = [{"partitionIndex": index, "brokerIds": [1]} for index in range(256)]
+                client.call("CreateTopics", 4, topics=[{"name": "wide", "numPartitions": -1, "replicationFactor": -1, "assignments": assignments}])
+            cluster.mq("produce", "wide", "-K", "=", input="".join(f"{key}=v\n" for key in range(5000)))
         site = Site(cluster)
         site.fill()
         for node in cluster.nodes.values():
             getattr(node, ending)()
         for node in cluster.nodes.values():
-            shutil.copytree(node.data, node.base / "saved")
+            for directory in directories_of(node):
+                shutil.copytree(directory, directory.with_suffix(".saved"))
         kinds = REPAIRED + REMOVABLE + MAY_REFUSE + RECORDS
         found = {kind_of(site.node, path) for path in files_of(site.node) if path.suffix not in (".tmp", ".deleted")}
         assert found - set(kinds) == set()
-        for number, kind in enumerate(kinds):
+        assert not is_large or found >= set(OF_LARGE_NODES)
+        for number, kind in enumerate(OF_LARGE_NODES if is_large else kinds):
             for damage in damages_of(number) if kind in found and (nodes > 1 or kind not in RECORDS) else []:
                 print(f"{damage.__name__} {kind} after a {ending}, on one of {nodes}", flush=True)
                 site.try_damage(kind, damage)
@@ -193,6 +211,11 @@ def test_on_a_sole_replica_after_a_stop():
     damage_each_kind(1, "stop", lambda number: [DAMAGES[number % 4]])
 
 
+def test_on_a_large_node_after_a_kill():
+    damage_each_kind(3, "kill", lambda number: [DAMAGES[number % 4]], is_large=True)
+
+
 def every_damage():
+    damage_each_kind(3, "kill", lambda _: DAMAGES, is_large=True)
     for nodes, ending in itertools.product((1, 3), ("stop", "kill")):
         damage_each_kind(nodes, ending, lambda _: DAMAGES)

@@ -198,7 +198,7 @@ class Opening {
     setMissing(disk, found.error       ? *found.error
                      : !found.exists   ? "the path does not exist; is the disk mounted?"
                      : found.isEmpty() ? "the path is empty; is the disk mounted?"
-                                       : "the path holds other files; is the disk mounted?");
+                                       : "the path holds other files, but no mq-directory; is the disk mounted?");
   }
 
   void setMissing(DiskParts& disk, std::string_view why) {
