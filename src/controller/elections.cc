@@ -64,7 +64,8 @@ std::string whyLeaderless(const metadata::Image& image, const Partition& partiti
   std::vector<NodeId> down = candidates;
   std::erase_if(down, [&](NodeId node) { return mayLead(image, node) != MayLead::no; });
   if (auto why = whyAwaitsDisk(image, partition)) return std::move(*why);
-  if (candidates.empty() && !partition.absentDirectories.empty())
+  const bool hasOnlyOlderCopy = down.empty() && !partition.isr.empty() && Elections::isSoleCandidateInDoubt(partition);
+  if ((candidates.empty() || hasOnlyOlderCopy) && !partition.absentDirectories.empty())
     return "the broker that held all committed records has started with another data directory; start it with the "
            "former one. Otherwise an unclean election accepts the loss (mq help leader elect)";
   if (candidates.empty())

@@ -148,7 +148,9 @@ bool electByComparison(metadata::Partition& partition, const TopicIdPartition& i
   if (Elections::isSoleCandidateInDoubt(partition)) {
     const auto live =
         std::ranges::count_if(partition.replicas, [&](NodeId node) { return isLiveReplica(partition, node, judge); });
-    return live >= 2 && electBestLog(partition, id, logs, judge, rules).has_value();
+    // An older copy gains nothing from a comparison with the new directory of a broker whose complete one is absent.
+    const bool hasStandIn = !partition.isr.empty() && !partition.absentDirectories.empty();
+    return live >= (hasStandIn ? 3 : 2) && electBestLog(partition, id, logs, judge, rules).has_value();
   }
 
   // Among equal logs the first one wins: drained brokers last, otherwise in the order of the replicas.

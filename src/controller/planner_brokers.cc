@@ -105,23 +105,33 @@ class Comeback {
  private:
   // The former directory may come back, as when a volume was not mounted. It counts again if no replica has led since.
   void changeDirectory(Partition& partition, const PartitionRules& rules) const {
-    if (has(Elections::candidatesOf(partition), id_) && !Elections::isUnverified(partition, id_)) {
-      partition.absentDirectories.push_back(formerDirectory_);
-      if (comparesLogs(partition)) partition.absentDirectories.push_back(formerIncarnation_);
-    }
+    if (has(Elections::candidatesOf(partition), id_)) noteAbsence(partition);
     Elections::doubt(partition, id_, true);
     if (isUsed_ && !has(partition.diverged, id_)) partition.diverged.push_back(id_);
-    const bool isBack =
-        !broker_.directories.empty() && std::erase(partition.absentDirectories, broker_.directories.front()) > 0;
-    if (isBack && (rules.isSynced || !mayLack_ || partition.replicas.size() == 1)) takeBack(partition);
+    if (!broker_.directories.empty()) takeBack(partition, broker_.directories.front(), rules);
+  }
+
+  // A verified directory stands in the list twice, around its last incarnation. Older releases list it once.
+  void noteAbsence(Partition& partition) const {
+    std::vector<Uuid>& absent = partition.absentDirectories;
+    const bool isVerified = !Elections::isUnverified(partition, id_);
+    if (isVerified || Elections::isSoleCandidateInDoubt(partition)) absent.push_back(formerDirectory_);
+    if (isVerified && comparesLogs(partition)) absent.insert(absent.end(), {formerIncarnation_, formerDirectory_});
   }
 
   // A directory that returns may be a backup of it, unless it shows the clean stop of its last incarnation.
-  void takeBack(Partition& partition) const {
-    const bool isProven = std::erase(partition.absentDirectories, stoppedIncarnation_) > 0;
+  void takeBack(Partition& partition, const Uuid& directory, const PartitionRules& rules) const {
+    std::vector<Uuid>& absent = partition.absentDirectories;
+    const auto at = std::ranges::find(absent, directory);
+    if (at == absent.end()) return;
+    const bool hasIncarnation = absent.end() - at > 2 && at[2] == directory;
+    const bool isProven = hasIncarnation && at[1] == stoppedIncarnation_;
+    absent.erase(at, at + (hasIncarnation ? 3 : 1));
+    if (!rules.isSynced && mayLack_ && partition.replicas.size() > 1) return;
     const bool isInDoubt = comparesLogs(partition) && !isProven && Elections::candidatesOf(partition).empty();
     // Another clean stop shows an older copy. That is compared like any older copy of the last in-sync replica.
-    (isInDoubt && !stoppedIncarnation_.isZero() ? partition.isr : partition.eligibleLeaders).push_back(id_);
+    const bool isOlder = isInDoubt && hasIncarnation && !stoppedIncarnation_.isZero();
+    (isOlder ? partition.isr : partition.eligibleLeaders).push_back(id_);
     if (isInDoubt) Elections::doubtSoleCandidate(partition);
   }
 

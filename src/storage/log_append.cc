@@ -217,7 +217,8 @@ void LogAppender::checkCopied(AppendEntry& pending) {
   pending.checked = true;
   MutableBytes left = pending.request.bytes;
   size_t count = 0;
-  std::optional<std::tuple<MutableBytes, size_t, Offset>> beforeGap;  // if the previous batch followed one
+  std::tuple<MutableBytes, size_t, Offset> beforeLast;
+  bool isLastDoubtful = false;
   for (;; ++count) {
     record::NextBatch next = record::nextBatch(left);
     if (next.kind == record::NextBatch::Kind::end) break;
@@ -234,21 +235,20 @@ void LogAppender::checkCopied(AppendEntry& pending) {
           failure(Error::corruptMessage, "batch {} of {} from the leader has invalid offsets", count, log_.name);
       return;
     }
-    if (count > 0 && batch.baseOffset() < pending.copiedEnd && beforeGap) break;
-    if (count == 1 && batch.baseOffset() < pending.copiedEnd &&
-        record::BatchView(record::nextBatch(pending.request.bytes).batch).baseOffset() > batch.baseOffset()) {
-      pending.refused = failure(Error::corruptMessage, "batch 0 of {} from the leader has invalid offsets", log_.name);
-      return;
-    }
-    beforeGap.reset();
-    if (count > 0 && batch.baseOffset() > pending.copiedEnd) beforeGap = {left, count, pending.copiedEnd};
+    const bool overlaps = count > 0 && batch.baseOffset() < pending.copiedEnd;
+    isLastDoubtful = overlaps || (count > 0 && batch.baseOffset() > pending.copiedEnd && !pending.request.isLinked);
+    if (overlaps) break;
+    beforeLast = {left, count, pending.copiedEnd};
     pending.copiedEnd = batch.nextOffset();
     left = left.subspan(next.sizeBytes);
   }
-  // A gap that no next batch confirms may be a damaged base offset. The leader notices that when a fetch begins there.
-  if (beforeGap && (!left.empty() || !pending.request.isLinked)) std::tie(left, count, pending.copiedEnd) = *beforeGap;
+  // An overlap, or a gap that no next batch confirms, may be a damaged base offset. The leader notices that when a
+  // fetch begins there.
+  if (isLastDoubtful) std::tie(left, count, pending.copiedEnd) = beforeLast;
   pending.stored = pending.request.bytes.first(pending.request.bytes.size() - left.size());
-  if (count == 0) pending.refused = Failure(Error::corruptMessage, "the leader sent no complete batch");
+  if (count == 0)
+    pending.refused = failure(Error::corruptMessage, "the leader sent {}",
+                              isLastDoubtful ? "batches whose offsets overlap" : "no complete batch");
 }
 
 bool LogAppender::mayQueue(const AppendEntry& pending) {

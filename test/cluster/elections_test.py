@@ -101,6 +101,39 @@ def test_a_volume_that_returns_with_its_clean_stop_needs_no_second_replica():
         assert count_records(cluster) == 11
 
 
+def test_a_volume_may_be_absent_twice():
+    with Quorum(1, brokers=2) as cluster:
+        create(cluster, [2, 3])
+        cluster[3].stop()
+        assert send(cluster[2], "t")
+        for _ in range(2):
+            cluster[2].kill()
+            start_once_without_volume(cluster, cluster[2], then=cluster[3].stop)
+        assert count_records(cluster.start()) == 11
+
+
+def test_a_backup_waits_for_the_absent_volume_of_the_other_replica():
+    with Quorum(1, brokers=2) as cluster:
+        complete, lost = cluster[2], cluster[3]
+        create(cluster, [2, 3], min_insync_replicas=2)
+        lost.stop()
+        backup = shutil.copytree(lost.data, lost.base / "backup")
+        cluster.start().wait_in_sync("t", 60, 2)
+        assert send(complete, "t")
+        complete.stop()
+        lost.stop()
+        shutil.rmtree(lost.data)
+        backup.rename(lost.data)
+        volume = complete.data.rename(complete.base / "volume")
+        complete.start()
+        lost.start()
+        assert not eventually(lambda: cluster.leader("t"), 2)
+        complete.stop()
+        shutil.rmtree(complete.data)
+        volume.rename(complete.data)
+        assert count_records(cluster.start()) == 11
+
+
 def test_a_backup_after_a_start_on_an_empty_disk_is_compared():
     with Quorum(1, brokers=2) as cluster:
         lost, complete = cluster[2], cluster[3]
