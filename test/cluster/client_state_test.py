@@ -355,7 +355,7 @@ def test_silent_producers_make_room_for_groups_and_may_return_unless_they_are_fe
             assert append(client, 0, batch([b"x"], int(time.time() * 1000), 1 << 32, 0, 1)) == 0
         assert fenced.write("u", 0, [b"zombie"]) == INVALID_PRODUCER_EPOCH
         assert returns.add("u", [0]) == returns.write("u", 0, [b"again"]) == returns.end(True) == stays_open.end(True) == 0
-        assert eventually(lambda: visible(node, "u", 0) == [b"returns", b"open", b"again"], 60)
+        assert eventually(lambda: visible(node, "u", 0) == [b"returns", b"open", *[b"x"] * 100, b"again"], 60)
 
 
 def test_a_small_application_starts_after_a_failover_has_doubled_the_state():

@@ -185,6 +185,8 @@ def test_a_damaged_list_or_checkpoint_is_removed():
         for name in ("partitions", "log-start-offset-checkpoint", "partitions.journal"):
             node.stop()
             (node.data / name).write_text("damaged\ncrc 00000000\n")
+            if name == "log-start-offset-checkpoint":  # or the start would rebuild it
+                (node.data / "offsets").unlink()
             if name == "partitions.journal":  # after a clean stop it is a leftover, whatever it says
                 line = b"1 t 0 40\n"
                 (node.data / name).write_bytes(line + b"crc %08x\n" % records.crc32c(line))

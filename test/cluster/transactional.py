@@ -181,6 +181,6 @@ def forget_transactions(node):
             file.write_bytes(b"")
         for file in [*path.glob("*.index"), *path.glob("*.timeindex"), *path.glob("*.snapshot"), *path.glob("*.txnindex")]:
             file.unlink()
-    for name in ("recovery-point-offset-checkpoint", ".kafka_cleanshutdown"):
+    for name in ("recovery-point-offset-checkpoint", "offsets", ".kafka_cleanshutdown"):
         (node.data / name).unlink(missing_ok=True)
     node.start()

@@ -24,6 +24,8 @@
 #include "wire/fetch_response.h"
 #include "wire/incremental_alter_configs_request.h"
 #include "wire/incremental_alter_configs_response.h"
+#include "wire/init_producer_id_request.h"
+#include "wire/init_producer_id_response.h"
 #include "wire/list_offsets_request.h"
 #include "wire/list_offsets_response.h"
 #include "wire/produce_request.h"
@@ -117,6 +119,9 @@ class LinkRun {
     if (target_.image().topic(kScratch) != nullptr) violated("link-owner: a promoted topic is copied again");
     co_await compare(target_, source_);
     if (!store_.violation.empty()) violated("{}", store_.violation);
+    // A forced promotion may have left a transaction open, whose timeout is ten minutes. Its producer starts again.
+    const wire::InitProducerIdRequest restart{.transactionalId = kTwinWriter, .transactionTimeoutMs = 1000};
+    co_await insist(shard, *source_.client, restart, 4);
     for (Fleet* fleet : {&source_.fleet, &target_.fleet}) co_await checkNothingHalfDone(shard, *fleet);
   }
 

@@ -21,7 +21,6 @@ namespace mq::sim {
 namespace {
 
 constexpr const char* kTwinTables[] = {TwinTables::kLocal, TwinTables::kTiered};
-constexpr const char* kTwinWriter = "writer";
 
 // Applies the committed records of one response, all of one producer. Returns the next offset to fetch.
 int64_t applyCommitted(const wire::FetchResponse& response, int64_t offset, TwinTables::Values& values) {

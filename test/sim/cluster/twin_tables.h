@@ -20,6 +20,8 @@ Co<Reply> insist(Shard& shard, ClusterClient& client, Request request, int16_t v
   co_return co_await patiently<Reply>(shard, what.c_str(), attempt);
 }
 
+inline constexpr const char* kTwinWriter = "writer";
+
 class TwinTables {
  public:
   static constexpr const char* kTiered = "tiered";

@@ -53,7 +53,9 @@ TEST_CASE("scanBatches: a gap stops the copy unless gaps are accepted") {
 
   CHECK(scanBatches(batchAt(0, 3, 0, 1), {.logEnd = Offset(0)}).isCompacted);
   const Buffer far = batchAt(1LL << 32, (1LL << 32) + 1);
-  CHECK((scanBatches(far, {.logEnd = Offset(0), .acceptsGaps = true}).fault == StopReason::corruptBatch));
+  CHECK((scanBatches(far, {.logEnd = Offset(0), .acceptsGaps = true}).fault == StopReason::none));
+  const ScanRules ofShortLog{.logEnd = Offset(0), .acceptsGaps = true, .highWatermark = Offset(100)};
+  CHECK((scanBatches(far, ofShortLog).fault == StopReason::corruptBatch));
 }
 
 TEST_CASE("scanBatches: only the first batch of an empty log may begin below its end") {

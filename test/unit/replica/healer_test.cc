@@ -106,6 +106,7 @@ TEST_CASE("Healer: a reader in a gap at the end of a segment points to the damag
       FileSystem& files = w.shard.files();
       files.replaceFile("/n1/t-0/compacted", "30\n");
       files.open(segmentOf(1), OpenMode::readWrite)->truncate(left * batchBytes());
+      files.remove("/n1/t-0/checksums");  // it would tell this from a compaction
       w.start(1);
       co_await w.opened();
       co_await w.sleep(2s);

@@ -665,14 +665,12 @@ TEST_CASE("A restarted leader knows its high watermark before its followers have
 TEST_CASE("Gaps that compaction has left at the leader are no loss at a follower that is started anew") {
   withReplicas(2, [](ReplicaWorld& w) -> Co<void> {
     w.isolate(2);
-    Buffer gapped;
     for (int64_t base : {0, 10, 30}) {
       Buffer batch = storage::makeBatch({.records = 5});
       record::setBaseOffset(batch, Offset(base));
       record::setLeaderEpoch(batch, LeaderEpoch(1));
-      gapped.insert(gapped.end(), batch.begin(), batch.end());
+      CHECK((co_await w.log(1).append({.bytes = batch, .origin = storage::Origin::replica})).has_value());
     }
-    CHECK((co_await w.log(1).append({.bytes = gapped, .origin = storage::Origin::replica})).has_value());
     w.heal();
     CHECK(co_await w.within(2s, [&] { return w.partition(1).highWatermark() == Offset(35); }));
     CHECK(w.content(2) == "0-4@1 10-14@1 30-34@1");
