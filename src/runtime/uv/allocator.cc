@@ -3,6 +3,7 @@
 #include <sys/prctl.h>
 
 // Weak, because the link of each program chooses its allocator. The unit tests keep the system's.
+extern "C" [[gnu::weak]] int mi_version() noexcept;
 extern "C" [[gnu::weak]] void mi_collect(bool force) noexcept;
 extern "C" [[gnu::weak]] void mi_option_set_default(int option, long value) noexcept;
 
@@ -20,7 +21,13 @@ void configureAllocator() {
 }
 
 void releaseFreeMemory() {
-  if (mi_collect != nullptr) mi_collect(true);
+  if (mi_collect == nullptr) return;
+  constexpr int kForceIsSafeFrom = 212;
+  if (mi_version() >= kForceIsSafeFrom) return mi_collect(true);
+  // Here a forced collection unmaps the memory of ended threads while another thread may be reading its header.
+  // Without force, an empty page is freed only after several collections.
+  constexpr int kCollections = 9;
+  for (int i = 0; i < kCollections; ++i) mi_collect(false);
 }
 
 }  // namespace mq
