@@ -15,7 +15,8 @@ namespace {
 
 // On the loop at most so many bytes are decompressed or compressed.
 constexpr size_t kInlineBytesMax = 64_KiB;
-constexpr size_t kKeptWritesMax = 8;  // a log keeps the memory of a queue of this length
+constexpr size_t kKeptWritesMax = 8;                      // a log keeps the memory of a queue of this length
+constexpr Error kAwaitsSync = Error::offsetNotAvailable;  // no append ends with it
 
 record::TimestampType timestampType(const config::TopicSettings& settings) {
   return settings.timestampType == config::TimestampType::logAppendTime ? record::TimestampType::logAppendTime
@@ -260,7 +261,7 @@ bool LogAppender::mayQueue(const AppendEntry& pending) {
     return false;
   }
   if (log_.home->shortage > pending.request.tolerates) return true;  // refused too
-  if (!log_.durability.admitsAppends()) {
+  if (!log_.durability.admitsAppends() || log_.durability.syncedEnd() < awaitedSync_) {
     log_.retryLater(LogOp::append);
     return false;
   }
@@ -311,19 +312,41 @@ void LogAppender::sequence(Pending pending) {
   if (!admitsCopy(log_, pending->request))
     return refuse(std::move(pending), Failure(Error::kafkaStorageError, "the disk has no room for this copy now"));
   if (!std::exchange(endsTurn_, true)) log_.home->flushAtEndOfTurn(log_);
-  if (pending->request.origin != Origin::replica) {
-    MutableBytes batch = pending->stored;
-    if (auto queued = queueBatch(pending, batch, true); !queued) refuse(std::move(pending), queued.failure());
-    return;
-  }
+  const bool isCopy = pending->request.origin == Origin::replica;
   for (MutableBytes left = pending->stored; !left.empty();) {
-    const MutableBytes batch = left.first(record::BatchView(left).sizeBytes());
-    left = left.subspan(batch.size());
-    if (auto queued = queueBatch(pending, batch, left.empty()); !queued) {
-      flush();  // what is queued of this request lies in the caller's memory
+    const MutableBytes batch = isCopy ? left.first(record::BatchView(left).sizeBytes()) : left;
+    if (auto queued = queueBatch(pending, batch, batch.size() == left.size()); !queued) {
+      if (queued.errorCode() == kAwaitsSync) return putBack(std::move(pending), left);
+      if (isCopy) flush();  // what is queued of this request lies in the caller's memory
       return refuse(std::move(pending), queued.failure());
     }
+    left = left.subspan(batch.size());
   }
+}
+
+void LogAppender::putBack(Pending pending, MutableBytes rest) {
+  pending->stored = rest;
+  pending_.push_front(std::move(pending));
+}
+
+// The file `compacted` may reach beyond the end of a sealed segment only once that segment is synced. Otherwise the
+// batches that a power cut takes from its end would pass for a gap of compaction.
+std::optional<Failure> LogAppender::requireSynced(Offset segmentEnd) {
+  if (log_.durability.syncedEnd() >= segmentEnd) return std::nullopt;
+  const Offset before = next_;
+  flush();
+  if (next_ != before)
+    return failure(Error::kafkaStorageError, "no space for offsets [{}, {}) of {}", next_, before, log_.name);
+  awaitedSync_ = std::min(segmentEnd, end_);
+  if (log_.durability.syncedEnd() >= awaitedSync_) return std::nullopt;
+  log_.durability.requestSync();
+  return failure(kAwaitsSync, "{} is being synced: try again", log_.name);
+}
+
+std::optional<Failure> LogAppender::requireSyncedForRoll() {
+  if (log_.segments.empty() || next_ > log_.segments.gapsEnd()) return std::nullopt;
+  // Before a batch that lies far behind a gap, `next_` has passed the segment's end.
+  return requireSynced(writes_.empty() ? log_.segments.active().segment->end() : next_);
 }
 
 // Takes `pending` when the batch is its last one and is queued.
@@ -426,6 +449,7 @@ Result<void> LogAppender::makeRoomForCopy(const AppendEntry& copy, const record:
     return failure(Error::kafkaStorageError, "no space for offsets [{}, {}) of {}", next_, before, log_.name);
   // Compaction has left a gap at the leader, perhaps when its topic had another policy.
   if (batch.baseOffset() > next_) {
+    if (auto unsynced = requireSynced(isFar ? next_ : log_.segments.active().segment->base())) return *unsynced;
     if (auto failed = noteGaps(copy.copiedEnd)) return *failed;
   }
   if (!isFar) return {};
@@ -553,6 +577,7 @@ std::optional<Failure> LogAppender::makeRoom(uint64_t bytes, OffsetRange batch, 
     if (!log_.segments.empty()) log_.reads.ensureIndexes(*log_.segments.active().segment);
     if (!log_.segments.empty() && !mustRoll(log_.segments.active(), bytes, batch.end, now, isBacklog))
       return std::nullopt;
+    if (auto unsynced = requireSyncedForRoll()) return unsynced;
     flush();
     if (auto failure = log_.unusable()) return failure;
     if (log_.segments.empty()) {
@@ -633,6 +658,7 @@ Result<void> LogAppender::roll() {
     return failure(Error::kafkaStorageError, "{} is being truncated or is moving to another disk: try again",
                    log_.name);
   try {
+    if (auto unsynced = requireSyncedForRoll()) return *unsynced;
     log_.reads.ensureIndexes(*log_.segments.active().segment);
     sealActive();
     openSegment(next_);
@@ -647,16 +673,19 @@ Result<void> LogAppender::rollIfOlderThan(int64_t ms) {
   const HeldSegment& active = log_.segments.active();
   if (active.segment->size() == 0 || active.firstAppend == kNoTimestamp) return {};
   if (log_.home->wall.now() - active.firstAppend <= ms) return {};
-  return roll();
+  Result<void> rolled = roll();
+  return rolled.errorCode() == kAwaitsSync ? Result<void>() : rolled;
 }
 
 void LogAppender::truncateTo(Offset end) {
   end_ = next_ = end;
+  awaitedSync_ = Offset(0);
   announced_ = std::min(announced_, end);
 }
 
 void LogAppender::restartAt(Offset offset, ProducerState producers, LeaderEpochs epochs) {
   end_ = next_ = announced_ = offset;
+  awaitedSync_ = Offset(0);
   producers_ = std::move(producers);
   countProducers();
   epochs_ = std::move(epochs);

@@ -92,6 +92,9 @@ class LogAppender {
   void check(AppendEntry& pending);
   void checkCopied(AppendEntry& pending);
   void sequence(Pending pending);
+  void putBack(Pending pending, MutableBytes rest);
+  std::optional<Failure> requireSynced(Offset segmentEnd);
+  std::optional<Failure> requireSyncedForRoll();
   Result<void> queueBatch(Pending& pending, MutableBytes batch, bool last);
   Result<void> makeRoomForCopy(const AppendEntry& copy, const record::BatchView& batch, Offset base, WallMs appended);
   Result<std::optional<Duplicate>> checkProducer(const ProducerBatch& batch, const AppendRequest& request);
@@ -106,8 +109,9 @@ class LogAppender {
 
   LogParts& log_;
   Offset end_;
-  Offset next_;       // end_ plus what is queued
-  Offset announced_;  // the end that the observer knows
+  Offset next_;            // end_ plus what is queued
+  Offset awaitedSync_{0};  // the next append waits until the log is synced so far
+  Offset announced_;       // the end that the observer knows
   ProducerState producers_;
   ProducerMemory producerMemory_;
   size_t expiredProducers_ = 0;  // since the last roll
