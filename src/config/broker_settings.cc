@@ -240,7 +240,7 @@ constexpr Setting kLog[] = {
      .min = 0,
      .sim = {100, 30000},
      .doc = "Interval at which the recovery point of each log is stored. After a crash, recovery reads the log from "
-            "that point."},
+            "the last producer snapshot below that point."},
     {.name = "num.recovery.threads.per.data.dir",
      .field = &kField<&B::recoveryThreads>,
      .min = 1,
@@ -300,7 +300,7 @@ constexpr Setting kLog[] = {
      .field = &kField<&B::scrubBytesPerSecond>,
      .min = 0,
      .change = Change::live,
-     .doc = "Rate at which closed segments are reread and checked for corruption. 0: scrubbing is off."},
+     .doc = "Highest rate at which closed segments are reread and checked for corruption. 0: scrubbing is off."},
     {.name = "io.uring.enable",
      .field = &kField<&B::ioUring>,
      .doc = "Whether small writes of the journal use io_uring, which takes less CPU time than a thread. Where the "

@@ -154,7 +154,13 @@ Co<Result<void>> Runtime::load() {
     if (!partition) co_return partitions_.whyMissing(options_.partition);
     if (first) at = partition->logStart();
     if (at >= end) break;
-    replica::Fetched fetched = partition->fetch({.from = at, .bytesMax = kReadBytes, .firstBatchWhole = true});
+    const replica::Fetch request{.from = at,
+                                 .bytesMax = kReadBytes,
+                                 .firstBatchWhole = true,
+                                 .disk = storage::Disk::avoid,
+                                 .readAheadBytes = storage::kReadAheadBytesMax};
+    replica::Fetched fetched = co_await partition->fetchWhenReady(request, shard_.now() + replica::kReadyWithin);
+    if (!(partition = partitions_.find(options_.partition))) co_return partitions_.whyMissing(options_.partition);
     if (fetched.error == Error::offsetOutOfRange && partition->logStart() > at) {
       at = partition->logStart();  // deleted under our eyes
       continue;
@@ -162,7 +168,7 @@ Co<Result<void>> Runtime::load() {
     if (fetched.error != Error::none) {
       co_return failure(fetched.error, "cannot read at offset {}: {}", at, meaningOf(fetched.error));
     }
-    if (!fetched.file) {  // indexes are being looked at
+    if (!fetched.file) {  // the disk is slow
       co_await shard_.after(10ms);
       continue;
     }

@@ -138,7 +138,6 @@ void FetchList::end() {
     if (entry->bytes() > 0) entry->rank = ++lastNumber_;
     entry->leaveOut();
     entry->found.hasMore = false;
-    entry->found.loadedBytes = 0;
     entry->measured = {};
     entry->isActive = entry->isNamed || !entry->isCurrent || entry->wish.from < readableEnd(*entry);
     return !entry->isActive;

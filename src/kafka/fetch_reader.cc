@@ -95,6 +95,7 @@ FetchReader::FetchReader(Request& request, FetchList& list, uint64_t bytesMax, r
 void FetchReader::findDue() {
   locateNamed(request_, list_);
   std::ranges::sort(list_.active(), {}, &FetchEntry::rank);
+  list_.subscription().limitLoads(bytesMax_, list_.active().size());
   left_ = bytesMax_;
   firstServed_ = guess_ = UINT64_MAX;
   due_.clear();

@@ -21,13 +21,15 @@ inline bool maySkipOffsets(std::string_view softwareName) { return softwareName 
 
 class FetchWait {
  public:
-  // Records that are being loaded use up the byte limit of one look. The next look finds the records behind them.
+  // A partition that could not begin its load gets no news.
   static constexpr Duration kLookAgainAfter = 200ms;
+  static constexpr Duration kDiskWaitMax = 25s;  // a slow read is no error, but most clients give up after 30 s
 
   struct Found {
-    uint64_t bytes = 0;      // that count against min_bytes
-    bool isPending = false;  // a partition has records that are not ready
-    bool isUrgent = false;   // the client has to act, or is leaving
+    uint64_t bytes = 0;       // that count against min_bytes
+    bool isPending = false;   // a partition has records that are not ready
+    bool isUrgent = false;    // the client has to act, or is leaving
+    bool awaitsDisk = false;  // and its client would get an error for that
   };
 
   FetchWait(uint64_t bytesMin, Instant deadline) : bytesMin_(bytesMin), deadline_(deadline) {}
@@ -36,7 +38,9 @@ class FetchWait {
   Duration after(const Found& found, Instant now) {
     if (found.bytes > 0 || !found.isPending) return found.isUrgent || found.bytes >= bytesMin_ ? 0s : deadline_ - now;
     const Instant since = pendingSince_.emplace(pendingSince_.value_or(now));
-    const Instant end = found.isUrgent ? since + kLookAgainAfter : std::max(deadline_, since + replica::kReadyWithin);
+    const Instant end = found.isUrgent
+                            ? since + kLookAgainAfter
+                            : std::max(deadline_, since + (found.awaitsDisk ? kDiskWaitMax : replica::kReadyWithin));
     return std::min(end - now, kLookAgainAfter);
   }
   uint64_t bytesMissing(const Found& found) const {

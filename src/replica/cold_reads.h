@@ -5,6 +5,7 @@
 #pragma once
 #include <functional>
 #include <list>
+#include <optional>
 
 #include "base/types.h"
 #include "runtime/shard.h"
@@ -18,18 +19,25 @@ class ColdReads {
 
   // `wanted`, or Disk::await where loads have failed or have not helped.
   storage::Disk diskFor(Offset from, storage::Disk wanted);
-  // False: that offset, or too many others, are being loaded. onLoaded follows in either case.
-  bool start(Offset from, storage::ColdRange range);
-  void finish(Offset from);  // a read has needed no further load
+  // The bytes that are being loaded for the offset. 0: it was cold a moment ago. nullopt: only a read can tell.
+  std::optional<uint64_t> loading(Offset from, bool mayLoad) const;
+  // Begins a load unless too many run; onLoaded follows in either case. Returns the bytes, as loading() does.
+  uint64_t start(Offset from, storage::ColdRange range, uint64_t bytesMax);
+  void noteCold(Offset from);  // for a reader that may not begin a load
+  void finish(Offset from);    // a read has needed no further load
 
  private:
   struct Read {
     Offset from;
     int loads = 0;
     bool isLoading = false;
+    bool isCold = false;
+    uint64_t bytes = 0;
     Instant loadedAt = {};
     kj::Promise<void> load = nullptr;
   };
+
+  Read& readAt(Offset from);
 
   Shard& shard_;
   const std::function<void()> onLoaded_;

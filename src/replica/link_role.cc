@@ -155,6 +155,13 @@ kj::Promise<Result<void>> LinkRole::moveStart(Offset start) {
 
 kj::Promise<Result<Buffer>> LinkRole::lastBatchHeader() {
   if (Result<void> leads = checkLeads(); !leads) return Result<Buffer>(leads.failure());
+  return log().prepareRead({log().end() - 1, log().end()}, 1).then([this, replica = replica_.shared_from_this()] {
+    return readLastBatchHeader();
+  });
+}
+
+kj::Promise<Result<Buffer>> LinkRole::readLastBatchHeader() {
+  if (Result<void> leads = checkLeads(); !leads) return Result<Buffer>(leads.failure());
   if (log().start() == log().end()) return Result<Buffer>(Buffer());
   const Result<storage::LogSlice> slice = log().read(log().end() - 1, 1, log().end(), true);
   if (!slice) return Result<Buffer>(slice.failure());

@@ -35,6 +35,7 @@ class LinkRole {
   Co<Result<void>> abortCopiedTransactions();         // once the topic is no copy, nobody else would end them
 
  private:
+  kj::Promise<Result<Buffer>> readLastBatchHeader();
   const metadata::LinkedPartition* linked() const;
   Result<void> checkLeads() const;
   kj::Promise<Result<void>> restartAt(Offset start, storage::Removed removed);

@@ -352,22 +352,28 @@ Fetched Partition::fetch(const Fetch& request) {
     return fetched;
   }
   if (isTiered && fetchRemote(request, upTo, fetched)) return fetched;
-  Result<storage::LogSlice> slice = log_->read(std::max(request.from, localStart()), request.bytesMax, upTo,
-                                               request.firstBatchWhole, coldReads_.diskFor(request.from, request.disk));
+  const storage::Disk disk = coldReads_.diskFor(request.from, request.disk);
+  if (const auto bytes = coldReads_.loading(request.from, request.mayLoad); bytes && disk == storage::Disk::avoid) {
+    fetched.pending = Pending::disk;
+    fetched.loadingBytes = *bytes;
+    return fetched;
+  }
+  Result<storage::LogSlice> slice =
+      log_->read(std::max(request.from, localStart()), request.bytesMax, upTo, request.firstBatchWhole, disk);
   if (!slice) {
     const bool isBeingMended =
         slice.errorCode() == Error::corruptMessage && replicas_.size() > 1 && !repair_.isBeyondRepair();
     fetched.error = isBeingMended ? Error::kafkaStorageError : slice.errorCode();
     return fetched;
   }
-  if (takePending(request.from, *slice, fetched)) return fetched;
-  if (repair_.isRepeatedRead(request.from)) suspect(request.from);
   if (request.isolation == Isolation::readCommitted && slice->file) {
-    auto aborted = abortedIn(*slice, upTo);
+    auto aborted = abortedIn(*slice, upTo, disk);
     fetched.error = aborted.errorCode();
     if (!aborted) return fetched;  // without the list, aborted records would pass for committed ones
     fetched.aborted = std::move(*aborted);
   }
+  if (takePending(request, *slice, fetched)) return fetched;
+  if (repair_.isRepeatedRead(request.from)) suspect(request.from);
   if (request.isCounted) countBytesOut(slice->length);
   fetched.file = std::move(slice->file);
   fetched.position = slice->position;
@@ -377,12 +383,14 @@ Fetched Partition::fetch(const Fetch& request) {
 }
 
 // Whether the slice stands for records that are not ready.
-bool Partition::takePending(Offset from, storage::LogSlice& slice, Fetched& fetched) {
-  if (slice.isPending || slice.cold.file) fetched.pending = Pending::disk;
+bool Partition::takePending(const Fetch& request, storage::LogSlice& slice, Fetched& fetched) {
+  if (!slice.isReady()) fetched.pending = Pending::disk;
   if (!slice.cold.file)
-    coldReads_.finish(from);
-  else if (const uint64_t bytes = slice.cold.length; coldReads_.start(from, std::move(slice.cold)))
-    fetched.loadedBytes = bytes;
+    coldReads_.finish(request.from);
+  else if (request.mayLoad)
+    fetched.loadingBytes = coldReads_.start(request.from, std::move(slice.cold), request.readAheadBytes);
+  else
+    coldReads_.noteCold(request.from);
   return fetched.isPending();
 }
 
@@ -418,12 +426,13 @@ void Partition::countBytesOut(uint64_t bytes) {
   noteActive();
 }
 
-Result<std::vector<AbortedTransaction>> Partition::abortedIn(const storage::LogSlice& slice, Offset upTo) {
+Result<std::vector<AbortedTransaction>> Partition::abortedIn(storage::LogSlice& slice, Offset upTo,
+                                                             storage::Disk disk) {
   Result<std::vector<storage::AbortedTransaction>> found =
-      log_->abortedTransactions(slice.base, std::min(upTo, slice.end));
+      log_->abortedTransactions(slice.base, std::min(upTo, slice.end), disk == storage::Disk::avoid ? &slice : nullptr);
   std::vector<AbortedTransaction> aborted;
   if (!found) return found.failure();
-  if (found->empty()) return aborted;
+  if (found->empty() || !slice.isReady()) return aborted;
   // Exactly those that overlap the bytes, no more: some clients take an entry whose marker they never see for one that
   // still waits, and then drop a later transaction of the same producer. Walk the headers to learn where the bytes end.
   Offset end = slice.base;

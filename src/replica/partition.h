@@ -61,6 +61,8 @@ struct Fetch {
   bool isCounted = true;        // false: the caller sends only a part of the bytes, and calls countBytesOut()
   bool isOfAnyReplica = false;  // a tool that compares replicas also reads those outside the ISR
   float weight = 1;             // for Subscribers: what a stored byte counts against the consumer's limits
+  bool mayLoad = true;          // false: the consumer has enough loads under way, so cold records stay pending
+  uint64_t readAheadBytes = 0;  // as in loadAndReadAhead()
 };
 
 struct AbortedTransaction {
@@ -98,13 +100,13 @@ struct Fetched {
   NodeId leader = kNoNode;
   NodeId readFrom = kNoNode;      // instead of bytes: a replica in the consumer's rack
   Pending pending = Pending::no;  // instead of bytes
-  uint64_t loadedBytes = 0;       // that this fetch has begun to load
+  uint64_t loadingBytes = 0;      // that are being loaded for this offset
   bool hasMore = false;           // readable records follow that a size limit or the end of the segment left out
 
   uint64_t growth = 0;  // what Fetch::weight adds to the length
 
   void weigh(float weight) { growth = static_cast<uint64_t>(static_cast<float>(length) * (weight - 1)); }
-  uint64_t cost() const { return length + growth + loadedBytes; }  // against a request's limit
+  uint64_t cost() const { return length + growth; }  // against a request's limit
   bool isPending() const { return pending != Pending::no; }
 
   // The consumer has to act: it hears of this at once, and each time.
@@ -346,7 +348,8 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   void noteActive();
   void noteReady();
   void noteLoaded();
-  bool takePending(Offset from, storage::LogSlice& slice, Fetched& fetched);
+  kj::Promise<Result<Buffer>> readCopy(Offset from);
+  bool takePending(const Fetch& request, storage::LogSlice& slice, Fetched& fetched);
 
   // none, or why a client cannot be served with its idea of the leader epoch (-1: it has none).
   Error unserved(LeaderEpoch currentLeaderEpoch) const;
@@ -373,7 +376,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   void cutDone(const Result<void>& outcome);
   Failure notYet() const;
   Offset readableEnd(Isolation isolation) const;
-  Result<std::vector<AbortedTransaction>> abortedIn(const storage::LogSlice& slice, Offset upTo);
+  Result<std::vector<AbortedTransaction>> abortedIn(storage::LogSlice& slice, Offset upTo, storage::Disk disk);
 
   void tierChanged();
   void compareWithTier();

@@ -77,6 +77,13 @@ bool Partition::judgeContact(bool isQuorumSilent, bool reachesLeader) {
 
 kj::Promise<Result<Buffer>> Partition::copy(Offset from) {
   if (stopped_ || isCutting_) return Result<Buffer>(Error::notLeaderOrFollower);
+  return log_->prepareRead({from, highWatermark_}, kCopyBytes).then([self = shared_from_this(), from] {
+    return self->readCopy(from);
+  });
+}
+
+kj::Promise<Result<Buffer>> Partition::readCopy(Offset from) {
+  if (stopped_ || isCutting_) return Result<Buffer>(Error::notLeaderOrFollower);
   if (from > log_->end()) return Result<Buffer>(Buffer());  // not yet
   Result<storage::LogSlice> slice = log_->read(from, kCopyBytes, highWatermark_, true);
   if (!slice) return Result<Buffer>(slice.failure());

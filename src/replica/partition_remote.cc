@@ -43,7 +43,7 @@ bool Partition::fetchRemote(const Fetch& request, Offset upTo, Fetched& fetched)
   if (!found || !*found) return true;
   RemoteSlice& remote = **found;
   storage::LogSlice& slice = remote.slice;
-  if (takePending(request.from, slice, fetched)) return true;
+  if (takePending(request, slice, fetched)) return true;
   if (slice.length == 0 && slice.end >= localStart()) return false;
   if (request.isolation == Isolation::readCommitted) {
     for (const storage::AbortedTransaction& each : remote.aborted)

@@ -182,7 +182,9 @@ FollowResponse ServedFollower::look(uint32_t bytesMax) {
 // One at a time and beside the answers: producers of the session's other partitions do not wait for the disk.
 Co<void> ServedFollower::load(TopicIdPartition id, storage::ColdRange range) {
   isLoading_ = true;
-  const bool isLoaded = co_await storage::load(shard_, {std::move(range)});
+  // The next responses take what is read ahead, while the other partitions wait for their loads.
+  const bool isLoaded = co_await storage::loadAndReadAhead(
+      shard_, std::move(range), storage::kReadAheadBytesMax / std::clamp<size_t>(due_.size(), 1, 16));
   isLoading_ = false;
   if (auto kept = places_.find(id); kept != places_.end()) kept->second.loads += isLoaded ? 1 : storage::kLoadsMax;
   isUrgent_ = true;

@@ -1,6 +1,7 @@
 #include "replica/subscription.h"
 
 #include <algorithm>
+#include <atomic>
 
 namespace mq::replica {
 
@@ -10,6 +11,7 @@ struct Inbox {
 
   const uint32_t home;
   kj::PromiseFulfiller<NewsList>* waiter = nullptr;  // only for the home shard
+  std::atomic<uint64_t> loadingBytes = 0, loadingBytesMax = UINT64_MAX, readAheadBytes = 0;
 
   std::mutex mutex;  // for all below
   std::vector<SubscribedRef> news;
@@ -49,6 +51,8 @@ class NewsWait {
 
 }  // namespace
 
+Subscribed::~Subscribed() { inbox->loadingBytes -= loadingBytes; }
+
 Subscription::Subscription(Shard& shard) : inbox_(std::make_shared<Inbox>(shard.index())) {}
 
 Subscription::~Subscription() {
@@ -58,12 +62,19 @@ Subscription::~Subscription() {
 }
 
 SubscribedRef Subscription::add(const TopicIdPartition& id, uint32_t shard, uint64_t tag) {
-  return std::make_shared<Subscribed>(Subscribed{inbox_, id, shard, tag});
+  return std::make_shared<Subscribed>(inbox_, id, shard, tag);
 }
 
 void Subscription::setFetch(Subscribed& partition, Fetch fetch) {
   const std::lock_guard lock(inbox_->mutex);
   partition.fetch = std::move(fetch);
+}
+
+void Subscription::limitLoads(uint64_t bytesMax, size_t partitions) {
+  constexpr uint64_t kLoadingBytesMax = 8_MiB;  // more would only make the other consumers wait longer
+  inbox_->loadingBytesMax.store(std::clamp<uint64_t>(bytesMax, 1, kLoadingBytesMax), std::memory_order_relaxed);
+  inbox_->readAheadBytes.store(storage::kReadAheadBytesMax / std::max<size_t>(partitions, 1),
+                               std::memory_order_relaxed);
 }
 
 kj::Promise<NewsList> Subscription::wait(uint64_t bytesWanted, uint64_t bytesMax) {
@@ -116,7 +127,12 @@ std::vector<Fetched> Subscribers::fetch(const std::vector<SubscribedRef>& partit
     request.bytesMax =
         static_cast<uint32_t>(static_cast<double>(std::min<uint64_t>(request.bytesMax, bytesMax)) / request.weight);
     request.firstBatchWhole = firstBatchWhole;
+    Inbox& inbox = *partition->inbox;
+    request.mayLoad = inbox.loadingBytes - partition->loadingBytes < inbox.loadingBytesMax;
+    request.readAheadBytes = inbox.readAheadBytes;
     Fetched& fetched = found.emplace_back(read_(partition->id, request));
+    if (fetched.loadingBytes != partition->loadingBytes)
+      inbox.loadingBytes += fetched.loadingBytes - std::exchange(partition->loadingBytes, fetched.loadingBytes);
     fetched.weigh(request.weight);
     partition->isPending = fetched.isPending();
     firstBatchWhole &= fetched.cost() == 0;

@@ -35,6 +35,9 @@ struct Subscribed {
   // Only for the partition's shard:
   bool isListed = false;
   bool isPending = false;
+  uint64_t loadingBytes = 0;  // its part of those of the inbox
+
+  ~Subscribed();
 };
 using SubscribedRef = std::shared_ptr<Subscribed>;
 
@@ -55,6 +58,8 @@ class Subscription {
 
   SubscribedRef add(const TopicIdPartition& id, uint32_t shard, uint64_t tag);
   void setFetch(Subscribed& partition, Fetch fetch);  // not during a wait
+  // The loads under way stay within `bytesMax`. So many partitions share what is read ahead.
+  void limitLoads(uint64_t bytesMax, size_t partitions);
 
   // Resolves when so many bytes have become readable since takeNews(), or a partition has changed otherwise. The shard
   // that ends the wait fetches up to `bytesMax` of its news; zero: it does not. One wait at a time.

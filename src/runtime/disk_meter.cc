@@ -32,6 +32,7 @@ bool DiskMeter::end(DiskWork work, DiskCost cost, Instant began, Instant now) {
   Period& period = *period_;
   const bool isFromMemory = work >= DiskWork::writeBack && took < latency / 2;
   if (!isFromMemory) {
+    ++period.calls;
     period.bytes[indexOf(work)] += cost.bytes;
     period.operations[indexOf(work)] += cost.operations + cost.bytes / (kOperationBytesMax + 1);
   }
@@ -87,6 +88,9 @@ DiskReading DiskMeter::endPeriod(Instant now, std::optional<double> operationsMa
   if (limitedPeriods_ >= kLastingPeriods && limitedLoad_.bytes < kFastBytesPerSecond) lastSlow_ = now;
   if (lastSlow_ && (now - *lastSlow_ > kSlowRemembered || rate >= kFastBytesPerSecond)) lastSlow_.reset();
   learnLatency(isLimited);
+  // An idle volume allows bursts above its rate.
+  if (const double busy = secondsOf(span - period.idle); period.calls > 0 && busy >= seconds * 2 / 3)
+    learnRate(static_cast<double>(bytes) / busy, bytes / period.calls);
   awaitedBytes_ = period.awaitedByteSeconds / seconds;
   addToFigures(span, isLimited && (load.operations >= kCapOperationsMin || rate >= kCapBytesMin), limit);
   return {.periods = seconds / secondsOf(kPacePeriod),
@@ -130,6 +134,14 @@ bool DiskMeter::hasStandingQueue() const {
   return period.quickSamples <= scaledBytes(period.samples, kQuickShareMax) ||
          (period.journal.hasAnyLeft && !isFast() && mean > latency_.value_or(mean) + kQuickWithin);
 }
+
+// Small calls keep a disk busy at a low rate, and do not show that it is slow.
+void DiskMeter::learnRate(double bytesPerBusySecond, uint64_t bytesPerCall) {
+  if (bytesPerBusySecond > rate_ || 2 * bytesPerCall >= bytesPerLatency()) rate_ += (bytesPerBusySecond - rate_) / 3;
+}
+
+// Before the first synced write no acknowledgement waits, so the disk may as well be a spinning one.
+uint64_t DiskMeter::bytesPerLatency() const { return static_cast<uint64_t>(rate_ * secondsOf(latency_.value_or(6ms))); }
 
 // Each frame reaches the disk. A sync of a segment may find nothing to do, so only the mean of those counts, and only
 // without a journal.

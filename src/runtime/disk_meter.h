@@ -44,6 +44,7 @@ class DiskMeter {
   bool isFast() const;
   bool isAtLimit() const { return limitedPeriods_ > 1; }
   std::optional<Duration> latency() const { return latency_; }  // of a small synced write to the idle disk
+  uint64_t bytesPerLatency() const;                             // that the busy disk moves in that time
   double awaitedBytes() const { return awaitedBytes_; }         // in flight, on average
   const DiskFigures& figures() const { return figures_; }
 
@@ -55,7 +56,7 @@ class DiskMeter {
     uint64_t samples = 0, quickSamples = 0;  // of work that does nothing but wait for the disk
     Duration roundTrips{0};                  // their sum
     std::optional<Duration> shortestFrame;
-    uint64_t syncs = 0;
+    uint64_t calls = 0, syncs = 0;
     Duration syncTrips{0};  // their sum
     double awaitedByteSeconds = 0;
     JournalUse journal;
@@ -64,6 +65,7 @@ class DiskMeter {
   DiskReading endPeriod(Instant now, std::optional<double> operationsMax);
   void addToFigures(Duration span, bool isCapped, DiskLimit limit);
   bool hasStandingQueue() const;
+  void learnRate(double bytesPerBusySecond, uint64_t bytesPerCall);
   void learnLatency(bool isLimited);
   DiskLimit judgeLimit(DiskLoad load, bool areOperationsLarge, std::optional<double> operationsMax);
 
@@ -73,6 +75,7 @@ class DiskMeter {
   Instant lastEnd_;
   std::optional<Duration> latency_;
   bool hasFrames_ = false;
+  double rate_ = 40e6;  // in bytes per busy second; that of a slow disk until it is measured
   double awaitedBytes_ = 0;
   uint32_t limitedPeriods_ = 0;  // in a row
   DiskLoad limitedLoad_;

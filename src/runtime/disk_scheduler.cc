@@ -1,5 +1,6 @@
 #include "runtime/disk_scheduler.h"
 
+#include <algorithm>
 #include <deque>
 #include <mutex>
 
@@ -21,7 +22,7 @@ struct DiskScheduler::Slot {
 struct DiskScheduler::State {
   struct Waiter {
     uint32_t shard;
-    uint64_t wantedBytes;
+    uint64_t wantedBytes, rank;
     std::weak_ptr<Slot> slot;
   };
 
@@ -40,7 +41,7 @@ struct DiskScheduler::State {
 
 DiskScheduler::DiskScheduler(std::function<Instant()> clock, DiskSizes sizes)
     : clock_(std::move(clock)),
-      ownSyncBytesMin_(sizes.ownSyncBytesMin),
+      sizes_(sizes),
       state_(new State{.meter = DiskMeter(sizes), .threshold = JournalThreshold(sizes)}) {
   exchangeNews();
 }
@@ -56,6 +57,7 @@ void DiskScheduler::exchangeNews() {
   isScarce_.store(state.meter.isAtLimit() || state.threshold.isLowered(), kRelaxed);
   stepBytes_.store(state.steps.stepBytes(), kRelaxed);
   burstBytes_.store(state.steps.burstBytes(), kRelaxed);
+  seekBytes_.store(state.steps.seekBytes(), kRelaxed);
   bypassFrom_.store(state.threshold.bytes(), kRelaxed);
   backlogMax_.store(static_cast<int64_t>(state.steps.backlogBytesMax()), kRelaxed);
 }
@@ -85,23 +87,30 @@ void DiskScheduler::noteCommit(uint64_t bytes) {
 
 // --- turns
 
-std::shared_ptr<DiskScheduler::Slot> DiskScheduler::enqueue(Shard& here, DiskWork work, uint64_t wantedBytes) {
+std::shared_ptr<DiskScheduler::Slot> DiskScheduler::enqueue(Shard& here, DiskWork work, uint64_t wantedBytes,
+                                                            uint64_t rank) {
   auto slot = std::make_shared<Slot>();
   const std::scoped_lock lock(state_->mutex);
   auto& waiting = state_->waiting[static_cast<size_t>(work)];
   while (!waiting.empty() && waiting.front().slot.expired()) waiting.pop_front();
-  const auto step = waiting.empty() ? state_->steps.admit(work, wantedBytes, clock_()) : std::nullopt;
+  const auto place = std::ranges::upper_bound(waiting, rank, {}, &State::Waiter::rank);
+  const auto step = place == waiting.begin() ? state_->steps.admit(work, wantedBytes, clock_()) : std::nullopt;
   if (step) {
     slot->turn = std::make_shared<DiskTurn>(*this, here, work, step->id, step->bytes);
   } else {
-    waiting.push_back({here.index(), wantedBytes, slot});
+    waiting.insert(place, {here.index(), wantedBytes, rank, slot});
   }
   return slot;
 }
 
-Co<DiskTurnRef> DiskScheduler::turn(Shard& shard, DiskWork work, uint64_t wantedBytes) {
-  Shard& here = shard.at(shard.index());  // a DiskShard may end before the turn does
-  const std::shared_ptr<Slot> slot = enqueue(here, work, wantedBytes);
+size_t DiskScheduler::waiting(DiskWork work) {
+  const std::scoped_lock lock(state_->mutex);
+  return state_->waiting[indexOf(work)].size();
+}
+
+Co<DiskTurnRef> DiskScheduler::turn(Shard& shard, DiskWork work, uint64_t wantedBytes, uint64_t rank) {
+  Shard& here = lasting(shard);
+  const std::shared_ptr<Slot> slot = enqueue(here, work, wantedBytes, rank);
   while (slot->turn == nullptr) {
     auto wake = kj::newPromiseAndFulfiller<void>();
     slot->wake = kj::mv(wake.fulfiller);

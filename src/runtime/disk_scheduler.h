@@ -57,7 +57,11 @@ class DiskScheduler {
   ~DiskScheduler();
   KJ_DISALLOW_COPY(DiskScheduler);
 
-  Co<DiskTurnRef> turn(Shard& shard, DiskWork work, uint64_t wantedBytes);
+  // The waiters of one kind get their turns by rank, and then in the order of their calls.
+  Co<DiskTurnRef> turn(Shard& shard, DiskWork work, uint64_t wantedBytes, uint64_t rank = 0);
+  uint64_t nextRank() { return ++lastRank_; }
+  size_t waiting(DiskWork work);
+  static Shard& lasting(Shard& shard) { return shard.at(shard.index()); }  // a DiskShard may end before a turn does
 
   // --- These take no lock.
   bool isFast() const { return isFast_.load(std::memory_order_relaxed); }
@@ -65,7 +69,8 @@ class DiskScheduler {
   uint64_t stepBytes() const { return stepBytes_.load(std::memory_order_relaxed); }
   uint64_t burstBytes() const { return burstBytes_.load(std::memory_order_relaxed); }
   uint64_t bypassFrom() const { return bypassFrom_.load(std::memory_order_relaxed); }  // see JournalThreshold
-  uint64_t ownSyncBytesMin() const { return ownSyncBytesMin_; }
+  uint64_t seekBytes() const { return seekBytes_.load(std::memory_order_relaxed); }    // see DiskSteps
+  const DiskSizes& sizes() const { return sizes_; }
   void noteCommit(uint64_t bytes);  // that was compared with bypassFrom()
   void setJournalPressure(double pressure) { journalPressure_.store(pressure, std::memory_order_relaxed); }
   void addBacklog(int64_t bytes) { backlog_.fetch_add(bytes, std::memory_order_relaxed); }
@@ -81,17 +86,18 @@ class DiskScheduler {
   struct State;
   struct Slot;
 
-  std::shared_ptr<Slot> enqueue(Shard& here, DiskWork work, uint64_t wantedBytes);
+  std::shared_ptr<Slot> enqueue(Shard& here, DiskWork work, uint64_t wantedBytes, uint64_t rank);
   void dispatch(Shard& here, DiskWork work);
   uint64_t backlogBytes() const { return static_cast<uint64_t>(std::max<int64_t>(backlog_, 0)); }
   void exchangeNews();  // with the lock held
 
   const std::function<Instant()> clock_;
-  const uint64_t ownSyncBytesMin_;
+  const DiskSizes sizes_;
   const std::unique_ptr<State> state_;
+  std::atomic<uint64_t> lastRank_ = 0;
   // From State, and for it.
   std::atomic<bool> isFast_ = false, isScarce_ = false, hasAnyLeft_ = false;
-  std::atomic<uint64_t> stepBytes_ = 0, burstBytes_ = 0, bypassFrom_ = 0, largestInJournal_ = 0;
+  std::atomic<uint64_t> stepBytes_ = 0, burstBytes_ = 0, seekBytes_ = 0, bypassFrom_ = 0, largestInJournal_ = 0;
   std::atomic<int64_t> backlog_ = 0, backlogMax_ = 0;
   std::atomic<double> journalPressure_ = 0;
 };

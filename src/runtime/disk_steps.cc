@@ -7,7 +7,9 @@ namespace mq {
 namespace {
 
 constexpr Duration kQueueGoal = 3ms;  // of a step, besides the disk's own latency
-constexpr uint64_t kWindowMin = 128_KiB, kFastWindowMin = 4_MiB, kWindowMax = 32_MiB, kStepBytesMax = 2_MiB;
+constexpr uint64_t kFastWindowMin = 4_MiB, kWindowMax = 32_MiB;
+constexpr uint64_t kStepBytesMin = 128_KiB, kFastStepBytes = 2_MiB, kStepBytesMax = 4_MiB;
+constexpr uint64_t kLatenciesPerStep = 3;
 constexpr Duration kStuckAfter = 1s;  // such a step no longer holds up the others
 constexpr size_t kStuckStepsMax = 8;
 
@@ -16,12 +18,10 @@ constexpr uint64_t kBurstBytesMin = 256_KiB, kBacklogBytesMin = 32_MiB, kBacklog
 
 struct StepRule {
   double weight;
-  uint64_t bytesMin;
   size_t stepsMax;  // at a time
 };
 // In the order of DiskWork.
-constexpr StepRule kStepRules[kDiskWorkCount] = {
-    {}, {}, {4, 128_KiB, 8}, {4, 128_KiB, 4}, {2, 128_KiB, 4}, {2, 64_KiB, 2}, {2, 64_KiB, 2}, {1, 64_KiB, 2}};
+constexpr StepRule kStepRules[kDiskWorkCount] = {{}, {}, {4, 8}, {4, 4}, {2, 4}, {2, 2}, {2, 2}, {1, 2}};
 
 }  // namespace
 
@@ -40,8 +40,10 @@ double DiskSteps::pressure() const {
   return std::clamp(std::max(writeBack_.journalPressure, 2 * backlog - 1), 0.0, 1.0);
 }
 
+// A step is worth its seek: it lasts for a few times the disk's latency.
 uint64_t DiskSteps::leastStepOf(DiskWork work) const {
-  return kStepRules[indexOf(work)].bytesMin * (work == DiskWork::writeBack && writeBack_.savesOperations ? 2 : 1);
+  const uint64_t least = kStepBytesMin * (work == DiskWork::writeBack && writeBack_.savesOperations ? 2 : 1);
+  return std::clamp(kLatenciesPerStep * meter_.bytesPerLatency() / kStepBytesMin * kStepBytesMin, least, kStepBytesMax);
 }
 
 double DiskSteps::weightOf(DiskWork work) const {
@@ -67,14 +69,14 @@ std::optional<DiskSteps::Step> DiskSteps::admit(DiskWork work, uint64_t wanted, 
   double weights = 0;
   for (size_t other = 0; other < kDiskWorkCount; ++other)
     weights += isActive[other] ? weightOf(static_cast<DiskWork>(other)) : 0;
-  window_ = std::max(window_, meter_.isFast() ? kFastWindowMin : kWindowMin);
+  window_ = std::max(window_, meter_.isFast() ? kFastWindowMin : kStepBytesMin);
   // A disk serves its queue in order, so a share of its time is a share of the bytes in flight.
   const auto leastShare = static_cast<uint64_t>(meter_.awaitedBytes() * weightOf(work) / 32);
   const uint64_t allowed = std::max({scaledBytes(window_, weightOf(work) / weights), leastShare, leastStepOf(work)});
-  wanted = std::clamp<uint64_t>(wanted, 1, kStepBytesMax);
+  wanted = std::clamp<uint64_t>(wanted, 1, std::max(kFastStepBytes, leastStepOf(work)));
   const uint64_t bytes = std::min(wanted, allowed - std::min(allowed, runningBytes));
   isWindowFull_ |= bytes < wanted;
-  if (bytes < std::min(wanted, rule.bytesMin)) return std::nullopt;
+  if (bytes < std::min(wanted, leastStepOf(work))) return std::nullopt;
   steps_.push_back({++nextStep_, work, bytes, now});
   return Step{nextStep_, bytes};
 }
@@ -84,15 +86,16 @@ void DiskSteps::release(uint64_t id) {
 }
 
 // It does not follow the window of a slow disk, or all logs would become due whenever that shrinks.
-uint64_t DiskSteps::stepBytes() const {
-  if (!meter_.latency()) return std::clamp(window_, kWindowMin, kStepBytesMax);
-  return meter_.isFast() ? kStepBytesMax : leastStepOf(DiskWork::writeBack);
-}
+uint64_t DiskSteps::stepBytes() const { return meter_.isFast() ? kFastStepBytes : leastStepOf(DiskWork::writeBack); }
 
 uint64_t DiskSteps::burstBytes() const {
   if (meter_.isFast()) return UINT64_MAX;
-  return std::max({scaledBytes(meter_.figures().bytesPerSecondMax, kBurstSeconds), window_, kBurstBytesMin});
+  return std::max(
+      {scaledBytes(meter_.figures().bytesPerSecondMax, kBurstSeconds), window_, kBurstBytesMin, stepBytes()});
 }
+
+// A volume on the network answers sooner, and serves many calls during that time.
+uint64_t DiskSteps::seekBytes() const { return meter_.latency() > kQueueGoal ? stepBytes() : 0; }
 
 uint64_t DiskSteps::backlogBytesMax() const {
   if (meter_.isFast() || meter_.figures().bytesPerSecondMax == 0) return kBacklogBytesMax;

@@ -27,6 +27,7 @@ class DiskSteps {
 
   uint64_t stepBytes() const;   // that a step of write-back is worth waiting for
   uint64_t burstBytes() const;  // that one sync may put into the disk's queue at a time
+  uint64_t seekBytes() const;   // that a spinning disk moves in the time of a sync; 0 for other disks
   uint64_t backlogBytesMax() const;
 
  private:

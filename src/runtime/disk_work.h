@@ -36,6 +36,7 @@ inline constexpr uint64_t kSyncOverheadBytes = 4500;
 struct DiskSizes {
   uint64_t ownSyncBytesMin = 6_KiB;       // a log with smaller commits saves nothing by its own syncs
   uint64_t largeOperationBytes = 32_KiB;  // such operations meet a usual volume's cap of throughput first
+  uint64_t snapshotBytes = 64_MiB;        // of a log between two producer snapshots; a recovery begins at the newest
 };
 
 enum class DiskLimit : uint8_t { none, bytes, operations };

@@ -51,14 +51,15 @@ class File {
   // Sets disk space aside up to `size` for appends to come, so that they cost less; size() stays, and nothing is read
   // there. A wish: false if the system cannot, and a lack of space is left for write() to tell.
   virtual bool reserve(uint64_t size) = 0;
-  // What is synced in [first, end) leaves the page cache, perhaps with bytes before it, and is read from the disk
-  // again. The system keeps pages that are being sent.
+  // What is synced in [first, end) leaves the page cache, and is read from the disk again. The system keeps pages that
+  // are being sent, and those that lie only in part in the range (see kLargestPageBytes).
   virtual void evict(uint64_t /*first*/, uint64_t /*end*/) {}
   // Starts to read the range into the page cache, and promises nothing.
   virtual void readAhead(uint64_t /*offset*/, uint64_t /*length*/) const {}
   virtual uint64_t size() const = 0;
   virtual DiskIndex disk() const { return kHomeDisk; }
-  virtual WallMs created() const { return kNoTimestamp; }  // if the file system tells
+  virtual WallMs created() const { return kNoTimestamp; }   // if the file system tells
+  virtual WallMs modified() const { return kNoTimestamp; }  // as in DirectoryEntry
   virtual int descriptor() const = 0;  // for sendfile; -1 in simulation (the fake socket then uses read())
   // A user of descriptor() holds this during its system call, so that a hang is noticed. nullopt: the disk has failed.
   virtual std::optional<std::shared_ptr<void>> noteCall() const { return std::shared_ptr<void>(); }
@@ -82,6 +83,8 @@ enum class OpenMode {
 
 // With OpenMode::direct, offsets, lengths and memory addresses are multiples of this.
 inline constexpr size_t kDirectAlignment = 4096;
+
+inline constexpr uint64_t kLargestPageBytes = 2_MiB;  // in the page cache
 
 struct DirectoryEntry {
   std::string name;

@@ -66,6 +66,7 @@ class WatchedFiles::WatchedFile final : public File {
   void truncate(uint64_t size) override { begin().on(*file_).truncate(size); }
   void writeBack(uint64_t first, uint64_t end) override { begin().on(*file_).writeBack(first, end); }
   uint64_t size() const override { return begin().on(*file_).size(); }
+  WallMs modified() const override { return begin().on(*file_).modified(); }
   WallMs created() const override { return begin().on(*file_).created(); }
 
   // These never throw.

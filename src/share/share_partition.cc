@@ -226,7 +226,8 @@ Error SharePartition::acquire(replica::Partition& replica, Offset from, Subscrip
                                           .firstBatchWhole = true,
                                           .isolation = isolation(),
                                           .disk = storage::Disk::avoid,
-                                          .isCounted = false});
+                                          .isCounted = false,
+                                          .readAheadBytes = storage::kReadAheadBytesMax / 16});
   if (slice.isPending()) {
     looked.isPending = true;
     looked.notReady.push_back(id_);

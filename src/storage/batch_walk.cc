@@ -17,6 +17,12 @@ Bytes FileWindow::at(uint64_t position, size_t count, size_t ahead) {
   if (position < start_ || position + count > start_ + filled_) {
     size_t wanted = std::min(std::max(count, ahead), capacity_);
     if (memory().size() < wanted) buffer_.resize(wanted);
+    // The kernel does not read ahead for a walk that skips the records, so each header would cost a seek.
+    constexpr uint64_t kReadsBefore = 8, kReadAheadBytes = 4_MiB;
+    if (++reads_ > kReadsBefore && position + wanted > readAheadTo_ && position < end_ && readAheadTo_ < end_) {
+      readAheadTo_ = std::min(position + kReadAheadBytes, end_);
+      file_.readAhead(position, readAheadTo_ - position);
+    }
     start_ = position;
     filled_ = file_.read(position, memory().first(wanted));
   }

@@ -17,7 +17,8 @@ namespace mq::storage {
 // A piece of a file in memory.
 class FileWindow {
  public:
-  FileWindow(const File& file, size_t capacity) : file_(file), capacity_(capacity) {}
+  // A reader that keeps going has the file read ahead, up to `end`.
+  FileWindow(const File& file, size_t capacity, uint64_t end = 0) : file_(file), capacity_(capacity), end_(end) {}
 
   // Bytes [position, position + count), fewer only where the file ends. `count` is at most the capacity; up to
   // `ahead` bytes are read when they have to be read at all.
@@ -27,6 +28,8 @@ class FileWindow {
  private:
   const File& file_;
   size_t capacity_;
+  uint64_t end_;
+  uint64_t reads_ = 0, readAheadTo_ = 0;
   uint64_t start_ = 0;
   size_t filled_ = 0;
   std::array<uint8_t, 512> small_;  // holds the bytes while buffer_ is empty
@@ -36,7 +39,8 @@ class FileWindow {
 // Walks from batch to batch within the first `end` bytes of a log.
 class HeaderWalk {
  public:
-  HeaderWalk(const File& log, uint64_t from, uint64_t end) : window_(log, kReadAhead), position_(from), end_(end) {}
+  HeaderWalk(const File& log, uint64_t from, uint64_t end)
+      : window_(log, kReadAhead, end), position_(from), end_(end) {}
 
   uint64_t position() const { return position_; }
   bool atEnd() const { return position_ >= end_; }

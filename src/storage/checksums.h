@@ -1,10 +1,15 @@
 // The file `checksums` of a partition. It vouches for the files beside the segments, whose formats are Kafka's and have
-// no checksum.
+// no checksum. It also describes the segments, so that a start need not read them.
 //
-//   gaps OFFSET                         what the file `compacted` says
-//   epochs CRC                          of leader-epoch-checkpoint
-//   segment BASE BYTES TIMESTAMP SUM    its largest timestamp, and the sum of its aborted transactions
-//   crc HEX                             of the lines above
+//   gaps OFFSET            what the file `compacted` says
+//   epochs CRC             of leader-epoch-checkpoint
+//   scrub NUMBER OFFSET    where the scrubber was; on a shard, the log with the highest number tells
+//   segment SUMMARY
+//   snapshot CRC SUMMARY   a producer snapshot, and its segment as it was then
+//   crc HEX                of the lines above
+//
+// A SUMMARY has the base and end offsets, the size, the largest timestamp and its offset, the time of the file, the
+// count and sum of the aborted transactions and, if known, the counts of offset and time index entries and their sum.
 //
 // The file is not synced, and older releases do not update it. So it may be missing or out of date, and a difference
 // only makes the recovery read the segment, which decides.
@@ -17,24 +22,30 @@
 
 namespace mq::storage {
 
+struct ScrubPosition {
+  int64_t number = 0;  // 0: none
+  Offset after{-1};    // the base of the segment that was done
+};
+
 struct Checksums {
-  struct OfSegment {
-    uint64_t bytes = 0;
-    WallMs maxTimestamp = kNoTimestamp;
-    uint32_t aborted = 0;  // see sumOf()
-    bool operator==(const OfSegment&) const = default;
+  struct OfSnapshot {
+    uint32_t sum = 0;
+    SegmentSummary segment;
   };
   Offset gapsEnd{0};
   std::optional<uint32_t> epochs;
-  std::map<Offset, OfSegment> segments;  // by base
+  ScrubPosition scrub = {};
+  std::vector<OfSnapshot> snapshots = {};          // the newest last
+  std::map<Offset, SegmentSummary> segments = {};  // by base
 
-  void add(const SegmentFacts& facts, uint32_t abortedSum);
-  const OfSegment* find(const SegmentFacts& facts) const;  // null unless it was noted with this size
-  bool operator==(const Checksums&) const = default;
+  void add(const SegmentSummary& segment);
+  const SegmentSummary* find(Offset base, uint64_t size) const;  // null unless it was noted with this size
+  std::string encode() const;
+  static Checksums decode(std::string_view text);  // empty if the text is damaged
 };
 
-Checksums readChecksums(FileSystem& files, const std::string& directory);  // empty if the file is missing or damaged
+Checksums readChecksums(FileSystem& files, const std::string& directory);
 // Takes `gapsEnd` from its own file. Without space or descriptors it does nothing.
-void writeChecksums(FileSystem& files, const std::string& directory, const Checksums& checksums);
+void writeChecksums(FileSystem& files, const std::string& directory, Checksums checksums);
 
 }  // namespace mq::storage

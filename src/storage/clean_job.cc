@@ -129,6 +129,7 @@ class CleanJob::Writer {
     if (log_ == nullptr) return;
     flush();
     log_->sync();
+    facts_.modified = log_->modified();
     log_ = nullptr;
     pending_ = Buffer();
   }
@@ -147,7 +148,8 @@ class CleanJob::Writer {
                         .timeEntries = times_.size(),
                         .maxTimestamp = facts_.maxTimestamp,
                         .maxTimestampOffset = facts_.maxTimestampOffset,
-                        .mended = {}},
+                        .mended = {},
+                        .sum = sumOfEntries(offsets_, facts_.base) + sumOfEntries(times_, facts_.base)},
             .aborted = aborted_.size(),
             .abortedSum = sumOf(aborted_)};
   }

@@ -101,6 +101,10 @@ LogParts* Compactor::dirtiest() {
 
 Co<bool> Compactor::clean(LogParts& log) {
   const TopicPartition name = log.name;
+  if (log.locks.admits(LogOp::clean) && !log.unusable()) {
+    const LogLock checking = log.locks.begin(LogOp::clean);
+    co_await log.cleaning.checkAborted();
+  }
   auto range = log.cleaning.cleanRange();
   auto plan = range ? log.cleaning.planClean(*range) : std::nullopt;
   if (!plan) co_return false;
@@ -157,7 +161,8 @@ Co<bool> Compactor::work(LogParts& log, LogLock& lock, std::shared_ptr<CleanJob>
   while (true) {
     lock.pause();
     const Instant began = logs_.shard.now();
-    DiskTurnRef turn = co_await logs_.scheduler.turn(logs_.shard, DiskWork::compaction, kPieceBytes);
+    DiskTurnRef turn = co_await logs_.scheduler.turn(logs_.shard, DiskWork::compaction,
+                                                     std::max(kPieceBytes, logs_.scheduler.seekBytes()));
     if (!lock.resume() || log.unusable() || !enabled()) co_return false;
     const CleanJob::Figures before = job->figures();
     auto step = [job, bytes = turn->bytes()] { return job->step(bytes); };
@@ -166,9 +171,7 @@ Co<bool> Compactor::work(LogParts& log, LogLock& lock, std::shared_ptr<CleanJob>
     if (lock.isCancelled()) co_return false;
     if (!stepped) {
       if (log.unusable() || log.segments.begin()->first != first) co_return false;  // deleted under our hands
-      log.cleaning.setUncleanable(true);
-      log.lastRuns.compactionFailure = stepped.failure().message;
-      logs_.shard.log().error("uncleanable", "compaction of {} has stopped: {}", log.name, stepped.failure().message);
+      log.cleaning.giveUp(stepped.failure().message);
       co_return false;
     }
     if (*stepped == CleanJob::State::group) {

@@ -8,12 +8,17 @@
 #include "storage/shard_logs.h"
 
 namespace mq::storage {
+namespace {
+constexpr uint64_t kIdleSecondsMax = 256;  // fewer bytes are never worth a snapshot
+}  // namespace
 
 DerivedFiles::DerivedFiles(LogParts& log, const RecoveredLog& recovered)
     : log_(log),
       changed_(recovered.exists && !recovered.wasClean),
       epochsDirty_(recovered.epochsChanged),
-      epochsSum_(recovered.epochsSum) {}
+      epochsSum_(recovered.epochsSum),
+      recent_(recovered.snapshots),
+      scrub_(recovered.scrub) {}
 
 std::optional<Offset> DerivedFiles::firstPending() const {
   return sealed_.empty() ? std::nullopt : std::optional(sealed_.front());
@@ -23,7 +28,98 @@ bool DerivedFiles::isPending(Offset base) const { return std::ranges::find(seale
 
 void DerivedFiles::noteSealed(Offset base) {
   sealed_.push_back(base);
-  snapshots_.emplace_back(log_.appender.end(), log_.appender.producers().encodeSnapshot());
+  takeSnapshot();
+}
+
+void DerivedFiles::takeSnapshot() {
+  const auto& [end, bytes] = snapshots_.emplace_back(log_.appender.end(), log_.appender.producers().encodeSnapshot());
+  const Segment& active = *log_.segments.active().segment;
+  if (recent_.empty() || recent_.back().segment.facts.end != end) {
+    if (active.size() == 0 || active.end() != end) return;
+    recent_.emplace_back();
+  }
+  recent_.back().sum = crc32c(bytes);
+  if (active.size() > 0) recent_.back().segment = active.summary();
+}
+
+uint64_t DerivedFiles::bytesSinceSnapshot() const {
+  if (log_.segments.empty()) return 0;
+  const Segment& active = *log_.segments.active().segment;
+  const bool isInActive = !recent_.empty() && recent_.back().segment.facts.base == active.base();
+  return active.size() - (isInActive ? std::min(recent_.back().segment.facts.size, active.size()) : 0);
+}
+
+// A large snapshot is taken less often.
+uint64_t DerivedFiles::bytesPerSnapshot() const {
+  constexpr uint64_t kProducers = 10'000;
+  return log_.home->scheduler.sizes().snapshotBytes * (1 + log_.appender.producers().size() / kProducers);
+}
+
+void DerivedFiles::snapshotIfDue() {
+  const uint64_t bytes = bytesSinceSnapshot();
+  if (bytes * kIdleSecondsMax < bytesPerSnapshot()) return;
+  if (bytes >= bytesPerSnapshot()) snapshotActive();
+  if (!std::exchange(awaitsIdle_, true)) log_.tasks.add(snapshotWhenIdle());
+}
+
+// Fewer bytes are worth a snapshot after a longer pause: a tenth of them after ten seconds.
+Co<void> DerivedFiles::snapshotWhenIdle() {
+  constexpr uint64_t kLookSeconds = 2;
+  for (uint64_t idle = 0; idle < kIdleSecondsMax && bytesSinceSnapshot() > 0;) {
+    const Offset end = log_.appender.end();
+    co_await log_.home->shard.after(std::chrono::seconds(kLookSeconds));
+    idle = log_.appender.end() == end ? idle + kLookSeconds : 0;
+    if (bytesSinceSnapshot() * idle >= bytesPerSnapshot()) snapshotActive();
+  }
+  awaitsIdle_ = false;
+}
+
+void DerivedFiles::snapshotActive() {
+  log_.appender.flush();
+  if (log_.unusable() || !log_.locks.admits(LogOp::append) || log_.locks.has(LogOp::move) ||
+      log_.home->shortage != DiskShortage::none)
+    return;
+  try {
+    log_.segments.active().segment->flushIndexes();
+  } catch (const kj::Exception& reason) {
+    if (!isNoSpace(reason)) log_.home->diskFailed("writing the indexes of " + log_.directory, reason);
+    return;
+  }
+  takeSnapshot();
+  startWork();
+  // A snapshot counts once the recovery point has reached it.
+  if (log_.durability.hasUnsynced() && log_.settings().durability == config::Durability::fsync)
+    log_.durability.requestSyncLater();
+}
+
+// Returns those whose files can go. A few stay, because a power cut may take the newest, which are not synced.
+std::vector<Offset> DerivedFiles::takeOldSnapshots() {
+  const size_t kept = stopping_ ? 1 : 3;
+  std::vector<Offset> old;
+  if (!stopping_ && (!log_.locks.admits(LogOp::append) || log_.locks.has(LogOp::move))) return old;
+  auto at = recent_.begin();
+  for (; at != recent_.end(); ++at) {
+    const SegmentFacts& facts = at->segment.facts;
+    const bool isPassed =
+        std::cmp_greater(recent_.end() - at, kept) &&
+        (stopping_ || std::next(at, static_cast<int>(kept))->segment.facts.end <= log_.offsets.sentMark());
+    if (!isPassed && log_.segments.contains(facts.base)) break;
+    // The snapshot of a roll stays with its segment.
+    const bool isInside = log_.segments.contains(facts.base) && facts.end < log_.segments.at(facts.base).segment->end();
+    if (isInside || (!log_.segments.empty() && facts.end < log_.segments.begin()->first)) old.push_back(facts.end);
+  }
+  recent_.erase(recent_.begin(), at);
+  return old;
+}
+
+void DerivedFiles::truncateTo(Offset end) {
+  std::erase_if(recent_, [&](const Checksums::OfSnapshot& snapshot) { return snapshot.segment.facts.end > end; });
+  std::erase_if(snapshots_, [&](const auto& snapshot) { return snapshot.first > end; });
+}
+
+void DerivedFiles::storeScrubPosition(ScrubPosition position) {
+  scrub_ = position;
+  if (!log_.unusable() && log_.locks.admits(LogOp::append)) storeChecksums();
 }
 
 void DerivedFiles::startWork() {
@@ -46,20 +142,21 @@ Co<void> DerivedFiles::work(LogLock lock) {
     std::string epochs = epochsDirty_ ? log_.appender.epochs().encode() : std::string();
     if (epochsDirty_) epochsSum_ = crc32c(asBytes(epochs));
     epochsDirty_ = checksumsDirty_ = false;
-    Checksums checksums{.epochs = epochsSum_};
-    for (const auto& [base, held] : log_.segments) checksums.add(held.segment->facts(), held.segment->abortedSum());
+    const std::vector<Offset> old = takeOldSnapshots();
+    Checksums checksums{.epochs = epochsSum_, .scrub = scrub_, .snapshots = recent_};
+    for (const auto& [base, held] : log_.segments) checksums.add(held.segment->summary());
     auto snapshots = std::exchange(snapshots_, {});
     std::vector<Offset> sealed = sealed_;
     bool moved = !sealed.empty();
     // A clean stop trusts none of these blindly, so it need not sync them: what a power cut takes is rebuilt.
     // But a transaction index that it leaves empty would say that nothing was aborted.
     // Only the snapshot of a roll knows the producers of earlier segments once these are deleted.
-    bool sync = !stopping_ || sealed.size() > 1;
+    bool sync = sealed.size() > (stopping_ ? 1 : 0);
     std::optional<kj::Exception> failed;
     try {
       co_await log_.home->runRetrying(
           Pool::sync, [&system = log_.home->shard.files(), directory = log_.directory, epochs = std::move(epochs),
-                       snapshots = std::move(snapshots), checksums = std::move(checksums), sealed, sync] {
+                       snapshots = std::move(snapshots), checksums = std::move(checksums), sealed, old, sync] {
             for (const auto& [offset, bytes] : snapshots) {
               if (offset.value() == 0) continue;
               FileRef file = system.open(filePath(directory, offset, kSnapshotSuffix), OpenMode::create);
@@ -82,6 +179,9 @@ Co<void> DerivedFiles::work(LogLock lock) {
             if (names) system.syncDirectory(directory);
             if (!epochs.empty()) system.replaceFile(directory + "/" + std::string(kLeaderEpochFile), epochs);
             writeChecksums(system, directory, checksums);
+            for (const Offset offset : old)
+              if (const std::string path = filePath(directory, offset, kSnapshotSuffix); system.exists(path))
+                system.remove(path);
           });
     } catch (...) {
       failed.emplace(caughtException());
@@ -108,7 +208,6 @@ Co<void> DerivedFiles::writeFinalState() {
   for (bool isSealed = false; !isSealed;) {
     try {
       Segment& active = *log_.segments.active().segment;
-      log_.reads.ensureIndexes(active);
       active.seal();
       isSealed = stopping_ = true;
       noteSealed(active.base());

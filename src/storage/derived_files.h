@@ -25,6 +25,11 @@ class DerivedFiles {
   void noteLogChanged() { changed_ = true; }
   void noteEpochsChanged() { epochsDirty_ = true; }
   void noteSealed(Offset base);  // also takes the producer snapshot at the log end
+  // Takes a producer snapshot if enough was appended since the last, so that a recovery need not read those batches.
+  void snapshotIfDue();
+  void truncateTo(Offset end);
+  ScrubPosition scrubPosition() const { return scrub_; }
+  void storeScrubPosition(ScrubPosition position);
   void startWork();
   void storeChecksums();  // all other work does that too
   // For a clean stop: begins to store the state at the log end, so that the next start reads no record.
@@ -32,13 +37,22 @@ class DerivedFiles {
 
  private:
   Co<void> work(LogLock lock);
+  uint64_t bytesSinceSnapshot() const;
+  uint64_t bytesPerSnapshot() const;
+  void takeSnapshot();
+  void snapshotActive();
+  Co<void> snapshotWhenIdle();
+  std::vector<Offset> takeOldSnapshots();
 
   LogParts& log_;
   bool changed_;      // since the last clean stop
   bool epochsDirty_;  // saved with the next work: recovery reads the epochs of the active segment from its batches
   std::vector<std::pair<Offset, Buffer>> snapshots_;  // to be written
   std::vector<Offset> sealed_;
-  std::optional<uint32_t> epochsSum_;  // of the file
+  std::optional<uint32_t> epochsSum_;          // of the file
+  std::vector<Checksums::OfSnapshot> recent_;  // the snapshots at which a recovery may begin
+  ScrubPosition scrub_;
+  bool awaitsIdle_ = false;
   bool checksumsDirty_ = false;
   bool diskFull_ = false;
   bool stopping_ = false;  // only the final state is left to write

@@ -22,6 +22,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/crc32c.h"
 #include "base/types.h"
 #include "runtime/file.h"
 
@@ -60,6 +61,36 @@ Buffer encodeEntries(const std::vector<Entry>& entries, Offset base) {
   Buffer bytes(entries.size() * Entry::kBytes);
   for (size_t i = 0; i < entries.size(); ++i) entries[i].encode(bytes.data() + i * Entry::kBytes, base);
   return bytes;
+}
+
+// The checksum of an index is the sum of its entries' checksums, so appends and truncations can keep it.
+template <class Entry>
+uint32_t sumOfEntry(const Entry& entry, Offset base) {
+  std::array<uint8_t, Entry::kBytes> bytes;
+  entry.encode(bytes.data(), base);
+  return crc32c(bytes);
+}
+
+template <class Entry>
+uint32_t sumOfEntries(const std::vector<Entry>& entries, Offset base) {
+  uint32_t sum = 0;
+  for (const Entry& entry : entries) sum += sumOfEntry(entry, base);
+  return sum;
+}
+
+// nullopt: the file has fewer.
+template <class Entry>
+std::optional<std::vector<Entry>> readFirstEntries(FileSystem& files, const std::string& path, size_t count,
+                                                   Offset base) {
+  std::vector<Entry> entries;
+  if (count == 0) return entries;
+  const FileRef file = files.exists(path) ? files.open(path, OpenMode::read) : nullptr;
+  if (file == nullptr || file->size() / Entry::kBytes < count) return std::nullopt;
+  Buffer bytes(count * Entry::kBytes);
+  if (file->read(0, bytes) < bytes.size()) return std::nullopt;
+  entries.reserve(count);
+  for (size_t i = 0; i < count; ++i) entries.push_back(Entry::decode(bytes.data() + i * Entry::kBytes, base));
+  return entries;
 }
 
 // Binary search over entries in a file, without a copy of it in memory. Thread-safe: for Offload jobs too.
@@ -177,17 +208,26 @@ class IndexFile {
   }
 
   std::optional<Entry> last(const File* file) const {
-    return lastWhere(file, [](const Entry&) { return true; });
+    if (!pending_.empty()) return pending_.back();
+    if (written_ == 0) return std::nullopt;
+    return FileEntries<Entry>(file, written_, base_).at(written_ - 1);
   }
 
-  // Keeps the prefix for which `keep` holds; the file is shortened. `file` as for lastWhere.
+  // Keeps the prefix for which `keep` holds; the file is shortened. `file` as for lastWhere. Returns the checksum of
+  // the other entries.
   template <class Keep>
-  void truncate(File* file, Keep keep) {
-    pending_.erase(std::partition_point(pending_.begin(), pending_.end(), keep), pending_.end());
-    if (!pending_.empty() || written_ == 0) return;
+  uint32_t truncate(File* file, Keep keep) {
+    uint32_t sum = 0;
+    for (; !pending_.empty() && !keep(pending_.back()); pending_.pop_back()) sum += sumOfEntry(pending_.back(), base_);
+    if (!pending_.empty() || written_ == 0) return sum;
     MQ_CHECK(file != nullptr, written_);
-    while (written_ > 0 && !keep(FileEntries<Entry>(file, written_, base_).at(written_ - 1))) --written_;
+    for (; written_ > 0; --written_) {
+      const Entry entry = *last(file);
+      if (keep(entry)) break;
+      sum += sumOfEntry(entry, base_);
+    }
     file->truncate(written_ * Entry::kBytes);
+    return sum;
   }
 
  private:

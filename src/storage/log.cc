@@ -93,8 +93,11 @@ Result<void> Log::mayEnd(const ProducerMarker& marker, bool strict) const {
 Result<LogSlice> Log::read(Offset from, uint32_t bytesMax, Offset upTo, bool atLeastOne, Disk disk) {
   return parts_->reads.read(from, bytesMax, upTo, atLeastOne, disk);
 }
-Result<std::vector<AbortedTransaction>> Log::abortedTransactions(Offset first, Offset end) {
-  return parts_->reads.abortedTransactions(first, end);
+Result<std::vector<AbortedTransaction>> Log::abortedTransactions(Offset first, Offset end, LogSlice* missing) {
+  return parts_->reads.abortedTransactions(first, end, missing);
+}
+kj::Promise<void> Log::prepareRead(OffsetRange offsets, uint32_t bytesMax) {
+  return detached<void>(parts_->tasks, parts_->reads.prepareRead(offsets, bytesMax)).catch_([](kj::Exception&&) {});
 }
 kj::Promise<Result<TimestampedOffset>> Log::offsetForTime(int64_t timestamp) {
   return unlessAway(*parts_, parts_->reads.offsetForTime(timestamp));

@@ -115,6 +115,8 @@ struct LogSlice {
   Offset end;              // behind the last record of the slice
   ColdRange cold;          // with Disk::avoid, instead of bytes
   bool isPending = false;  // instead of bytes: the segment is not ready, and LogObserver::readable() follows
+
+  bool isReady() const { return !isPending && cold.file == nullptr; }
 };
 
 struct TimestampedOffset {
@@ -268,12 +270,16 @@ class Log final {
   kj::Promise<void> whenDurable(Offset end);
 
   // The records of [from, upTo), as whole batches of one segment, at most bytesMax of them; with atLeastOne the first
-  // batch even if it is larger. No bytes when from == min(upTo, end()), and when the segment's indexes must be looked
-  // at or rebuilt first, after which observer.readable() is called. OFFSET_OUT_OF_RANGE below start() and above end();
-  // CORRUPT_MESSAGE when `from` is in a batch that scrubbing found damaged.
+  // batch even if it is larger. No bytes when from == min(upTo, end()), and, with Disk::avoid, when the segment's
+  // indexes must be looked at or rebuilt first, after which observer.readable() is called. OFFSET_OUT_OF_RANGE below
+  // start() and above end(); CORRUPT_MESSAGE when `from` is in a batch that scrubbing found damaged.
   Result<LogSlice> read(Offset from, uint32_t bytesMax, Offset upTo, bool atLeastOne, Disk disk = Disk::await);
-  // Every aborted transaction that overlaps [first, end).
-  Result<std::vector<AbortedTransaction>> abortedTransactions(Offset first, Offset end);
+  // Every aborted transaction that overlaps [first, end). With `missing` it avoids the disk: if that becomes cold or
+  // pending, the list is not complete.
+  Result<std::vector<AbortedTransaction>> abortedTransactions(Offset first, Offset end, LogSlice* missing = nullptr);
+  // Does on a pool what those two would wait for. It never fails, because they meet the same errors. The log may be
+  // gone afterwards.
+  kj::Promise<void> prepareRead(OffsetRange offsets, uint32_t bytesMax);
   // min(highWatermark, first offset of the oldest transaction that is open or whose marker is not below highWatermark).
   Offset lastStableOffset(Offset highWatermark) const;
   // The first record with a timestamp >= the one given; offset -1: none. The special timestamps above; latest is end(),

@@ -265,7 +265,33 @@ bool LogAppender::mayQueue(const AppendEntry& pending) {
     log_.retryLater(LogOp::append);
     return false;
   }
-  return true;
+  return isEndLoaded();
+}
+
+// The files of a log that was idle may have left the page cache, and an append would read their ends on the loop.
+bool LogAppender::isEndLoaded() {
+  constexpr Duration kStaysLoaded = 1s;
+  if (isLoadingEnd_) return false;
+  if (endsTurn_ || log_.segments.empty()) return true;
+  const Instant now = log_.home->shard.now();
+  if (now - endLoadedAt_ < kStaysLoaded) return true;
+  endLoadedAt_ = now;
+  HeldSegment& active = log_.segments.active();
+  std::vector<ColdRange> cold;
+  try {
+    cold = active.segment->coldEnds(
+        mustRoll(active, pending_.front()->stored.size(), next_, log_.home->wall.now(), false));
+  } catch (const kj::Exception&) {
+    return true;  // the append meets the error too, and reports it
+  }
+  if (cold.empty()) return true;
+  isLoadingEnd_ = true;
+  log_.tasks.add(load(log_.home->shard, std::move(cold)).then([this](bool) {
+    isLoadingEnd_ = false;
+    endLoadedAt_ = log_.home->shard.now();
+    pump();
+  }));
+  return false;
 }
 
 void LogAppender::pump() {
@@ -574,7 +600,6 @@ std::optional<Failure> LogAppender::noteGaps(Offset below) {
 // `batch`: from the base that a new segment would have to its last offset.
 std::optional<Failure> LogAppender::makeRoom(uint64_t bytes, OffsetRange batch, WallMs now, bool isBacklog) {
   try {
-    if (!log_.segments.empty()) log_.reads.ensureIndexes(*log_.segments.active().segment);
     if (!log_.segments.empty() && !mustRoll(log_.segments.active(), bytes, batch.end, now, isBacklog))
       return std::nullopt;
     if (auto unsynced = requireSyncedForRoll()) return unsynced;
@@ -659,7 +684,6 @@ Result<void> LogAppender::roll() {
                    log_.name);
   try {
     if (auto unsynced = requireSyncedForRoll()) return *unsynced;
-    log_.reads.ensureIndexes(*log_.segments.active().segment);
     sealActive();
     openSegment(next_);
   } catch (...) {
@@ -703,6 +727,7 @@ void LogAppender::endTurn() {
   endsTurn_ = false;
   flush();
   if (!log_.offline() && announce()) log_.durability.advanceDurable();
+  log_.derived.snapshotIfDue();
 }
 
 void LogAppender::flush() {

@@ -89,6 +89,7 @@ class LogAppender {
   };
 
   bool mayQueue(const AppendEntry& pending);
+  bool isEndLoaded();
   void check(AppendEntry& pending);
   void checkCopied(AppendEntry& pending);
   void sequence(Pending pending);
@@ -124,6 +125,8 @@ class LogAppender {
   uint64_t queuedBytes_ = 0;
   bool endsTurn_ = false;  // endTurn() will be called
   bool isCold_ = false;
+  bool isLoadingEnd_ = false;
+  Instant endLoadedAt_;
   bool mayDefer_ = true;  // all that is queued
   bool hasDirectory_;
 };

@@ -9,9 +9,12 @@
 namespace mq::storage {
 namespace {
 
-std::optional<WallMs> firstTimestampOf(HeldSegment& held) {
+std::optional<WallMs> firstTimestampOf(LogParts& log, HeldSegment& held) {
   if (held.firstTimestamp != kNoTimestamp) return held.firstTimestamp;
-  auto first = held.segment->read({.offset = held.segment->base(), .upper = held.segment->end(), .bytesMax = 1});
+  auto first =
+      held.segment->read({.offset = held.segment->base(), .upper = held.segment->end(), .bytesMax = 1}, Disk::avoid);
+  if (first && first->cold.file)
+    log.tasks.add(load(log.home->shard, {first->cold}).ignoreResult());  // for the next look
   if (!first || first->file == nullptr) return std::nullopt;
   uint8_t header[record::Layout::kHeaderBytes];
   if (first->file->read(first->position, header) < sizeof header) return std::nullopt;
@@ -66,12 +69,35 @@ std::optional<CleanRange> LogCleaning::cleanRange() {
     range.uncleanable = end;
     (isDirty ? range.dirtyBytes : range.cleanBytes) += at->second.segment->size();
     if (isDirty && log_.settings().maxCompactionLagMs != config::TopicSettings::kUnlimited) {
-      earliest = std::min(earliest, firstTimestampOf(at->second).value_or(earliest));
+      earliest = std::min(earliest, firstTimestampOf(log_, at->second).value_or(earliest));
     }
   }
   if (range.dirtyBytes == 0 || range.uncleanable <= range.dirty) return std::nullopt;
   range.isLate = earliest.value() != INT64_MAX && now - earliest > log_.settings().maxCompactionLagMs;
   return range;
+}
+
+void LogCleaning::giveUp(const std::string& reason) {
+  uncleanable_ = true;
+  log_.lastRuns.compactionFailure = reason;
+  log_.home->shard.log().error("uncleanable", "compaction of {} has stopped: {}", log_.name, reason);
+}
+
+Co<void> LogCleaning::checkAborted() {
+  const std::set<Offset> bases = log_.segments.withAborted();
+  try {
+    for (const Offset base : bases) {
+      while (!log_.unusable() && log_.segments.contains(base)) {
+        Segment& segment = *log_.segments.at(base).segment;
+        if (segment.isVerified() || log_.reads.isChecked(segment)) break;
+        if (!log_.locks.has(LogOp::checkIndexes)) co_return;  // another operation waits for the clean
+        co_await log_.locks.changed();
+      }
+    }
+  } catch (const kj::Exception& reason) {
+    if (isNoSpace(reason)) throw;
+    giveUp(describe(reason));
+  }
 }
 
 std::optional<CleanPlan> LogCleaning::planClean(CleanRange range) {
@@ -92,6 +118,7 @@ std::optional<CleanPlan> LogCleaning::planClean(CleanRange range) {
     if (!segment.transactionsChecked()) return std::nullopt;
     if (base < range.uncleanable) plan.segments.push_back(segment.facts());
     if (segment.abortedCount() == 0) continue;
+    if (!segment.isVerified()) return std::nullopt;
     segment.flushIndexes();
     plan.aborted.push_back({base, segment.abortedCount(), segment.abortedSum()});
   }
@@ -128,7 +155,7 @@ Co<bool> LogCleaning::finishDerivedFiles(const CleanedGroup& group, const LogLoc
       if (!isReplaceable(group, clean)) co_return false;
       Segment& segment = *log_.segments.at(facts.base).segment;
       const bool isFree = log_.locks.admits(LogOp::checkIndexes, oneSegment(facts.base));
-      if (isFree && !log_.derived.isPending(facts.base) && log_.reads.indexesReady(segment)) {
+      if (isFree && !log_.derived.isPending(facts.base) && log_.reads.isChecked(segment)) {
         if (!segment.indexesChecked()) co_return false;  // no space to mend them
         break;
       }

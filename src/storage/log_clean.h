@@ -32,6 +32,9 @@ class LogCleaning {
   void setUncleanable(bool is) { uncleanable_ = is; }
 
   void rollForCompaction();
+  void giveUp(const std::string& reason);
+  // Checks the transaction indexes that a plan needs, one at a time. The caller holds the lock of a clean.
+  Co<void> checkAborted();
   std::optional<CleanRange> cleanRange();                // nullopt: there is nothing to clean
   std::optional<CleanPlan> planClean(CleanRange range);  // nullopt: not now
   // Puts a group of the clean that holds this lock in place. False: the log has moved on, nothing was done.

@@ -15,8 +15,6 @@ std::optional<ScrubTarget> LogRepair::scrubTarget(Offset offset) {
                      .path = segment.path(),
                      .directory = log_.directory,
                      .facts = segment.facts(),
-                     // Those of the active segment are being written.
-                     .checksIndexes = !segment.indexesChecked() && std::next(at) != log_.segments.end(),
                      .tail = segment.tail()};
 }
 

@@ -17,7 +17,6 @@ struct ScrubTarget {
   std::string path;
   std::string directory;
   SegmentFacts facts;
-  bool checksIndexes = false;
   FileRef tail;  // if not null, it is read instead of the file at `path`
 };
 

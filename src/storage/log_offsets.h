@@ -23,6 +23,7 @@ class LogOffsets {
 
   // Both count the answer as sent. nullopt: nothing may be stored, or for takeMoved(), nothing has changed.
   std::optional<StoredOffsets> take();
+  Offset sentMark() const { return sent_.mark; }
   std::optional<StoredOffsets> takeMoved();
   std::optional<StoredOffsets> current() const;
   void noteSent(const StoredOffsets& offsets) { sent_ = offsets; }

@@ -13,7 +13,7 @@ LogParts::LogParts(ShardLogs& logs, TopicPartition partition, TopicId id, config
       segments({.files = logs.files,
                 .directory = directory,
                 .indexIntervalBytes = static_cast<uint32_t>(settings.indexIntervalBytes)},
-               recovered.segments),
+               recovered),
       appender(*this, recovered),
       tail(*this),
       durability(*this, recovered),
@@ -34,6 +34,7 @@ LogParts::LogParts(ShardLogs& logs, TopicPartition partition, TopicId id, config
   // The files of a log that is not listed yet may go with the name of their directory.
   if (durability.hasUnsynced()) durability.requestSync();
   durability.advanceDurable();
+  derived.snapshotIfDue();
 }
 
 LogParts::~LogParts() noexcept(false) {

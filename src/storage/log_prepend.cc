@@ -90,8 +90,9 @@ Co<Result<LogTruncation::CheckedSegment>> LogTruncation::checkOlder(OffsetRange 
                      scan.problem.empty() ? "it reaches beyond them" : scan.problem);
     }
     file->sync();
-    return CheckedSegment{{base, scan.nextOffset, scan.validEnd, scan.maxTimestamp, scan.maxTimestampOffset},
-                          covered != end - base};
+    return CheckedSegment{
+        {base, scan.nextOffset, scan.validEnd, scan.maxTimestamp, scan.maxTimestampOffset, file->modified()},
+        covered != end - base};
   };
   const LogLock lock = log_.locks.begin(LogOp::validate);
   try {

@@ -1,84 +1,142 @@
 #include "storage/log_read.h"
 
 #include <algorithm>
+#include <variant>
 
 #include "base/check.h"
+#include "storage/file_names.h"
 #include "storage/shard_logs.h"
 
 namespace mq::storage {
+namespace {
+constexpr Duration kCheckAgainAfter = 10s;
 
-// Derived files are checked once, when they are first needed, and rebuilt if they are wrong.
-void LogReads::ensureIndexes(Segment& segment) {
-  if (!segment.indexesChecked() && log_.locks.admits(LogOp::checkIndexes, oneSegment(segment.base())))
-    checkIndexesNow(segment);
+bool needsCheck(const Segment& segment) { return !segment.indexesChecked() || !segment.isVerified(); }
+}  // namespace
+
+SegmentCheck LogReads::planCheck(Segment& segment) {
+  SegmentCheck check{.directory = log_.directory,
+                     .segment = segment.summary(),
+                     .indexIntervalBytes = log_.segments.context().indexIntervalBytes,
+                     .hasBadIndex = segment.badIndex(),
+                     .checksAborted = !segment.isVerified() && segment.abortedCount() > 0,
+                     .now = log_.home->wall.now()};
+  if (!check.checksAborted) return check;
+  for (auto at = log_.segments.begin(); at->first < segment.base(); ++at)
+    check.earlier.push_back(at->second.segment->facts());
+  return check;
 }
 
-void LogReads::checkIndexesNow(Segment& segment) {
-  if (segment.indexesChecked()) return;
+void LogReads::adopt(Segment& segment, const SegmentFindings& found) {
+  Logger& logger = log_.home->shard.log();
+  const bool isNews = !segment.indexesChecked() || !found.indexes.mended.empty();
+  if (!found.indexes.mended.empty())
+    logger.warning("index-mended", "the indexes of {} were rebuilt: {}", segment.path(), found.indexes.mended);
+  if (isNews) segment.adoptIndexes(found.indexes);
+  if (const auto& aborted = found.rebuiltAborted) {
+    logger.warning("index-mended", "{} is damaged and was rebuilt",
+                   filePath(log_.directory, segment.base(), kTransactionIndexSuffix));
+    segment.adoptTransactions(aborted->size(), sumOf(*aborted));
+  }
+  segment.setVerified(true);
+  checkFailed_.erase(segment.base());
+  if (isNews && !log_.unusable() && log_.locks.admits(LogOp::append)) log_.derived.storeChecksums();
+}
+
+void LogReads::checkNow(Segment& segment) {
+  if (!needsCheck(segment)) return;
   if (segment.tail()) log_.tail.end();
   if (segment.tail()) return;  // the disk has failed
-  IndexCounts counts;
   try {
-    counts = checkIndexes(log_.home->shard.files(), log_.directory, segment.facts(),
-                          log_.segments.context().indexIntervalBytes);
-  } catch (...) {
-    kj::Exception reason = caughtException();
-    if (!isNoSpace(reason)) kj::throwFatalException(kj::mv(reason));
-    return;  // a full disk cannot be mended on; without indexes the segment walks
+    adopt(segment, checkSegment(log_.home->shard.files(), planCheck(segment)));
+  } catch (const kj::Exception& reason) {
+    // On a full disk the segment does without indexes, but not without its aborted transactions.
+    if (!isNoSpace(reason) || (!segment.isVerified() && segment.abortedCount() > 0)) throw;
+    if (!segment.isVerified()) segment.forgetIndexes();
+    segment.setVerified(true);
   }
-  adoptIndexes(segment, counts);
 }
 
-void LogReads::adoptIndexes(Segment& segment, const IndexCounts& counts) {
-  if (!counts.mended.empty()) {
-    log_.home->shard.log().warning("index-mended", "the indexes of {} were rebuilt: {}", segment.path(), counts.mended);
+bool LogReads::isChecked(Segment& segment, Disk disk) {
+  if (!needsCheck(segment)) return true;
+  if (log_.mustWait(LogOp::checkIndexes, oneSegment(segment.base()))) return false;
+  if (const auto failed = checkFailed_.find(segment.base()); failed != checkFailed_.end()) {
+    const auto& [reason, at] = failed->second;
+    if (isNoSpace(reason))
+      disk = Disk::await;
+    else if (log_.home->shard.now() - at < kCheckAgainAfter)
+      kj::throwFatalException(kj::cp(reason));
   }
-  segment.adoptIndexes(counts);
-}
-
-// Whether the segment can be read now. A small one is made ready here; for a large one, of which the files may be cold
-// and the walk over a damaged one long, that happens on a pool, and then the observer hears of it.
-bool LogReads::indexesReady(Segment& segment) {
-  if (segment.indexesChecked()) return true;
-  const bool isSmall = segment.size() <= log_.home->options.inlineCheckBytesMax;
-  if (!isSmall && log_.mustWait(LogOp::checkIndexes, oneSegment(segment.base()))) return false;
-  bool isActive = &segment == log_.segments.active().segment.get();
-  if (isActive || isSmall || checkFailed_.contains(segment.base())) {
-    ensureIndexes(segment);
+  if (disk == Disk::await) {
+    checkNow(segment);
     return true;
   }
-  startIndexCheck(segment);
+  startCheck(segment);
   log_.retryLater(LogOp::checkIndexes);
   return false;
 }
 
-void LogReads::startIndexCheck(Segment& segment) {
+// Appends go on meanwhile, and get no index entries.
+void LogReads::startCheck(Segment& segment) {
   const OffsetRange range = oneSegment(segment.base());
-  if (segment.indexesChecked() || !log_.locks.admits(LogOp::checkIndexes, range)) return;
-  struct Job {
-    SegmentFacts facts;
-    IndexCounts counts;
-    std::optional<kj::Exception> failure;
-  };
-  auto job = std::make_shared<Job>(Job{segment.facts(), {}, std::nullopt});
+  if (!needsCheck(segment) || !log_.locks.admits(LogOp::checkIndexes, range)) return;
+  if (segment.tail()) log_.tail.end();
+  if (segment.tail()) return;  // the disk has failed
+  auto found = std::make_shared<std::variant<SegmentFindings, kj::Exception>>();
   log_.home->shard.offload(
       Pool::read,
-      [job, &system = log_.home->shard.files(), directory = log_.directory,
-       interval = log_.segments.context().indexIntervalBytes] {
+      [found, &system = log_.home->shard.files(), check = planCheck(segment)] {
         try {
-          job->counts = checkIndexes(system, directory, job->facts, interval);
+          *found = checkSegment(system, check);
         } catch (...) {
-          job->failure.emplace(caughtException());
+          found->emplace<kj::Exception>(caughtException());
         }
       },
       // The lock keeps the log and the segment.
-      [this, job, lock = std::make_unique<LogLock>(log_.locks.begin(LogOp::checkIndexes, range))] {
-        if (job->failure) {
-          checkFailed_.insert(job->facts.base);  // the next read meets the error itself
-        } else {
-          adoptIndexes(*log_.segments.at(job->facts.base).segment, job->counts);
-        }
+      [this, found, &segment, lock = std::make_unique<LogLock>(log_.locks.begin(LogOp::checkIndexes, range))] {
+        if (const auto* findings = std::get_if<SegmentFindings>(found.get())) return adopt(segment, *findings);
+        forget(segment.base());
+        checkFailed_.emplace(segment.base(), FailedCheck{std::get<kj::Exception>(*found), log_.home->shard.now()});
       });
+}
+
+// The segment before the offset becomes the active one.
+Co<void> LogReads::prepareTruncation(Offset offset) {
+  log_.tail.end();
+  const std::set<Offset> bases{log_.segments.holding(offset - 1)->first, log_.segments.holding(offset)->first};
+  for (const Offset base : bases) {
+    if (log_.unusable()) break;
+    Segment& segment = *log_.segments.at(base).segment;
+    Shard& shard = log_.home->shard;
+    try {
+      if (needsCheck(segment)) {
+        auto job = [&system = shard.files(), check = planCheck(segment)] { return checkSegment(system, check); };
+        adopt(segment, co_await shard.run(Pool::read, std::move(job)));
+      }
+      auto load = [view = segment.view(), offset]() mutable { view.loadForTruncation(offset); };
+      co_await shard.run(Pool::read, std::move(load));
+    } catch (const kj::Exception& reason) {
+      if (!isNoSpace(reason)) throw;
+    }
+    checkNow(segment);
+  }
+}
+
+Co<void> LogReads::prepareRead(OffsetRange offsets, uint32_t bytesMax) {
+  for (int loads = 0; loads < kLoadsMax && !log_.unusable();) {
+    Result<LogSlice> slice = read(offsets.first, bytesMax, offsets.end, true, Disk::avoid);
+    if (slice && slice->file) {
+      const Offset end = std::min(offsets.end, log_.segments.holding(slice->base)->second.segment->end());
+      if (!abortedTransactions(offsets.first, end, &*slice)) break;
+    }
+    if (!slice || slice->isReady()) break;
+    if (slice->isPending) {
+      co_await log_.locks.changed();
+    } else {
+      std::vector<ColdRange> cold(1, std::move(slice->cold));
+      loads += co_await load(log_.home->shard, std::move(cold)) ? 1 : kLoadsMax;
+    }
+  }
 }
 
 uint64_t LogReads::bytesFrom(Offset from) {
@@ -115,7 +173,8 @@ Result<LogSlice> LogReads::read(Offset from, uint32_t bytesMax, Offset upTo, boo
       Segment& segment = *at->second.segment;
       if (segment.base() >= upper) break;
       if (segment.size() == 0) continue;
-      if (!indexesReady(segment)) return LogSlice{.base = from, .end = from, .isPending = true};
+      if (!segment.indexesChecked() && !isChecked(segment, disk))
+        return LogSlice{.base = from, .end = from, .isPending = true};
       auto found = segment.read({.offset = from,
                                  .upper = std::min(upper, segment.end()),
                                  .bytesMax = bytesMax,
@@ -153,10 +212,27 @@ Result<LogSlice> LogReads::read(Offset from, uint32_t bytesMax, Offset upTo, boo
   return LogSlice{.file = nullptr, .base = from, .end = from};
 }
 
-Result<std::vector<AbortedTransaction>> LogReads::abortedTransactions(Offset first, Offset end) {
+Result<std::vector<AbortedTransaction>> LogReads::abortedTransactions(Offset first, Offset end, LogSlice* missing) {
   if (auto failure = log_.unusable(); failure && !log_.isClosing()) return std::move(*failure);
+  const Disk disk = missing != nullptr ? Disk::avoid : Disk::await;
+  const std::set<Offset>& bases = log_.segments.withAborted();
+  std::vector<AbortedTransaction> found;
+  if (bases.empty()) return found;
   try {
-    return log_.segments.aborted(first, end);
+    for (auto base = bases.lower_bound(log_.segments.holding(first)->first); base != bases.end(); ++base) {
+      Segment& segment = *log_.segments.at(*base).segment;
+      if (!segment.isVerified() && !(isChecked(segment, disk) && segment.isVerified())) {
+        if (missing == nullptr)
+          return failure(Error::kafkaStorageError, "{} is being checked: try again", segment.path());
+        missing->isPending = true;
+        break;
+      }
+      if (segment.collectAborted(first, end, found, disk)) break;
+    }
+    return found;
+  } catch (ColdRange& cold) {
+    if (missing != nullptr) missing->cold = std::move(cold);
+    return found;
   } catch (...) {
     kj::Exception reason = caughtException();
     if (isShortage(reason)) return log_.ioFailed("reading " + log_.directory, reason);
@@ -231,7 +307,7 @@ Co<std::optional<Result<TimestampedOffset>>> LogReads::tryTimeLookUp(int64_t tim
     if (at == log_.segments.end()) co_return std::nullopt;
     Segment& segment = *at->second.segment;
     // view() writes index entries.
-    if (!log_.locks.admits(LogOp::checkIndexes, oneSegment(candidate.base)) || !indexesReady(segment)) {
+    if (!log_.locks.admits(LogOp::checkIndexes, oneSegment(candidate.base)) || !isChecked(segment)) {
       co_await log_.locks.changed();
       co_return std::nullopt;
     }

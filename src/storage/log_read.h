@@ -1,11 +1,12 @@
 // LogReads: reads and look-ups in one log, and the check of a segment's indexes before their first use.
 #pragma once
-#include <set>
+#include <map>
 #include <vector>
 
 #include "runtime/coro.h"
 #include "storage/log.h"
 #include "storage/segment.h"
+#include "storage/segment_check.h"
 
 namespace mq::storage {
 
@@ -16,23 +17,33 @@ class LogReads {
   // As in Log.
   Result<LogSlice> read(Offset from, uint32_t bytesMax, Offset upTo, bool atLeastOne, Disk disk);
   uint64_t bytesFrom(Offset from);
-  Result<std::vector<AbortedTransaction>> abortedTransactions(Offset first, Offset end);
+  Result<std::vector<AbortedTransaction>> abortedTransactions(Offset first, Offset end, LogSlice* missing);
+  Co<void> prepareRead(OffsetRange offsets, uint32_t bytesMax);
   kj::Promise<Result<TimestampedOffset>> offsetForTime(int64_t timestamp);
   kj::Promise<Result<Buffer>> producerSnapshotAt(Offset end);
 
-  void ensureIndexes(Segment& segment);    // blocks; does nothing unless the locks admit it
-  void checkIndexesNow(Segment& segment);  // the same, for the holder of a truncation's lock
-  void startIndexCheck(Segment& segment);  // the same, on a pool
-  bool indexesReady(Segment& segment);
+  // Whether the segment's indexes are checked, or cannot be. Otherwise that has begun, and the observer hears of its
+  // end. It throws the error of a check that has just failed.
+  bool isChecked(Segment& segment, Disk disk = Disk::avoid);
+  void startCheck(Segment& segment);  // on a pool, if the locks admit it
+  // For the holder of a truncation's lock. The first blocks, and the second leaves it nothing to wait for.
+  void checkNow(Segment& segment);
+  Co<void> prepareTruncation(Offset offset);
   void forget(Offset base) { checkFailed_.erase(base); }
 
  private:
+  struct FailedCheck {
+    kj::Exception reason;
+    Instant at;
+  };
+
   Co<Result<TimestampedOffset>> timeLookUp(int64_t timestamp);
   Co<std::optional<Result<TimestampedOffset>>> tryTimeLookUp(int64_t timestamp);
-  void adoptIndexes(Segment& segment, const IndexCounts& counts);
+  SegmentCheck planCheck(Segment& segment);
+  void adopt(Segment& segment, const SegmentFindings& found);
 
   LogParts& log_;
-  std::set<Offset> checkFailed_;  // segments whose indexes a job could not check
+  std::map<Offset, FailedCheck> checkFailed_;  // segments whose indexes a job could not check
 };
 
 }  // namespace mq::storage

@@ -170,6 +170,12 @@ void LogStart::dropSegmentsBelowStart() {
     Segment& segment = *log_.segments.begin()->second.segment;
     if (!log_.derived.isDiskFull() && log_.derived.isPending(segment.base())) break;
     if (log_.mustWait(LogOp::deleteSegments)) break;
+    if (!log_.home->mayDeleteSegment()) {
+      log_.tasks.add(log_.home->shard.after(1ms).then([this] {
+        if (!log_.isClosing()) dropSegmentsBelowStart();
+      }));
+      break;
+    }
     const LogLock lock = log_.locks.begin(LogOp::deleteSegments);
     const uint64_t bytes = segment.size();
     Offset base = segment.base();

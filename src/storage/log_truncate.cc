@@ -102,27 +102,27 @@ Co<void> LogTruncation::removeSegmentsFrom(Offset base, std::string aside) {
     log_.segments.erase(bases.back(), lock_);
   }
   log_.repair.forgetSegmentsFrom(base);
-  co_await log_.home->runRetrying(
-      Pool::sync, [&system = log_.home->shard.files(), directory = log_.directory, bases, base, aside] {
-        if (!system.exists(directory)) return;
-        for (Offset segment : bases) {
-          const std::string log = filePath(directory, segment, kLogSuffix);
-          if (!aside.empty() && system.exists(log)) {
-            system.open(log, OpenMode::readWrite)->sync();
-            system.rename(log, filePath(aside, segment, kLogSuffix));
-          }
-          removeFiles(system, directory, segment, "");
-        }
-        if (!aside.empty()) system.syncDirectory(aside);
-        for (const DirectoryEntry& entry : system.list(directory)) {
-          auto parsed = parseFileName(entry.name);
-          const bool isStale = entry.name == kLeaderEpochFile
-                                   ? base == Offset(0)
-                                   : parsed && parsed->suffix == kSnapshotSuffix && parsed->base > base;
-          if (isStale) system.remove(directory + "/" + entry.name);
-        }
-        system.syncDirectory(directory);
-      });
+  co_await log_.home->runRetrying(Pool::sync, [&system = log_.home->shard.files(), directory = log_.directory, bases,
+                                               base, aside, end = std::min(base, log_.appender.end())] {
+    if (!system.exists(directory)) return;
+    for (Offset segment : bases) {
+      const std::string log = filePath(directory, segment, kLogSuffix);
+      if (!aside.empty() && system.exists(log)) {
+        system.open(log, OpenMode::readWrite)->sync();
+        system.rename(log, filePath(aside, segment, kLogSuffix));
+      }
+      removeFiles(system, directory, segment, "");
+    }
+    if (!aside.empty()) system.syncDirectory(aside);
+    for (const DirectoryEntry& entry : system.list(directory)) {
+      auto parsed = parseFileName(entry.name);
+      const bool isStale = entry.name == kLeaderEpochFile
+                               ? base == Offset(0)
+                               : parsed && parsed->suffix == kSnapshotSuffix && parsed->base > end;
+      if (isStale) system.remove(directory + "/" + entry.name);
+    }
+    system.syncDirectory(directory);
+  });
 }
 
 Co<void> LogTruncation::truncateNow(Offset offset, Removed removed, Answer answer) {
@@ -130,8 +130,8 @@ Co<void> LogTruncation::truncateNow(Offset offset, Removed removed, Answer answe
   if (failed) co_return finishCut(std::move(failed), *answer);
   // The batch that holds the offset may begin below it: it goes as a whole.
   try {
+    co_await log_.reads.prepareTruncation(offset);
     Segment& holder = *log_.segments.holding(offset)->second.segment;
-    log_.reads.checkIndexesNow(holder);
     if (holder.end() > offset && holder.base() < offset) {
       auto batch = holder.read({.offset = offset, .upper = holder.end(), .bytesMax = 1, .atLeastOneBatch = true});
       if (batch && batch->length > 0 && batch->base < holder.base())
@@ -167,6 +167,7 @@ Co<void> LogTruncation::truncateNow(Offset offset, Removed removed, Answer answe
   log_.appender.truncateTo(offset);
   log_.durability.truncateTo(offset);
   log_.offsets.truncateTo(offset);
+  log_.derived.truncateTo(offset);
   log_.repair.forgetFrom(offset);
   log_.durability.dropWaiters(offset, truncated(log_.name, offset));
   try {
@@ -213,7 +214,7 @@ Co<void> LogTruncation::truncateNow(Offset offset, Removed removed, Answer answe
 
 void LogTruncation::truncateLastSegment() {
   Segment& last = *log_.segments.active().segment;
-  log_.reads.checkIndexesNow(last);
+  log_.reads.checkNow(last);
   if (last.end() <= log_.appender.end()) return;
   auto position = last.positionOf(log_.appender.end());
   if (!position) {
@@ -313,6 +314,7 @@ Co<void> LogTruncation::restartNow(Offset offset, RestartState state, Removed re
   log_.appender.restartAt(offset, std::move(producers), std::move(epochs));
   log_.durability.restartAt(offset);
   log_.offsets.restartAt(offset);
+  log_.derived.truncateTo(Offset(0));
   log_.repair.forgetFrom(Offset(0));
   log_.derived.noteLogChanged();
   try {

@@ -63,9 +63,6 @@ struct Options {
 
   size_t journalFromPartitions = 256;  // see catalog.h
 
-  // The indexes of a larger segment are looked at on a pool before its first read.
-  uint64_t inlineCheckBytesMax = 64_MiB;
-
   Duration scrubPassMin = 10s;       // from the beginning of one pass over all sealed segments to that of the next
   Duration scrubActiveEvery = 600s;  // rarely: every partition has an active segment, also an idle one
 };

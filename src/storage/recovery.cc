@@ -21,6 +21,7 @@
 #include "storage/file_names.h"
 #include "storage/partition_metadata.h"
 #include "storage/producer_memory.h"
+#include "storage/resumed_scan.h"
 
 namespace mq::storage {
 namespace {
@@ -90,10 +91,13 @@ class Recovery {
     if (log_.damage) return std::move(log_);
     checksums_ = readChecksums(files_, directory_);
     loadGaps();
+    log_.gapsEnd = gapsBelow_;
+    log_.scrub = checksums_.scrub;
     std::vector<DirectoryEntry> entries = files_.list(directory_);
     finishReplacements(entries);
     if (changedNames_) entries = files_.list(directory_);
     Found found = survey(entries);
+    entries_ = std::move(entries);
     dropBelowStart(found);
 
     if (!found.bases.empty() && found.bases.front() > settings_.start && settings_.mark > settings_.start) {
@@ -119,6 +123,7 @@ class Recovery {
       removeFile(name);
     }
     checkTransactions();
+    if (log_.wasClean) noteFinalSnapshot();
     // A log that began anew may have been given the producers of the records before its start.
     if (found.bases.empty()) log_.producers = rebuildProducers(files_, directory_, {}, log_.end, settings_.now);
     removeUselessSnapshots(found);
@@ -264,7 +269,6 @@ class Recovery {
       } else if (name->suffix == kOffsetIndexSuffix || name->suffix == kTimeIndexSuffix ||
                  name->suffix == kTransactionIndexSuffix) {
         derived.push_back(entry.name);
-        if (name->suffix == kTransactionIndexSuffix) transactionIndexBytes_[name->base] = entry.size;
       }
     }
     for (const std::string& name : derived) {
@@ -349,22 +353,56 @@ class Recovery {
     active.firstAppend = appendTimeOf(isTrue ? first->maxTimestamp() : file->created(), active.lastAppend);
   }
 
-  // Those above the log end, and those that earlier clean stops have left inside a segment.
+  // Those above the log end, and those inside a segment at which no recovery will begin.
   void removeUselessSnapshots(const Found& found) {
     const auto above = std::ranges::upper_bound(found.snapshots, log_.end);
     for (auto at = found.snapshots.begin(); at != found.snapshots.end(); ++at) {
-      const bool isSuperseded = log_.wasClean && *at < log_.end && *at > std::max(log_.start, gapsBelow_) &&
-                                !std::ranges::binary_search(found.bases, *at);
+      const bool isSuperseded = !log_.snapshots.empty() && *at != log_.snapshots.back().segment.facts.end &&
+                                *at > std::max(log_.start, gapsBelow_) && !std::ranges::binary_search(found.bases, *at);
       if (at >= above) removeFile(fileName(*at, kSnapshotSuffix));
-      if (isSuperseded) files_.remove(pathOf(*at, kSnapshotSuffix));  // a crash may bring it back
+      if (at < above && isSuperseded) files_.remove(pathOf(*at, kSnapshotSuffix));  // a crash may bring it back
     }
+  }
+
+  // As it was before any repair.
+  const DirectoryEntry* entryOf(Offset base, std::string_view suffix) const {
+    const std::string name = fileName(base, suffix);
+    const auto at = std::ranges::lower_bound(entries_, name, {}, &DirectoryEntry::name);
+    return at != entries_.end() && at->name == name ? &*at : nullptr;
+  }
+
+  bool hasSize(Offset base, std::string_view suffix, uint64_t size) const {
+    const DirectoryEntry* entry = entryOf(base, suffix);
+    return entry != nullptr && entry->size == size;
+  }
+
+  // What `checksums` says of the segment. Null if its file has been written since.
+  const SegmentSummary* unchanged(Offset base) const {
+    const DirectoryEntry& file = *entryOf(base, kLogSuffix);
+    const SegmentSummary* noted = checksums_.find(base, file.size);
+    return noted != nullptr && file.modified > WallMs(0) && noted->facts.modified == file.modified ? noted : nullptr;
+  }
+
+  // Takes the counts of a sealed segment's index entries from `checksums`, if its files have those sizes.
+  void adoptNoted(RecoveredSegment& segment) const {
+    const Offset base = segment.facts.base;
+    const SegmentSummary* noted = unchanged(base);
+    if (noted == nullptr || !hasSize(base, kTransactionIndexSuffix, noted->aborted * AbortedTransaction::kBytes))
+      return;
+    segment.isVerified = false;
+    segment.aborted = noted->aborted;
+    segment.abortedSum = noted->abortedSum;
+    if (noted->indexes && hasSize(base, kOffsetIndexSuffix, noted->indexes->offsetEntries * OffsetIndexEntry::kBytes) &&
+        hasSize(base, kTimeIndexSuffix, noted->indexes->timeEntries * TimeIndexEntry::kBytes))
+      segment.indexes = noted->indexes;
   }
 
   // The largest timestamp comes from the time index, and retention deletes by it.
   SegmentFacts factsOf(Offset base, std::string* problem) {
+    if (const SegmentSummary* noted = unchanged(base)) return noted->facts;
     SegmentFacts facts = inspectSegment(files_, directory_, base, problem);
-    const Checksums::OfSegment* noted = checksums_.find(facts);
-    if (noted == nullptr || noted->maxTimestamp == facts.maxTimestamp) return facts;
+    const SegmentSummary* noted = checksums_.find(base, facts.size);
+    if (noted == nullptr || noted->facts.maxTimestamp == facts.maxTimestamp) return facts;
     const std::string index = pathOf(base, kTimeIndexSuffix);
     if (!files_.exists(index)) return facts;
     note("{} does not match its checksum, and is rebuilt", index);
@@ -375,10 +413,10 @@ class Recovery {
   // Among the gaps of compaction, the next segment does not show that. A compaction would have rewritten the indexes.
   bool hasLostItsEnd(const SegmentFacts& facts) {
     const auto noted = checksums_.segments.find(facts.base);
-    if (noted == checksums_.segments.end() || noted->second.bytes <= facts.size ||
+    if (noted == checksums_.segments.end() || noted->second.facts.size <= facts.size ||
         !indexesReachFurther(files_, directory_, facts))
       return false;
-    damage("{} has only {} of its {} bytes", pathOf(facts.base, kLogSuffix), facts.size, noted->second.bytes);
+    damage("{} has only {} of its {} bytes", pathOf(facts.base, kLogSuffix), facts.size, noted->second.facts.size);
     return true;
   }
 
@@ -402,6 +440,7 @@ class Recovery {
           [&](const BatchView& batch, uint64_t) { log_.epochs.assign(batch.leaderEpoch(), batch.baseOffset()); });
     }
     add(facts);
+    adoptNoted(log_.segments.back());
   }
 
   std::vector<SegmentFacts> factsBelow(Offset base) const {
@@ -424,11 +463,44 @@ class Recovery {
     std::string snapshot = pathOf(facts.end, kSnapshotSuffix);
     if (facts.end.value() > 0) {
       if (!files_.exists(snapshot)) return false;
-      if (!log_.producers.decodeSnapshot(asBytes(readSnapshotFile(files_, snapshot)))) return false;
+      const std::string bytes = readSnapshotFile(files_, snapshot);
+      if (!log_.producers.decodeSnapshot(asBytes(bytes))) return false;
+      finalSnapshotSum_ = crc32c(asBytes(bytes));
     }
     add(facts);
+    if (facts.size > 0) unlessFull([&] { checkActiveIndexes(log_.segments.back()); });
     log_.wasClean = true;
     return true;
+  }
+
+  void checkActiveIndexes(RecoveredSegment& active) {
+    const SegmentSummary* noted = unchanged(active.facts.base);
+    const IndexCounts counts =
+        checkSegment(files_, {directory_, noted != nullptr ? *noted : active.summary(), settings_.indexIntervalBytes})
+            .indexes;
+    if (!counts.mended.empty())
+      note("the indexes of {} were rebuilt: {}", pathOf(active.facts.base, kLogSuffix), counts.mended);
+    if (counts.maxTimestamp > active.facts.maxTimestamp) {
+      active.facts.maxTimestamp = counts.maxTimestamp;
+      active.facts.maxTimestampOffset = counts.maxTimestampOffset;
+    }
+    active.indexes = counts;
+  }
+
+  void noteFinalSnapshot() {
+    for (const RecoveredSegment& segment : log_.segments)
+      if (segment.facts.size > 0 && segment.facts.end == log_.end && segment.abortedUnwritten.empty())
+        log_.snapshots.push_back({finalSnapshotSum_, segment.summary()});
+  }
+
+  // After a clean stop, a scan means that something is wrong, so it reads the whole segment.
+  std::optional<ResumedScan> resumeIn(Offset base) {
+    if (settings_.clean || epochsLost_ || checksums_.epochs != log_.epochsSum) return std::nullopt;
+    for (const Checksums::OfSnapshot& snapshot : std::views::reverse(checksums_.snapshots)) {
+      if (snapshot.segment.facts.base != base || snapshot.segment.facts.end > settings_.mark) continue;
+      if (auto resumed = resumeScan(files_, directory_, snapshot, epochsOnDisk_)) return resumed;
+    }
+    return std::nullopt;
   }
 
   // Compaction leaves gaps, but in none of them the transaction index that every sealed segment has.
@@ -456,8 +528,12 @@ class Recovery {
   // From the segment that holds the mark on: headers below the mark, whole batches from it on.
   void scanFrom(const std::vector<Offset>& bases, size_t first) {
     if (bases.empty()) return;
-    log_.producers = rebuildProducers(files_, directory_, factsBelow(bases[first]), bases[first], settings_.now);
-    log_.epochs.truncateFromEnd(bases[first]);
+    std::optional<ResumedScan> resumed = resumeIn(bases[first]);
+    if (resumed) log_.snapshots.push_back(resumed->snapshot);
+    log_.producers = resumed
+                         ? std::move(resumed->producers)
+                         : rebuildProducers(files_, directory_, factsBelow(bases[first]), bases[first], settings_.now);
+    log_.epochs.truncateFromEnd(resumed ? resumed->snapshot.segment.facts.end : bases[first]);
     for (size_t i = first; i < bases.size(); ++i) {
       Offset base = bases[i];
       if (i > 0 && !joins(log_.end, base)) {
@@ -472,7 +548,8 @@ class Recovery {
         return setAside(bases, i);
       }
       if (i > first && base > settings_.mark) restoreSnapshot(base);
-      if (!scanOne(base, i + 1 == bases.size())) return log_.damage ? void() : setAside(bases, i + 1);
+      if (!scanOne(base, i + 1 == bases.size(), std::exchange(resumed, std::nullopt)))
+        return log_.damage ? void() : setAside(bases, i + 1);
     }
   }
 
@@ -503,11 +580,13 @@ class Recovery {
   }
 
   // False: the log ends in this segment, whatever follows.
-  bool scanOne(Offset base, bool isLast) {
+  bool scanOne(Offset base, bool isLast, const std::optional<ResumedScan>& resumed) {
     FileRef log = files_.open(pathOf(base, kLogSuffix), OpenMode::readWrite);
-    SegmentFacts facts{.base = base, .end = base};
+    SegmentFacts facts = resumed ? resumed->snapshot.segment.facts : SegmentFacts{.base = base, .end = base};
+    const uint64_t from = facts.size;
     Replay replay(log_.producers, *log, modified_.at(base));
     std::vector<AbortedTransaction> aborted;
+    if (resumed) aborted = resumed->aborted;
     auto take = [&](const BatchView& batch, uint64_t position) {
       if (auto entry = replay.add(batch, position)) aborted.push_back(*entry);
       noteEpoch(batch, facts.size > 0 ? facts.end : log_.end);
@@ -520,12 +599,15 @@ class Recovery {
     };
     const bool dense = base >= gapsBelow_;
     ScanResult scan{.validEnd = 0, .nextOffset = base};
-    if (base < settings_.mark) {
-      bool below = true;  // the walk goes on past the mark, but only what is below counts
-      ScanResult headers = scanSegment(*log, base, {.nextOffset = base, .checkCrc = settings_.clean, .dense = dense},
+    if (facts.end < settings_.mark) {
+      ScanResult headers = scanSegment(*log, base,
+                                       {.from = from,
+                                        .nextOffset = facts.end,
+                                        .checkCrc = settings_.clean,
+                                        .dense = dense,
+                                        .untilOffset = settings_.mark},
                                        [&](const BatchView& batch, uint64_t position) {
-                                         below = below && batch.nextOffset() <= settings_.mark;
-                                         if (below) take(batch, position);
+                                         if (batch.nextOffset() <= settings_.mark) take(batch, position);
                                        });
       if (facts.end < settings_.mark && headers.stop != ScanStop::end) {
         damage("{} is damaged below the recovery point {}, at byte {}, after offset {}: {}", pathOf(base, kLogSuffix),
@@ -538,11 +620,12 @@ class Recovery {
     if (const uint64_t size = log->size(); size > facts.size) {
       log->sync();
       const ReplayedTail& replayed = settings_.replayed;
-      if (settings_.readsDisk) log->evict(facts.size, base == replayed.segment ? replayed.position : size);
+      const uint64_t until = base == replayed.segment ? replayed.position : size;
+      if (settings_.readsDisk && facts.size < until) log->evict(facts.size - facts.size % kLargestPageBytes, until);
     }
     scan =
         scanSegment(*log, base, {.from = facts.size, .nextOffset = facts.end, .checkCrc = true, .dense = dense}, take);
-    log_.scannedBytes += scan.validEnd;
+    log_.scannedBytes += scan.validEnd - from;
     if (progress_ != nullptr) *progress_ += scan.fileSize;
 
     if (!isLast && !dense && facts.end < settings_.mark && hasLostItsEnd(facts)) return false;
@@ -559,15 +642,19 @@ class Recovery {
       changedNames_ = true;
     }
     if (base >= settings_.mark) changedNames_ = true;
+    facts.modified = log->modified();
     add(facts);
     RecoveredSegment& segment = log_.segments.back();
     // That nothing was aborted is written down when a segment is sealed, not before.
-    if (isLast && aborted.empty() && !transactionIndexBytes_.contains(base)) {
+    if (isLast && aborted.empty() && entryOf(base, kTransactionIndexSuffix) == nullptr) {
       segment.aborted = 0;
     } else {
       writeAborted(segment, std::move(aborted));
     }
-    unlessFull([&] { segment.indexes = checkIndexes(files_, directory_, facts, settings_.indexIntervalBytes); });
+    unlessFull([&] {
+      segment.indexes = resumed ? extendIndexes(files_, directory_, *resumed, facts, settings_.indexIntervalBytes)
+                                : checkIndexes(files_, directory_, facts, settings_.indexIntervalBytes);
+    });
     return !cut;
   }
 
@@ -612,22 +699,16 @@ class Recovery {
     for (RecoveredSegment& segment : log_.segments) {
       if (segment.aborted || segment.facts.size == 0) continue;
       const Offset base = segment.facts.base;
-      auto bytes = transactionIndexBytes_.find(base);
-      if (bytes != transactionIndexBytes_.end()) {
+      const DirectoryEntry* index = entryOf(base, kTransactionIndexSuffix);
+      if (index != nullptr) {
         segment.aborted =
-            bytes->second == 0 ? 0 : checkTransactionIndex(files_, directory_, segment.facts, &segment.abortedSum);
-        const Checksums::OfSegment* noted = checksums_.find(segment.facts);
-        if (segment.aborted && (noted == nullptr || noted->aborted == segment.abortedSum)) continue;
+            index->size == 0 ? 0 : checkTransactionIndex(files_, directory_, segment.facts, &segment.abortedSum);
+        const SegmentSummary* noted = checksums_.find(base, segment.facts.size);
+        if (segment.aborted && (noted == nullptr || noted->abortedSum == segment.abortedSum)) continue;
       }
-      ProducerState producers = rebuildProducers(files_, directory_, factsBelow(base), base, settings_.now);
-      std::vector<AbortedTransaction> aborted;
-      FileRef log = files_.open(pathOf(base, kLogSuffix), OpenMode::read);
-      Replay replay(producers, *log, settings_.now);
-      scanSegment(*log, base, {.nextOffset = base, .sizeMax = segment.facts.size, .checkCrc = false},
-                  [&](const BatchView& batch, uint64_t position) {
-                    if (auto entry = replay.add(batch, position)) aborted.push_back(*entry);
-                  });
-      bool missing = bytes == transactionIndexBytes_.end();
+      std::vector<AbortedTransaction> aborted =
+          findAborted(files_, directory_, factsBelow(base), segment.facts, settings_.now);
+      bool missing = index == nullptr;
       if (!missing || !aborted.empty()) {
         note("{} {} and was rebuilt: {} aborted transactions", pathOf(base, kTransactionIndexSuffix),
              missing ? "is missing" : "is damaged", aborted.size());
@@ -667,6 +748,7 @@ class Recovery {
     log_.segments.clear();
     log_.end = log_.start;
     log_.producers.clear();
+    log_.snapshots.clear();
     changedNames_ = true;
   }
 
@@ -696,9 +778,11 @@ class Recovery {
 
   // A log without sealed segments gets the file at its next clean stop.
   void finishChecksums() {
-    Checksums now{.gapsEnd = gapsBelow_, .epochs = log_.epochsSum};
-    for (const RecoveredSegment& segment : log_.segments) now.add(segment.facts, segment.abortedSum);
-    if (now != checksums_ && (log_.wasClean || log_.segments.size() > 1)) writeChecksums(files_, directory_, now);
+    Checksums now{.gapsEnd = gapsBelow_, .epochs = log_.epochsSum, .scrub = log_.scrub, .snapshots = log_.snapshots};
+    for (const RecoveredSegment& segment : log_.segments)
+      if (segment.abortedUnwritten.empty()) now.add(segment.summary());
+    if (now.encode() != checksums_.encode() && (log_.wasClean || log_.segments.size() > 1))
+      writeChecksums(files_, directory_, now);
   }
 
   FileSystem& files_;
@@ -708,9 +792,10 @@ class Recovery {
   Offset gapsBelow_{0};
   Checksums checksums_;  // as they were found
   RecoveredLog log_;
-  std::map<Offset, WallMs> modified_;                 // of .log files, by base: when they were last appended to
-  std::map<Offset, uint64_t> transactionIndexBytes_;  // of .txnindex files, by base
-  std::vector<Offset> lostBases_;                     // of those without a log
+  std::map<Offset, WallMs> modified_;  // of .log files, by base: when they were last appended to
+  std::vector<DirectoryEntry> entries_;
+  std::vector<Offset> lostBases_;  // of .txnindex files without a log
+  uint32_t finalSnapshotSum_ = 0;
   std::vector<EpochStart> epochsOnDisk_;
   bool epochsLost_ = false;
   bool changedNames_ = false;
@@ -727,6 +812,20 @@ std::string readSnapshotFile(FileSystem& files, const std::string& path) {
   std::string content(size, '\0');
   content.resize(file->read(0, {reinterpret_cast<uint8_t*>(content.data()), content.size()}));
   return content;
+}
+
+std::vector<AbortedTransaction> findAborted(FileSystem& files, const std::string& directory,
+                                            const std::vector<SegmentFacts>& earlier, const SegmentFacts& segment,
+                                            WallMs now) {
+  ProducerState producers = rebuildProducers(files, directory, earlier, segment.base, now);
+  std::vector<AbortedTransaction> aborted;
+  const FileRef log = files.open(filePath(directory, segment.base, kLogSuffix), OpenMode::read);
+  Replay replay(producers, *log, now);
+  scanSegment(*log, segment.base, {.nextOffset = segment.base, .sizeMax = segment.size, .checkCrc = false},
+              [&](const BatchView& batch, uint64_t position) {
+                if (auto entry = replay.add(batch, position)) aborted.push_back(*entry);
+              });
+  return aborted;
 }
 
 ProducerState rebuildProducers(FileSystem& files, const std::string& directory,
@@ -753,7 +852,9 @@ ProducerState rebuildProducers(FileSystem& files, const std::string& directory,
     if (segment.end <= from || segment.size == 0 || segment.base >= end) continue;
     FileRef log = files.open(filePath(directory, segment.base, kLogSuffix), OpenMode::read);
     Replay replay(producers, *log, modified.contains(segment.base) ? modified.at(segment.base) : now);
-    scanSegment(*log, segment.base, {.nextOffset = segment.base, .sizeMax = segment.size, .checkCrc = false},
+    const uint64_t position = positionBefore(files, directory, *log, segment, from);
+    scanSegment(*log, segment.base,
+                {.from = position, .nextOffset = segment.base, .sizeMax = segment.size, .checkCrc = false},
                 [&](const BatchView& batch, uint64_t position) {
                   if (batch.baseOffset() >= from && batch.baseOffset() < end) replay.add(batch, position);
                 });

@@ -10,6 +10,7 @@
 // is not enough if a sync of the last process failed: Linux then keeps the pages, as clean ones that no later sync
 // writes (Rebello et al., "Can Applications Recover from fsync Failures?", ATC 2020). Hence `readsDisk`.
 //
+// A sealed segment is not read if its file has the size and time that `checksums` notes.
 // After a clean stop the mark is the log end, so no batch is read but the headers behind the last index entry.
 // Otherwise the headers from the newest usable producer snapshot on are read, and from the mark on the batches whole.
 // Derived files (indexes, snapshots, epoch checkpoint, partition.metadata) that are missing or wrong are rebuilt
@@ -25,6 +26,7 @@
 #include "base/types.h"
 #include "record/compression.h"
 #include "runtime/file.h"
+#include "storage/checksums.h"
 #include "storage/leader_epochs.h"
 #include "storage/producer_state.h"
 #include "storage/segment_scan.h"
@@ -53,10 +55,13 @@ struct RecoveredSegment {
   SegmentFacts facts;
   WallMs firstAppend = kNoTimestamp;  // see append_time.h; of a sealed segment, the same as lastAppend
   WallMs lastAppend = kNoTimestamp;
-  std::optional<IndexCounts> indexes;  // checked or rebuilt; unset: to be checked on first use
+  std::optional<IndexCounts> indexes;  // unset: to be checked on first use
   std::optional<size_t> aborted;       // entries of its transaction index; unset only when there are no records
   std::vector<AbortedTransaction> abortedUnwritten;  // and those that there was no space for
   uint32_t abortedSum = 0;                           // of the entries
+  bool isVerified = true;                            // as in Segment
+
+  SegmentSummary summary() const { return {facts, aborted.value_or(0), abortedSum, indexes}; }
 };
 
 // The offsets of a log that the data directory stores every few seconds.
@@ -75,6 +80,9 @@ struct RecoveredLog {
   Offset start{0};
   Offset end{0};
   Offset cleanedTo{0};  // everything below has been compacted once
+  Offset gapsEnd{0};    // what the file `compacted` says
+  ScrubPosition scrub;
+  std::vector<Checksums::OfSnapshot> snapshots;  // at which the next recovery may begin
   StoredOffsets stored;
   std::vector<RecoveredSegment> segments;
   LeaderEpochs epochs;
@@ -96,6 +104,11 @@ RecoveredLog recoverLog(FileSystem& files, const std::string& directory, const R
 
 // The content of a snapshot file of any size. Empty if the file is larger than its number of producers allows.
 std::string readSnapshotFile(FileSystem& files, const std::string& path);
+
+// The transactions whose abort markers are in the segment.
+std::vector<AbortedTransaction> findAborted(FileSystem& files, const std::string& directory,
+                                            const std::vector<SegmentFacts>& earlier, const SegmentFacts& segment,
+                                            WallMs now);
 
 // Producer state at `end`, from the newest snapshot at or below it that is sound and the headers behind that.
 ProducerState rebuildProducers(FileSystem& files, const std::string& directory,

@@ -5,6 +5,7 @@
 #include "storage/damage.h"
 #include "storage/log.h"
 #include "storage/shard_logs.h"
+#include "storage/uncached_file.h"
 
 namespace mq::storage {
 namespace {
@@ -13,6 +14,8 @@ constexpr uint32_t kPieceBytes = 1_MiB;
 constexpr Duration kSuspectEvery = 100ms;
 constexpr Duration kSegmentPause = 200ms;  // bounds the CPU of a pass over many small segments
 constexpr size_t kSegmentsUnpaced = 200;   // of each pass
+constexpr Duration kStorePositionEvery = 1s;
+constexpr int kPausesPerStep = 9;  // while the disk is at its limit
 constexpr int kReadAttempts = 3;
 
 // An error: the disk has refused it several times.
@@ -60,38 +63,64 @@ std::optional<TopicPartition> Scrubber::logAfter(const TopicPartition& name, boo
   return at == logs_.rolledLogs.end() ? std::nullopt : std::optional(*at);
 }
 
+Scrubber::Place Scrubber::storedPlace() const {
+  Place place;
+  for (const auto& [name, log] : logs_.logs)
+    if (const ScrubPosition stored = log->parts().derived.scrubPosition(); stored.number > place.position.number)
+      place = {name, stored};
+  return place;
+}
+
 Co<void> Scrubber::run() {
   Instant activeAt = logs_.shard.now() + logs_.options.scrubActiveEvery;
+  while (logs_.logs.empty() || logs_.isOpeningLogs())
+    co_await logs_.shard.after(std::max<Duration>(logs_.options.scrubPassMin, 100ms));
+  const Place stored = storedPlace();
+  lastNumber_ = stored.position.number;
+  if (lastNumber_ > 0) co_await pass(stored, activeAt);
   while (true) {
     const Instant began = logs_.shard.now();
-    const bool active = began >= activeAt;
-    size_t scrubbed = 0;
-    // Logs and segments come and go while this goes on: always the next by name.
-    for (auto next = logAfter({"", -1}, active); next; next = logAfter(*next, active)) {
-      const TopicPartition name = *next;
-      if (find(name) == nullptr) continue;  // it is not open
-      for (auto base = find(name)->parts().segments.after(Offset(-1), active); base;) {
-        const Instant due = logs_.shard.now() + kSegmentPause;
-        try {
-          co_await scrub(name, *base, Pace::bounded);
-        } catch (...) {
-          const kj::Exception reason = caughtException();
-          if (isShortage(reason)) {
-            logs_.noteShortage(reason);
-          } else if (Log* log = find(name);
-                     log && log->parts().segments.after(*base - 1, true) == base) {  // not deleted meanwhile
-            logs_.shard.log().warning("scrub-failed", "{} at {}: {}", name, *base, describe(reason));
-            suspect(name, *base);
-          }
-        }
-        if (++scrubbed > kSegmentsUnpaced && logs_.shard.now() < due)
-          co_await logs_.shard.after(due - logs_.shard.now());
-        Log* log = find(name);
-        base = log ? log->parts().segments.after(*base, active) : std::nullopt;
-      }
-    }
-    if (active) activeAt = logs_.shard.now() + logs_.options.scrubActiveEvery;
+    co_await pass(Place(), activeAt);
+    if (began >= activeAt) activeAt = logs_.shard.now() + logs_.options.scrubActiveEvery;
     co_await logs_.shard.after(std::max<Duration>(logs_.options.scrubPassMin - (logs_.shard.now() - began), 100ms));
+  }
+}
+
+// From `activeAt` on it takes the active segments along.
+Co<void> Scrubber::pass(Place from, Instant activeAt) {
+  const auto takesActive = [&] { return logs_.shard.now() >= activeAt; };
+  Instant storedAt = logs_.shard.now();
+  size_t scrubbed = 0;
+  // Logs and segments come and go while this goes on: always the next by name.
+  for (std::optional next = from.name; next; next = logAfter(*next, takesActive())) {
+    const TopicPartition name = *next;
+    const Offset after = std::exchange(from.position.after, Offset(-1));
+    if (find(name) == nullptr) continue;  // it is not open
+    for (auto base = find(name)->parts().segments.after(after, takesActive()); base;) {
+      const Instant due = logs_.shard.now() + kSegmentPause;
+      try {
+        co_await scrub(name, *base, Pace::bounded);
+      } catch (...) {
+        const kj::Exception reason = caughtException();
+        if (isShortage(reason)) {
+          logs_.noteShortage(reason);
+        } else if (Log* log = find(name);
+                   log && log->parts().segments.after(*base - 1, true) == base) {  // not deleted meanwhile
+          logs_.shard.log().warning("scrub-failed", "{} at {}: {}", name, *base, describe(reason));
+          suspect(name, *base);
+        }
+      }
+      if (++scrubbed > kSegmentsUnpaced && logs_.shard.now() < due) co_await logs_.shard.after(due - logs_.shard.now());
+      Log* log = find(name);
+      if (log == nullptr) break;
+      if (logs_.shard.now() - storedAt >= kStorePositionEvery) {
+        storedAt = logs_.shard.now();
+        DerivedFiles& derived = log->parts().derived;
+        lastNumber_ = std::max(lastNumber_, derived.scrubPosition().number) + 1;  // it may come from another disk
+        derived.storeScrubPosition({lastNumber_, *base});
+      }
+      base = log->parts().segments.after(*base, takesActive());
+    }
   }
 }
 
@@ -100,8 +129,7 @@ Co<void> Scrubber::scrub(TopicPartition name, Offset offset, Pace pace) {
   Log* log = find(name);
   auto target = log ? log->parts().repair.scrubTarget(offset) : std::nullopt;
   if (!target) co_return;
-  if (pace == Pace::bounded && target->checksIndexes)
-    log->parts().reads.startIndexCheck(*log->parts().segments.at(target->facts.base).segment);
+  if (pace == Pace::bounded) log->parts().reads.startCheck(*log->parts().segments.at(target->facts.base).segment);
   LogLock lock = log->parts().locks.begin(LogOp::scan, oneSegment(target->facts.base));
   auto isUnchanged = [&] {
     return !lock.isCancelled() && (log = find(name)) != nullptr && log->parts().repair.isUnchanged(*target);
@@ -109,13 +137,14 @@ Co<void> Scrubber::scrub(TopicPartition name, Offset offset, Pace pace) {
   lock.pause();
   for (SegmentPlace at{0, target->facts.base}; at.position < target->facts.size;) {
     const Instant began = logs_.shard.now();
-    const uint64_t wanted = std::min<uint64_t>(kPieceBytes, target->facts.size - at.position);
+    const uint64_t wanted = std::min<uint64_t>(std::max<uint64_t>(kPieceBytes, logs_.scheduler.seekBytes()),
+                                               target->facts.size - at.position);
     DiskTurnRef turn = co_await logs_.scheduler.turn(logs_.shard, DiskWork::scrub, wanted);
     if (!isUnchanged() || !lock.resume()) co_return;
     auto check = [&system = logs_.shard.files(), target = *target, at, bytes = turn->bytes()] {
       const bool dense = target.facts.base >= gapsBelow(system, target.directory);
       const FileRef file = target.tail ? target.tail : system.open(target.path, OpenMode::read);
-      return checkPatiently(*file, target.facts, at, bytes, dense);
+      return checkPatiently(UncachedFile(file, at.position + bytes), target.facts, at, bytes, dense);
     };
     auto piece = co_await runStep(logs_.shard, Pool::background, std::move(turn), std::move(check));
     lock.pause();
@@ -127,7 +156,9 @@ Co<void> Scrubber::scrub(TopicPartition name, Offset offset, Pace pace) {
     logs_.figures.scrubbedBytes += bytes;
     at = piece->next;
     if (pace == Pace::atOnce) continue;
-    const Duration due(static_cast<int64_t>(bytes * 1'000'000'000 / logs_.tuning.scrubBytesPerSecond));
+    Duration due(static_cast<int64_t>(bytes * 1'000'000'000 / logs_.tuning.scrubBytesPerSecond));
+    if (logs_.scheduler.isScarce())
+      due = std::max(due, std::min<Duration>(kPausesPerStep * (logs_.shard.now() - began), 1s));
     std::atomic<Instant>& paidAt = logs_.scrubPaidAt();
     Instant from = paidAt;
     while (!paidAt.compare_exchange_weak(from, std::max(from, began) + due)) {
@@ -174,6 +205,7 @@ Offset Scrubber::behindGap(const TopicPartition& name, Offset offset) {
 
 // What a reader gets there. Damage that is known already is no news.
 Co<bool> Scrubber::looksGood(TopicPartition name, Offset offset) {
+  if (Log* log = find(name)) co_await log->prepareRead({offset, log->end()}, kPieceBytes);
   Log* log = find(name);
   auto holdsIt = [&](OffsetRange known) { return known.first <= offset && offset < known.end; };
   if (!log || !log->parts().repair.scrubTarget(offset) || log->isUnreadable() ||

@@ -7,13 +7,15 @@
 //
 // One pass takes as long as Tuning::scrubBytesPerSecond says; passes begin at least Options::scrubPassMin apart, and
 // take the active segments along every Options::scrubActiveEvery. Suspects are looked at beside the passes, also when
-// there are none. Reading happens on Pool::background. Belongs to its shard.
+// there are none. After a restart the pass goes on where it was. Reading happens on Pool::background. Belongs to its
+// shard.
 #pragma once
 #include <map>
 #include <optional>
 
 #include "runtime/shard.h"
 #include "runtime/tasks.h"
+#include "storage/checksums.h"
 
 namespace mq::storage {
 
@@ -32,12 +34,19 @@ class Scrubber {
   Log* find(const TopicPartition& name);
   std::optional<TopicPartition> logAfter(const TopicPartition& name, bool active) const;
   Co<void> run();
+  struct Place {
+    TopicPartition name{"", -1};
+    ScrubPosition position = {};
+  };
+  Place storedPlace() const;
+  Co<void> pass(Place from, Instant activeAt);
   Co<void> scrub(TopicPartition name, Offset offset, Pace pace);
   Co<void> lookAtSuspects();
   Offset behindGap(const TopicPartition& name, Offset offset);
   Co<bool> looksGood(TopicPartition name, Offset offset);
 
   ShardLogs& logs_;
+  int64_t lastNumber_ = 0;                     // of a stored position
   std::map<TopicPartition, Offset> suspects_;  // the one that is being looked at, too
   Tasks passes_, looks_;
 };

@@ -145,6 +145,14 @@ Result<Slice> SegmentView::read(const ReadWish& wish) {
   return found->slice;
 }
 
+void SegmentView::loadForTruncation(Offset offset) {
+  for (const FileRef& index : {offsetIndex_, timeIndex_})
+    if (index != nullptr) loadNow({index, 0, index->size()});
+  // Damage shows again when the truncation reads it.
+  if (offset > facts_.base) std::ignore = read({.offset = offset - 1, .upper = facts_.end});
+  std::ignore = read({.offset = offset, .upper = facts_.end, .bytesMax = 1, .atLeastOneBatch = true});
+}
+
 namespace {
 
 // Opens the batch at `position` and calls take(record) for its records until that answers false.
@@ -305,6 +313,29 @@ void Segment::resumeIndexes() {
   resumed_ = true;
 }
 
+template <class Entry>
+void Segment::addEntry(IndexFile<Entry>& index, const Entry& entry) {
+  index.append(entry);
+  indexSum_ += sumOfEntry(entry, facts_.base);
+}
+
+// A write to a part of a page reads that page first.
+std::vector<ColdRange> Segment::coldEnds(bool maySeal) {
+  std::vector<ColdRange> cold;
+  const auto probe = [&](const FileRef& file, uint64_t size) {
+    uint8_t byte[1];
+    const uint64_t length = std::min<uint64_t>(size, TimeIndexEntry::kBytes);
+    if (size > 0 && file->readCached(size - 1, byte) == 0) cold.push_back({file, size - length, length});
+  };
+  if (unsynced_ == nullptr && facts_.size > 0) probe(logFile(), facts_.size);
+  const bool isFlushNear = offsetIndex_.pending() + 8 >= OffsetIndex::kPendingMax;
+  if (resumed_ && !isFlushNear && !maySeal) return cold;
+  probe(indexFile(offsetSlot_, kOffsetIndexSuffix, offsetIndex_.written()),
+        offsetIndex_.written() * OffsetIndexEntry::kBytes);
+  probe(indexFile(timeSlot_, kTimeIndexSuffix, timeIndex_.written()), timeIndex_.written() * TimeIndexEntry::kBytes);
+  return cold;
+}
+
 bool Segment::fits(uint64_t bytes, Offset last) const {
   return facts_.size + bytes <= INT32_MAX && last - facts_.base <= INT32_MAX;
 }
@@ -353,6 +384,7 @@ void Segment::append(std::span<const Bytes> pieces, std::span<const BatchMark> b
 
   FileRef file = logFile();
   unsynced_ = file;
+  facts_.modified = kNoTimestamp;
   if (facts_.size >= kReserveFrom) reserve(bytes);
   try {
     file->write(facts_.size, pieces);
@@ -367,8 +399,8 @@ void Segment::append(std::span<const Bytes> pieces, std::span<const BatchMark> b
   }
   for (const BatchMark& batch : batches) {
     if (indexesChecked_ && builder_.add(batch.last, batch.maxTimestamp, facts_.size, batch.size)) {
-      offsetIndex_.append(builder_.offsetEntry());
-      if (builder_.hasTime()) timeIndex_.append(builder_.timeEntry());
+      addEntry(offsetIndex_, builder_.offsetEntry());
+      if (builder_.hasTime()) addEntry(timeIndex_, builder_.timeEntry());
     }
     if (batch.maxTimestamp > facts_.maxTimestamp) {
       facts_.maxTimestamp = batch.maxTimestamp;
@@ -404,7 +436,7 @@ void Segment::seal() {
   endTail();
   if (indexesChecked_) {
     resumeIndexes();
-    if (builder_.close()) timeIndex_.append(builder_.timeEntry());
+    if (builder_.close()) addEntry(timeIndex_, builder_.timeEntry());
   }
   flushIndexes();
   // There also without entries: Kafka's tools open both indexes of a segment together, and a missing transaction index
@@ -416,6 +448,7 @@ void Segment::seal() {
   // Only if there is something to give back: cutting changes the file's time, from which its age is told.
   if (reserved_ > facts_.size || file->size() > facts_.size) file->truncate(facts_.size);
   reserved_ = 0;
+  facts_.modified = file->modified();
   close();
 }
 
@@ -432,21 +465,19 @@ void Segment::truncate(uint64_t position, Offset end) {
   reserved_ = reservesFrom_ = 0;
   facts_.size = position;
   facts_.end = end;
+  facts_.modified = kNoTimestamp;
   hints_ = {};
   if (transactionsChecked_) {
     const auto stays = [&](const AbortedTransaction& entry) { return entry.last < end; };
-    transactionIndex_.visitAfter(transactions.get(), stays, [&](const AbortedTransaction& entry) {
-      abortedSum_ -= sumOf({entry});
-      return true;
-    });
-    transactionIndex_.truncate(transactions.get(), stays);
+    abortedSum_ -= transactionIndex_.truncate(transactions.get(), stays);
   }
   if (!indexesChecked_) {
     facts_.maxTimestamp = kNoTimestamp;
     return;
   }
-  offsetIndex_.truncate(offsets.get(), [&](const OffsetIndexEntry& entry) { return entry.position < position; });
-  timeIndex_.truncate(times.get(), [&](const TimeIndexEntry& entry) { return entry.offset < end; });
+  indexSum_ -=
+      offsetIndex_.truncate(offsets.get(), [&](const OffsetIndexEntry& entry) { return entry.position < position; });
+  indexSum_ -= timeIndex_.truncate(times.get(), [&](const TimeIndexEntry& entry) { return entry.offset < end; });
   auto lastOffset = offsetIndex_.last(offsets.get());
   auto lastTime = timeIndex_.last(times.get());
 
@@ -473,7 +504,7 @@ void Segment::synced(uint64_t size) {
 
 Result<Slice> Segment::read(const ReadWish& wish, Disk disk) {
   try {
-    return find(wish, indexesChecked_ ? disk : Disk::await);
+    return find(wish, disk);
   } catch (ColdRange& cold) {
     return Slice{.cold = std::move(cold)};
   }
@@ -481,6 +512,7 @@ Result<Slice> Segment::read(const ReadWish& wish, Disk disk) {
 
 Result<Slice> Segment::find(const ReadWish& wish, Disk disk) {
   std::optional<uint64_t> hint;
+  if (wish.offset <= facts_.base) hint = 0;
   for (const Hint& known : hints_) {
     if (wish.offset >= known.first && wish.offset <= known.last) hint = known.position;
   }
@@ -494,13 +526,21 @@ Result<Slice> Segment::find(const ReadWish& wish, Disk disk) {
     const CachedFile cachedIndex(index, bytes, bytes, bytes);
     return offsetIndex_.lastWhere(&cachedIndex, before);
   };
+  // The batches up to there are read anyway, so their headers cost less than the load of an index.
+  auto floorPosition = [&](uint64_t position) -> std::optional<OffsetIndexEntry> {
+    try {
+      return lastWhere([&](const auto& entry) { return entry.position <= position; });
+    } catch (const ColdRange&) {
+      if (wish.bytesMax > kLoadBytesMax) throw;
+      return std::nullopt;
+    }
+  };
   bool badIndex = false;
+  KJ_DEFER(if (badIndex) forgetIndexes());
   auto found = readSlice(
       disk == Disk::avoid ? cached : std::as_const(*log), facts_, wish, hint,
       [&](Offset offset) { return lastWhere([&](const auto& entry) { return entry.offset <= offset; }); },
-      [&](uint64_t position) { return lastWhere([&](const auto& entry) { return entry.position <= position; }); },
-      &badIndex);
-  if (badIndex) forgetIndexes();
+      floorPosition, &badIndex);
   if (!found) return found.failure();
   if (disk == Disk::avoid) cached.probe(found->slice.position, found->slice.length);
   // A slow reader of older bytes must not hold the tail's memory.
@@ -537,16 +577,19 @@ SegmentView Segment::view() {
   return view;
 }
 
-bool Segment::collectAborted(Offset first, Offset end, std::vector<AbortedTransaction>& into) {
+bool Segment::collectAborted(Offset first, Offset end, std::vector<AbortedTransaction>& into, Disk disk) {
   MQ_CHECK(transactionsChecked_, facts_.base);
   bool complete = false;
   if (transactionIndex_.count() == 0) return false;
   FileRef file = indexFile(transactionSlot_, kTransactionIndexSuffix, transactionIndex_.written());
-  if (file && file->size() < transactionIndex_.written() * AbortedTransaction::kBytes)
+  const uint64_t bytes = transactionIndex_.written() * AbortedTransaction::kBytes;
+  if (file && file->size() < bytes)
     throw KJ_EXCEPTION(FAILED, kj::str(file->path().c_str(),
                                        " was truncated or removed. Remove it and restart the node to rebuild it"));
+  const CachedFile cached(file, bytes, bytes, bytes);
   transactionIndex_.visitAfter(
-      file.get(), [&](const AbortedTransaction& entry) { return entry.last < first; },
+      disk == Disk::avoid ? static_cast<const File*>(&cached) : file.get(),
+      [&](const AbortedTransaction& entry) { return entry.last < first; },
       [&](const AbortedTransaction& entry) {
         if (entry.overlaps(first, end)) into.push_back(entry);
         complete = entry.lastStable >= end;
@@ -557,7 +600,16 @@ bool Segment::collectAborted(Offset first, Offset end, std::vector<AbortedTransa
 
 // --- derived files
 
+SegmentSummary Segment::summary() const {
+  SegmentSummary summary{facts_, abortedCount(), abortedSum_};
+  if (indexesChecked_)
+    summary.indexes = IndexCounts{
+        offsetIndex_.count(), timeIndex_.count(), facts_.maxTimestamp, facts_.maxTimestampOffset, {}, indexSum_};
+  return summary;
+}
+
 void Segment::adoptIndexes(const IndexCounts& counts) {
+  indexSum_ = counts.sum;
   offsetSlot_.close();
   timeSlot_.close();
   offsetIndex_ = OffsetIndex(facts_.base, counts.offsetEntries);

@@ -78,6 +78,7 @@ class SegmentView {
   const SegmentFacts& facts() const { return facts_; }
   const FileRef& log() const { return log_; }
   bool badIndex() const { return badIndex_; }
+  void loadForTruncation(Offset offset);  // brings what Segment::truncate() reads into the page cache
 
   // corruptMessage, with the position, when a damaged header bars the way to the offset.
   Result<Slice> read(const ReadWish& wish);
@@ -121,6 +122,8 @@ class Segment {
   // Without checked indexes it makes no entries; the next check finds them.
   // A tail takes them instead, and must have room for them.
   void append(std::span<const Bytes> pieces, std::span<const BatchMark> batches);
+  // The last pages of its files that the next append, or seal(), would have to wait for.
+  std::vector<ColdRange> coldEnds(bool maySeal);
   // From beginTail() to endTail(), the file on disk may be shorter than size(), and tail() stands for it.
   bool beginTail(uint64_t capacity, std::shared_ptr<TailMemory> memory);  // false: its disk space cannot be set aside
   void endTail();                                                         // writes it, as seal() and truncate() do
@@ -143,18 +146,23 @@ class Segment {
 
   // --- reading
 
-  // Errors as SegmentView::read. Without checked indexes it walks from the first batch or from where a reader stopped,
-  // and always waits for the disk.
+  // Errors as SegmentView::read. Without checked indexes it walks from the first batch or from where a reader stopped.
   Result<Slice> read(const ReadWish& wish, Disk disk = Disk::await);
   // Position of the first batch that reaches `offset` (holds it, or is the next one); size() if there is none.
   Result<uint64_t> positionOf(Offset offset);
   void forgetReaders() { hints_ = {}; }  // where they stopped was learned from headers that have been mended since
   SegmentView view();                    // flushes index entries first
   // Aborted transactions of this segment that overlap [first, end), appended in marker order. True: later segments need
-  // not be asked. The entries must be there: see transactionsChecked().
-  bool collectAborted(Offset first, Offset end, std::vector<AbortedTransaction>& into);
+  // not be asked. The entries must be there: see transactionsChecked(). With Disk::avoid it may throw a ColdRange.
+  bool collectAborted(Offset first, Offset end, std::vector<AbortedTransaction>& into, Disk disk = Disk::await);
 
-  // --- derived files: checked once per life, off the loop, before the first read or append of an existing segment
+  // --- derived files: checked once per life, off the loop
+
+  SegmentSummary summary() const;  // of the files after flushIndexes()
+  // False: the counts of index entries come from the file `checksums`, and the entries have not been compared with it.
+  // A look-up can use them, because it compares its entry with the batch.
+  bool isVerified() const { return isVerified_; }
+  void setVerified(bool isVerified) { isVerified_ = isVerified; }
 
   bool indexesChecked() const { return indexesChecked_; }
   // What checkIndexes() answered for facts(): also brings the largest timestamp.
@@ -166,6 +174,7 @@ class Segment {
   void adoptTransactions(size_t count, uint32_t sum);
   // A look-up met an index entry that is not its batch's: indexesChecked() is false from then on, answers stay right.
   bool badIndex() const { return badIndex_; }
+  void forgetIndexes();
 
   // --- the end
 
@@ -180,7 +189,8 @@ class Segment {
   FileRef logFile();
   FileRef indexFile(FileCache::Slot& slot, std::string_view suffix, size_t written);
   void resumeIndexes();
-  void forgetIndexes();
+  template <class Entry>
+  void addEntry(IndexFile<Entry>& index, const Entry& entry);
   bool reserve(uint64_t bytes);
   struct Hint {  // the batch at `position` is the first to reach any offset in [first, last]
     Offset first{-1};
@@ -197,7 +207,8 @@ class Segment {
   IndexBuilder builder_;
   bool indexesChecked_ = false;
   bool transactionsChecked_ = false;
-  uint32_t abortedSum_ = 0;
+  bool isVerified_ = true;
+  uint32_t abortedSum_ = 0, indexSum_ = 0;
   bool resumed_ = false;  // builder_ knows where the indexes stopped
   bool badIndex_ = false;
   FileRef unsynced_;

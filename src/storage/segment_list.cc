@@ -12,11 +12,12 @@ WallMs HeldSegment::ageFrom() const {
   return largest >= WallMs(0) ? std::min(lastAppend, largest) : lastAppend;
 }
 
-SegmentList::SegmentList(SegmentContext context, const std::vector<RecoveredSegment>& recovered)
-    : context_(std::move(context)) {
-  for (const RecoveredSegment& found : recovered) {
+SegmentList::SegmentList(SegmentContext context, const RecoveredLog& recovered)
+    : context_(std::move(context)), gapsEnd_(recovered.gapsEnd) {
+  for (const RecoveredSegment& found : recovered.segments) {
     auto segment = std::make_unique<Segment>(context_, found.facts);
     if (found.indexes) segment->adoptIndexes(*found.indexes);
+    segment->setVerified(found.isVerified);
     if (found.aborted) segment->adoptTransactions(*found.aborted, found.abortedSum);
     for (const AbortedTransaction& aborted : found.abortedUnwritten) segment->noteAborted(aborted);
     insert({.segment = std::move(segment), .firstAppend = found.firstAppend, .lastAppend = found.lastAppend});
@@ -88,15 +89,6 @@ void SegmentList::erase(Offset base, const LogLock& lock) {
 void SegmentList::noteAborted(const AbortedTransaction& aborted) {
   active().segment->noteAborted(aborted);
   withAborted_.insert(active().segment->base());
-}
-
-std::vector<AbortedTransaction> SegmentList::aborted(Offset first, Offset end) {
-  std::vector<AbortedTransaction> found;
-  if (withAborted_.empty()) return found;
-  for (auto base = withAborted_.lower_bound(holding(first)->first); base != withAborted_.end(); ++base) {
-    if (at(*base).segment->collectAborted(first, end, found)) break;
-  }
-  return found;
 }
 
 Offset SegmentList::gapsEnd() {

@@ -32,7 +32,7 @@ class SegmentList {
   using Map = std::map<Offset, HeldSegment>;  // by base offset
   using Iterator = Map::iterator;
 
-  SegmentList(SegmentContext context, const std::vector<RecoveredSegment>& recovered);
+  SegmentList(SegmentContext context, const RecoveredLog& recovered);
   KJ_DISALLOW_COPY(SegmentList);
 
   SegmentContext& context() { return context_; }
@@ -61,12 +61,11 @@ class SegmentList {
   void truncateActive(uint64_t position, Offset end, const LogLock& lock);  // as Segment::truncate()
 
   void noteAborted(const AbortedTransaction& aborted);  // in the active segment
-  // Every aborted transaction that overlaps [first, end). Throws I/O errors.
-  std::vector<AbortedTransaction> aborted(Offset first, Offset end);
+  const std::set<Offset>& withAborted() const { return withAborted_; }
 
   uint64_t nextReplacement() { return ++replacements_; }  // for HeldSegment::replacement
 
-  // From this offset on no offset is missing. The first call reads the file `compacted`, and may throw.
+  // From this offset on no offset is missing. After a change it reads the file `compacted`, and may throw.
   Offset gapsEnd();
   void setGapsEnd(std::optional<Offset> end) { gapsEnd_ = end; }  // nullopt: read the file again
 

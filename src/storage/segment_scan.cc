@@ -23,7 +23,6 @@ namespace {
 constexpr size_t kScanPiece = 256 << 10;
 constexpr size_t kIndexFileBytesMax = 64 << 20;  // more than a segment of 2 GiB can need, Kafka's padding included
 constexpr size_t kTransactionIndexBytesMax = 64 << 20;
-constexpr size_t kSampledEntries = 8;
 constexpr size_t kZerosKept = 4096;
 
 constexpr std::array<std::string_view, 10> kStopNames = {
@@ -93,11 +92,7 @@ uint64_t floorPosition(const std::vector<OffsetIndexEntry>& entries, Offset offs
 
 template <class Entries, class Agrees>
 bool sampleAgrees(const Entries& entries, Agrees agrees) {
-  size_t step = std::max<size_t>(1, entries.size() / kSampledEntries);
-  for (size_t i = 0; i < entries.size(); i += step) {
-    if (!agrees(entries[i])) return false;
-  }
-  return entries.empty() || agrees(entries.back());
+  return entries.empty() || (agrees(entries.front()) && agrees(entries.back()));
 }
 
 struct Entries {
@@ -161,6 +156,7 @@ IndexCounts complete(FileSystem& system, const std::string& directory, const Seg
     writeDerived(system, filePath(directory, facts.base, kTimeIndexSuffix), encodeIndex(kept.times, facts.base));
   }
   counts.mended = std::move(problem);
+  counts.sum = sumOfEntries(kept.offsets, facts.base) + sumOfEntries(kept.times, facts.base);
   return counts;
 }
 
@@ -215,13 +211,14 @@ ScanResult scanSegment(const File& log, Offset base, const ScanOptions& options,
   result.validEnd = options.from;
   result.nextOffset = options.nextOffset;
   uint64_t end = std::min(result.fileSize, options.sizeMax);
-  FileWindow window(log, kScanPiece);
+  FileWindow window(log, kScanPiece, std::min(end, options.until));
   size_t ahead = std::clamp<uint64_t>(options.checkCrc ? options.until - options.from : 0, 16 << 10, kScanPiece);
   Buffer large;
 
-  while (result.validEnd < std::min(end, options.until)) {
+  while (result.validEnd < std::min(end, options.until) && result.nextOffset < options.untilOffset) {
     uint64_t position = result.validEnd;
     uint64_t left = end - position;
+    ahead = std::min<uint64_t>(ahead, options.until - position);
     Bytes bytes = window.at(position, std::min<uint64_t>(Layout::kHeaderBytes, left), ahead);
     Verdict verdict = judgeStart(bytes, left);
     size_t size = 0;
@@ -263,7 +260,7 @@ ScanResult scanSegment(const File& log, Offset base, const ScanOptions& options,
 SegmentFacts inspectSegment(FileSystem& system, const std::string& directory, Offset base, std::string* problem) {
   FileRef log = system.open(filePath(directory, base, kLogSuffix), OpenMode::read);
   uint64_t size = log->size();
-  SegmentFacts facts{base, base, 0, kNoTimestamp, base};
+  SegmentFacts facts{base, base, 0, kNoTimestamp, base, log->modified()};
   ScanOptions options{.from = 0, .nextOffset = base, .checkCrc = false};
 
   // Only the last entries are looked at: opening thousands of partitions reads a few blocks of each.
@@ -291,6 +288,16 @@ SegmentFacts inspectSegment(FileSystem& system, const std::string& directory, Of
   }
   *problem = std::move(scan.problem);
   return facts;
+}
+
+uint64_t positionBefore(FileSystem& system, const std::string& directory, const File& log, const SegmentFacts& facts,
+                        Offset offset) {
+  if (offset <= facts.base) return 0;
+  const FileRef index = openIfThere(system, filePath(directory, facts.base, kOffsetIndexSuffix));
+  if (index == nullptr) return 0;
+  const auto floor = FileEntries<OffsetIndexEntry>(index.get(), index->size() / OffsetIndexEntry::kBytes, facts.base)
+                         .lastWhere([&](const OffsetIndexEntry& entry) { return entry.offset <= offset; });
+  return floor && agrees(log, *floor, facts.size) ? floor->position : 0;
 }
 
 bool indexesReachFurther(FileSystem& system, const std::string& directory, const SegmentFacts& facts) {

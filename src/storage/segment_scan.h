@@ -39,6 +39,7 @@ struct ScanOptions {
   bool checkCrc = true;           // false: headers only; the records are not read
   bool dense = false;             // no gaps between batches: true for a log that was never compacted
   uint64_t until = UINT64_MAX;    // no batch is begun at or behind this position
+  Offset untilOffset{INT64_MAX};  // nor once this offset is reached
 };
 
 struct ScanResult {
@@ -65,6 +66,7 @@ struct SegmentFacts {
   uint64_t size = 0;                   // validated bytes
   WallMs maxTimestamp = kNoTimestamp;  // kNoTimestamp: empty
   Offset maxTimestampOffset;           // last offset of the first batch that has it
+  WallMs modified = kNoTimestamp;      // of its file; not known while it grows
 };
 
 // Finds the end of a segment that was stopped cleanly: from its last index entry on, headers only; a bad index is
@@ -112,12 +114,25 @@ struct IndexCounts {
   WallMs maxTimestamp = kNoTimestamp;  // of the segment, and the last offset of the first batch that has it
   Offset maxTimestampOffset;
   std::string mended;  // what was wrong with the files, and was written anew or added; empty: they were good
+  uint32_t sum = 0;    // of the entries of both
 };
 
+// A segment, and what its index files should hold.
+struct SegmentSummary {
+  SegmentFacts facts;
+  size_t aborted = 0;
+  uint32_t abortedSum = 0;
+  std::optional<IndexCounts> indexes = {};  // unset: not known
+};
+
+// The position of a batch at or before `offset`, by the offset index if that is right. Otherwise 0.
+uint64_t positionBefore(FileSystem& system, const std::string& directory, const File& log, const SegmentFacts& facts,
+                        Offset offset);
+
 // Makes .index and .timeindex agree with the log's first facts.size bytes (facts.maxTimestamp is not used). Reads them,
-// checks order, range and a sample of entries against the batch headers they point to; whatever is wrong (missing,
-// short, zero padded, garbage, of another segment, past the end) is rebuilt by a walk over the headers. Not synced:
-// they are derived. rebuildIndexes does not look at what is there.
+// checks order, range and the first and last entries against the batch headers they point to; whatever is wrong
+// (missing, short, zero padded, garbage, of another segment, past the end) is rebuilt by a walk over the headers. Not
+// synced: they are derived. rebuildIndexes does not look at what is there.
 IndexCounts checkIndexes(FileSystem& system, const std::string& directory, const SegmentFacts& facts,
                          uint32_t intervalBytes);
 IndexCounts rebuildIndexes(FileSystem& system, const std::string& directory, const SegmentFacts& facts,

@@ -90,6 +90,16 @@ kj::Promise<Result<Log*>> ShardLogs::open(TopicPartition name, TopicId topic, co
   return kj::mv(paf.promise);
 }
 
+bool ShardLogs::mayDeleteSegment() {
+  constexpr size_t kSegmentsMax = 64;
+  constexpr Duration kTimeMax = 50ms;  // a rename may have to read the file's inode
+  if (++deletions_ == 1) {
+    deletingSince_ = shard.now();
+    tasks_.add(shard.after(1ms).then([this] { deletions_ = 0; }));
+  }
+  return deletions_ <= kSegmentsMax && shard.now() - deletingSince_ < kTimeMax;
+}
+
 void ShardLogs::cancelOpen(TopicPartition name, TopicId topic) {
   shard.post(0, [&directory = directory_, name = std::move(name), topic] { directory.cancelOpen(name, topic); });
 }
@@ -100,6 +110,8 @@ Co<void> ShardLogs::openNow(TopicPartition name, TopicId topic, config::TopicSet
     answer.fulfill(Result<Log*>(at->second.get()));
     co_return;
   }
+  ++openings_;
+  KJ_DEFER(--openings_);
   OpenTicket ticket = co_await shard.call(
       0, [&directory = directory_, name, topic, wasDeleted] { return directory.prepareOpen(name, topic, wasDeleted); });
   if (ticket.cancelled) {

@@ -92,6 +92,8 @@ class ShardLogs {
   void touch(LogParts& log);  // its stored offsets may have moved, or it may need a sync
   void refusedForSpace(uint64_t appends);
   void endUnlinking(size_t jobs);
+  bool mayDeleteSegment();  // false: this turn of the loop has renamed enough files
+  bool isOpeningLogs() const { return openings_ > 0; }
 
   // Reports a shortage of descriptors and frees those that the logs can spare.
   void noteShortage(const kj::Exception& reason);
@@ -177,7 +179,9 @@ class ShardLogs {
   std::vector<std::unique_ptr<Log>> displaced_;
   std::vector<LogParts*> toFlush_, flushing_;
   std::vector<std::unique_ptr<record::Workspace>> idle_;
-  size_t removals_ = 0;  // under way
+  size_t removals_ = 0, openings_ = 0;  // under way
+  size_t deletions_ = 0;                // of segments, in this turn
+  Instant deletingSince_;
   AtEndOfTurn turnEnd_{shard, [this] { endTurn(); }};
   uint64_t bytesSinceMarks_ = 0;
   bool marksSoon_ = false;

@@ -253,7 +253,7 @@ void SyncRounds::fillStep(const std::shared_ptr<Round>& round, StepQueue& queue)
       return;
     }
     if (!who.waitingLater_) continue;
-    left -= std::min(left, who.dirtyBytes() + kSyncAsBytes);
+    left -= std::min(left, who.dirtyBytes() + std::max(kSyncAsBytes, state_->scheduler.seekBytes() / 4));
     addSync(round, who);
   }
 }

@@ -22,15 +22,7 @@ AbortedTransaction AbortedTransaction::decode(const uint8_t* from, Offset) {
           Offset(loadBigEndian<int64_t>(from + 18)), Offset(loadBigEndian<int64_t>(from + 26))};
 }
 
-uint32_t sumOf(const std::vector<AbortedTransaction>& entries) {
-  uint32_t sum = 0;
-  for (const AbortedTransaction& entry : entries) {
-    uint8_t bytes[AbortedTransaction::kBytes];
-    entry.encode(bytes, Offset(0));
-    sum += crc32c(Bytes(bytes));
-  }
-  return sum;
-}
+uint32_t sumOf(const std::vector<AbortedTransaction>& entries) { return sumOfEntries(entries, Offset(0)); }
 
 DecodedIndex<AbortedTransaction> decodeTransactionIndex(Bytes file, Offset base, Offset end) {
   Offset before = base - 1;

@@ -24,6 +24,7 @@ Co<Result<bool>> hasSameBatch(StoreClient& store, replica::Partition& leader, Ma
   if (chunk == meta->chunks.end()) co_return false;
   Result<Buffer> stored = co_await loadChunk(store, object->logKey(), *chunk);
   if (stored.errorCode() == Error::kafkaStorageError) co_return stored.failure();
+  if (storage::Log* cold = leader.tieredLog()) co_await cold->prepareRead({offset, cold->end()}, 1);
   storage::Log* log = leader.tieredLog();
   const Result<storage::LogSlice> slice = log != nullptr ? log->read(offset, 1, log->end(), true) : storage::LogSlice();
   if (!stored || !slice) co_return false;

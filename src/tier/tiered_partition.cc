@@ -366,6 +366,9 @@ Co<Result<void>> TieredPartition::changeHead() {
   isTrimFailing_ = !changed;
   if (!changed) uploaded_.reset();  // the trim takes its sequence, so the sweep may free its objects
   if (changed && needsUpload()) changed = co_await context_.store.awaitPermit(&StoreAccess::write);
+  if (changed && needsUpload())
+    co_await prepareToPin(*partition_->tieredLog(), dueSegments(partition_->segments()),
+                          std::max(head().end, partition_->logStart()));
   if (changed && needsUpload() && hasManifest()) changed = co_await upload();
   co_return changed;
 }

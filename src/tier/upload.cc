@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <kj/vector.h>
+
 #include "runtime/disk_scheduler.h"
 #include "runtime/slots.h"
 #include "storage/segment_scan.h"
@@ -98,6 +100,13 @@ Co<Result<void>> putInTurn(StoreClient& store, Slots& turns, std::string key, Co
 }
 
 }  // namespace
+
+kj::Promise<void> prepareToPin(storage::Log& log, Segments segments, Offset from) {
+  kj::Vector<kj::Promise<void>> reads;
+  for (const storage::SegmentInfo& segment : segments.first(std::min(segments.size(), kSegmentsPerUpload)))
+    reads.add(log.prepareRead({std::max(from, segment.base), segment.end}, 1));
+  return kj::joinPromises(reads.releaseAsArray());
+}
 
 Result<PinnedSegments> pinSegments(storage::Log& log, Segments segments, Offset from) {
   PinnedSegments pinned;

@@ -31,4 +31,7 @@ Result<PinnedSegments> pinSegments(storage::Log& log, Segments segments, Offset 
 Co<Result<Manifest>> uploadSegments(StoreClient& store, replica::Partition& partition, PinnedSegments pinned,
                                     Manifest manifest, ObjectSizes sizes);
 
+// Loads what pinSegments() reads into the page cache.
+kj::Promise<void> prepareToPin(storage::Log& log, Segments segments, Offset from);
+
 }  // namespace mq::tier

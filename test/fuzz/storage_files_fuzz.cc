@@ -5,10 +5,12 @@
 #include "base/crc32c.h"
 #include "fuzz.h"
 #include "storage/checkpoint.h"
+#include "storage/checksums.h"
 #include "storage/leader_epochs.h"
 #include "storage/offset_index.h"
 #include "storage/partition_metadata.h"
 #include "storage/producer_state.h"
+#include "storage/text_lines.h"
 #include "storage/time_index.h"
 #include "storage/transaction_index.h"
 
@@ -81,6 +83,9 @@ void fuzzOne(Bytes input) {
     }
     case 3: snapshot(file); break;
     case 4: {
+      const std::string lines = std::string(asText(file)) + "\n";
+      const std::string checksums = Checksums::decode(lines + crcLine(lines)).encode();
+      MQ_CHECK(Checksums::decode(checksums).segments.size() <= file.size());
       auto decoded = decodeCheckpoint(asText(file));
       if (decoded) MQ_CHECK(decodeCheckpoint(encodeCheckpoint(*decoded)).value() == *decoded);
       break;

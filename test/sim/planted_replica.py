@@ -63,14 +63,14 @@ FAULTS = {
     "throttles: replicas in sync are held back": (
         PARTITION, "  if (mayBeAwaited(replica)) return false;\n", ""),
     "healing: damage is not mended": (HEALER, "        if (!ailing.needsRefill && !isEarly) co_await mend(ailing);\n", ""),
-    "reads: an unreadable list of aborted transactions is empty": (PARTITION, "if (!found) return found.failure();\n  if (found->empty())", "if (!found || found->empty())"),
+    "reads: an unreadable list of aborted transactions is empty": (PARTITION, "if (!found) return found.failure();\n  if (found->empty()", "if (!found || found->empty()"),
     "reads: a header that overhangs is waited for": ("src/storage/log_read.cc", "skips || overhangs", "skips || (overhangs && false)"),
-    "reads: records that are not ready count as none": (PARTITION, "if (slice.isPending || slice.cold.file) fetched", "if (false) fetched"),
+    "reads: records that are not ready count as none": (PARTITION, "if (!slice.isReady()) fetched", "if (false) fetched"),
     "reads: any gap is believed": ("src/storage/log_read.cc", " && from >= log_.segments.gapsEnd()", " && false"),
     "reads: a gap behind a damaged batch is believed": ("src/storage/segment.cc", "passedBytes > 0 &&", "false &&"),
     "reads: an unreadable replica stays": (HEALER, " || partition.isUnreadable()", ""),
     "healing: an offline leader drops its followers": (LEADER, "replica_.offlineReason() || ", ""),
-    "full disk: a copy goes on behind a write that failed": ("src/storage/log_append.cc", "if (next_ != before)", "if (false)"),
+    "full disk: a copy goes on behind a write that failed": ("src/storage/log_append.cc", "compaction's.\n  if (next_ != before)", "\n  if (false)"),
 }
 
 TARGETS = ["test/sim/cluster/mq_sim", "test/unit/replica/replica_test", "test/scenario/controller_scenario", "mq"]

@@ -213,6 +213,7 @@ class SimFile final : public File {
   }
 
   uint64_t size() const override { return inode_->content.size(); }
+  WallMs modified() const override { return inode_->modified; }
 
  private:
   bool ignored() {

@@ -226,7 +226,7 @@ void refuseNotReady(FetchList& list) {
 void reportStall(Server& server, FetchList& list) {
   const bool isDisk = isPending(list, false);
   if (isDisk) server.metrics().fetchStalled.add();
-  server.shard().log().warning("read-stalled", "{} has taken more than {} s; the consumer is told to fetch again",
+  server.shard().log().warning("read-stalled", "{} for a consumer has taken more than {} s",
                                isDisk ? "a disk read" : "a download from tiered storage", replica::kReadyWithin / 1s);
 }
 
@@ -246,6 +246,7 @@ Co<Response> serveFetch(Request& request, Plan plan, Duration maxWait) {
   const bool maySkip = maySkipOffsets(request.session.softwareName);
   KJ_DEFER(list.dropRecords());  // a session outlives a request that is cancelled
   FetchWait wait(plan.bytesMin, server.shard().now() + maxWait);
+  bool isReported = false;
   for (replica::NewsList delivered;;) {
     for (FetchReader reader(request, list, plan.bytesMax, std::exchange(delivered, {})); !reader.read();)
       co_await reader.whenShardsAnswer();
@@ -255,7 +256,10 @@ Co<Response> serveFetch(Request& request, Plan plan, Duration maxWait) {
       co_await measureGrowth(server, list, plan.lz4);
       bytes = bytesAvailable(list);
     }
-    const FetchWait::Found found{bytes, isPending(list, maySkip), isUrgent(list) || request.session.isLeaving};
+    const FetchWait::Found found{bytes, isPending(list, maySkip), isUrgent(list) || request.session.isLeaving,
+                                 bytes == 0 && maySkip && isPending(list, false)};
+    if (found.isPending && bytes == 0 && wait.isStalled(server.shard().now()) && !std::exchange(isReported, true))
+      reportStall(server, list);
     const Duration left = wait.after(found, server.shard().now());
     if (left <= 0ns) break;
     server.metrics().fetchesWaiting.add();
@@ -263,10 +267,7 @@ Co<Response> serveFetch(Request& request, Plan plan, Duration maxWait) {
     delivered = co_await waitForNews(request, plan, wait.bytesMissing(found), left);
   }
   if (mayNeedDecompression(list, plan.lz4)) co_await decompressRecords(server, list, plan.lz4, plan.bytesMax);
-  if (std::ranges::none_of(list.active(), &FetchEntry::bytes)) {
-    if (wait.isStalled(server.shard().now()) && isPending(list, maySkip)) reportStall(server, list);
-    if (maySkip) refuseNotReady(list);
-  }
+  if (maySkip && std::ranges::none_of(list.active(), &FetchEntry::bytes)) refuseNotReady(list);
   co_return answer(request, plan);
 }
 

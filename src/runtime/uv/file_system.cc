@@ -66,6 +66,10 @@ Descriptor openDescriptor(const std::string& path, int flags, mode_t mode = 0644
   }
 }
 
+WallMs modifiedOf(const struct stat& status) {
+  return WallMs(status.st_mtim.tv_sec * 1000 + status.st_mtim.tv_nsec / 1'000'000);
+}
+
 class RealFile final : public File {
  public:
   RealFile(std::string path, Descriptor descriptor, bool isDirect)
@@ -186,14 +190,15 @@ class RealFile final : public File {
 
   void evict(uint64_t first, uint64_t end) override {
     if (first >= end) return;
-    constexpr uint64_t kLargestFolioBytes = 2_MiB;  // one that lies only in part in the range would stay
-    first -= first % kLargestFolioBytes;
     if (isCacheHidden_) recent_.remove(first, end);
     ::posix_fadvise(descriptor_.get(), static_cast<off_t>(first), static_cast<off_t>(end - first), POSIX_FADV_DONTNEED);
   }
 
   void readAhead(uint64_t offset, uint64_t length) const override {
-    ::posix_fadvise(descriptor_.get(), static_cast<off_t>(offset), static_cast<off_t>(length), POSIX_FADV_WILLNEED);
+    constexpr uint64_t kLeastBytes = 256_KiB;  // one call reads no more than the device takes in one request
+    for (uint64_t done = 0; done < length; done += kLeastBytes)
+      ::posix_fadvise(descriptor_.get(), static_cast<off_t>(offset + done), static_cast<off_t>(length - done),
+                      POSIX_FADV_WILLNEED);
   }
 
   WallMs created() const override {
@@ -204,13 +209,16 @@ class RealFile final : public File {
     return WallMs(status.stx_btime.tv_sec * 1000 + status.stx_btime.tv_nsec / 1'000'000);
   }
 
-  uint64_t size() const override {
-    struct stat status;
-    if (::fstat(descriptor_.get(), &status) != 0) throw ioError("stat", path_, errno);
-    return static_cast<uint64_t>(status.st_size);
-  }
+  uint64_t size() const override { return static_cast<uint64_t>(status().st_size); }
+  WallMs modified() const override { return modifiedOf(status()); }
 
  private:
+  struct stat status() const {
+    struct stat found;
+    if (::fstat(descriptor_.get(), &found) != 0) throw ioError("stat", path_, errno);
+    return found;
+  }
+
   size_t readFully(uint64_t offset, MutableBytes into) const {
     size_t done = 0;
     while (done < into.size()) {
@@ -246,7 +254,7 @@ class RealFile final : public File {
   const Descriptor descriptor_;
   const bool isDirect_;
   mutable std::atomic<bool> isReadAheadOff_ = false;
-  mutable std::atomic<int> carefulReads_ = 0;
+  mutable std::atomic<int> carefulReads_ = 1;  // a file that was just opened is often cold
   mutable std::atomic<bool> hasMissed_ = false, isCacheHidden_ = false;
   mutable RecentRanges recent_;  // only while the cache is hidden
 };
@@ -305,7 +313,7 @@ class RealFileSystem final : public FileSystem {
       entries.push_back({.name = std::move(name),
                          .isDirectory = S_ISDIR(status.st_mode),
                          .size = size,
-                         .modified = WallMs(status.st_mtim.tv_sec * 1000 + status.st_mtim.tv_nsec / 1'000'000)});
+                         .modified = modifiedOf(status)});
     }
     std::ranges::sort(entries, {}, &DirectoryEntry::name);
     return entries;

@@ -33,7 +33,8 @@ uint64_t LogJournal::roundBytesOf(const SegmentWrite& write) {
   const std::chrono::duration<double> elapsed = now - std::exchange(lastWrite_, now);
   recentBytes_ = recentBytes_ * std::exp(-elapsed.count()) + static_cast<double>(write.bytes);
   const uint64_t bytes = std::max(write.bytes, static_cast<uint64_t>(recentBytes_ * kRoundSeconds));
-  if (bytes < scheduler.ownSyncBytesMin()) return bytes;
+  if (bytes < scheduler.seekBytes()) return 0;
+  if (bytes < scheduler.sizes().ownSyncBytesMin) return bytes;
   const uint64_t spread = bytes + bytes * (key_ * 157 % 256) / 256;
   scheduler.noteCommit(spread);
   return spread;
@@ -47,7 +48,7 @@ DurableBy LogJournal::take(const SegmentWrite& write) {
                    .isCatchUp = log_.appender.isCold(),
                    .isReplayable = isOn && !isStopped_ && !needsSync_ && !awaitsSync_ &&
                                    (log_.durability.isListed() || coversCreation_ || isFirst),
-                   .hasLargeCommits = hasLargeCommits_,
+                   .hasLargeCommits = hasLargeCommits_ && averageCommitBytes_ >= log_.home->scheduler.seekBytes(),
                    .bypassFrom = log_.home->scheduler.bypassFrom()};
   if (durableBy(facts) == DurableBy::journal) facts.roundBytes = roundBytesOf(write);  // only these move the threshold
   DurableBy way = durableBy(facts);

@@ -86,8 +86,10 @@ class Cluster {
     kinds_ = kindsOf(options, count);
     for (uint32_t i = 0; i < count; ++i)
       fleet_.brokers.push_back(std::make_unique<Broker>(Broker{.node = world_.addNode()}));
-    for (auto& broker : fleet_.brokers)
+    for (auto& broker : fleet_.brokers) {
       if (has(FaultKind::caps)) broker->node.options().diskSizes = {.ownSyncBytesMin = 1, .largeOperationBytes = 1};
+      if (options.seed % 2 == 1) broker->node.options().diskSizes.snapshotBytes = 2_KiB;
+    }
     clients_ = &world_.addNode();
     if (options.trace) world_.trace().setSink(options.trace);
     world_.watchLog(

@@ -128,8 +128,7 @@ class OverlapSite {
       case LogOp::derive: return static_cast<void>(log.roll());
       case LogOp::deleteSegments:
       case LogOp::storeStart: return track(log.deleteRecordsTo(Offset(kDeletedTo)));
-      case LogOp::checkIndexes:
-        return parts().reads.startIndexCheck(*std::next(parts().segments.begin())->second.segment);
+      case LogOp::checkIndexes: return parts().reads.startCheck(*std::next(parts().segments.begin())->second.segment);
       case LogOp::scan: return track(log.producerSnapshotAt(log.sealedEnd()));
       case LogOp::repair: return track(log.mend(Offset(kDamaged), intact_));
       case LogOp::clean:

@@ -60,6 +60,24 @@ TEST_CASE("disk steps: quick steps widen the window, slow ones narrow it, and ea
   CHECK(steps.admit(DiskWork::coldRead, 1_MiB, disk.now + 2s).has_value());
 }
 
+TEST_CASE("disk steps: a step takes about three times the latency, on any disk") {
+  for (const auto& [latency, bytesPerUs] : {std::pair(7ms, 200), {4ms, 40}, {12ms, 100}}) {
+    MeteredDisk disk;
+    disk.writeFrames(1, 4096, latency);
+    const DiskSteps steps(disk.meter);
+    Duration took{0};
+    for (int i = 0; i < 1000; ++i, disk.now += took) {
+      took = latency + 1us * (steps.stepBytes() / bytesPerUs);
+      disk.meter.advance(disk.now, std::nullopt);
+      disk.meter.begin();
+      disk.meter.end(DiskWork::coldRead, {.bytes = steps.stepBytes()}, disk.now, disk.now + took);
+    }
+    CHECK(took > 2 * latency);
+    CHECK(took <= 3 * latency);
+    CHECK(steps.seekBytes() > 0);
+  }
+}
+
 TEST_CASE("journal threshold: it falls when the logs need all throughput, and rises when operations are short") {
   JournalThreshold threshold({});
   const Instant now;

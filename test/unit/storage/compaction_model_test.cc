@@ -108,6 +108,7 @@ std::optional<Found> readBack(Log& log, Offset stable) {
 class Driver {
  public:
   explicit Driver(uint64_t seed) : random_(seed), world_({.seed = seed}), node_(world_.addNode()) {
+    if (seed % 2 == 0) node_.options().diskSizes.snapshotBytes = 200 << seed % 5;
     settings_ = plainSettings();
     settings_.cleanup = {.deletes = false, .compacts = true};
     settings_.segmentBytes = static_cast<int32_t>(random_.between(700, 3000));
@@ -181,7 +182,6 @@ class Driver {
     options.openFilesMax = static_cast<uint32_t>(random_.between(2, 40));
     options.tuning.cleanBackoff = Duration(static_cast<int64_t>(random_.between(1, 20)) * 1'000'000);
     options.tuning.cleanMapBytes = KeyMap::kPlaceBytes * random_.between(2, 40);
-    options.inlineCheckBytesMax = random_.chance(1, 2) ? 64_MiB : 100;
     std::optional<Disks> disks;
     try {
       if (first.files().exists("/data/t-0")) {

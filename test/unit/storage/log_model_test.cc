@@ -137,6 +137,7 @@ bool same(const Record& a, const Record& b) {
 class Driver {
  public:
   Driver(uint64_t seed) : random_(seed), world_({.seed = seed}), node_(world_.addNode()) {
+    if (seed % 2 == 0) node_.options().diskSizes.snapshotBytes = 200 << seed % 5;
     settings_ = plainSettings();
     settings_.segmentBytes = static_cast<int32_t>(random_.between(700, 6000));
     settings_.indexIntervalBytes = static_cast<int32_t>(random_.between(1, 600));

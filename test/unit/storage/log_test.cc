@@ -348,6 +348,7 @@ TEST_CASE("Log: indexes of a large segment are made ready off the loop, damaged 
          for (int i = 0; i < 200; ++i) co_await put(*log, makeBatch({.records = 1, .valueBytes = 400, .value = i}));
          REQUIRE(log->segmentCount() > 3);
        }));
+  std::filesystem::remove(temp / "data/t-0/checksums");  // as an older release leaves it
   for (bool damaged : {false, true}) {
     if (damaged) {
       for (const auto& entry : std::filesystem::directory_iterator(temp / "data/t-0")) {
@@ -359,7 +360,7 @@ TEST_CASE("Log: indexes of a large segment are made ready off the loop, damaged 
            Log* log = co_await life.open("t", settings);
            Reader reader;
            log->observe(&reader);
-           auto first = log->read(Offset(0), 1000, log->end(), true);
+           auto first = log->read(Offset(0), 1000, log->end(), true, Disk::avoid);
            REQUIRE(first.has_value());
            CHECK(first->length == 0);
            CHECK(first->end == Offset(0));
@@ -375,8 +376,7 @@ TEST_CASE("Log: indexes of a large segment are made ready off the loop, damaged 
            }
            CHECK(got == range(0, 200));
            log->observe(nullptr);
-         }),
-         nullptr, [](Options& options) { options.inlineCheckBytesMax = 0; });
+         }));
   }
 }
 

@@ -2,6 +2,7 @@ storage_test = executable('storage_test',
   custom_target(kwargs: joined_many, input: files(
     'checkpoint_test.cc',
     'cleaner_test.cc',
+    'cold_disk_test.cc',
     'compaction_model_test.cc',
     'file_cache_test.cc',
     'index_test.cc',

@@ -1,0 +1,58 @@
+#include "storage/segment_check.h"
+
+#include <kj/debug.h>
+
+#include "storage/file_names.h"
+#include "storage/recovery.h"
+
+namespace mq::storage {
+namespace {
+
+IndexCounts checkOrRebuildIndexes(FileSystem& files, const SegmentCheck& check) {
+  const SegmentFacts& facts = check.segment.facts;
+  const std::optional<IndexCounts>& known = check.segment.indexes;
+  if (known && matchIndexes(files, check.directory, facts.base, *known)) return *known;
+  // A rebuilt index would end at a damaged header, and the batches behind it could not be read.
+  const auto hasSoundHeaders = [&] {
+    const FileRef log = files.open(filePath(check.directory, facts.base, kLogSuffix), OpenMode::read);
+    const ScanOptions headers{.nextOffset = facts.base, .sizeMax = facts.size, .checkCrc = false};
+    return scanSegment(*log, facts.base, headers).validEnd == facts.size;
+  };
+  if (!(known || check.hasBadIndex) || !hasSoundHeaders())
+    return checkIndexes(files, check.directory, facts, check.indexIntervalBytes);
+  IndexCounts counts = rebuildIndexes(files, check.directory, facts, check.indexIntervalBytes);
+  counts.mended = known ? "they do not match their checksum" : "an entry does not match its batch";
+  return counts;
+}
+
+}  // namespace
+
+std::optional<IndexEnds> matchIndexes(FileSystem& files, const std::string& directory, Offset base,
+                                      const IndexCounts& counts) {
+  const auto offsets = readFirstEntries<OffsetIndexEntry>(files, filePath(directory, base, kOffsetIndexSuffix),
+                                                          counts.offsetEntries, base);
+  const auto times =
+      readFirstEntries<TimeIndexEntry>(files, filePath(directory, base, kTimeIndexSuffix), counts.timeEntries, base);
+  if (!offsets || !times || sumOfEntries(*offsets, base) + sumOfEntries(*times, base) != counts.sum)
+    return std::nullopt;
+  return IndexEnds{offsets->empty() ? 0 : offsets->back().position,
+                   times->empty() ? kNoTimestamp : times->back().timestamp};
+}
+
+SegmentFindings checkSegment(FileSystem& files, const SegmentCheck& check) {
+  const SegmentSummary& segment = check.segment;
+  SegmentFindings found{checkOrRebuildIndexes(files, check), std::nullopt};
+  if (!check.checksAborted) return found;
+  uint32_t sum = 0;
+  if (checkTransactionIndex(files, check.directory, segment.facts, &sum) == segment.aborted &&
+      sum == segment.abortedSum)
+    return found;
+  found.rebuiltAborted = findAborted(files, check.directory, check.earlier, segment.facts, check.now);
+  const std::string path = filePath(check.directory, segment.facts.base, kTransactionIndexSuffix);
+  KJ_REQUIRE(found.rebuiltAborted->size() >= segment.aborted, "this index and its segment are both damaged",
+             path.c_str());
+  files.replaceFile(path, asText(encodeIndex(*found.rebuiltAborted)));
+  return found;
+}
+
+}  // namespace mq::storage

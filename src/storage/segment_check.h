@@ -1,0 +1,33 @@
+// Checks the indexes of a segment against their checksums, and rebuilds those that are wrong. Blocking; for a pool.
+#pragma once
+#include "storage/segment_scan.h"
+
+namespace mq::storage {
+
+struct SegmentCheck {
+  std::string directory;
+  SegmentSummary segment;
+  uint32_t indexIntervalBytes = 0;
+  bool hasBadIndex = false;                // a look-up has found a wrong entry
+  bool checksAborted = false;              // the transaction index too
+  std::vector<SegmentFacts> earlier = {};  // for that
+  WallMs now = kNoTimestamp;
+};
+
+struct SegmentFindings {
+  IndexCounts indexes;
+  std::optional<std::vector<AbortedTransaction>> rebuiltAborted;
+};
+
+SegmentFindings checkSegment(FileSystem& files, const SegmentCheck& check);
+
+// The last of the counted entries of the two indexes.
+struct IndexEnds {
+  uint64_t position = 0;
+  WallMs timestamp = kNoTimestamp;
+};
+// nullopt: the files do not begin with the entries that `counts` describes. It reads nothing of the `.log` file.
+std::optional<IndexEnds> matchIndexes(FileSystem& files, const std::string& directory, Offset base,
+                                      const IndexCounts& counts);
+
+}  // namespace mq::storage
