@@ -7,6 +7,7 @@ are in memory, and take up to 3 GB each at that rate.
   ./dev bench cloud --targets mq,old=mq:binary=PATH --only paced       two builds of mq
   ./dev bench cloud --targets kafka:log.flush.interval.messages=1      a Kafka that syncs
   ./dev bench cloud --mb-s 125 --drop-to 0.3                           burst credits end during each load
+  ./dev bench cloud --spinning --cache-mb 300 --only replay-           a spinning disk, and little memory
 
 The loads go to 100 partitions, and their records do not compress, unless they say otherwise:
   max-packed   batches of 16 KiB, as fast as the broker takes them
@@ -18,121 +19,43 @@ The loads go to 100 partitions, and their records do not compress, unless they s
   backlog      paced-30, while a second consumer reads a topic that is not in the page cache
   late-reader  one consumer, which starts after 400 MB were written to 16 partitions
 
+These run only with --only, after a restart with an empty page cache:
+  replay-1     one consumer reads 1,600 MB from one partition
+  replay-16    the same from 16 partitions
+  replays      eight consumers read 200 MB from 100 partitions each
+  spread       records of 16 kB to 200 partitions, at --produced-mb-s, with a consumer
+  beside       the same, beside a replay
+  start        a start with 1,600 segments in 150 partitions; max_ms is the longest silence during the first appends
+  crash        the same after a kill, with 1,600 MB in the active segments of idle logs
+  new-replica  a node with an empty, uncapped disk copies 16 partitions; mb_s is for each source (needs --nodes 3)
+  everything   producers, groups, a replay of 3,000 MB and retention, while a node gets an empty disk (needs --nodes 3)
+
 The columns:
   mb_s                    payload per second, counted until the disks have written everything
-  disk_per_byte           bytes that the disk of node 1 wrote for each byte of payload
+  disk_per_byte           bytes that the disk of node 1 wrote for each byte of payload; in a replay, that it read
   iops, read_mb_s         operations and reads of that disk
   p50_ms, p99_ms, max_ms  from when a record was due until it was consumed
-  reader_mb_s             the second consumer of backlog
+  reader_mb_s             the second consumer of backlog, or the replay
+  seconds                 of a start or a copy
   errors                  records or requests that failed or are missing"""
 import argparse
-import concurrent.futures
 import contextlib
-import json
 import os
 import re
 import signal
-import subprocess
 import sys
-import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 
-from support.bench import topics
-from support.bench.brokers import LOADGEN, BenchError, Target, kafka_jars
+from dense import DENSE_LOADS
+from disk_bench import Bench
+from support.bench.brokers import BenchError, Target, kafka_jars
 from support.bench.formatting import number
 from support.bench.load import Figures
-from support.bench.volumes import CloudVolume, Model, prepare_process
+from support.bench.volumes import Model, prepare_process
 
-COLUMNS = ("mb_s", "disk_per_byte", "iops", "read_mb_s", "p50_ms", "p99_ms", "max_ms", "reader_mb_s", "errors")
-PIPELINED = "-X max.in.flight.requests.per.connection=1000"  # librdkafka sends one partition in each request
+COLUMNS = ("mb_s", "disk_per_byte", "iops", "read_mb_s", "p50_ms", "p99_ms", "max_ms", "reader_mb_s", "seconds", "errors")
 STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
-
-
-class Bench:
-    """One target, running on its volumes until the stack closes."""
-
-    def __init__(self, target: Target, given: argparse.Namespace, stack: contextlib.ExitStack) -> None:
-        self.seconds: float = given.seconds
-        self.drop_to: float = given.drop_to
-        self.model = Model.from_options(given)
-        self.volumes = [CloudVolume(self.model, stack) for _ in range(given.nodes)]
-        self.cluster = stack.enter_context(target.cluster(given.nodes, None))
-        self.cluster.data = {node: volume.path / "data" for node, volume in enumerate(self.volumes, 1)}
-        self.cluster.start()
-
-    @contextlib.contextmanager
-    def running(self, topic: str, arguments: str) -> Iterator[Callable[[], Figures]]:
-        """Starts loadgen. The function waits for its figures, which count failed records: an overloaded broker is a result too."""
-        command = [str(LOADGEN), *arguments.split(), "--brokers", self.cluster.brokers, "--topic", topic]
-        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
-            def figures() -> Figures:
-                output, complaints = process.communicate()
-                if not output:
-                    raise BenchError(f"loadgen {arguments} ended with {process.returncode}: {complaints.strip()[-400:]}")
-                return json.loads(output)
-            try:
-                yield figures
-            finally:
-                process.kill()
-
-    def run(self, topic: str, arguments: str) -> Figures:
-        """Returns when the disks have written everything."""
-        with self.running(topic, arguments) as wait:
-            figures = wait()
-        with concurrent.futures.ThreadPoolExecutor(len(self.volumes)) as pool:
-            list(pool.map(CloudVolume.sync, self.volumes))
-        return figures
-
-    def fill(self, topic: str, megabytes: float, options: str = "") -> None:
-        if self.run(topic, f"rawproduce --random --seconds 3600 --max-mb {max(1, round(megabytes))} {options}")["errors"]:
-            raise BenchError("the broker refused records while the topic was filled")
-
-    @contextlib.contextmanager
-    def topic(self, partitions: int) -> Iterator[str]:
-        """Every partition has a few records, so that no load measures the creation of files."""
-        with topics.temporary(self.cluster, partitions) as name:
-            self.run(name, f"latency --rate 500 --seconds {partitions / 250} {PIPELINED}")
-            yield name
-        time.sleep(2)  # deleting is slow on these disks
-        for volume in self.volumes:
-            volume.trim()
-
-    def scale_caps(self, share: float) -> None:
-        for volume in self.volumes:
-            volume.scale_caps(share)
-
-    def measure(self, topic: str, arguments: str) -> Figures:
-        drop = threading.Timer(self.seconds / 2, self.scale_caps, [self.drop_to])
-        before, began = self.volumes[0].traffic(), time.monotonic()
-        drop.start()
-        try:
-            load = self.run(topic, arguments)
-            after, seconds = self.volumes[0].traffic(), time.monotonic() - began
-        finally:
-            drop.cancel()
-            drop.join()
-            self.scale_caps(1)
-        if not load["bytes"]:
-            raise BenchError("the load moved no data")
-        latencies = {f"{name}_ms": load[key] / 1000 for name in ("p50", "p99", "max") if (key := f"e2e_{name}_us") in load}
-        return latencies | {"mb_s": load["bytes"] / 1e6 / seconds, "errors": load["errors"],
-                            "disk_per_byte": (after.written_bytes - before.written_bytes) / load["bytes"],
-                            "iops": (after.operations - before.operations) / seconds,
-                            "read_mb_s": (after.read_bytes - before.read_bytes) / 1e6 / seconds}
-
-    def steady(self, record_bytes: int, rate: float) -> str:
-        return f"latency --random --size {record_bytes} --rate {round(rate)} --linger-ms 1 --seconds {self.seconds} {PIPELINED}"
-
-    def share_of_disk(self, share: float) -> str:
-        return self.steady(8192, share * self.model.bytes_per_second / 8192)
-
-    def flood(self, options: str) -> str:
-        return f"rawproduce --connections 8 --seconds {self.seconds} --max-mb 20000 {options}"
-
-    def on_new_topic(self, partitions: int, arguments: str) -> Figures:
-        with self.topic(partitions) as topic:
-            return self.measure(topic, arguments)
 
 
 def backlog(bench: Bench) -> Figures:
@@ -174,6 +97,8 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--seconds", type=float, default=40, help="duration of a load (default 40)")
     Model.add_options(parser, mb_s=40)
     parser.add_argument("--drop-to", type=float, default=1, metavar="SHARE", help="halfway through each load, both caps fall to this share")
+    parser.add_argument("--cache-mb", type=int, default=0, help="limit the memory that each node takes after its start, with its page cache")
+    parser.add_argument("--produced-mb-s", type=float, default=8, help="the rate of spread, beside and everything (default 8)")
     given = parser.parse_args()
     if min(given.nodes, given.seconds) <= 0:
         parser.error("--nodes and --seconds must be positive")
@@ -194,7 +119,7 @@ def print_row(load: str, label: str, *cells: str) -> None:
 
 def main() -> int:
     given = parse_arguments()
-    loads = {name: load for name, load in LOADS.items() if re.search(given.only, name)}
+    loads = {name: load for name, load in (LOADS | (DENSE_LOADS if given.only else {})).items() if re.search(given.only, name)}
     if not loads:
         raise BenchError(f"no load matches '{given.only}'; --help names them")
     targets = [Target.parse(text) for text in given.targets.split(",")]
@@ -215,7 +140,7 @@ def main() -> int:
                     failures += 1
                     print(f"{name} {target.label} FAILED: {error}", file=sys.stderr)
                     continue
-                cells = {column: number(value) for column, value in figures.items()} | {"errors": f"{figures['errors']:.0f}"}
+                cells = {column: f"{value:.0f}" if column == "errors" else number(value) for column, value in figures.items()}
                 print_row(name, target.label, *(cells.get(column, "-") for column in COLUMNS))
     return 1 if failures else 0
 

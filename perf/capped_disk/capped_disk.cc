@@ -6,6 +6,7 @@
 // command, which it answers with a line:
 //
 //   caps BYTES OPERATIONS    sets the caps per second; there are none at first
+//   spin                     from now on, seeks and transfers take turns, and the cap of operations counts seeks
 //   cache                    from now on, a write is durable only after a flush, and not when it completes
 //   stall                    flushes do not complete
 //   cut                      all requests complete, so that the file system can be unmounted, but none has a lasting
@@ -45,10 +46,13 @@ class Cap {
  public:
   void set(double perSecond) { perSecond_ = perSecond; }
 
+  Clock::duration timeFor(double amount) const {
+    return std::chrono::round<Clock::duration>(std::chrono::duration<double>(amount / perSecond_));
+  }
+
   // Returns when the amount has passed.
   Clock::time_point take(double amount, Clock::time_point now) {
-    const std::chrono::duration<double> needed(amount / perSecond_);
-    usedUntil_ = std::max(usedUntil_, now - kSavedUpMax) + std::chrono::round<Clock::duration>(needed);
+    usedUntil_ = std::max(usedUntil_, now - kSavedUpMax) + timeFor(amount);
     return usedUntil_;
   }
 
@@ -95,6 +99,7 @@ class Disk {
     fuse_reply_err(request, 0);
   }
 
+  void startSpinning() { isSpinning_ = true; }
   void startCaching() { isCaching_ = true; }
   void stallFlushes() { isStalled_ = true; }
 
@@ -133,8 +138,19 @@ class Disk {
     return rest.first(std::min(size, rest.size()));
   }
 
+  // Returns when the head has passed the bytes. A write to an idle disk has to wait for the next revolution.
+  Clock::time_point passHead(std::span<char> bytes, bool isWrite, Clock::time_point now) {
+    const ptrdiff_t skipped = bytes.data() - std::exchange(head_, bytes.data() + bytes.size());
+    const Clock::duration seek = operations_.timeFor(1);
+    const bool mustSeek = skipped < 0 || (isWrite && now > headFreeAt_);
+    headFreeAt_ = std::max(headFreeAt_, now) + bytes_.timeFor(static_cast<double>(bytes.size())) +
+                  (mustSeek ? seek : std::min(seek, bytes_.timeFor(static_cast<double>(skipped))));
+    return headFreeAt_;
+  }
+
   void enqueue(fuse_req_t request, std::span<char> bytes, bool isWrite) {
     const Clock::time_point now = Clock::now();
+    if (isSpinning_) return queue_.push({request, bytes, isWrite, passHead(bytes, isWrite, now)});
     const auto allowed = std::max({now, bytes_.take(static_cast<double>(bytes.size()), now), operations_.take(1, now)});
     queue_.push({request, bytes, isWrite, allowed + latency_});
   }
@@ -144,7 +160,9 @@ class Disk {
   Cap bytes_, operations_;
   std::queue<Transfer> queue_;
   WriteCache cache_;
-  bool isCaching_ = false, isStalled_ = false;
+  const char* head_ = contents_.data();
+  Clock::time_point headFreeAt_;
+  bool isSpinning_ = false, isCaching_ = false, isStalled_ = false;
   std::vector<fuse_req_t> stalled_;
 };
 
@@ -189,6 +207,8 @@ bool runCommand(Disk& disk) {
   unsigned seed = 0;
   if (command == "caps" && std::cin >> bytes >> operations && bytes > 0 && operations > 0) {
     disk.setCaps(bytes, operations);
+  } else if (command == "spin") {
+    disk.startSpinning();
   } else if (command == "cache") {
     disk.startCaching();
   } else if (command == "stall") {

@@ -74,11 +74,14 @@ class Cluster(abc.ABC):
     def pids(self) -> list[int]:
         return [process.pid for process in self.processes]
 
+    def launch(self, node: int) -> None:
+        with (self.directory / f"{node}.log").open("ab") as log:
+            self.processes.append(subprocess.Popen(self.prepare(node), stdin=subprocess.DEVNULL, stdout=log, stderr=log))
+
     def start(self) -> None:
         """Returns once every node lists all brokers."""
         for node in self.ports:
-            with (self.directory / f"{node}.log").open("ab") as log:
-                self.processes.append(subprocess.Popen(self.prepare(node), stdin=subprocess.DEVNULL, stdout=log, stderr=log))
+            self.launch(node)
         self.wait("the brokers to start", lambda: all(len(read_metadata(port, [])[0]) == len(self.ports) for port in self.ports.values()))
 
     def wait(self, what: str, condition: Callable[[], bool]) -> None:

@@ -43,6 +43,15 @@ def wait_for_leaders(cluster: Cluster, name: str) -> None:
     cluster.wait(f"the leaders of {name}", lambda: all(is_ready(port) for port in cluster.ports.values()))
 
 
+def wait_until_served(cluster: Cluster, name: str) -> None:
+    def is_served(partition: int, leader: int) -> bool:
+        with Client(cluster.ports.get(leader, cluster.ports[1])) as client:
+            return client.offset(name, partition, -1)[0] == 0
+
+    wait_for_leaders(cluster, name)
+    cluster.wait(f"the logs of {name}", lambda: all(is_served(at, row["leader"]) for at, row in read_metadata(cluster.ports[1])[2][name].items()))
+
+
 def wait_for_first_ack(cluster: Cluster, name: str) -> None:
     """Produces one record to a cluster of one node."""
     def is_acknowledged() -> bool:

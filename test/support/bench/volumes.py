@@ -5,6 +5,7 @@ import ctypes
 import dataclasses
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import tempfile
@@ -32,6 +33,7 @@ class Model:
     iops: float
     latency_us: int
     file_system: str
+    is_spinning: bool = False  # then `iops` counts seeks
 
     @staticmethod
     def add_options(parser: argparse.ArgumentParser, mb_s: float) -> None:
@@ -39,12 +41,15 @@ class Model:
         group.add_argument("--mb-s", type=float, default=mb_s, help=f"cap of reads and writes together, in 10^6 bytes per second (default {mb_s})")
         group.add_argument("--iops", type=float, default=3000, help="cap of operations per second, each up to 256 KiB (default 3000)")
         group.add_argument("--latency-us", type=int, default=1000, help="of each operation (default 1000)")
+        group.add_argument("--spinning", action="store_true", help="in place of those three: 150 seeks or 200 MB a second, and no write cache")
         group.add_argument("--fs", choices=FORMAT_OPTIONS, default="xfs", help="the file system (default xfs)")
 
     @staticmethod
     def from_options(given: argparse.Namespace) -> "Model":
         if min(given.mb_s, given.iops) <= 0 or given.latency_us < 0:
             raise BenchError("--mb-s and --iops must be positive, and --latency-us must not be negative")
+        if given.spinning:
+            return Model(200e6, 150, 0, given.fs, is_spinning=True)
         return Model(given.mb_s * 1e6, given.iops, given.latency_us, given.fs)
 
 
@@ -192,6 +197,9 @@ class CloudVolume(Volume):
             raise Unsupported("the capped disks need Linux 6.2 or later, to limit the dirty pages of one device")
         settings = {"queue/max_sectors_kb": 256, "queue/nr_requests": 64, "queue/read_ahead_kb": 128, "queue/write_cache": "write through",
                     "bdi/strict_limit": 1, "bdi/max_bytes": int(DIRTY_SECONDS * model.bytes_per_second)}
+        if model.is_spinning:
+            settings["queue/max_sectors_kb"] = 1024
+            self.command("spin")
         for name, value in settings.items():
             self.tune(name, value)
         self.scale_caps(1)
@@ -207,3 +215,19 @@ class CloudVolume(Volume):
     def trim(self) -> None:
         """Frees the memory of deleted files."""
         system("fstrim", self.path)
+
+
+class CacheLimit:
+    """A cgroup that limits the memory which its processes take from now on, and so their page cache."""
+
+    def __init__(self, size: int, stack: contextlib.ExitStack) -> None:
+        own = re.search(r":memory:(.*)", pathlib.Path("/proc/self/cgroup").read_text())  # only in version 1
+        try:
+            self.path = pathlib.Path(tempfile.mkdtemp(prefix="mq-bench-", dir=f"/sys/fs/cgroup/memory{own[1]}" if own else "/sys/fs/cgroup"))
+            stack.callback(self.path.rmdir)
+            (self.path / ("memory.limit_in_bytes" if own else "memory.max")).write_text(str(size))
+        except OSError as error:
+            raise Unsupported(f"a limit on the page cache needs the memory controller of cgroups: {error}") from error
+
+    def add(self, pid: int) -> None:
+        (self.path / "cgroup.procs").write_text(str(pid))
