@@ -30,7 +30,7 @@ LEFT_OUT = {
     "preloads a library that fails or delays a disk": [
         "disk_*:*", "link_disks:*",
         "availability:*_active_controller_hangs",
-        "change_events:disks",
+        "change_events:disks", "change_events:no_request_or_route_was_left_out",
         "file_systems:trims_and_retention_*", "file_systems:*_takes_every_free_block",
         "hand_over:*_successor_is_always_behind",
         "hints:*several_disks_*",
