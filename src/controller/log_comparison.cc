@@ -146,11 +146,15 @@ bool electByComparison(metadata::Partition& partition, const TopicIdPartition& i
     return true;
   }
   if (Elections::isSoleCandidateInDoubt(partition)) {
-    const auto live =
-        std::ranges::count_if(partition.replicas, [&](NodeId node) { return isLiveReplica(partition, node, judge); });
     // An older copy gains nothing from a comparison with the new directory of a broker whose complete one is absent.
     const bool hasStandIn = !partition.isr.empty() && !partition.absentDirectories.empty();
-    return live >= (hasStandIn ? 3 : 2) && electBestLog(partition, id, logs, judge, rules).has_value();
+    const auto isComparable = [&](NodeId node) {
+      const ReplicaLog* log = reportOf(logs, node, id, partition.leaderEpoch);
+      return node != candidates.front() && isLiveReplica(partition, node, judge) &&
+             (!hasStandIn || (log != nullptr && log->end > Offset(0)));
+    };
+    return std::ranges::any_of(partition.replicas, isComparable) &&
+           electBestLog(partition, id, logs, judge, rules).has_value();
   }
 
   // Among equal logs the first one wins: drained brokers last, otherwise in the order of the replicas.

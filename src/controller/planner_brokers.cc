@@ -78,9 +78,11 @@ class Comeback {
       std::erase(partition.away, id_);
     if (isMoved_) changeDirectory(partition, rules);
     if (!verifies_ && mayLack_ && !rules.isSynced) Elections::doubt(partition, id_, false);
-    if (verifies_ && isOutdated_ && Elections::candidatesOf(partition) == std::vector{id_})
-      Elections::doubtSoleCandidate(partition);
     const std::vector<NodeId> candidates = Elections::candidatesOf(partition);
+    if (comparesLogs(partition) && isOutdated_ && has(candidates, id_)) {
+      while (!isOlderCopy(partition, id_)) partition.unverified.push_back(id_);
+      if (candidates.size() == 1) doubtOlderCopy(partition);
+    }
     const bool isSuspect = verifies_ && !isProven_;
     if (isSuspect && candidates.size() > 1 && has(candidates, id_) && !Elections::isUnverified(partition, id_))
       partition.unverified.push_back(id_);
@@ -107,6 +109,8 @@ class Comeback {
   void changeDirectory(Partition& partition, const PartitionRules& rules) const {
     if (has(Elections::candidatesOf(partition), id_)) noteAbsence(partition);
     Elections::doubt(partition, id_, true);
+    if (const auto left = Elections::candidatesOf(partition); left.size() == 1 && isOlderCopy(partition, left.front()))
+      doubtOlderCopy(partition);
     if (isUsed_ && !has(partition.diverged, id_)) partition.diverged.push_back(id_);
     if (!broker_.directories.empty()) takeBack(partition, broker_.directories.front(), rules);
   }
@@ -115,7 +119,9 @@ class Comeback {
   void noteAbsence(Partition& partition) const {
     std::vector<Uuid>& absent = partition.absentDirectories;
     const bool isVerified = !Elections::isUnverified(partition, id_);
-    if (isVerified || Elections::isSoleCandidateInDoubt(partition)) absent.push_back(formerDirectory_);
+    if (!isVerified && !Elections::isSoleCandidateInDoubt(partition)) return;
+    // An older copy has its own id in place of the incarnation, which no stop matches.
+    absent.insert(absent.end(), isOlderCopy(partition, id_) ? 3 : 1, formerDirectory_);
     if (isVerified && comparesLogs(partition)) absent.insert(absent.end(), {formerIncarnation_, formerDirectory_});
   }
 
@@ -129,10 +135,22 @@ class Comeback {
     absent.erase(at, at + (hasIncarnation ? 3 : 1));
     if (!rules.isSynced && mayLack_ && partition.replicas.size() > 1) return;
     const bool isInDoubt = comparesLogs(partition) && !isProven && Elections::candidatesOf(partition).empty();
-    // Another clean stop shows an older copy. That is compared like any older copy of the last in-sync replica.
-    const bool isOlder = isInDoubt && hasIncarnation && !stoppedIncarnation_.isZero();
-    (isOlder ? partition.isr : partition.eligibleLeaders).push_back(id_);
+    partition.eligibleLeaders.push_back(id_);
     if (isInDoubt) Elections::doubtSoleCandidate(partition);
+    if (isInDoubt && hasIncarnation && !stoppedIncarnation_.isZero()) doubtOlderCopy(partition);  // another clean stop
+  }
+
+  // It stands twice among the unverified replicas, so it is still known when the other candidates are gone.
+  static bool isOlderCopy(const Partition& partition, NodeId node) {
+    return std::ranges::count(partition.unverified, node) > 1;
+  }
+
+  // The only candidate stands in the ISR if it is an older copy. As an eligible one it is probably complete.
+  static void doubtOlderCopy(Partition& partition) {
+    partition.isr = Elections::candidatesOf(partition);
+    partition.eligibleLeaders.clear();
+    partition.unverified.assign(2, partition.isr.front());
+    Elections::markDiverged(partition);
   }
 
   bool comparesLogs(const Partition& partition) const { return verifies_ && partition.replicas.size() > 1; }

@@ -5,6 +5,7 @@ import shutil
 import signal
 import time
 
+import pytest
 from support.quorum import Quorum
 from support.traffic import place, send
 from support.wire import Raw, eventually
@@ -112,7 +113,8 @@ def test_a_volume_may_be_absent_twice():
         assert count_records(cluster.start()) == 11
 
 
-def test_a_backup_waits_for_the_absent_volume_of_the_other_replica():
+@pytest.mark.parametrize(("stops", "starts"), [((2, 3), (2, 3)), ((3, 2), (2, 3)), ((3, 2), (3, 2))])
+def test_a_backup_waits_for_the_absent_volume_of_the_other_replica(stops, starts):
     with Quorum(1, brokers=2) as cluster:
         complete, lost = cluster[2], cluster[3]
         create(cluster, [2, 3], min_insync_replicas=2)
@@ -120,14 +122,17 @@ def test_a_backup_waits_for_the_absent_volume_of_the_other_replica():
         backup = shutil.copytree(lost.data, lost.base / "backup")
         cluster.start().wait_in_sync("t", 60, 2)
         assert send(complete, "t")
-        complete.stop()
-        lost.stop()
+        for node in stops:
+            cluster[node].stop()
         shutil.rmtree(lost.data)
         backup.rename(lost.data)
         volume = complete.data.rename(complete.base / "volume")
-        complete.start()
-        lost.start()
+        for node in starts:
+            cluster[node].start()
         assert not eventually(lambda: cluster.leader("t"), 2)
+        lost.stop()
+        start_once_without_volume(cluster, lost)
+        assert not eventually(lambda: cluster.start().leader("t"), 2)
         complete.stop()
         shutil.rmtree(complete.data)
         volume.rename(complete.data)
