@@ -88,6 +88,12 @@ Result<Found> readSlice(const File& log, const SegmentFacts& facts, const ReadWi
   slice.firstBatchBytes = header->sizeBytes();
   slice.end = header->baseOffset();
   if (header->lastOffset() >= upper) return found;
+  // No checksum covers the base offset. One that is too high looks like a gap, until the next batch overlaps.
+  if (slice.base > std::max(wish.offset, facts.base)) {
+    HeaderWalk behind(log, slice.position + slice.firstBatchBytes, facts.size);
+    if (const auto next = behind.current(); next && next->baseOffset() < header->nextOffset())
+      return damagedAt(log, slice.position, "its offsets overlap those of the next batch");
+  }
 
   uint64_t bytesLeft = facts.size - slice.position;
   if (upper == facts.end && bytesLeft <= wish.bytesMax) {

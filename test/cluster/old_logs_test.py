@@ -17,6 +17,7 @@ BASES = [2**31 + 5, 2**32 + 100, 2**33 + 200, 2**33 + 300, 2**34]  # of the batc
 END = BASES[-1] + 2
 TIMES = [now_ms() - years * 365 * 86_400_000 for years in (20, 12, 5, 1, 0)]
 RECORDS = [(base + delta, b"key%d.%d" % (index, delta), b"value") for index, base in enumerate(BASES) for delta in range(2)]
+CORRUPT_MESSAGE = 2
 OFFSETS = "__consumer_offsets"
 ARGUMENTS = SMALL + settings(min_insync_replicas=1, broker_session_timeout_ms=3000)
 
@@ -134,6 +135,21 @@ def test_a_follower_does_not_take_a_damaged_last_base_offset_for_a_gap():
         cluster.wait_in_sync("t")
         assert max(int(path.stem) for path in (cluster[3].data / "t-0").glob("*.log")) < 8
         assert cluster.mq("consume", "t", "-e", "-f", "%o ").stdout.split() == list("01234567")
+
+
+def test_a_raised_base_offset_in_a_compacted_log_is_not_served():
+    with Node(*ARGUMENTS, *settings(log_scrub_bytes_per_second=0)) as node:
+        place(node, "t", [1], cleanup_policy="compact", compression_type="producer")
+        for _ in range(8):
+            send(node, "t", keyed([(b"key", bytes(5000))], now_ms()))
+        assert node.stop() == 0
+        (node.data / "t-0/compacted").write_text("8\n")
+        send(node.start(), "t", keyed([(b"key", bytes(5000))], now_ms()))
+        with min((node.data / "t-0").glob("*.log")).open("r+b") as segment:
+            segment.seek(2 * (12 + struct.unpack(">qi", segment.read(12))[1]))
+            segment.write(struct.pack(">q", 6))
+        with Client(node.port) as client:
+            assert client.fetch("t", 0, 2, bytes_max=1)[0] == CORRUPT_MESSAGE
 
 
 def test_an_old_log_moves_between_disks():
