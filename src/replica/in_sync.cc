@@ -12,6 +12,15 @@ namespace {
 constexpr Duration kLookEvery = 1s;
 constexpr Duration kAnswerWithin = 30s;
 constexpr size_t kProposalsMax = 2000;  // in one request
+// When a broker leaves, each of its partitions needs a proposal before it commits again. If they are many, those that
+// have nothing to commit wait, so that the controller is free for the others.
+constexpr size_t kManyDue = 100;
+constexpr Duration kIdleWait = 500ms, kIdleWaitEvery = 5s;
+
+bool mayWait(const Partition* partition) {
+  return partition != nullptr && partition->followers().hasEligibleToDrop(partition->inSyncNeeded()) &&
+         partition->highWatermark() >= partition->logEnd();
+}
 
 }  // namespace
 
@@ -48,7 +57,7 @@ void InSync::wake() {
 }
 
 Co<void> InSync::serve() {
-  Instant nextLook = shard_.now();
+  Instant nextLook = shard_.now(), idleWaitEnd = nextLook - kIdleWaitEvery;
   for (;;) {
     if (due_.empty()) {
       auto paf = kj::newPromiseAndFulfiller<void>();
@@ -69,6 +78,11 @@ Co<void> InSync::serve() {
     while (!due_.empty() && request_.partitions.size() < kProposalsMax) {
       TopicIdPartition id = *due_.begin();
       due_.erase(due_.begin());
+      if (mayWait(find_(id))) {
+        const Instant now = shard_.now();
+        if (due_.size() >= kManyDue && now >= idleWaitEnd + kIdleWaitEvery) nextLook = idleWaitEnd = now + kIdleWait;
+        if (now < idleWaitEnd) continue;
+      }
       look(id);
     }
     if (!request_.partitions.empty()) co_await propose();
