@@ -23,7 +23,15 @@ struct Broker {
   bool mayMove = false;  // no node lists it, so it listens for peers on another port after each start
   Duration clockOffset{0};
   uint64_t starts = 0;
-  uint64_t cutOffChanges = 0;  // a leader that is cut off forgets its share state, as at a start
+  // A leader that is cut off forgets its share state, as at a start. The broker logs only its first and its last such
+  // partition, so any other may come and go in between.
+  uint64_t cutOffChanges = 0;
+  std::optional<uint64_t> cutOffInStart;
+  bool isCutOff() const { return cutOffInStart == starts; }
+  void toggleCutOff() {
+    ++cutOffChanges;
+    cutOffInStart = isCutOff() ? std::nullopt : std::optional<uint64_t>(starts);
+  }
   bool ready = false;
   int64_t startedAtEntry = -1;  // of the metadata log
   bool hasOpenedLog = false;    // since its start

@@ -224,7 +224,7 @@ class Cluster {
                              "directory-offline", "compacted", "journal-replayed", "journal-suspended"})
       if (event == mark) ++marks[mark];
     if (event == "controller-leads" && ++leaderships_ > 1) ++marks["controller-change"];
-    if (event == "leader-cut-off" && node <= fleet_.brokers.size()) ++fleet_.brokers[node - 1]->cutOffChanges;
+    if (event == "leader-cut-off" && node <= fleet_.brokers.size()) fleet_.brokers[node - 1]->toggleCutOff();
     if (event == "raft-snapshot") ++marks["snapshot-installed"];
     // A disk that returns cannot be told from an older copy, and deleted records cannot be compared.
     if (disks_ && event == "directory-altered") noteAltered(NodeId(static_cast<int32_t>(node)));

@@ -104,7 +104,8 @@ Co<ShareReply> WorkQueue::exchange(ShareSession& session, uint64_t number, NodeI
     ++fleet_.marks[error == Error::none ? "share-confirmed" : "share-refused"];
     if (error == Error::none && ack.type == kAccept) jobs_[{ack.partition, ack.first}].confirmed = {now, broker};
   }
-  const bool hasOneLeader = !shardsMayHang_ && process == processOf() && epochs == epochsOf(broker);
+  const bool hasOneLeader =
+      !shardsMayHang_ && !leader.isCutOff() && process == processOf() && epochs == epochsOf(broker);
   for (const auto& [id, delivered] : reply.jobs) {
     noteValue(id, delivered.value);
     fleet_.marks["share-redelivered"] += delivered.deliveries > 1 ? 1 : 0;
