@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <tuple>
 #include <vector>
+#include "controller/older_copies.h"
 
 namespace mq::controller {
 namespace {
@@ -139,7 +140,9 @@ bool electByComparison(metadata::Partition& partition, const TopicIdPartition& i
     ++reported;
     if (log->end >= Offset(0)) readable.push_back({node, log});
   }
-  const bool isEnough = reported == candidates.size() || (rules.isSynced && readable.size() >= 2);
+  const bool areAllOlder = std::ranges::all_of(
+      readable, [&](const ReportedLog& one) { return older_copies::isMarked(partition, one.node); });
+  const bool isEnough = reported == candidates.size() || (rules.isSynced && readable.size() >= 2 && !areAllOlder);
   if (candidates.empty() || !isEnough) return false;
   if (readable.empty()) {  // a damaged leader serves nothing, but the operator can trim its log
     Elections::lead(partition, candidates.front(), {candidates.front()}, rules);

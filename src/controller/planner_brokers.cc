@@ -7,6 +7,7 @@
 #include "base/wording.h"
 #include "controller/elections.h"
 #include "controller/impaired_replicas.h"
+#include "controller/older_copies.h"
 #include "controller/older_leaders.h"
 #include "controller/outage.h"
 #include "controller/planner.h"
@@ -79,10 +80,7 @@ class Comeback {
     if (isMoved_) changeDirectory(partition, rules);
     if (!verifies_ && mayLack_ && !rules.isSynced) Elections::doubt(partition, id_, false);
     const std::vector<NodeId> candidates = Elections::candidatesOf(partition);
-    if (comparesLogs(partition) && isOutdated_ && has(candidates, id_)) {
-      while (!isOlderCopy(partition, id_)) partition.unverified.push_back(id_);
-      if (candidates.size() == 1) doubtOlderCopy(partition);
-    }
+    if (comparesLogs(partition) && isOutdated_ && has(candidates, id_)) older_copies::mark(partition, id_);
     const bool isSuspect = verifies_ && !isProven_;
     if (isSuspect && candidates.size() > 1 && has(candidates, id_) && !Elections::isUnverified(partition, id_))
       partition.unverified.push_back(id_);
@@ -109,8 +107,7 @@ class Comeback {
   void changeDirectory(Partition& partition, const PartitionRules& rules) const {
     if (has(Elections::candidatesOf(partition), id_)) noteAbsence(partition);
     Elections::doubt(partition, id_, true);
-    if (const auto left = Elections::candidatesOf(partition); left.size() == 1 && isOlderCopy(partition, left.front()))
-      doubtOlderCopy(partition);
+    older_copies::doubtIfAlone(partition);
     if (isUsed_ && !has(partition.diverged, id_)) partition.diverged.push_back(id_);
     if (!broker_.directories.empty()) takeBack(partition, broker_.directories.front(), rules);
   }
@@ -121,7 +118,7 @@ class Comeback {
     const bool isVerified = !Elections::isUnverified(partition, id_);
     if (!isVerified && !Elections::isSoleCandidateInDoubt(partition)) return;
     // An older copy has its own id in place of the incarnation, which no stop matches.
-    absent.insert(absent.end(), isOlderCopy(partition, id_) ? 3 : 1, formerDirectory_);
+    absent.insert(absent.end(), older_copies::isMarked(partition, id_) ? 3 : 1, formerDirectory_);
     if (isVerified && comparesLogs(partition)) absent.insert(absent.end(), {formerIncarnation_, formerDirectory_});
   }
 
@@ -132,25 +129,13 @@ class Comeback {
     if (at == absent.end()) return;
     const bool hasIncarnation = absent.end() - at > 2 && at[2] == directory;
     const bool isProven = hasIncarnation && at[1] == stoppedIncarnation_;
+    const bool isOlder = hasIncarnation && !isProven && (at[1] == directory || !stoppedIncarnation_.isZero());
     absent.erase(at, at + (hasIncarnation ? 3 : 1));
     if (!rules.isSynced && mayLack_ && partition.replicas.size() > 1) return;
     const bool isInDoubt = comparesLogs(partition) && !isProven && Elections::candidatesOf(partition).empty();
     partition.eligibleLeaders.push_back(id_);
     if (isInDoubt) Elections::doubtSoleCandidate(partition);
-    if (isInDoubt && hasIncarnation && !stoppedIncarnation_.isZero()) doubtOlderCopy(partition);  // another clean stop
-  }
-
-  // It stands twice among the unverified replicas, so it is still known when the other candidates are gone.
-  static bool isOlderCopy(const Partition& partition, NodeId node) {
-    return std::ranges::count(partition.unverified, node) > 1;
-  }
-
-  // The only candidate stands in the ISR if it is an older copy. As an eligible one it is probably complete.
-  static void doubtOlderCopy(Partition& partition) {
-    partition.isr = Elections::candidatesOf(partition);
-    partition.eligibleLeaders.clear();
-    partition.unverified.assign(2, partition.isr.front());
-    Elections::markDiverged(partition);
+    if (isOlder && comparesLogs(partition)) older_copies::mark(partition, id_);
   }
 
   bool comparesLogs(const Partition& partition) const { return verifies_ && partition.replicas.size() > 1; }

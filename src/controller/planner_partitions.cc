@@ -5,6 +5,7 @@
 
 #include "controller/elections.h"
 #include "controller/impaired_replicas.h"
+#include "controller/older_copies.h"
 #include "controller/older_leaders.h"
 #include "controller/placement.h"
 #include "controller/planner.h"
@@ -121,6 +122,7 @@ static Partition withoutDisk(const Now& now, const Partition& present, NodeId br
       Elections::doubtSoleCandidate(next);
     else
       Elections::doubt(next, broker, true);
+    older_copies::doubtIfAlone(next);
   }
   Elections::elect(next, [&](NodeId node) { return mayLead(now.image, node); }, rules);
   if (!isForgotten) older_leaders::keepSecondCandidate(next, present.isr, rules);

@@ -6,6 +6,7 @@ import signal
 import time
 
 import pytest
+from support.backups import cold_backup, kill_all, restore
 from support.quorum import Quorum
 from support.traffic import place, send
 from support.wire import Raw, eventually
@@ -130,12 +131,29 @@ def test_a_backup_waits_for_the_absent_volume_of_the_other_replica(stops, starts
         for node in starts:
             cluster[node].start()
         assert not eventually(lambda: cluster.leader("t"), 2)
-        lost.stop()
-        start_once_without_volume(cluster, lost)
-        assert not eventually(lambda: cluster.start().leader("t"), 2)
+        for end in lost.stop, lost.kill:
+            end()
+            start_once_without_volume(cluster, lost)
+            assert not eventually(lambda: cluster.start().leader("t"), 2)
         complete.stop()
         shutil.rmtree(complete.data)
         volume.rename(complete.data)
+        assert count_records(cluster.start()) == 11
+
+
+def test_two_backups_do_not_verify_each_other():
+    with Quorum(1, brokers=3) as cluster:
+        create(cluster, [2, 3, 4])
+        backups = {number: cold_backup(cluster, number) for number in (3, 4)}
+        cluster.wait_in_sync("t", 60)
+        assert send(cluster.leader("t"), "t")
+        kill_all(cluster)
+        cluster[1].start()
+        for number, backup in backups.items():
+            restore(cluster[number], backup)
+            cluster[number].start()
+        assert eventually(lambda: cluster.leader_id("t") != 2, 60)
+        assert not eventually(lambda: cluster.leader("t"), 3)
         assert count_records(cluster.start()) == 11
 
 

@@ -1,0 +1,30 @@
+// Replicas that are known to be older copies, because their directory shows an earlier clean stop. Pure.
+//
+// Such a replica stands twice among the unverified ones, which older releases take as once.
+#pragma once
+#include <algorithm>
+
+#include "controller/elections.h"
+
+namespace mq::controller::older_copies {
+
+inline bool isMarked(const metadata::Partition& partition, NodeId node) {
+  return std::ranges::count(partition.unverified, node) > 1;
+}
+
+// The only candidate stands in the ISR if it is an older copy. As an eligible one it is probably complete.
+inline void doubtIfAlone(metadata::Partition& partition) {
+  const std::vector<NodeId> candidates = Elections::candidatesOf(partition);
+  if (candidates.size() != 1 || !isMarked(partition, candidates.front())) return;
+  partition.isr = candidates;
+  partition.eligibleLeaders.clear();
+  partition.unverified.assign(2, candidates.front());
+  Elections::markDiverged(partition);
+}
+
+inline void mark(metadata::Partition& partition, NodeId node) {
+  while (!isMarked(partition, node)) partition.unverified.push_back(node);
+  doubtIfAlone(partition);
+}
+
+}  // namespace mq::controller::older_copies
