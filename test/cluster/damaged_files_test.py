@@ -20,12 +20,12 @@ REPAIRED = [
     "P/N.txnindex", "P/N.timeindex", "P/compacted", "P/N.index", "P/leader-epoch-checkpoint", "P/N.snapshot", "P/checksums", "offsets",
     "log-start-offset-checkpoint", "cleaner-offset-checkpoint", "high-watermark-checkpoint", "compacted-everywhere-checkpoint",
     "P/partition.metadata", "recovery-point-offset-checkpoint", "clean-shutdown", ".lock", "reserve", "metadata-position",
-    "broker-incarnation", "events.jsonl", "metadata/committed", "last-run", ".probe",
+    "broker-incarnation", "events.jsonl", "metadata/committed", "last-run", ".probe", "disk-returns",
 ]
 REMOVABLE = ["partitions", "partitions.journal"]  # by mq-recovery(7), if the start refuses it
 MAY_REFUSE = ["mq-directory", "metadata/state", "disks"]
-RECORDS = ["P/N.log", "journal/N", "journal/head", "metadata/N.log"]  # only other replicas can make up for these
-OF_LARGE_NODES = ["partitions.journal", "disks", "last-run", ".probe"]  # with a second disk and 256 partitions
+RECORDS = ["P/N.log", "journal/N", "journal/head", "metadata/N.log", "metadata/N-N.snapshot"]  # only other replicas can make up for these
+OF_LARGE_NODES = ["partitions.journal", "disks", "last-run", ".probe", "disk-returns", "metadata/N-N.snapshot"]  # with a second disk and 256 partitions
 SETTINGS = ["shards=1", "log.cleaner.backoff.ms=100", "log.retention.check.interval.ms=100", "log.flush.offset.checkpoint.interval.ms=100",
             "disk.reserve.bytes=100000", "log.journal.bytes=262144", "transaction.state.log.num.partitions=1", "compression.type=producer",
             "log.segment.delete.delay.ms=0", "log.index.interval.bytes=1", "controller.quorum.election.timeout.ms=300"]
@@ -179,6 +179,7 @@ def damage_each_kind(nodes, ending, damages_of, is_large=False):
     def add_disk(number, node):
         if is_large and number == 1:
             node.arguments.append(f"--set=log.dirs={node.base / 'disk'}")
+            node.arguments.append("--set=metadata.log.max.record.bytes.between.snapshots=4096")
 
     with Quorum(nodes, *(f"--set={each}" for each in SETTINGS), prepare=add_disk) as cluster:
         if is_large:
@@ -186,6 +187,7 @@ def damage_each_kind(nodes, ending, damages_of, is_large=False):
                 assignments = [{"partitionIndex": index, "brokerIds": [1]} for index in range(256)]
                 client.call("CreateTopics", 4, topics=[{"name": "wide", "numPartitions": -1, "replicationFactor": -1, "assignments": assignments}])
             cluster.mq("produce", "wide", "-K", "=", input="".join(f"{key}=v\n" for key in range(5000)))
+            (cluster[1].data / "disk-returns").write_text(f"3 {time.time_ns() // 10**6}")  # as after a disk that hung and came back
         site = Site(cluster)
         site.fill()
         for node in cluster.nodes.values():

@@ -8,6 +8,7 @@ from support.log_dirs import alter_log_dir, describe_log_dirs
 from support.node import Node
 from support.quorum import Quorum
 from support.records import Client, keyed, string
+from support.tier_restores import restore
 from support.tier_topics import WITHIN, Store, configure, read
 from support.tiered import rows, send, settings, wait_tiered
 from support.traffic import place
@@ -181,6 +182,19 @@ def test_an_old_log_is_tiered_compacted_in_the_store_and_recalled():
         node.kill()
         assert_serves(node.start(), records)
         verify_files(node)
+
+
+def test_an_old_log_is_restored_from_the_store():
+    with Store() as store:
+        with Node(*store.arguments) as lost:
+            create_old_topic(lost)
+            configure(lost, "remote.storage.enable=true", "local.retention.bytes=1", "segment.ms=200")
+            assert eventually(lambda: wait_tiered(lost, "t")[0]["tieredEnd"] == END, WITHIN)
+        with Node(*store.arguments) as node:
+            restore(node, "t")
+            assert_serves(node)
+            assert_serves(node, [*RECORDS, append(node)])
+            verify_files(node)
 
 
 def test_an_old_log_crosses_a_link():
