@@ -10,7 +10,7 @@ import pytest
 
 pytest.register_assert_rewrite("support")
 
-from support.endings import LOGS_VARIABLE, judge
+from support.endings import LOGS_VARIABLE, endings_in_threads, judge
 from support.node import Node, close_all
 from support.sanitizers import reason_to_skip
 
@@ -45,12 +45,15 @@ def judged(item, logs):
             close_all(Node.unclosed)
             for report in logs.glob("sanitizer.*"):
                 judge(f"process {report.suffix[1:]}", None, report.read_bytes())
+            if endings_in_threads:
+                raise endings_in_threads[0]
     except (unittest.SkipTest, pytest.skip.Exception):
         raise
     except BaseException:
         show_logs(item, sorted(logs.iterdir(), key=os.path.getmtime))
         raise
     finally:
+        endings_in_threads.clear()
         for path in logs.iterdir():
             path.unlink()
 

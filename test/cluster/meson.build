@@ -15,7 +15,8 @@ cluster_alone = ['eos', 'hostile', 'members', 'mixed_jobs', 'network', 'quorum',
 cluster_quick = ['kcat', 'tour', 'transactions', 'hand_over', 'retention_policy', 'api_topics']
 cluster_many_shards = ['kcat', 'tour', 'transactions']
 # The suite `threads`, which `./dev test sanitized` runs under TSan.
-cluster_threads = cluster_quick + ['shards', 'journal', 'replicas', 'share', 'tier_read', 'link_copy', 'sasl', 'tls']
+cluster_threads = cluster_quick + ['shards', 'journal', 'replicas', 'share', 'tier_read', 'link_copy', 'sasl', 'tls', 'slow_lines',
+  'acl', 'budgets', 'mixed_jobs', 'neighbours', 'plain_fetch', 'watch']
 
 foreach file : cluster_files
   name = file.replace('_test.py', '')

@@ -4,6 +4,7 @@ import signal
 import subprocess
 import threading
 
+from support.endings import judge
 from support.node import MQ
 
 QUICK = ("--set", "group.initial.rebalance.delay.ms=0", "--set", "group.min.session.timeout.ms=500")
@@ -17,9 +18,9 @@ def numbers(text):
     return sorted(map(int, text.split()))
 
 
-def member(node, *arguments, **options):
-    """A consumer that goes on; its stdout is a pipe."""
-    return subprocess.Popen([MQ, "consume", *arguments, "-b", node.address], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+def member(node, *arguments, stdout=subprocess.PIPE, **options):
+    """A consumer that goes on."""
+    return subprocess.Popen([MQ, "consume", *arguments, "-b", node.address], stdin=subprocess.DEVNULL, stdout=stdout,
                             stderr=subprocess.PIPE, text=True, **options)
 
 
@@ -28,10 +29,12 @@ def end(process, number=signal.SIGTERM, wait=20):
         process.send_signal(number)
     watchdog = threading.Timer(wait, process.kill)
     watchdog.start()
-    out, err = process.stdout.read(), process.stderr.read()  # not communicate(): it forgets what readline() has buffered
+    out, err = process.stdout and process.stdout.read(), process.stderr.read()  # not communicate(): it forgets what readline() has buffered
     process.wait(wait)
     watchdog.cancel()
-    process.stdout.close()
+    judge("mq consume", process.returncode, err, has_hung=process.returncode == -signal.SIGKILL != -number)
+    if process.stdout:
+        process.stdout.close()
     process.stderr.close()
     return out, err
 

@@ -6,6 +6,7 @@ import shutil
 import signal
 import sys
 import tempfile
+import threading
 
 CRASH, FAILED_STOP = "a crash", "a stop that failed or hung"
 CRASH_SIGNALS = {signal.SIGABRT, signal.SIGALRM, signal.SIGBUS, signal.SIGFPE, signal.SIGILL, signal.SIGSEGV, signal.SIGSYS, signal.SIGTRAP}
@@ -18,6 +19,7 @@ SIGNS = {
     "a fault of the JSON API": rb"api-result-mismatch|api-failed",
 }
 LOGS_VARIABLE = "MQ_TEST_LOGS"  # conftest.py sets it, and deletes the files in that folder after a test that passes
+endings_in_threads = []  # conftest.py raises them again
 
 
 class BadEnding(Exception):
@@ -38,7 +40,10 @@ def judge(name, code, output=b"", expected=(), has_hung=False):
             evidence[fault] = output[output.rfind(b"\n", 0, found.start()) + 1:found.end() + 4000]
     for fault, lines in evidence.items():
         if fault not in expected:
-            raise BadEnding(f"{name}: {fault}" + (f" (exit {code})" if code else "") + f"\n{lines.decode(errors='replace')}")
+            ending = BadEnding(f"{name}: {fault}" + (f" (exit {code})" if code else "") + f"\n{lines.decode(errors='replace')}")
+            if threading.current_thread() is not threading.main_thread():
+                endings_in_threads.append(ending)
+            raise ending
 
 
 def keep_log(path, name):

@@ -3,6 +3,7 @@ import contextlib
 import re
 import subprocess
 
+from support.endings import judge
 from support.node import MQ
 
 
@@ -13,6 +14,7 @@ def running(address, *words, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE):
             yield process
         finally:
             process.kill()
+            judge(f"mq {words[0]}", process.wait(60))
 
 
 def summary(result):
