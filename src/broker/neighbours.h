@@ -36,6 +36,7 @@ class Neighbours final : public controller::Peers, public coordinator::RemoteCoo
   void setPeers(const std::map<NodeId, Address>& peers) override;
   void setVoters(std::set<NodeId> voters) override { links_.setVoters(std::move(voters)); }
   void send(const raft::Message& message) override { links_.send(message); }
+  std::vector<NodeId> stillReceiving() const override { return links_.stillReceiving(); }
   kj::Promise<controller::NodeStatus> status(NodeId node, Duration limit) override;
   kj::Promise<controller::NodeStatus> join(NodeId node, controller::JoinRequest request, Duration limit) override;
   kj::Promise<Result<controller::Answered>> ask(NodeId node, const controller::Request& request, Duration limit,

@@ -373,6 +373,7 @@ class Controller::Impl final : public StateMachine {
     if (!isLogEmpty()) options.members = firstMembers();
     options.snapshotBytes = static_cast<uint64_t>(settings_.metadataSnapshotBytes);
     if (peers_) options.memoryDirectory = options_.directory;
+    if (peers_) options.stillReceiving = [this] { return peers_->stillReceiving(); };
     local_.attach(kj::heap<RaftDriver>(
         shard_, log_, *this,
         [this](const raft::Message& message) {

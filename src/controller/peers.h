@@ -21,6 +21,8 @@ class Peers {
   // Only connections to and from these nodes stay open, so directoryOf() and refusedAt() know only about those.
   virtual void setVoters(std::set<NodeId> voters) = 0;
   virtual void send(const raft::Message& message) = 0;  // dropped when it cannot go now
+  // The nodes to which a live connection is still carrying many bytes of entries or of a snapshot.
+  virtual std::vector<NodeId> stillReceiving() const { return {}; }
   // Rejected when the node cannot be reached, or does not answer in time.
   virtual kj::Promise<NodeStatus> status(NodeId node, Duration limit) = 0;
   virtual kj::Promise<NodeStatus> join(NodeId node, JoinRequest request, Duration limit) = 0;

@@ -425,6 +425,8 @@ class RaftDriver::Impl {
     const Instant now = shard_.now();
     core_.setTimeoutFactor(shard_.timeoutFactor());
     if (timerAt_ && now - *timerAt_ > options_.raft.electionTimeout / 2) core_.resumed(now);
+    if (options_.stillReceiving)
+      for (const NodeId node : options_.stillReceiving()) core_.stillSending(node, now);
     core_.tick(now);
   }
 

@@ -46,6 +46,7 @@ struct RaftDriverOptions {
   raft::Membership members;          // of a log that has neither a snapshot nor a membership entry
   uint64_t snapshotBytes = 20_MiB;   // of log behind the newest snapshot, until the next is due
   std::string memoryDirectory = {};  // of the CommitMemoryFile; empty: the node has no peers and needs none
+  std::function<std::vector<NodeId>()> stillReceiving = nullptr;  // see Peers
 };
 
 class RaftDriver {

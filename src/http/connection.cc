@@ -211,10 +211,12 @@ class Connection final : private kj::HttpService,
 
   Co<void> writePieces(std::string_view text) {
     kj::AsyncOutputStream& output = output_.get() != nullptr ? *output_ : stream_;
+    const Instant slowFrom = shard_.now() + options_.connectionTimeout / 3;  // the first pieces only fill buffers
     for (size_t at = 0; at < text.size(); at += kPieceBytes) {
       const std::string_view piece = text.substr(at, kPieceBytes);
       writingSince_ = shard_.now();
       co_await output.write(piece.data(), piece.size());
+      if (shard_.now() >= slowFrom) renewDeadline({});
     }
     writingSince_.reset();
   }

@@ -34,7 +34,7 @@ inline constexpr int32_t kAnyBroker = -1;
 
 struct CallOptions {
   int16_t versionMax = INT16_MAX;
-  Duration timeout = 10s;  // for the response; connecting has a limit of its own
+  Duration timeout = 10s;  // without a byte of the response; connecting has a limit of its own
   size_t responseBytesMax = 128 << 20;
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/escape.h"
+#include "runtime/send_progress.h"
 #include "runtime/tasks.h"
 #include "runtime/tls_stream.h"
 #include "wire/api_versions_request.h"
@@ -173,10 +174,19 @@ Co<Result<ResponseFrame>> SourceConnection::send(Exchange exchange, CallOptions 
                      fmt::format("the broker serves no usable version of {}", exchange.requestType.name));
   try {
     kj::Promise<Result<ResponseFrame>> pending = transfer(exchange, version, options.responseBytesMax);
-    co_return co_await shard_.within(options.timeout, kj::mv(pending));
+    co_return co_await pending.exclusiveJoin(failWhenSilent(options.timeout));
   } catch (const kj::Exception& exception) {
     co_return failed(exception);
   }
+}
+
+Co<Result<ResponseFrame>> SourceConnection::failWhenSilent(Duration limit) {
+  SendProgress request;
+  for (lastUsed_ = shard_.now(); shard_.now() - lastUsed_ < limit;) {
+    co_await shard_.after(std::min(lastUsed_ + limit - shard_.now(), limit / 4));
+    if (request.hasAdvanced(*stream_)) lastUsed_ = shard_.now();
+  }
+  co_return failed(deadlinePassed());
 }
 
 Co<Result<ResponseFrame>> SourceConnection::transfer(Exchange exchange, int16_t version, size_t responseBytesMax) {
@@ -200,8 +210,11 @@ Co<Result<ResponseFrame>> SourceConnection::transfer(Exchange exchange, int16_t 
     co_return failed(Error::messageTooLarge,
                      fmt::format("a response has {} bytes, and the limit is {}", size, responseBytesMax));
   ResponseFrame response{version, std::make_unique_for_overwrite<uint8_t[]>(size)};
-  if (size > 0) count = co_await stream_->tryRead(response.frame.get(), size, size);
-  if (count < size) co_return failed(Error::networkException, kClosedByBroker);
+  for (size_t done = 0; done < size; done += count) {
+    lastUsed_ = shard_.now();
+    count = co_await stream_->tryRead(response.frame.get() + done, 1, size - done);
+    if (count == 0) co_return failed(Error::networkException, kClosedByBroker);
+  }
 
   ByteReader reader(Bytes(response.frame.get(), size));
   if (wire::decodeResponseHeader(header.requestApiKey, version, reader).value_or(0) != correlation_)

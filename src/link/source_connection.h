@@ -29,6 +29,7 @@ class SourceConnection {
   Co<Result<void>> learnVersions();
   Co<Result<void>> logIn();
   Co<Result<ResponseFrame>> transfer(Exchange exchange, int16_t version, size_t responseBytesMax);
+  Co<Result<ResponseFrame>> failWhenSilent(Duration limit);
   template <class Request>
   Co<Result<ResponseFrame>> sendSmall(const Request& request, typename Request::Response& response);
   Failure failed(Error error, std::string_view why) const;
@@ -41,7 +42,7 @@ class SourceConnection {
   kj::Own<Stream> stream_;
   ServedVersions versions_;
   int32_t correlation_ = 0;
-  Instant lastUsed_;
+  Instant lastUsed_;  // a request was begun, or bytes have arrived
   std::optional<Instant> loginEnds_;
 };
 

@@ -10,7 +10,7 @@
 namespace mq::peer {
 namespace {
 
-constexpr size_t kReadStepBytes = 256 << 10;
+constexpr size_t kReadStepBytes = 16 << 10;
 
 enum class Receipt : uint8_t { none, finish, emptyResult };
 
@@ -42,8 +42,7 @@ kj::Promise<size_t> BufferedStream::tryRead(void* buffer, size_t minBytes, size_
 
 // With nothing in in_.
 kj::Promise<size_t> BufferedStream::fill(kj::byte* into, size_t minBytes, size_t maxBytes) {
-  if (minBytes > kReadStepBytes) return readInSteps(into, minBytes, maxBytes);
-  if (minBytes >= in_.size() / 2) return stream_->tryRead(into, minBytes, maxBytes);
+  if (minBytes >= in_.size() / 2) return readInSteps(into, minBytes, maxBytes);
   return stream_->tryRead(in_.data(), minBytes, in_.size()).then([this, into, maxBytes](size_t count) {
     inBegin_ = std::min(count, maxBytes);
     inEnd_ = count;
@@ -54,6 +53,7 @@ kj::Promise<size_t> BufferedStream::fill(kj::byte* into, size_t minBytes, size_t
 
 Co<size_t> BufferedStream::readInSteps(kj::byte* into, size_t minBytes, size_t maxBytes) {
   size_t total = 0;
+  isInLargeRead_ = true;
   while (total < minBytes) {
     const size_t step = std::min(minBytes - total, kReadStepBytes);
     const size_t count = co_await stream_->tryRead(into + total, step, maxBytes - total);
@@ -61,6 +61,7 @@ Co<size_t> BufferedStream::readInSteps(kj::byte* into, size_t minBytes, size_t m
     largeBytesRead_ += count;
     if (count < step) break;  // the end of the stream
   }
+  isInLargeRead_ = false;
   co_return total;
 }
 

@@ -31,6 +31,7 @@ class BufferedStream final : public kj::AsyncIoStream {
 
   // Grows while a large message arrives. A caller that waits for it, or behind it, takes that as a sign of life.
   uint64_t largeBytesRead() const { return largeBytesRead_; }
+  bool isInLargeRead() const { return isInLargeRead_; }
 
   kj::Promise<size_t> tryRead(void* buffer, size_t minBytes, size_t maxBytes) override;
   kj::Promise<void> write(const void* buffer, size_t size) override;
@@ -57,6 +58,7 @@ class BufferedStream final : public kj::AsyncIoStream {
   Buffer in_;
   size_t inBegin_ = 0, inEnd_ = 0;  // of in_: read, and not given out yet
   uint64_t largeBytesRead_ = 0;
+  bool isInLargeRead_ = false;
   Buffer waiting_, sending_;
   bool isSending_ = false;
   bool isShut_ = false;

@@ -4,6 +4,7 @@
 #include <capnp/rpc-twoparty.h>
 
 #include "peer/buffered_stream.h"
+#include "runtime/send_progress.h"
 #include "runtime/shard.h"
 
 namespace mq::peer {
@@ -19,11 +20,17 @@ class Connection {
 
   capnp::Capability::Client interface();  // of the answering side
   void holdReceipts(kj::Timer& timer) { stream_.holdReceipts(timer); }
-  uint64_t largeBytesRead() const { return stream_.largeBytesRead(); }
+  // Whether a large message is on its way, and has advanced since the last call.
+  bool isReceiving() {
+    return std::exchange(read_, stream_.largeBytesRead()) != stream_.largeBytesRead() && stream_.isInLargeRead();
+  }
+  bool isSending() { return sent_.hasAdvanced(stream_); }
   kj::Promise<void> onEnd() { return network_.onDisconnect(); }
 
  private:
   BufferedStream stream_;
+  uint64_t read_ = 0;
+  SendProgress sent_;
   capnp::TwoPartyVatNetwork network_;
   capnp::RpcSystem<capnp::rpc::twoparty::VatId> rpc_;
 };

@@ -37,6 +37,7 @@ class Link::Impl {
   const std::optional<Identity>& reached() const { return reached_; }
   const std::string& problem() const { return problem_; }
   const Figures& figures() const { return figures_; }
+  size_t postedBytes() const { return posted_; }
   bool wasRefused() const { return isRefused_; }
   bool isIdInUse() const { return isIdInUse_; }
   void onChange(std::function<void()> call) { onChange_ = std::move(call); }
@@ -148,7 +149,7 @@ class Link::Impl {
       Fields request(call);
       parameters(request);
       request.checkComplete();
-      auto answer = co_await answerOf(limit, call.send());
+      auto answer = co_await answerOf(limit, call.send(), Measures::silence);
       Fields response(answer);
       results(response);
       co_return Result<void>();
@@ -164,9 +165,10 @@ class Link::Impl {
  private:
   // Shared with the calls under way, which may outlive the link.
   struct Traffic {
-    bool isAwaited = false;   // a call was sent after the last response
-    bool isAnswered = false;  // since the last tick of watch()
-    size_t calls = 0;         // that wait for their response
+    bool isAwaited = false;                  // a call was sent after the last response
+    bool isAnswered = false;                 // since the last tick of watch()
+    size_t calls = 0;                        // that wait for their response
+    Instant transferredAt = Instant::min();  // a large message has advanced
     void answered() {
       isAwaited = false;
       isAnswered = true;
@@ -183,16 +185,29 @@ class Link::Impl {
     schema::Services::Client services;
   };
 
+  enum class Measures : uint8_t { call, silence };
+
   template <class Results>
-  kj::Promise<capnp::Response<Results>> answerOf(Duration limit, capnp::RemotePromise<Results> call) {
+  kj::Promise<capnp::Response<Results>> answerOf(Duration limit, capnp::RemotePromise<Results> call,
+                                                 Measures measures = Measures::call) {
     kj::Promise<capnp::Response<Results>> answer = kj::mv(call);
     traffic_->isAwaited = true;
     ++traffic_->calls;
     answer = answer.attach(kj::defer([traffic = traffic_] { --traffic->calls; }));
-    return shard_.within(limit, answer.then([traffic = traffic_](capnp::Response<Results>&& response) {
+    answer = answer.then([traffic = traffic_](capnp::Response<Results>&& response) {
       traffic->answered();
       return kj::mv(response);
+    });
+    if (measures == Measures::call) return shard_.within(limit, kj::mv(answer));
+    return answer.exclusiveJoin(whenQuiet(shard_, traffic_, limit).then([]() -> capnp::Response<Results> {
+      kj::throwFatalException(deadlinePassed());
     }));
+  }
+
+  static Co<void> whenQuiet(Shard& shard, std::shared_ptr<Traffic> traffic, Duration limit) {
+    co_await shard.after(limit);
+    while (traffic->transferredAt + limit > shard.now())
+      co_await shard.after(traffic->transferredAt + limit - shard.now());
   }
 
   std::string whyAway() const { return problem_.empty() ? name() + " is not connected yet" : problem_; }
@@ -281,18 +296,19 @@ class Link::Impl {
     if (onChange_) onChange_();
   }
 
-  // A ping may wait behind megabytes that a slow network is taking: any answer is a sign of life.
+  // A ping may wait behind megabytes that a slow network is taking: their progress is a sign of life.
   // Time is counted in ticks, so a pause of this process does not count against the other node.
   Co<void> watch() {
     traffic_->isAwaited = traffic_->isAnswered = false;
     bool isPinging = false;
-    uint64_t largeBytes = 0;
     Duration idle = 0s, overdue = 0s;
     kj::Promise<void> ping = nullptr;
     while (isWanted()) {
       co_await nextTick(shard_, options_.pingInterval);
-      const uint64_t before = std::exchange(largeBytes, up_->connection.largeBytesRead());
-      if (std::exchange(traffic_->isAnswered, false) || largeBytes != before) {
+      const bool isWaiting = isPinging || traffic_->isAwaited || traffic_->calls > 0;
+      const bool isTransferring = up_->connection.isReceiving() || (isWaiting && up_->connection.isSending());
+      if (isTransferring) traffic_->transferredAt = shard_.now();
+      if (std::exchange(traffic_->isAnswered, false) || isTransferring) {
         idle = overdue = 0s;
         continue;
       }
@@ -301,8 +317,7 @@ class Link::Impl {
         overdue += options_.pingInterval;
         if (overdue >= options_.pingTimeout * shard_.timeoutFactor())
           throw disconnected(fmt::format("no answer for {} ms", overdue / 1ms));
-      } else if (options_.upkeep == Upkeep::watched || traffic_->isAwaited || traffic_->calls > 0 ||
-                 idle >= options_.quietPingInterval) {
+      } else if (options_.upkeep == Upkeep::watched || isWaiting || idle >= options_.quietPingInterval) {
         isPinging = true;
         ping = up_->services.pingRequest()
                    .send()
@@ -362,6 +377,7 @@ const std::optional<Identity>& Link::reached() const { return impl_->reached(); 
 const std::string& Link::problem() const { return impl_->problem(); }
 const Link::Figures& Link::figures() const { return impl_->figures(); }
 void Link::post(const raft::Message& message) { impl_->post(message); }
+size_t Link::postedBytes() const { return impl_->postedBytes(); }
 bool Link::wasRefused() const { return impl_->wasRefused(); }
 bool Link::isIdInUse() const { return impl_->isIdInUse(); }
 void Link::onChange(std::function<void()> call) { impl_->onChange(std::move(call)); }

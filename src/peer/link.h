@@ -71,6 +71,7 @@ class Link {
   bool isUp() const;
   const std::optional<Identity>& reached() const;  // who answered last
   const std::string& problem() const;              // why it is away; empty while it is up, or before the first attempt
+  size_t postedBytes() const;                      // that the other side has not received yet
   const Figures& figures() const;
   // It was up, the connection ended, and now the host refuses another one: that process is dead. A machine or a network
   // that is gone refuses nothing, so a process may be dead without this.

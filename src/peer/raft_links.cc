@@ -50,6 +50,14 @@ void RaftLinks::send(const raft::Message& message) {
   (isBulk(message) ? peer->second->bulk : peer->second->control).post(message);
 }
 
+std::vector<NodeId> RaftLinks::stillReceiving() const {
+  constexpr size_t kLargeBytes = 32 << 10;
+  std::vector<NodeId> nodes;
+  for (const auto& [node, pair] : peers_)
+    if (pair->bulk.postedBytes() >= kLargeBytes) nodes.push_back(node);
+  return nodes;
+}
+
 Link* RaftLinks::control(NodeId node) {
   auto peer = peers_.find(node);
   return peer == peers_.end() ? nullptr : &peer->second->control;

@@ -24,6 +24,7 @@ class RaftLinks {
   void onChange(std::function<void(NodeId)> call) { onChange_ = std::move(call); }
   // To a node that is not known, or away: dropped, as raft expects.
   void send(const raft::Message& message);
+  std::vector<NodeId> stillReceiving() const;
   Link* control(NodeId node);  // nullptr: not known. Gone with the next setPeers() that does not name it
   Link* bulk(NodeId node) const;
 

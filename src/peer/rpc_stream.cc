@@ -13,7 +13,7 @@ namespace mq::peer {
 namespace {
 
 constexpr size_t kInputBytes = 64 << 10;
-constexpr size_t kInputStepBytes = 256 << 10;
+constexpr size_t kInputStepBytes = 32 << 10;
 constexpr size_t kScratchWords = 128;
 
 struct Input {

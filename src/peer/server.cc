@@ -288,11 +288,14 @@ class Server::Impl {
     Connection connection(shard_, kj::mv(stream), options_.messageBytesMax,
                           kj::heap<ServicesOf>(session.greeting.identity, handlers_, shard_, session.heard, tasks_),
                           options_.unansweredBytesMax);
-    co_await connection.onEnd().exclusiveJoin(kj::mv(replaced.promise)).exclusiveJoin(silence(session));
+    co_await connection.onEnd().exclusiveJoin(kj::mv(replaced.promise)).exclusiveJoin(silence(session, connection));
   }
 
-  Co<void> silence(const Session& session) {
-    const Duration silence = co_await whenSilent(shard_, options_.idleTimeout, [&] { return *session.heard; });
+  Co<void> silence(const Session& session, Connection& connection) {
+    const Duration silence = co_await whenSilent(shard_, options_.idleTimeout, [&] {
+      if (connection.isReceiving()) *session.heard = shard_.now();
+      return *session.heard;
+    });
     shard_.log().warning("peer-silent", "node {} at {} has sent nothing for {} s", session.greeting.identity.node,
                          session.from.toString(), silence / 1s);
   }

@@ -74,6 +74,8 @@ class Core {
   void setTimeoutFactor(int factor);
   // The node has connected and may be a new process, so it gets a heartbeat soon.
   void reconnected(NodeId id);
+  // Large messages are still on their way to that node, so they are not sent again.
+  void stillSending(NodeId id, Instant now);
   // The entry's position: it is committed when an entry with this index and term is applied, lost when one with
   // another term is. Refused: not the leader, handing over, too large, too much uncommitted.
   Result<Position> propose(Buffer data);

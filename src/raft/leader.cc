@@ -51,6 +51,10 @@ void Core::reconnected(NodeId id) {
   if (auto found = followers_.find(id); found != followers_.end()) found->second.heartbeatInterval = 0s;
 }
 
+void Core::stillSending(NodeId id, Instant now) {
+  if (auto found = followers_.find(id); found != followers_.end()) found->second.sendingAt = now;
+}
+
 Position Core::appendOwn(EntryType type, Buffer data) {
   Entry entry{.index = log_.lastIndex() + 1, .term = hard_.term, .type = type, .data = std::move(data)};
   proposed_.push_back({entry.index, costOf(entry)});

@@ -84,13 +84,14 @@ void Progress::refused(int64_t index, int64_t retry) {
 }
 
 void Progress::chunkTaken(uint64_t wanted) {
-  if (state_ != State::snapshot || wanted > transfer->snapshot.bytes) return;
+  if (state_ != State::snapshot || wanted > transfer->snapshot.bytes || wanted == transfer->next) return;
   awaitedSince_.reset();
   reading = 0;
   transfer->next = wanted;
 }
 
 void Progress::giveUp(Instant now, Duration patience) {
+  if (now < sendingAt + patience) return;
   if (awaitedSince_ && now - *awaitedSince_ >= patience) awaitedSince_.reset();
   if (!window_.empty() && now - window_.front().at >= patience) probe();
 }

@@ -59,6 +59,7 @@ class Progress {
   void refused(int64_t index, int64_t retry);
   void chunkTaken(uint64_t next);
 
+  Instant sendingAt = Instant::min();  // the network was last seen carrying large messages to it
   // What was sent so long ago is taken for lost.
   void giveUp(Instant now, Duration patience);
 

@@ -68,6 +68,9 @@ class TlsStream final : public Stream {
   const Address& peer() const override { return inner_->peer(); }
   const Address& local() const override { return inner_->local(); }
   void cork(bool on) override { inner_->cork(on); }
+  void getsockopt(int level, int option, void* value, kj::uint* length) override {
+    inner_->getsockopt(level, option, value, length);
+  }
   const TlsFacts* tls() const override { return &facts_; }
 
   int release() override {

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "runtime/cause.h"
 #include "runtime/coro.h"
+#include "runtime/send_progress.h"
 
 namespace mq::sim {
 
@@ -99,6 +100,13 @@ class SimStream final : public Stream {
   }
   const Address& peer() const override { return endpoint_.remote; }
   const Address& local() const override { return endpoint_.local; }
+  void getsockopt(int level, int option, void* value, kj::uint* length) override {
+    KJ_REQUIRE(level == IPPROTO_TCP && option == TCP_INFO && *length == sizeof(TcpCounters));
+    constexpr uint64_t kOnTheLineBytes = 16_KiB;
+    *static_cast<TcpCounters*>(value) = {
+        .bytesAcked = endpoint_.sentBytes - endpoint_.inFlight,
+        .unsentBytes = static_cast<uint32_t>(endpoint_.inFlight - std::min(endpoint_.inFlight, kOnTheLineBytes))};
+  }
   void cork(bool) override {}  // a delay nobody can rely on
   int release() override {
     MQ_CHECK(reading_ == nullptr && writing_ == nullptr && !released_);
@@ -439,6 +447,9 @@ void SimNetwork::send(Endpoint& from, Kind kind, std::string bytes) {
   Endpoint* to = find(from.peer);
   if (to == nullptr) return;
   Instant arrival = std::max(from.lastArrival, loop_.now() + delay(from.host, to->host));
+  if (const auto cap = caps_.find({from.host, to->host}); cap != caps_.end())
+    arrival += Duration(1s) * std::ssize(bytes) / static_cast<int64_t>(cap->second);
+  from.sentBytes += bytes.size();
   from.lastArrival = arrival;
   loop_.at(arrival, this,
            [this, id = from.id, peer = from.peer, segment = Segment{kind, std::move(bytes), loop_.now()}]() mutable {

@@ -8,7 +8,7 @@
 //   connection
 //     that waits longer than the patience breaks with ETIMEDOUT;
 //   - reset chance per segment, reset(a, b) for all connections between two hosts;
-//   - slow(a, b, extra): further delay;
+//   - slow(a, b, extra): further delay; cap(a, b, rate): a limit for each connection;
 //   - a host that lost power answers nothing until it runs again, then resets; a killed process's host resets at once,
 //   and
 //     refuses whoever connects.
@@ -58,6 +58,7 @@ class SimNetwork {
   void heal();              // all cuts
   void heal(Host a, Host b);
   void slow(Host a, Host b, Duration extra);  // both ways; 0: normal again
+  void cap(Host a, Host b, uint64_t bytesPerSecond) { caps_[{a, b}] = caps_[{b, a}] = bytesPerSecond; }
   void reset(Host a, Host b);
   uint64_t connections() const { return endpoints_.size() / 2; }
 
@@ -94,6 +95,7 @@ class SimNetwork {
     std::string received;   // not read yet
     uint64_t inFlight = 0;  // bytes of ours on the way to the peer
     uint64_t sentSegments = 0;
+    uint64_t sentBytes = 0;
     Instant lastArrival;       // of ours at the peer: order is kept
     std::deque<Segment> held;  // of ours: they met a cut, and what came behind waits behind them
   };
@@ -122,6 +124,7 @@ class SimNetwork {
   std::map<std::pair<Host, uint16_t>, SimListener*> listeners_;
   std::set<std::pair<Host, Host>> cuts_;
   std::map<std::pair<Host, Host>, Duration> slow_;
+  std::map<std::pair<Host, Host>, uint64_t> caps_;
   std::set<Host> up_;  // machines that have power, with a process or without
   uint64_t nextEndpoint_ = 1;
   uint16_t nextPort_ = 32768;

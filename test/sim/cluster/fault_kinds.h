@@ -26,7 +26,8 @@ enum class FaultKind : uint8_t {
   tls,
   disks,
   caps,
-  old
+  old,
+  lines
 };
 using FaultKinds = std::set<FaultKind>;
 
@@ -70,6 +71,7 @@ inline constexpr FaultKindInfo kFaultKinds[] = {
       "disk-missing", "disks-swapped", "disk-drained", "disk-replaced", "disk-rolled-back"}},
     {FaultKind::caps, "caps", 1, 4, {"journal-left", "journal-rejoined"}},
     {FaultKind::old, "old", 1, 5, {"aged"}},
+    {FaultKind::lines, "lines", 2, 6, {"line-capped"}},
 };
 
 // Coverage counters by name: how often a run went through something.

@@ -91,6 +91,13 @@ class Cluster {
       if (options.seed % 2 == 1) broker->node.options().diskSizes.snapshotBytes = 2_KiB;
     }
     clients_ = &world_.addNode();
+    if (has(FaultKind::lines)) {  // for the whole run, so the cluster must also heal under the cap
+      const auto far = fleet_.brokers[shape.below(count)]->node.id();
+      const uint64_t rate = shape.between(60'000, 500'000);
+      for (const auto& broker : fleet_.brokers)
+        if (broker->node.id() != far) world_.network().cap(far, broker->node.id(), rate);
+      ++marks["line-capped"];
+    }
     if (options.trace) world_.trace().setSink(options.trace);
     world_.watchLog(
         [this](uint32_t node, std::string_view event, std::string_view text) { logged(node, event, text); });

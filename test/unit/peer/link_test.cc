@@ -221,6 +221,22 @@ TEST_CASE("Link: a slow network is not a dead node") {
   });
 }
 
+TEST_CASE("Link: a message may take longer than every timeout, as long as the line carries it") {
+  Site site;
+  site.world.network().cap(1, 2, 50'000);
+  site.run([&](Shard& shard) -> Co<void> {
+    Link link(shard, site.calling, site.target(Channel::bulk), {});
+    co_await site.until([&] { return link.isUp(); });
+    link.post(entries(2, 1, 1 << 20));
+    co_await site.until([&] { return !site.got.empty(); }, 60s);
+    CHECK(link.figures().connected == 1);
+    link.post(entries(2, 1, 1 << 20));
+    co_await shard.after(5s);
+    site.world.network().cut(1, 2);
+    co_await site.until([&] { return !link.isUp(); }, 6s);
+  });
+}
+
 TEST_CASE("Link: a single message above the bound still goes when nothing else is on its way") {
   Site site;
   site.run([&](Shard& shard) -> Co<void> {

@@ -98,3 +98,16 @@ TEST_CASE("A snapshot goes chunk by chunk, from where the receiver says, until i
   CHECK(progress.next == 51);
   CHECK(!progress.transfer);
 }
+
+TEST_CASE("A large chunk is sent again only after the network has delivered or lost it") {
+  constexpr std::chrono::milliseconds kPatience(400);
+  Progress progress = newOne(1);
+  progress.beginSnapshot({.id = {50, 3}, .bytes = 10'000'000, .members = {}});
+  progress.sentChunk(at(0));
+  progress.chunkTaken(0);  // the reply to a duplicate
+  progress.sendingAt = at(60'000);
+  progress.giveUp(at(60'399), kPatience);
+  CHECK(!progress.maySend(smallWindow()));
+  progress.giveUp(at(60'400), kPatience);
+  CHECK(progress.maySend(smallWindow()));
+}
