@@ -25,6 +25,8 @@ constexpr size_t kReportsMax = 16 + kHeldResultsMax;
 // trips.
 constexpr uint64_t kWindowMin = 1_MiB, kWindowGrowth = 4;
 constexpr Duration kResponseTime = 100ms;
+constexpr Duration kSlowResponseTime = 300ms;  // a line that needs longer for kWindowMin gets a smaller window
+constexpr uint64_t kSlowWindowMin = 256_KiB;
 constexpr int kResponseRoundTrips = 4;
 
 // The low bits of a question's id are its method, so a Return needs no table. Ids from 2^31 on are reserved.
@@ -143,7 +145,8 @@ class ReplicationLinks::Session final : public replica::LeaderSession {
           std::min<double>(static_cast<double>(allowed.count()) / static_cast<double>(took.count() + 1), kWindowGrowth);
       const auto fitting = static_cast<uint64_t>(growth * static_cast<double>(bytes));
       // A small response may have waited for records.
-      catchUpWindow = std::max(fitting, growth < 1 && bytes > kWindowMin ? kWindowMin : catchUpWindow);
+      const uint64_t least = std::clamp<uint64_t>(bytes * kSlowResponseTime / (took + 1ns), kSlowWindowMin, kWindowMin);
+      catchUpWindow = std::max(fitting, growth < 1 && bytes > kSlowWindowMin / 2 ? least : catchUpWindow);
       window = std::max(window, bytes * kWindowGrowth);
     }
 
@@ -164,7 +167,7 @@ class ReplicationLinks::Session final : public replica::LeaderSession {
     std::unique_ptr<RpcStream> up;  // null: the session has ended
     std::string why;                // it has ended, or its connection has failed
     uint32_t lastQuestion = 0;
-    uint64_t window = kWindowMin, catchUpWindow = kWindowMin;
+    uint64_t window = kWindowMin, catchUpWindow = kSlowWindowMin;
     Duration roundTrip{0};                                            // at most: the quickest exchange so far
     kj::Own<kj::PromiseFulfiller<replica::FollowResponse>> answered;  // null: no fetch waits
     Instant sentAt = shard.now();                                     // of the last fetch or ping

@@ -35,12 +35,14 @@ bool CatchUp::holds(const FollowPlace& place, Offset leaderHighWatermark, Instan
   return true;
 }
 
-bool CatchUp::gainsGround(const TopicIdPartition& id) const {
+bool CatchUp::losesGround(const TopicIdPartition& id) const {
   const auto found = behind_.find(id);
-  return found != behind_.end() && !found->second.losesGround;
+  return found != behind_.end() && found->second.losesGround;
 }
 
-uint32_t CatchUp::pieceBytesMax() const { return share_.hasProducers(shard_.now()) ? pieceBytes_ : UINT32_MAX; }
+uint32_t CatchUp::pieceBytesMax() const {
+  return share_.hasProducers(shard_.now()) ? std::max(pieceBytes_, kPieceBytesMin) : UINT32_MAX;
+}
 
 void CatchUp::durable(const TopicIdPartition& id) {
   auto found = behind_.find(id);

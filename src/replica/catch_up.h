@@ -28,8 +28,8 @@ class CatchUp {
 
   // An answer that came at `came` has brought a replica to `place`. True: it waits for its release.
   bool holds(const FollowPlace& place, Offset leaderHighWatermark, Instant came);
-  bool gainsGround(const TopicIdPartition& id) const;
-  uint32_t pieceBytesMax() const;  // of one that does
+  bool losesGround(const TopicIdPartition& id) const;
+  uint32_t pieceBytesMax() const;  // of one that does not
   void durable(const TopicIdPartition& id);
   void forget(const TopicIdPartition& id) { behind_.erase(id); }
 

@@ -13,7 +13,6 @@ constexpr Duration kAppendsAwaitedFor = 5ms;
 constexpr Duration kSyncAwaitedFor = 3ms;
 constexpr Duration kIdleWaitMax = 8s;  // the next fetch must come before the connection needs a ping
 constexpr Duration kConnectWithin = 10s;
-constexpr Duration kAnswerWithin = 30s;  // beyond the time that the leader may wait
 
 }  // namespace
 
@@ -102,6 +101,7 @@ void Fetcher::drop(const TopicIdPartition& id) {
   if (line == nullptr || line->places.erase(id) == 0) return;
   line->toName.erase(id);
   line->throttled.erase(id);
+  line->behind.erase(id);
   line->durable.erase(id);
   line->dropped.insert(id);
   if (line->isAsking) reportLater(*line);
@@ -230,7 +230,7 @@ Co<void> Fetcher::serveLine(Line& line) {
     auto asked = line.session->follow(requestOf(line));
     line.isAsking = true;
     if (!line.durable.empty()) reportLater(line);
-    FollowResponse response = co_await shard_.within(options_.waitMax + kAnswerWithin, kj::mv(asked));
+    FollowResponse response = co_await asked;  // the session ends when the leader is silent
     line.isAsking = false;
     if (std::exchange(leaderMap_.isRotated, response.isRotated) != response.isRotated) co_return;
     size_t bytes = 0;
@@ -257,6 +257,10 @@ bool Fetcher::awaitsSync(const Line& line) const {
 FollowRequest Fetcher::requestOf(Line& line) {
   FollowRequest request{.places = {}, .dropped = {}, .bytesMax = options_.bytesMax, .atMost = options_.waitMax};
   request.isRotated = leaderMap_.isRotated;
+  const auto catchesUp = [this](const TopicIdPartition& id) {
+    const Partition* partition = find_(id);
+    return partition != nullptr && !partition->mayBeAwaited(partition->self()) && !catchUp_.losesGround(id);
+  };
   if (std::exchange(line.isRetrying, false)) request.bytesMax = std::min(request.bytesMax, kRetryBytesMax);
   for (const TopicIdPartition& id : std::exchange(line.toName, {})) {
     if (appending_.contains(id)) continue;
@@ -264,7 +268,7 @@ FollowRequest Fetcher::requestOf(Line& line) {
     Partition* partition = find_(id);
     if (partition == nullptr) continue;
     if (partition->isThrottled(partition->self())) line.throttled.insert(id);
-    request.catchesUp |= catchUp_.gainsGround(id);
+    if (catchesUp(id)) line.behind.insert(id);
     if (auto place = partition->asFollower().followPlace()) request.places.push_back(*place);
   }
   while (!line.throttled.empty()) {
@@ -276,6 +280,8 @@ FollowRequest Fetcher::requestOf(Line& line) {
     }
     line.throttled.erase(line.throttled.begin());
   }
+  while (!line.behind.empty() && !catchesUp(*line.behind.begin())) line.behind.erase(line.behind.begin());
+  request.catchesUp = !line.behind.empty();
   if (request.catchesUp) request.bytesMax = std::min(request.bytesMax, catchUp_.pieceBytesMax());
   for (const TopicIdPartition& id : std::exchange(line.dropped, {})) request.dropped.push_back(id);
   if (request.places.empty()) request.idleAtMost = std::min(kIdleWaitMax, options_.lagMax);
@@ -300,6 +306,7 @@ std::shared_ptr<Fetcher::Copies> Fetcher::take(Line& line, FollowResponse respon
     if (!news.bytes.empty()) {
       isAwaited |= partition->logEnd() >= news.highWatermark;
       line.throttled.erase(id);
+      line.behind.erase(id);
     }
     Copy& copy = copies->each.emplace_back();
     copy.all = copies.get();

@@ -56,6 +56,7 @@ class Fetcher {
     std::set<TopicIdPartition> places;  // that are followed over this line
     std::set<TopicIdPartition> toName;
     std::set<TopicIdPartition> throttled;  // named, and any later response may bring their records
+    std::set<TopicIdPartition> behind;     // the same, for replicas that catch up outside the ISR
     std::set<TopicIdPartition> dropped;
     std::set<TopicIdPartition> durable;  // to be reported at the end of the turn
     bool reports = false;                // then

@@ -251,11 +251,14 @@ TEST_CASE("Replication: a catch-up asks for more while responses are quick, and 
     request.bytesMax = 3 << 20;
     request.catchesUp = true;
     for (int i = 0; i < 3; ++i) co_await session->follow(request);
-    CHECK(site.led[0].requests.front().bytesMax == 1 << 20);
+    CHECK(site.led[0].requests.front().bytesMax == 256 << 10);
     CHECK(site.led[0].requests.back().bytesMax > 1 << 20);
-    delay = 1s;
-    for (int i = 0; i < 2; ++i) co_await session->follow(request);
+    delay = 200ms;
+    for (int i = 0; i < 3; ++i) co_await session->follow(request);
     CHECK(site.led[0].requests.back().bytesMax == 1 << 20);
+    delay = 1s;
+    for (int i = 0; i < 3; ++i) co_await session->follow(request);
+    CHECK(site.led[0].requests.back().bytesMax == 256 << 10);
     request.catchesUp = false;  // replicas in sync need the whole link
     co_await session->follow(request);
     CHECK(site.led[0].requests.back().bytesMax == 3 << 20);

@@ -61,10 +61,10 @@ TEST_CASE("CatchUp: beside producers, a piece is as large as the disk writes in 
     CHECK(copy(105ms) == 4_MiB);
     CHECK(copy(130ms) == 4_MiB);
     CHECK(copy(200ms) == 2_MiB);
-    CHECK(catchUp.gainsGround({}));
+    CHECK_FALSE(catchUp.losesGround({}));
     end -= 20;
     copy(200ms);
-    CHECK_FALSE(catchUp.gainsGround({}));
+    CHECK(catchUp.losesGround({}));
     co_await w.sleep(10s);
     CHECK(catchUp.pieceBytesMax() == UINT32_MAX);
   });
