@@ -2,6 +2,7 @@
 #include "api/explain/question.h"
 #include "api/group_survey.h"
 #include "api/key_store_trial.h"
+#include "broker/advertised_host.h"
 #include "broker/cluster_contact.h"
 #include "broker/hand_over.h"
 #include "broker/incarnation_file.h"
@@ -32,6 +33,11 @@ class KafkaModule final : public Module {
   Co<void> join() override {
     std::optional<Duration> heartbeat;
     if (node_.isClustered()) heartbeat = std::chrono::milliseconds(node_.settings.brokerHeartbeatMs);
+    for (const kafka::ListenerOptions& listener : listeners_) {
+      if (!advertisedOf(listener.name).empty()) continue;
+      std::string host = co_await defaultHostOf(listener);
+      defaultHosts_[listener.name] = std::move(host);
+    }
     registration_ = std::make_unique<Registration>(node_.first, *node_.controller, brokerRegistration(), heartbeat);
     node_.followMetadata([this](const auto&, const auto&) { registration_->metadataChanged(); });
     co_await registration_->begin();
@@ -175,6 +181,17 @@ class KafkaModule final : public Module {
     return "";
   }
 
+  // Another node of a cluster can only tell what is registered.
+  kj::Promise<std::string> defaultHostOf(const kafka::ListenerOptions& listener) {
+    if (node_.isClustered()) return listener.listen.host;
+    if (node_.options.hostNames == nullptr || (!listener.security.usesTls() && !listener.security.usesSasl()))
+      return std::string();
+    const auto tls = listener.security.usesTls() ? node_.tlsPorts.at(listener.name)->context() : nullptr;
+    return node_.first.run(Pool::login, [listener, tls, names = node_.options.hostNames] {
+      return hostToAdvertise(listener.listen.host, listener.security, tls.get(), names);
+    });
+  }
+
   // The controller takes any change of `directories` for a wiped node, so it gets only the home's id.
   void describeDisks(controller::BrokerRegistration& registration) {
     const storage::Disks& disks = *node_.disks;
@@ -204,8 +221,7 @@ class KafkaModule final : public Module {
       metadata::Listener row;
       row.name = listener.name;
       row.port = listener.listen.port;
-      // Alone, it is where the client has found it; another node of a cluster can only tell what is registered.
-      if (node_.isClustered()) row.host = listener.listen.host;
+      row.host = defaultHosts_[listener.name];
       for (const config::Endpoint& endpoint : node_.settings.advertised) {
         if (endpoint.listenerName() != listener.name) continue;
         row.host = endpoint.address.host;
@@ -219,7 +235,8 @@ class KafkaModule final : public Module {
   }
 
   std::vector<kafka::ListenerOptions> listeners_;
-  std::vector<kj::Own<Listener>> sockets_;  // reserved until the acceptor takes them
+  std::map<std::string, std::string> defaultHosts_;  // by listener
+  std::vector<kj::Own<Listener>> sockets_;           // reserved until the acceptor takes them
   std::unique_ptr<Registration> registration_;
   const std::shared_ptr<kafka::PlainBatches> plainBatches_ = std::make_shared<kafka::PlainBatches>();
   std::shared_ptr<kafka::ServerBudgets> budgets_ =

@@ -39,6 +39,7 @@ struct NodeOptions {
   // What apply.files and apply.topics declare. A broker that has one of these settings needs it.
   std::shared_ptr<const admin::Declarations> declared = nullptr;
   security::GivenUsers givenUsers = {};
+  std::vector<std::string> (*hostNames)() = nullptr;  // of this machine; it may block
 };
 
 // What a person wants to know once it serves.

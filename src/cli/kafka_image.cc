@@ -40,11 +40,11 @@ void replaceCredentialsVariable(std::string& name, std::string& value) {
   value = readTextFile(path);
 }
 
-// Removes -DPROPERTY=PATH from Java's options, and returns the path.
+// Removes -DPROPERTY=PATH from Java's options, and returns the last path.
 std::string takeJavaPath(std::string& options, const std::string& property) {
   const RE2 option(R"(["']?-D)" + RE2::QuoteMeta(property) + R"re(=+["']?(?:file:)?([^\s"']+)["']?)re", RE2::Latin1);
   std::string path;
-  if (RE2::PartialMatch(options, option, &path)) RE2::Replace(&options, option, "");
+  while (RE2::PartialMatch(options, option, &path)) RE2::Replace(&options, option, "");
   return path;
 }
 
@@ -107,6 +107,27 @@ std::string completeKafkaInput(config::StartInput& input) {
     if (trimBlanks(value).empty()) name.clear();
   }
   return jaasFile;
+}
+
+std::string javaRealmOf(const config::StartInput& input) {
+  std::string options;  // in the order in which Java gets them
+  for (const char* variable : {"JAVA_TOOL_OPTIONS", "KAFKA_JVM_PERFORMANCE_OPTS", "KAFKA_OPTS", "EXTRA_ARGS"})
+    if (const char* value = std::getenv(variable); value != nullptr && input.usesKafkaEnvironment)
+      options.append(" ").append(value);
+  return takeJavaPath(options, "java.security.krb5.realm");
+}
+
+std::vector<std::string> namesOfThisHost() {
+  const std::string own = nameOfThisHost();
+  const addrinfo hints{.ai_flags = AI_CANONNAME, .ai_socktype = SOCK_STREAM};
+  addrinfo* found = nullptr;
+  if (::getaddrinfo(own.c_str(), nullptr, &hints, &found) != 0) return {own};
+  KJ_DEFER(::freeaddrinfo(found));
+  std::vector<std::string> names = {found->ai_canonname != nullptr ? found->ai_canonname : own, own};
+  if (char name[NI_MAXHOST];
+      ::getnameinfo(found->ai_addr, found->ai_addrlen, name, sizeof name, nullptr, 0, NI_NAMEREQD) == 0)
+    names.insert(names.begin(), name);
+  return names;
 }
 
 KafkaKeys kafkaKeysInUse(const config::StartInput& input) {

@@ -8,10 +8,15 @@ namespace mq::cli {
 // Adds the host name, and replaces each variable that names a password file by one with the password. Takes the JAAS
 // file out of KAFKA_OPTS, and returns its path; empty: there is none. A krb5.conf there becomes KRB5_CONFIG.
 std::string completeKafkaInput(config::StartInput& input);
+// The value of java.security.krb5.realm among Java's options, if the node reads Kafka's variables.
+std::string javaRealmOf(const config::StartInput& input);
 
 // The lines of a server.properties and the variables that the node reads, by key.
 using KafkaKeys = std::map<std::string, config::KafkaVariable>;
 KafkaKeys kafkaKeysInUse(const config::StartInput& input);
+
+// The names that Kafka may advertise for this machine, the canonical one first. It asks DNS.
+std::vector<std::string> namesOfThisHost();
 
 // Settings that replace a derived peer address which is not this machine's, such as that of the Docker host.
 std::vector<config::Given> ownPeerAddress(const config::BrokerConfig& config, std::vector<std::string>& notices);

@@ -122,4 +122,20 @@ std::vector<config::Given> resolveKerberos(const config::BrokerSettings& setting
   return listeners.finish(settings.dataDir);
 }
 
+void requireJavaRealm(const config::BrokerSettings& settings, const std::string& realm) {
+  if (realm.empty() || !settings.roles.broker) return;
+  for (const config::Endpoint& endpoint : settings.listeners) {
+    const config::ListenerSecurity listener = settings.security.listener(endpoint.listenerName());
+    if (listener.usesSasl() && listener.sasl.enables(kGssapi.id) &&
+        defaultRealmFor(
+            {listener.sasl.kerberosKeytab, listener.sasl.kerberosPrincipal, listener.sasl.kerberosService}) != realm)
+      fail(exitUsage,
+           "Java's options set java.security.krb5.realm, but the node takes the default realm from krb5.conf; set "
+           "default_realm "
+           "= {} "
+           "there, or remove the option",
+           escapeText(realm));
+  }
+}
+
 }  // namespace mq::cli

@@ -9,4 +9,7 @@ namespace mq::cli {
 std::vector<config::Given> resolveKerberos(const config::BrokerSettings& settings, const KafkaKeys& keys,
                                            const std::string& jaasFile, std::vector<std::string>& notices);
 
+// Java's option decides whose users get short names, and so their ACLs. A usage error if mq would take another realm.
+void requireJavaRealm(const config::BrokerSettings& settings, const std::string& realm);
+
 }  // namespace mq::cli

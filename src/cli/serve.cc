@@ -250,6 +250,7 @@ ServeConfig loadConfig(const Arguments& arguments, const std::string& temporary)
       resolveKerberos(loaded.config.settings(), kafkaKeys, jaasFile, loaded.notices);
   input.flags.insert(input.flags.end(), kerberos.begin(), kerberos.end());
   if (!kerberos.empty()) loaded.config = loadOrComplain(input);
+  requireJavaRealm(loaded.config.settings(), javaRealmOf(input));
   loaded.notices.insert(loaded.notices.begin(), loaded.config.notices().begin(), loaded.config.notices().end());
   nameUnusedKafkaPaths(loaded.config, input.tomlPath, jaasFile, loaded.notices);
   nameControllerSettings(loaded.config, loaded.notices);
@@ -457,6 +458,47 @@ kj::Promise<void> reportReady(Shard& shard, const Arguments& arguments, const br
   return running.exclusiveJoin(commandExited(shard, *command));
 }
 
+int printConfig(const config::BrokerConfig& loaded, const Arguments& arguments) {
+  Table table({"KEY", "VALUE", "FROM"});
+  for (const config::Entry& entry : loaded.describe())
+    table.row({entry.name, entry.secret ? "(secret)" : entry.value, entry.where.empty() ? "default" : entry.where});
+  return printTable(table, arguments);
+}
+
+void warnOfOpenListeners(const config::BrokerSettings& settings, Logger& log) {
+  std::vector<std::string> open;
+  for (const auto* listeners : {&settings.listeners, &settings.httpListen}) {
+    for (const config::Endpoint& listener : *listeners) {
+      const bool isForClients = listeners == &settings.listeners;
+      const config::ListenerSecurity own = settings.security.listener(listener.listenerName());
+      const bool checksCertificates = own.usesTls() && own.tls.clientAuth == config::ClientAuth::required;
+      if (isForClients && (!settings.roles.broker || own.usesSasl() || checksCertificates)) continue;
+      if (!isForClients && settings.security.httpApi.metricsNeedLogin && !settings.security.httpApi.allowsInsecure)
+        continue;
+      if (!config::isLoopback(listener.address.host)) open.push_back(listener.toString());
+    }
+  }
+  if (!open.empty())
+    log.warning("open-listener", "{}: reachable from other machines, without authentication", joined(open));
+}
+
+Co<int> stopNode(broker::Node& node, Logger& log, int exitCode) {
+  try {
+    const bool clean = co_await node.stop();
+    if (clean && exitCode == exitDone) log.info("stopped", "clean");
+    if (!clean) log.warning("stopped", "not clean: the next start runs recovery");
+  } catch (const kj::Exception& exception) {
+    log.error("stop-failed", "some logs could not be flushed and closed ({}); the next start runs recovery",
+              mq::describe(exception));
+    exitCode = exitFailed;
+    // A stuck shard or a hung sync would keep the process waiting for its thread.
+    constexpr unsigned kThreadsEndWithinSeconds = 5;
+    std::signal(SIGALRM, [](int) { ::_exit(exitFailed); });
+    ::alarm(kThreadsEndWithinSeconds);
+  }
+  co_return exitCode;
+}
+
 int runServe(const Arguments& arguments) {
   auto begin = std::chrono::steady_clock::now();
   const pid_t parent = ::getppid();
@@ -479,12 +521,7 @@ int runServe(const Arguments& arguments) {
     for (const std::string& notice : start.notices) complain(notice);
   }
   const config::BrokerSettings& settings = loaded.settings();
-  if (arguments.has("print-config")) {
-    Table table({"KEY", "VALUE", "FROM"});
-    for (const config::Entry& entry : loaded.describe())
-      table.row({entry.name, entry.secret ? "(secret)" : entry.value, entry.where.empty() ? "default" : entry.where});
-    return printTable(table, arguments);
-  }
+  if (arguments.has("print-config")) return printConfig(loaded, arguments);
   if (!settings.roles.broker && (command || arguments.has("print-address")))
     fail(exitUsage, "a node without the broker role has no address for clients; add that role");
   std::vector<std::string> fileNotices = checkKeyFiles(settings);
@@ -505,20 +542,7 @@ int runServe(const Arguments& arguments) {
   for (const std::string& notice : fileNotices) log->warning("config-notice", "{}", notice);
   for (const config::Given& given : start.lowered)
     log->info("budget-lowered", "{} is lowered to {} because of {}", given.name, given.value, given.where);
-  std::vector<std::string> open;
-  for (const auto* listeners : {&settings.listeners, &settings.httpListen}) {
-    for (const config::Endpoint& listener : *listeners) {
-      const bool isForClients = listeners == &settings.listeners;
-      const config::ListenerSecurity own = settings.security.listener(listener.listenerName());
-      const bool checksCertificates = own.usesTls() && own.tls.clientAuth == config::ClientAuth::required;
-      if (isForClients && (!settings.roles.broker || own.usesSasl() || checksCertificates)) continue;
-      if (!isForClients && settings.security.httpApi.metricsNeedLogin && !settings.security.httpApi.allowsInsecure)
-        continue;
-      if (!config::isLoopback(listener.address.host)) open.push_back(listener.toString());
-    }
-  }
-  if (!open.empty())
-    log->warning("open-listener", "{}: reachable from other machines, without authentication", joined(open));
+  warnOfOpenListeners(settings, *log);
 
   const std::shared_ptr<plugin::PluginSet> plugins = loadNodePlugins(loaded, *log);
 
@@ -530,7 +554,7 @@ int runServe(const Arguments& arguments) {
     kj::Promise<int> signalled = world.signal();  // before the data directory is opened
     broker::Node node = buildNode(first,
                                   {loaded, directory, MQ_VERSION, processUsage, plugins, usableMemory(), inodeUse,
-                                   declarations.declared, start.users},
+                                   declarations.declared, start.users, namesOfThisHost},
                                   start.ifPortTaken);
     first.spawn(systemd::feedWatchdog(first));
     systemd::notify(settings.controllers.empty() ? "STATUS=starting" : "STATUS=waiting for a quorum of controllers");
@@ -577,19 +601,7 @@ int runServe(const Arguments& arguments) {
       log->info("stopping", "{}: answering pending requests, then flushing and closing the logs",
                 signal != 0 ? fmt::format("received SIG{}", ::sigabbrev_np(signal)) : "the parent process has ended");
     }
-    try {
-      const bool clean = co_await node.stop();
-      if (clean && exitCode == exitDone) log->info("stopped", "clean");
-      if (!clean) log->warning("stopped", "not clean: the next start runs recovery");
-    } catch (const kj::Exception& exception) {
-      log->error("stop-failed", "some logs could not be flushed and closed ({}); the next start runs recovery",
-                 mq::describe(exception));
-      exitCode = exitFailed;
-      // A stuck shard or a hung sync would keep the process waiting for its thread.
-      constexpr unsigned kThreadsEndWithinSeconds = 5;
-      std::signal(SIGALRM, [](int) { ::_exit(exitFailed); });
-      ::alarm(kThreadsEndWithinSeconds);
-    }
+    exitCode = co_await stopNode(node, *log, exitCode);
     if (failure) kj::throwFatalException(kj::mv(*failure));
   });
   return exitCode;

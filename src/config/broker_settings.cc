@@ -100,7 +100,8 @@ constexpr Setting kAddresses[] = {
     {.name = "advertised.listeners",
      .field = &kField<&B::advertised>,
      .doc = "Addresses that clients are told to connect to, matched with listeners by NAME. A listener without one "
-            "advertises the address that the client connected to. Wildcard addresses are refused."},
+            "advertises the address that the client connected to. With TLS or Kerberos it advertises its host name, if "
+            "it has one that its certificate allows. Wildcard addresses are refused."},
     {.name = "peer.listen",
      .field = &kField<&B::peerListen>,
      .doc = "Address on which this node accepts the other nodes of the cluster."},

@@ -115,7 +115,7 @@ std::string whyUnmet(const SecurityDemand& demand, const BrokerSettings& setting
     if (settings.security.peerTls != PeerTls::off) return "";
     return fmt::format("mq nodes authenticate each other with certificates; {}", kPeerTlsAdvice);
   }
-  if (!settings.roles.broker) return "";
+  if (!settings.roles.broker || demand.needs == SecurityDemand::Needs::nothing) return "";
   const std::vector<ListenerSecurity> listeners = clientListenersOf(settings);
   const auto lacks = [](std::string_view what) {
     return fmt::format("{}; remove it, or secure the listener in {}", what, kProtocolMapKey);
@@ -194,8 +194,8 @@ std::optional<SecurityDemand::Needs> needsOfKey(std::string_view key, std::strin
   if (value.empty()) return std::nullopt;
   if (key.ends_with("sasl.jaas.config")) {
     const bool isOfListener = key.starts_with(kListenerPrefix) && isJavaLoginDetail(key, value);
-    const bool isRead = value.contains(".PlainLoginModule") || value.contains(".Krb5LoginModule");
-    return isOfListener || isRead ? std::optional(login) : std::nullopt;
+    if (value.contains(".Krb5LoginModule")) return nothing;  // if it is unused, the start warns
+    return isOfListener || value.contains(".PlainLoginModule") ? std::optional(login) : std::nullopt;
   }
   if (!asksForSecurity(key, value)) return std::nullopt;
   if (key == kBitnamiUsersKey) return login;

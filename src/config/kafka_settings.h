@@ -21,7 +21,7 @@ struct KafkaVariable {
 
 // A security key that is no setting of mq. The node starts only if its final settings give the same protection.
 struct SecurityDemand {
-  enum class Needs : uint8_t { login, secureListener, securePeers };
+  enum class Needs : uint8_t { nothing, login, secureListener, securePeers };
   Needs needs;
   std::string key;
   Problem subject;  // its text begins the refusal

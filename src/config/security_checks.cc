@@ -12,9 +12,7 @@ namespace mq::config {
 namespace {
 
 // Kafka's files often have these without Kerberos. They ask for no protection.
-bool isKerberosNaming(const Setting& row) {
-  return row.name == "sasl.kerberos.service.name" || row.name == "sasl.kerberos.principal.to.local.rules";
-}
+bool isKerberosSetting(const Setting& row) { return row.name.starts_with("sasl.kerberos."); }
 
 class SecurityChecks {
  public:
@@ -139,11 +137,20 @@ class SecurityChecks {
     const Address& address = settings_.httpListen.front().address;
     const bool isExposed = !isLoopback(address.host) && !security_.httpApi.allowsInsecure;
     const ApiLogins logins = apiLoginsOf(settings_);
-    if (logins.isRequired() && !logins.passwords && !logins.tokens && !logins.acceptsCertificates) {
+    const bool lacksLogin = logins.isRequired() && !logins.passwords && !logins.tokens && !logins.acceptsCertificates;
+    const auto withCertificates = std::ranges::find_if(listeners_, [](const ListenerSecurity& listener) {
+      return listener.requiresCertificate() && (!listener.usesSasl() || listener.sasl.takes(SaslCredential::password) ||
+                                                listener.sasl.takes(SaslCredential::token));
+    });
+    if (lacksLogin && withCertificates == listeners_.end()) {
+      refuseApi(
+          "the API and the console take no Kerberos login; add SCRAM-SHA-512 to sasl.enabled.mechanisms, or set "
+          "http.api.enable=false");
+    } else if (lacksLogin) {
       refuseApi(
           fmt::format("listener {} needs a client certificate, and http.listen asks for none; set http.tls=true and "
                       "http.ssl.client.auth=required",
-                      logins.requiredBy));
+                      withCertificates->name));
     } else if (isExposed && !logins.isRequired() &&
                !(security_.httpTls && security_.http().clientAuth == ClientAuth::required)) {
       refuseApi(
@@ -178,7 +185,7 @@ class SecurityChecks {
       refuse(
           "http.metrics.login.required is true, but http.listen has no way to log in; {}set http.tls=true and "
           "http.ssl.client.auth=requested",
-          settings_.roles.broker ? "add a SASL listener, or " : "");
+          settings_.roles.broker ? "add a SASL listener with passwords or tokens, or " : "");
     } else if (!security_.httpTls && !isLoopback(address.host) && !security_.httpApi.allowsInsecure) {
       refuse(
           "http.metrics.login.required is true, but passwords and tokens would reach {} unencrypted; set "
@@ -212,7 +219,7 @@ class SecurityChecks {
       for (const Setting& row : rows) {
         // A size, a time, a format or a waiver alone asks for no protection.
         const bool isNumber = row.field->type == Type::int32 || row.field->type == Type::int64;
-        if (!isNumber && !isKerberosNaming(row) && !row.name.ends_with(".type") && !row.name.contains(".allow.") &&
+        if (!isNumber && !isKerberosSetting(row) && !row.name.ends_with(".type") && !row.name.contains(".allow.") &&
             row.field->print(&settings_) != row.field->print(&defaults))
           reportUnused(
               fmt::format("{} is set, but no listener uses {}; remove it, or secure a listener in "
@@ -237,7 +244,7 @@ class SecurityChecks {
     }
     for (const auto& [name, value] : security_.prefixed) {
       const PrefixedName split = *splitPrefix(name);
-      if (split.listener.empty() || isKerberosNaming(*split.row) || value == split.row->field->print(&defaults))
+      if (split.listener.empty() || isKerberosSetting(*split.row) || value == split.row->field->print(&defaults))
         continue;
       auto listener = std::ranges::find_if(listeners_, [&](const ListenerSecurity& each) {
         return isSameListener(each.name, split.listener) || split.mechanismOn(each.name);

@@ -94,7 +94,8 @@ bool Connection::followLogin(Instant began) {
   reader_.setLimits({.frameBytesMax = static_cast<size_t>(session_.listener.security.sasl.receiveBytesMax),
                      .served = hasKnownHeader,
                      .limitSource = "sasl.server.max.receive.size, because the client has not logged in",
-                     .isBare = login_.expectsBareMessage()});
+                     .isBare = login_.expectsBareMessage(),
+                     .mayBeTicket = login_.takesBareTicket()});
   if (loginDeadline_) return true;
   const int32_t limitMs = server_.settings().security.loginTimeoutMs;
   auto expire = [this, limitMs] {
@@ -383,6 +384,9 @@ bool Connection::start(Frame frame) {
   Permit permit = std::exchange(permit_, {});
   isAdmitted_ = false;
   frameSince_.reset();
+  if (login_.takesBareTicket() && frame.bytes.front() == kTicketFirstByte &&
+      login_.handshake(config::nameOf(config::SaslMechanism::gssapi), /*isBare=*/true) != Error::none)
+    return true;
   if (login_.expectsBareMessage()) {
     startBareLoginStep(std::move(frame));
     return true;

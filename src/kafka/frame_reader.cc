@@ -137,6 +137,7 @@ bool FrameReader::checkHead() {
   }
   if (limits_.isBare) return headChecked_ = true;
   if (end_ - begin_ < kLengthBytes + 4) return true;
+  if (limits_.mayBeTicket && at[kLengthBytes] == kTicketFirstByte) return headChecked_ = true;
   auto key = loadBigEndian<int16_t>(at + 4);
   auto version = loadBigEndian<int16_t>(at + 6);
   // An ApiVersions of any version gets an answer that tells the client what to use instead.

@@ -20,6 +20,8 @@
 
 namespace mq::kafka {
 
+inline constexpr uint8_t kTicketFirstByte = 0x60;  // of a GSS-API token; no API key begins with it
+
 struct Frame {
   BufferRef buffer;    // keeps `bytes` alive
   MutableBytes bytes;  // without the length
@@ -35,6 +37,7 @@ class FrameReader {
     bool (*served)(int16_t key, int16_t version) = nullptr;
     std::string_view limitSource = "socket.request.max.bytes";  // for the message about a frame that is too large
     bool isBare = false;                                        // frames are SASL messages without a request header
+    bool mayBeTicket = false;  // a frame may be a Kerberos ticket without a request header
   };
   FrameReader(BufferPool& pool, const Limits& limits) : pool_(pool), limits_(limits) {}
   // Call it between two frames, before next() has seen the length of the second.

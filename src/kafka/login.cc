@@ -26,6 +26,10 @@ Login::Login(Server& server, Session& session)
 
 Login::~Login() = default;
 
+bool Login::takesBareTicket() const {
+  return state_ == State::anonymous && session_.listener.security.sasl.enables(config::SaslMechanism::gssapi);
+}
+
 bool Login::isLoginStep(const Api& api) const {
   const bool isHandshake = api.key == wire::SaslHandshakeRequest::kApiKey;
   switch (state_) {

@@ -6,7 +6,8 @@
 //   any but open --------------->  failed        the connection closes after the response
 //
 // A listener without SASL starts in `open`, with the name of the client's certificate if there is one. After a
-// SaslHandshake of version 0 the messages are bare frames without a request header.
+// SaslHandshake of version 0 the messages are bare frames without a request header. As in Kafka 3, a
+// Kerberos client may leave out that handshake.
 #pragma once
 #include <memory>
 #include <optional>
@@ -31,6 +32,7 @@ class Login {
   bool hasFailed() const { return state_ == State::failed; }
   bool isExchanging() const { return state_ == State::exchanging; }
   bool expectsBareMessage() const { return isBare_ && !isOpen(); }
+  bool takesBareTicket() const;
 
   // Whether the client may send this request now. If it may not, the connection calls refuse() and closes.
   bool permits(const Api& api, Instant now) const { return (isOpen() && now < expires_) || isLoginStep(api); }

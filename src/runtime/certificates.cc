@@ -207,6 +207,11 @@ std::string titleOf(const X509& certificate) {
   return hosts.empty() ? "(no subject)" : hosts.front();
 }
 
+bool isForHost(X509& certificate, const std::string& host) {
+  return (isIpAddress(host) ? X509_check_ip_asc(&certificate, host.c_str(), 0)
+                            : X509_check_host(&certificate, host.c_str(), host.size(), 0, nullptr)) == 1;
+}
+
 bool hasIssued(const X509& issuer, X509& certificate) {
   KJ_DEFER(ERR_clear_error());
   return X509_NAME_cmp(X509_get_subject_name(&issuer), X509_get_issuer_name(&certificate)) == 0 &&

@@ -50,6 +50,7 @@ std::string javaSubjectOf(const X509& certificate);         // RFC 2253 as Java,
 std::vector<std::string> hostsOf(const X509& certificate);  // its alternative names and addresses
 std::string titleOf(const X509& certificate);               // for messages: the subject, or else the first host
 
+bool isForHost(X509& certificate, const std::string& host);
 bool hasIssued(const X509& issuer, X509& certificate);  // by name and signature
 bool haveSameKey(const X509& a, const X509& b);
 

@@ -6,6 +6,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
@@ -25,7 +26,10 @@ namespace {
   X(gss_inquire_cred) X(gss_wrap) X(gss_unwrap) X(gss_display_status) X(gss_release_buffer) \
   X(gss_mech_krb5) X(GSS_KRB5_NT_PRINCIPAL_NAME) X(GSS_C_NT_HOSTBASED_SERVICE) \
   X(krb5_init_context) X(krb5_free_context) X(krb5_get_default_realm) X(krb5_free_default_realm) \
-  X(krb5_cc_resolve) X(krb5_cc_destroy)
+  X(krb5_cc_resolve) X(krb5_cc_destroy) X(krb5_get_error_message) X(krb5_free_error_message) \
+  X(krb5_parse_name) X(krb5_principal_compare) X(krb5_free_principal) X(krb5_kt_resolve) X(krb5_kt_close) \
+  X(krb5_kt_start_seq_get) X(krb5_kt_next_entry) X(krb5_kt_end_seq_get) X(krb5_kt_add_entry) \
+  X(krb5_free_keytab_entry_contents)
 // clang-format on
 
 struct KerberosLibrary {
@@ -122,13 +126,10 @@ struct GssCredential {
     if (OM_uint32 ignored = 0; handle != nullptr) mit().gss_release_cred(&ignored, &handle);
   }
 
-  // Without a principal, it takes any of `service`, or the default one.
-  Result<OM_uint32> acquire(const std::string& principal, const std::string& service, gss_cred_usage_t usage,
-                            Store store) {
+  // Without a principal, a server takes any of the keytab, and a client the default one.
+  Result<OM_uint32> acquire(const std::string& principal, gss_cred_usage_t usage, Store store) {
     GssName name;
-    Result<OM_uint32> parsed = principal.empty() ? name.parse(service, *mit().GSS_C_NT_HOSTBASED_SERVICE)
-                                                 : name.parse(principal, *mit().GSS_KRB5_NT_PRINCIPAL_NAME);
-    if (!parsed) return parsed;
+    if (auto parsed = name.parse(principal, *mit().GSS_KRB5_NT_PRINCIPAL_NAME); !parsed) return parsed;
     std::erase_if(store, [](const gss_key_value_element_desc& element) { return *element.value == '\0'; });
     const gss_key_value_set_desc set{static_cast<OM_uint32>(store.size()), store.data()};
     gss_OID_set_desc onlyKerberos{1, *mit().gss_mech_krb5};
@@ -152,6 +153,65 @@ std::string serviceOf(const KerberosOptions& options) { return options.service.e
 Failure unusableKeytab(const KerberosOptions& options, const Failure& cause) {
   return failure(Error::invalidConfig, "cannot use the keytab {}: {}", escapeText(options.keytab), cause.message);
 }
+
+// A server's own keys, as a keytab in memory. The library is given these and no name, so it tries each key, as Java
+// does. For a principal it would demand the ticket's key version, and for a service it would ask DNS.
+class OwnKeys {
+ public:
+  OwnKeys() = default;
+  KJ_DISALLOW_COPY(OwnKeys);
+  ~OwnKeys() {
+    if (library_ == nullptr) return;
+    for (krb5_keytab keytab : {file_, copy_})
+      if (keytab != nullptr) mit().krb5_kt_close(library_, keytab);  // a credential keeps the copy
+    mit().krb5_free_principal(library_, principal_);
+    mit().krb5_free_context(library_);
+  }
+
+  // Returns the name of the copy.
+  Result<std::string> copy(const KerberosOptions& options) {
+    static std::atomic<uint64_t> copies = 0;
+    std::string name = fmt::format("MEMORY:mq-{}", ++copies);
+    krb5_kt_cursor cursor = nullptr;
+    krb5_error_code code = mit().krb5_init_context(&library_);
+    if (code == 0 && !options.principal.empty())
+      code = mit().krb5_parse_name(library_, options.principal.c_str(), &principal_);
+    if (code == 0) code = mit().krb5_kt_resolve(library_, name.c_str(), &copy_);
+    if (code == 0) code = mit().krb5_kt_resolve(library_, options.keytab.c_str(), &file_);
+    if (code == 0) code = mit().krb5_kt_start_seq_get(library_, file_, &cursor);
+    if (code != 0) return failureOf(code);
+    KJ_DEFER(mit().krb5_kt_end_seq_get(library_, file_, &cursor));
+    for (krb5_keytab_entry entry{}; code == 0;) {
+      code = mit().krb5_kt_next_entry(library_, file_, &entry, &cursor);
+      if (code != 0) break;
+      KJ_DEFER(mit().krb5_free_keytab_entry_contents(library_, &entry));
+      if (!isOwn(*entry.principal, serviceOf(options))) continue;
+      code = mit().krb5_kt_add_entry(library_, copy_, &entry);
+      realm_.assign(entry.principal->realm.data, entry.principal->realm.length);
+    }
+    if (code != KRB5_KT_END) return failureOf(code);
+    if (!realm_.empty()) return name;
+    return failure(Error::invalidConfig, "it has no key for {}",
+                   escapeText(principal_ != nullptr ? options.principal : serviceOf(options) + "/HOST"));
+  }
+  const std::string& realm() const { return realm_; }
+
+ private:
+  bool isOwn(const krb5_principal_data& found, std::string_view service) const {
+    if (principal_ != nullptr) return mit().krb5_principal_compare(library_, principal_, &found) != 0;
+    return found.length == 2 && std::string_view(found.data->data, found.data->length) == service;
+  }
+  Failure failureOf(krb5_error_code code) const {
+    const char* text = mit().krb5_get_error_message(library_, code);
+    KJ_DEFER(mit().krb5_free_error_message(library_, text));
+    return {Error::invalidConfig, escapeText(text)};
+  }
+
+  krb5_context library_ = nullptr;
+  krb5_principal principal_ = nullptr;
+  krb5_keytab file_ = nullptr, copy_ = nullptr;
+  std::string realm_;
+};
 
 }  // namespace
 
@@ -191,7 +251,6 @@ KerberosContext::KerberosContext() : state_(std::make_shared<State>()) {}
 bool KerberosContext::isEstablished() const { return state_->isEstablished; }
 const std::string& KerberosContext::clientPrincipal() const { return state_->client; }
 const std::string& KerberosContext::replayFileError() const { return state_->replayFileError; }
-const std::string& KerberosContext::serverPrincipal() const { return state_->server; }
 
 void KerberosContext::discardTickets() const {
   krb5_context library = nullptr;
@@ -204,9 +263,11 @@ void KerberosContext::discardTickets() const {
 Result<KerberosContext> KerberosContext::forServer(const KerberosOptions& options) {
   if (const Result<void> usable = checkLibraryAndFile(options.keytab); !usable) return usable.failure();
   KerberosContext made;
+  OwnKeys keys;
+  const Result<std::string> keytab = keys.copy(options);
+  if (!keytab) return unusableKeytab(options, keytab.failure());
   const auto acquire = [&](GssCredential& credential, const char* replayCache) {
-    return credential.acquire(options.principal, serviceOf(options), GSS_C_ACCEPT,
-                              {{"keytab", options.keytab.c_str()}, {"rcache", replayCache}});
+    return credential.acquire("", GSS_C_ACCEPT, {{"keytab", keytab->c_str()}, {"rcache", replayCache}});
   };
   auto acquired = acquire(made.state_->credential, "");
   if (acquired) acquired = acquire(made.state_->withoutDisk, replayCacheInMemory().c_str());
@@ -226,7 +287,7 @@ Result<KerberosContext> KerberosContext::forClient(const KerberosOptions& option
   if (cache.empty() && !options.keytab.empty())
     cache = state.ownCache = fmt::format("MEMORY:{} {} {}", options.keytab, options.principal, target);
   const auto acquired = state.credential.acquire(
-      options.principal, "", GSS_C_INITIATE, {{"client_keytab", options.keytab.c_str()}, {"ccache", cache.c_str()}});
+      options.principal, GSS_C_INITIATE, {{"client_keytab", options.keytab.c_str()}, {"ccache", cache.c_str()}});
   if (acquired) {
     if (GssName own; callGss(mit().gss_inquire_cred, state.credential.handle, &own.handle, nullptr, nullptr, nullptr))
       state.client = own.text();
@@ -279,19 +340,25 @@ Result<std::string> KerberosContext::unwrap(std::string_view token) {
   return takeBuffer(output);
 }
 
-std::string KerberosContext::defaultRealm() const {
+std::string KerberosContext::defaultRealm() const { return defaultRealmFor({.principal = state_->server}); }
+
+std::string defaultRealmFor(const KerberosOptions& server) {
   krb5_context library = nullptr;
-  if (mit().krb5_init_context(&library) != 0) return "";
+  if (!mit().isLoaded || mit().krb5_init_context(&library) != 0) return "";
   KJ_DEFER(mit().krb5_free_context(library));
   char* realm = nullptr;
-  if (mit().krb5_get_default_realm(library, &realm) != 0) return state_->server.substr(state_->server.rfind('@') + 1);
+  if (mit().krb5_get_default_realm(library, &realm) != 0) {
+    if (server.principal.contains('@')) return server.principal.substr(server.principal.rfind('@') + 1);
+    OwnKeys keys;
+    return keys.copy(server) ? keys.realm() : "";
+  }
   KJ_DEFER(mit().krb5_free_default_realm(library, realm));
   return realm;
 }
 
 Result<void> checkKeytab(const KerberosOptions& options) {
   if (Result<void> usable = checkLibraryAndFile(options.keytab); !usable) return usable;
-  const auto acquired = GssCredential().acquire(options.principal, "", GSS_C_ACCEPT,
+  const auto acquired = GssCredential().acquire(options.principal, GSS_C_ACCEPT,
                                                 {{"keytab", options.keytab.c_str()}, {"rcache", "none:"}});
   if (!acquired) return unusableKeytab(options, acquired.failure());
   return {};

@@ -33,14 +33,15 @@ class KerberosContext {
   // These need an established context. A wrapped message is signed, but not encrypted.
   Result<std::string> wrap(std::string_view message);
   Result<std::string> unwrap(std::string_view token);
-  const std::string& serverPrincipal() const;
-  std::string defaultRealm() const;  // of krb5.conf, or else the server's realm
+  std::string defaultRealm() const;
 
  private:
   struct State;
   KerberosContext();
   std::shared_ptr<State> state_;
 };
+
+std::string defaultRealmFor(const KerberosOptions& server);  // that of krb5.conf, or else that of the server's keys
 
 // Whether the keytab has a key of the principal, or any key if there is no principal. It does not ask the KDC.
 Result<void> checkKeytab(const KerberosOptions& options);

@@ -82,10 +82,7 @@ std::string usageFlaw(const TlsTrial& trial, const ContextRef& context) {
 }
 
 std::string hostFlaw(const TlsTrial& trial, const ContextRef& context) {
-  auto covers = [](const ContextRef& of, const std::string& host) {
-    return (isIpAddress(host) ? X509_check_ip_asc(&leafOf(of), host.c_str(), 0)
-                              : X509_check_host(&leafOf(of), host.c_str(), host.size(), 0, nullptr)) == 1;
-  };
+  auto covers = [](const ContextRef& of, const std::string& host) { return isForHost(leafOf(of), host); };
   if (covers(context, trial.host)) return "";
   // A port on a wildcard address does not know which of its names the clients use.
   const auto hosts = covers(trial.present, trial.host) ? std::vector{trial.host} : hostsOf(leafOf(trial.present));

@@ -86,13 +86,9 @@ def test_who_is_admitted_and_what_the_log_says_of_the_others():
             expect_log(node, cause)
 
         kdc.become("ann")
-        for version in 0, 1:
+        for version in None, 0, 1:
             for is_mutual in False, True:
                 assert Ticket(is_mutual=is_mutual).is_admitted(node.secure_port, version=version), node.log()
-        for name in "ann", f"ann@{REALM}", "kafka@localhost":
-            assert Ticket().is_admitted(node.secure_port, act_as=name)
-        for name in "admin", f"kafka@{REALM}", f"kafka@{PARTNER}":
-            expect_refusal(Ticket(), f"cannot act as '{name}'", act_as=name)
         expect_refusal(Ticket(), "security layer", layer=4)
         ticket = Ticket()
         assert ticket.is_admitted(node.secure_port)
@@ -107,6 +103,40 @@ def test_who_is_admitted_and_what_the_log_says_of_the_others():
         for token in b"", b"\0ann\0secret", ticket.token[:200]:
             with Client(node.secure_port) as client:
                 assert client.handshake("GSSAPI") == 0 and client.step(token)[0] == 58 and not client.is_served()
+
+
+def test_the_authorization_id_gains_no_right():
+    with Kdc() as kdc, broker(kdc, {"authorizer.class.name": "StandardAuthorizer", "super.users": "User:admin;User:kafka"}) as node:
+        def may_see_acls(client):
+            return client.call("DescribeAcls", 1, resourceTypeFilter=1, patternTypeFilter=1, operation=1, permissionType=1).errorCode == 0
+        for user in "admin", "ann":
+            kdc.become(user)
+            for name in "", "admin", f"admin@{REALM}", "kafka/localhost", BROKER:
+                assert Ticket().is_admitted(node.secure_port, act_as=name)
+                assert Ticket().is_admitted(node.secure_port, act_as=name, check=may_see_acls) == (user == "admin")
+
+
+def test_a_key_of_the_own_principal_counts_under_any_version():
+    with Kdc() as kdc:
+        kdc.add("kafka/other")
+        kdc.sh(f"kadmin.local cpw -pw secret {BROKER} && kadmin.local ktadd -k shared kafka/other")
+        kdc.sh(f"printf '%s\\n' 'addent -password -p {BROKER} -k 1 -e aes256-cts' secret 'wkt shared' | ktutil")
+        with broker(kdc, {"sasl.kerberos.keytab": kdc.sh.home / "shared", "sasl.kerberos.principal": BROKER}) as node:
+            kdc.become("ann")
+            assert Ticket().is_admitted(node.secure_port)
+            assert not Ticket("kafka/other").is_admitted(node.secure_port)
+
+
+def test_librdkafka_takes_the_cached_ticket_beside_settings_without_effect():
+    with Kdc() as kdc, broker(kdc) as node:
+        node.mq("topic", "create", "t")
+        kcat = f"mq kcat -L -b $MQ_BROKERS {LOGIN} -X sasl.kerberos.keytab=none"
+        kdc.sh.refuses(kcat, 1, "cannot read the keytab none")
+        kdc.become("ann")
+        for line in (kcat, f"mq produce t {LOGIN} -X sasl.kerberos.keytab=/dev/null <<< x",
+                     f"KAFKA_OPTS=-Djava.security.auth.login.config=f mq produce t {LOGIN} <<< x"):
+            assert f"cached ticket of 'ann@{REALM}'" in kdc.sh.run(line)[1]
+        kdc.sh(f"{kcat} -X sasl.kerberos.kinit.cmd=true")
 
 
 def test_a_replay_is_refused_after_a_crash_and_without_a_usable_file():
@@ -216,12 +246,18 @@ def test_kerberos_is_off_unless_it_is_named_and_usable():
             (on | {entry: jaas(kdc.config, BROKER)}, 2, "cannot use the keytab"),
             (on | {entry: jaas(kdc.broker_keytab, "kafka/other")}, 2, "kafka/other"),
             (on | good | {"sasl.kerberos.principal.to.local.rules": "RULE:x"}, 2, "not 'RULE:x'"),
-            (good | {"listeners": "PLAINTEXT://127.0.0.1:9092"}, 2, "no listener uses SASL"),
+            (on | good | {"http.listen": "127.0.0.1:9644", "http.api.enable": "true"}, 2, "take no Kerberos login"),
+            (good | {"listeners": "PLAINTEXT://127.0.0.1:9092"}, 0, ""),
+            ({"listeners": "PLAINTEXT://127.0.0.1:9092", "sasl.kerberos.keytab": "absent", "sasl.kerberos.principal": "x"}, 0, "configured, but off"),
             ({"listeners": "PLAINTEXT://127.0.0.1:9092", "sasl.kerberos.service.name": "kafka"}, 0, ""),
         ]:
             write_properties(kdc.sh.home / "server.properties", {"listeners": "SASL_PLAINTEXT://127.0.0.1:9092", **settings})
             said = kdc.sh.run("mq serve --config server.properties --check-config", code)[1]
             assert saying in said, said
+        write_properties(kdc.sh.home / "server.properties", {"listeners": "SASL_PLAINTEXT://127.0.0.1:9092", "sasl.kerberos.keytab": kdc.broker_keytab, **on})
+        for realm, code in (REALM, 0), (PARTNER, 2):
+            for file in kdc.config, "/dev/null":
+                kdc.sh(f"KRB5_CONFIG={file} KAFKA_OPTS=-Djava.security.krb5.realm={realm} mq serve --kafka-env --config server.properties --check-config", code)
 
 
 def a_link_copies_from_kafka():

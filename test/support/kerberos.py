@@ -95,9 +95,11 @@ class Ticket:
             ctypes.byref(output), None, None)
         return output.bytes()
 
-    def is_admitted(self, port, act_as="", version=1, layer=1):
+    def is_admitted(self, port, act_as="", version=1, layer=1, check=Client.is_served):
+        """`version` is that of SaslHandshake; None leaves that request out."""
         with Client(port) as client:
-            assert client.handshake("GSSAPI", version) == 0
+            client.is_bare = not version
+            assert version is None or client.handshake("GSSAPI", version) == 0
             code, reply = client.step(self.token)
             if code == 0 and self.is_mutual:
                 code, reply = client.step(self.step(reply))
@@ -106,8 +108,8 @@ class Ticket:
                     choice = Buffer()
                     gss("wrap", self.context, 0, 0, bytes([layer, 0, 0, 0]) + act_as.encode(), None, ctypes.byref(choice))
                     self.choice = choice.bytes()
-                if version == 0:  # the next response must be that of the next request
+                if not version:  # the next response must be that of the next request
                     client.send(len(self.choice).to_bytes(4) + self.choice)
                     return bool(client.call("ApiVersions", 0))
                 client.step(self.choice)
-            return client.is_served()
+            return check(client)

@@ -8,6 +8,7 @@
 #include "cli/client/kafka_client.h"
 #include "cli/client/kdc_wait.h"
 #include "cli/client/security_errors.h"
+#include "cli/output.h"
 #include "security/client/client_kerberos.h"
 
 namespace mq::cli {
@@ -33,6 +34,9 @@ void requirePrimaryCache(const KerberosOptions& options, const std::string& prin
 void configureLibraryKerberos(const Security& security, rd_kafka_conf_t* conf, std::chrono::milliseconds timeout) {
   if (!security.logsIn() || !security.takes(config::SaslCredential::kerberosTicket)) return;
   KerberosOptions options = security::kerberosOptionsOf(security.kerberos);
+  // Users of librdkafka name a placeholder, because its default kinit command wants a keytab.
+  const std::string keytabProblem = security.whyNoKeytab();
+  if (!keytabProblem.empty()) options.keytab.clear();
   if (!options.keytab.empty() || !security.kerberos.contains(kKinitProperty)) {
     setProperty(conf, "sasl.kerberos.min.time.before.relogin", "0");
     if (!options.keytab.empty()) options.ticketCache = "MEMORY:librdkafka";
@@ -45,8 +49,14 @@ void configureLibraryKerberos(const Security& security, rd_kafka_conf_t* conf, s
       if (made) std::ignore = made->step("");
       return made;
     });
-    if (!context) failSecurity(exitDenied, "the login failed: {}", context.failure().message);
+    if (!context)
+      failSecurity(exitDenied, "the login failed: {}",
+                   keytabProblem.empty() ? context.failure().message : keytabProblem);
     if (options.keytab.empty()) requirePrimaryCache(options, context->clientPrincipal());
+    if (!keytabProblem.empty() || security.ignoresJaasFile())
+      printNote("{}; logging in with the cached ticket of {}",
+                keytabProblem.empty() ? "the JAAS file of KAFKA_OPTS is not read" : keytabProblem,
+                quoteShort(context->clientPrincipal()));
     exportOnce("KRB5_CLIENT_KTNAME", options.keytab);
   }
   exportOnce("KRB5CCNAME", options.ticketCache);

@@ -15,6 +15,7 @@
 #include "cli/secrets.h"
 #include "cli/small_files.h"
 #include "config/security_settings.h"
+#include "security/client/client_kerberos.h"
 
 namespace mq::cli {
 namespace {
@@ -55,11 +56,26 @@ std::string Security::whyNoLogin() const {
     return fmt::format("the token is missing (set sasl.oauthbearer.token.file or {})", kTokenVariable);
   if (takesAnyCachedTicket(*this) && kerberos.contains(kKinitProperty))
     return fmt::format("this command does not run {}, and {}", kKinitProperty, kUnknownTicketOwner);
+  if (ignoresJaasFile())
+    return fmt::format("commands do not read the JAAS file of KAFKA_OPTS, and {}", kUnknownTicketOwner);
   return "";
 }
 
+bool Security::ignoresJaasFile() const {
+  const char* java = std::getenv("KAFKA_OPTS");
+  return java != nullptr && std::string_view(java).contains("java.security.auth.login.config") &&
+         takesAnyCachedTicket(*this);
+}
+
+std::string Security::whyNoKeytab() const {
+  const KerberosOptions options = security::kerberosOptionsOf(kerberos);
+  if (!logsIn() || !takes(config::SaslCredential::kerberosTicket) || options.keytab.empty()) return "";
+  const Result<void> checked = checkKeytab({.keytab = options.keytab});
+  return checked ? "" : checked.failure().message;
+}
+
 bool Security::needsLibrary() const {
-  return (usesTls() && !libraryOnlyTlsProperty(*this).empty()) || !whyNoLogin().empty() ||
+  return (usesTls() && !libraryOnlyTlsProperty(*this).empty()) || !whyNoLogin().empty() || !whyNoKeytab().empty() ||
          (takes(config::SaslCredential::kerberosTicket) && kerberos.contains(kKinitProperty));
 }
 
@@ -96,15 +112,14 @@ void settleSecurity(Arguments& arguments, bool mayAsk) {
                                             "ssl.enabled.protocols=TLSv1.2,TLSv1.3"};
   for (const std::string& text : properties) {
     if (std::ranges::count(kDefaults, text) > 0) continue;
+    if (text.starts_with(config::mechanismRow(config::SaslMechanism::gssapi).settingsPrefix) && !security.logsIn()) {
+      printNote("{} has no effect with security.protocol={}", keyValue(text, "-X").first, security.protocol);
+      continue;
+    }
     if ((text.starts_with("sasl.") && !security.logsIn()) || (text.starts_with("ssl.") && !security.usesTls()))
       refuseSecurityProperty(
           fmt::format("{} has no effect with security.protocol={}", keyValue(text, "-X").first, security.protocol));
   }
-  if (const char* java = std::getenv("KAFKA_OPTS");
-      java != nullptr && std::string_view(java).contains("java.security.auth.login.config") &&
-      takesAnyCachedTicket(security))
-    refuseSecurityProperty(
-        fmt::format("commands do not read the JAAS file of KAFKA_OPTS, and {}", kUnknownTicketOwner));
   if (!security.token.properties.empty() && !security.takes(config::SaslCredential::token))
     refuseSecurityProperty(
         fmt::format("{} needs sasl.mechanism=OAUTHBEARER", security.token.properties.begin()->first));

@@ -29,8 +29,10 @@ struct Security {
   bool usesTls() const { return protocol.ends_with("ssl"); }
   bool takes(config::SaslCredential credential) const { return config::mechanismTakes(mechanism, credential); }
   bool usesPassword() const { return takes(config::SaslCredential::password); }
-  std::string whyNoLogin() const;  // what keeps the thin client from logging in; empty: nothing
-  bool needsLibrary() const;       // the thin client cannot honor some property
+  std::string whyNoLogin() const;   // what keeps the thin client from logging in; empty: nothing
+  bool ignoresJaasFile() const;     // KAFKA_OPTS names one, and the login takes whatever ticket is cached
+  std::string whyNoKeytab() const;  // empty: the login names no keytab, or one with keys
+  bool needsLibrary() const;        // the thin client cannot honor some property
   bool operator==(const Security&) const = default;
 };
 

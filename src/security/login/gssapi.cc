@@ -1,6 +1,5 @@
 #include "security/login/gssapi.h"
 
-#include "base/escape.h"
 #include "security/login/kerberos_rules.h"
 
 namespace mq::security {
@@ -12,19 +11,6 @@ Result<KerberosContext> serverContextOf(const config::SaslSettings& settings) {
         Error::invalidConfig,
         "it has no keytab; set sasl.kerberos.keytab, or keyTab in a JAAS entry (a JAAS file needs --kafka-env)");
   return KerberosContext::forServer({settings.kerberosKeytab, settings.kerberosPrincipal, settings.kerberosService});
-}
-
-bool namesAnotherUser(std::string_view id, const KerberosContext& context, std::string_view user) {
-  const std::string_view client = context.clientPrincipal(), server = context.serverPrincipal();
-  if (id.ends_with('\0')) id.remove_suffix(1);
-  if (id.empty() || id == user || id == client || client == fmt::format("{}@{}", id, context.defaultRealm()))
-    return false;
-  // kafka-python and aiokafka send SERVICE@HOST, with any name of the broker. A realm is in upper case.
-  const std::string service = fmt::format("{}@", server.substr(0, server.find('/')));
-  if (!id.starts_with(service)) return true;
-  const std::string_view host = id.substr(service.size());
-  const bool isRealm = server.ends_with(fmt::format("@{}", host)) || withLetterCase(std::string(host), "L") != host;
-  return isRealm && !server.contains(fmt::format("/{}@", withLetterCase(std::string(host), "L")));
 }
 
 SaslStep refusedTicket(Refusal refusal) { return {.verdict = std::unexpected(std::move(refusal))}; }
@@ -76,11 +62,8 @@ Result<std::string> GssapiServer::userOf(KerberosContext& context, std::string_v
     return failure(Error::saslAuthenticationFailed, "the ticket is anonymous");
   const Result<KerberosRules> rules = KerberosRules::parse(settings_.kerberosRules.items);
   if (!rules) return rules.failure();
-  Result<std::string> user = rules->userOf(context.clientPrincipal(), context.defaultRealm());
-  const std::string authorizationId = choice->substr(kNoSecurityLayer.size());
-  if (user && namesAnotherUser(authorizationId, context, *user))
-    return failure(Error::saslAuthenticationFailed, "a user cannot act as {}", quoteShort(authorizationId));
-  return user;
+  // The authorization id that follows the choice is ignored, as in Kafka. Some clients put the broker's name there.
+  return rules->userOf(context.clientPrincipal(), context.defaultRealm());
 }
 
 }  // namespace mq::security

@@ -109,6 +109,7 @@ class Cluster {
   SimNode &leader = world.addNode(), &follower = world.addNode(), &users = world.addNode();
   broker::Node* node = nullptr;  // of the leader
   bool hasLogins = false;        // then each node is alone, since peers would need TLS
+  uint64_t requestBytes = 1_MiB;
   KafkaClient* admin = nullptr;
   std::vector<kj::Promise<void>> calls;
 
@@ -131,7 +132,7 @@ class Cluster {
     set("disk.reserve.bytes", "0");
     set("log.journal.bytes", "4194304");
     set("log.cleaner.dedupe.buffer.size", "1048576");
-    set("queued.max.request.bytes", "1048576");
+    set("queued.max.request.bytes", std::to_string(requestBytes));
     auto config = config::BrokerConfig::load(input);
     KJ_REQUIRE(config.has_value(), config.error().front().toString().c_str());
     broker::Node own(first, {.config = std::move(*config), .dataDirectory = "/data"});
@@ -221,6 +222,8 @@ TEST_CASE("Waits: a request that is held for each reason is counted, and gives e
       const auto reason = static_cast<Wait>(row);
       Cluster c(++seed, 1);
       c.hasLogins = reason == Wait::login;
+      if (reason == Wait::unreadResponses)
+        c.requestBytes = 4_MiB;  // or the spare capacity of responses may spend it first
       // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): the lambda outlives its calls
       const auto test = [&]() -> Co<void> {
         const uint64_t before = c.waited(reason);
