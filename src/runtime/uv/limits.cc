@@ -74,6 +74,11 @@ CgroupLimits cgroupLimits(const std::string& root) {
     for (const char* name : {"/memory.max", "/memory.high", "/memory.limit_in_bytes"}) {
       for (int64_t bytes : cgroupNumbers(directory + name)) lowerLimit(limits.memoryBytes, bytes);
     }
+    // Under cgroups v1, a container cannot see the files of its parents.
+    std::ifstream statistics(directory + "/memory.stat");
+    int64_t bytes = 0;
+    for (std::string name; statistics >> name >> bytes;)
+      if (name == "hierarchical_memory_limit") lowerLimit(limits.memoryBytes, bytes);
   }
   return limits;
 }

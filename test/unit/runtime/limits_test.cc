@@ -47,6 +47,15 @@ TEST_CASE("cgroup v1: a container sees its own group at the root of each mount")
   CHECK(limits.memoryBytes.value_or(0) == 4096);
 }
 
+TEST_CASE("cgroup: under v1 the limit of a hidden parent counts") {
+  const CgroupLimits limits =
+      limitsOfTree({{"/proc/self/cgroup", "4:memory:/box/1\n"},
+                    {"/proc/self/mountinfo", "31 2 0:27 /box/1 /cg/memory ro - cgroup cgroup rw,memory\n"},
+                    {"/cg/memory/memory.limit_in_bytes", "9223372036854771712\n"},
+                    {"/cg/memory/memory.stat", "cache 7\nhierarchical_memory_limit 8192\ntotal_cache 7\n"}});
+  CHECK(limits.memoryBytes.value_or(0) == 8192);
+}
+
 TEST_CASE("cgroup: without its files there is no limit") {
   const CgroupLimits limits = limitsOfTree({});
   CHECK_FALSE(limits.processors.has_value());
