@@ -36,7 +36,7 @@ api_sources = files(
   'records/page.cc',
   'records/partition_reader.cc',
   'records/plugin_decoding.cc',
-  'records/record_form.cc',
+  'records/posted_record.cc', 'records/record_form.cc',
   'records/retention_forecast.cc',
   'records/scan.cc',
   'records/segment_map.cc',

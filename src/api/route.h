@@ -51,6 +51,8 @@ struct Route {
   std::string_view needs = {};    // the permissions, for the manual: "Create on the topic or the cluster"
   // Of a route that takes a body: refuses a principal before the body is read (body_access.h). The handler checks too.
   Result<void> (*admit)(const RequestHead&) = nullptr;
+  // Changes the parsed body before it is checked against `arguments`. Any thread may call it.
+  Result<void> (*rewriteBody)(std::string_view text, Json& body) = nullptr;
   // Those that the path does not name come from the body of a POST, PUT or PATCH, and otherwise from the query.
   std::span<const Field> arguments = {};
   std::span<const Field> result = {};

@@ -119,6 +119,8 @@ Result<FieldFilter> parseFieldFilter(const std::string& text) {
   return FieldFilter{pathText, *path, *test};
 }
 
+std::optional<JsonPath> parseBarePath(const std::string& text) { return parseFilterPath(text, /*isJq=*/true); }
+
 bool resemblesExpression(const std::string& filter) {
   // JSONPath's root, arithmetic, a sign next to the only "=", a path as the value, a stray quote, or a conjunction.
   static const RE2 signs(

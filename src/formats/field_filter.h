@@ -23,6 +23,8 @@ struct FieldFilter {
 // record.
 Result<FieldFilter> parseFieldFilter(const std::string& text);
 
+std::optional<JsonPath> parseBarePath(const std::string& text);  // .items[0].id, without a comparison
+
 // Whether a valid PATH=VALUE has text that its author may have meant as an operator, as in .home=~bob.
 bool resemblesExpression(const std::string& filter);
 

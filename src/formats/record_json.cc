@@ -225,6 +225,22 @@ Result<void> RecordJson::parse(std::string_view line, JsonRecord& record) {
   return {};
 }
 
+std::vector<std::string> itemTexts(std::string_view json, std::string_view name) {
+  simdjson::ondemand::parser parser;
+  MaybeBytes list;
+  if (!readNested(parser, json, name, list) || !list) return {};
+  const simdjson::padded_string padded(asText(*list));
+  simdjson::ondemand::document document;
+  if (parser.iterate(padded).get(document)) return {};
+  std::vector<std::string> texts;
+  for (auto item : document.get_array()) {
+    std::string_view text;
+    if (simdjson::to_json_string(item).get(text)) return {};
+    texts.emplace_back(text);
+  }
+  return texts;
+}
+
 bool isUtf8(Bytes bytes) { return bytes.empty() || simdjson::validate_utf8(asText(bytes)); }
 
 void RecordJson::appendString(std::string& into, std::string_view text, JsonEscapes escapes) {

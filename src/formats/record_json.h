@@ -83,6 +83,9 @@ class RecordJson {
   bool takesNested_;
 };
 
+// The texts of the items of an object's last list of that name. None: the JSON has another form.
+std::vector<std::string> itemTexts(std::string_view json, std::string_view name);
+
 bool isUtf8(Bytes bytes);  // RFC 3629: no surrogates, nothing overlong
 
 // For simdjson, which refuses them: whole numbers beyond 64 bits become floating ones. Empty: it is no JSON.

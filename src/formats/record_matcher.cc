@@ -27,6 +27,13 @@ std::string excerptOf(std::string_view text, size_t first, size_t end) {
   return charactersOf(text, first, shownEnd) + (shownEnd < end ? "..." : "");
 }
 
+auto finderOfField(const std::string& name, const JsonPath& path) {
+  return [name, path](std::string_view value) {
+    return path.jsonIn(value).transform(
+        [&](const std::string& found) { return ValueMatch{name + ": ", excerptOf(found, 0, found.size()), ""}; });
+  };
+}
+
 // Searches text by characters and anything else by bytes. Null matches nothing.
 class Pattern {
  public:
@@ -137,12 +144,14 @@ Result<void> RecordMatcher::addField(const std::string& text) {
   const Result<FieldFilter> parsed = parseFieldFilter(text);
   if (!parsed) return parsed.failure();
   add([filter = *parsed](const PrintedRecord& record) { return filter(asText(record.value.value_or(Bytes()))); });
-  finders_.emplace_back([filter = *parsed](std::string_view value) {
-    return filter.path.jsonIn(value).transform([&](const std::string& found) {
-      return ValueMatch{filter.name + ": ", excerptOf(found, 0, found.size()), ""};
-    });
-  });
+  finders_.emplace_back(finderOfField(parsed->name, parsed->path));
   return {};
+}
+
+bool RecordMatcher::showField(const std::string& path) {
+  const std::optional<JsonPath> parsed = parseBarePath(path);
+  if (parsed) finders_.emplace_back(finderOfField(path, *parsed));
+  return parsed.has_value();
 }
 
 bool RecordMatcher::matches(const PrintedRecord& record) const {

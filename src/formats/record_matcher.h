@@ -23,6 +23,7 @@ class RecordMatcher {
   Result<void> addHeader(const std::string& text);       // NAME, NAME=GLOB or NAME=re:EXPRESSION
   Result<void> addValue(const std::string& expression);  // the value contains a match
   Result<void> addField(const std::string& text);        // the value is JSON, and passes this FieldFilter
+  bool showField(const std::string& path);               // in matchesIn(), without a test; false: it is no bare path
   void add(Test test) { tests_.push_back(std::move(test)); }
 
   bool isEmpty() const { return tests_.empty(); }

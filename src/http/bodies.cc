@@ -103,10 +103,12 @@ Co<OrProblem<std::string>> readBody(Shard& shard, Exchange& exchange, const api:
   }
 }
 
-kj::Promise<Result<Json>> parseBody(const api::RequestTime& account, Json arguments, std::string body) {
-  if (body.size() <= kSmallBytes) return withBody(arguments, body);
-  return account.run(Pool::compute,
-                     [arguments = std::move(arguments), body = std::move(body)] { return withBody(arguments, body); });
+kj::Promise<Result<Json>> parseBody(const api::RequestTime& account, const api::Route& route, Json arguments,
+                                    std::string body) {
+  if (body.size() <= kSmallBytes) return withBody(route, arguments, body);
+  return account.run(Pool::compute, [&route, arguments = std::move(arguments), body = std::move(body)] {
+    return withBody(route, arguments, body);
+  });
 }
 
 }  // namespace
@@ -130,7 +132,7 @@ Co<OrProblem<Json>> readArguments(admin::Context& context, const security::Princ
       co_return std::unexpected(body.error());
     }
     const api::RequestTime account(context, principal);
-    if (!body->empty()) arguments = co_await parseBody(account, std::move(*arguments), std::move(*body));
+    if (!body->empty()) arguments = co_await parseBody(account, route, std::move(*arguments), std::move(*body));
   }
   if (!arguments) co_return std::unexpected(Problem(arguments.failure()));
   co_return OrProblem<Json>(std::in_place, std::move(*arguments));

@@ -152,12 +152,14 @@ Result<Json> targetArguments(const api::Route& route, const Request& request) {
   return Result<Json>(std::in_place, std::move(arguments));
 }
 
-Result<Json> withBody(const Json& arguments, std::string_view body) {
+Result<Json> withBody(const api::Route& route, const Json& arguments, std::string_view body) {
   Result<Json> parsed = api::parseJson(body, kRequestLimits);
   if (!parsed) return parsed;
   if (!parsed->is_object()) return Failure(Error::invalidRequest, "The body must be a JSON object.");
   const std::string_view dryRun = api::kDryRunArgument.name;
   if (arguments.contains(dryRun) && parsed->contains(dryRun)) return givenTwice(dryRun);
+  if (route.rewriteBody != nullptr)
+    if (const Result<void> done = route.rewriteBody(body, *parsed); !done) return done.failure();
   // The path wins, so that a record of one topic can be sent to another as it was read.
   parsed->update(arguments);
   return parsed;

@@ -26,7 +26,7 @@ Match matchRoute(const Request& request);
 // The arguments in the path and the query, converted to their types. The service checks their values.
 Result<api::Json> targetArguments(const api::Route& route, const Request& request);
 // Parses a body and adds `arguments` to it. Any thread may call it.
-Result<api::Json> withBody(const api::Json& arguments, std::string_view body);
+Result<api::Json> withBody(const api::Route& route, const api::Json& arguments, std::string_view body);
 
 // The path of what a POST to `route` has created; empty if it has none. It is relative to the request's path, so that
 // it also works below a proxy's prefix.

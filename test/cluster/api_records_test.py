@@ -110,7 +110,7 @@ def check_refusals(cluster):
     good = {"key": "k", "value": "v"}
     for body, status, error in [({"value": "no key"}, 400, "INVALID_RECORD"), ({"key": "k"}, 400, "INVALID_REQUEST"),
                                 ({**good, "value": "x" * 1000}, 413, "MESSAGE_TOO_LARGE"),
-                                ({**good, "value": {"nested": 1}}, 400, "INVALID_RECORD"),
+                                ({**good, "value": 1}, 400, "INVALID_RECORD"),
                                 ({**good, "value": {"base64": "!"}}, 400, "INVALID_RECORD"),
                                 ({**good, "headers": [[None, "v"]]}, 400, "INVALID_RECORD"),
                                 ({**good, "ts": 2**63 - 1}, 400, "INVALID_TIMESTAMP"), ({**good, "acks": 2}, 400, "INVALID_REQUEST"),

@@ -22,7 +22,7 @@ void fuzzOne(Bytes input) {
   const api::Route* route = http::matchRoute(request).route;
   if (route == nullptr) return;
   Result<api::Json> arguments = http::targetArguments(*route, request);
-  if (arguments && !rest.empty()) arguments = http::withBody(*arguments, rest);
+  if (arguments && !rest.empty()) arguments = http::withBody(*route, *arguments, rest);
   const Result<void> checked = arguments ? api::checkFields(route->arguments, *arguments) : arguments.failure();
   if (!checked) {
     const http::Answer answer = http::problemAnswer(checked.failure());

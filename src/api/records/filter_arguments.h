@@ -14,7 +14,8 @@ inline constexpr Field kGrepFilterArgument =
 inline constexpr Field kFieldFilterArgument =
     optional("field", listOf(kPatternType, 0, 4),
              "The value is JSON and has each of these fields: PATH=VALUE, as .items[0].id=7. The comparisons == != < "
-             "<= > >= with a JSON value work as in jq.");
+             "<= > >= with a JSON value work as in jq. With cut_bytes, a bare PATH filters nothing, and adds that "
+             "field to matches.");
 inline constexpr Field kNotFilterArgument =
     optional("not", boolean(), "Find the records that do not pass all of key, header, grep and field.", "false");
 inline constexpr Field kFilterWarningsResult =

@@ -143,9 +143,11 @@ Result<RecordFilter> filterOf(const Json& filter) {
     if (auto added = patterns.addValue(filter.at("grep").get<std::string>()); !added) return invalid("grep", added);
   compiled.valueInstructions = patterns.programSize() - compiled.keyInstructions - compiled.headerInstructions;
   const auto fields = filter.value("field", std::vector<std::string>());
-  for (const std::string& wanted : fields)
+  for (const std::string& wanted : fields) {
+    if (patterns.showField(wanted)) continue;
     if (auto added = patterns.addField(wanted); !added)
       return failure(Error::invalidRequest, "The field 'field' is invalid: {}.", added.failure().message);
+  }
   compiled.parsesJson = !fields.empty();
   if (patterns.programSize() > kFilterProgramSizeMax)
     return failure(Error::invalidRegularExpression,

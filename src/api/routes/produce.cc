@@ -9,6 +9,7 @@
 #include "api/quota_charge.h"
 #include "api/records/leaders.h"
 #include "api/records/partitioner.h"
+#include "api/records/posted_record.h"
 #include "api/records/record_form.h"
 #include "api/routes/tables.h"
 #include "base/escape.h"
@@ -294,9 +295,10 @@ constexpr Route kProduceRoutes[] = {
     {.name = "records.produce",
      .method = Method::post,
      .path = "/topics/{topic}/records",
-     .summary = "Append a record, given in the form of mq-json(7).",
+     .summary = "Append a record, given in any input form of mq-json(7).",
      .needs = "Write on the topic",
      .admit = needsAccess<Operation::write, ResourceType::topic>,
+     .rewriteBody = rewriteRecord,
      .arguments = kProduceArguments,
      .result = kProduceResult,
      .handle = produceOne},
@@ -306,6 +308,7 @@ constexpr Route kProduceRoutes[] = {
      .summary = "Append several records.",
      .needs = "Write on the topic",
      .admit = needsAccess<Operation::write, ResourceType::topic>,
+     .rewriteBody = rewriteRecords,
      .arguments = kProduceBatchArguments,
      .result = kProduceBatchResult,
      .handle = produceMany},

@@ -38,6 +38,9 @@ const expressionOf = (text) => (text.startsWith("re:") ? text.slice(3) : text.re
 /** @param {string} text Several filters of one kind, a line for each. */
 const filtersIn = (text) => text.split("\n").filter(Boolean);
 
+/** @param {string} field A bare path only chooses what the rows show. */
+const isComparison = (field) => /[=<>]/.test(field);
+
 /** @param {Choice} choice The filters as the API takes them. */
 const filtersOf = ({ key, header, grep, field }) => ({
   key: key || undefined,
@@ -49,7 +52,7 @@ const filtersOf = ({ key, header, grep, field }) => ({
 /** @type {(topic: string, choice: Choice, decoders: string) => string} */
 function commandOf(topic, choice, decoders) {
   const { key, header, grep, field } = filtersOf(choice);
-  const filters = { "--key": key, "--header": header, "--grep": grep, "--jq-lite": field };
+  const filters = { "--key": key, "--header": header, "--grep": grep, "--jq-lite": field?.filter(isComparison) };
   const reading = { "-p": choice.partition, "--read-uncommitted": Boolean(choice.uncommitted), "-J": true };
   const common = { ...decodeOptions(decoders), ...filters, ...reading };
   if (choice.live || choice.to === "latest")
@@ -131,7 +134,7 @@ function Controls({ partitions, choice, command, onChoose }) {
       <${Input} wide label="Key" placeholder="user-* or re:^user" ...${bind("key")} />
       <${FilterList} max=${FILTERS_MAX.header} label="Header" placeholder="NAME or NAME=GLOB" ...${bind("header")} />
       <${Input} wide label="Value contains" placeholder="text or re:^text" ...${bind("grep")} />
-      <${FilterList} max=${FILTERS_MAX.field} label="JSON field" placeholder=".user.id=7" ...${bind("field")} />
+      <${FilterList} max=${FILTERS_MAX.field} label="JSON field" placeholder=".id=7, or .id to show it" ...${bind("field")} />
     </div>
     <div class="toolbar">
       <${Input} label="Partition" type="number" min="0" max=${partitions - 1} placeholder="all ${partitions}" ...${bind("partition")} />
