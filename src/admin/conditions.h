@@ -41,6 +41,7 @@ enum class ConditionId : uint8_t {
   linkIncomplete,
   linkLagging,
   voterAlone,
+  votersEven,
   settingsDisagree,
   cleanupPaused,
   clientStateFilling,

@@ -24,9 +24,14 @@ void reportSharedAddresses(const metadata::Image& image, ConditionReport& report
       report.add(ConditionId::addressShared, "{}: brokers {}", address.first, fmt::join(brokers, ", "));
 }
 
-void reportLoneVoter(const metadata::Image& image, const config::BrokerSettings& settings, ConditionReport& report) {
+void reportFewVoters(const metadata::Image& image, const config::BrokerSettings& settings, ConditionReport& report) {
   if (image.voters().size() == 1 && settings.controllers.size() > 1)
     report.add(ConditionId::voterAlone, "node {} is the only voter", image.voters().front().id);
+  if (image.voters().size() != 2) return;
+  const NodeId first = image.voters().front().id, second = image.voters().back().id;
+  const auto isThird = [&](const auto& broker) { return broker.first != first && broker.first != second; };
+  if (std::ranges::any_of(image.brokers(), isThird))
+    report.add(ConditionId::votersEven, "nodes {} and {} are the only voters", first, second);
 }
 
 void reportCluster(const controller::Controller& replica, NodeId self, ConditionReport& report) {
@@ -99,7 +104,7 @@ class MetadataModule final : public Module {
     controller::Controller& replica = *node_.controller;
     node_.shards[0]->conditions.add([&replica, &node = node_](ConditionReport& report) {
       reportCluster(replica, node.id, report);
-      reportLoneVoter(*replica.image(), node.settings, report);
+      reportFewVoters(*replica.image(), node.settings, report);
     });
     node_.shards[0]->gauges.add([&replica](metrics::ShardMetrics& shown, auto&) { showCluster(replica, shown); });
     if (node_.neighbours) node_.neighbours->serve(kj::mv(socket_), replica, std::move(node_.peerHandlers));

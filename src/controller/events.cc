@@ -69,15 +69,17 @@ class Lines {
 };
 
 void tell(Lines& lines, NodeId id, const Broker* was, const Broker* is) {
-  auto say = [&](std::string_view kind, std::string_view what) {
-    lines.add({kind, fmt::format("broker {} {}", id, what), id});
+  auto say = [&](std::string_view kind, std::string_view what, std::string_view reason = {}) {
+    lines.add({kind, fmt::format("broker {} {}", id, what), id, kNoNode, reason});
   };
   if (!is)
     return lines.addChanges({"broker-removed", fmt::format("broker {} was removed from the cluster", id), id},
                             {changeOfRemovedBroker(id)});
   if (!was) return say("broker-started", "registered for the first time");
   if (was->directories != is->directories) return say("broker-started", "restarted with a new or empty data directory");
-  if (was->incarnation != is->incarnation) return say("broker-started", "restarted");
+  // A single node announces no shutdown.
+  const bool isUnannounced = !was->stopping && !was->peer.host.empty() && !isStarting(*was);
+  if (was->incarnation != is->incarnation) return say("broker-started", "restarted", isUnannounced ? "died" : "");
   if (is->stopping && !was->stopping) say("broker-stopping", "is shutting down and transfers its leaderships");
   if (is->fenced && !was->fenced)
     say("broker-fenced", is->stopping ? "was fenced after its shutdown" : "was fenced: " + is->whyFenced);

@@ -57,7 +57,8 @@ def test_a_dead_node_is_named_with_all_that_it_took_along():
         cluster.wait_in_sync("t")
         checks = doctor(cluster)
         assert set(checks) == {"leaders-not-preferred", "single-replica", "min-isr-is-all"}, checks
-        assert run_advice(checks["leaders-not-preferred"]).returncode == 0
+        assert "by itself" in checks["leaders-not-preferred"]["todo"]
+        cluster.mq("leader", "balance")
         assert eventually(lambda: "leaders-not-preferred" not in doctor(cluster), 10)
 
 

@@ -6,10 +6,12 @@
 #include "api/explain/rules.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
+#include "monitor/history/event_store.h"
 #include "monitor/history/reasons.h"
 #include "monitor/history/sampler.h"
 #include "monitor/resources/resource_watch.h"
 #include "monitor/rules/brokers.h"
+#include "monitor/rules/cluster.h"
 #include "monitor/rules/slow_produce.h"
 
 namespace mq::api {
@@ -71,6 +73,10 @@ Co<void> explainBroker(Call& call, NodeId broker, Explanation& into) {
 
   into.findings.insert(into.findings.begin(),
                        explainBrokerState(*image, broker, hasAnswered, history.events, call.context.shard().wallNow()));
+  const WallMs now = call.context.shard().wallNow();
+  monitor::EventQuery starts = monitor::startsQuery(now);
+  starts.subject = fmt::format("broker:{}", broker);
+  into.add(explainCrashes(call.service.events().find(starts), now));
   into.add(co_await askingLeaders);
 }
 

@@ -26,6 +26,9 @@ inline constexpr auto kMembers<LogAtOffset> = std::array{member<&LogAtOffset::le
 
 namespace {
 
+constexpr size_t kKeyPartitionsMax = 20;
+constexpr Duration kKeySearchTime = 5s;  // no further page begins after it
+
 Finding undecided(const std::string& topic, const Failure& why) {
   return {.cause = "record-unknown",
           .summary = "The record could not be looked up.",
@@ -74,12 +77,19 @@ Co<Result<KeySearch>> findNewestOfKey(Call& call, metadata::TopicRef topic, std:
   reader.scanArguments["filter"]["key"] = globOfLiteral(key);
   reader.scanArguments["cut_bytes"] = 0;
   co_await reader.locate();
-  const std::vector<FoundRecord> found = co_await readPage(reader, Direction::backward, 1);
-  KeySearch search{.scannedRecords = reader.scannedRecords()};
-  if (!found.empty()) search.newest = {topic, reader.inputs()[found.front().input].partition, found.front().offset};
+  const Instant deadline = call.context.shard().now() + kKeySearchTime;
+  KeySearch search;
+  while (search.newest.size() < kKeyPartitionsMax && call.context.shard().now() < deadline) {
+    const std::vector<FoundRecord> found = co_await readPage(reader, Direction::backward, 1);
+    if (found.empty()) break;
+    InputPartition& input = reader.inputs()[found.front().input];
+    search.newest.push_back({topic, input.partition, found.front().offset});
+    input.position = input.start;
+  }
+  search.scannedRecords = reader.scannedRecords();
   for (const InputPartition& input : reader.inputs()) {
-    if (input.failure && found.empty()) co_return *input.failure;
-    search.isComplete &= input.position <= input.start;
+    if (input.failure && search.newest.empty()) co_return *input.failure;
+    search.isComplete &= !input.failure && input.position <= input.start;
   }
   co_return std::move(search);
 }
@@ -88,16 +98,23 @@ Co<Finding> explainKey(Call& call, metadata::TopicRef topic, TopicScope scope, s
   const auto allowed = call.context.authorize(call.principal, security::onTopic(admin::Operation::read, scope.topic));
   if (!allowed) co_return undecided(scope.topic, allowed.failure());
   const int32_t usual = partitionOfKey(asBytes(key), topic->partitionCount());
-  Result<KeySearch> search = co_await findNewestOfKey(call, topic, scope.partition.value_or(usual), key);
-  // Other clients hash differently, and the topic may have had fewer partitions.
-  if (search && !search->newest && !scope.partition && topic->partitionCount() > 1)
-    search = co_await findNewestOfKey(call, topic, std::nullopt, key);
+  // Clients hash differently, and the topic may have had fewer partitions.
+  Result<KeySearch> search = co_await findNewestOfKey(call, topic, scope.partition, key);
+  // The same time reaches further back in one partition.
+  if (search && std::ranges::count(search->newest, usual, &AskedRecord::partition) == 0 && !search->isComplete &&
+      !scope.partition && topic->partitionCount() > 1)
+    if (const Result<KeySearch> deeper = co_await findNewestOfKey(call, topic, usual, key))
+      search->newest.insert(search->newest.begin(), deeper->newest.begin(), deeper->newest.end());
   if (!search) co_return undecided(scope.topic, search.failure());
   Finding finding;
-  if (search->newest) {
-    finding = co_await explainOffset(call, *search->newest);
+  if (!search->newest.empty()) {
+    finding = co_await explainOffset(call, search->newest.front());
     finding.evidence.insert(finding.evidence.begin(),
                             fmt::format("It is the newest record with the key {} in the partition.", quoteShort(key)));
+    for (const AskedRecord& other : std::span(search->newest).subspan(1))
+      finding.evidence.push_back(
+          fmt::format("The key is also in {}:{}, last at offset {}.", scope.topic, other.partition, other.offset));
+    if (!search->isComplete) finding.evidence.emplace_back("Not all records of the other partitions were searched.");
   } else {
     finding = keyNotFound(scope, key, *search);
   }

@@ -89,8 +89,10 @@ Co<void> sweepDiagnosis(Call& call, Explanation& into) {
   into.unavailableBrokers = std::move(gathered.unavailableBrokers);
   auto judge = [facts = std::move(gathered.facts)] { return monitor::diagnose(facts).findings; };
   into.add(co_await call.context.shard().run(Pool::compute, std::move(judge)));
-  if (isAllowedOnCluster(call, admin::Operation::describe))
-    into.add(explainElections(call.service.events().find(monitor::electionsQuery(call.context.shard().wallNow()))));
+  if (!isAllowedOnCluster(call, admin::Operation::describe)) co_return;
+  const WallMs now = call.context.shard().wallNow();
+  into.add(explainElections(call.service.events().find(monitor::electionsQuery(now))));
+  into.add(explainCrashes(call.service.events().find(monitor::startsQuery(now)), now));
 }
 
 Co<void> sweepBrokers(Call& call, Explanation& into) {

@@ -3,15 +3,19 @@
 #include <algorithm>
 
 #include "base/wording.h"
+#include "monitor/history/reasons.h"
 
 namespace mq::monitor {
 namespace {
 
 constexpr int64_t kElectionsWithinMs = 600'000;
 constexpr int64_t kSpareElectionsMax = 4;
+constexpr int64_t kCrashesWithinMs = 1'800'000;
+constexpr size_t kCrashesForLoop = 3;
 
 bool isNewToDoctor(const Finding& finding) {
   if (finding.cause == "controller-unstable" || finding.cause == "reassignment-slow") return true;
+  if (finding.cause == "broker-crash-loop") return true;
   if (finding.cause == "transaction-open") return true;  // the sweep lists it in place of the groups that it blocks
   return finding.severity == Severity::problem && finding.subject && finding.subject->kind >= Subject::Kind::topic;
 }
@@ -54,6 +58,28 @@ std::vector<Finding> explainElections(const std::vector<Event>& events) {
            .evidence = {fmt::format("In that time, brokers started {}.", counted(starts, "time"))},
            .next = "mq cluster events --kind controller",
            .subject = Subject()}};
+}
+
+EventQuery startsQuery(WallMs now) {
+  return {.kinds = {"broker-started"}, .since = now - kCrashesWithinMs, .limit = 1000};
+}
+
+std::vector<Finding> explainCrashes(const std::vector<Event>& starts, WallMs now) {
+  std::map<NodeId, std::vector<std::string>> ages;
+  for (const Event& start : starts)
+    if (reasonIn(start) == "died") ages[nodeIn(start, "broker")].push_back(spanText(now - start.time) + " ago");
+  std::vector<Finding> findings;
+  for (const auto& [broker, all] : ages) {
+    if (all.size() < kCrashesForLoop) continue;
+    findings.push_back(
+        {.cause = "broker-crash-loop",
+         .summary = fmt::format("Broker {} restarted {} times in the last {} minutes without a recorded shutdown.",
+                                broker, all.size(), kCrashesWithinMs / 60'000),
+         .evidence = {fmt::format("It started {}.", someOf(all))},
+         .next = "mq cluster events --kind broker",
+         .subject = Subject::broker(broker)});
+  }
+  return findings;
 }
 
 }  // namespace mq::monitor

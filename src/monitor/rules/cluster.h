@@ -17,4 +17,7 @@ void addSweep(const std::vector<Finding>& sweep, std::string_view flags, std::ve
 EventQuery electionsQuery(WallMs now);
 std::vector<Finding> explainElections(const std::vector<Event>& events);  // the result of that query
 
+EventQuery startsQuery(WallMs now);
+std::vector<Finding> explainCrashes(const std::vector<Event>& starts, WallMs now);  // the result of that query
+
 }  // namespace mq::monitor

@@ -192,7 +192,7 @@ class Doctor {
       Advice todo = {"add or remove a voter to get an odd number; see: mq help cluster"};
       const bool lacksThird = voters == 2 && spare != live_.end();  // a cluster of two nodes has none
       if (lacksThird)
-        todo = {fmt::format("if node {} has the controller role and is not being removed, make it a voter", *spare),
+        todo = {fmt::format("if node {} is not being removed, make it a voter", *spare),
                 suggest(fmt::format("cluster join {}", *spare))};
       add("voters-even",
           voters == 2 ? "two voters cannot tolerate a failure"
@@ -226,6 +226,12 @@ class Doctor {
     for (metrics::Condition& condition : conditions_) {
       const ConditionId id = conditionIdOf(condition);
       if (id == ConditionId::noQuorum && facts_.noQuorum) continue;  // reported as quorum-lost
+      if (const auto even = std::ranges::find(findings_, condition.name, &Finding::cause);
+          id == ConditionId::votersEven && even != findings_.end()) {
+        even->evidence = condition.items;
+        listAs(condition.name, *even, /*failsHealth=*/false);
+        continue;
+      }
       const auto away = std::ranges::find(findings_, "voters-away", &Finding::cause);
       if (id == ConditionId::voterUnavailable && away != findings_.end() && away->isProblem() &&
           away->evidence.size() >= condition.items.size()) {
@@ -514,8 +520,9 @@ class Doctor {
       add("leaders-not-preferred",
           fmt::format("{} not led by the preferred replica", counted(away.size(), "partition is", "partitions are")),
           std::move(away),
-          !canBalance ? Advice{"leadership can return when the preferred replicas are in sync and not drained"}
-                      : Advice{"the controller moves leaders back by itself; to do it now", suggest("leader balance")})
+          !canBalance
+              ? Advice{"leadership can return when the preferred replicas are in sync and not drained"}
+              : Advice{"the controller moves leaders back by itself, unless auto.leader.rebalance.enable is false"})
           .involves = brokerSubjects(notLeading);
   }
 

@@ -78,6 +78,7 @@ Finding stallFinding(const Backlog& backlog, const LaggingList& partitions) {
       .evidence = backlog.evidenceFor(partitions),
       .next = backlog.group.command("mq group describe")};
   std::vector<std::string>& evidence = finding.evidence;
+  evidence.insert(evidence.begin(), heartbeatText(member));
   if (reader.isFetching) {
     if (reader.commitIntervalMs)
       evidence.push_back(fmt::format("It used to commit at least every {}.", spanText(*reader.commitIntervalMs)));
@@ -87,7 +88,7 @@ Finding stallFinding(const Backlog& backlog, const LaggingList& partitions) {
     return finding;
   }
   finding.cause = "consumer-hung";
-  evidence.insert(evidence.begin(), {heartbeatText(member), "It does not fetch."});
+  evidence.insert(evidence.begin() + 1, "It does not fetch.");
   if (partitions.front().stalledMs >= member.rebalanceTimeout / 1ms)
     finding.next = kickCommand(backlog.group, member);
   else if (member.silentFor / 1ms < kPatienceMinMs)

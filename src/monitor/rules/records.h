@@ -30,8 +30,8 @@ struct StoredRecord {
 };
 
 struct KeySearch {
-  std::optional<AskedRecord> newest;
-  bool isComplete = true;  // it has read back to the log start
+  std::vector<AskedRecord> newest;  // of each partition that has the key, the latest timestamp first
+  bool isComplete = true;           // it has read the other partitions back to their start
   uint64_t scannedRecords = 0;
 };
 

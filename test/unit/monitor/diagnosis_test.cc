@@ -77,7 +77,7 @@ TEST_CASE("diagnosis: a dead broker and what it takes with it") {
         Names{"!voters-away", "!broker-fenced", "partitions-under-replicated", "leaders-not-preferred"});
   CHECK(has(findingsOf(facts)[2].evidence[0], "t-0: out of sync: 3 (down)"));
   CHECK(findingsOf(facts)[2].next == "mq explain topic t");
-  CHECK_FALSE(has(findingsOf(facts)[3].todo(), "leader balance"));
+  CHECK_FALSE(has(findingsOf(facts)[3].todo(), "by itself"));
 
   facts.topics[0].minInSync = 3;
   CHECK(checks(facts) == Names{"!voters-away", "!broker-fenced", "!partitions-under-min-isr",
@@ -87,7 +87,8 @@ TEST_CASE("diagnosis: a dead broker and what it takes with it") {
 TEST_CASE("diagnosis: the advice fits brokers that run") {
   Facts facts = healthy();
   facts.topics[0].partitions[0].leader = 2;
-  CHECK(has(only(facts).todo(), "mq leader balance -b 127.0.0.1:9091"));
+  CHECK(has(only(facts).todo(), "by itself"));
+  CHECK(only(facts).adviceCommand.empty());
   facts = healthy();
   facts.topics[0].partitions[0].inSync = {1, 2};
   CHECK_FALSE(has(only(facts).todo(), "down"));
