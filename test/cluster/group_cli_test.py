@@ -4,6 +4,7 @@ import os
 import pathlib
 import random
 import re
+import select
 import signal
 import subprocess
 import tempfile
@@ -71,14 +72,14 @@ def test_only_what_stdout_took_is_committed():
         process.stderr.close()
         assert process.returncode == 141 and len(err.splitlines()) == 1, (process.returncode, err)
         at = committed(node, "pipe")
-        assert len(taken) // 10 <= at <= (len(taken) + 8192) // 10, at
+        assert at == len(taken) // 10, at
         assert described(node, "pipe")["state"] == "Empty"
         rest = node.mq("consume", "-g", "pipe", "t", "-e").stdout.split()
         assert list(map(int, rest)) == list(range(at, 50_000))
 
         # It does not read at all, and we are told to end.
         process = start("stuck")
-        assert eventually(lambda: exists(node, "stuck") and committed(node, "stuck") > 0)
+        assert select.select([process.stdout], [], [], 60)[0] and committed(node, "stuck") == 0
         process.send_signal(signal.SIGTERM)
         process.wait(20)
         got = process.stdout.read()
@@ -126,10 +127,12 @@ def test_kill_9_repeats_but_does_not_lose():
 def test_members_come_and_go_with_kcat_among_them():
     with Node(*QUICK) as node:
         node.mq("topic", "create", "t", "-p", "6")
-        first = member(node, "-g", "g", "t", "-v", *SHORT)
+        printed = (node.base / "printed").open("a")
+        first = member(node, "-g", "g", "t", "-v", *SHORT, stdout=printed)
         kcat = subprocess.Popen(["kcat", "-b", node.address, "-G", "g", "t", "-u", "-X", "auto.offset.reset=earliest", *SHORT],
                                 stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
-        second = member(node, "-g", "g", "t", "--instance", "fixed", *SHORT)
+        second = member(node, "-g", "g", "t", "--instance", "fixed", *SHORT, stdout=printed)
+        printed.close()
 
         def fill(start):
             for partition in range(6):
@@ -151,13 +154,15 @@ def test_members_come_and_go_with_kcat_among_them():
                 assert refused.returncode == 6 and "fixed" in refused.stderr and "NON_EMPTY_GROUP" in refused.stderr, (change, refused)
             fill(0)
             assert eventually(lambda: committed(node, "g") == 600, within=20), lags(node, "g")
-            out, err = end(first)
+            err = end(first)[1]
             assert "assigned t-" in err and "revoked t-" in err, err
             assert eventually(lambda: settled(2), within=20)
             fill(600)
             assert eventually(lambda: committed(node, "g") == 1200, within=20), lags(node, "g")
             kcat.terminate()
-            others = kcat.communicate(timeout=20)[0] + end(second)[0]
+            others = kcat.communicate(timeout=20)[0]
+            end(second)
+            out = (node.base / "printed").read_text()
             assert set(map(int, (out + others).split())) == set(range(1200))
         finally:
             for process in (first, kcat, second):
@@ -310,7 +315,7 @@ def test_retention_that_is_faster_than_the_group_is_told():
         assert eventually(lambda: node.mq("topic", "offsets", "t").stdout.splitlines()[1].split()[1] != "0", within=20)
         assert lags(node, "g")[("t", 0)]["lag"] < 8  # what is gone is nothing to catch up with
         result = node.mq("consume", "-g", "g", "t", "-e")
-        assert "t-0: offsets 5 to" in result.stderr and "were deleted before group 'g' read them" in result.stderr, result.stderr
+        assert "t-0: offsets 5 to" in result.stderr and "were deleted before they were read" in result.stderr, result.stderr
         # A topic of the same name is another topic.
         node.mq("topic", "delete", "t", "--yes")
         node.mq("topic", "create", "t")

@@ -258,8 +258,8 @@ def test_a_cluster_that_grows_and_loses_a_broker():
         second.start()
         for todo in todos:
             sh.paste(todo)
-        assert eventually(lambda: "leader balance" in advice(first, "leaders-not-preferred"), 60)
-        sh.paste(advice(first, "leaders-not-preferred"))
+        assert eventually(lambda: "by itself" in advice(first, "leaders-not-preferred"), 60)
+        sh(f"mq leader balance {at}")
 
         sh(f"for p in $(seq 0 10); do for _ in 1 2 3; do head -c 700K /dev/urandom; done | mq produce many -p $p --chunk 700K {at}; done")
         sh.follow(f"mq reassign move many --to 2 --throttle 1K {at}", 0)
@@ -297,6 +297,7 @@ def test_a_voter_goes():
         assert eventually(lambda: "cluster join 3" in advice(cluster[1], "voters-even"), 60)
         assert eventually(lambda: cluster.mq("cluster", "join", "3", "--dry-run", check=False).returncode == 0, 60)
         sh.paste(advice(cluster[1], "voters-even"))
+        sh.paste(said[-4])
         sh.paste(said[-3])
         cluster[3].stop()
         sh.paste(said[-2] + said[-1])
@@ -475,7 +476,10 @@ def test_a_dead_voter_is_decommissioned():
         cluster.mq("topic", "delete", "t", "--yes")
         cluster[3].stop()
         assert eventually(lambda: 3 not in read_metadata(cluster[1].port)[0], 60)
-        sh.paste(re.search(".*is still a voter.*", sh.run(f"mq broker decommission 3 --yes -b {cluster[1].address}")[1])[0])
+        cluster.add(4)
+        said = sh.run(f"mq broker decommission 3 --yes -b {cluster[1].address}")[1]
+        for step in "is still a voter", "another node a voter":
+            sh.paste(re.search(f".*{step}.*", said)[0])
 
 
 def claim_as_health_says(node, words):

@@ -204,7 +204,7 @@ def test_a_member_that_has_an_end_gives_up_a_dead_cluster():
         with running(node.address, "consume", "t", "-g", "g", "-o", ":2", "--no-commit", "--request-timeout", "1000") as member:
             assert member.stdout.readline() == "a\n"
             node.kill()
-            assert member.wait(60) == 1 and "none of the brokers" in member.stderr.read()
+            assert member.wait(60) == 1 and f"cannot connect to {node.address}" in member.stderr.read()
 
 
 def test_a_signal_at_any_moment_leaves_exactly_what_was_claimed():

@@ -74,6 +74,7 @@ def test_markers_and_aborted_records_are_committed_but_not_a_record_that_fails()
             assert consume("stuck", "-e", "--exec", "grep a") == (0, "", [12])
             with member(node, "t", "-g", protocol, "--protocol", protocol) as reader:
                 try:
+                    assert reader.stdout.read(4) == "a\nb\n"
                     assert eventually(lambda group=protocol: exported(node, group) == [12], 60)
                 finally:
                     reader.kill()

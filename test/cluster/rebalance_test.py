@@ -51,7 +51,10 @@ def test_a_member_with_a_full_pipe_hands_over_what_it_has_not_written():
                     with (node.base / "drained").open("w+") as drained, subprocess.Popen(["cat"], stdin=stuck.stdout, stdout=drained):
                         eventually(lambda: committed(node, group) == records, 30)
                         stuck.terminate()
-            assert_once(path.read_text() + (node.base / "drained").read_text(), records, group)
+            # What was in the pipe at the rebalance was not committed, so only that may also go to the new owner.
+            taken_over, drained = path.read_text().split(), (node.base / "drained").read_text()
+            repeated = set(drained[:65536].split("\n")[:-1]) & set(taken_over)
+            assert_once(drained + "\n".join(line for line in taken_over if line not in repeated), records, group)
 
 
 def test_where_a_member_was_told_to_begin_outlasts_a_rebalance():

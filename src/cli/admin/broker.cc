@@ -101,8 +101,10 @@ int runDisks(const Arguments& arguments) {
   auto size = [&](int64_t bytes) { return bytes < 0 ? "?" : bytesCell(arguments, bytes); };
   Table table({"BROKER", "DIRECTORY", "STATE", "REPLICAS", "SIZE", "FREE", "TOTAL"},
               {true, false, false, true, true, true, true});
+  std::map<int32_t, std::vector<LogDirectory>> directories;
+  client.forEach(ids, [&](int32_t id) { directories[id] = logDirectories(client, id); });
   for (int32_t id : ids) {
-    for (const LogDirectory& directory : logDirectories(client, id)) {
+    for (const LogDirectory& directory : directories[id]) {
       const Held held = heldIn(directory);
       table.row({std::to_string(id), directory.logDir, directory.errorCode == Error::none ? "online" : "offline",
                  std::to_string(held.replicas), size(held.bytes), size(directory.usableBytes),
@@ -307,10 +309,14 @@ int runDecommission(const Arguments& arguments) {
     if (!waitForMoves(client, plan.held, deadline))
       fail(exitNothing, "broker {} still holds replicas; run this command again to continue", id);
   }
-  if (plan.step == Step::unregister && plan.isVoter)
+  const std::string thirdVoter = plan.isVoter ? stepToThirdVoter(client, describeQuorum(client), id) : "";
+  if (plan.step == Step::unregister && plan.isVoter) {
     printNote("node {} is still a voter; remove it: {}", id, client.suggest(fmt::format("cluster leave {} --yes", id)));
+    if (!thirdVoter.empty()) printNote("then {}", thirdVoter);
+  }
   if (plan.step == Step::unregister) return isRegistered ? unregister(client, id) : int{exitDone};
   printNote("broker {} no longer holds any replicas. Remaining steps:", id);
+  if (!thirdVoter.empty()) printNote("  {}", thirdVoter);
   if (plan.isVoter)
     printNote("  remove it from the voters: {}", client.suggest(fmt::format("cluster leave {} --yes", id)));
   printNote("  stop its process");

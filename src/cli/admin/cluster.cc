@@ -105,6 +105,8 @@ int changeQuorum(const Arguments& arguments, bool joins) {
          id, client.suggest("cluster quorum"));
   Outcome outcome;
   std::string what = fmt::format("node {}", id);
+  if (const std::string step = stepToThirdVoter(client, quorum, id); !joins && !step.empty())
+    printNote("without {}, two voters remain, and they cannot tolerate a failure; {}", what, step);
   if (arguments.has("dry-run")) {
     if (const auto safe = controller::predictLiveMajority(stateOf(quorum), NodeId(id), joins); !safe)
       failOnError(what, safe.errorCode(), safe.failure().message);

@@ -7,6 +7,7 @@
 #include "cli/admin/explanation_text.h"
 #include "cli/admin/survey.h"
 #include "cli/client/admin.h"
+#include "cli/client/topic_layout.h"
 #include "cli/commands.h"
 #include "cli/flag_values.h"
 #include "cli/output.h"
@@ -73,6 +74,7 @@ std::string askQuestion(const ClientOptions& options, bool hasOwnTimeout, const 
   const wire::ExplainResponse response = client.call(question);
   if (response.errorCode == Error::brokerIdNotRegistered)
     fail(exitNotFound, "{}", describeError(response.errorCode, response.errorMessage));
+  if (question.subject == "topic") refusePartitionAsTopic(client, question.name, response.errorCode);
   const bool isOfSilences = question.subject == "silence" || question.subject == "silences";
   failOnError(isOfSilences ? "cannot set or list silences" : "cannot explain the " + question.subject,
               response.errorCode, response.errorMessage);

@@ -40,7 +40,7 @@ int runFeatures(const Arguments& arguments) {
   };
   std::map<std::string, Row> rows;
   std::vector<int32_t> silent;
-  for (const auto& broker : client.brokers().brokers) {
+  client.forEach(client.brokers().brokers, [&](const auto& broker) {
     try {
       auto answer = versionsOf(client, broker.nodeId);
       for (const auto& feature : answer.finalizedFeatures)
@@ -51,7 +51,7 @@ int runFeatures(const Arguments& arguments) {
       printNote("broker {}: {}", broker.nodeId, error.message);
       silent.push_back(broker.nodeId);
     }
-  }
+  });
   Table table({"FEATURE", "LEVEL", "SUPPORTED"}, {false, true, false});
   for (const auto& [name, row] : rows) {
     std::map<std::pair<int16_t, int16_t>, std::string> ranges;  // with the brokers of each

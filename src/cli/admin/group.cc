@@ -47,9 +47,16 @@ int runList(const Arguments& arguments) {
   const auto topic = arguments.text("topic");
   if (topic) partitionsOf(client, checkedTopicName(*topic));  // a misspelt topic is an error, and no empty list
   Table table({"GROUP", "STATE", "TYPE", "PROTOCOL"});
-  for (const ListedGroup& group : listGroups(client)) {
-    if (auto state = arguments.text("state"); state && *state != group.state) continue;
-    if (topic && !readsTopic(client, group.name, *topic)) continue;
+  std::vector<ListedGroup> groups = listGroups(client);
+  std::erase_if(groups, [&](const ListedGroup& group) { return arguments.text("state", group.state) != group.state; });
+  std::set<std::string> readers;
+  if (topic) {
+    client.forEach(groups, [&](const ListedGroup& group) {
+      if (readsTopic(client, group.name, *topic)) readers.insert(group.name);
+    });
+  }
+  for (const ListedGroup& group : groups) {
+    if (topic && !readers.contains(group.name)) continue;
     auto orNone = [](const std::string& text) { return text.empty() ? std::string("-") : text; };
     table.row({group.name, orNone(group.state), orNone(group.type), orNone(group.protocolType)},
               jsonLine({{"group", group.name},
@@ -92,8 +99,11 @@ Moment look(Client& client, const std::string& name, const std::vector<std::stri
     if (Interrupts::any()) throw;
     moment.lags = lagsOf(client, stored, partitions, wallClockMs(), /*skipsLostLeaders=*/true);
   }
-  for (auto& [at, lag] : moment.lags)
+  for (auto& [at, lag] : moment.lags) {
     if (lag.records && unfinished.contains(at)) lag.records = std::min(*lag.records, unfinished[at]);
+    if (moment.view.type == "share" && !lag.committed)
+      lag.records = lag.ms = std::nullopt;  // its first fetch picks the start
+  }
   return moment;
 }
 
@@ -149,8 +159,17 @@ int runDescribe(const Arguments& arguments) {
   Client client(clientOptions(arguments));
   Output out;
   bool first = true;
+  std::map<std::string, std::expected<Moment, CommandError>> moments;
+  client.forEach(arguments.positionals(), [&](const std::string& name) {
+    try {
+      moments.emplace(name, look(client, name, {}));
+    } catch (const CommandError& error) {
+      moments.emplace(name, std::unexpected(error));
+    }
+  });
   for (const std::string& name : arguments.positionals()) {
-    Moment moment = look(client, name, {});
+    if (!moments.at(name)) throw moments.at(name).error();
+    const Moment& moment = *moments.at(name);
     const GroupView& view = moment.view;
     TotalLag total = totalOf(moment.lags);
     if (arguments.has("json")) {
@@ -199,19 +218,25 @@ int printLagOfAll(const Arguments& arguments) {
   Client client(clientOptions(arguments));
   Table table({"GROUP", "STATE", "MEMBERS", "LAG", "LAG SECONDS", "UNKNOWN"}, {false, false, true, true, true, true});
   int exitCode = exitDone;
-  for (const ListedGroup& group : listGroups(client)) {
+  std::map<std::string, std::vector<std::string>> rows;
+  client.forEach(listGroups(client), [&](const ListedGroup& group) {
     try {
       const Moment moment = look(client, group.name, {});
       const TotalLag total = totalOf(moment.lags);
-      table.row({group.name, moment.view.state, std::to_string(moment.view.members.size()),
-                 std::to_string(total.records), secondsText(total.ms), std::to_string(total.unknown)});
+      rows[group.name] = {group.name,
+                          moment.view.state,
+                          std::to_string(moment.view.members.size()),
+                          std::to_string(total.records),
+                          secondsText(total.ms),
+                          std::to_string(total.unknown)};
     } catch (const CommandError& error) {
-      table.row({group.name, group.state, "-", "-", "-", "-"});
-      if (error.exitCode == exitNotFound) continue;  // it was just deleted
+      rows[group.name] = {group.name, group.state, "-", "-", "-", "-"};
+      if (error.exitCode == exitNotFound) return;  // it was just deleted
       complain(error.message);
       exitCode = error.exitCode;
     }
-  }
+  });
+  for (auto& [name, cells] : rows) table.row(std::move(cells));
   printTable(table, arguments);
   const std::vector<std::string> names = {"__consumer_offsets"};
   for (const auto topics = client.metadata(&names).topics; const auto& topic : topics) {

@@ -1,5 +1,6 @@
 // `mq group seek|reset|delete|delete-offsets|export|import|clone|kick`: changing groups, and saving their offsets.
 #include <algorithm>
+#include <deque>
 
 #include "admin/group_members.h"
 #include "admin/plans/offset_changes.h"
@@ -34,10 +35,11 @@ std::map<TopicPartition, int64_t> bareOffsets(const StoredOffsets& offsets) {
 void addResetOffsets(Client& client, const GroupView& group, const StoredOffsets& before,
                      const std::vector<TopicSelection>& selections, const OffsetPoint& point, StoredOffsets& into) {
   admin::LogRanges ranges;
-  for (const auto& [topic, partitions] : selections) {
+  client.forEach(selections, [&](const TopicSelection& selection) {
+    const auto& [topic, partitions] = selection;
     const std::vector<int32_t> all = partitionsOf(client, topic);
     ranges.merge(logRanges(client, topic, partitions.empty() ? all : partitions, point));
-  }
+  });
   const admin::GroupToReset toReset{group.name, admin::namesOfMembers(group.members), bareOffsets(before)};
   const auto plan =
       planOrFail(client, admin::planOffsetReset(toReset, ranges, point), {Error::invalidRequest, exitNothing});
@@ -136,24 +138,38 @@ int runReset(const Arguments& arguments) {
   return outcome.exitCode();
 }
 
+// Runs `each` for all items at once, and prints its lines in their order, also if one of them fails.
+template <class Items, class Each>
+void printEach(Client& client, const Items& items, Each each) {
+  std::deque<std::string> lines;
+  std::exception_ptr failure;
+  try {
+    client.forEach(items, [&](const auto& item) { each(item, lines.emplace_back()); });
+  } catch (const CommandError&) {
+    failure = std::current_exception();
+  }
+  for (const std::string& line : lines)
+    if (!line.empty()) printLine(line);
+  if (failure) std::rethrow_exception(failure);
+}
+
 int runDelete(const Arguments& arguments) {
   Client client(clientOptions(arguments));
   std::string list;
+  for (const std::string& name : arguments.positionals()) list += (list.empty() ? "" : ", ") + quoteShort(name);
   size_t offsets = 0;
-  for (const std::string& name : arguments.positionals()) {
+  client.forEach(arguments.positionals(), [&](const std::string& name) {
     auto group = findGroup(client, name);
     StoredOffsets stored = positionsOf(client, group.value_or(GroupView{.name = name}));
     if (!group && stored.empty()) noSuchGroup(client, name);
     if (group) refuseMembers(*group, "delete");
-    list += fmt::format("{}{}", list.empty() ? "" : ", ", quoteShort(name));
     offsets += stored.size();
-  }
+  });
   const std::string what = fmt::format("{} with {}", list, counted(offsets, "offset"));
   if (arguments.has("dry-run")) return printLine("would delete " + what);
   confirm(arguments, fmt::format("delete {}?", what));
-  Output out;
   Outcome outcome;
-  for (const std::string& name : arguments.positionals()) {
+  printEach(client, arguments.positionals(), [&](const std::string& name, std::string& line) {
     auto response = client.callCoordinator(name, wire::DeleteGroupsRequest{.groupsNames = {name}}, [](auto& answer) {
       return answer.results.empty() ? Error::none : answer.results[0].errorCode;
     });
@@ -161,10 +177,9 @@ int runDelete(const Arguments& arguments) {
       // The group existed above. A request whose response was lost can have deleted it.
       if (result.errorCode == Error::groupIdNotFound && !findGroup(client, name)) result.errorCode = Error::none;
       outcome.add(fmt::format("group {}", quoteShort(name)), result.errorCode, result.errorMessage);
-      if (result.errorCode == Error::none) out.line("deleted {}", name);
+      if (result.errorCode == Error::none) line = "deleted " + name;
     }
-  }
-  out.flush();
+  });
   return outcome.exitCode();
 }
 
@@ -250,11 +265,14 @@ int runExport(const Arguments& arguments) {
   }
   Output out;
   std::string line;
-  for (const std::string& name : names) {
-    StoredOffsets stored = storedOffsets(client, name);
+  std::map<std::string, StoredOffsets> all;
+  client.forEach(names, [&](const std::string& name) {
+    const StoredOffsets& stored = all[name] = storedOffsets(client, name);
     if (stored.empty() && describeGroup(client, name).type == kafkaName(GroupType::share))
       printNote("warning: the start offsets of the share group {} are not exported", quoteShort(name));
-    for (const auto& [at, offset] : stored) {
+  });
+  for (const std::string& name : names) {
+    for (const auto& [at, offset] : all[name]) {
       line.clear();
       appendOffsetLine(line, name, at, offset);
       out.write(line);
@@ -278,14 +296,16 @@ int runImport(const Arguments& arguments) {
   if (groups.empty()) complain("the input contains no offsets");
   Client client(clientOptions(arguments));
   std::map<std::string, GroupView> views;
-  for (const auto& [group, offsets] : groups) {
+  client.forEach(groups, [&](const auto& entry) {
+    const auto& [group, offsets] = entry;
     views[group] = findGroup(client, group).value_or(GroupView{.name = group});
     refuseMembers(views[group], "import into");
-  }
+  });
   checkOffsets(client, groups);
   fitToLogs(client, groups);
   std::vector<admin::Effect> effects;
-  for (const auto& [group, offsets] : groups) {
+  client.forEach(groups, [&](const auto& entry) {
+    const auto& [group, offsets] = entry;
     StoredOffsets before = positionsOf(client, views[group]);
     // A script commits the records that it has processed in this way, so there a move forward skips nothing.
     const auto isPassed = [&wanted = offsets](const auto& one) {
@@ -294,16 +314,15 @@ int runImport(const Arguments& arguments) {
     if (!canAsk()) std::erase_if(before, isPassed);
     const admin::Change change{.group = group, .offsetsBefore = bareOffsets(before), .offsets = bareOffsets(offsets)};
     std::ranges::move(admin::effectsOf(change), std::back_inserter(effects));
-  }
+  });
   warnOf(effects);
   Outcome outcome;
-  Output out;
   bool dry = arguments.has("dry-run");
-  for (const auto& [group, offsets] : groups) {
+  printEach(client, groups, [&](const auto& entry, std::string& line) {
+    const auto& [group, offsets] = entry;
     size_t done = dry ? offsets.size() : storePositions(client, views[group], offsets, outcome).size();
-    out.line("{} {} {}", dry ? "would import" : "imported", group, counted(done, "offset"));
-  }
-  out.flush();
+    line = fmt::format("{} {} {}", dry ? "would import" : "imported", group, counted(done, "offset"));
+  });
   return outcome.exitCode();
 }
 

@@ -93,8 +93,7 @@ int runHot(const Arguments& arguments) {
   std::vector<Traffic> all;
   retryDuringFailover(client, [&] {
     all.clear();
-    for (const auto brokers = client.brokers().brokers; const auto& broker : brokers)
-      addTraffic(client, broker.nodeId, all);
+    client.forEach(client.brokers().brokers, [&](const auto& broker) { addTraffic(client, broker.nodeId, all); });
   });
   const int64_t sum = admin::keepBusiest(all, top);
   auto rate = [&](int64_t bytes) { return bytesCell(arguments, bytes) + (isForPeople(arguments) ? "/s" : ""); };

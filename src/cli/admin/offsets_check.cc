@@ -43,14 +43,16 @@ std::optional<int64_t> metadataLimitOf(Client& client, int32_t broker) try {
 
 void checkOffsets(Client& client, const OffsetsByGroup& groups) try {
   std::map<std::string, size_t> partitionCounts;
+  for (const auto& [group, offsets] : groups)
+    for (const auto& [at, stored] : offsets) partitionCounts[at.topic];
+  client.forEach(partitionCounts, [&](auto& entry) {
+    warnOfInvisibleEdge("the topic " + quoteShort(entry.first), entry.first);
+    entry.second = partitionsOf(client, entry.first).size();
+  });
   std::map<int32_t, std::optional<int64_t>> metadataLimits;  // by coordinator
   for (const auto& [group, offsets] : groups) {
     warnOfInvisibleEdge("the group " + quoteShort(group), group);
     for (const auto& [at, stored] : offsets) {
-      if (!partitionCounts.contains(at.topic)) {
-        warnOfInvisibleEdge("the topic " + quoteShort(at.topic), at.topic);
-        partitionCounts[at.topic] = partitionsOf(client, at.topic).size();
-      }
       const size_t bytes = stored.metadata ? stored.metadata->size() : 0;
       const int32_t broker = bytes > 0 ? client.coordinatorOf(group) : -1;
       if (bytes > 0 && !metadataLimits.contains(broker)) metadataLimits[broker] = metadataLimitOf(client, broker);
@@ -58,8 +60,8 @@ void checkOffsets(Client& client, const OffsetsByGroup& groups) try {
           admin::checkOffsetToSet({at, stored.offset, bytes}, partitionCounts[at.topic], metadataLimits[broker]);
       if (!valid) fail(exitCodeOf(valid.errorCode()), "group {}, {}", quoteShort(group), valid.failure().message);
     }
-    checkRightToCommit(client, group, offsets);
   }
+  client.forEach(groups, [&](const auto& entry) { checkRightToCommit(client, entry.first, entry.second); });
 } catch (const CommandError& error) {
   fail(error.exitCode, "nothing was changed: {}", error.message);
 }

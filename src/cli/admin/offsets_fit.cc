@@ -60,8 +60,9 @@ void fitToLogs(Client& client, OffsetsByGroup& groups) {
   for (const auto& [group, offsets] : groups)
     for (const auto& [at, stored] : offsets) partitions[at.topic].insert(at.partition);
   KnownLogs logs;
-  for (const auto& [topic, indexes] : partitions) addLogsOf(client, topic, indexes, logs);
-  for (auto& [group, offsets] : groups) {
+  client.forEach(partitions, [&](const auto& entry) { addLogsOf(client, entry.first, entry.second, logs); });
+  client.forEach(groups, [&](auto& entry) {
+    auto& [group, offsets] = entry;
     auto ends = epochEndsOf(client, offsets, logs);
     for (auto& [at, stored] : offsets) {
       stored.leaderEpoch = admin::fittingEpoch(stored.leaderEpoch, stored.offset, ends[at]);
@@ -69,7 +70,7 @@ void fitToLogs(Client& client, OffsetsByGroup& groups) {
       if (const auto warning = admin::importWarning(at, stored.offset, range))
         printNote("warning: group {}, {}", quoteShort(group), *warning);
     }
-  }
+  });
 }
 
 }  // namespace mq::cli

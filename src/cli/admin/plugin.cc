@@ -24,18 +24,19 @@ struct ClusterPlugins {
 ClusterPlugins pluginsOfCluster(const Arguments& arguments) {
   Client client(clientOptions(arguments));
   ClusterPlugins found;
-  auto brokers = client.brokers().brokers;
-  std::ranges::sort(brokers, {}, [](const auto& broker) { return broker.nodeId; });
-  for (const auto& broker : brokers) {
+  std::map<int32_t, std::vector<LoadedPlugin>> byBroker;
+  client.forEach(client.brokers().brokers, [&](const auto& broker) {
     try {
       auto answer = client.call(wire::DescribeClusterRequest{.includePlugins = true}, broker.nodeId);
       failOnError(client.where(), answer.errorCode, answer.errorMessage);
-      for (LoadedPlugin& loaded : answer.plugins) found.plugins.emplace_back(broker.nodeId, std::move(loaded));
+      byBroker[broker.nodeId] = std::move(answer.plugins);
     } catch (const CommandError& error) {
       printNote("the plugins of broker {} are missing: {}", broker.nodeId, error.message);
       found.exitCode = error.exitCode;
     }
-  }
+  });
+  for (auto& [broker, plugins] : byBroker)
+    for (LoadedPlugin& loaded : plugins) found.plugins.emplace_back(broker, std::move(loaded));
   return found;
 }
 

@@ -87,10 +87,12 @@ int runList(const Arguments& arguments) {
 }
 
 // Whether the topic can be used; if not, that is told.
-bool isUsable(const Client& client, const wire::MetadataResponse::MetadataResponseTopic& topic, Outcome& outcome) {
+bool isUsable(Client& client, const wire::MetadataResponse::MetadataResponseTopic& topic, Outcome& outcome) {
   outcome.add(fmt::format("topic {} on {}", quoteShort(topic.name.value_or("")), client.where()), topic.errorCode,
               std::nullopt, client.suggest("topic list"));
-  return topic.errorCode == Error::none;
+  if (topic.errorCode == Error::none) return true;
+  if (const std::string advice = adviceOnPartition(client, topic.name.value_or("")); !advice.empty()) complain(advice);
+  return false;
 }
 
 std::string knownOffsetCell(const std::map<int32_t, int64_t>& offsets, int32_t partition) {
@@ -101,6 +103,18 @@ std::string recordCountCell(const std::map<int32_t, int64_t>& starts, const std:
                             int32_t partition) {
   const bool isKnown = starts.contains(partition) && ends.contains(partition);
   return isKnown ? std::to_string(ends.at(partition) - starts.at(partition)) : "-";
+}
+
+std::string linkAndSettingsOf(Client& client, const std::string& topic) {
+  std::string lines;
+  if (const auto linked = tryLinkRoute(client, "of-topic", {{"topic", topic}}); linked && !linked->at("link").is_null())
+    lines =
+        fmt::format("link        {} ({})\n", escapeText(textIn(*linked, "link")), escapeText(textIn(*linked, "state")));
+  const TopicLayout layout = findLayout(client, topic).value_or(TopicLayout());
+  if (layout.settings.empty()) lines += "config      (not available)\n";
+  for (const std::string& key : layout.ownSettings)
+    lines += fmt::format("config      {}={}\n", escapeText(key), escapeText(layout.settings.at(key)));
+  return lines;
 }
 
 int runDescribe(const Arguments& arguments) {
@@ -114,17 +128,24 @@ int runDescribe(const Arguments& arguments) {
   Outcome outcome;
   KnownOffsets known(client);
   bool first = true;
-  for (auto& topic : metadata.topics) {
-    std::string name = topic.name.value_or("");
-    if (!isUsable(client, topic, outcome)) continue;
+  std::map<std::string, std::array<std::map<int32_t, int64_t>, 2>> offsets;
+  std::map<std::string, std::string> details;
+  client.forEach(metadata.topics, [&](auto& topic) {
+    const std::string name = topic.name.value_or("");
+    if (!isUsable(client, topic, outcome)) return;
     std::sort(topic.partitions.begin(), topic.partitions.end(),
               [](auto& a, auto& b) { return a.partitionIndex < b.partitionIndex; });
     std::vector<int32_t> led;
     for (const auto& partition : topic.partitions) {
       if (partition.leaderId >= 0) led.push_back(partition.partitionIndex);
     }
-    auto starts = known.list(name, led, -2, Read::uncommitted);
-    auto ends = known.list(name, led, -1, Read::uncommitted);
+    offsets[name] = {known.list(name, led, -2, Read::uncommitted), known.list(name, led, -1, Read::uncommitted)};
+    if (isForPeople(arguments)) details[name] = linkAndSettingsOf(client, name);
+  });
+  for (auto& topic : metadata.topics) {
+    std::string name = topic.name.value_or("");
+    if (!offsets.contains(name)) continue;
+    auto& [starts, ends] = offsets[name];
     if (!first) out.write("\n");
     first = false;
     if (isForPeople(arguments)) {
@@ -133,13 +154,7 @@ int runDescribe(const Arguments& arguments) {
       out.line("partitions  {}", topic.partitions.size());
       out.line("bytes       {}", bytesCell(arguments, sizes.of(topic)));
       if (sizes.tiered().contains(name)) out.line("tiered      {}", bytesCell(arguments, sizes.tiered().at(name)));
-      if (const auto linked = tryLinkRoute(client, "of-topic", {{"topic", name}});
-          linked && !linked->at("link").is_null())
-        out.line("link        {} ({})", escapeText(textIn(*linked, "link")), escapeText(textIn(*linked, "state")));
-      const TopicLayout layout = findLayout(client, name).value_or(TopicLayout());
-      if (layout.settings.empty()) out.write("config      (not available)\n");
-      for (const std::string& key : layout.ownSettings) out.line("config      {}={}", key, layout.settings.at(key));
-      out.write("\n");
+      out.write(details[name] + "\n");
     }
     Table table({"PARTITION", "LEADER", "EPOCH", "REPLICAS", "IN SYNC", "START", "END", "RECORDS", "BYTES"},
                 {true, true, true, false, false, true, true, true, true});

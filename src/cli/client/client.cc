@@ -4,6 +4,8 @@
 #include <poll.h>
 
 #include <algorithm>
+#include <future>
+#include <thread>
 
 #include "base/address.h"
 #include "base/escape.h"
@@ -11,6 +13,7 @@
 #include "cli/client/client_properties.h"
 #include "cli/client/connection.h"
 #include "cli/client/failover.h"
+#include "cli/client/turns.h"
 #include "cli/flag_values.h"
 #include "cli/output.h"
 #include "cli/profiles.h"
@@ -33,7 +36,8 @@ std::vector<Flag> withBrokerFlags(std::vector<Flag> own) {
                  .aliases = "bootstrap-server"});
   own.push_back({.name = "request-timeout",
                  .value = "TIME",
-                 .help = "how long to wait for a connection or a response (default 10s; a bare number is ms)"});
+                 .help = "how long to wait for a connection or a response (a bare number is ms; default: until the "
+                         "broker is silent for 10s)"});
   own.push_back({.name = "profile",
                  .value = "PROFILE",
                  .help = "use the brokers and properties of this profile (mq help profiles)"});
@@ -75,6 +79,7 @@ ClientOptions clientOptions(const Arguments& arguments) {
   options.loginFlags = loginFlags(arguments);
   options.showsRequests = arguments.has("verbose") && !arguments.command().flag("verbose")->isForLibrary;
   options.timeout = timeFlag(arguments, "request-timeout").value_or(options.timeout);
+  options.limitsTransfers = arguments.has("request-timeout");
   if (options.clientId.size() > INT16_MAX)
     fail(exitUsage, "client.id {} is too long; the limit is {} bytes", quoteShort(options.clientId), INT16_MAX);
   return options;
@@ -84,18 +89,28 @@ std::string ClientOptions::flags() const {
   return "-b " + shellWord(fmt::format("{}", fmt::join(brokers, ","))) + loginFlags;
 }
 
-Client::Client(ClientOptions options) : options_(std::move(options)) {}
+struct Client::Line {
+  std::string address;
+  std::shared_future<void> opened;
+  std::unique_ptr<Connection> connection = {};
+  std::exception_ptr failure = {};  // for the other requests that were sent on it
+};
+
+Client::Client(ClientOptions options) : options_(std::move(options)), turns_(std::make_unique<Turns>()) {}
 Client::~Client() = default;
 
-std::string Client::where() const { return current_ ? current_->address() : options_.brokers.front(); }
+std::string Client::where() const { return current_ ? current_->address : options_.brokers.front(); }
 
-void Client::returnTo(const std::string& address) { current_ = connections_[address].get(); }
+void Client::returnTo(const std::string& address) {
+  current_ = connections_[address];
+  if (current_ && !current_->connection) current_ = nullptr;
+}
 
 std::string Client::suggest(std::string_view words) const { return fmt::format("mq {} {}", words, options_.flags()); }
 
 std::map<int16_t, wire::VersionRange> Client::versions(int32_t broker) {
   versionOf(wire::kApiVersionsKey, 0, 0, broker);
-  return current_->versions();
+  return current_->connection->versions();
 }
 
 wire::MetadataResponse Client::brokers() {
@@ -103,17 +118,99 @@ wire::MetadataResponse Client::brokers() {
   return metadata(&none);
 }
 
-Connection& Client::open(const std::string& address) {
-  auto& slot = connections_[address];
-  if (!slot) slot = std::make_unique<Connection>(address, options_);
-  return *slot;
+Client::LineRef Client::open(std::string address) {
+  LineRef line = connections_[address];
+  if (line && line->connection) return line;
+  std::optional<std::promise<void>> opening;
+  if (!line) line = connections_[address] = std::make_shared<Line>(address, opening.emplace().get_future().share());
+  const LineRef before = current_;
+  std::unique_ptr<Connection> connection;
+  std::exception_ptr failure;
+  turns_->end();
+  try {
+    if (opening) connection = std::make_unique<Connection>(address, options_);
+    if (!opening) std::shared_future(line->opened).wait();
+  } catch (...) {
+    failure = std::current_exception();
+  }
+  turns_->await(turns_->lineUp());
+  current_ = before;
+  if (opening) {
+    line->connection = std::move(connection);
+    if ((line->failure = failure)) connections_.erase(address);
+    opening->set_value();
+  }
+  if (line->failure) std::rethrow_exception(line->failure);
+  return line->connection ? line : open(address);
+}
+
+void Client::repeat(size_t count, const std::function<void()>& call) {
+  constexpr size_t kThreadsPerLoop = 128, kThreadsMax = 512;
+  const LineRef before = current_;
+  size_t next = 0;
+  std::map<size_t, std::exception_ptr> failures;
+  const auto work = [&] {
+    while (next < count && failures.empty()) {
+      const size_t index = next++;
+      try {
+        call();
+      } catch (...) {
+        failures[index] = std::current_exception();
+      }
+    }
+  };
+  std::vector<std::thread> threads;
+  for (; threads.size() + 1 < std::min(count, kThreadsPerLoop) && threads_ < kThreadsMax; ++threads_) {
+    const auto place = turns_->lineUp();
+    try {
+      threads.emplace_back([&, place] {
+        turns_->await(place);
+        work();
+        turns_->end();
+      });
+    } catch (const std::system_error&) {
+      turns_->leave(place);
+      break;
+    }
+  }
+  work();
+  if (!threads.empty()) {
+    turns_->end();
+    for (std::thread& thread : threads) thread.join();
+    turns_->await(turns_->lineUp());
+    threads_ -= threads.size();
+    current_ = before;
+  }
+  if (!failures.empty()) std::rethrow_exception(failures.begin()->second);
+}
+
+std::unique_ptr<Connection> Client::takeConnection(int32_t broker) {
+  versions(broker);
+  connections_.erase(current_->address);
+  return std::move(std::exchange(current_, nullptr)->connection);
+}
+
+void Client::disconnect() {
+  current_ = nullptr;
+  connections_.clear();
+  coordinators_.clear();
+  for (const auto& [id, address] : std::exchange(addresses_, {}))
+    if (std::ranges::count(options_.brokers, address) == 0) options_.brokers.push_back(address);
+  std::ranges::rotate(options_.brokers, options_.brokers.begin() + 1);
+}
+
+void Client::prefer(const std::string& address) {
+  if (address.empty()) return;
+  std::erase(options_.brokers, address);
+  options_.brokers.insert(options_.brokers.begin(), address);
+  current_ = nullptr;
 }
 
 void Client::reconnect() try {
   const std::string address = where();
   const bool wasConnected = std::exchange(current_, nullptr) != nullptr;
   connections_.clear();
-  if (wasConnected) current_ = &open(address);
+  if (wasConnected) current_ = open(address);
 } catch (const CommandError& error) {
   if (error.exitCode != exitFailed) throw;
 }
@@ -126,8 +223,9 @@ int16_t Client::versionOf(int16_t apiKey, int16_t min, int16_t max, int32_t brok
     auto found = addresses_.find(id);
     if (found == addresses_.end())
       throw TransientError{{exitNotFound, fmt::format("broker {} is not in the cluster", id)}};
-    current_ = &open(found->second);
-  } else if (!current_) {
+    current_ = open(found->second);
+  } else if (!current_ || !current_->connection || current_->failure) {
+    current_ = nullptr;
     std::vector<std::string> problems;
     bool hasLastAccepted = false;
     std::vector<std::string> candidates = options_.brokers;
@@ -135,7 +233,7 @@ int16_t Client::versionOf(int16_t apiKey, int16_t min, int16_t max, int32_t brok
       if (std::ranges::count(candidates, address) == 0) candidates.push_back(address);
     for (const std::string& address : candidates) {
       try {
-        current_ = &open(address);
+        current_ = open(address);
         break;
       } catch (const BrokenConnection& error) {
         problems.push_back(error.message);
@@ -151,8 +249,8 @@ int16_t Client::versionOf(int16_t apiKey, int16_t min, int16_t max, int32_t brok
            hasLastAccepted ? " Use -b HOST:PORT for another broker"
                            : "; use -b HOST:PORT or MQ_BROKERS for another broker, or start one with 'mq serve'");
   }
-  auto served = current_->versions().find(apiKey);
-  if (served == current_->versions().end()) return -1;
+  auto served = current_->connection->versions().find(apiKey);
+  if (served == current_->connection->versions().end()) return -1;
   int16_t version = std::min(max, served->second.last);
   return version >= std::max(min, served->second.first) ? version : int16_t{-1};
 }
@@ -178,16 +276,27 @@ bool onlyReads(int16_t apiKey) {
 
 Bytes Client::exchange(int16_t apiKey, int16_t version, const Buffer& body) {
   // A gateway may have dropped a connection while the command waited, so its failure says nothing about the broker.
-  const bool mayRepeat = onlyReads(apiKey) && current_->idleFor() > std::chrono::milliseconds(500);
-  const std::string address = where();
+  const LineRef line = current_;
+  Connection& connection = *line->connection;
+  const bool mayRepeat = onlyReads(apiKey) && connection.idleFor() > std::chrono::milliseconds(500);
   try {
-    return current_->exchange(apiKey, version, body);
+    while (!line->failure && !connection.maySend()) turns_->yield();
+    if (!line->failure) connection.send(apiKey, version, body);
+    turns_->yield();
+    current_ = line;
+    if (line->failure) std::rethrow_exception(line->failure);
+    const Bytes response = *connection.receive(true);
+    // The next response on this connection may be another thread's.
+    thread_local std::map<std::string, Buffer> kept;
+    if (threads_ > 0) kept[line->address] = connection.takeResponse();
+    return response;
   } catch (const CommandError& error) {
-    connections_.erase(address);  // a late answer would be taken for that of the next request
+    // A late answer would be taken for that of the next request.
+    if (!std::exchange(line->failure, std::current_exception())) connections_.erase(line->address);
     current_ = nullptr;
     if (!mayRepeat || error.exitCode != exitFailed || Interrupts::any()) throw;
   }
-  current_ = &open(address);
+  current_ = open(line->address);
   return exchange(apiKey, version, body);
 }
 
@@ -196,7 +305,9 @@ bool Client::mayAskAnother(int16_t apiKey, Clock::time_point began) const {
          Clock::now() - began < timeout() && !Interrupts::any();
 }
 
-void Client::throttled(int32_t milliseconds) { current_->throttled(std::chrono::milliseconds(milliseconds)); }
+void Client::throttled(int32_t milliseconds) {
+  current_->connection->throttled(std::chrono::milliseconds(milliseconds));
+}
 
 wire::MetadataResponse Client::metadata(const std::vector<std::string>* topics) {
   wire::MetadataRequest request;
@@ -291,8 +402,14 @@ int32_t Client::coordinatorOf(const std::string& name, Kind kind) {
 bool Client::movesOn(const Coordinated& key, Error error, Clock::time_point deadline) {
   if (!passes(error) || Clock::now() >= deadline) return false;
   coordinators_.erase(key);
-  ::poll(nullptr, 0, static_cast<int>(kCoordinatorPause.count()));
+  pause(kCoordinatorPause);
   return true;
+}
+
+void Client::pause(std::chrono::milliseconds time) const {
+  turns_->end();
+  ::poll(nullptr, 0, static_cast<int>(time.count()));
+  turns_->await(turns_->lineUp());
 }
 
 std::string describeError(Error error, const std::optional<std::string>& message) {

@@ -1,4 +1,4 @@
-// Client: the thin client of mq's own commands. One blocking connection per broker, one request at a time, every wait
+// Client: the thin client of mq's own commands. One blocking connection per broker, every wait
 // with a deadline. Producing and classic groups use librdkafka; this does the rest, in few round trips: a command
 // answers in milliseconds.
 //
@@ -7,6 +7,7 @@
 // to try.
 #pragma once
 #include <chrono>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -20,6 +21,7 @@
 namespace mq::cli {
 
 class Connection;
+class Turns;
 
 // An error that new metadata may cure: a broker is unreachable, or a partition has no leader or another one.
 struct TransientError : CommandError {};
@@ -28,11 +30,12 @@ struct BrokenConnection : TransientError {};
 
 struct ClientOptions {
   std::vector<std::string> brokers;           // HOST:PORT, tried in order
-  std::chrono::milliseconds timeout{10'000};  // of a connection attempt and of one answer, each
+  std::chrono::milliseconds timeout{10'000};  // of a connection attempt and of a silent broker
   std::string clientId = "mq";
   bool showsRequests = false;  // a line on stderr for each
   Security security;
   std::string loginFlags;
+  bool limitsTransfers = false;  // the user has set the timeout, so it also counts while a response arrives
 
   std::string flags() const;  // for a shell: they bring another command to these brokers, as this user
 };
@@ -64,6 +67,15 @@ class Client {
     }
     return callOnce(request, broker, versionMax);
   }
+  // Calls `each` for all items. While one call waits for a broker, the others go on and send their requests. Only one
+  // runs at a time. The error of the first item that has failed is thrown once all calls have ended.
+  template <class Items, class Each>
+  void forEach(Items&& items, Each each) {
+    auto next = std::ranges::begin(items);
+    repeat(std::ranges::size(items), [&] { each(*next++); });
+  }
+  void prefer(const std::string& address);  // for requests that any broker can answer; empty: no change
+  std::unique_ptr<Connection> takeConnection(int32_t broker);  // it must not outlive this client
   // The version that call() would use; -1: the broker does not serve the request at all.
   int16_t versionOf(int16_t apiKey, int16_t min, int16_t max, int32_t broker = kAnyBroker);
 
@@ -83,6 +95,7 @@ class Client {
   enum class Kind : int8_t { group = 0, transaction = 1 };  // FindCoordinator's numbers
   int32_t coordinatorOf(const std::string& name, Kind kind = Kind::group);
   void forgetCoordinators() { coordinators_.clear(); }  // after one has failed to answer
+  void disconnect();                                    // closes all connections, and tries another broker first
   void reconnect();  // closes all connections, and stays with the present broker if that answers
   // As call(), to that coordinator. errorOf(response) is what it says of the group or id; while that means that the
   // coordinator is loading, elsewhere or dead, it is looked up and asked again, until the timeout.
@@ -101,6 +114,7 @@ class Client {
     }
   }
 
+  void pause(std::chrono::milliseconds time) const;  // the other calls of forEach() go on meanwhile
   std::chrono::milliseconds timeout() const { return options_.timeout; }
   // For a request's timeoutMs: the broker gives up before we do, and tells why.
   int32_t brokerTimeoutMs() const { return static_cast<int32_t>(timeout().count() * 3 / 4); }
@@ -130,7 +144,10 @@ class Client {
     return response;
   }
   bool mayAskAnother(int16_t apiKey, std::chrono::steady_clock::time_point began) const;
-  Connection& open(const std::string& address);
+  struct Line;
+  using LineRef = std::shared_ptr<Line>;
+  LineRef open(std::string address);
+  void repeat(size_t count, const std::function<void()>& call);
   int16_t connectionTo(int32_t broker, int16_t apiKey, int16_t min, int16_t max);
   using Coordinated = std::pair<Kind, std::string>;
   // Whether to ask again: the error is one of coordinators that passes, and there is time. Then the one that was asked
@@ -140,11 +157,13 @@ class Client {
   void throttled(int32_t milliseconds);
 
   ClientOptions options_;
-  std::map<std::string, std::unique_ptr<Connection>> connections_;  // by address
-  std::map<int32_t, std::string> addresses_;                        // of brokers, by id
+  std::map<std::string, LineRef> connections_;  // by address
+  std::map<int32_t, std::string> addresses_;    // of brokers, by id
   std::map<Coordinated, int32_t> coordinators_;
   int32_t controller_ = -1;
-  Connection* current_ = nullptr;
+  LineRef current_;
+  const std::unique_ptr<Turns> turns_;
+  size_t threads_ = 0;  // of forEach()
 };
 
 // The entry of a topic in a request that is filled in the order of its partitions. It is appended if it is new.

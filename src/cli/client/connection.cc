@@ -4,6 +4,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -70,14 +71,24 @@ void Connection::broken(std::string_view doing, std::string_view reason) const {
   throw BrokenConnection{{{exitFailed, std::move(message)}}};
 }
 
-void Connection::wait(short events, Clock::time_point deadline, std::string_view doing) const {
-  for (;;) {
+void Connection::noteProgress() {
+  if (!options_.limitsTransfers) deadline_ = std::max(deadline_, Clock::now() + options_.timeout);
+}
+
+void Connection::failIfSilent(std::string_view doing) {
+  int unsent = 0;
+  ::ioctl(socket_, TIOCOUTQ, &unsent);
+  if (std::exchange(unsentBytes_, unsent) > unsent) noteProgress();
+  if (Clock::now() >= deadline_) broken(doing, fmt::format("no response within {} ms", options_.timeout.count()));
+}
+
+void Connection::wait(short events, std::string_view doing) {
+  constexpr int kLookEveryMs = 500;
+  for (;; failIfSilent(doing)) {
     pollfd item{socket_, events, 0};
-    int ready = ::poll(&item, 1, millisecondsLeft(deadline));
-    if (ready > 0) return;
+    int ready = ::poll(&item, 1, std::min(millisecondsLeft(deadline_), kLookEveryMs));
+    if (ready > 0) return noteProgress();
     if (ready < 0 && errno != EINTR) broken(doing, strerror(errno));
-    if (ready == 0 || Clock::now() >= deadline)
-      broken(doing, fmt::format("no response within {} ms", options_.timeout.count()));
   }
 }
 
@@ -103,6 +114,8 @@ void Connection::open() {
   int error = 0;
   while (!candidates.empty() && (error = connectToAny(candidates)) == 0) {
     try {
+      sent_.clear();
+      received_ = 0;
       if (firstFailure) tls_ = newSession();
       if (tls_) shakeHands();
       return learnVersions();
@@ -159,13 +172,13 @@ int Connection::connectToAny(std::vector<const addrinfo*>& candidates) {
   }
 }
 
-void Connection::sendRaw(Bytes bytes, Clock::time_point deadline) {
+void Connection::sendRaw(Bytes bytes) {
   while (!bytes.empty()) {
     ssize_t sent = ::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
     if (sent > 0)
       bytes = bytes.subspan(static_cast<size_t>(sent));
     else if (sent < 0 && errno == EAGAIN)
-      wait(POLLOUT, deadline, "sending a request");
+      wait(POLLOUT, "sending a request");
     else if (sent < 0 && tls_ && (errno == EPIPE || errno == ECONNRESET))
       return;  // the next read finds the broker's TLS alert, if it sent one
     else if (sent < 0 && errno != EINTR)
@@ -173,13 +186,18 @@ void Connection::sendRaw(Bytes bytes, Clock::time_point deadline) {
   }
 }
 
-size_t Connection::receiveRaw(MutableBytes into, Clock::time_point deadline) {
+std::optional<size_t> Connection::receiveRaw(MutableBytes into, bool waits) {
   for (;;) {
     ssize_t got = ::recv(socket_, into.data(), into.size(), 0);
+    if (got > 0) noteProgress();
     if (got >= 0) return static_cast<size_t>(got);
     if (errno == ECONNRESET) return 0;
+    if (errno == EAGAIN && !waits) {
+      failIfSilent("reading");
+      return std::nullopt;
+    }
     if (errno == EAGAIN)
-      wait(POLLIN, deadline, "reading");
+      wait(POLLIN, "reading");
     else if (errno != EINTR)
       broken("reading", strerror(errno));
   }
@@ -191,14 +209,14 @@ void Connection::refusedByTls(std::string_view reason) const {
 }
 
 void Connection::shakeHands() {
-  const Clock::time_point deadline = Clock::now() + options_.timeout;
+  deadline_ = Clock::now() + options_.timeout;
   for (;;) {
     const Result<bool> isComplete = tls_->handshake();
-    sendRaw(tls_->takeOutput().bytes(), deadline);
+    sendRaw(tls_->takeOutput().bytes());
     if (!isComplete) refusedByTls(isComplete.failure().message);
     if (*isComplete) return;
     const MutableBytes space = tls_->inputSpace(0);
-    const size_t count = receiveRaw(space, deadline);
+    const size_t count = *receiveRaw(space, true);
     if (count == 0) {
       fail(
           exitFailed,
@@ -209,14 +227,14 @@ void Connection::shakeHands() {
   }
 }
 
-void Connection::sendAll(Bytes bytes, Clock::time_point deadline) {
-  if (!tls_) return sendRaw(bytes, deadline);
+void Connection::sendAll(Bytes bytes) {
+  if (!tls_) return sendRaw(bytes);
   if (Result<void> written = tls_->write({&bytes, 1}); !written) broken("sending a request", written.failure().message);
-  sendRaw(tls_->takeOutput().bytes(), deadline);
+  sendRaw(tls_->takeOutput().bytes());
 }
 
-size_t Connection::receiveSome(MutableBytes into, Clock::time_point deadline) {
-  if (!tls_) return receiveRaw(into, deadline);
+std::optional<size_t> Connection::receiveSome(MutableBytes into, bool waits) {
+  if (!tls_) return receiveRaw(into, waits);
   for (;;) {
     const Result<size_t> count = tls_->read(into);
     // In TLS 1.3, a client learns from its first read that its certificate was refused.
@@ -224,33 +242,37 @@ size_t Connection::receiveSome(MutableBytes into, Clock::time_point deadline) {
     if (!count) broken("reading", count.failure().message);
     if (*count > 0 || tls_->isClosed()) return *count;
     const MutableBytes space = tls_->inputSpace(into.size());
-    const size_t received = receiveRaw(space, deadline);
-    if (received == 0) return 0;
-    tls_->received(space.first(received));
-  }
-}
-
-void Connection::receiveAll(MutableBytes into, Clock::time_point deadline) {
-  while (!into.empty()) {
-    const size_t count = receiveSome(into, deadline);
-    if (count == 0) {
-      failIfTlsIsWanted();
-      failIfLoginIsWanted();
-      broken("reading", "the connection was closed by the broker");
-    }
-    into = into.subspan(count);
+    const std::optional<size_t> received = receiveRaw(space, waits);
+    if (received.value_or(0) == 0) return received;
+    tls_->received(space.first(*received));
   }
 }
 
 void Connection::throttled(std::chrono::milliseconds time) {
   throttledUntil_ = Clock::now() + time;
+  deadline_ += time;
   if (options_.showsRequests) complain(fmt::format("{}: throttled by a quota for {} ms", address_, time.count()));
 }
 
 Bytes Connection::exchange(int16_t key, int16_t version, Bytes body) {
-  if (std::max(Clock::now(), throttledUntil_) >= logInAgainAt_) logIn();
-  Clock::time_point deadline = std::max(Clock::now(), throttledUntil_) + options_.timeout;
-  mayLackLogin_ = key != wire::kApiVersionsKey && !std::exchange(hasAsked_, true) && key != Handshake::kApiKey;
+  send(key, version, body);
+  return *receive(true);
+}
+
+// A broker that cannot send its responses stops reading.
+bool Connection::maySend() const {
+  constexpr size_t kUnansweredBytesMax = 64 << 10;
+  size_t bytes = 0;
+  for (const Sent& request : sent_) bytes += request.bytes;
+  return sent_.empty() || (bytes < kUnansweredBytesMax && Clock::now() < logInAgainAt_);
+}
+
+void Connection::send(int16_t key, int16_t version, Bytes body, int32_t waitMs) {
+  if (sent_.empty()) {
+    if (std::max(Clock::now(), throttledUntil_) >= logInAgainAt_) logIn();
+    deadline_ = std::max(Clock::now(), throttledUntil_) + options_.timeout + std::chrono::milliseconds(waitMs);
+    mayLackLogin_ = key != wire::kApiVersionsKey && !std::exchange(hasAsked_, true) && key != Handshake::kApiKey;
+  }
   wire::RequestHeader header;
   header.requestApiKey = key;
   header.requestApiVersion = version;
@@ -264,24 +286,43 @@ Bytes Connection::exchange(int16_t key, int16_t version, Bytes body) {
   if (!encoded) fail(exitFailed, "{}", encoded.failure().message);
   ByteWriter(frame).bytes(body);
   ByteWriter(frame).patchInt32(0, static_cast<int32_t>(frame.size() - 4));
-  sendAll(frame, deadline);
+  sendAll(frame);
+  sent_.push_back({key, version, correlation_, frame.size()});
+}
 
-  uint8_t length[4];
-  receiveAll(length, deadline);
-  uint32_t size = loadBigEndian<uint32_t>(length);
-  if (length[0] == kTlsAlertByte) failIfTlsIsWanted();
-  if (size < 4 || size > kAnswerBytesMax) broken("reading the response", kForeign);
-  // Grown as bytes arrive: the length alone is only a claim.
-  answer_.clear();
-  while (answer_.size() < size) {
-    size_t piece = std::min<size_t>(size - answer_.size(), 1 << 20);
-    answer_.resize(answer_.size() + piece);
-    receiveAll(MutableBytes(answer_).last(piece), deadline);
+std::optional<Bytes> Connection::receive(bool waits) {
+  for (;;) {
+    MutableBytes into = MutableBytes(length_).subspan(std::min(received_, sizeof length_));
+    if (into.empty()) {
+      const size_t size = loadBigEndian<uint32_t>(length_), done = received_ - sizeof length_;
+      if (done == 0 && length_[0] == kTlsAlertByte) failIfTlsIsWanted();
+      if (size < 4 || size > kAnswerBytesMax) broken("reading the response", kForeign);
+      if (done == size) break;
+      if (done == 0 && size > (1 << 20) && size > answer_.capacity()) {  // untouched pages cost nothing
+        answer_ = Buffer();
+        answer_.reserve(9 << 20);
+      }
+      // Grown as bytes arrive: the length alone is only a claim.
+      if (done == 0 || done == answer_.size()) answer_.resize(std::min<size_t>(size, done + (1 << 20)));
+      into = MutableBytes(answer_).subspan(done);
+    }
+    const std::optional<size_t> count = receiveSome(into, waits);
+    if (!count) return std::nullopt;
+    if (*count == 0) {
+      failIfTlsIsWanted();
+      failIfLoginIsWanted();
+      broken("reading", "the connection was closed by the broker");
+    }
+    received_ += *count;
   }
+  received_ = 0;
+  const Sent request = sent_.front();
+  sent_.pop_front();
   ByteReader reader(answer_);
-  Result<int32_t> id = wire::decodeResponseHeader(key, version, reader);
-  if (!id || *id != correlation_) broken("reading the response", kForeign);
+  Result<int32_t> id = wire::decodeResponseHeader(request.key, request.version, reader);
+  if (!id || *id != request.correlation) broken("reading the response", kForeign);
   answeredAt_ = Clock::now();
+  deadline_ = answeredAt_ + options_.timeout;
   return reader.rest();
 }
 

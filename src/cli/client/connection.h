@@ -1,8 +1,10 @@
-// Connection: the thin client's socket to one broker. Blocking, one request at a time, every wait within the timeout.
+// Connection: the thin client's socket to one broker. The timeout counts while no byte moves.
 //
 // Each failure is a CommandError that names the address. Half an answer may be left then: use it no more.
 #pragma once
 #include <netdb.h>
+
+#include <deque>
 
 #include <kj/io.h>
 
@@ -23,6 +25,13 @@ class Connection {
   const std::string& address() const { return address_; }
   const std::map<int16_t, wire::VersionRange>& versions() const { return versions_; }  // by API key
   Bytes exchange(int16_t key, int16_t version, Bytes body);  // the answer's body, valid until the next
+  // The same in parts. Responses come in the order of their requests. `waitMs`: how long the broker may hold it back.
+  void send(int16_t key, int16_t version, Bytes body, int32_t waitMs = 0);
+  std::optional<Bytes> receive(bool waits);                     // nullopt: more has to arrive at descriptor()
+  Buffer takeResponse() { return std::exchange(answer_, {}); }  // the memory of what receive() has returned
+  bool maySend() const;                                         // false: not before a response is read
+  bool isReceiving() const { return received_ > 0; }
+  int descriptor() const { return socket_; }
   // The broker will not read the next request for so long, which does not count against the timeout (KIP-219).
   void throttled(std::chrono::milliseconds time);
   std::chrono::nanoseconds idleFor() const { return Clock::now() - answeredAt_; }
@@ -40,13 +49,15 @@ class Connection {
   void failIfLoginIsWanted() const;
   template <class Request>
   typename Request::Response call(const Request& request, int16_t version);
-  void sendAll(Bytes bytes, Clock::time_point deadline);
-  void receiveAll(MutableBytes into, Clock::time_point deadline);
-  size_t receiveSome(MutableBytes into, Clock::time_point deadline);  // 0: the broker has closed the connection
+  void sendAll(Bytes bytes);
+  // 0: the broker has closed the connection. nullopt: it would have to wait.
+  std::optional<size_t> receiveSome(MutableBytes into, bool waits);
   // On the socket itself, below TLS.
-  void sendRaw(Bytes bytes, Clock::time_point deadline);
-  size_t receiveRaw(MutableBytes into, Clock::time_point deadline);
-  void wait(short events, Clock::time_point deadline, std::string_view doing) const;
+  void sendRaw(Bytes bytes);
+  std::optional<size_t> receiveRaw(MutableBytes into, bool waits);
+  void wait(short events, std::string_view doing);
+  void noteProgress();
+  void failIfSilent(std::string_view doing);
   [[noreturn]] void broken(std::string_view doing, std::string_view reason) const;
 
   std::string address_;
@@ -54,7 +65,16 @@ class Connection {
   kj::AutoCloseFd socket_;
   std::unique_ptr<TlsSession> tls_;  // null: plaintext
   int32_t correlation_ = 0;
-  Clock::time_point throttledUntil_, answeredAt_;
+  Clock::time_point throttledUntil_, answeredAt_, deadline_;
+  int unsentBytes_ = 0;  // in the kernel, at the last look
+  struct Sent {
+    int16_t key, version;
+    int32_t correlation;
+    size_t bytes;
+  };
+  std::deque<Sent> sent_;
+  uint8_t length_[4] = {};
+  size_t received_ = 0;                                        // of the next response, with its length
   Clock::time_point logInAgainAt_ = Clock::time_point::max();  // shortly before the login expires (KIP-368)
   bool mayLackLogin_ = false;                                  // the request under way is the first that would need one
   bool hasAsked_ = false;                                      // for more than versions

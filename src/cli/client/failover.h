@@ -15,7 +15,7 @@ template <class Attempt>
 auto retryDuringFailover(const Client& client, Attempt attempt) {
   constexpr std::chrono::milliseconds kPause{50};
   const auto deadline = std::chrono::steady_clock::now() + client.timeout();
-  for (;; std::this_thread::sleep_for(kPause)) {
+  for (;; client.pause(kPause)) {
     try {
       return attempt();
     } catch (const TransientError&) {

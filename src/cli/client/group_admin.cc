@@ -139,7 +139,7 @@ void sortView(GroupView& view) {
 
 std::vector<ListedGroup> listGroupsOnce(Client& client) {
   std::vector<ListedGroup> groups;
-  for (const auto& broker : client.brokers().brokers) {
+  client.forEach(client.brokers().brokers, [&](const auto& broker) {
     // Each lists those that it coordinates.
     auto response = client.call(wire::ListGroupsRequest{}, broker.nodeId);
     if (response.errorCode != Error::none)
@@ -150,7 +150,7 @@ std::vector<ListedGroup> listGroupsOnce(Client& client) {
                         .type = std::move(group.groupType),
                         .protocolType = std::move(group.protocolType)});
     }
-  }
+  });
   std::sort(groups.begin(), groups.end(), [](auto& a, auto& b) { return a.name < b.name; });
   return groups;
 }
@@ -199,11 +199,13 @@ void noSuchGroup(const Client& client, const std::string& name) {
        client.suggest("group list"));
 }
 
-StoredOffsets storedOffsets(Client& client, const std::string& group) {
+StoredOffsets storedOffsets(Client& client, const std::string& group, bool awaitsTransactions) {
   using Request = wire::OffsetFetchRequest;
   Request request;
   int16_t version =
       client.versionOf(Request::kApiKey, Request::kVersionMin, kFetchNamesLast, client.coordinatorOf(group));
+  constexpr int16_t kStableFrom = 7;
+  request.requireStable = awaitsTransactions && version >= kStableFrom;
   if (version >= kFetchGroupsFrom) {
     auto& asked = request.groups.emplace_back();
     asked.groupId = group;

@@ -59,7 +59,7 @@ std::optional<GroupView> findGroup(Client& client, const std::string& name, bool
 GroupView describeGroup(Client& client, const std::string& name, bool withHistory = false);  // or ends with 5
 [[noreturn]] void noSuchGroup(const Client& client, const std::string& name);
 
-StoredOffsets storedOffsets(Client& client, const std::string& group);
+StoredOffsets storedOffsets(Client& client, const std::string& group, bool awaitsTransactions = false);
 admin::PartitionsByTopic partitionsOfGroup(Client& client, const GroupView& group, const StoredOffsets& stored);
 // As a client outside of the group; what was refused goes to the outcome. Returns what is stored now.
 StoredOffsets storeOffsets(Client& client, const std::string& group, const StoredOffsets& offsets, Outcome& outcome);

@@ -19,7 +19,8 @@ using ByLeader = std::map<int32_t, std::vector<TopicPartition>>;
 // Calls take(partition, error, offset) for each.
 template <class Take>
 void listOffsetsOf(Client& client, const ByLeader& leaders, int64_t timestamp, Take take) {
-  for (const auto& [leader, partitions] : leaders) {
+  client.forEach(leaders, [&](const auto& led) {
+    const auto& [leader, partitions] = led;
     wire::ListOffsetsRequest request;
     request.replicaId = -1;
     request.timeoutMs = 10'000;
@@ -33,7 +34,7 @@ void listOffsetsOf(Client& client, const ByLeader& leaders, int64_t timestamp, T
       for (const auto& partition : topic.partitions)
         take(TopicPartition{topic.name, partition.partitionIndex}, partition.errorCode, partition.offset);
     }
-  }
+  });
 }
 
 struct Wanted {
@@ -109,18 +110,17 @@ Lags lagsOf(Client& client, const StoredOffsets& stored, const std::set<TopicPar
   for (auto& [leader, partitions] : leaders) std::sort(partitions.begin(), partitions.end());
 
   std::map<TopicPartition, int64_t> starts;
-  for (auto led = leaders.begin(); led != leaders.end();) {
+  client.forEach(ByLeader(leaders), [&](const auto& led) {
     try {
-      listOffsetsOf(client, ByLeader{*led}, kEarliest, [&](TopicPartition at, Error error, int64_t offset) {
+      listOffsetsOf(client, ByLeader{led}, kEarliest, [&](TopicPartition at, Error error, int64_t offset) {
         if (error == Error::none) starts[at] = offset;
       });
-      ++led;
     } catch (const TransientError&) {
       if (!skipsLostLeaders) throw;
-      for (const TopicPartition& at : led->second) lags[at].problem = "the leader does not answer";
-      led = leaders.erase(led);
+      for (const TopicPartition& at : led.second) lags[at].problem = "the leader does not answer";
+      leaders.erase(led.first);
     }
-  }
+  });
   listOffsetsOf(client, leaders, kLatest, [&](TopicPartition at, Error error, int64_t offset) {
     auto found = lags.find(at);
     if (found == lags.end()) return;
@@ -130,19 +130,20 @@ Lags lagsOf(Client& client, const StoredOffsets& stored, const std::set<TopicPar
       found->second.problem = describeError(error, std::nullopt);
   });
 
-  for (const auto& [leader, partitions] : leaders) {
+  client.forEach(leaders, [&](const auto& led) {
+    const auto& [leader, partitions] = led;
     std::vector<Wanted> wanted;
     for (const TopicPartition& at : partitions) {
       admin::PartitionLag& lag = lags[at];
       if (!lag.committed && !starts.contains(at)) continue;
       if (auto from = admin::countUnread(lag, starts[at])) wanted.push_back({at, *from, lag.end.value_or(0)});
     }
-    if (wanted.empty()) continue;
+    if (wanted.empty()) return;
     // A batch that is larger than what one partition may send comes only when it is asked for alone.
-    for (const Wanted& one : fetchTimes(client, leader, wanted, nowMs, lags)) {
+    client.forEach(fetchTimes(client, leader, wanted, nowMs, lags), [&](const Wanted& one) {
       if (wanted.size() > 1) fetchTimes(client, leader, {one}, nowMs, lags);
-    }
-  }
+    });
+  });
   return lags;
 }
 

@@ -21,15 +21,15 @@ bool readSettingsBefore(Client& client, const Resource& resource, config::Source
 std::vector<admin::Effect> effectsOnAllBrokers(Client& client, const admin::Change& change) {
   std::vector<admin::Effect> all;
   bool isAnswered = false;
-  for (const auto brokers = client.brokers().brokers; const auto& broker : brokers) {
+  client.forEach(client.brokers().brokers, [&](const auto& broker) {
     admin::Change own = change;
     if (!readSettingsBefore(client, {kBrokerResource, std::to_string(broker.nodeId)},
                             config::Source::dynamicDefaultBroker, own))
-      continue;
+      return;
     isAnswered = true;
     for (admin::Effect& effect : admin::effectsOf(own))
       if (std::ranges::count(all, effect.text, &admin::Effect::text) == 0) all.push_back(std::move(effect));
-  }
+  });
   return isAnswered ? all : admin::effectsOf(change);
 }
 

@@ -67,7 +67,8 @@ int openSocketWithKeepalive(int domain, int type, int protocol, void*) {
 }
 
 // After socket.timeout.ms, librdkafka drops the connection and sends the request again.
-void setResponseTimeout(rd_kafka_conf_t* conf, const Arguments& arguments, bool isProducer) {
+void setResponseTimeout(rd_kafka_conf_t* conf, const Arguments& arguments, const Properties& own) {
+  const bool isProducer = std::ranges::count(own, "enable.idempotence", &Properties::value_type::first) > 0;
   constexpr int64_t kShortestMs = 1000, kLongestMs = 300'000, kLibraryDefaultMs = 60'000;
   const auto isGiven = [&](std::string_view prefix) {
     return std::ranges::any_of(arguments.all("property"),
@@ -84,9 +85,9 @@ void setResponseTimeout(rd_kafka_conf_t* conf, const Arguments& arguments, bool 
       ms =
           arguments.has("request-timeout") ? std::min(ms, deliveryMs / 2) : std::min(deliveryMs / 3, kLibraryDefaultMs);
     if (propertyOf(conf, "transactional.id")) ms = std::min(ms, numberOf("transaction.timeout.ms"));
-  } else if (!isGiven("fetch.max.bytes=")) {
-    // The whole response must arrive in that time, also on a slow network.
-    setProperty(conf, "fetch.max.bytes", std::to_string(std::max<int64_t>(8_MiB, numberOf("message.max.bytes"))));
+  } else if (!arguments.has("request-timeout") &&
+             std::ranges::count(own, "group.id", &Properties::value_type::first) == 0) {
+    return;  // it fetches, and a whole response must arrive in that time
   }
   setProperty(conf, "socket.timeout.ms", std::to_string(std::clamp(ms, kShortestMs, kLongestMs)));
 }
@@ -150,8 +151,7 @@ Conf makeConf(const Arguments& arguments, const Properties& own) {
     auto [key, value] = keyValue(given, "-X");
     setProperty(conf.get(), key, value);
   }
-  setResponseTimeout(conf.get(), arguments,
-                     std::ranges::count(own, "enable.idempotence", &Properties::value_type::first) > 0);
+  setResponseTimeout(conf.get(), arguments, own);
   configureLibraryTls(securityOf(arguments), conf.get());
   configureLibraryKerberos(securityOf(arguments), conf.get(), clientOptions(arguments).timeout);
   rd_kafka_conf_set_log_cb(conf.get(), arguments.has("verbose") ? printLibraryLog : nullptr);

@@ -1,7 +1,6 @@
 #include "cli/client/known_offsets.h"
 
 #include <algorithm>
-#include <thread>
 
 #include "cli/client/failover.h"
 #include "cli/output.h"
@@ -22,7 +21,8 @@ void KnownOffsets::askLeaders(const std::string& topic, int64_t timestamp, Read 
     topicEntry(requests[found.leaderId].topics, topic)
         .partitions.push_back({.partitionIndex = found.partitionIndex, .timestamp = timestamp});
   }
-  for (auto& [leader, request] : requests) {
+  client_.forEach(requests, [&](auto& entry) {
+    auto& [leader, request] = entry;
     request.replicaId = -1;
     request.isolationLevel = read == Read::committed ? 1 : 0;
     request.timeoutMs = client_.brokerTimeoutMs();
@@ -37,7 +37,7 @@ void KnownOffsets::askLeaders(const std::string& topic, int64_t timestamp, Read 
     } catch (const TransientError&) {
       if (std::chrono::steady_clock::now() >= deadline_) unreachable_.insert(leader);
     }
-  }
+  });
   std::erase_if(missing, [](const auto& entry) { return entry.second == Error::none; });
 }
 
@@ -46,7 +46,7 @@ std::map<int32_t, int64_t> KnownOffsets::list(const std::string& topic, const st
   std::map<int32_t, int64_t> offsets;
   Failures missing;
   for (const int32_t index : partitions) missing[index] = Error::unknownTopicOrPartition;
-  for (;; std::this_thread::sleep_for(std::chrono::milliseconds(50))) {
+  for (;; client_.pause(std::chrono::milliseconds(50))) {
     askLeaders(topic, timestamp, read, missing, offsets);
     const bool mayPass =
         std::ranges::any_of(missing, [](const auto& entry) { return isCausedByFailover(entry.second); });

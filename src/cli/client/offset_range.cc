@@ -1,11 +1,8 @@
 #include "cli/client/offset_range.h"
 
 #include <algorithm>
-#include <charconv>
-#include <ctime>
 
 #include "base/escape.h"
-#include "base/units.h"
 #include "cli/client/failover.h"
 #include "cli/client/topic_layout.h"
 #include "cli/output.h"
@@ -15,93 +12,6 @@
 namespace mq::cli {
 namespace {
 
-bool wholeNumber(std::string_view text, int64_t* value) {
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), *value);
-  return error == std::errc() && end == text.data() + text.size() && !text.empty();
-}
-
-// "90s", "1h30m", "1.5d" in milliseconds. The unit is required: -30 could be seconds as well as records.
-bool duration(std::string_view text, int64_t* value) {
-  auto ms = parseMilliseconds(text);
-  if (!ms || !std::isalpha(static_cast<unsigned char>(text.back()))) return false;
-  *value = *ms;
-  return true;
-}
-
-// RFC 3339 with any precision below seconds; a date alone, or no zone: local time.
-bool calendar(std::string_view text, int64_t* ms) {
-  std::tm parts{};
-  auto number = [&](size_t digits, int* into) {
-    int64_t value = 0;
-    if (text.size() < digits || !wholeNumber(text.substr(0, digits), &value) || text[0] == '-') return false;
-    *into = static_cast<int>(value);
-    text.remove_prefix(digits);
-    return true;
-  };
-  auto literal = [&](std::string_view any) {
-    if (text.empty() || any.find(text[0]) == std::string_view::npos) return false;
-    text.remove_prefix(1);
-    return true;
-  };
-  int year, month, day, hour = 0, minute = 0, second = 0;
-  if (!number(4, &year) || !literal("-") || !number(2, &month) || !literal("-") || !number(2, &day)) return false;
-  int64_t fraction = 0;
-  bool zoned = false;
-  int zoneMinutes = 0;
-  if (!text.empty()) {
-    if (!literal("Tt ") || !number(2, &hour) || !literal(":") || !number(2, &minute)) return false;
-    if (literal(":")) {
-      if (!number(2, &second)) return false;
-      if (literal(".")) {
-        int64_t scale = 100;
-        if (text.empty() || text[0] < '0' || text[0] > '9') return false;
-        while (!text.empty() && text[0] >= '0' && text[0] <= '9') {
-          fraction += (text[0] - '0') * scale;
-          scale /= 10;
-          text.remove_prefix(1);
-        }
-      }
-    }
-    if (literal("Zz")) {
-      zoned = true;
-    } else if (!text.empty()) {
-      int sign = text[0] == '-' ? -1 : 1;
-      int zoneHour = 0, zoneMinute = 0;
-      if (!literal("+-") || !number(2, &zoneHour)) return false;
-      literal(":");
-      if (!number(2, &zoneMinute) || zoneHour > 23 || zoneMinute > 59) return false;
-      zoned = true;
-      zoneMinutes = sign * (zoneHour * 60 + zoneMinute);
-    }
-    if (!text.empty()) return false;
-  }
-  if (month < 1 || month > 12 || day < 1 || day > 31 || hour > 23 || minute > 59 || second > 60) return false;
-  parts.tm_year = year - 1900;
-  parts.tm_mon = month - 1;
-  parts.tm_mday = day;
-  parts.tm_hour = hour;
-  parts.tm_min = minute;
-  parts.tm_sec = second;
-  parts.tm_isdst = -1;
-  std::tm asked = parts;
-  int64_t seconds = zoned ? timegm(&parts) : mktime(&parts);
-  if (parts.tm_mday != asked.tm_mday) return false;  // the 30th of February
-  *ms = (seconds - zoneMinutes * 60) * 1000 + fraction;
-  return true;
-}
-
-bool parseTime(std::string_view text, int64_t nowMs, int64_t* ms) {
-  int64_t value = 0;
-  if (text.size() == 13 && wholeNumber(text, &value)) return *ms = value, true;
-  if (text.size() == 10 && text.find('-') == std::string_view::npos && wholeNumber(text, &value))
-    return *ms = value * 1000, true;
-  if (text.size() > 1 && (text[0] == '-' || text[0] == '+') && duration(text.substr(1), &value)) {
-    if (text[0] == '-') return *ms = nowMs - value, true;
-    return !__builtin_add_overflow(nowMs, value, ms);
-  }
-  return calendar(text, ms);
-}
-
 std::optional<OffsetPoint> parsePoint(std::string_view text, int64_t nowMs) {
   using Kind = OffsetPoint::Kind;
   int64_t value = 0;
@@ -109,9 +19,10 @@ std::optional<OffsetPoint> parsePoint(std::string_view text, int64_t nowMs) {
   if (text == "end" || text == "latest") return OffsetPoint{Kind::end, 0};
   if (text == "stored") return OffsetPoint{Kind::stored, 0};
   if (text.starts_with('@')) {
-    if (!parseTime(text.substr(1), nowMs, &value)) return std::nullopt;
+    const std::optional<int64_t> time = parseTimeMs(text.substr(1), nowMs);
+    if (!time) return std::nullopt;
     // Before 1970 there is nothing, and to a broker -1 and -2 mean the end and the start.
-    return OffsetPoint{Kind::time, std::max<int64_t>(value, 0)};
+    return OffsetPoint{Kind::time, std::max<int64_t>(*time, 0)};
   }
   if (text.starts_with("s@") || text.starts_with("e@")) {
     if (!wholeNumber(text.substr(2), &value) || value < 0) return std::nullopt;
@@ -163,11 +74,6 @@ Result<OffsetRange> parseRange(std::string_view text, int64_t nowMs, OffsetPoint
 
 }  // namespace
 
-std::optional<int64_t> parseTimeMs(std::string_view text, int64_t nowMs) {
-  int64_t ms = 0;
-  return parseTime(text, nowMs, &ms) ? std::optional(ms) : std::nullopt;
-}
-
 Result<OffsetRange> parseOffsetRange(std::string_view text, int64_t nowMs, OffsetsOf whose) {
   using Kind = OffsetPoint::Kind;
   bool isGroup = whose == OffsetsOf::group;
@@ -185,6 +91,7 @@ std::vector<int32_t> partitionsOf(Client& client, const std::string& topic) {
   auto metadata = client.metadata(&names);
   Error error = metadata.topics.empty() ? Error::unknownTopicOrPartition : metadata.topics[0].errorCode;
   if (error == Error::unknownTopicOrPartition) failUnknownTopic(client, topic);
+  refusePartitionAsTopic(client, topic, error);
   if (error != Error::none) fail(exitCodeOf(error), "topic '{}': {}", topic, describeError(error, std::nullopt));
   std::vector<int32_t> partitions;
   for (const auto& partition : metadata.topics[0].partitions) partitions.push_back(partition.partitionIndex);
@@ -205,7 +112,8 @@ std::map<int32_t, int64_t> listOffsetsOnce(Client& client, const std::string& to
     byLeader[found.leaderId].push_back(found.partitionIndex);
   }
   std::map<int32_t, int64_t> offsets;
-  for (const auto& [leader, indexes] : byLeader) {
+  client.forEach(byLeader, [&](const auto& led) {
+    const auto& [leader, indexes] = led;
     wire::ListOffsetsRequest request;
     request.replicaId = -1;
     request.isolationLevel = read == Read::committed ? 1 : 0;
@@ -225,7 +133,7 @@ std::map<int32_t, int64_t> listOffsetsOnce(Client& client, const std::string& to
         failOrRetry(fmt::format("{}-{} on {}", topic, found.partitionIndex, client.where()), found.errorCode);
       offsets[found.partitionIndex] = found.offset;
     }
-  }
+  });
   for (int32_t index : partitions) {
     if (!offsets.contains(index)) fail(exitNotFound, "topic '{}' has no partition {}", topic, index);
   }

@@ -17,6 +17,7 @@
 
 #include "admin/plans/offsets.h"
 #include "cli/client/client.h"
+#include "formats/time_text.h"
 
 namespace mq::cli {
 
@@ -35,7 +36,6 @@ Result<OffsetRange> parseOffsetRange(std::string_view text, int64_t nowMs, Offse
 OffsetPoint pointOf(const std::string& text, std::string_view where);
 // The same for a group that is moved. It may also be "stored", "stored+N" or "stored-N".
 OffsetPoint groupPointOf(const std::string& text, std::string_view where);
-std::optional<int64_t> parseTimeMs(std::string_view text, int64_t nowMs);  // TIME
 
 enum class Read { committed, uncommitted };
 

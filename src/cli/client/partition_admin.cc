@@ -6,6 +6,7 @@
 #include "admin/topic_order.h"
 #include "cli/client/config_admin.h"
 #include "cli/client/failover.h"
+#include "cli/client/topic_layout.h"
 #include "cli/flag_values.h"
 #include "cli/output.h"
 #include "wire/alter_partition_reassignments_request.h"
@@ -49,18 +50,20 @@ void explain(const Client& client, const ClusterView& view, const Moves& moves,
 
 std::vector<TopicPartition> partitionsOf(Client& client, const std::vector<std::string>& words) {
   std::vector<TopicPartition> all;
-  for (const std::string& word : words) {
+  client.forEach(words, [&](const std::string& word) {
     TopicSelection selection = parseSelection(word, "TOPIC[:N,...]");
     std::vector<std::string> names = {selection.topic};
     auto metadata = client.metadata(&names);
-    if (metadata.topics.empty() || metadata.topics[0].errorCode == Error::unknownTopicOrPartition)
+    if (metadata.topics.empty() || metadata.topics[0].errorCode == Error::unknownTopicOrPartition) {
+      refusePartitionAsTopic(client, selection.topic, Error::unknownTopicOrPartition);
       fail(exitNotFound, "topic {} does not exist; see: {}", quoteShort(selection.topic), client.suggest("topic list"));
+    }
     failOnError(fmt::format("topic {}", quoteShort(selection.topic)), metadata.topics[0].errorCode);
     if (selection.partitions.empty())
       for (const auto& partition : metadata.topics[0].partitions)
         selection.partitions.push_back(partition.partitionIndex);
     for (int32_t partition : selection.partitions) all.push_back({selection.topic, partition});
-  }
+  });
   std::sort(all.begin(), all.end());
   all.erase(std::unique(all.begin(), all.end()), all.end());
   return all;
@@ -103,17 +106,17 @@ static ClusterView viewClusterOnce(Client& client, const std::function<bool(int3
   }
   ClusterView view;
   const std::string first = client.where();  // the next command asks this broker too, and must see the changes
-  for (const auto& broker : metadata.brokers) {
+  client.forEach(metadata.brokers, [&](const auto& broker) {
     view.alive.emplace(broker.nodeId, broker.rack);
     view.brokers[broker.nodeId].isOnline = true;
-    if (!asksIfDrained || !asksIfDrained(broker.nodeId)) continue;
+    if (!asksIfDrained || !asksIfDrained(broker.nodeId)) return;
     try {
       view.brokers[broker.nodeId].isDrained = brokerSetting(client, broker.nodeId, kDrained) == "true";
     } catch (const CommandError& error) {
       if (error.exitCode != exitDenied) throw;
       printNote("warning: broker {} may be drained; reading that needs DescribeConfigs on the cluster", broker.nodeId);
     }
-  }
+  });
   client.returnTo(first);
   for (const auto& topic : metadata.topics)
     for (const auto& row : topic.partitions)

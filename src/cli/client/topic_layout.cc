@@ -1,6 +1,5 @@
 #include "cli/client/topic_layout.h"
 
-#include "cli/client/admin.h"
 #include "cli/client/failover.h"
 #include "cli/flag_values.h"
 #include "cli/output.h"
@@ -19,6 +18,7 @@ std::optional<TopicLayout> findLayout(Client& client, const std::string& topic) 
   const std::vector<std::string> names = {topic};
   auto found = client.metadata(&names).topics;
   if (found.empty() || found[0].errorCode == Error::unknownTopicOrPartition) return std::nullopt;
+  refusePartitionAsTopic(client, topic, found[0].errorCode);
   if (!isRetriable(found[0].errorCode)) failOnError("topic " + quoteShort(topic), found[0].errorCode);
   TopicLayout layout;
   if (const auto& partitions = found[0].partitions; !partitions.empty()) {
@@ -93,8 +93,27 @@ bool createTopic(Client& client, const std::string& topic, const TopicLayout& la
   return error == Error::none;
 }
 
+std::string adviceOnPartition(Client& client, const std::string& name) {
+  const size_t sign = name.find_last_of("-:");
+  const auto number = naturalOf<int32_t>(name.substr(sign + 1));
+  if (sign == std::string::npos || !number) return "";
+  for (const auto& topic : client.metadata(nullptr).topics)
+    if (topic.name == name.substr(0, sign) && *number < std::ssize(topic.partitions))
+      return fmt::format(
+          "{0} is no topic; for partition {2} of {1}, write {1} -p {2} or {1}:{2}, as the command's --help shows",
+          quoteShort(name), name.substr(0, sign), *number);
+  return "";
+}
+
+void refusePartitionAsTopic(Client& client, const std::string& name, Error error) {
+  if (error != Error::unknownTopicOrPartition && error != Error::invalidTopicException) return;
+  if (const std::string advice = adviceOnPartition(client, name); !advice.empty())
+    failOnError(client.where(), error, advice);
+}
+
 void failUnknownTopic(Client& client, const std::string& topic) {
   constexpr Error error = Error::unknownTopicOrPartition;
+  refusePartitionAsTopic(client, topic, error);
   const auto topics = client.metadata(nullptr).topics;
   std::vector<std::string_view> names;
   for (const auto& other : topics)

@@ -25,5 +25,8 @@ wire::CreateTopicsResponse createTopics(Client& client, wire::CreateTopicsReques
 bool createTopic(Client& client, const std::string& topic, const TopicLayout& layout, bool isDryRun);
 // Exit code 5, with a similar name and the command that creates the topic.
 [[noreturn]] void failUnknownTopic(Client& client, const std::string& topic);
+// How to write a partition that was given in place of a topic, as orders-3 or orders:3. Empty: it is none.
+std::string adviceOnPartition(Client& client, const std::string& name);
+void refusePartitionAsTopic(Client& client, const std::string& name, Error error);  // the broker's, for that name
 
 }  // namespace mq::cli

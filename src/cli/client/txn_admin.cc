@@ -19,7 +19,7 @@ constexpr int16_t kDurationFrom = 1, kPatternFrom = 2;  // of ListTransactions
 
 std::vector<ListedTransaction> listTransactionsOnce(Client& client, const wire::ListTransactionsRequest& filter) {
   std::vector<ListedTransaction> listed;
-  for (const auto& broker : client.brokers().brokers) {
+  client.forEach(client.brokers().brokers, [&](const auto& broker) {
     int16_t version = client.versionOf<wire::ListTransactionsRequest>(broker.nodeId);
     if (version < 0) fail(exitFailed, "broker {} does not support ListTransactions", broker.nodeId);
     if ((filter.durationFilter >= 0 && version < kDurationFrom) ||
@@ -35,7 +35,7 @@ std::vector<ListedTransaction> listTransactionsOnce(Client& client, const wire::
            quoteShort(answer.unknownStateFilters.front()));
     for (const auto& row : answer.transactionStates)
       listed.push_back({row.transactionalId, row.transactionState, row.producerId, broker.nodeId});
-  }
+  });
   std::sort(listed.begin(), listed.end(), [](const auto& a, const auto& b) { return a.id < b.id; });
   return listed;
 }
@@ -98,7 +98,8 @@ std::vector<ProducerView> listProducersOnce(Client& client, const std::vector<To
            topic.partitions.size());
   }
   std::vector<ProducerView> producers;
-  for (const auto& [leader, request] : asked) {
+  client.forEach(asked, [&](const auto& entry) {
+    const auto& [leader, request] = entry;
     for (const auto& topic : client.call(request, leader).topics) {
       for (const auto& partition : topic.partitions) {
         TopicPartition at{topic.name, partition.partitionIndex};
@@ -108,7 +109,7 @@ std::vector<ProducerView> listProducersOnce(Client& client, const std::vector<To
         for (const auto& state : partition.activeProducers) producers.push_back({at, leader, state});
       }
     }
-  }
+  });
   std::sort(producers.begin(), producers.end(), [](const ProducerView& a, const ProducerView& b) {
     return std::tie(a.at, a.state.producerId) < std::tie(b.at, b.state.producerId);
   });

@@ -6,11 +6,11 @@
 #include <filesystem>
 
 #include "base/escape.h"
+#include "cli/client/kafka_client.h"
 #include "cli/commands.h"
 #include "cli/flag_values.h"
 #include "cli/output.h"
 #include "cli/pipes/group_consume.h"
-#include "cli/pipes/library_reader.h"
 #include "cli/pipes/share_consume.h"
 
 namespace mq::cli {
@@ -74,24 +74,6 @@ std::vector<int32_t> partitionsWanted(const Arguments& arguments) {
   return {wanted.begin(), wanted.end()};
 }
 
-// Whether librdkafka reads, which shows neither batches nor markers and takes partitions in an order of its own.
-bool usesLibrary(const Arguments& arguments, const Reading& reading) {
-  const bool isClassic = choiceFlag(arguments, "protocol", {"classic", "consumer", "share"}) == "classic";
-  const bool needsBatches = reading.needsBatches() || arguments.has("control");
-  if (arguments.has("group") && isClassic) {
-    if (needsBatches) fail(exitUsage, "with -g, --control and batch fields such as %e need --protocol consumer");
-    return true;
-  }
-  const bool isAskedFor =
-      !std::ranges::all_of(arguments.all("property"), isThinClientProperty) || (arguments.has("rack") && isClassic);
-  if (isClassic && !needsBatches && !arguments.has("tail") && arguments.text("order") != "time") return isAskedFor;
-  if (isAskedFor && !arguments.has("quiet"))
-    complain(
-        "--tail, --order time, --control, --protocol consumer and batch fields do not use librdkafka, so its "
-        "properties and --rack have no effect");
-  return false;
-}
-
 // Like spansOf(). With -e it also says why a partition yields fewer records than the user may expect.
 Spans spansWithWarnings(Client& client, const Arguments& arguments, const std::string& topic,
                         const Subscription& wanted, const StoredOffsets& stored = {}) {
@@ -123,44 +105,45 @@ Spans spansWithWarnings(Client& client, const Arguments& arguments, const std::s
   return spans;
 }
 
-Spans spansOfGroup(const Arguments& arguments, const Subscription& wanted, bool byLibrary) {
+Spans spansOfGroup(const Arguments& arguments, const Subscription& wanted, bool isClassic) {
   const bool isStored = wanted.range.from.kind == OffsetPoint::Kind::stored;
   Client client(clientOptions(arguments));
-  for (const std::string& topic : wanted.topics) partitionsOf(client, topic);  // it must exist
-  // librdkafka finds the start itself, so this member can begin while a partition has no leader.
-  if (byLibrary && isStored && !wanted.range.to && !arguments.has("exit")) return {};
+  client.forEach(wanted.topics, [&](const std::string& topic) { partitionsOf(client, topic); });  // it must exist
+  // Such a member can begin while a partition has no leader.
+  if (isClassic && isStored && !wanted.range.to && !arguments.has("exit")) return {};
   StoredOffsets stored;  // read before the ends, which other members cannot have passed by then
   if (isStored && arguments.has("exit") && !arguments.has("quiet"))
     stored = storedOffsets(client, *arguments.text("group"));
   Spans spans;
-  for (const std::string& topic : wanted.topics)
+  client.forEach(wanted.topics, [&](const std::string& topic) {
     spans.merge(spansWithWarnings(client, arguments, topic, wanted, stored));
+  });
   return spans;
 }
 
-void consumeAlone(const Arguments& arguments, const Subscription& wanted, Reading& reading, bool byLibrary) {
+void consumeAlone(const Arguments& arguments, const Subscription& wanted, Reading& reading) {
   const auto tail = arguments.number("tail", 1, 10'000'000);
   const auto perPartition = arguments.number("per-partition", 1, INT64_MAX);
   const bool isUnbuffered = arguments.has("unbuffered");
-  FetchOptions options{
-      .client = clientOptions(arguments), .read = wanted.read, .withControl = arguments.has("control")};
+  FetchOptions options = fetchOptions(arguments, wanted.read);
   options.client.showsRequests = arguments.has("verbose");
   options.byTime =
       arguments.has("order") ? choiceFlag(arguments, "order", {"offset", "time"}) == "time" : tail.has_value();
 
   Spans spans;
-  for (Client client(options.client); const std::string& topic : wanted.topics)
-    spans.merge(spansWithWarnings(client, arguments, topic, wanted));
+  Fetcher source(options, {});
+  Client& client = source.client();
+  client.forEach(wanted.topics,
+                 [&](const std::string& topic) { spans.merge(spansWithWarnings(client, arguments, topic, wanted)); });
   Interrupts interrupts;
   if (tail) spans = lastRecords(options, spans, *tail, [&](const Record& record) { return reading.matches(record); });
   if (arguments.has("follow")) {
     for (auto& [at, bounds] : spans) bounds.to.reset();
   }
-  options.addsPartitions = !arguments.has("partition") &&
-                           std::ranges::none_of(spans, [](const auto& span) { return span.second.to.has_value(); });
-  std::unique_ptr<PartitionSource> source = byLibrary
-                                                ? libraryReader(arguments, spans, wanted.read, options.addsPartitions)
-                                                : std::make_unique<Fetcher>(options, spans);
+  for (const auto& [at, bounds] : spans) source.add(at, bounds);
+  if (!arguments.has("partition") &&
+      std::ranges::none_of(spans, [](const auto& span) { return span.second.to.has_value(); }))
+    source.addNewPartitions();
 
   Output out;
   std::string text;
@@ -172,11 +155,11 @@ void consumeAlone(const Arguments& arguments, const Subscription& wanted, Readin
     if (isUnbuffered) out.flush();
     if (!perPartition) return;
     TopicPartition at{std::string(record.topic), record.partition};
-    if (++counts[at] == *perPartition) source->drop(at);
+    if (++counts[at] == *perPartition) source.drop(at);
   };
-  reading.run(*source, print, [&] {
+  reading.run(source, print, [&] {
     // A reader that leaves when it has got everything has broken nothing.
-    if (out.buffered() == 0 && !source->isDone()) endIfPipeIsClosed();
+    if (out.buffered() == 0 && !source.isDone()) endIfPipeIsClosed();
     out.flush();
   });
   out.flush();
@@ -193,7 +176,7 @@ int runConsume(const Arguments& given) {
     consumeInShareGroup(arguments, topicsOf(arguments), reading);
     return reading.end();
   }
-  const bool byLibrary = usesLibrary(arguments, reading);
+  const bool isClassic = choiceFlag(arguments, "protocol", {"classic", "consumer", "share"}) == "classic";
   Subscription wanted{.range = rangeOf(arguments)};
   if (wanted.range.to && arguments.has("follow"))
     fail(exitUsage, "--follow cannot be combined with an --offset range that has an end");
@@ -202,9 +185,8 @@ int runConsume(const Arguments& given) {
       arguments.has("read-uncommitted"))
     wanted.read = Read::uncommitted;
   wanted.topics = topicsOf(arguments);
-  if (arguments.has("group")) wanted.spans = spansOfGroup(arguments, wanted, byLibrary);
-  arguments.has("group") ? consumeInGroup(arguments, wanted, reading)
-                         : consumeAlone(arguments, wanted, reading, byLibrary);
+  if (arguments.has("group")) wanted.spans = spansOfGroup(arguments, wanted, isClassic);
+  arguments.has("group") ? consumeInGroup(arguments, wanted, reading) : consumeAlone(arguments, wanted, reading);
   const bool hasEnd = arguments.has("exit") || wanted.range.to || (arguments.has("tail") && !arguments.has("follow"));
   if (hasEnd && reading.hasIdledOut())
     complain("warning: --idle-timeout passed before the end was reached, so the output may be incomplete");
@@ -230,26 +212,25 @@ Command consumeCommand() {
           "records that remain. If the filters match nothing, the exit code is 3. In a group, filtered records are "
           "committed too. --decode schema shows Avro, Protobuf and JSON records as JSON; see mq help schemas.\n\n"
           "With -g, the members of the group share the partitions. They start at the group's committed offsets "
-          "(stored), or at the beginning if there are none. Fully written records are committed every second and on "
-          "exit, also after a closed pipe, Ctrl-C or SIGTERM. So is the position in each partition, which includes the "
-          "start that --offset chose, and markers and aborted records at the end. So --offset moves the group even "
-          "if the run fails before its first record; --no-commit prevents that. A commit only shows that the record "
-          "was written to "
-          "stdout, not that the next program processed it. If that matters, use --exec, or --no-commit and mq group "
-          "import.\n\n"
+          "(stored), or at the beginning if there are none. Records that stdout has taken are committed every second "
+          "and on exit, also after a closed pipe, Ctrl-C or SIGTERM. So is the position in each partition, which "
+          "includes the start that --offset chose, and markers and aborted records at the end. So --offset moves the "
+          "group even if the run fails before its first record; --no-commit prevents that. A record that is still in a "
+          "pipe is not committed, and the command waits for the reader before it exits. A commit shows that the next "
+          "program has read the record, not that it has processed it. If that matters, use --exec, or --no-commit and "
+          "mq group import.\n\n"
           "--exec runs a shell command for each batch. The command gets the records on stdin, formatted as they would "
           "be on stdout. MQ_TOPIC, MQ_PARTITION, MQ_OFFSET and MQ_KEY describe the first record; MQ_KEY is unset if "
           "the key is null, contains a NUL byte or exceeds 100 kB. A batch holds the available records of one "
           "partition and does not wait to fill up. Exit code 0 commits the batch. Exit code 75 retries it with a "
           "growing delay. Any other code stops the consumer with exit code 1 before the batch is committed. A record "
-          "may be "
-          "delivered again after a crash or a rebalance, so the command should be idempotent.\n\n"
+          "may be delivered again after a crash or a rebalance, so the command should be idempotent.\n\n"
           "With --share, the topic is a work queue: any number of workers read the same partitions, and each record "
-          "goes to one of them. A record is accepted once it is written to stdout. --exec runs one command for each "
-          "record, and also sets MQ_DELIVERY_COUNT. Exit code 0 accepts the record, 75 or a signal releases it for "
-          "another attempt, and any other code rejects it. With --on-error stop, such a code releases the record and "
-          "stops the worker. 126 and 127 mean that the shell cannot run a program; they release the record, and stop "
-          "the worker unless the command runs for other records. The command gets "
+          "goes to one of them. A record is accepted once it has been read from stdout. --exec runs one command for "
+          "each record, and also sets MQ_DELIVERY_COUNT. Exit code 0 accepts the record, 75 or a signal releases it "
+          "for another attempt, and any other code rejects it. With --on-error stop, such a code releases the record "
+          "and stops the worker. 126 and 127 mean that the shell cannot run a program; they release the record, and "
+          "stop the worker unless the command runs for other records. The command gets "
           "a newline after the value, so binary jobs need --raw. -e stops when the group has finished all records that "
           "existed at the start. "
           "See mq-queues(7).",

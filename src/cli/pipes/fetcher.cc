@@ -1,22 +1,23 @@
 #include "cli/pipes/fetcher.h"
 
+#include <poll.h>
+
 #include <algorithm>
 #include <set>
 #include <thread>
 
-#include "base/address.h"
+#include "cli/client/connection.h"
 #include "cli/client/kafka_client.h"
 #include "cli/output.h"
 #include "record/records.h"
 #include "wire/fetch_request.h"
-#include "wire/fetch_response.h"
 
 namespace mq::cli {
 namespace {
 using namespace std::chrono_literals;
 using std::chrono::milliseconds;
 
-constexpr size_t kAnswerBytes = 2_MiB;
+constexpr size_t kAnswerBytes = 2_MiB;  // more on a long, fast line
 constexpr size_t kMergeBytes = 32_MiB;  // by time: of all partitions together
 constexpr auto kLeadersEvery = 5s;      // a leader that is cut off does not know that it was replaced
 constexpr auto kQuietTrouble = 2s;      // an election, or a broker whose metadata is behind
@@ -28,11 +29,18 @@ struct Fetcher::Cursor {
   int64_t end = INT64_MAX;
   int64_t available = INT64_MAX;  // the end of the log, as last heard
   int32_t leader = -1;
-  int32_t leaderEpoch = -1;
+  int32_t leaderEpoch = -1, askedInEpoch = -1;
   uint64_t lastAnswer = 0;
+  const Line* askedOn = nullptr;  // while a fetch names it
+  int32_t nearReplica = -1;       // that the leader has offered for the rack
+  ReadEpochs epochs;
+  bool isUnchecked = false;   // a group's position, which may have been truncated, and which needs an epoch
+  bool endsWithLog = false;   // `end` was at most the end of the log
+  bool wasTruncated = false;  // at the last response
+  bool isOutOfRange = false;
 
-  Buffer bytes;
-  Bytes unread;                                      // the batches behind the open one
+  wire::Blob bytes;  // in the last response of its line, which all cursors finish before the next; by time, a copy
+  Bytes unread;      // the batches behind the open one
   std::vector<std::pair<int64_t, int64_t>> aborted;  // first offset and producer, the earliest last
   std::set<int64_t> aborting;                        // producers inside of such a transaction
   record::Scratch plain;
@@ -41,6 +49,7 @@ struct Fetcher::Cursor {
   Record record;
 
   bool isEmpty() const { return bytes.empty(); }
+  bool isDone() const { return position >= end && !isUnchecked; }
   bool isBehind() const { return position < std::min(end, available); }
   static bool isLater(const Cursor* a, const Cursor* b) {
     return std::tie(a->record.timestamp, a->at) > std::tie(b->record.timestamp, b->at);
@@ -49,6 +58,14 @@ struct Fetcher::Cursor {
     fail(exitFailed, "{} on broker {}: the batch at offset {} cannot be read: {}; use -o to start after it",
          fmt::to_string(at), leader, position, why);
   }
+};
+
+struct Fetcher::Line {
+  std::unique_ptr<Connection> connection;
+  std::optional<Clock::time_point> askedAt;
+  int16_t version = 0;
+  size_t bytesMax = kAnswerBytes;
+  std::optional<CommandError> trouble;  // of its last fetch
 };
 
 Spans spansOf(Client& client, const std::string& topic, const OffsetRange& range, bool untilEnd, Read read,
@@ -87,14 +104,17 @@ void warnOfPartitions(const std::vector<std::string>& notes) {
     printNote("warning: {} (likewise {})", notes.front(), counted(notes.size() - 1, "other partition"));
 }
 
-Fetcher::Fetcher(FetchOptions options, const Spans& spans) : options_(std::move(options)) {
+Fetcher::Fetcher(FetchOptions options, const Spans& spans) : options_(std::move(options)), client_(options_.client) {
   for (const auto& [at, bounds] : spans) add(at, bounds);
 }
 
 Fetcher::~Fetcher() = default;
 
-void Fetcher::add(const TopicPartition& at, PartitionBounds bounds) {
+void Fetcher::add(const TopicPartition& at, PartitionBounds bounds, ReadEpochs epochs) {
   auto cursor = std::make_unique<Cursor>(at, bounds.from, bounds.to.value_or(INT64_MAX));
+  cursor->isUnchecked = onRewind_ && bounds.from > 0;
+  cursor->epochs = std::move(epochs);
+  cursor->endsWithLog = bounds.to && *bounds.to <= bounds.logEnd;
   cursor->record.topic = cursor->at.topic;
   cursor->record.partition = at.partition;
   cursors_.emplace(at, std::move(cursor));
@@ -112,9 +132,20 @@ void Fetcher::drop(const TopicPartition& at) {
 
 int64_t Fetcher::positionOf(const TopicPartition& at) const { return cursors_.at(at)->position; }
 
+const ReadEpochs& Fetcher::epochsOf(const TopicPartition& at) const { return cursors_.at(at)->epochs; }
+
+std::optional<Uuid> Fetcher::idOf(const std::string& topic) const {
+  return topic == recreated_ ? std::nullopt : std::optional(topicIds_.at(topic));
+}
+
+bool Fetcher::hasBegun() const {
+  return std::ranges::none_of(
+      lines_, [](auto& entry) { return entry.second->askedAt && entry.second->connection->isReceiving(); });
+}
+
 bool Fetcher::isDone() const {
   return !current_ && ready_.empty() &&
-         std::ranges::all_of(cursors_, [](auto& entry) { return entry.second->position >= entry.second->end; });
+         std::ranges::all_of(cursors_, [](auto& entry) { return entry.second->isDone(); });
 }
 
 const Record* Fetcher::next(milliseconds wait) {
@@ -186,7 +217,7 @@ bool Fetcher::advance(Cursor& cursor) {
   }
   cursor.open.reset();
   cursor.unread = {};
-  cursor.bytes = Buffer();
+  cursor.bytes = {};
   cursor.plain.releaseAbove(0);
   return false;
 }
@@ -199,8 +230,9 @@ bool Fetcher::openBatch(Cursor& cursor) {
     if (next.kind != Kind::whole) break;
     cursor.unread = cursor.unread.subspan(next.sizeBytes);
     record::BatchView batch(next.batch);
-    if (!batch.crcOk()) cursor.damaged("its checksum does not match");
+    if (options_.checksCrcs && !batch.crcOk()) cursor.damaged("its checksum does not match");
     cursor.openEnd = batch.nextOffset().value();
+    cursor.epochs.add(batch.leaderEpoch().value(), batch.baseOffset().value(), cursor.openEnd);
     for (; !cursor.aborted.empty() && cursor.aborted.back().first < cursor.openEnd; cursor.aborted.pop_back())
       cursor.aborting.insert(cursor.aborted.back().second);
 
@@ -242,120 +274,244 @@ bool Fetcher::openBatch(Cursor& cursor) {
 
 void Fetcher::fetch(milliseconds wait) {
   if (std::exchange(trouble_, std::nullopt) || Clock::now() >= leadersDue_) findLeaders();
-  std::map<int32_t, std::vector<Cursor*>> byLeader;
+  std::map<int32_t, std::vector<Cursor*>> byBroker;
   std::vector<Cursor*> wanted;
   for (auto& [at, cursor] : cursors_) {
-    if (!cursor->isEmpty() || cursor->position >= cursor->end) continue;
+    if (!cursor->isEmpty() || cursor->isDone()) continue;
     wanted.push_back(cursor.get());
+    if (cursor->askedOn != nullptr) continue;
     if (cursor->leader >= 0)
-      byLeader[cursor->leader].push_back(cursor.get());
+      byBroker[cursor->nearReplica >= 0 ? cursor->nearReplica : cursor->leader].push_back(cursor.get());
     else if (!trouble_)
       trouble_ = {exitFailed,
                   fmt::format("{}: {}", fmt::to_string(at), describeError(Error::leaderNotAvailable, std::nullopt))};
   }
-  const uint64_t before = answers_;
-  for (auto& [leader, cursors] : byLeader) {
-    // Leaders are asked in turn: a quiet one must not hold up one that has records.
-    bool isHurried = answers_ > before || (wasBusy_ && (byLeader.size() > 1 || !ready_.empty()));
-    fetchFrom(leader, cursors, isHurried ? kNoWait : std::max(1ms, wait / std::ssize(byLeader)));
+  std::vector<int32_t> unconnected;
+  for (const auto& [broker, cursors] : byBroker) {
+    if (!lines_[broker]) lines_[broker] = std::make_unique<Line>();
+    if (!lines_[broker]->connection) unconnected.push_back(broker);
   }
+  client_.forEach(unconnected, [&](int32_t broker) {
+    tryLine(*lines_[broker], [&] { lines_[broker]->connection = client_.takeConnection(broker); });
+  });
+  // A merge needs the response of every leader, so a quiet one must not hold up one that has records.
+  const bool isHurried = options_.byTime && wasBusy_ && (byBroker.size() > 1 || !ready_.empty());
+  for (auto& [broker, cursors] : byBroker) {
+    Line& line = *lines_[broker];
+    if (line.connection && !line.askedAt)
+      tryLine(line, [&] { send(line, cursors, isHurried ? kNoWait : options_.waitMax.value_or(wait)); });
+  }
+  const uint64_t before = answers_;
+  do {
+    receive(2 * wait);
+  } while (options_.byTime && !Interrupts::any() && std::ranges::any_of(wanted, &Cursor::askedOn));
+  for (Cursor* cursor : wanted)
+    if (std::exchange(cursor->isOutOfRange, false)) outOfRange(*cursor);
   wasBusy_ = answers_ > before;
   isStarved_ = false;
   for (auto at = wanted.rbegin(); at != wanted.rend(); ++at) options_.byTime ? push(**at) : ready_.push_back(*at);
   bearTrouble(wait);
 }
 
-void Fetcher::fetchFrom(int32_t leader, std::vector<Cursor*>& cursors, milliseconds wait) {
+void Fetcher::tryLine(Line& line, const std::function<void()>& call) try { call(); } catch (const CommandError& error) {
+  if (error.exitCode == exitDenied) throw;
+  trouble_ = {exitFailed, error.message};
+  if (line.connection && line.connection->address() == lastHeard_) lastHeard_.clear();
+  line = {.trouble = trouble_};
+  client_.disconnect();  // its connections may be dead too
+  for (auto& [at, cursor] : cursors_) {
+    if (cursor->askedOn == &line) cursor->askedOn = nullptr;
+    cursor->nearReplica = -1;
+  }
+}
+
+void Fetcher::send(Line& line, std::vector<Cursor*>& cursors, milliseconds wait) {
+  constexpr int16_t kLastByName = 12, kEpochsFrom = 12;
+  using Request = wire::FetchRequest;
+  const auto served = line.connection->versions().find(Request::kApiKey);
+  if (served == line.connection->versions().end())
+    fail(exitFailed, "{} does not serve Fetch", line.connection->address());
+  const bool hasIds =
+      std::ranges::none_of(cursors, [&](const Cursor* cursor) { return topicIds_[cursor->at.topic].isZero(); });
+  line.version = std::min(served->second.last, hasIds ? Request::kVersionMax : kLastByName);
   // A broker fills its answer from the front, and only there with a batch of any size.
   std::ranges::sort(cursors, {}, [](const Cursor* cursor) { return std::tie(cursor->lastAnswer, cursor->at); });
   wire::FetchRequest request;
   request.maxWaitMs = static_cast<int32_t>(wait.count());
-  request.minBytes = 1;
-  request.maxBytes = kAnswerBytes;
+  request.minBytes = std::ranges::any_of(cursors, &Cursor::isUnchecked) ? 0 : options_.bytesMin;
+  request.maxBytes = std::min(static_cast<int32_t>(line.bytesMax), options_.bytesMax);
   request.isolationLevel = options_.read == Read::committed;
-  size_t share =
-      options_.byTime ? std::clamp<size_t>(kMergeBytes / cursors_.size(), 16_KiB, kAnswerBytes) : kAnswerBytes;
-  std::map<Uuid, std::string> names;
-  for (const Cursor* cursor : cursors) {
-    if (request.topics.empty() || request.topics.back().topic != cursor->at.topic) {
-      request.topics.push_back({.topic = cursor->at.topic, .topicId = topicIds_[cursor->at.topic]});
-      names[request.topics.back().topicId] = cursor->at.topic;
-    }
-    request.topics.back().partitions.push_back({.partition = cursor->at.partition,
-                                                .currentLeaderEpoch = cursor->leaderEpoch,
-                                                .fetchOffset = cursor->position,
-                                                .partitionMaxBytes = static_cast<int32_t>(share)});
+  request.rackId = options_.rack;
+  const size_t share =
+      options_.byTime ? std::clamp<size_t>(kMergeBytes / cursors_.size(), 16_KiB, kAnswerBytes) : line.bytesMax;
+  for (Cursor* cursor : cursors) {
+    auto& topic = topicEntry(request.topics, cursor->at.topic);
+    topic.topicId = topicIds_[cursor->at.topic];
+    // A follower knows only the epochs that have records.
+    const bool hasEpoch = line.version >= kEpochsFrom && !(cursor->nearReplica >= 0 && cursor->epochs.isAssumed());
+    topic.partitions.push_back(
+        {.partition = cursor->at.partition,
+         .currentLeaderEpoch = cursor->leaderEpoch,
+         .fetchOffset = std::max<int64_t>(cursor->position, 0),
+         .lastFetchedEpoch = hasEpoch ? cursor->epochs.before(cursor->position) : -1,
+         .partitionMaxBytes = std::min(static_cast<int32_t>(share), options_.partitionBytesMax)});
+    cursor->askedOn = &line;
+    cursor->askedInEpoch = cursor->leaderEpoch;
   }
-  constexpr int16_t kLastByName = 12;
-  wire::FetchResponse response;
-  if (!tryClient([&](Client& client) {
-        response = client.call(request, leader, names.contains(kZeroUuid) ? kLastByName : INT16_MAX);
-      }))
-    return;
-  auto refused = [&](const std::string& what, Error error) {
-    trouble_ = {exitFailed, fmt::format("{} on {}: {}", what, client_->where(), describeError(error, std::nullopt))};
-    if (!isRetriable(error) || error == Error::corruptMessage) fail(exitCodeOf(error), "{}", trouble_->message);
-  };
-  if (response.errorCode != Error::none) refused("fetching", response.errorCode);
-  std::vector<Cursor*> outside;
-  for (const auto& topic : response.responses) {
+  Buffer body;
+  if (auto encoded = wire::encode(request, line.version, body); !encoded)
+    fail(exitFailed, "{}", encoded.failure().message);
+  line.connection->send(Request::kApiKey, line.version, body, request.maxWaitMs);
+  line.askedAt = Clock::now();
+}
+
+// Until a response is complete.
+void Fetcher::receive(milliseconds wait) {
+  for (const auto end = Clock::now() + wait;;) {
+    std::vector<pollfd> awaited;
+    bool hasAny = false;
+    for (auto& [broker, line] : lines_) {
+      if (!line->askedAt) continue;
+      std::optional<Bytes> body;
+      tryLine(*line, [&] { body = line->connection->receive(false); });
+      if (body) take(*line, *body);
+      if (line->askedAt) awaited.push_back({line->connection->descriptor(), POLLIN, 0});
+      hasAny |= !line->askedAt;
+    }
+    const auto left = std::chrono::ceil<milliseconds>(end - Clock::now());
+    if (hasAny || awaited.empty() || left <= kNoWait ||
+        ::poll(awaited.data(), awaited.size(), static_cast<int>(left.count())) < 0)
+      return;
+  }
+}
+
+void Fetcher::refused(const std::string& what, Error error) {
+  trouble_ = {exitFailed, fmt::format("{}: {}", what, describeError(error, std::nullopt))};
+  if (!isRetriable(error) || error == Error::corruptMessage) fail(exitCodeOf(error), "{}", trouble_->message);
+}
+
+void Fetcher::take(Line& line, Bytes body) {
+  const auto took = Clock::now() - *std::exchange(line.askedAt, std::nullopt);
+  const std::string& address = line.connection->address();
+  lastHeard_ = address;
+  // Each response costs a round trip, in which the line is idle.
+  const bool isFull = 2 * body.size() >= line.bytesMax;
+  if (isFull && took > 20ms && took < 2s) line.bytesMax = std::min<size_t>(4 * line.bytesMax, options_.bytesMax);
+  if (took > 4s) line.bytesMax = kAnswerBytes;
+  ByteReader reader(body);
+  const auto response = wire::decode<wire::FetchResponse>(reader, line.version);
+  if (!response) {
+    return tryLine(line, [&] {
+      fail(exitFailed, "{} sent a response that is not valid in Kafka's protocol: {}", address,
+           response.failure().message);
+    });
+  }
+  if (response->throttleTimeMs > 0) line.connection->throttled(milliseconds(response->throttleTimeMs));
+  const std::optional<CommandError> others = std::exchange(trouble_, std::nullopt);
+  if (response->errorCode != Error::none) refused("fetching on " + address, response->errorCode);
+  std::map<Uuid, std::string> names;
+  for (const auto& [name, id] : topicIds_) names[id] = name;
+  for (const auto& topic : response->responses) {
     for (const auto& answer : topic.partitions) {
       auto found = cursors_.find({topic.topic.empty() ? names[topic.topicId] : topic.topic, answer.partitionIndex});
-      if (found == cursors_.end() || !found->second->isEmpty()) continue;
-      Cursor& cursor = *found->second;
-      if (answer.errorCode != Error::none) {
-        answer.errorCode == Error::offsetOutOfRange ? outside.push_back(&cursor)
-                                                    : refused(fmt::to_string(cursor.at), answer.errorCode);
-        continue;
-      }
-      cursor.record.logStart = answer.logStartOffset;
-      cursor.record.lastStable = answer.lastStableOffset;
-      cursor.record.highWatermark = answer.highWatermark;
-      cursor.available = options_.read == Read::committed ? answer.lastStableOffset : answer.highWatermark;
-      Bytes bytes = answer.records ? answer.records->view() : Bytes();
-      if (bytes.empty() || record::nextBatch(bytes).kind == record::NextBatch::Kind::torn) continue;
-      cursor.bytes.assign(bytes.begin(), bytes.end());
-      cursor.unread = cursor.bytes;
-      cursor.lastAnswer = ++answers_;
-      cursor.aborting.clear();
-      cursor.aborted.clear();
-      if (!answer.abortedTransactions) continue;
-      for (const auto& aborted : *answer.abortedTransactions)
-        cursor.aborted.emplace_back(aborted.firstOffset, aborted.producerId);
-      std::ranges::sort(cursor.aborted, std::greater());
+      if (found != cursors_.end() && found->second->askedOn == &line && found->second->isEmpty())
+        take(*found->second, answer, address);
     }
   }
-  for (Cursor* cursor : outside) outOfRange(*cursor);  // only now: the answer lives until the next request
+  line.trouble = trouble_;
+  if (others) trouble_ = others;
+  for (auto& [at, cursor] : cursors_)
+    if (cursor->askedOn == &line) cursor->askedOn = nullptr;
+}
+
+void Fetcher::take(Cursor& cursor, const wire::FetchResponse::PartitionData& answer, const std::string& address) {
+  const auto& diverging = answer.divergingEpoch;
+  // Only the leader decides that a position is wrong.
+  if ((answer.errorCode != Error::none || diverging.endOffset >= 0) && std::exchange(cursor.nearReplica, -1) >= 0)
+    return refused(fmt::format("{} on {}", cursor.at, address), Error::replicaNotAvailable);
+  cursor.isOutOfRange = answer.errorCode == Error::offsetOutOfRange;
+  if (cursor.isOutOfRange) return;
+  if (answer.errorCode != Error::none) return refused(fmt::format("{} on {}", cursor.at, address), answer.errorCode);
+  if (diverging.endOffset >= 0) {
+    const int64_t from = cursor.epochs.diverge(diverging.epoch, std::min(diverging.endOffset, cursor.position));
+    if (from == cursor.position) return cursor.epochs.clear();
+    printNote(
+        "warning: {} was truncated, and has lost the offsets {} to {} after they were read; continuing from offset {}",
+        fmt::to_string(cursor.at), from, cursor.position - 1, from);
+    return rewind(cursor, from);
+  }
+  cursor.isUnchecked = false;
+  if (cursor.position > 0 && cursor.position <= answer.highWatermark && cursor.epochs.before(cursor.position) < 0)
+    cursor.epochs.assume(cursor.askedInEpoch, cursor.position);
+  if (answer.preferredReadReplica >= 0 && !options_.rack.empty()) {
+    cursor.nearReplica = answer.preferredReadReplica;
+    return;
+  }
+  cursor.position = std::max<int64_t>(cursor.position, 0);
+  cursor.record.logStart = answer.logStartOffset;
+  cursor.record.lastStable = answer.lastStableOffset;
+  cursor.record.highWatermark = answer.highWatermark;
+  cursor.available = options_.read == Read::committed ? answer.lastStableOffset : answer.highWatermark;
+  if (std::exchange(cursor.wasTruncated, false) && cursor.endsWithLog)
+    cursor.end = std::min(cursor.end, cursor.available);
+  if (cursor.endsWithLog && !cursor.isDone() && !cursor.isBehind() && answer.highWatermark < cursor.end)
+    trouble_ = {exitFailed, fmt::format("{} ended at offset {}, but now ends at {}; it may have been truncated",
+                                        cursor.at, cursor.end, answer.highWatermark)};
+  Bytes bytes = answer.records ? answer.records->view() : Bytes();
+  if (bytes.empty() || record::nextBatch(bytes).kind == record::NextBatch::Kind::torn) return;
+  cursor.bytes = options_.byTime ? wire::Blob::copyOf(bytes) : *answer.records;
+  cursor.unread = cursor.bytes.view();
+  cursor.lastAnswer = ++answers_;
+  cursor.aborting.clear();
+  cursor.aborted.clear();
+  if (!answer.abortedTransactions) return;
+  for (const auto& aborted : *answer.abortedTransactions)
+    cursor.aborted.emplace_back(aborted.firstOffset, aborted.producerId);
+  std::ranges::sort(cursor.aborted, std::greater());
+}
+
+void Fetcher::rewind(Cursor& cursor, int64_t position) {
+  cursor.position = onRewind_ ? onRewind_(cursor.at, position) : position;
+  cursor.epochs.diverge(INT32_MAX, cursor.position);
+  cursor.wasTruncated = true;
 }
 
 void Fetcher::outOfRange(Cursor& cursor) {
+  // A broker also says so about an epoch that it does not know, such as one of another cluster.
+  const bool hadEpoch = cursor.epochs.before(cursor.position) >= 0;
+  cursor.epochs.clear();
+  cursor.isUnchecked = false;
+  if (hadEpoch || cursor.isDone()) return;
   const TopicPartition& at = cursor.at;
-  int64_t start = 0;
+  int64_t start = 0, next = 0;
   if (!tryClient([&](Client& client) {
-        start = listOffsetsOnce(client, at.topic, {at.partition}, -2, Read::uncommitted)[at.partition];
+        next = start = listOffsetsOnce(client, at.topic, {at.partition}, -2, Read::uncommitted)[at.partition];
+        if (options_.reset == OffsetReset::latest)
+          next = listOffsetsOnce(client, at.topic, {at.partition}, -1, options_.read)[at.partition];
       }))
     return;
+  if (cursor.position == kLogStart) {
+    cursor.position = start;
+    return;
+  }
   std::string what = cursor.position < start ? fmt::format("offsets {} to {} were deleted before they were read",
                                                            cursor.position, start - 1)
                                              : fmt::format("offset {} is past the end", cursor.position);
-  if (!options_.restarts)
+  if (options_.reset == OffsetReset::error)
     fail(exitFailed, "{}: {}; use -o earliest to read the remaining records", fmt::to_string(at),
          describeError(Error::offsetOutOfRange, what));
-  complain(fmt::format("{}: {}; continuing from offset {}", fmt::to_string(at), what, start));
-  cursor.position = start;
+  complain(fmt::format("{}: {}; continuing from offset {}", fmt::to_string(at), what, next));
+  if (next < cursor.position) return rewind(cursor, next);
+  cursor.position = next;
 }
 
 void Fetcher::findLeaders() {
   std::vector<std::string> names;
   for (const auto& [name, id] : topicIds_) names.push_back(name);
   wire::MetadataResponse metadata;
+  client_.prefer(lastHeard_);
   if (!tryClient([&](Client& client) { metadata = client.metadata(&names); })) return;
   leadersDue_ = Clock::now() + kLeadersEvery;
-  // The broker of -b may be the one that fails.
-  for (auto& known = options_.client.brokers; const auto& broker : metadata.brokers) {
-    std::string address = Address{broker.host, static_cast<uint16_t>(broker.port)}.toString();
-    if (std::ranges::find(known, address) == known.end()) known.push_back(address);
-  }
   for (auto& [at, cursor] : cursors_) cursor->leader = -1;
   for (const auto& topic : metadata.topics) {
     std::string name = topic.name.value_or("");
@@ -365,13 +521,16 @@ void Fetcher::findLeaders() {
       continue;
     }
     if (Uuid before = std::exchange(topicIds_[name], topic.topicId); !before.isZero() && before != topic.topicId)
-      fail(exitFailed, "topic '{}' was deleted and recreated while it was being read", name);
-    while (options_.addsPartitions && partitionCounts_[name] < std::ssize(topic.partitions))
+      fail(exitFailed, "topic '{}' was deleted and recreated while it was being read", recreated_.emplace(name));
+    while (addsPartitions_ && partitionCounts_[name] < std::ssize(topic.partitions))
       add({name, partitionCounts_[name]}, {});
     for (const auto& partition : topic.partitions) {
       auto found = cursors_.find({name, partition.partitionIndex});
       if (found == cursors_.end()) continue;
       found->second->leader = partition.leaderId;
+      if (std::ranges::count(partition.isrNodes, found->second->nearReplica) == 0) found->second->nearReplica = -1;
+      // A frozen leader would hold its fetch for the whole timeout.
+      if (partition.leaderEpoch > found->second->leaderEpoch) found->second->askedOn = nullptr;
       found->second->leaderEpoch = partition.leaderEpoch;
     }
   }
@@ -379,19 +538,20 @@ void Fetcher::findLeaders() {
 
 bool Fetcher::tryClient(const std::function<void(Client&)>& call) {
   try {
-    call(client_ ? *client_ : client_.emplace(options_.client));
+    call(client_);
     return true;
   } catch (const CommandError& error) {
     if (error.exitCode == exitDenied) throw;
     trouble_ = {exitFailed, error.message};
-    client_.reset();  // half an answer may be left in a connection
-    std::ranges::rotate(options_.client.brokers, options_.client.brokers.begin() + 1);
+    client_.disconnect();
+    lastHeard_.clear();
     return false;
   }
 }
 
 void Fetcher::bearTrouble(milliseconds wait) {
   if (!trouble_) {
+    if (std::ranges::any_of(lines_, [](auto& entry) { return entry.second->askedAt && entry.second->trouble; })) return;
     troubleSince_.reset();
     isTroubleTold_ = false;
     return;
@@ -400,7 +560,7 @@ void Fetcher::bearTrouble(milliseconds wait) {
   auto lasting = Clock::now() - *troubleSince_;
   if (trouble_->exitCode != exitFailed && lasting >= kQuietTrouble) throw *trouble_;
   if (std::ranges::all_of(cursors_, [](auto& entry) { return entry.second->end != INT64_MAX; })) {
-    if (wasBusy_)
+    if (wasBusy_ || !hasBegun())
       troubleSince_.reset();
     else if (lasting >= 3 * options_.client.timeout)
       throw *trouble_;

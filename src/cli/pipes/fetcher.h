@@ -1,6 +1,7 @@
 // Fetcher: records of partitions through the thin client, read in place in their batches. It follows leaders, checks
 // every CRC and leaves out what was aborted. The end of a partition is reached by position, so a tail of markers,
-// aborted or compacted records holds nobody up.
+// aborted or compacted records holds nobody up. All leaders are asked at once. After a truncation it warns, and goes
+// back to where the logs differ.
 //
 // Brokers that fail are tried again: for three request time-outs if all partitions have an end, otherwise until they
 // are back, with a line on stderr. Memory is one answer of each leader; in the order of time, one piece of each
@@ -11,7 +12,10 @@
 #include "cli/client/group_admin.h"
 #include "cli/client/offset_range.h"
 #include "cli/formats/record.h"
+#include "cli/pipes/fetch_options.h"
+#include "cli/pipes/read_epochs.h"
 #include "record/compression.h"
+#include "wire/fetch_response.h"
 
 namespace mq::cli {
 
@@ -33,29 +37,30 @@ class PartitionSource : public RecordSource {
   virtual void drop(const TopicPartition& at) = 0;  // no more of it
 };
 
-struct FetchOptions {
-  ClientOptions client;
-  Read read = Read::committed;
-  bool byTime = false;          // the oldest of the partitions' next records first; each partition keeps its order
-  bool withControl = false;     // the markers of transactions too
-  bool restarts = false;        // a position outside of the log: say so and go on at its start, instead of failing
-  bool addsPartitions = false;  // reads the partitions that its topics gain, from their start
-};
-
 class Fetcher final : public PartitionSource {
  public:
   Fetcher(FetchOptions options, const Spans& spans);
   ~Fetcher() override;
 
-  void add(const TopicPartition& at, PartitionBounds bounds);
+  static constexpr int64_t kLogStart = -1;  // as a position, until the leader has told
+  void add(const TopicPartition& at, PartitionBounds bounds, ReadEpochs epochs = {});
+  void addNewPartitions() { addsPartitions_ = true; }  // those that its topics gain, from their start
+  Client& client() { return client_; }                 // the fetcher goes on with its connections
+  // For a group. The call returns the position from which it needs the records again.
+  void onRewind(std::function<int64_t(const TopicPartition&, int64_t)> call) { onRewind_ = std::move(call); }
   void drop(const TopicPartition& at) override;
   const Record* next(std::chrono::milliseconds wait) override;
   bool isDone() const override;
-  int64_t positionOf(const TopicPartition& at) const;  // the next offset to read; not by time
-  const Record* nextOrEnd();                           // waits; null: done. A signal ends the command.
+  bool hasBegun() const override;                              // not while a response is arriving
+  const std::string& lastHeard() const { return lastHeard_; }  // the address of a broker that is probably not frozen
+  const ReadEpochs& epochsOf(const TopicPartition& at) const;
+  std::optional<Uuid> idOf(const std::string& topic) const;  // zero: not known. nullopt: it was created again
+  int64_t positionOf(const TopicPartition& at) const;        // the next offset to read; not by time
+  const Record* nextOrEnd();                                 // waits; null: done. A signal ends the command.
 
  private:
   struct Cursor;
+  struct Line;
   using Clock = std::chrono::steady_clock;
 
   const Record* pop();
@@ -63,14 +68,24 @@ class Fetcher final : public PartitionSource {
   bool advance(Cursor& cursor);
   bool openBatch(Cursor& cursor);
   void fetch(std::chrono::milliseconds wait);
-  void fetchFrom(int32_t leader, std::vector<Cursor*>& cursors, std::chrono::milliseconds wait);
+  void send(Line& line, std::vector<Cursor*>& cursors, std::chrono::milliseconds wait);
+  void receive(std::chrono::milliseconds wait);
+  void take(Line& line, Bytes body);
+  void take(Cursor& cursor, const wire::FetchResponse::PartitionData& answer, const std::string& address);
+  void refused(const std::string& what, Error error);
+  void rewind(Cursor& cursor, int64_t position);
+  void tryLine(Line& line, const std::function<void()>& call);
   void findLeaders();
   void outOfRange(Cursor& cursor);
   bool tryClient(const std::function<void(Client&)>& call);
   void bearTrouble(std::chrono::milliseconds wait);
 
   FetchOptions options_;
-  std::optional<Client> client_;
+  Client client_;
+  std::map<int32_t, std::unique_ptr<Line>> lines_;  // by broker
+  std::function<int64_t(const TopicPartition&, int64_t)> onRewind_;
+  std::string lastHeard_;
+  std::optional<std::string> recreated_;  // a topic
   std::map<TopicPartition, std::unique_ptr<Cursor>> cursors_;
   std::map<std::string, Uuid> topicIds_;
   std::map<std::string, int32_t> partitionCounts_;  // by topic; they include dropped partitions
@@ -84,6 +99,7 @@ class Fetcher final : public PartitionSource {
   std::optional<CommandError> trouble_;  // of this round
   std::optional<Clock::time_point> troubleSince_;
   bool isTroubleTold_ = false;
+  bool addsPartitions_ = false;
 };
 
 // Narrows spans that have an end to the last `count` records that match, of all partitions together by time.

@@ -24,16 +24,37 @@ constexpr milliseconds kBlockedQuietly{1000};  // so long a reader of ours may b
 constexpr milliseconds kBackOffMax{30'000};    // of --exec
 constexpr size_t kBatchBytesMax = 64 << 20;    // of --exec
 
-// Records to stdout. A record is delivered when the system has taken its last byte. They are written in pieces of one
+// Records to stdout. A record is delivered when the reader has taken its last byte. They are written in pieces of one
 // partition that a pipe takes whole or not at all, so what waits when its partition goes is left to the next owner.
 class Printer {
  public:
   Printer(const Arguments& arguments, Member& member, Reading& reading)
       : member_(member), reading_(reading), isUnbuffered_(arguments.has("unbuffered")) {
     out_.whileBlocked([this] { blocked(); });
+    if (arguments.has("no-commit")) return;
+    isCommitting_ = true;
+    member_.writeTo(&reader_);
+    member_.beforeRevoke(
+        [this](const std::set<TopicPartition>&) { reader_.drain(kBlockedQuietly, [this] { member_.keepSession(); }); });
   }
+  ~Printer() { member_.writeTo(nullptr); }
 
   void printAll() {
+    try {
+      printRecords();
+    } catch (const CommandError&) {
+      if (isCommitting_) reader_.drainBeforeExit([this] { member_.keepSession(); });
+      throw;
+    }
+    if (!isCommitting_) return;
+    reader_.drainBeforeExit([this] {
+      member_.serve();
+      member_.commitSometimes();
+    });
+  }
+
+ private:
+  void printRecords() {
     auto idle = [&] {
       flush();
       endIfPipeIsClosed();
@@ -51,7 +72,6 @@ class Printer {
     } while (reading_.wantsMoreOf(member_));
   }
 
- private:
   struct Mark {
     int64_t next;  // offset
     size_t end;    // in the piece
@@ -94,7 +114,9 @@ class Printer {
 
   void settle() {
     auto untaken = std::ranges::upper_bound(marks_, out_.accepted() - acceptedBefore_, {}, &Mark::end);
-    if (untaken != marks_.begin() && isOurs()) member_.delivered(at_, untaken[-1].next);
+    if (isOurs())
+      for (auto mark = marks_.begin(); mark != untaken; ++mark)
+        member_.delivered(at_, mark->next, acceptedBefore_ + mark->end);
     reading_.takeBack(marks_.end() - untaken);
     marks_.clear();
     piece_.clear();
@@ -117,7 +139,9 @@ class Printer {
   Member& member_;
   Reading& reading_;
   const bool isUnbuffered_;
+  bool isCommitting_ = false;
   Output out_;
+  PipeReader reader_{out_};
   std::string text_;
   std::string piece_;
   std::vector<Mark> marks_;  // one for each record of the piece

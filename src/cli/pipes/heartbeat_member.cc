@@ -2,66 +2,39 @@
 #include <random>
 #include <thread>
 
-#include "base/address.h"
 #include "base/escape.h"
 #include "base/group_kinds.h"
 #include "base/random.h"
 #include "cli/output.h"
-#include "cli/pipes/fetcher.h"
 #include "cli/pipes/member.h"
-#include "cli/pipes/partition_progress.h"
 #include "wire/consumer_group_heartbeat_request.h"
 #include "wire/consumer_group_heartbeat_response.h"
-#include "wire/offset_commit_request.h"
-#include "wire/offset_commit_response.h"
 
 namespace mq::cli {
 namespace {
 using namespace std::chrono_literals;
-using Clock = std::chrono::steady_clock;
 using std::chrono::milliseconds;
 using Heartbeat = wire::ConsumerGroupHeartbeatRequest;
 
 constexpr int32_t kJoining = 0, kLeaving = -1, kLeavingForAWhile = -2;  // as member epochs
 constexpr int32_t kRebalanceTimeoutMs = 300'000;
-constexpr int16_t kLastCommitByName = 9;
 
 class HeartbeatMember final : public Member {
  public:
   HeartbeatMember(const Arguments& arguments, const Subscription& subscription)
-      : arguments_(arguments),
-        group_(*arguments.text("group")),
-        topics_(subscription.topics.begin(), subscription.topics.end()),
-        isBounded_(arguments.has("exit") || subscription.range.to),
-        isCommitting_(!arguments.has("no-commit")),
-        options_(clientOptions(arguments)),
-        client_(options_),
-        fetcher_(
-            {.client = options_, .read = subscription.read, .withControl = arguments.has("control"), .restarts = true},
-            {}),
-        spans_(subscription.spans) {
+      : Member(arguments, subscription), topics_(subscription.topics.begin(), subscription.topics.end()) {
     std::random_device device;
     id_ = Prng(uint64_t{device()} << 32 | device()).uuid().toString();
-    if (client_->versionOf<Heartbeat>() < 0)
+    if (client_.versionOf<Heartbeat>() < 0)
       fail(exitFailed, "{} does not support the consumer group protocol (KIP-848); use --protocol classic",
-           client_->where());
-    if (subscription.range.from.kind != OffsetPoint::Kind::stored) {
-      for (const auto& [at, bounds] : spans_)
-        beginnings_[at] = PartitionProgress(bounds.from, bounds.logEnd, bounds.to);
-    }
-    auto metadata = client_->metadata(&topics_);
+           client_.where());
+    auto metadata = client_.metadata(&topics_);
     for (const auto& topic : metadata.topics) names_[topic.topicId] = topic.name.value_or("");
-    for (const auto& broker : metadata.brokers)
-      options_.brokers.push_back(Address{broker.host, static_cast<uint16_t>(broker.port)}.toString());
   }
 
   const Record* next(milliseconds wait) override {
     serve();
-    if (!fetcher_.isDone()) {
-      const Record* record = fetcher_.next(wait);
-      if (record) owned_.at({std::string(record->topic), record->partition}).progress.handOut(record->offset);
-      return record;
-    }
+    if (!fetcher_.isDone()) return nextRecord(wait);
     if (wait == kNoWait) return nullptr;
     // Having nothing to read is the end only when no partition is still on its way from another member.
     if (isBounded_ && epoch_ != kJoining) {
@@ -84,17 +57,9 @@ class HeartbeatMember final : public Member {
     if (target_) reconcile();
   }
 
-  uint64_t serialOf(const TopicPartition& at) const override { return owned_.contains(at) ? owned_.at(at).serial : 0; }
-  void delivered(const TopicPartition& at, int64_t next) override {
-    if (auto found = owned_.find(at); found != owned_.end()) found->second.progress.deliver(next);
-  }
-
-  void commitSometimes() override {
-    if (Clock::now() >= commitDue_) commitOnce();  // what fails is covered by the next, and the last one is reported
-  }
   std::optional<std::string> commit() override {
     // A dropped connection takes a request timeout to be noticed.
-    for (auto deadline = Clock::now() + (Interrupts::any() ? 1 : 2) * options_.timeout; !commitOnce();) {
+    for (auto deadline = Clock::now() + (Interrupts::any() ? 1 : 2) * client_.timeout(); commitOnce() != Error::none;) {
       if (isFenced_ || Clock::now() >= deadline) return trouble_;
       std::this_thread::sleep_for(kShortWait);
       heartbeat();  // the epoch may be stale
@@ -105,32 +70,11 @@ class HeartbeatMember final : public Member {
   void leave() override {
     auto problem = commit();
     if (epoch_ != kJoining) send(heartbeatOf(arguments_.has("instance") ? kLeavingForAWhile : kLeaving));
-    if (problem)
-      fail(exitFailed, "group {}: the last records could not be committed and will be delivered again: {}",
-           quoteShort(group_), *problem);
+    failIfUncommitted(problem);
   }
 
  private:
-  struct Owned {
-    uint64_t serial = 0;
-    PartitionProgress progress;
-    int64_t committed = -1;
-  };
-
-  void tell(const std::string& text) const { complain(fmt::format("group {}: {}", quoteShort(group_), text)); }
-
-  // False: a broker has failed, and trouble_ says how.
-  bool tryClient(const std::function<void(Client&)>& call) {
-    try {
-      call(*client_);
-      return true;
-    } catch (const CommandError& error) {
-      if (error.exitCode == exitDenied) throw;
-      trouble_ = error.message;
-      client_.emplace(options_);
-      return false;
-    }
-  }
+  Identity identity() override { return {id_, epoch_}; }
 
   Heartbeat heartbeatOf(int32_t epoch) const {
     return {.groupId = group_,
@@ -153,10 +97,11 @@ class HeartbeatMember final : public Member {
     request.rebalanceTimeoutMs = kRebalanceTimeoutMs;
     request.subscribedTopicNames = topics_;
     request.topicPartitions.emplace();
+    const std::set<TopicPartition> has = owned();
     for (const auto& [id, name] : names_) {
       std::vector<int32_t> partitions;
-      for (auto at = owned_.lower_bound({name, 0}); at != owned_.end() && at->first.topic == name; ++at)
-        partitions.push_back(at->first.partition);
+      for (auto at = has.lower_bound({name, 0}); at != has.end() && at->topic == name; ++at)
+        partitions.push_back(at->partition);
       if (!partitions.empty()) request.topicPartitions->push_back({.topicId = id, .partitions = partitions});
     }
     auto response = send(request);
@@ -177,9 +122,7 @@ class HeartbeatMember final : public Member {
         fail(exitFailed, "group {}: a topic was deleted and recreated while it was being read", quoteShort(group_));
       for (int32_t partition : topic.partitions) target_->insert({names_[topic.topicId], partition});
     }
-    if (target_->size() == owned_.size() &&
-        std::ranges::all_of(*target_, [&](auto& at) { return owned_.contains(at); }))
-      target_.reset();
+    if (target_ == has) target_.reset();
   }
 
   void refused(Error error) {
@@ -191,24 +134,24 @@ class HeartbeatMember final : public Member {
       return;
     }
     if (!failingSince_) failingSince_ = Clock::now();
-    if (isRetriable(error) && (!isBounded_ || Clock::now() - *failingSince_ < 3 * options_.timeout)) return;
+    if (isRetriable(error) && (!isBounded_ || Clock::now() - *failingSince_ < 3 * client_.timeout())) return;
     bool isTaken = error == Error::unreleasedInstanceId || error == Error::fencedInstanceId;
     fail(isTaken ? exitConflict : exitCodeOf(error), "group {}: {}", quoteShort(group_), trouble_);
   }
 
   void reconcile() {
     std::set<TopicPartition> target = *std::exchange(target_, std::nullopt), revoked;
-    for (const auto& [at, state] : owned_) {
+    for (const TopicPartition& at : owned()) {
       if (!target.contains(at)) revoked.insert(at);
     }
     if (!revoked.empty()) revoke(revoked);
-    if (isFenced_ && owned_.empty()) {
+    if (isFenced_ && owned().empty()) {
       isFenced_ = false;
       epoch_ = kJoining;
     }
     heartbeatDue_ = {};
     if (target_) return;  // a newer one came meanwhile
-    std::erase_if(target, [&](auto& at) { return owned_.contains(at); });
+    std::erase_if(target, [&](auto& at) { return serialOf(at) != 0; });
     if (!target.empty()) assign(target);
   }
 
@@ -216,88 +159,29 @@ class HeartbeatMember final : public Member {
     if (beforeRevoke_) beforeRevoke_(revoked);
     if (auto problem = isFenced_ ? std::nullopt : commit())
       tell("the last commit before a rebalance failed: " + *problem);
-    for (const TopicPartition& at : revoked) {
+    for (const TopicPartition& at : revoked)
       if (arguments_.has("verbose")) tell("revoked " + fmt::to_string(at));
-      if (const int64_t reached = owned_[at].progress.committable(); !isCommitting_ && reached >= 0)
-        beginnings_[at] = PartitionProgress(reached);
-      owned_.erase(at);
-      fetcher_.drop(at);
-    }
+    giveUp(revoked);
   }
 
   void assign(const std::set<TopicPartition>& added) {
-    StoredOffsets stored;
-    if (!tryClient([&](Client& client) { stored = storedOffsets(client, group_); })) {
-      std::this_thread::sleep_for(kShortWait);  // the next heartbeat names them again
-      return;
-    }
-    std::vector<std::string> fresh;
-    for (const TopicPartition& at : added) {
-      // A partition that was made after the command began lies behind its end.
-      PartitionBounds bounds = spans_.contains(at) ? spans_[at]
-                               : isBounded_        ? PartitionBounds{0, 0}
-                                                   : PartitionBounds{};
-      Owned& state = owned_[at] = {.serial = ++serials_};
-      if (stored.contains(at)) state.committed = bounds.from = stored[at].offset;
-      auto own = beginnings_.extract(at);
-      state.progress = own ? own.mapped() : PartitionProgress(bounds.from);
-      bounds.from = state.progress.position();
-      if (!own && !stored.contains(at)) fresh.push_back(fmt::to_string(at));
+    const auto fresh = take(added);
+    if (!fresh) return std::this_thread::sleep_for(kShortWait);  // the next heartbeat names them again
+    for (const TopicPartition& at : added)
       if (arguments_.has("verbose")) tell("assigned " + fmt::to_string(at));
-      fetcher_.add(at, bounds);
-    }
-    if (!fresh.empty() && !arguments_.has("quiet"))
-      tell(fmt::format("no committed offset for {}; starting at the beginning", fmt::join(fresh, ", ")));
+    if (!fresh->empty())
+      tell(fmt::format("no committed offset for {}; starting at the beginning", fmt::join(*fresh, ", ")));
   }
 
-  bool commitOnce() {
-    commitDue_ = Clock::now() + 1s;
-    wire::OffsetCommitRequest request{.groupId = group_, .generationIdOrMemberEpoch = epoch_, .memberId = id_};
-    for (auto& [at, state] : owned_) {
-      state.progress.reach(fetcher_.positionOf(at));
-      const int64_t offset = state.progress.committable();
-      if (offset < 0 || offset == state.committed) continue;
-      topicEntry(request.topics, at.topic)
-          .partitions.push_back({.partitionIndex = at.partition, .committedOffset = offset});
-    }
-    if (!isCommitting_ || request.topics.empty()) return true;
-    auto errorOf = [](const wire::OffsetCommitResponse& response) {
-      for (const auto& topic : response.topics) {
-        for (const auto& partition : topic.partitions) {
-          if (partition.errorCode != Error::none) return partition.errorCode;
-        }
-      }
-      return Error::none;
-    };
-    bool isDone = tryClient([&](Client& client) {
-      Error error = errorOf(client.callCoordinator(group_, request, errorOf, kLastCommitByName));
-      failOnError(client.where(), error);
-      for (auto& [at, state] : owned_) state.committed = state.progress.committable();
-    });
-    commitDue_ = Clock::now() + 1s;  // a slow failure must leave time for records
-    return isDone;
-  }
-
-  const Arguments& arguments_;
-  const std::string group_;
   const std::vector<std::string> topics_;
-  const bool isBounded_, isCommitting_;
-  ClientOptions options_;
-  std::optional<Client> client_;
-  Fetcher fetcher_;
-  Spans spans_;
   std::map<Uuid, std::string> names_;
-  std::map<TopicPartition, PartitionProgress> beginnings_;  // count once, instead of what is stored: -o, --no-commit
 
   std::string id_;
   int32_t epoch_ = kJoining;
-  std::map<TopicPartition, Owned> owned_;
   std::optional<std::set<TopicPartition>> target_;  // while it differs from what is owned
-  uint64_t serials_ = 0;
   bool isFenced_ = false, isDone_ = false;
-  Clock::time_point heartbeatDue_{}, commitDue_{};
+  Clock::time_point heartbeatDue_{};
   std::optional<Clock::time_point> failingSince_;
-  std::string trouble_;
 };
 
 }  // namespace

@@ -7,12 +7,11 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr std::chrono::milliseconds kNewPartitionsEvery{5000};
-constexpr int kMetadataWaitMs = 2000;
 
 class LibraryReader final : public PartitionSource {
  public:
-  LibraryReader(const Arguments& arguments, const Spans& spans, Read read, bool addsPartitions)
-      : patience_(3 * clientOptions(arguments).timeout), addsPartitions_(addsPartitions) {
+  LibraryReader(const Arguments& arguments, const Spans& spans, Read read)
+      : patience_(3 * clientOptions(arguments).timeout) {
     Properties properties = consumerProperties(arguments, read);
     properties.emplace_back("auto.offset.reset", "error");
     handle_ = makeHandle(RD_KAFKA_CONSUMER, arguments, properties, this,
@@ -28,7 +27,6 @@ class LibraryReader final : public PartitionSource {
   void drop(const TopicPartition& at) override { stop({topics_.at(at.topic).get(), at.partition}); }
 
   const Record* next(std::chrono::milliseconds wait) override {
-    if (addsPartitions_ && Clock::now() >= partitionsDue_) addNewPartitions();
     message_.reset(rd_kafka_consume_queue(queue_.get(), static_cast<int>(wait.count())));
     if (!message_) {
       rd_kafka_poll(handle_.get(), 0);
@@ -62,18 +60,7 @@ class LibraryReader final : public PartitionSource {
     if (rd_kafka_consume_start_queue(topic.get(), at.partition, bounds.from, queue_.get()) != 0)
       fail(exitFailed, "{}: {}", fmt::to_string(at), describeError(rd_kafka_last_error(), nullptr));
     ends_[{topic.get(), at.partition}] = bounds.to.value_or(INT64_MAX);
-    partitionCounts_[at.topic] = at.partition + 1;
     isFollowing_ |= !bounds.to;
-  }
-  void addNewPartitions() {
-    for (const auto& [name, topic] : topics_) {
-      const rd_kafka_metadata_t* found = nullptr;
-      if (rd_kafka_metadata(handle_.get(), 0, topic.get(), &found, kMetadataWaitMs)) break;  // until the next time
-      const int count = found->topic_cnt > 0 ? found->topics->partition_cnt : 0;
-      rd_kafka_metadata_destroy(found);
-      while (partitionCounts_[name] < count) start({name, partitionCounts_[name]}, {});
-    }
-    partitionsDue_ = Clock::now() + kNewPartitionsEvery;
   }
   void stop(Place place) {
     if (ends_.erase(place)) rd_kafka_consume_stop(place.first, place.second);
@@ -87,10 +74,7 @@ class LibraryReader final : public PartitionSource {
   }
 
   const std::chrono::milliseconds patience_;
-  const bool addsPartitions_;
-  Clock::time_point partitionsDue_ = Clock::now() + kNewPartitionsEvery;
-  std::map<std::string, int32_t> partitionCounts_;  // by topic; they include dropped partitions
-  std::optional<CommandError> trouble_;             // the first since the last message
+  std::optional<CommandError> trouble_;  // the first since the last message
   Clock::time_point troubleSince_;
   bool isFollowing_ = false;
   Handle handle_;
@@ -121,9 +105,8 @@ Properties consumerProperties(const Arguments& arguments, Read read) {
   };
 }
 
-std::unique_ptr<PartitionSource> libraryReader(const Arguments& arguments, const Spans& spans, Read read,
-                                               bool addsPartitions) {
-  return std::make_unique<LibraryReader>(arguments, spans, read, addsPartitions);
+std::unique_ptr<PartitionSource> libraryReader(const Arguments& arguments, const Spans& spans, Read read) {
+  return std::make_unique<LibraryReader>(arguments, spans, read);
 }
 
 }  // namespace mq::cli

@@ -1,4 +1,4 @@
-// Partitions read through librdkafka: for `mq bench`, and `mq consume` with properties of that library (-X, --rack).
+// Partitions read through librdkafka, for `mq bench`.
 #pragma once
 #include "cli/client/kafka_client.h"
 #include "cli/pipes/fetcher.h"
@@ -6,7 +6,6 @@
 namespace mq::cli {
 
 Properties consumerProperties(const Arguments& arguments, Read read);  // alone and in a group
-std::unique_ptr<PartitionSource> libraryReader(const Arguments& arguments, const Spans& spans, Read read,
-                                               bool addsPartitions = false);
+std::unique_ptr<PartitionSource> libraryReader(const Arguments& arguments, const Spans& spans, Read read);
 
 }  // namespace mq::cli

@@ -1,12 +1,13 @@
 // Member: this process as a member of a consumer group, in either protocol. It has partitions, hands out their records
 // in order, and commits its position (partition_progress.h). One thread. Problems end the command (CommandError).
 #pragma once
+#include <deque>
 #include <functional>
 #include <set>
 
-#include "cli/client/group_admin.h"
-#include "cli/client/offset_range.h"
-#include "cli/formats/record.h"
+#include "cli/pipes/fetcher.h"
+#include "cli/pipes/partition_progress.h"
+#include "cli/pipes/pipe_reader.h"
 
 namespace mq::cli {
 
@@ -19,6 +20,8 @@ struct Subscription {
 
 class Member : public RecordSource {
  public:
+  bool hasBegun() const override { return fetcher_.hasBegun(); }
+  void writeTo(PipeReader* reader) { reader_ = reader; }
   // Before partitions are taken away, while what was read of them can still be committed.
   void beforeRevoke(std::function<void(const std::set<TopicPartition>&)> call) { beforeRevoke_ = std::move(call); }
   // For a call of beforeRevoke that takes long.
@@ -26,15 +29,67 @@ class Member : public RecordSource {
   // Keeps the membership alive, and follows rebalances, while records are not asked for.
   virtual void serve() = 0;
   // Of the present assignment of the partition, never the same again; 0: it is not ours.
-  virtual uint64_t serialOf(const TopicPartition& at) const = 0;
-  // Everything of the partition before the offset was handed over, under its present serial.
-  virtual void delivered(const TopicPartition& at, int64_t next) = 0;
-  virtual void commitSometimes() = 0;               // when one is due
+  uint64_t serialOf(const TopicPartition& at) const;
+  // Everything of the partition before the offset was handed over, under its present serial. It can be committed once
+  // the reader has taken so many bytes.
+  void delivered(const TopicPartition& at, int64_t next, uint64_t outputEnd = 0);
+  void commitSometimes();                           // when one is due
   virtual std::optional<std::string> commit() = 0;  // now, and waits for it; the answer is why it failed
   virtual void leave() = 0;                         // commits first
 
  protected:
+  using Clock = std::chrono::steady_clock;
+  Member(const Arguments& arguments, const Subscription& subscription);
+
+  struct Identity {
+    std::string id;
+    int32_t generation = -1;  // or member epoch
+    std::optional<std::string> instance = {};
+  };
+  virtual Identity identity() = 0;
+
+  const Record* nextRecord(std::chrono::milliseconds wait);
+  std::set<TopicPartition> owned() const;
+  // Returns the partitions of which to say that they have no committed offset. nullopt: try again.
+  std::optional<std::vector<TopicPartition>> take(const std::set<TopicPartition>& added);
+  void giveUp(const std::set<TopicPartition>& revoked);
+  Error commitOnce();
+  void failIfUncommitted(const std::optional<std::string>& problem) const;
+  bool tryClient(const std::function<void(Client&)>& call);  // false: a broker has failed, and trouble_ says how
+  void tell(const std::string& text) const;
+
+  const Arguments& arguments_;
+  const std::string group_;
+  const bool isBounded_;
+  Client client_;
+  Fetcher fetcher_;
+  std::string trouble_;
   std::function<void(const std::set<TopicPartition>&)> beforeRevoke_;
+
+ private:
+  struct Written {
+    int64_t next;
+    uint64_t outputEnd;
+  };
+  struct Owned {
+    uint64_t serial = 0;
+    PartitionProgress progress = {};
+    int64_t committed = -1;
+    bool lacksEpoch = false;  // this member has committed it before a leader had responded
+    std::deque<Written> inPipe = {};
+    ReadEpochs epochs = {};  // while the fetcher does not have them
+  };
+  void settle(Owned& state);
+
+  const bool isCommitting_;
+  const Spans spans_;
+  std::map<TopicPartition, PartitionProgress> beginnings_;  // of --offset; they count once
+  std::map<TopicPartition, Owned> owned_, givenUp_;
+  PipeReader* reader_ = nullptr;
+  uint64_t serials_ = 0, deliveries_ = 0;
+  Clock::time_point commitDue_;
+  int failedCommits_ = 0;
+  bool hasFailed_ = false;  // the last call of client_
 };
 
 // In the consumer protocol (KIP-848), which librdkafka 2.0 does not speak. The classic one is classic_member.h.

@@ -30,6 +30,11 @@ class PartitionProgress {
     position_ = afterLast_ = offset + 1;
     isWaiting_ = true;
   }
+  // The records before `next` were handed out during an earlier assignment.
+  void await(int64_t next) {
+    position_ = afterLast_ = next;
+    isWaiting_ = true;
+  }
   // The records before `next`, which is the offset after one of them, are delivered.
   void deliver(int64_t next) {
     isWaiting_ = next != afterLast_;

@@ -50,6 +50,12 @@ Producer::Producer(Conf conf, LibraryLog log, std::function<void(const Delivery&
   rd_kafka_conf_set_error_cb(conf.get(), onError);
   timeoutMs_ = propertyOf(conf.get(), "message.timeout.ms").value_or("");
   if (log != LibraryLog::asConfigured) {
+    window_.emplace();
+    if (propertyOf(conf.get(), "partitioner") == "murmur2_random" &&
+        propertyOf(conf.get(), "sticky.partitioning.linger.ms") == "10") {
+      setProperty(conf.get(), "sticky.partitioning.linger.ms", "0");
+      partitioner_.install(rd_kafka_conf_get_default_topic_conf(conf.get()));
+    }
     const std::string contexts = propertyOf(conf.get(), "debug").value_or("");
     if (log == LibraryLog::shown) shownLogLevel_ = contexts.empty() ? LOG_INFO : LOG_DEBUG;
     setProperty(conf.get(), "debug", contexts.empty() ? "msg" : contexts + ",msg");
@@ -77,6 +83,13 @@ void Producer::onLog(const rd_kafka_t* handle, int level, const char* facility, 
 void Producer::onDelivery(rd_kafka_t*, const rd_kafka_message_t* message, void* opaque) {
   auto& self = *static_cast<Producer*>(opaque);
   if (!message->err) self.trouble_.clear();
+  if (const size_t bytes = message->key_len + message->len; self.window_) {
+    if ((self.bytesSinceLatency_ += bytes + 1) >= 4_KiB) {
+      self.bytesSinceLatency_ = 0;
+      self.latency_ = std::chrono::microseconds(message->err ? 0 : rd_kafka_message_latency(message));
+    }
+    self.window_->remove(bytes, self.latency_);
+  }
   if (!message->err && self.retryReasons_.any())
     self.retryReasons_.delivered(rd_kafka_topic_name(message->rkt), message->partition);
   self.delivered_({reinterpret_cast<uintptr_t>(message->_private), message->err, message});
@@ -125,6 +138,12 @@ void Producer::send(const Record& record, uint64_t tag, const std::function<void
       topic_ = topics_.emplace(record.topic, openTopic(handle_.get(), std::string(record.topic))).first;
   }
   if (gathered_.empty()) whileFull_ = whileFull;
+  if (window_) {
+    awaitWindow();
+    if (gathered_.empty()) partitioner_.moveOnIfDue();
+    partitioner_.count(sizeOf(record.value));
+    window_->add(sizeOf(record.key) + sizeOf(record.value));
+  }
   if (gathered_.empty() && idle_) idle_->closeAfterPause(handle_.get());
   // The library's call for many records takes neither times nor headers, and one partition for all.
   if (!isOpen_ && !record.timestamp && record.headers.empty() && record.partition == RD_KAFKA_PARTITION_UA &&
@@ -132,6 +151,19 @@ void Producer::send(const Record& record, uint64_t tag, const std::function<void
     return gather(record, tag);
   sendGathered();
   sendAlone(record, tag);
+}
+
+// During a flush the library does not linger.
+void Producer::awaitWindow() {
+  if (window_->isFull()) sendGathered();
+  for (int waitMs = 1; window_->isFull() && !fatal_ && rd_kafka_flush(handle_.get(), waitMs);
+       waitMs = std::min(2 * waitMs, 10))
+    whileFull_();
+}
+
+void Producer::refuse(uint64_t tag, rd_kafka_resp_err_t error, size_t bytes) {
+  if (window_) window_->remove(bytes, latency_);
+  delivered_({tag, error, nullptr});
 }
 
 void Producer::gather(const Record& record, uint64_t tag) {
@@ -156,7 +188,8 @@ void Producer::sendGathered() {
     rd_kafka_produce_batch(topic_->second.get(), RD_KAFKA_PARTITION_UA, RD_KAFKA_MSG_F_COPY, left.data(),
                            static_cast<int>(left.size()));
     for (; !left.empty() && !waitsForRoom(left[0].err); left = left.subspan(1))
-      if (left[0].err) delivered_({reinterpret_cast<uintptr_t>(left[0]._private), left[0].err, nullptr});
+      if (left[0].err)
+        refuse(reinterpret_cast<uintptr_t>(left[0]._private), left[0].err, left[0].key_len + left[0].len);
   }
   messages.clear();
   gathered_ = std::move(messages);
@@ -187,7 +220,7 @@ void Producer::sendAlone(const Record& record, uint64_t tag) {
   };
   while (LibraryError error{rd_kafka_produceva(handle_.get(), fields, std::size(fields))}) {
     rd_kafka_resp_err_t code = rd_kafka_error_code(error.get());
-    if (!waitsForRoom(code)) return delivered_({tag, code, nullptr});
+    if (!waitsForRoom(code)) return refuse(tag, code, sizeOf(record.key) + sizeOf(record.value));
   }
   headers.release();  // the message has them now
 }

@@ -6,6 +6,8 @@
 #include "cli/client/kafka_client.h"
 #include "cli/pipes/idle_connections.h"
 #include "cli/pipes/retry_reasons.h"
+#include "cli/pipes/send_window.h"
+#include "cli/pipes/sticky_partitioner.h"
 
 namespace mq::cli {
 
@@ -50,12 +52,15 @@ class Producer {
   static void onError(rd_kafka_t*, int code, const char* reason, void* opaque);
   static void onLog(const rd_kafka_t* handle, int level, const char* facility, const char* text);
   void purgeIfDenied();
+  void awaitWindow();
+  void refuse(uint64_t tag, rd_kafka_resp_err_t error, size_t bytes);
   void gather(const Record& record, uint64_t tag);
   void sendGathered();
   void sendAlone(const Record& record, uint64_t tag);
   bool waitsForRoom(rd_kafka_resp_err_t refusal);  // false: trying again will not help
 
   std::function<void(const Delivery&)> delivered_;
+  StickyPartitioner partitioner_;
   std::optional<CommandError> fatal_;
   std::string trouble_;
   bool hasLostAllBrokers_ = false;
@@ -64,6 +69,9 @@ class Producer {
   std::string timeoutMs_;   // message.timeout.ms
   int shownLogLevel_ = -1;  // lines up to this syslog level go to stderr
   RetryReasons retryReasons_;
+  std::optional<SendWindow> window_;      // none for mq kcat
+  std::chrono::microseconds latency_{0};  // of a recent delivery; reading it costs a look at the clock
+  size_t bytesSinceLatency_ = 0;
   std::unique_ptr<IdleConnections> idle_;  // null with idempotence, TLS or SASL, and for mq kcat
   Handle handle_;
   std::map<std::string, TopicHandle, std::less<>> topics_;

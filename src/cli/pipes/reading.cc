@@ -121,8 +121,8 @@ void Reading::Patience::look(uint64_t now) {
 }
 
 void Reading::lookAtClock() {
-  timeout_.look(shown_);
-  idleTimeout_.look(read_);
+  timeout_.look(shown_ + restarts_);
+  idleTimeout_.look(read_ + restarts_);
   progress_.show(read_, shown_, bytes_);
 }
 

@@ -16,7 +16,6 @@ class Reading {
  public:
   explicit Reading(const Arguments& arguments);  // checks the flags; asks no broker
 
-  bool needsBatches() const { return style_.format && cli::needsBatches(*style_.format); }
   bool matches(const Record& record);  // the filters alone; counts nothing
 
   // Whether the record is shown. Its text is appended, unless --count or --dump has taken it. One that cannot be
@@ -31,6 +30,8 @@ class Reading {
   // Until the source is done, -n is reached, or a time-out or a signal comes. `each` gets the records and calls take();
   // `idle` is called before every wait, for records or for --rate.
   void run(RecordSource& source, const std::function<void(const Record&)>& each, const std::function<void()>& idle);
+  void restartTimeouts() { ++restarts_; }
+  void stop() { limit_ = shown_; }
   bool wantsMoreOf(const RecordSource& source) const;  // run() would go on
   int end();                                           // the exit code, or a CommandError that has it
 
@@ -64,6 +65,7 @@ class Reading {
     bool isOver = false;
     void look(uint64_t now);
   } timeout_, idleTimeout_;
+  uint64_t restarts_ = 0;
 };
 
 }  // namespace mq::cli

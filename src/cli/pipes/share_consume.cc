@@ -8,6 +8,7 @@
 #include "cli/client/kafka_client.h"
 #include "cli/flag_values.h"
 #include "cli/output.h"
+#include "cli/pipes/pipe_reader.h"
 #include "cli/pipes/share_jobs.h"
 #include "cli/pipes/share_member.h"
 
@@ -20,6 +21,8 @@ class ShareWorker {
       : reading_(reading),
         runsCommands_(arguments.has("exec")),
         isUnbuffered_(arguments.has("unbuffered")),
+        isBounded_(arguments.has("exit") || arguments.has("number") || arguments.has("idle-timeout") ||
+                   arguments.has("timeout")),
         jobs_(arguments),
         member_(arguments, topics, [this] { return room(); }) {
     out_.whileBlocked([this] {
@@ -38,6 +41,13 @@ class ShareWorker {
       if (error_ || !jobs_.holdsAny() || !reading_.wantsMoreOf(member_)) break;
       member_.resumeFetching();  // a held job does not count for -n
     }
+    keepFirstError([&] {
+      KJ_DEFER(acceptWritten());
+      reader_.drainBeforeExit([&] {
+        acceptWritten();
+        if (!error_) member_.serve();
+      });
+    });
     keepFirstError([&] { jobs_.settleHeld(); });
     keepFirstError([&] {
       if (!member_.leave()) fail(exitFailed, "the last records were not acknowledged and may be delivered again");
@@ -104,6 +114,11 @@ class ShareWorker {
     // Another worker may be idle, so it gets that long to take the suspects.
     constexpr std::chrono::seconds kSuspectsWaitMax{1};
     flush();
+    if (isBounded_) reader_.noteWaiting();
+    reader_.drain(kNoWait, [] {});  // a quick reader's records are accepted with the next fetch
+    acceptWritten();
+    if (!unwritten_.empty()) reading_.restartTimeouts();  // their locks may keep the broker from sending more
+    if (reader_.hasStalled()) reading_.stop();
     if (!runsCommands_) endIfPipeIsClosed();
     serveJobs(kNoWait);
     if (jobs_.empty() && member_.findsNothing()) jobs_.settleHeld();
@@ -137,16 +152,18 @@ class ShareWorker {
   }
 
   void acceptWritten() {
-    for (; !unwritten_.empty() && unwritten_.front().first <= out_.accepted(); unwritten_.pop_front())
+    for (const uint64_t taken = reader_.taken(); !unwritten_.empty() && unwritten_.front().first <= taken;
+         unwritten_.pop_front())
       unwritten_.front().second->verdict = AckType::accept;
   }
 
   Reading& reading_;
-  const bool runsCommands_, isUnbuffered_;
+  const bool runsCommands_, isUnbuffered_, isBounded_;
   ShareJobs jobs_;
   ShareMember member_;
   bool hasSaidThatItWaits_ = false;
   Output out_;
+  PipeReader reader_{out_};
   uint64_t written_ = 0;                                 // bytes given to out_
   std::deque<std::pair<uint64_t, LeaseRef>> unwritten_;  // each with the end of its bytes
   std::optional<CommandError> error_;

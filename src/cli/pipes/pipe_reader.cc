@@ -1,0 +1,118 @@
+#include "cli/pipes/pipe_reader.h"
+
+#include <poll.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+
+#include "cli/client/kafka_client.h"
+
+namespace mq::cli {
+namespace {
+
+constexpr std::chrono::seconds kParentStartsWithin{5}, kReaderStallMax{30};
+
+bool holdsReadEnd(pid_t process, const struct stat& pipe) {
+  std::error_code error;
+  for (std::filesystem::directory_iterator at(fmt::format("/proc/{}/fd", process), error), end; at != end;
+       at.increment(error)) {
+    struct stat link = {}, file = {};  // the mode of the link tells how the file was opened
+    if (::lstat(at->path().c_str(), &link) == 0 && (link.st_mode & S_IRUSR) != 0 &&
+        ::stat(at->path().c_str(), &file) == 0 && file.st_dev == pipe.st_dev && file.st_ino == pipe.st_ino)
+      return true;
+  }
+  return false;
+}
+
+pid_t parentOf(pid_t process) {
+  std::string line, state;
+  std::getline(std::ifstream(fmt::format("/proc/{}/stat", process)), line);
+  pid_t parent = 0;
+  std::istringstream(line.substr(line.rfind(')') + 1)) >> state >> parent;
+  return parent;
+}
+
+// POLLERR or POLLHUP, if the reader closes in that time.
+int closesWithin(int microseconds) {
+  pollfd item{STDOUT_FILENO, 0, 0};
+  const timespec limit{0, microseconds * 1000L};
+  return ::ppoll(&item, 1, &limit, nullptr) > 0 ? item.revents : 0;
+}
+
+}  // namespace
+
+PipeReader::PipeReader(const Output& out) : out_(out) {
+  struct stat status = {};
+  isPipe_ = ::fstat(STDOUT_FILENO, &status) == 0 && S_ISFIFO(status.st_mode);
+  int domain = 0;
+  socklen_t size = sizeof domain;
+  isSocket_ = ::getsockopt(STDOUT_FILENO, SOL_SOCKET, SO_DOMAIN, &domain, &size) == 0 && domain == AF_UNIX;
+  if (isSocket_) isParent_ = isPipe_ = true;  // the pipes of Node.js
+}
+
+// The bytes of other writers count as ours, and so does a socket's overhead, which only delays a commit.
+uint64_t PipeReader::taken() {
+  int unread = 0;
+  if (isPipe_ && taken_ < out_.accepted() && ::ioctl(STDOUT_FILENO, isSocket_ ? TIOCOUTQ : FIONREAD, &unread) != 0)
+    return taken_;
+  // A socket that is closed drops what was unread, and then reports an error.
+  hasDropped_ = hasDropped_ || (isPipe_ && isSocket_ && (closesWithin(0) & POLLERR) != 0);
+  if (hasDropped_) return taken_;
+  const uint64_t now = out_.accepted() - std::min<uint64_t>(out_.accepted(), unread);
+  if (unread < std::exchange(unread_, unread) || now > taken_) {
+    hasRead_ = true;
+    stalledSince_.reset();
+  }
+  return taken_ = std::max(taken_, now);
+}
+
+// A shell keeps no end of the pipes of its pipelines.
+bool PipeReader::isParent() {
+  if (isParent_) return *isParent_;
+  struct stat pipe = {};
+  pid_t process = ::fstat(STDOUT_FILENO, &pipe) == 0 ? ::getppid() : 0;
+  while (process > 0 && !holdsReadEnd(process, pipe)) process = parentOf(process);
+  return isParent_.emplace(process > 0);
+}
+
+void PipeReader::noteWaiting() {
+  if (taken() == out_.accepted()) return;
+  if (!stalledSince_) stalledSince_ = Clock::now();
+  if (!hasRead_ && Clock::now() - *stalledSince_ >= kParentStartsWithin && closesWithin(0) == 0 && isParent())
+    isPipe_ = false;
+}
+
+// Another program may take long for each record. A parent may be waiting for the exit.
+bool PipeReader::hasStalled() {
+  return stalledSince_ && Clock::now() - *stalledSince_ >= kReaderStallMax && (!hasRead_ || isParent());
+}
+
+bool PipeReader::drain(std::chrono::milliseconds limit, const std::function<void()>& meanwhile) {
+  constexpr int kPauseMicrosMax = 20'000;
+  const Clock::time_point end = Clock::now() + limit;
+  for (int micros = 50; taken() < out_.accepted() && closesWithin(micros) == 0;
+       micros = std::min(2 * micros, kPauseMicrosMax)) {
+    if (Clock::now() >= end) return false;
+    meanwhile();
+  }
+  return true;
+}
+
+void PipeReader::drainBeforeExit(const std::function<void()>& meanwhile) {
+  noteWaiting();
+  for (bool isLast = Interrupts::any(); !drain(std::chrono::milliseconds(500), meanwhile); isLast = Interrupts::any()) {
+    noteWaiting();
+    if (isLast && !hasRead_ && isParent()) isPipe_ = false;
+    if (isLast) return;
+    if (!hasStalled()) continue;
+    return printNote("warning: nothing has read stdout for {} s, so the records in the pipe will be delivered again",
+                     kReaderStallMax.count());
+  }
+}
+
+}  // namespace mq::cli

@@ -1,0 +1,37 @@
+// PipeReader: how much of stdout the next program has taken. A file or a terminal takes everything at once.
+#pragma once
+#include <chrono>
+#include <functional>
+#include <optional>
+
+#include "cli/output.h"
+
+namespace mq::cli {
+
+class PipeReader {
+ public:
+  explicit PipeReader(const Output& out);
+
+  uint64_t taken();  // of Output::accepted()
+  // Call it while the command cannot end before the reader takes more. A parent that has read nothing for some seconds
+  // is waiting for the exit, so from then on all that is written counts as taken.
+  void noteWaiting();
+  bool hasStalled();  // the command has waited long enough
+  // Returns when the pipe is empty or closed, or after `limit`. `meanwhile` is called every few milliseconds.
+  bool drain(std::chrono::milliseconds limit, const std::function<void()>& meanwhile);
+  void drainBeforeExit(const std::function<void()>& meanwhile);  // for as long as the reader works
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  bool isParent();
+
+  const Output& out_;
+  bool isPipe_ = false, isSocket_ = false;
+  uint64_t taken_ = 0;
+  int unread_ = 0;
+  bool hasRead_ = false, hasDropped_ = false;
+  std::optional<bool> isParent_;
+  std::optional<Clock::time_point> stalledSince_;
+};
+
+}  // namespace mq::cli
