@@ -15,5 +15,9 @@ def test_every_command_does_what_the_page_says():
                 Cue("mq consume orders -g billing", before="mq consume orders -g billing -n 150 --exec 'cat >> charged.txt'",
                     after=prints(300, "sort -u charged.txt")),
                 Cue("mq consume orders -g sampled", rewrite=lambda line: prints(3, line), after=has_records("orders", 290, "-g sampled")),
+                Cue("mq group reset", after=prints(300, "mq consume orders -o @-1h -e")),
+                Cue("mq consume orders -g billing --instance", rewrite=lambda line: prints(300, line),
+                    after="mq group members billing | grep billing-1"),
+                Cue("mq group kick", after="mq group reset billing --to start --yes"),
                 Cue("mq consume orders -g files", rewrite=lambda line: f"{line}; mq group reset files --to start --execute; {line}",
                     after=prints(300, "ls out")))

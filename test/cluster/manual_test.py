@@ -26,7 +26,13 @@ def test_a_page_that_shows_something_else_fails():
 
 
 def test_readme():
-    run_session(readme_steps("Examples"), Cue("mq log stat", settles=True, varies=True))
+    # A node finds its plugins beside its executable, so the example gets a copy of the build.
+    checkout = """
+        built=$(realpath bin/mq)
+        mkdir -m 755 plugins build build/plugins
+        install "$built" build/mq; install "${built%/*}"/plugins/retention-consumed.so build/plugins
+        PATH=$PWD/build:$PATH"""
+    run_session(readme_steps("Examples"), Cue("mq log stat", settles=True, varies=True), Cue("mq plugin new", before=checkout))
 
 
 def test_compression():
@@ -53,6 +59,11 @@ def test_dedicated_controllers():
     run_session([*hosts_start(controller, 1, 2, 3), *hosts_start(broker, 4, 5, 6), *brokers_replicate(4, 5, 6)])
 
 
+def voters_are(*ids):
+    voters = "mq cluster quorum | awk '$1 ~ /^[0-9]+$/ && $2 !~ /observer/ {print $1}' | sort | xargs"
+    return f'until test "$({voters})" = "{" ".join(map(str, ids))}"; do sleep 0.3; done'
+
+
 def test_running_a_cluster():
     steps = page_steps("cluster")
     start_third, = (step.command.rstrip("&") for step in steps if step.command.startswith("mq serve --node-id 3"))
@@ -60,7 +71,9 @@ def test_running_a_cluster():
                 Cue("mq cluster balance", before=brokers_run(4)),
                 Cue("mq cluster join", settles=True),
                 Cue("mq broker decommission", after="kill $NODE3; wait $NODE3"),
-                Cue("mq broker decommission", after=has_records("orders", 100)))
+                Cue("mq broker decommission", after=voters_are(1, 2, 4)),
+                Cue("mq cluster join", before=has_records("orders", 100), settles=True),
+                Cue("mq cluster leave", after=voters_are(1, 2, 5)))
 
 
 def test_troubleshooting():
@@ -72,6 +85,7 @@ def test_troubleshooting():
         if head -c 70M /dev/urandom | mq produce clicks --chunk 512K --timeout 3s; then false; fi
         until [[ $(mq cluster health || true) = *writes-refused* ]]; do sleep 0.3; done"""
     fail_at_a_record = "if mq consume orders -g billing -e --exec 'grep -vx 42'; then false; fi"
+    hot_key = "mq topic create visits -p 6; (seq -f acme=%g 9000; seq -f shop-%g=x 1000) | mq produce visits -K ="
     run_session(page_steps("troubleshooting"),
                 Cue("mq broker disks", before=small_disks + PACKAGED_CLUSTER + fill_them, varies=True),
                 Cue("mq topic list", varies=True),
@@ -82,6 +96,7 @@ def test_troubleshooting():
                 Cue("mq cluster health", before="crash 2; crash 3", code=10, settles=True,
                     after="start 2; start 3; mq cluster health --wait 60"),
                 Cue("mq group lag", before=fail_at_a_record, varies=True),
+                Cue("mq topic keys", before=hot_key),
                 Cue("mq consume", after='test "$(jq -r .value bad.json)" = 42'),
                 Cue("mq group seek", after="mq consume orders -g billing -e | cmp - <(seq 43 100)"),
                 Cue("mq doctor"))
