@@ -48,7 +48,7 @@ def dedicated_controllers_and_two_disks():
 
 
 def upgrade_from_the_last_release():
-    old = str(built("1ffe871b"))
+    old = str(built("d0acfa5f"))
     with Quorum(3, leaders_return=True, prepare=lambda _, node: setattr(node, "binary", old)) as cluster:
         m.maintain(cluster, ALL, [m.restart, m.drain])
 
