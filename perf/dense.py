@@ -1,5 +1,6 @@
 """The loads of cloud.py for a broker whose data is far larger than its page cache."""
 import contextlib
+import re
 import shutil
 import time
 from collections.abc import Callable
@@ -96,7 +97,13 @@ def everything(bench: Bench) -> Figures:
         readers = [stack.enter_context(bench.running(topic, f"consume --group --seconds {bench.seconds}")) for topic in (old, name)]
         replaced = pool.submit(replace_node, bench, old, name)
         figures = bench.measure(name, bench.steady(16_000, bench.produced_mb_s * 1e6 / 16_000))
-        figures |= {"reader_mb_s": readers[0]()["mb_s"], "seconds": replaced.result()}
+        read = [reader() for reader in readers]
+        figures |= {"reader_mb_s": read[0]["mb_s"], "seconds": replaced.result()}
+        failed = figures["errors"] + sum(each["errors"] for each in read)
+        log = "".join(path.read_text(errors="replace") for path in bench.cluster.directory.glob("*.log"))
+    fenced = re.findall(r"broker-fenced.*broker [12]:(?! it has shut down)", log)  # of mq
+    if failed or fenced:
+        raise BenchError(f"clients got {failed:.0f} errors, and sound brokers were fenced {len(fenced)} times")
     return figures
 
 
