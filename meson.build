@@ -180,6 +180,7 @@ if get_option('tests')
   cpp.has_header('doctest/doctest.h', required: true)  # Debian 13 has no pkg-config file for it
   doctest_dep = declare_dependency()
   subdir('perf/capped_disk')
+  subdir('perf/delay_line')
   subdir('test')
   subdir('perf/micro')
   subdir('perf/kafka/loadgen')

@@ -121,7 +121,7 @@ class KafkaNode(Node):
 
     def is_ready(self):
         with contextlib.suppress(OSError, TypeError):  # refused, or closed before the response
-            return bool(read_metadata(self.port, [])[0])
+            return bool(read_metadata(self.port, [], host=self.host)[0])
         return False
 
     def close(self):

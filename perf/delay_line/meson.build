@@ -1,0 +1,1 @@
+executable('delay_line', 'delay_line.cc', build_by_default: false)
