@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "storage/file_names.h"
+#include "storage/producer_replay.h"
 #include "storage/shard_logs.h"
 
 namespace mq::storage {

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "storage/file_names.h"
+#include "storage/producer_replay.h"
 #include "storage/set_aside.h"
 #include "storage/shard_logs.h"
 

@@ -20,7 +20,7 @@
 #include "storage/epoch_check.h"
 #include "storage/file_names.h"
 #include "storage/partition_metadata.h"
-#include "storage/producer_memory.h"
+#include "storage/producer_replay.h"
 #include "storage/resumed_scan.h"
 
 namespace mq::storage {
@@ -30,45 +30,6 @@ using record::BatchView;
 
 constexpr size_t kEpochFileBytesMax = 16_MiB;
 constexpr size_t kMetadataBytesMax = 64_KiB;
-constexpr size_t kControlBatchBytesMax = 64_KiB;
-
-WallMs modifiedTimeOf(const DirectoryEntry& entry, WallMs now) {
-  return entry.modified >= kCredibleFrom && entry.modified <= now ? entry.modified : now;
-}
-
-// Replays the batches of one segment, which may have been read as headers alone: a control batch is fetched whole.
-class Replay {
- public:
-  Replay(ProducerState& producers, const File& log, WallMs modified)
-      : producers_(producers), log_(log), modified_(modified) {}
-
-  std::optional<AbortedTransaction> add(const BatchView& batch, uint64_t position) {
-    if (!batch.hasProducerId()) return std::nullopt;
-    // Not the batch's timestamp: an early one would let the producer expire, and its retry pass for a new batch.
-    const WallMs appended = modified_;
-    if (auto data = producerBatchOf(batch)) {
-      if (!batch.isLogAppendTime()) data->timestamp = appended;
-      data->client = clientOfEarlierBatch(batch.maxTimestamp(), appended);
-      producers_.apply(*data);
-      return std::nullopt;
-    }
-    if (batch.sizeBytes() > kControlBatchBytesMax) return std::nullopt;
-    Buffer whole(batch.sizeBytes());
-    if (log_.read(position, whole) < whole.size()) return std::nullopt;
-    auto marker = markerOf(BatchView(whole), workspace_);
-    if (!marker) return std::nullopt;
-    marker->timestamp = appended;
-    std::optional<AbortedTransaction> aborted;
-    producers_.apply(*marker, &aborted);
-    return aborted;
-  }
-
- private:
-  ProducerState& producers_;
-  const File& log_;
-  const WallMs modified_;
-  record::Workspace workspace_;
-};
 
 // What the directory holds, as names.
 struct Found {
@@ -584,7 +545,7 @@ class Recovery {
     FileRef log = files_.open(pathOf(base, kLogSuffix), OpenMode::readWrite);
     SegmentFacts facts = resumed ? resumed->snapshot.segment.facts : SegmentFacts{.base = base, .end = base};
     const uint64_t from = facts.size;
-    Replay replay(log_.producers, *log, modified_.at(base));
+    ProducerReplay replay(log_.producers, *log, modified_.at(base));
     std::vector<AbortedTransaction> aborted;
     if (resumed) aborted = resumed->aborted;
     auto take = [&](const BatchView& batch, uint64_t position) {
@@ -802,65 +763,6 @@ class Recovery {
 };
 
 }  // namespace
-
-std::string readSnapshotFile(FileSystem& files, const std::string& path) {
-  FileRef file = files.open(path, OpenMode::read);
-  uint8_t header[ProducerState::kSnapshotHeaderBytes] = {};
-  file->read(0, header);
-  const uint64_t size = file->size();
-  if (size > ProducerState::snapshotBytesMax(Bytes(header))) return {};
-  std::string content(size, '\0');
-  content.resize(file->read(0, {reinterpret_cast<uint8_t*>(content.data()), content.size()}));
-  return content;
-}
-
-std::vector<AbortedTransaction> findAborted(FileSystem& files, const std::string& directory,
-                                            const std::vector<SegmentFacts>& earlier, const SegmentFacts& segment,
-                                            WallMs now) {
-  ProducerState producers = rebuildProducers(files, directory, earlier, segment.base, now);
-  std::vector<AbortedTransaction> aborted;
-  const FileRef log = files.open(filePath(directory, segment.base, kLogSuffix), OpenMode::read);
-  Replay replay(producers, *log, now);
-  scanSegment(*log, segment.base, {.nextOffset = segment.base, .sizeMax = segment.size, .checkCrc = false},
-              [&](const BatchView& batch, uint64_t position) {
-                if (auto entry = replay.add(batch, position)) aborted.push_back(*entry);
-              });
-  return aborted;
-}
-
-ProducerState rebuildProducers(FileSystem& files, const std::string& directory,
-                               const std::vector<SegmentFacts>& segments, Offset end, WallMs now) {
-  ProducerState producers;
-  if (segments.empty() && end.value() == 0) return producers;
-  std::vector<Offset> snapshots;
-  std::map<Offset, WallMs> modified;
-  for (const DirectoryEntry& entry : files.list(directory)) {
-    auto name = parseFileName(entry.name);
-    if (name && name->suffix == kLogSuffix) modified[name->base] = modifiedTimeOf(entry, now);
-    if (name && name->suffix == kSnapshotSuffix && name->base <= end) snapshots.push_back(name->base);
-  }
-  Offset from = segments.empty() ? end : segments.front().base;
-  for (size_t i = snapshots.size(); i-- > 0;) {
-    // An older one knows nothing of what was deleted since: it would hold transactions open whose markers are gone.
-    if (snapshots[i] < from) break;
-    std::string bytes = readSnapshotFile(files, filePath(directory, snapshots[i], kSnapshotSuffix));
-    if (!producers.decodeSnapshot(asBytes(bytes))) continue;
-    from = snapshots[i];
-    break;
-  }
-  for (const SegmentFacts& segment : segments) {
-    if (segment.end <= from || segment.size == 0 || segment.base >= end) continue;
-    FileRef log = files.open(filePath(directory, segment.base, kLogSuffix), OpenMode::read);
-    Replay replay(producers, *log, modified.contains(segment.base) ? modified.at(segment.base) : now);
-    const uint64_t position = positionBefore(files, directory, *log, segment, from);
-    scanSegment(*log, segment.base,
-                {.from = position, .nextOffset = segment.base, .sizeMax = segment.size, .checkCrc = false},
-                [&](const BatchView& batch, uint64_t position) {
-                  if (batch.baseOffset() >= from && batch.baseOffset() < end) replay.add(batch, position);
-                });
-  }
-  return producers;
-}
 
 RecoveredLog recoverLog(FileSystem& files, const std::string& directory, const RecoverySettings& settings,
                         RecoveryProgress* progress) {

@@ -102,16 +102,4 @@ using RecoveryProgress = std::atomic<uint64_t>;
 RecoveredLog recoverLog(FileSystem& files, const std::string& directory, const RecoverySettings& settings,
                         RecoveryProgress* progress = nullptr);
 
-// The content of a snapshot file of any size. Empty if the file is larger than its number of producers allows.
-std::string readSnapshotFile(FileSystem& files, const std::string& path);
-
-// The transactions whose abort markers are in the segment.
-std::vector<AbortedTransaction> findAborted(FileSystem& files, const std::string& directory,
-                                            const std::vector<SegmentFacts>& earlier, const SegmentFacts& segment,
-                                            WallMs now);
-
-// Producer state at `end`, from the newest snapshot at or below it that is sound and the headers behind that.
-ProducerState rebuildProducers(FileSystem& files, const std::string& directory,
-                               const std::vector<SegmentFacts>& segments, Offset end, WallMs now);
-
 }  // namespace mq::storage

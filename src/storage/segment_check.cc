@@ -3,7 +3,7 @@
 #include <kj/debug.h>
 
 #include "storage/file_names.h"
-#include "storage/recovery.h"
+#include "storage/producer_replay.h"
 
 namespace mq::storage {
 namespace {
