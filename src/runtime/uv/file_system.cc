@@ -37,7 +37,7 @@ std::atomic<std::chrono::steady_clock::time_point> reserveFrom;
 
 // A read with RWF_NOWAIT that misses still starts to load its pages, so a caller that samples a range would soon find
 // each sample cached and nothing between them. After a miss, or where the flag is refused, so many reads ask mincore().
-constexpr int kCarefulReads = 64;
+constexpr int kCarefulAfterOpen = 64, kCarefulAfterMiss = 1024;  // reads that ask mincore()
 
 class Descriptor {
  public:
@@ -95,7 +95,7 @@ class RealFile final : public File {
       const size_t resident = isCacheHidden_ ? std::min<uint64_t>(recent_.bytesFrom(offset), into.size())
                                              : residentBytes(offset, into.size());
       if (resident < into.size()) hasMissed_ = true;
-      carefulReads_.store(resident < into.size() ? kCarefulReads : left - 1, kRelaxed);
+      carefulReads_.store(resident < into.size() ? kCarefulAfterMiss : left - 1, kRelaxed);
       return readFully(offset, into.first(resident));
     }
     size_t done = 0;
@@ -107,7 +107,7 @@ class RealFile final : public File {
       } else if (count == 0) {
         break;
       } else if (errno == EAGAIN || isRefusal(errno)) {
-        carefulReads_.store(kCarefulReads, kRelaxed);
+        carefulReads_.store(kCarefulAfterMiss, kRelaxed);
         if (errno == EAGAIN) hasMissed_ = true;
         return errno == EAGAIN ? done : readCached(offset, into);
       } else if (errno != EINTR) {
@@ -254,7 +254,7 @@ class RealFile final : public File {
   const Descriptor descriptor_;
   const bool isDirect_;
   mutable std::atomic<bool> isReadAheadOff_ = false;
-  mutable std::atomic<int> carefulReads_ = 1;  // a file that was just opened is often cold
+  mutable std::atomic<int> carefulReads_ = kCarefulAfterOpen;
   mutable std::atomic<bool> hasMissed_ = false, isCacheHidden_ = false;
   mutable RecentRanges recent_;  // only while the cache is hidden
 };

@@ -259,3 +259,22 @@ TEST_CASE("RealFileSystem: a lock keeps other processes out, tells who holds it,
   close(told[0]);
   close(told[1]);
 }
+
+TEST_CASE("RealFileSystem: a look into a file that is partly cached loads nothing") {
+  TestDirectory directory;
+  auto files = realFileSystem();
+  const auto isCached = [](const FileRef& file, uint64_t offset) {
+    uint8_t byte[1];
+    return file->readCached(offset, byte) == 1;
+  };
+  const FileRef written = files->open(directory / "f", OpenMode::createNew);
+  written->write(0, asBytes(std::string(8_MiB, 'x')));
+  written->sync();
+  written->evict(4_MiB, 8_MiB);
+  const bool isEvicted = !isCached(written, 6_MiB);  // not on tmpfs
+  const FileRef reopened = files->open(directory / "f", OpenMode::read);
+  for (uint64_t offset = 0; offset < 1_MiB; offset += 64_KiB) isCached(reopened, offset);
+  isCached(reopened, 6_MiB);
+  usleep(200'000);  // for a load to end
+  CHECK(isCached(written, 6_MiB) == !isEvicted);
+}
