@@ -206,7 +206,8 @@ class Link::Impl {
 
   static Co<void> whenQuiet(Shard& shard, std::shared_ptr<Traffic> traffic, Duration limit) {
     co_await shard.after(limit);
-    while (traffic->transferredAt + limit > shard.now())
+    const Instant latest = shard.now() + 30min;  // the transfers may be those of other calls
+    while (std::min(traffic->transferredAt + limit, latest) > shard.now())
       co_await shard.after(traffic->transferredAt + limit - shard.now());
   }
 
