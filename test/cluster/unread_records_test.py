@@ -2,6 +2,7 @@
 import os
 import signal
 import socket
+import subprocess
 import time
 
 import pytest
@@ -67,6 +68,17 @@ def test_a_socket_counts_as_a_pipe(node, count):
         ours.close()
         consumer.wait(60)
     assert rest(node, "-g g") == (list(range(300)) if count == 1 else [])
+
+
+@pytest.mark.parametrize("is_parent", [True, False])
+def test_only_the_parent_may_leave_a_socket_unread(node, is_parent):
+    ours, theirs = socket.socketpair()
+    with ours, theirs, subprocess.Popen(["sleep", "10"], stdin=ours):
+        if not is_parent:
+            ours.close()
+        with running(node.address, "consume", "t", "-e", "-g", "g", stdout=theirs) as consumer:
+            consumer.wait(60)
+    assert rest(node, "-g g") == ([] if is_parent else list(range(300)))
 
 
 def test_a_worker_whose_reader_pauses_is_not_idle(node):

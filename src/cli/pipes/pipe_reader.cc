@@ -1,5 +1,8 @@
 #include "cli/pipes/pipe_reader.h"
 
+#include <linux/netlink.h>
+#include <linux/sock_diag.h>
+#include <linux/unix_diag.h>
 #include <poll.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
@@ -29,6 +32,29 @@ bool holdsReadEnd(pid_t process, const struct stat& pipe) {
   return false;
 }
 
+// The inode of the other end of a Unix socket, or zero if the kernel does not tell. See sock_diag(7).
+ino_t peerOf(ino_t socket) {
+  struct {
+    nlmsghdr header;
+    unix_diag_req body;
+  } request = {};
+  struct {
+    nlmsghdr header;
+    unix_diag_msg body;
+    nlattr attribute;
+    uint32_t peer;
+  } response = {};
+  request.header = {sizeof request, SOCK_DIAG_BY_FAMILY, NLM_F_REQUEST, 0, 0};
+  request.body = {AF_UNIX, 0, 0, ~0U, static_cast<uint32_t>(socket), UDIAG_SHOW_PEER, {~0U, ~0U}};
+  const int kernel = ::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_SOCK_DIAG);
+  if (kernel < 0) return 0;
+  if (::send(kernel, &request, sizeof request, 0) > 0) ::recv(kernel, &response, sizeof response, 0);
+  ::close(kernel);
+  const bool isTold =
+      response.header.nlmsg_type == SOCK_DIAG_BY_FAMILY && response.attribute.nla_type == UNIX_DIAG_PEER;
+  return isTold ? response.peer : 0;
+}
+
 pid_t parentOf(pid_t process) {
   std::string line, state;
   std::getline(std::ifstream(fmt::format("/proc/{}/stat", process)), line);
@@ -52,7 +78,7 @@ PipeReader::PipeReader(const Output& out) : out_(out) {
   int domain = 0;
   socklen_t size = sizeof domain;
   isSocket_ = ::getsockopt(STDOUT_FILENO, SOL_SOCKET, SO_DOMAIN, &domain, &size) == 0 && domain == AF_UNIX;
-  if (isSocket_) isParent_ = isPipe_ = true;  // the pipes of Node.js
+  if (isSocket_) isPipe_ = true;  // the pipes of Node.js and ksh
 }
 
 // The bytes of other writers count as ours, and so does a socket's overhead, which only delays a commit.
@@ -76,6 +102,8 @@ bool PipeReader::isParent() {
   if (isParent_) return *isParent_;
   struct stat pipe = {};
   pid_t process = ::fstat(STDOUT_FILENO, &pipe) == 0 ? ::getppid() : 0;
+  if (isSocket_) pipe.st_ino = peerOf(pipe.st_ino);
+  if (isSocket_ && pipe.st_ino == 0) return isParent_.emplace(closesWithin(0) == 0);
   while (process > 0 && !holdsReadEnd(process, pipe)) process = parentOf(process);
   return isParent_.emplace(process > 0);
 }
