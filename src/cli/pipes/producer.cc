@@ -13,6 +13,7 @@ using Clock = std::chrono::steady_clock;
 using LibraryError = std::unique_ptr<rd_kafka_error_t, Destroyer<rd_kafka_error_destroy>>;
 constexpr int kCommitTryMs = 5000;  // then the signals and the time are looked at
 constexpr size_t kGatheredMax = 256;
+constexpr size_t kHeaderBytes = 2;   // the lengths of its name and its value
 constexpr size_t kSmallBytes = 900;  // fits the least message.max.bytes: a record that is too large fails at once
 
 CommandError errorOf(const LibraryError& error, std::string_view doing) {
@@ -26,6 +27,24 @@ const char* dataOf(const std::optional<Bytes>& bytes) {
   return !bytes ? nullptr : bytes->empty() ? "" : asText(*bytes).data();
 }
 size_t sizeOf(const std::optional<Bytes>& bytes) { return bytes ? bytes->size() : 0; }
+
+// The two agree, so the window gets back what it has lent.
+size_t windowBytesOf(const Record& record) {
+  size_t bytes = sizeOf(record.key) + sizeOf(record.value);
+  for (const auto& [name, value] : record.headers)
+    bytes += ::strnlen(dataOf(name), name.size()) + sizeOf(value) + kHeaderBytes;
+  return bytes;
+}
+size_t windowBytesOf(const rd_kafka_message_t& message) {
+  size_t bytes = message.key_len + message.len, size = 0;
+  rd_kafka_headers_t* headers = nullptr;
+  if (rd_kafka_message_headers(&message, &headers)) return bytes;
+  const char* name = nullptr;
+  const void* value = nullptr;
+  for (size_t i = 0; !rd_kafka_header_get_all(headers, i, &name, &value, &size); ++i)
+    bytes += std::strlen(name) + size + kHeaderBytes;
+  return bytes;
+}
 }  // namespace
 
 Properties producerProperties(size_t batchBytesMax) {
@@ -83,7 +102,7 @@ void Producer::onLog(const rd_kafka_t* handle, int level, const char* facility, 
 void Producer::onDelivery(rd_kafka_t*, const rd_kafka_message_t* message, void* opaque) {
   auto& self = *static_cast<Producer*>(opaque);
   if (!message->err) self.trouble_.clear();
-  if (const size_t bytes = message->key_len + message->len; self.window_) {
+  if (const size_t bytes = windowBytesOf(*message); self.window_) {
     if ((self.bytesSinceLatency_ += bytes + 1) >= 4_KiB) {
       self.bytesSinceLatency_ = 0;
       self.latency_ = std::chrono::microseconds(message->err ? 0 : rd_kafka_message_latency(message));
@@ -142,7 +161,7 @@ void Producer::send(const Record& record, uint64_t tag, const std::function<void
     awaitWindow();
     if (gathered_.empty()) partitioner_.moveOnIfDue();
     partitioner_.count(sizeOf(record.value));
-    window_->add(sizeOf(record.key) + sizeOf(record.value));
+    window_->add(windowBytesOf(record));
   }
   if (gathered_.empty() && idle_) idle_->closeAfterPause(handle_.get());
   // The library's call for many records takes neither times nor headers, and one partition for all.
@@ -220,7 +239,7 @@ void Producer::sendAlone(const Record& record, uint64_t tag) {
   };
   while (LibraryError error{rd_kafka_produceva(handle_.get(), fields, std::size(fields))}) {
     rd_kafka_resp_err_t code = rd_kafka_error_code(error.get());
-    if (!waitsForRoom(code)) return refuse(tag, code, sizeOf(record.key) + sizeOf(record.value));
+    if (!waitsForRoom(code)) return refuse(tag, code, windowBytesOf(record));
   }
   headers.release();  // the message has them now
 }
