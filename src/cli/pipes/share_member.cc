@@ -218,7 +218,10 @@ void ShareMember::noteTopic(const TopicId& id, const std::string& name) {
   if (!known.empty()) return;
   const bool isCreatedAgain = std::ranges::any_of(names_, [&](const auto& entry) { return entry.second == name; });
   known = name;
-  if (!isCreatedAgain || resetsToEarliest_) return;
+  if (!isCreatedAgain) return;
+  if (resetsToEarliest_)
+    return printNote("topic {} was deleted and created again, so group {} reads it from its start", quoteShort(name),
+                     quoteShort(group_));
   printNote(
       "topic {} was deleted and created again, so group {} starts where {} says: by default it skips the records "
       "produced until now",
