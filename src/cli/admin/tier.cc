@@ -33,7 +33,7 @@ std::vector<TierPartition> tieredPartitions(Client& client, const std::string& t
     if (row.leader >= 0 && row.end < 0) leaders.insert(row.leader);
     rows[{row.topic, row.partition}] = row;
   }
-  for (const int32_t leader : leaders) {
+  client.forEach(leaders, [&](int32_t leader) {
     try {
       for (TierPartition& row : askBroker(leader)) {
         if (row.end >= 0) rows[{row.topic, row.partition}] = row;
@@ -43,7 +43,7 @@ std::vector<TierPartition> tieredPartitions(Client& client, const std::string& t
         if (row.leader == leader) row.problem = error.message;
       }
     }
-  }
+  });
   std::vector<TierPartition> all;
   all.reserve(rows.size());
   for (auto& [name, row] : rows) all.push_back(std::move(row));
@@ -59,9 +59,11 @@ std::vector<TierPartition> tieredPartitions(Client& client, const std::string& t
 std::vector<TierPartition> selectedTiers(Client& client, const Arguments& arguments) {
   if (arguments.positionals().empty()) return tieredPartitions(client, "");
   std::map<std::string, std::vector<TierPartition>> topics;
+  const auto partitions = partitionsOf(client, arguments.positionals());
+  for (const TopicPartition& at : partitions) topics.try_emplace(at.topic);
+  client.forEach(topics, [&](auto& topic) { topic.second = tieredPartitions(client, topic.first); });
   std::vector<TierPartition> selected;
-  for (const TopicPartition& at : partitionsOf(client, arguments.positionals())) {
-    if (!topics.contains(at.topic)) topics[at.topic] = tieredPartitions(client, at.topic);
+  for (const TopicPartition& at : partitions) {
     const std::vector<TierPartition>& rows = topics[at.topic];
     if (rows.empty()) failNotTiered(client, at.topic);
     const auto row = std::ranges::find(rows, at.partition, &TierPartition::partition);
