@@ -217,7 +217,9 @@ class Link::Impl {
     return fmt::format("{} at {}", node, target_.address.toString());
   }
 
-  bool isWanted() const { return options_.upkeep != Upkeep::onDemand || shard_.now() < wantedUntil_; }
+  bool isWanted() const {
+    return options_.upkeep != Upkeep::onDemand || shard_.now() < wantedUntil_ || traffic_->calls > 0;
+  }
 
   void use(Duration limit) {
     wantedUntil_ = std::max(wantedUntil_, shard_.now() + limit + options_.linger);
@@ -307,7 +309,10 @@ class Link::Impl {
     while (isWanted()) {
       co_await nextTick(shard_, options_.pingInterval);
       const bool isWaiting = isPinging || traffic_->isAwaited || traffic_->calls > 0;
-      const bool isTransferring = up_->connection.isReceiving() || (isWaiting && up_->connection.isSending());
+      const bool isReceiving = up_->connection.isReceiving();
+      // The other node closes a silent connection. Its response waits behind the large one, so nobody waits for it.
+      if (isReceiving) tasks_.add(up_->services.pingRequest().send().ignoreResult().catch_([](kj::Exception&&) {}));
+      const bool isTransferring = isReceiving || (isWaiting && up_->connection.isSending());
       if (isTransferring) traffic_->transferredAt = shard_.now();
       if (std::exchange(traffic_->isAnswered, false) || isTransferring) {
         idle = overdue = 0s;

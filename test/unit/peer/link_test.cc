@@ -237,6 +237,22 @@ TEST_CASE("Link: a message may take longer than every timeout, as long as the li
   });
 }
 
+TEST_CASE("Link: a response may take longer than every timeout, as long as the line carries it") {
+  for (const Upkeep upkeep : {Upkeep::watched, Upkeep::onDemand}) {
+    Site site;
+    site.world.network().cap(1, 2, 50'000);
+    site.handlers.on(kCopy, [](const replica::CopyRequest&) { return Result<Buffer>(Buffer(6_MiB, 1)); });
+    site.run([&](Shard& shard) -> Co<void> {
+      Link link(shard, site.calling, site.target(Channel::bulk), {.upkeep = upkeep});
+      co_await link.open(10s);
+      co_await site.until([&] { return link.isUp(); });
+      const Result<Buffer> copy = co_await link.call(kCopy, {}, 10s);
+      REQUIRE(copy);
+      CHECK(copy->size() == 6_MiB);
+    });
+  }
+}
+
 TEST_CASE("Link: a single message above the bound still goes when nothing else is on its way") {
   Site site;
   site.run([&](Shard& shard) -> Co<void> {
