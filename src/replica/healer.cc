@@ -24,6 +24,15 @@ Offset endOf(Bytes batches) {
   return end;
 }
 
+Buffer batchesFrom(Bytes batches, Offset first) {
+  for (auto next = record::nextBatch(batches); next.kind == record::NextBatch::Kind::whole;
+       next = record::nextBatch(batches)) {
+    if (record::BatchView(next.batch).baseOffset() == first) return {batches.begin(), batches.end()};
+    batches = batches.subspan(next.sizeBytes);
+  }
+  return {};
+}
+
 }  // namespace
 
 Healer::Healer(Shard& shard, NodeId self, Home& home, CopyFrom copy, Withdraw withdraw)
@@ -73,16 +82,21 @@ Co<void> Healer::serve() {
 Co<void> Healer::mend(Case& ailing) {
   Partition& partition = *ailing.partition;
   bool isLost = false;
+  Buffer copy;  // the last one, which may cover the next damage too
   for (OffsetRange damage : partition.damage()) {
     if (damage.first >= partition.highWatermark()) {  // a follower's is cut or committed soon
       if (partition.isLeader() && ++ailing.uncommittedRounds > kUncommittedRoundsMax) ailing.needsRefill = true;
       break;
     }
+    copy = batchesFrom(copy, damage.first);
+    if (!copy.empty()) {
+      if (co_await partition.mend(damage.first, copy) == Mended::done) continue;
+    }
     size_t others = 0, unfit = 0, damaged = 0;
     Result<Mended> outcome = Mended::later;
     for (NodeId node : std::vector(partition.replicas())) {
       if (node == self_ || (outcome && *outcome == Mended::done)) continue;
-      outcome = co_await mendFrom(node, partition, damage);
+      outcome = co_await mendFrom(node, partition, damage, copy);
       ++others;
       // Or it has deleted these records, which nobody has acknowledged: then they go here too.
       unfit += outcome ? *outcome == Mended::unfit : outcome.errorCode() == Error::offsetOutOfRange;
@@ -96,8 +110,8 @@ Co<void> Healer::mend(Case& ailing) {
   if (isLost) tell(ailing, "the same batch is damaged at every replica");
 }
 
-Co<Result<Mended>> Healer::mendFrom(NodeId node, Partition& partition, OffsetRange damage) {
-  Buffer copy;
+Co<Result<Mended>> Healer::mendFrom(NodeId node, Partition& partition, OffsetRange damage, Buffer& copy) {
+  copy.clear();
   // The log may start within the batch.
   for (Offset from = std::max(damage.first, partition.localStart());
        from < damage.end && copy.size() < kPatchBytesMax;) {

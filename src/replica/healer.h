@@ -49,7 +49,7 @@ class Healer {
   };
   Co<void> serve();
   Co<void> mend(Case& ailing);
-  Co<Result<storage::Mended>> mendFrom(NodeId node, Partition& partition, OffsetRange damage);
+  Co<Result<storage::Mended>> mendFrom(NodeId node, Partition& partition, OffsetRange damage, Buffer& copy);
   Co<void> withdraw(controller::WithdrawReplicasRequest request);
   void withdrawn(Case& ailing, const Result<void>& outcome);
   void tell(Case& ailing, std::string why);
