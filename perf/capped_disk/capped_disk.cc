@@ -264,4 +264,6 @@ int main(int argc, char** argv) {
   std::cout << "mounted\n" << std::flush;
   serve(session, disk);
   fuse_session_unmount(session);
+  fuse_session_destroy(session);
+  fuse_opt_free_args(&arguments);
 }
