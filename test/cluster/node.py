@@ -23,6 +23,7 @@ from support.endings import judge, keep_log
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 MQ = os.environ.get("MQ_BIN") or str(ROOT / "build" / "mq")
+MQ_OF_NODES = os.environ.get("MQ_NODE_BIN") or MQ
 os.environ.setdefault("MQ_POWERLOSS", str(ROOT / "build" / "test" / "powerloss"))  # for tests that are started by hand
 os.environ.setdefault("MQ_EOS_WORKER", str(ROOT / "build" / "test" / "eos" / "eos_worker"))
 
@@ -85,7 +86,7 @@ class Node:
         self.began = 0
         Node.unclosed.append(self)
         self.keep = keep
-        self.binary = self.binary_of_commands = MQ
+        self.binary, self.binary_of_commands = MQ_OF_NODES, MQ
         if start:
             self.start()
 

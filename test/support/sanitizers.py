@@ -4,7 +4,7 @@ import functools
 import pathlib
 import re
 
-from support.node import MQ
+from support.node import MQ_OF_NODES
 
 # What the tests do, and patterns for SUBJECT:NAME, which stands for the function test_NAME of SUBJECT_test.py.
 LEFT_OUT = {
@@ -25,6 +25,8 @@ LEFT_OUT = {
         "api_records:odd_records_and_logs", "round_trip:a_million_*", "sasl:a_storm_of_logins_*",
         "settings_range:broker_settings_that_limit_clients", "watch:thousands_of_partitions_*",
     ],
+    "needs io_uring, which mq turns off under a sanitizer": ["power_cuts:acknowledged_records_*"],
+    "must use up the descriptors at a certain time": ["explain_mechanisms:a_connection_leak_is_named_*", "neighbours:an_operator_gets_in_*"],
     "crashes a plugin": ["plugin_author:check_survives_*"],
     "meets a leak inside MIT Kerberos": ["kerberos:an_expired_ticket_*"],
     "loads a plugin into Python": ["store:*", "store_credentials:*"],
@@ -51,7 +53,7 @@ LEFT_OUT = {
 
 @functools.cache
 def is_sanitized():
-    return re.search(rb"__[at]san_init", pathlib.Path(MQ).read_bytes()) is not None
+    return re.search(rb"__[at]san_init", pathlib.Path(MQ_OF_NODES).read_bytes()) is not None
 
 
 def matches(pattern, path, function):
