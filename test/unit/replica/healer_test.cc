@@ -123,7 +123,11 @@ TEST_CASE("Healer: a reader in a gap at the end of a segment points to the damag
 TEST_CASE("Healer: where compaction may have left gaps, one behind a damaged batch is not believed") {
   withReplicas(2, [](ReplicaWorld& w) -> Co<void> {
     co_await fill(w);
+    co_await w.stop(1);
     w.shard.files().replaceFile("/n1/t-0/compacted", "1000\n");
+    w.start(1);
+    co_await w.opened();
+    co_await w.sleep(2s);
     flip(w, 1, 2, 26, 2);  // five records seem to be one
     CHECK(read(w, 1, 13) == Error::kafkaStorageError);
     co_await w.sleep(2s);
