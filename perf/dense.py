@@ -2,14 +2,17 @@
 import contextlib
 import re
 import shutil
+import subprocess
+import tempfile
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 
 from disk_bench import Bench
 from support.bench import topics
 from support.bench.brokers import BenchError
 from support.bench.load import Figures
+from support.node import MQ
 from support.wire import Raw, read_metadata
 
 BATCHES = "--batch-size 65536"
@@ -70,8 +73,8 @@ def replace_node(bench: Bench, *names: str) -> float:
     bench.cluster.processes.pop().wait()
     shutil.rmtree(bench.cluster.data[node])
     bench.cluster.launch(node)
-    bench.limit_caches()
     bench.cluster.wait("the first copy", lambda: any(path.stat().st_size for path in bench.cluster.data[node].glob("bench-*/*.log")))
+    bench.limit_caches()  # only now has Kafka its heap
     began = time.monotonic()
     while not all(node in row["isr"] for name in names for row in read_metadata(bench.cluster.ports[1])[2][name].values()):
         if time.monotonic() - began > 1800:
@@ -89,17 +92,29 @@ def new_replica(bench: Bench) -> Figures:
     return {"mb_s": 1000 * 1.048576 / seconds / (len(bench.volumes) - 1), "seconds": seconds}
 
 
+@contextlib.contextmanager
+def group_at_the_end(bench: Bench, topic: str, group: str) -> Iterator[Callable[[], bool]]:
+    """The function tells whether the consumer has read records, and still runs."""
+    command = [MQ, "consume", topic, "-g", group, "-o", "end", "-f", ".", "-b", bench.cluster.brokers]
+    with tempfile.TemporaryFile() as dots, subprocess.Popen(command, stdout=dots) as consumer:
+        try:
+            yield lambda: dots.tell() > 0 and consumer.poll() is None
+        finally:
+            consumer.kill()
+
+
 def everything(bench: Bench) -> Figures:
     with contextlib.ExitStack() as stack, ThreadPoolExecutor() as pool:
         old = fill_old(bench, stack, 16, 3000)
         name = fill_old(bench, stack, 48, 200, segment_bytes=str(4 << 20), retention_bytes=str(8 << 20))
         bench.restart_cold(old, name)
-        readers = [stack.enter_context(bench.running(topic, f"consume --group --seconds {bench.seconds}")) for topic in (old, name)]
+        replayed = stack.enter_context(bench.running(old, "consume --group --seconds 1800"))
+        groups = [stack.enter_context(group_at_the_end(bench, name, group)) for group in ("first", "second")]
         replaced = pool.submit(replace_node, bench, old, name)
         figures = bench.measure(name, bench.steady(16_000, bench.produced_mb_s * 1e6 / 16_000))
-        read = [reader() for reader in readers]
-        figures |= {"reader_mb_s": read[0]["mb_s"], "seconds": replaced.result()}
-        failed = figures["errors"] + sum(each["errors"] for each in read)
+        read = replayed()
+        figures |= {"reader_mb_s": read["mb_s"], "seconds": replaced.result()}
+        failed = figures["errors"] + read["errors"] + sum(not is_sound() for is_sound in groups)
         log = "".join(path.read_text(errors="replace") for path in bench.cluster.directory.glob("*.log"))
     fenced = re.findall(r"broker-fenced.*broker [12]:(?! it has shut down)", log)  # of mq
     if failed or fenced:
