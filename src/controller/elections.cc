@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "controller/older_copies.h"
 #include "controller/older_leaders.h"
 #include "controller/safety_settings.h"
 #include "controller/unsynced_brokers.h"
@@ -75,12 +76,17 @@ std::string whyLeaderless(const metadata::Image& image, const Partition& partiti
     return "its only in-sync replica may hold an older copy; start another replica so that the logs can be compared, "
            "or "
            "run an unclean election (mq help leader elect)";
+  const auto isOlder = [&](NodeId node) { return older_copies::isMarked(partition, node); };
+  if (down.empty() && std::ranges::any_of(candidates, isOlder) && !older_copies::formerMembers(partition).empty())
+    return "its in-sync replicas may hold older copies; start the other replicas with their data so that the logs can "
+           "be "
+           "compared, or run an unclean election (mq help leader elect)";
   if (down.empty()) return "the logs of its replicas are being compared";
   if (down.size() == candidates.size())
     return fmt::format("every replica that holds all committed records is down; start broker {}",
                        fmt::join(down, " or "));
   return fmt::format(
-      "its live replicas restarted uncleanly and may hold an older copy; start broker {} so that the logs can be "
+      "its live replicas have restarted and may hold an older copy; start broker {} so that the logs can be "
       "compared, or accept the risk of an unclean election (mq help leader elect)",
       fmt::join(down, ", "));
 }

@@ -148,16 +148,21 @@ bool electByComparison(metadata::Partition& partition, const TopicIdPartition& i
     Elections::lead(partition, candidates.front(), {candidates.front()}, rules);
     return true;
   }
-  if (Elections::isSoleCandidateInDoubt(partition)) {
+  // Older copies prove nothing about each other, and a replica that left the ISR before them may be newer.
+  const bool isSole = Elections::isSoleCandidateInDoubt(partition);
+  std::vector<NodeId> others = isSole ? partition.replicas : older_copies::formerMembers(partition);
+  std::erase(others, candidates.front());
+  if (isSole || (areAllOlder && !others.empty())) {
     // An older copy gains nothing from a comparison with the new directory of a broker whose complete one is absent.
     const bool hasStandIn = !partition.isr.empty() && !partition.absentDirectories.empty();
     const auto isComparable = [&](NodeId node) {
       const ReplicaLog* log = reportOf(logs, node, id, partition.leaderEpoch);
-      return node != candidates.front() && isLiveReplica(partition, node, judge) &&
-             (!hasStandIn || (log != nullptr && log->end > Offset(0)));
+      return isLiveReplica(partition, node, judge) && (!hasStandIn || (log != nullptr && log->end > Offset(0)));
     };
-    return std::ranges::any_of(partition.replicas, isComparable) &&
-           electBestLog(partition, id, logs, judge, rules).has_value();
+    const auto amongThem = [&](NodeId node) {
+      return std::ranges::count(candidates, node) + std::ranges::count(others, node) > 0 ? judge(node) : MayLead::no;
+    };
+    return std::ranges::any_of(others, isComparable) && electBestLog(partition, id, logs, amongThem, rules).has_value();
   }
 
   // Among equal logs the first one wins: drained brokers last, otherwise in the order of the replicas.

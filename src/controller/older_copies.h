@@ -12,6 +12,15 @@ inline bool isMarked(const metadata::Partition& partition, NodeId node) {
   return std::ranges::count(partition.unverified, node) > 1;
 }
 
+// The replicas that have left the ISR and may be newer than its older copies. The copy of a move is unfinished, and a
+// diverged replica has records that an unclean election has given up.
+inline std::vector<NodeId> formerMembers(const metadata::Partition& partition) {
+  std::vector<NodeId> former = partition.replicas;
+  for (const auto* others : {&partition.isr, &partition.eligibleLeaders, &partition.adding, &partition.diverged})
+    std::erase_if(former, [&](NodeId node) { return std::ranges::count(*others, node) > 0; });
+  return former;
+}
+
 // The only candidate stands in the ISR if it is an older copy. As an eligible one it is probably complete.
 inline void doubtIfAlone(metadata::Partition& partition) {
   const std::vector<NodeId> candidates = Elections::candidatesOf(partition);

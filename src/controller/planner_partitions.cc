@@ -160,6 +160,7 @@ Plan<AlterPartitionsResponse> Planner::withdrawReplicas(Now now, const WithdrawR
     }
     Partition next = *present;
     Elections::doubt(next, request.broker, true);
+    older_copies::doubtIfAlone(next);
     std::erase(next.away, request.broker);
     if (!Elections::elect(next, others, rules)) {
       // Without a leader the replicas report their logs, and the unclean election follows. The files stay until then.

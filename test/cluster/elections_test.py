@@ -157,6 +157,66 @@ def test_two_backups_do_not_verify_each_other():
         assert count_records(cluster.start()) == 11
 
 
+@pytest.mark.parametrize("starts", [(2, 3, 4), (4, 3, 2)])
+def test_two_backups_are_compared_with_the_replica_that_stopped_first(starts):
+    with Quorum(1, brokers=3) as cluster:
+        create(cluster, [2, 3, 4])
+        backups = {number: cold_backup(cluster, number) for number in (3, 4)}
+        cluster.wait_in_sync("t", 60)
+        assert send(cluster.leader("t"), "t")
+        for number in 2, 3, 4:
+            cluster[number].stop()
+        for number, backup in backups.items():
+            restore(cluster[number], backup)
+        for number in starts:
+            cluster[number].start()
+        assert count_records(cluster) == 11
+
+
+def test_two_backups_do_not_wait_for_the_loser_of_an_unclean_election():
+    with Quorum(1, brokers=3) as cluster:
+        loser = cluster[2]
+        create(cluster, [2, 3, 4], min_insync_replicas=1)
+        for number in 3, 4:
+            cluster[number].stop()
+        assert send(loser, "t", batches=100)
+        loser.stop()
+        for number in 3, 4:
+            cluster[number].start()
+        assert eventually(lambda: cluster[3].mq("leader", "elect", "t", "--unclean", "--yes", check=False).returncode == 0, 60, 0.5)
+        cluster[3].mq("config", "set", "--topic", "t", "min.insync.replicas=2")
+        assert eventually(lambda: send(cluster.leader("t"), "t"), 60)
+        backups = {}
+        for number in 3, 4:
+            cluster[number].stop()
+            backups[number] = shutil.copytree(cluster[number].data, cluster[number].base / "backup")
+            cluster[number].start()
+            assert eventually(lambda: len(cluster.describe("t", cluster[3])[0]["isr"]) == 2, 60)
+        for number, backup in backups.items():
+            cluster[number].stop()
+            restore(cluster[number], backup)
+        assert count_records(cluster.start()) == 11
+
+
+def test_a_damaged_leader_does_not_hand_over_to_a_backup():
+    with Quorum(1, brokers=3) as cluster:
+        create(cluster, [2, 3, 4], internal_segment_bytes=1024)
+        backup = cold_backup(cluster, 3)
+        cluster.wait_in_sync("t", 60)
+        for _ in range(10):
+            assert send(cluster.leader("t"), "t", batches=1, value=b"x" * 600)
+        for number in 2, 3, 4:
+            cluster[number].stop()
+        restore(cluster[3], backup)
+        sorted((cluster[4].data / "t-0").glob("*.log"))[2].unlink()
+        cluster.start()
+        assert eventually(lambda: "replica-not-healed" in cluster[4].log(), 60)
+        assert cluster.leader_id("t") == 4
+        cluster.mq("config", "set", "--topic", "t", "unclean.leader.election.enable=true", "--yes")
+        assert eventually(lambda: cluster.leader_id("t") == 2, 60)
+        assert count_records(cluster) == 11
+
+
 def test_a_backup_after_a_start_on_an_empty_disk_is_compared():
     with Quorum(1, brokers=2) as cluster:
         lost, complete = cluster[2], cluster[3]
