@@ -24,6 +24,9 @@ Offset endOf(Bytes batches) {
   return end;
 }
 
+bool isAway(const Partition& partition) { return partition.absence() != storage::Absence::none; }  // see AwayReplicas
+bool isUnusable(const Partition& partition) { return partition.offlineReason() || partition.isUnreadable(); }
+
 Buffer batchesFrom(Bytes batches, Offset first) {
   for (auto next = record::nextBatch(batches); next.kind == record::NextBatch::Kind::whole;
        next = record::nextBatch(batches)) {
@@ -52,30 +55,42 @@ void Healer::ails(Partition& partition) {
 Co<void> Healer::serve() {
   co_await kj::evalLater([] {});  // not from within the partition
   for (Instant mendAt = shard_.now(); !cases_.empty();) {
-    controller::WithdrawReplicasRequest request{.broker = self_};
     const bool isEarly = std::exchange(isUrgent_, false) && shard_.now() < mendAt;
     if (!isEarly) mendAt = shard_.now() + kRoundEvery;
     try {
       for (auto& [id, ailing] : cases_) {
-        Partition& partition = *ailing.partition;
-        if (partition.absence() != storage::Absence::none) continue;  // see AwayReplicas
-        if (partition.offlineReason() || partition.isUnreadable()) ailing.needsRefill = true;
-        if (!ailing.needsRefill && !isEarly) co_await mend(ailing);
-        if (ailing.needsRefill) partition.holdBack(true);
-        if (partition.takeLackOfSpace() || ailing.needsRefill) request.partitions.push_back({id, ailing.needsRefill});
+        const Partition& partition = *ailing.partition;
+        if (!isEarly && !ailing.needsRefill && !isAway(partition) && !isUnusable(partition))
+          co_await withdrawDuring(mend(ailing));
       }
-      if (!request.partitions.empty() && !home_.isOffline()) co_await withdraw(std::move(request));
+      co_await withdraw();
     } catch (...) {
       shard_.log().warning("healing-failed", "{}", describe(caughtException()));
     }
-    const Instant nextRound = shard_.now() + kRoundEvery;
-    do co_await shard_.after(kUrgentRoundEvery);
-    while (!isUrgent_ && shard_.now() < nextRound);
+    co_await pause();
     for (auto at = cases_.begin(); at != cases_.end();) {
       Partition* now = home_.partitionOf(at->first);
       if (now && now != at->second.partition.get()) at->second = {now->shared_from_this()};
       at = now && now->ails() ? std::next(at) : cases_.erase(at);
     }
+  }
+}
+
+Co<void> Healer::pause() {
+  const Instant nextRound = shard_.now() + kRoundEvery;
+  do co_await shard_.after(kUrgentRoundEvery);
+  while (!isUrgent_ && shard_.now() < nextRound);
+}
+
+// A copy over a slow network may take minutes, and the clients of other partitions wait for the withdrawals.
+Co<void> Healer::withdrawDuring(kj::Promise<void> mending) {
+  kj::ForkedPromise<void> mended = mending.fork();
+  while (true) {
+    kj::Promise<bool> isDone = mended.addBranch().then([] { return true; });
+    isDone = isDone.exclusiveJoin(pause().then([] { return false; }));
+    if (co_await isDone) co_return;
+    isUrgent_ = false;
+    co_await withdraw();
   }
 }
 
@@ -127,9 +142,17 @@ Co<Result<Mended>> Healer::mendFrom(NodeId node, Partition& partition, OffsetRan
 }
 
 // Without an answer the replicas stay held back, and the next round asks again.
-Co<void> Healer::withdraw(controller::WithdrawReplicasRequest request) {
+Co<void> Healer::withdraw() {
+  controller::WithdrawReplicasRequest request{.broker = self_};
+  for (auto& [id, ailing] : cases_) {
+    Partition& partition = *ailing.partition;
+    if (isAway(partition) || home_.partitionOf(id) != &partition) continue;
+    ailing.needsRefill |= isUnusable(partition);
+    if (ailing.needsRefill) partition.holdBack(true);
+    if (partition.takeLackOfSpace() || ailing.needsRefill) request.partitions.push_back({id, ailing.needsRefill});
+  }
   const metadata::Broker* self = home_.image().broker(self_);
-  if (self == nullptr) co_return;
+  if (self == nullptr || request.partitions.empty() || home_.isOffline()) co_return;
   request.brokerEpoch = self->epoch;
   auto answer = co_await withdraw_(std::move(request));
   if (!answer) co_return;
@@ -142,7 +165,7 @@ Co<void> Healer::withdraw(controller::WithdrawReplicasRequest request) {
 
 void Healer::withdrawn(Case& ailing, const Result<void>& outcome) {
   Partition& partition = *ailing.partition;
-  if (partition.absence() != storage::Absence::none) return;
+  if (isAway(partition)) return;
   if (!ailing.needsRefill) {
     partition.withdrawalForSpaceAnswered(outcome.has_value());
     if (outcome)

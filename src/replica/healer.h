@@ -48,9 +48,11 @@ class Healer {
     std::string told;  // why it could not be helped: logged once
   };
   Co<void> serve();
+  Co<void> pause();
+  Co<void> withdrawDuring(kj::Promise<void> mending);
   Co<void> mend(Case& ailing);
   Co<Result<storage::Mended>> mendFrom(NodeId node, Partition& partition, OffsetRange damage, Buffer& copy);
-  Co<void> withdraw(controller::WithdrawReplicasRequest request);
+  Co<void> withdraw();
   void withdrawn(Case& ailing, const Result<void>& outcome);
   void tell(Case& ailing, std::string why);
 

@@ -62,7 +62,7 @@ FAULTS = {
     "racks: a follower serves what is not committed": (FOLLOWER, "std::min(leaderHighWatermark_, log().end())", "log().end()"),
     "throttles: replicas in sync are held back": (
         PARTITION, "  if (mayBeAwaited(replica)) return false;\n", ""),
-    "healing: damage is not mended": (HEALER, "        if (!ailing.needsRefill && !isEarly) co_await mend(ailing);\n", ""),
+    "healing: damage is not mended": (HEALER, "if (!isEarly && !ailing.needsRefill", "if (false && !ailing.needsRefill"),
     "reads: an unreadable list of aborted transactions is empty": (PARTITION, "if (!found) return found.failure();\n  if (found->empty()", "if (!found || found->empty()"),
     "reads: a header that overhangs is waited for": ("src/storage/log_read.cc", "skips || overhangs", "skips || (overhangs && false)"),
     "reads: records that are not ready count as none": (PARTITION, "if (!slice.isReady()) fetched", "if (false) fetched"),

@@ -397,6 +397,23 @@ TEST_CASE("Healer: without space to keep a torn tail, only its log stays offline
   });
 }
 
+TEST_CASE("Healer: a slow repair holds up no withdrawal, and still ends") {
+  withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
+    co_await fill(w);
+    w.copyTakes = 60s;
+    flip(w, 1, 2, 8);  // the length
+    CHECK(read(w, 1, 13) == Error::kafkaStorageError);
+    w.node(1).disks->home().tune({.freeBytesMin = UINT64_MAX, .freePercentMin = 100});
+    co_await w.sleep(3s);
+    w.produce(1, 5);
+    co_await w.sleep(100ms);
+    CHECK(w.state.leader == NodeId(2));
+    w.node(1).disks->home().tune({.freeBytesMin = 0});
+    CHECK(co_await w.within(70s, [&] { return bytesOf(w, 1) == bytesOf(w, 2); }));
+    CHECK(!isInQuarantine(w, 1));
+  });
+}
+
 TEST_CASE("Healer: a leader without space hands over, holds nobody up, and comes back with its log") {
   withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
     co_await fill(w);

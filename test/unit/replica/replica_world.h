@@ -166,8 +166,9 @@ class ReplicaWorld {
   void heal() { cuts_.clear(); }
   bool isCut(int a, int b) const { return cuts_.contains(std::minmax(a, b)); }
   bool reportsAreLost = false;
+  Duration copyTakes = kLink;
   Co<Result<Buffer>> copy(int to, int from, CopyRequest request) {
-    co_await shard.after(kLink);
+    co_await shard.after(copyTakes);
     if (isCut(to, from) || !node(from).partitions) co_return Error::networkException;
     co_return co_await node(from).partitions->copy(request);
   }
