@@ -292,10 +292,11 @@ class Server::Impl {
   }
 
   Co<void> silence(const Session& session, Connection& connection) {
-    const Duration silence = co_await whenSilent(shard_, options_.idleTimeout, [&] {
+    const auto heard = [&] {
       if (connection.isReceiving()) *session.heard = shard_.now();
       return *session.heard;
-    });
+    };
+    const Duration silence = co_await whenSilent(shard_, options_.idleTimeout, heard, options_.idleTimeout / 8);
     shard_.log().warning("peer-silent", "node {} at {} has sent nothing for {} s", session.greeting.identity.node,
                          session.from.toString(), silence / 1s);
   }

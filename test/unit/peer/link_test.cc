@@ -703,6 +703,19 @@ TEST_CASE("Server: a caller that falls silent after its greeting is closed, one 
   });
 }
 
+TEST_CASE("Server: a caller that dies in the middle of a large message is closed after about one timeout") {
+  Site site;
+  site.world.network().cap(1, 2, 50'000);
+  site.run([&](Shard& shard) -> Co<void> {
+    Link link(shard, site.calling, site.target(Channel::bulk), {});
+    co_await site.until([&] { return link.isUp(); });
+    link.post(entries(2, 1, 1 << 20));
+    co_await shard.after(3s);
+    site.world.network().cut(1, 2);
+    co_await site.until([&] { return site.server->figures().ended == 1; }, site.serverOptions.idleTimeout + 4s);
+  });
+}
+
 TEST_CASE("Server: a call that was read before its connection ended reaches no handler") {
   for (int events = 0; events < 12; ++events) {
     Site site;
