@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "base/check.h"
+#include "runtime/disk_scheduler.h"
 #include "storage/file_names.h"
 #include "storage/producer_replay.h"
 #include "storage/shard_logs.h"
@@ -13,6 +14,17 @@ namespace {
 constexpr Duration kCheckAgainAfter = 10s;
 
 bool needsCheck(const Segment& segment) { return !segment.indexesChecked() || !segment.isVerified(); }
+
+// One request can start a job for each of a thousand logs. In the pool's queue, they would hold up the load that an
+// append waits for. Their bytes are unknown, so they are not timed.
+template <class Job>
+auto readInTurn(ShardLogs& logs, Job job) {
+  DiskScheduler& scheduler = logs.scheduler;
+  return scheduler.turn(logs.shard, DiskWork::coldRead, scheduler.stepBytes(), scheduler.nextRank())
+      .then([&shard = logs.shard, job = std::move(job)](DiskTurnRef&& turn) mutable {
+        return shard.run(Pool::read, [turn = std::move(turn), job = std::move(job)]() mutable { return job(); });
+      });
+}
 }  // namespace
 
 SegmentCheck LogReads::planCheck(Segment& segment) {
@@ -83,22 +95,23 @@ void LogReads::startCheck(Segment& segment) {
   if (!needsCheck(segment) || !log_.locks.admits(LogOp::checkIndexes, range)) return;
   if (segment.tail()) log_.tail.end();
   if (segment.tail()) return;  // the disk has failed
-  auto found = std::make_shared<std::variant<SegmentFindings, kj::Exception>>();
-  log_.home->shard.offload(
-      Pool::read,
-      [found, &system = log_.home->shard.files(), check = planCheck(segment)] {
-        try {
-          *found = checkSegment(system, check);
-        } catch (...) {
-          found->emplace<kj::Exception>(caughtException());
-        }
-      },
-      // The lock keeps the log and the segment.
-      [this, found, &segment, lock = std::make_unique<LogLock>(log_.locks.begin(LogOp::checkIndexes, range))] {
-        if (const auto* findings = std::get_if<SegmentFindings>(found.get())) return adopt(segment, *findings);
+  using Found = std::variant<SegmentFindings, kj::Exception>;
+  auto job = [&system = log_.home->shard.files(), check = planCheck(segment)]() -> Found {
+    try {
+      return checkSegment(system, check);
+    } catch (...) {
+      return caughtException();
+    }
+  };
+  // The lock keeps the log and the segment.
+  auto lock = std::make_unique<LogLock>(log_.locks.begin(LogOp::checkIndexes, range));
+  log_.tasks.add(
+      readInTurn(*log_.home, std::move(job)).then([this, &segment, lock = std::move(lock)](Found&& found) mutable {
+        KJ_DEFER(lock = nullptr);
+        if (const auto* findings = std::get_if<SegmentFindings>(&found)) return adopt(segment, *findings);
         forget(segment.base());
-        checkFailed_.emplace(segment.base(), FailedCheck{std::get<kj::Exception>(*found), log_.home->shard.now()});
-      });
+        checkFailed_.emplace(segment.base(), FailedCheck{std::get<kj::Exception>(found), log_.home->shard.now()});
+      }));
 }
 
 // The segment before the offset becomes the active one.
@@ -312,8 +325,8 @@ Co<std::optional<Result<TimestampedOffset>>> LogReads::tryTimeLookUp(int64_t tim
       co_await log_.locks.changed();
       co_return std::nullopt;
     }
-    auto answer = co_await log_.home->shard.run(
-        Pool::read, [view = segment.view(), time = WallMs(timestamp), wantMax, from, upper]() mutable {
+    auto answer = co_await readInTurn(
+        *log_.home, [view = segment.view(), time = WallMs(timestamp), wantMax, from, upper]() mutable {
           return wantMax ? view.findMaxTimestamp(from, upper) : view.findTimestamp(time, from, upper);
         });
     if (!answer) co_return Answer(answer.failure());

@@ -77,7 +77,7 @@ Co<void> Scrubber::run() {
     co_await logs_.shard.after(std::max<Duration>(logs_.options.scrubPassMin, 100ms));
   const Place stored = storedPlace();
   lastNumber_ = stored.position.number;
-  if (lastNumber_ > 0) co_await pass(stored, activeAt);
+  if (lastNumber_ > 0) co_await pass(stored, logs_.shard.now());  // that pass may have taken active segments
   while (true) {
     const Instant began = logs_.shard.now();
     co_await pass(Place(), activeAt);

@@ -208,7 +208,8 @@ class SimFile final : public File {
     return true;
   }
   void evict(uint64_t first, uint64_t end) override {
-    inode_->revert(first, end);
+    // A large page that lies only in part in the range stays in the cache.
+    inode_->revert((first + kLargestPageBytes - 1) / kLargestPageBytes * kLargestPageBytes, end);
     inode_->evict(first, end);
   }
 

@@ -16,10 +16,11 @@ constexpr auto kStops = JournalSite::Then::stop, kCrashes = JournalSite::Then::c
 const std::string kColdFolder = "/data/t-0";
 
 // Without the site's model, which reads the whole log at each start.
-Co<Log*> openCold(JournalSite& site) {
-  const Result<Log*> log = co_await site.logs(0).open({"t", 0}, Life::idOf("t"), site.settings);
+Co<Log*> openNumbered(JournalSite& site, int index) {
+  const Result<Log*> log = co_await site.logs(0).open({"t", index}, Life::idOf("t"), site.settings);
   co_return log.value();
 }
+Co<Log*> openCold(JournalSite& site) { return openNumbered(site, 0); }
 
 // 100 batches of 10 kB. Each tenth is a transaction that aborts, so the log ends at 110.
 Co<void> fillWithAborts(JournalSite& site) {
@@ -164,6 +165,54 @@ TEST_CASE("cold disk: the scrubber goes on after restarts, and leaves the page c
     Buffer bytes(10'000);
     CHECK(files->open(path, OpenMode::read)->readCached(40'000, bytes) == (path == sealed[1] ? bytes.size() : 0));
   }
+}
+
+TEST_CASE("cold disk: the scrubber goes on after restarts in active segments too") {
+  JournalSite site;
+  REQUIRE(site.live(kStops, [](JournalSite& s) -> Co<void> {
+    for (int index = 0; index < 10; ++index) {
+      Log& log = *co_await openNumbered(s, index);
+      for (int i = 0; i < 10; ++i) co_await put(log, makeBatch({.valueBytes = 10'000}));
+    }
+  }) == "");
+  const std::string last = filePath("/data/t-9", Offset(0), kLogSuffix);
+  REQUIRE(site.disk.flipBit(last, 5000, 0));
+  site.options.tuning.scrubBytesPerSecond = 80'000;
+  site.options.scrubPassMin = 100ms;
+  site.options.scrubActiveEvery = 6s;
+  for (int life = 0; life < 2; ++life) {
+    CHECK(!site.lines.has(last));
+    site.live(kStops, [](JournalSite& s) -> Co<void> {
+      for (int index = 0; index < 10; ++index) co_await openNumbered(s, index);
+      co_await s.world.sleep(12s);
+    });
+  }
+  CHECK(site.lines.has(last));
+}
+
+TEST_CASE("cold disk: searches by time in many logs let the load of an append pass") {
+  JournalSite site;
+  constexpr int kLogs = 100;
+  CHECK(site.live(kCrashes, [](JournalSite& s) -> Co<void> {
+    std::vector<Log*> logs;
+    for (int index = 0; index < kLogs; ++index) {
+      logs.push_back(co_await openNumbered(s, index));
+      co_await put(*logs.back(), makeBatch({.valueBytes = 10'000}));
+    }
+    co_await s.world.sleep(60s);
+    s.disk.dropCache();
+    s.disk.setCaps(sim::DiskCaps{20'000'000, 150, 1ms});
+    int searched = 0;
+    kj::Vector<kj::Promise<void>> searches;
+    for (Log* log : logs)
+      searches.add(log->offsetForTime(0).then([&](auto&&) { ++searched; }).eagerlyEvaluate(nullptr));
+    co_await s.world.sleep(20ms);
+    Shard& shard = s.node.shard(0);
+    const FileRef file = shard.files().open(filePath("/data/t-99", Offset(0), kLogSuffix), OpenMode::read);
+    co_await load(shard, {{file, file->size() - 1, 1}});
+    CHECK(searched < kLogs / 2);
+    co_await kj::joinPromises(searches.releaseAsArray());
+  }) == "");
 }
 
 // Four segments, and a gap in the first.
