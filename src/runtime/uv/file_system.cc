@@ -39,6 +39,15 @@ std::atomic<std::chrono::steady_clock::time_point> reserveFrom;
 // each sample cached and nothing between them. After a miss, or where the flag is refused, so many reads ask mincore().
 constexpr int kCarefulAfterOpen = 64, kCarefulAfterMiss = 1024;  // reads that ask mincore()
 
+// That costs more than a small read. So a node that reads only from the cache is careful just once after each open.
+constexpr Duration kColdAfterMiss = 60s;
+std::atomic<std::chrono::steady_clock::time_point> coldUntil;
+
+int noteMiss() {
+  coldUntil = std::chrono::steady_clock::now() + kColdAfterMiss;
+  return kCarefulAfterMiss;
+}
+
 class Descriptor {
  public:
   explicit Descriptor(int fd = -1) : fd_(fd) {}
@@ -94,8 +103,9 @@ class RealFile final : public File {
     if (const int left = carefulReads_.load(kRelaxed); left > 0) {
       const size_t resident = isCacheHidden_ ? std::min<uint64_t>(recent_.bytesFrom(offset), into.size())
                                              : residentBytes(offset, into.size());
-      if (resident < into.size()) hasMissed_ = true;
-      carefulReads_.store(resident < into.size() ? kCarefulAfterMiss : left - 1, kRelaxed);
+      const bool isMiss = resident < into.size() && offset + resident < size();
+      if (isMiss) hasMissed_ = true;
+      carefulReads_.store(isMiss ? noteMiss() : left - 1, kRelaxed);
       return readFully(offset, into.first(resident));
     }
     size_t done = 0;
@@ -107,9 +117,10 @@ class RealFile final : public File {
       } else if (count == 0) {
         break;
       } else if (errno == EAGAIN || isRefusal(errno)) {
-        carefulReads_.store(kCarefulAfterMiss, kRelaxed);
-        if (errno == EAGAIN) hasMissed_ = true;
-        return errno == EAGAIN ? done : readCached(offset, into);
+        const bool isMiss = errno == EAGAIN;
+        carefulReads_.store(isMiss ? noteMiss() : kCarefulAfterMiss, kRelaxed);
+        if (isMiss) hasMissed_ = true;
+        return isMiss ? done : readCached(offset, into);
       } else if (errno != EINTR) {
         return read(offset, into);  // tells the error
       }
@@ -254,7 +265,7 @@ class RealFile final : public File {
   const Descriptor descriptor_;
   const bool isDirect_;
   mutable std::atomic<bool> isReadAheadOff_ = false;
-  mutable std::atomic<int> carefulReads_ = kCarefulAfterOpen;
+  mutable std::atomic<int> carefulReads_ = std::chrono::steady_clock::now() < coldUntil.load() ? kCarefulAfterOpen : 1;
   mutable std::atomic<bool> hasMissed_ = false, isCacheHidden_ = false;
   mutable RecentRanges recent_;  // only while the cache is hidden
 };
