@@ -65,9 +65,23 @@ def test_a_socket_counts_as_a_pipe(node, count):
     ours, theirs = socket.socketpair()
     with ours, theirs, running(node.address, "consume", "t", "-e", "-g", "g", stdout=theirs) as consumer:
         assert ours.recv(len(lines(count)), socket.MSG_WAITALL).decode() == lines(count)
+        time.sleep(7)  # a parent that had read nothing would get all committed
         ours.close()
         consumer.wait(60)
-    assert rest(node, "-g g") == (list(range(300)) if count == 1 else [])
+    assert rest(node, "-g g") == list(range(count, 300))
+
+
+def test_a_parent_that_begins_to_read_late_keeps_the_jobs_that_it_leaves(node):
+    node.mq("produce", "big", "--create", input=lines(40_000))
+    with running(node.address, "consume", "big", "-e", "--share", "workers") as consumer:
+        assert any(b"the jobs in the pipe count as done" in line for line in consumer.stderr.buffer)
+        left = len(lines(20_000))
+        while left:
+            left -= len(os.read(consumer.stdout.fileno(), left))
+        time.sleep(1)
+        consumer.send_signal(signal.SIGTERM)
+        consumer.wait(60)
+    assert len(node.mq("consume", "big", "-e", "--share", "workers").stdout.split()) == 20_000
 
 
 @pytest.mark.parametrize("is_parent", [True, False])

@@ -32,8 +32,8 @@ bool holdsReadEnd(pid_t process, const struct stat& pipe) {
   return false;
 }
 
-// The inode of the other end of a Unix socket, or zero if the kernel does not tell. See sock_diag(7).
-ino_t peerOf(ino_t socket) {
+// The first number of one attribute of a Unix socket, if the kernel tells it. See sock_diag(7).
+std::optional<uint32_t> askKernel(ino_t socket, uint32_t show, uint16_t attribute) {
   struct {
     nlmsghdr header;
     unix_diag_req body;
@@ -42,17 +42,16 @@ ino_t peerOf(ino_t socket) {
     nlmsghdr header;
     unix_diag_msg body;
     nlattr attribute;
-    uint32_t peer;
+    uint32_t value;
   } response = {};
   request.header = {sizeof request, SOCK_DIAG_BY_FAMILY, NLM_F_REQUEST, 0, 0};
-  request.body = {AF_UNIX, 0, 0, ~0U, static_cast<uint32_t>(socket), UDIAG_SHOW_PEER, {~0U, ~0U}};
+  request.body = {AF_UNIX, 0, 0, ~0U, static_cast<uint32_t>(socket), show, {~0U, ~0U}};
   const int kernel = ::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_SOCK_DIAG);
-  if (kernel < 0) return 0;
+  if (kernel < 0) return std::nullopt;
   if (::send(kernel, &request, sizeof request, 0) > 0) ::recv(kernel, &response, sizeof response, 0);
   ::close(kernel);
-  const bool isTold =
-      response.header.nlmsg_type == SOCK_DIAG_BY_FAMILY && response.attribute.nla_type == UNIX_DIAG_PEER;
-  return isTold ? response.peer : 0;
+  const bool isTold = response.header.nlmsg_type == SOCK_DIAG_BY_FAMILY && response.attribute.nla_type == attribute;
+  return isTold ? std::optional(response.value) : std::nullopt;
 }
 
 pid_t parentOf(pid_t process) {
@@ -78,23 +77,37 @@ PipeReader::PipeReader(const Output& out) : out_(out) {
   int domain = 0;
   socklen_t size = sizeof domain;
   isSocket_ = ::getsockopt(STDOUT_FILENO, SOL_SOCKET, SO_DOMAIN, &domain, &size) == 0 && domain == AF_UNIX;
-  if (isSocket_) isPipe_ = true;  // the pipes of Node.js and ksh
+  if (!isSocket_) return;
+  isPipe_ = true;  // the pipes of Node.js and ksh
+  peer_ = askKernel(status.st_ino, UDIAG_SHOW_PEER, UNIX_DIAG_PEER).value_or(0);
 }
 
-// The bytes of other writers count as ours, and so does a socket's overhead, which only delays a commit.
 uint64_t PipeReader::taken() {
+  measure();
+  if (readsAfterExit_ && !hasRead_) {
+    presumed_ = out_.accepted();
+    stalledSince_.reset();
+  }
+  return std::max(taken_, presumed_);
+}
+
+// The bytes of other writers count as ours, which only delays a commit.
+void PipeReader::measure() {
   int unread = 0;
   if (isPipe_ && taken_ < out_.accepted() && ::ioctl(STDOUT_FILENO, isSocket_ ? TIOCOUTQ : FIONREAD, &unread) != 0)
-    return taken_;
+    return;
+  // TIOCOUTQ counts overhead, and falls only when a whole write is read. The other end has the exact number.
+  if (unread > 0 && peer_ != 0)
+    unread = static_cast<int>(askKernel(peer_, UDIAG_SHOW_RQLEN, UNIX_DIAG_RQLEN).value_or(unread));
   // A socket that is closed drops what was unread, and then reports an error.
-  hasDropped_ = hasDropped_ || (isPipe_ && isSocket_ && (closesWithin(0) & POLLERR) != 0);
-  if (hasDropped_) return taken_;
+  hasDropped_ = hasDropped_ || (isSocket_ && (closesWithin(0) & POLLERR) != 0);
+  if (hasDropped_) return;
   const uint64_t now = out_.accepted() - std::min<uint64_t>(out_.accepted(), unread);
   if (unread < std::exchange(unread_, unread) || now > taken_) {
     hasRead_ = true;
     stalledSince_.reset();
   }
-  return taken_ = std::max(taken_, now);
+  taken_ = std::max(taken_, now);
 }
 
 // A shell keeps no end of the pipes of its pipelines.
@@ -102,17 +115,18 @@ bool PipeReader::isParent() {
   if (isParent_) return *isParent_;
   struct stat pipe = {};
   pid_t process = ::fstat(STDOUT_FILENO, &pipe) == 0 ? ::getppid() : 0;
-  if (isSocket_) pipe.st_ino = peerOf(pipe.st_ino);
-  if (isSocket_ && pipe.st_ino == 0) return isParent_.emplace(closesWithin(0) == 0);
+  if (isSocket_) pipe.st_ino = peer_;
+  if (isSocket_ && peer_ == 0) return isParent_.emplace(closesWithin(0) == 0);
   while (process > 0 && !holdsReadEnd(process, pipe)) process = parentOf(process);
   return isParent_.emplace(process > 0);
 }
 
-void PipeReader::noteWaiting() {
-  if (taken() == out_.accepted()) return;
+bool PipeReader::noteWaiting() {
+  if (taken() == out_.accepted()) return false;
   if (!stalledSince_) stalledSince_ = Clock::now();
-  if (!hasRead_ && Clock::now() - *stalledSince_ >= kParentStartsWithin && closesWithin(0) == 0 && isParent())
-    isPipe_ = false;
+  readsAfterExit_ =
+      !hasRead_ && Clock::now() - *stalledSince_ >= kParentStartsWithin && closesWithin(0) == 0 && isParent();
+  return readsAfterExit_;
 }
 
 // Another program may take long for each record. A parent may be waiting for the exit.
@@ -135,7 +149,7 @@ void PipeReader::drainBeforeExit(const std::function<void()>& meanwhile) {
   noteWaiting();
   for (bool isLast = Interrupts::any(); !drain(std::chrono::milliseconds(500), meanwhile); isLast = Interrupts::any()) {
     noteWaiting();
-    if (isLast && !hasRead_ && isParent()) isPipe_ = false;
+    if (isLast && !hasRead_ && isParent()) readsAfterExit_ = true;
     if (isLast) return;
     if (!hasStalled()) continue;
     return printNote("warning: nothing has read stdout for {} s, so the records in the pipe will be delivered again",

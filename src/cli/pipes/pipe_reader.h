@@ -1,5 +1,7 @@
 // PipeReader: how much of stdout the next program has taken. A file or a terminal takes everything at once.
 #pragma once
+#include <sys/types.h>
+
 #include <chrono>
 #include <functional>
 #include <optional>
@@ -14,8 +16,8 @@ class PipeReader {
 
   uint64_t taken();  // of Output::accepted()
   // Call it while the command cannot end before the reader takes more. A parent that has read nothing for some seconds
-  // is waiting for the exit, so from then on all that is written counts as taken.
-  void noteWaiting();
+  // is waiting for the exit, so all that is written counts as taken until it reads. True: that begins with this call.
+  bool noteWaiting();
   bool hasStalled();  // the command has waited long enough
   // Returns when the pipe is empty or closed, or after `limit`. `meanwhile` is called every few milliseconds.
   bool drain(std::chrono::milliseconds limit, const std::function<void()>& meanwhile);
@@ -23,13 +25,15 @@ class PipeReader {
 
  private:
   using Clock = std::chrono::steady_clock;
+  void measure();
   bool isParent();
 
   const Output& out_;
   bool isPipe_ = false, isSocket_ = false;
-  uint64_t taken_ = 0;
+  ino_t peer_ = 0;                     // the other end of a socket; zero if the kernel does not tell
+  uint64_t taken_ = 0, presumed_ = 0;  // bytes that were read; that a parent is expected to read after the exit
   int unread_ = 0;
-  bool hasRead_ = false, hasDropped_ = false;
+  bool hasRead_ = false, hasDropped_ = false, readsAfterExit_ = false;
   std::optional<bool> isParent_;
   std::optional<Clock::time_point> stalledSince_;
 };

@@ -114,7 +114,9 @@ class ShareWorker {
     // Another worker may be idle, so it gets that long to take the suspects.
     constexpr std::chrono::seconds kSuspectsWaitMax{1};
     flush();
-    if (isBounded_) reader_.noteWaiting();
+    if (isBounded_ && reader_.noteWaiting())
+      printNote(
+          "the parent process has not read stdout, so the jobs in the pipe count as done; --exec awaits each job");
     reader_.drain(kNoWait, [] {});  // a quick reader's records are accepted with the next fetch
     acceptWritten();
     if (!unwritten_.empty()) reading_.restartTimeouts();  // their locks may keep the broker from sending more
