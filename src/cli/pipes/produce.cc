@@ -75,6 +75,15 @@ std::optional<std::string> timestampUnitWarning(int64_t timestamp, const Target&
                             formatMilliseconds(*target.retentionMs));
 }
 
+// A timeout that the user has set limits each record. So does the default if the command goes on after a timeout, if a
+// transaction's own timeout runs, or if repeated records share a tag.
+Producer::Timeout timeoutOf(const Arguments& arguments, const Conf& conf) {
+  const bool isSet = arguments.has("timeout") || propertyOf(conf.get(), "message.timeout.ms") != "30000";
+  return isSet || arguments.has("on-error") || arguments.has("txn") || arguments.has("repeat")
+             ? Producer::Timeout::ofRecord
+             : Producer::Timeout::ofSilence;
+}
+
 class Production {
  public:
   explicit Production(const Arguments& arguments)
@@ -108,9 +117,11 @@ class Production {
     if (arguments.has("dry-run")) return;
     if (options_.rejectsPath)
       rejects_.emplace(*options_.rejectsPath, options_.files, options_.unit == "line" ? input.delimiter : "");
-    producer_.emplace(options_.conf(arguments, batchBytesMax, recordBytesMax, limits_.partitions),
-                      arguments.has("verbose") ? Producer::LibraryLog::shown : Producer::LibraryLog::hidden,
-                      [this](const Delivery& delivery) { delivered(delivery); });
+    Conf conf = options_.conf(arguments, batchBytesMax, recordBytesMax, limits_.partitions);
+    const Producer::Timeout timeout = timeoutOf(arguments, conf);
+    producer_.emplace(
+        std::move(conf), arguments.has("verbose") ? Producer::LibraryLog::shown : Producer::LibraryLog::hidden,
+        [this](const Delivery& delivery) { delivered(delivery); }, timeout);
     if (options_.isTransactional) producer_->initTransactions(options_.timeout);
   }
 
@@ -443,7 +454,8 @@ Command produceCommand() {
           {.name = "acks", .value = "N", .help = "acknowledgements to wait for: 0, 1 or all (default all)"},
           {.name = "timeout",
            .value = "TIME",
-           .help = "a record fails if it is not acknowledged in this time (default 30s; a bare number is ms)"},
+           .help = "a record fails if it is not acknowledged in this time (a bare number is ms; default: 30s, which "
+                   "begins again while older records are acknowledged)"},
           {.name = "idempotent", .help = "retries create no duplicates (the default with --acks all)"},
           {.name = "no-idempotent", .help = "turn idempotence off, for brokers that do not allow it"},
           {.name = "max-inflight",

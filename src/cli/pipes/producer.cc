@@ -62,12 +62,16 @@ Properties producerProperties(size_t batchBytesMax) {
   };
 }
 
-Producer::Producer(Conf conf, LibraryLog log, std::function<void(const Delivery&)> delivered)
+Producer::Producer(Conf conf, LibraryLog log, std::function<void(const Delivery&)> delivered, Timeout timeout)
     : delivered_(std::move(delivered)), gatheredBytes_(kGatheredMax * kSmallBytes) {
   rd_kafka_conf_set_opaque(conf.get(), this);
   rd_kafka_conf_set_dr_msg_cb(conf.get(), onDelivery);
   rd_kafka_conf_set_error_cb(conf.get(), onError);
   timeoutMs_ = propertyOf(conf.get(), "message.timeout.ms").value_or("");
+  if (timeout == Timeout::ofSilence) {
+    silenceMax_.emplace(std::stoi(timeoutMs_));
+    setProperty(conf.get(), "message.timeout.ms", "3600000");
+  }
   if (log != LibraryLog::asConfigured) {
     window_.emplace();
     if (propertyOf(conf.get(), "partitioner") == "murmur2_random" &&
@@ -111,7 +115,11 @@ void Producer::onDelivery(rd_kafka_t*, const rd_kafka_message_t* message, void* 
   }
   if (!message->err && self.retryReasons_.any())
     self.retryReasons_.delivered(rd_kafka_topic_name(message->rkt), message->partition);
-  self.delivered_({reinterpret_cast<uintptr_t>(message->_private), message->err, message});
+  const auto tag = reinterpret_cast<uintptr_t>(message->_private);
+  self.acks_.ended(tag);
+  const bool isPurged =
+      message->err == RD_KAFKA_RESP_ERR__PURGE_QUEUE || message->err == RD_KAFKA_RESP_ERR__PURGE_INFLIGHT;
+  self.delivered_({tag, isPurged && self.hasTimedOut_ ? RD_KAFKA_RESP_ERR__MSG_TIMED_OUT : message->err, message});
 }
 
 void Producer::onError(rd_kafka_t* handle, int code, const char* reason, void* opaque) {
@@ -163,6 +171,7 @@ void Producer::send(const Record& record, uint64_t tag, const std::function<void
     partitioner_.count(sizeOf(record.value));
     window_->add(windowBytesOf(record));
   }
+  acks_.sent(tag);
   if (gathered_.empty() && idle_) idle_->closeAfterPause(handle_.get());
   // The library's call for many records takes neither times nor headers, and one partition for all.
   if (!isOpen_ && !record.timestamp && record.headers.empty() && record.partition == RD_KAFKA_PARTITION_UA &&
@@ -176,12 +185,15 @@ void Producer::send(const Record& record, uint64_t tag, const std::function<void
 void Producer::awaitWindow() {
   if (window_->isFull()) sendGathered();
   for (int waitMs = 1; window_->isFull() && !fatal_ && rd_kafka_flush(handle_.get(), waitMs);
-       waitMs = std::min(2 * waitMs, 10))
+       waitMs = std::min(2 * waitMs, 10)) {
+    purgeIfSilent();
     whileFull_();
+  }
 }
 
 void Producer::refuse(uint64_t tag, rd_kafka_resp_err_t error, size_t bytes) {
   if (window_) window_->remove(bytes, latency_);
+  acks_.ended(tag);
   delivered_({tag, error, nullptr});
 }
 
@@ -217,6 +229,7 @@ void Producer::sendGathered() {
 bool Producer::waitsForRoom(rd_kafka_resp_err_t refusal) {
   if (refusal != RD_KAFKA_RESP_ERR__QUEUE_FULL || fatal_ || rd_kafka_outq_len(handle_.get()) == 0) return false;
   rd_kafka_poll(handle_.get(), 100);
+  purgeIfSilent();
   whileFull_();
   return true;
 }
@@ -247,6 +260,7 @@ void Producer::sendAlone(const Record& record, uint64_t tag) {
 void Producer::poll() {
   sendGathered();
   rd_kafka_poll(handle_.get(), 0);
+  purgeIfSilent();
   if (fatal_) throw *fatal_;
 }
 
@@ -255,10 +269,22 @@ void Producer::purgeIfDenied() {
   if (fatal_ && fatal_->exitCode == exitDenied) rd_kafka_purge(handle_.get(), RD_KAFKA_PURGE_F_QUEUE);
 }
 
+// The last flush delivers the records of sound partitions, and those that waited while this process was stopped.
+void Producer::purgeIfSilent() {
+  constexpr int kLastFlushMs = 1000;
+  if (!silenceMax_) return;
+  if (!hasTimedOut_ && acks_.silence(Clock::now()) >= *silenceMax_) {
+    rd_kafka_flush(handle_.get(), kLastFlushMs);
+    hasTimedOut_ = acks_.silence(Clock::now()) >= *silenceMax_;
+  }
+  if (hasTimedOut_) rd_kafka_purge(handle_.get(), RD_KAFKA_PURGE_F_QUEUE | RD_KAFKA_PURGE_F_INFLIGHT);
+}
+
 void Producer::flush(const std::function<void()>& meanwhile) {
   sendGathered();
   while (rd_kafka_flush(handle_.get(), 200)) {
     purgeIfDenied();
+    purgeIfSilent();
     meanwhile();
   }
 }

@@ -4,6 +4,7 @@
 #include <functional>
 
 #include "cli/client/kafka_client.h"
+#include "cli/pipes/ack_watch.h"
 #include "cli/pipes/idle_connections.h"
 #include "cli/pipes/retry_reasons.h"
 #include "cli/pipes/send_window.h"
@@ -27,7 +28,12 @@ class Producer {
  public:
   // What becomes of librdkafka's log. Unless it is left as `conf` has it, it is read for the reasons of retries.
   enum class LibraryLog { asConfigured, hidden, shown };
-  Producer(Conf conf, LibraryLog log, std::function<void(const Delivery&)> delivered);  // `delivered` must not throw
+  // What message.timeout.ms limits: the time since a record was queued, or the time in which none of the oldest records
+  // is acknowledged. After such a silence all records fail, also later ones, and tags must never fall.
+  enum class Timeout { ofRecord, ofSilence };
+  // `delivered` must not throw.
+  Producer(Conf conf, LibraryLog log, std::function<void(const Delivery&)> delivered,
+           Timeout timeout = Timeout::ofRecord);
   Producer(Producer&&) = delete;
 
   // Copies the record, and waits while the queue is full. Partition -1: the partitioner chooses.
@@ -52,6 +58,7 @@ class Producer {
   static void onError(rd_kafka_t*, int code, const char* reason, void* opaque);
   static void onLog(const rd_kafka_t* handle, int level, const char* facility, const char* text);
   void purgeIfDenied();
+  void purgeIfSilent();
   void awaitWindow();
   void refuse(uint64_t tag, rd_kafka_resp_err_t error, size_t bytes);
   void gather(const Record& record, uint64_t tag);
@@ -69,6 +76,9 @@ class Producer {
   std::string timeoutMs_;   // message.timeout.ms
   int shownLogLevel_ = -1;  // lines up to this syslog level go to stderr
   RetryReasons retryReasons_;
+  AckWatch acks_;
+  std::optional<std::chrono::milliseconds> silenceMax_;  // with Timeout::ofSilence
+  bool hasTimedOut_ = false;
   std::optional<SendWindow> window_;      // none for mq kcat
   std::chrono::microseconds latency_{0};  // of a recent delivery; reading it costs a look at the clock
   size_t bytesSinceLatency_ = 0;
