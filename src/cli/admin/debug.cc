@@ -182,8 +182,9 @@ void addCluster(Bundle& bundle, const ClientOptions& options) {
   if (!topics.empty()) ask("topics", "topic describe", " --" + topics);
   ask("groups", "group list");
   const auto groups = listGroups(client);
-  for (size_t i = 0; i < std::min(groups.size(), kDescribedMax); ++i)
-    if (!ask("groups", "group describe", " -- " + shellWord(groups[i].name))) break;  // each might wait as long
+  std::string names;
+  for (size_t i = 0; i < std::min(groups.size(), kDescribedMax); ++i) names += " " + shellWord(groups[i].name);
+  if (!names.empty()) ask("groups", "group describe", " --" + names);
 }
 
 int runBundle(const Arguments& arguments) {

@@ -1,6 +1,7 @@
 // `mq topic verify`: reads every replica from its own broker, side by side, and compares batch by batch.
 #include <algorithm>
 #include <list>
+#include <ranges>
 
 #include "cli/client/partition_admin.h"
 #include "cli/client/topic_layout.h"
@@ -18,8 +19,9 @@ namespace {
 constexpr int16_t kFetchByName = 12;
 constexpr int32_t kAnyReplica = -2;  // Kafka's debugging consumer, which also reads replicas outside the ISR
 constexpr int32_t kFetchBytes = 1 << 20;
-constexpr int32_t kWaitMs = 2000;  // for a follower to hear of the high watermark
-constexpr int kTries = 4;          // a broker looks at what is asked for again and again, and mends it
+constexpr int32_t kWaitMs = 2000;         // for a follower to hear of the high watermark
+constexpr int kTries = 4;                 // a broker looks at what is asked for again and again, and mends it
+constexpr size_t kPartitionsAtOnce = 32;  // each of their replicas holds kFetchBytes
 constexpr int64_t kEarliest = -2, kLatest = -1;
 
 struct Source {
@@ -100,6 +102,12 @@ struct Verdict {
   std::vector<std::string> problems;
 };
 
+struct Job {
+  Source source;
+  std::vector<int32_t> replicas;
+  Verdict verdict;
+};
+
 // Each replica compacts in its own time: then a batch may be missing or thinner, and only its epoch can be compared.
 bool agree(Bytes a, Bytes b, bool isCompacted) {
   if (!isCompacted) return std::ranges::equal(a, b);
@@ -113,6 +121,7 @@ Verdict verify(const Source& source, const std::vector<int32_t>& brokers, bool i
   std::list<Replica> replicas;
   for (int32_t broker : brokers)
     replicas.emplace(broker == source.leader ? replicas.begin() : replicas.end(), source, broker, range);
+  source.client.forEach(replicas, [](Replica& replica) { replica.front(); });
   Verdict verdict;
   while (true) {
     replicas.remove_if([&](Replica& replica) {
@@ -150,19 +159,30 @@ int runVerify(const Arguments& arguments) {
   const auto chosen = partitionsOf(client, arguments.positionals());
   const auto metadata = client.metadata(nullptr);
   Table table({"PARTITION", "REPLICAS", "BATCHES", "BYTES", "RESULT"}, {false, false, true, true, false});
-  int code = exitDone;
+  std::vector<Job> jobs;
+  std::map<std::string, bool> compacts;  // by topic
   for (const auto& topic : metadata.topics) {
-    if (std::ranges::count(chosen, topic.name.value_or(""), &TopicPartition::topic) == 0) continue;
-    const bool compacts = isCompacted(client, *topic.name);
     for (const auto& row : topic.partitions) {
       const Source source{client, {topic.name.value_or(""), row.partitionIndex}, row.leaderId};
       if (!std::ranges::binary_search(chosen, source.partition)) continue;
-      const Verdict verdict = verify(source, row.replicaNodes, compacts);
-      if (!verdict.problems.empty()) code = exitUnhealthy;
-      table.row({fmt::to_string(source.partition), fmt::format("{}", fmt::join(row.replicaNodes, ",")),
-                 std::to_string(verdict.batches), std::to_string(verdict.bytes),
-                 verdict.problems.empty() ? "ok" : fmt::format("{}", fmt::join(verdict.problems, "; "))});
+      jobs.push_back({source, row.replicaNodes, {}});
+      compacts.try_emplace(source.partition.topic);
     }
+  }
+  client.forEach(compacts, [&](auto& topic) { topic.second = isCompacted(client, topic.first); });
+  size_t next = 0;
+  client.forEach(std::views::iota(size_t{0}, std::min(jobs.size(), kPartitionsAtOnce)), [&](size_t) {
+    while (next < jobs.size()) {
+      Job& job = jobs[next++];
+      job.verdict = verify(job.source, job.replicas, compacts.at(job.source.partition.topic));
+    }
+  });
+  int code = exitDone;
+  for (const auto& [source, replicas, verdict] : jobs) {
+    if (!verdict.problems.empty()) code = exitUnhealthy;
+    table.row({fmt::to_string(source.partition), fmt::format("{}", fmt::join(replicas, ",")),
+               std::to_string(verdict.batches), std::to_string(verdict.bytes),
+               verdict.problems.empty() ? "ok" : fmt::format("{}", fmt::join(verdict.problems, "; "))});
   }
   if (stderrIsTerminal()) fmt::print(stderr, "\r\033[K");
   printTable(table, arguments);

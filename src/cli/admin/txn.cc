@@ -54,8 +54,17 @@ int runList(const Arguments& arguments) {
 int runDescribe(const Arguments& arguments) {
   Client client(clientOptions(arguments));
   Output out;
+  std::map<std::string, std::expected<std::optional<TransactionView>, CommandError>> views;
+  client.forEach(arguments.positionals(), [&](const std::string& id) {
+    try {
+      views.emplace(id, findTransaction(client, id));
+    } catch (const CommandError& error) {
+      views.emplace(id, std::unexpected(error));
+    }
+  });
   for (const std::string& id : arguments.positionals()) {
-    auto view = findTransaction(client, id);
+    if (!views.at(id)) throw views.at(id).error();
+    const auto& view = *views.at(id);
     if (!view) noSuchTransaction(client, id);
     if (arguments.has("json")) {
       OutputJson partitions = OutputJson::array();

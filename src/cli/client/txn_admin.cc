@@ -137,15 +137,17 @@ bool seesAllTransactionalIds(Client& client) {
                                          .hostFilter = std::nullopt,
                                          .operation = kAnyValue,
                                          .permissionType = kAnyValue};
-  for (const auto brokers = client.brokers().brokers; const auto& broker : brokers) {
+  bool seesAll = true;
+  client.forEach(client.brokers().brokers, [&](const auto& broker) {
     const auto acls = client.call(filter, broker.nodeId);
-    if (acls.errorCode != Error::none && acls.errorCode != Error::securityDisabled) return false;
+    if (acls.errorCode != Error::none && acls.errorCode != Error::securityDisabled) seesAll = false;
+    if (!seesAll) return;
     wire::DescribeTransactionsRequest probe{.transactionalIds = {"*"}};
     for (const auto& resource : acls.resources) probe.transactionalIds.push_back(resource.resourceName);
     for (const auto described = client.call(probe, broker.nodeId); const auto& row : described.transactionStates)
-      if (row.errorCode == Error::transactionalIdAuthorizationFailed) return false;
-  }
-  return true;
+      if (row.errorCode == Error::transactionalIdAuthorizationFailed) seesAll = false;
+  });
+  return seesAll;
 }
 
 admin::TransactionFacts gatherTransactionFacts(Client& client, const std::vector<ProducerView>& open) {
@@ -156,8 +158,9 @@ admin::TransactionFacts gatherTransactionFacts(Client& client, const std::vector
     topicEntry(selections, producer.at.topic).partitions.push_back(producer.at.partition);
   }
   admin::TransactionFacts facts{.before = transactionCoordinators(client)};
-  for (const ListedTransaction& listed : listTransactionsOnce(client, filter))
+  client.forEach(listTransactionsOnce(client, filter), [&](const ListedTransaction& listed) {
     if (auto view = findTransaction(client, listed.id)) facts.known[view->producerId] = *view;
+  });
   facts.seesAllIds = seesAllTransactionalIds(client);
   facts.after = transactionCoordinators(client);
   ProducerFailures failures;

@@ -48,7 +48,8 @@ ShareMember::ShareMember(const Arguments& arguments, const std::set<std::string>
          client_.where());
   std::random_device device;
   id_ = Prng(uint64_t{device()} << 32 | device()).uuid().toString();
-  for (const std::string& topic : topics_) spans_.merge(spansOf(client_, topic, {}, true, Read::committed));
+  client_.forEach(topics_,
+                  [&](const std::string& topic) { spans_.merge(spansOf(client_, topic, {}, true, Read::committed)); });
   prepareGroup();
 }
 
