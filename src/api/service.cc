@@ -102,7 +102,8 @@ Reply Service::callBroker(NodeId broker, std::string_view name, security::Princi
   const Route* route = findRoute(name);
   if (route == nullptr) return Result<Json>(noSuchRoute(context_.node(), name));
   addFallbacks(route->arguments, arguments);
-  return guarded(runOn(broker, *route, std::move(principal), std::move(arguments), limit), *route, limit + 1s);
+  return guarded(runOn(broker, *route, std::move(principal), std::move(arguments), limit), *route,
+                 route->awaitsTransfers ? kStreamTimeout : limit + 1s);
 }
 
 Co<Result<std::string>> Service::answerPeer(peer::ApiCall call) {

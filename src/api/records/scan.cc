@@ -250,9 +250,9 @@ Reply answerScan(Call& call) {
 }
 
 constexpr Route kScanRoutes[] = {
-    {.name = kBoundsRoute, .handle = answerBounds},
-    {.name = kScanRoute, .handle = answerScan},
-    {.name = kFieldScanRoute, .handle = answerScan},
+    {.name = kBoundsRoute, .awaitsTransfers = true, .handle = answerBounds},
+    {.name = kScanRoute, .awaitsTransfers = true, .handle = answerScan},
+    {.name = kFieldScanRoute, .awaitsTransfers = true, .handle = answerScan},
 };
 
 }  // namespace
