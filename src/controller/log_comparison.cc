@@ -182,6 +182,7 @@ bool electByComparison(metadata::Partition& partition, const TopicIdPartition& i
     partition.eligibleLeaders.clear();
     Elections::trimEligible(partition, rules);
   }
+  Elections::finishReassignment(partition, judge, rules);  // if all logs are equal, no leader proposes anything
   return true;
 }
 

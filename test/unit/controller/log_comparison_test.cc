@@ -33,4 +33,23 @@ TEST_CASE("comparison: of logs with the same end, the higher start wins unless t
   }
 }
 
+TEST_CASE("comparison: equal logs end a reassignment that only removes a replica") {
+  const TopicIdPartition id{};
+  const NodeId leaving(1), staying(2);
+  const ReplicaLog log{.id = id,
+                       .leaderEpoch = LeaderEpoch(0),
+                       .lastEpoch = LeaderEpoch(0),
+                       .lastEpochStart = Offset(0),
+                       .start = Offset(0),
+                       .highWatermark = Offset(9),
+                       .end = Offset(9)};
+  const ReplicaLogs logs = {{leaving, {{id, log}}}, {staying, {{id, log}}}};
+  metadata::Partition partition;
+  partition.replicas = partition.isr = partition.unverified = {leaving, staying};
+  partition.removing = {leaving};
+  REQUIRE(electByComparison(partition, id, logs, [](NodeId) { return MayLead::yes; }, {}));
+  CHECK(partition.replicas == std::vector{staying});
+  CHECK(partition.leader == staying);
+}
+
 }  // namespace mq::controller
