@@ -65,9 +65,10 @@ def test_a_producer_waits_while_its_older_records_are_acknowledged():
     with Node(start=False) as node, Proxy(node, SlowUplink) as proxy, Shell(proxy.address) as sh:
         node.start().mq("topic", "create", "slow", "stuck")
         one_by_one = "--max-inflight 1 -X batch.num.messages=1"
-        slow, limited, stuck = (sh.start(f"seq 8 | mq produce {words} {one_by_one}") for words in ("slow", "slow --timeout 30s", "stuck"))
+        slow, *failing = (sh.start(f"seq 8 | mq produce {words} {one_by_one}")
+                          for words in ("slow", "slow --timeout 30s", "slow -X message.timeout.ms=30000", "stuck"))
         assert slow.communicate(timeout=150)[1] == "read 8, acknowledged 8, failed 0\n"
-        for producer in limited, stuck:
+        for producer in failing:
             assert "timed out after 30000 ms" in producer.communicate(timeout=150)[1] and producer.returncode == 1
 
 

@@ -145,15 +145,14 @@ void warnOfIgnoredExpiry(Client& client, const Resource& resource, const Setting
   if (!change.value || (change.key != "offsets.retention.minutes" && change.key != "transactional.id.expiration.ms"))
     return;
   try {
-    const auto metadata = client.brokers();
-    for (const auto& broker : metadata.brokers) {
+    client.forEach(client.brokers().brokers, [&](const auto& broker) {
       const Resource each{kBrokerResource, std::to_string(broker.nodeId)};
-      if (!resource.name.empty() && resource.name != each.name) continue;
+      if (!resource.name.empty() && resource.name != each.name) return;
       const auto described = describeSettings(client, each, std::vector{change.key});
       if (!described.configs.empty() && described.configs[0].readOnly)
         printNote("warning: broker {} ignores this change of {} until it is upgraded; set it in that broker's file too",
                   each.name, change.key);
-    }
+    });
   } catch (const CommandError&) {
     printNote("warning: cannot check whether every broker applies {}", change.key);
   }

@@ -62,19 +62,20 @@ FormerOffsets formerOffsets(Client& client, const std::string& group, int64_t ti
 
 // Their offsets belong to records that are gone, also if the name is in use again.
 void dropDeletedTopics(Client& client, int64_t sinceMs, StoredOffsets& offsets) {
-  OutputJson query = {{"kind", OutputJson::array({"topic-deleted"})}, {"since_ms", sinceMs}, {"limit", 1}};
+  const OutputJson query = {{"kind", OutputJson::array({"topic-deleted"})}, {"since_ms", sinceMs}, {"limit", 1}};
   const Result<OutputJson> ofAll = tryRoute(client, "monitoring.events", query);
   if (ofAll && ofAll->at("items").empty() && ofAll->at("next").is_null()) return;
   std::set<std::string> topics;
   for (const auto& entry : offsets) topics.insert(entry.first.topic);
-  for (const std::string& topic : topics) {
-    query["topic"] = topic;
-    const Result<OutputJson> page = tryRoute(client, "monitoring.events", query);
+  client.forEach(topics, [&](const std::string& topic) {
+    OutputJson ofTopic = query;
+    ofTopic["topic"] = topic;
+    const Result<OutputJson> page = tryRoute(client, "monitoring.events", ofTopic);
     if (!page) failRoute(page.failure());
-    if (page->at("items").empty()) continue;
+    if (page->at("items").empty()) return;
     printNote("warning: topic {} was deleted after the event, so its offsets are not restored", topic);
     std::erase_if(offsets, [&](const auto& entry) { return entry.first.topic == topic; });
-  }
+  });
 }
 
 void deleteAddedOffsets(Client& client, const std::string& group, const StoredOffsets& added, Outcome& outcome) {

@@ -77,7 +77,7 @@ int runCheck(const Arguments& arguments) {
   applyDestination(asked);
   Client client(clientOptions(asked));
   auto metadata = client.brokers();
-  for (const auto& broker : metadata.brokers) client.versions(broker.nodeId);
+  client.forEach(metadata.brokers, [&](const auto& broker) { client.versions(broker.nodeId); });
   return printLine(fmt::format("cluster {}: {}", metadata.clusterId.value_or("(unknown)"),
                                counted(metadata.brokers.size(), "broker responds", "brokers respond")));
 }

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <ranges>
+#include <set>
 
 #include "cli/admin/plan_directories.h"
 #include "cli/client/admin.h"
@@ -172,23 +173,23 @@ int runMove(const Arguments& arguments) {
 // move.
 class ReplicaSizes {
  public:
-  explicit ReplicaSizes(const Arguments& arguments) : options_(clientOptions(arguments)) {
-    if (!arguments.has("request-timeout")) options_.timeout = std::chrono::seconds(3);
+  ReplicaSizes(const Arguments& arguments, const std::set<int32_t>& brokers) {
+    ClientOptions options = clientOptions(arguments);
+    if (!arguments.has("request-timeout")) options.timeout = std::chrono::seconds(3);
+    Client client(options);
+    client.forEach(brokers, [&](int32_t broker) { ask(client, broker); });
   }
 
   // -1: one of them is unknown.
   int64_t smallest(const TopicPartition& name, const Replicas& brokers) {
     int64_t bytes = brokers.empty() ? -1 : INT64_MAX;
-    for (const int32_t broker : brokers) {
-      if (sizes_.try_emplace(broker).second && broker >= 0) ask(broker);
-      bytes = std::min(bytes, sizes_[broker].try_emplace(name, -1).first->second);
-    }
+    for (const int32_t broker : brokers) bytes = std::min(bytes, sizes_[broker].try_emplace(name, -1).first->second);
     return bytes;
   }
 
  private:
-  void ask(int32_t broker) try {
-    for (Client client(options_); const LogDirectory& directory : logDirectories(client, broker))
+  void ask(Client& client, int32_t broker) try {
+    for (const LogDirectory& directory : logDirectories(client, broker))
       for (const auto& topic : directory.topics)
         for (const auto& row : topic.partitions)
           if (!row.isFutureKey) sizes_[broker][{topic.name, row.partitionIndex}] = row.partitionSize;
@@ -196,7 +197,6 @@ class ReplicaSizes {
     printNote("the progress on broker {} is unknown: {}", broker, error.message);
   }
 
-  ClientOptions options_;
   std::map<int32_t, std::map<TopicPartition, int64_t>> sizes_;
 };
 
@@ -208,7 +208,15 @@ int runStatus(const Arguments& arguments) {
     return exitDone;
   }
   ClusterView view = viewCluster(client);
-  ReplicaSizes sizes(arguments);
+  std::set<int32_t> brokers;
+  for (const auto& topic : moves) {
+    for (const auto& row : topic.partitions) {
+      brokers.insert(row.addingReplicas.begin(), row.addingReplicas.end());
+      if (const int32_t leader = view.partitions[{topic.name, row.partitionIndex}].leader; leader >= 0)
+        brokers.insert(leader);
+    }
+  }
+  ReplicaSizes sizes(arguments, brokers);
   const auto list = [](const Replicas& brokers) { return fmt::format("{}", fmt::join(brokers, ",")); };
   Table table({"PARTITION", "REPLICAS", "ADDING", "REMOVING", "COPIED", "SIZE", "PERCENT"},
               {false, false, false, false, true, true, true});

@@ -77,8 +77,11 @@ std::optional<std::string> timestampUnitWarning(int64_t timestamp, const Target&
 
 // A timeout that the user has set limits each record. So does the default if the command goes on after a timeout, if a
 // transaction's own timeout runs, or if repeated records share a tag.
-Producer::Timeout timeoutOf(const Arguments& arguments, const Conf& conf) {
-  const bool isSet = arguments.has("timeout") || propertyOf(conf.get(), "message.timeout.ms") != "30000";
+Producer::Timeout timeoutOf(const Arguments& arguments) {
+  const bool isSet =
+      arguments.has("timeout") || std::ranges::any_of(arguments.all("property"), [](const std::string& text) {
+        return text.contains("message.timeout.ms=") || text.contains("delivery.timeout.ms=");
+      });
   return isSet || arguments.has("on-error") || arguments.has("txn") || arguments.has("repeat")
              ? Producer::Timeout::ofRecord
              : Producer::Timeout::ofSilence;
@@ -118,10 +121,9 @@ class Production {
     if (options_.rejectsPath)
       rejects_.emplace(*options_.rejectsPath, options_.files, options_.unit == "line" ? input.delimiter : "");
     Conf conf = options_.conf(arguments, batchBytesMax, recordBytesMax, limits_.partitions);
-    const Producer::Timeout timeout = timeoutOf(arguments, conf);
     producer_.emplace(
         std::move(conf), arguments.has("verbose") ? Producer::LibraryLog::shown : Producer::LibraryLog::hidden,
-        [this](const Delivery& delivery) { delivered(delivery); }, timeout);
+        [this](const Delivery& delivery) { delivered(delivery); }, timeoutOf(arguments));
     if (options_.isTransactional) producer_->initTransactions(options_.timeout);
   }
 
