@@ -154,12 +154,15 @@ Co<void> Healer::withdraw() {
   const metadata::Broker* self = home_.image().broker(self_);
   if (self == nullptr || request.partitions.empty() || home_.isOffline()) co_return;
   request.brokerEpoch = self->epoch;
+  std::map<TopicIdPartition, bool> askedRefill;
+  for (const auto& asked : request.partitions) askedRefill[asked.id] = asked.isDamaged;
   auto answer = co_await withdraw_(std::move(request));
   if (!answer) co_return;
   for (const auto& each : answer->partitions) {
     auto found = cases_.find(each.id);
-    if (found != cases_.end() && home_.partitionOf(each.id) == found->second.partition.get())
-      withdrawn(found->second, each.result);
+    if (found == cases_.end() || home_.partitionOf(each.id) != found->second.partition.get()) continue;
+    // A repair may have failed meanwhile. A withdrawal for space leaves the replica eligible, so it allows no refill.
+    if (askedRefill[each.id] == found->second.needsRefill) withdrawn(found->second, each.result);
   }
 }
 

@@ -414,6 +414,22 @@ TEST_CASE("Healer: a slow repair holds up no withdrawal, and still ends") {
   });
 }
 
+TEST_CASE("Healer: a withdrawal for space allows no refill, although the repair fails before its answer") {
+  withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
+    co_await fill(w);
+    for (int node : {2, 3}) CHECK((co_await w.log(node).deleteRecordsTo(Offset(20))).has_value());
+    w.copyTakes = 5s;
+    w.withdrawalTakes = 15s;
+    flip(w, 1, 1);
+    w.partition(1).suspect(Offset(5));
+    w.node(1).disks->home().tune({.freeBytesMin = UINT64_MAX, .freePercentMin = 100});
+    co_await w.sleep(3s);
+    w.produce(1, 5);
+    CHECK(co_await w.within(60s, [&] { return isInQuarantine(w, 1); }));
+    CHECK(w.hasAskedForRefill);
+  });
+}
+
 TEST_CASE("Healer: a leader without space hands over, holds nobody up, and comes back with its log") {
   withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
     co_await fill(w);

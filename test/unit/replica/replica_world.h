@@ -257,8 +257,11 @@ class ReplicaWorld {
     response.partitions.push_back({asked.id, result});
     return response;
   }
+  Duration withdrawalTakes = kLink;
+  bool hasAskedForRefill = false;
   Co<Result<controller::AlterPartitionsResponse>> withdraw(controller::WithdrawReplicasRequest request) {
-    co_await shard.after(kLink);
+    hasAskedForRefill |= request.partitions.front().isDamaged;
+    co_await shard.after(withdrawalTakes);
     if (answers == Answers::lose) co_return Error::requestTimedOut;
     auto plan = controller::Planner({}).withdrawReplicas({*image_, shard.random()}, request);
     commit(plan.records);
