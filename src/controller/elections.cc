@@ -180,6 +180,9 @@ bool Elections::elect(Partition& partition, const Judge& judge, const PartitionR
   const bool hasLeader = findLeader(partition, judge, rules);
   trimEligible(partition, rules);
   if (partition.leader == leaderBefore) older_leaders::keepSecondCandidate(partition, secondCandidate, rules);
+  // A leader that is alone in the ISR proposes nothing, so nothing else would end a reassignment to it.
+  if (partition.leader != leaderBefore && partition.isr == std::vector{partition.leader})
+    finishReassignment(partition, judge, rules);
   return hasLeader;
 }
 

@@ -85,6 +85,37 @@ std::string describeLoss(const metadata::Partition& partition, const ReportedLog
   return text;
 }
 
+// An older copy gains nothing from a comparison with the new directory of a broker whose complete one is absent.
+bool isAnyComparable(const metadata::Partition& partition, const TopicIdPartition& id, const ReplicaLogs& logs,
+                     const Elections::Judge& judge, const std::vector<NodeId>& nodes) {
+  const bool hasStandIn = !partition.isr.empty() && !partition.absentDirectories.empty();
+  return std::ranges::any_of(nodes, [&](NodeId node) {
+    const ReplicaLog* log = reportOf(logs, node, id, partition.leaderEpoch);
+    return isLiveReplica(partition, node, judge) && log != nullptr && !log->isOverdue &&
+           (!hasStandIn || log->end > Offset(0));
+  });
+}
+
+// A volume that was absent counts as diverged too. Only a log that ends in an earlier epoch shows that it has lost.
+std::vector<NodeId> losersOfUncleanElections(const metadata::Partition& partition, const TopicIdPartition& id,
+                                             const ReplicaLogs& logs) {
+  const std::vector<NodeId> candidates = Elections::candidatesOf(partition);
+  std::vector<ReportedLog> diverged;
+  LeaderEpoch latest = kNoLeaderEpoch;
+  for (NodeId node : partition.replicas) {
+    const ReplicaLog* log = reportOf(logs, node, id, partition.leaderEpoch);
+    if (log == nullptr) continue;
+    if (std::ranges::count(partition.diverged, node) > 0 && std::ranges::count(candidates, node) == 0)
+      diverged.push_back({node, log});
+    else
+      latest = std::max(latest, log->lastEpoch);
+  }
+  std::vector<NodeId> losers;
+  for (const ReportedLog& one : diverged)
+    if (one.log->lastEpoch < latest) losers.push_back(one.node);
+  return losers;
+}
+
 }  // namespace
 
 const ReplicaLog* reportOf(const ReplicaLogs& logs, NodeId node, const TopicIdPartition& id, LeaderEpoch epoch) {
@@ -148,21 +179,21 @@ bool electByComparison(metadata::Partition& partition, const TopicIdPartition& i
     Elections::lead(partition, candidates.front(), {candidates.front()}, rules);
     return true;
   }
+  if (Elections::isSoleCandidateInDoubt(partition)) {
+    std::vector<NodeId> others = partition.replicas;
+    std::erase(others, candidates.front());
+    return isAnyComparable(partition, id, logs, judge, others) &&
+           electBestLog(partition, id, logs, judge, rules).has_value();
+  }
   // Older copies prove nothing about each other, and a replica that left the ISR before them may be newer.
-  const bool isSole = Elections::isSoleCandidateInDoubt(partition);
-  std::vector<NodeId> others = isSole ? partition.replicas : older_copies::formerMembers(partition);
-  std::erase(others, candidates.front());
-  if (isSole || (areAllOlder && !others.empty())) {
-    // An older copy gains nothing from a comparison with the new directory of a broker whose complete one is absent.
-    const bool hasStandIn = !partition.isr.empty() && !partition.absentDirectories.empty();
-    const auto isComparable = [&](NodeId node) {
-      const ReplicaLog* log = reportOf(logs, node, id, partition.leaderEpoch);
-      return isLiveReplica(partition, node, judge) && (!hasStandIn || (log != nullptr && log->end > Offset(0)));
+  if (areAllOlder && candidates.size() < partition.replicas.size()) {
+    const std::vector<NodeId> awaited = older_copies::formerMembers(partition);
+    if (!awaited.empty() && !isAnyComparable(partition, id, logs, judge, awaited)) return false;
+    const std::vector<NodeId> losers = losersOfUncleanElections(partition, id, logs);
+    const auto unlessLoser = [&](NodeId node) {
+      return std::ranges::count(losers, node) > 0 ? MayLead::no : judge(node);
     };
-    const auto amongThem = [&](NodeId node) {
-      return std::ranges::count(candidates, node) + std::ranges::count(others, node) > 0 ? judge(node) : MayLead::no;
-    };
-    return std::ranges::any_of(others, isComparable) && electBestLog(partition, id, logs, amongThem, rules).has_value();
+    return electBestLog(partition, id, logs, unlessLoser, rules).has_value();
   }
 
   // Among equal logs the first one wins: drained brokers last, otherwise in the order of the replicas.

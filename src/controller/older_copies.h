@@ -12,12 +12,14 @@ inline bool isMarked(const metadata::Partition& partition, NodeId node) {
   return std::ranges::count(partition.unverified, node) > 1;
 }
 
-// The replicas that have left the ISR and may be newer than its older copies. The copy of a move is unfinished, and a
-// diverged replica has records that an unclean election has given up.
+// The replicas that have left the ISR and may be newer than its older copies. A diverged replica may have records that
+// an unclean election has given up. One that a move adds may never have been in sync, so it counts only without others.
 inline std::vector<NodeId> formerMembers(const metadata::Partition& partition) {
   std::vector<NodeId> former = partition.replicas;
-  for (const auto* others : {&partition.isr, &partition.eligibleLeaders, &partition.adding, &partition.diverged})
+  for (const auto* others : {&partition.isr, &partition.eligibleLeaders, &partition.diverged})
     std::erase_if(former, [&](NodeId node) { return std::ranges::count(*others, node) > 0; });
+  const auto isAdded = [&](NodeId node) { return std::ranges::count(partition.adding, node) > 0; };
+  if (!std::ranges::all_of(former, isAdded)) std::erase_if(former, isAdded);
   return former;
 }
 

@@ -16,7 +16,7 @@ void keepSecondCandidate(metadata::Partition& partition, const std::vector<NodeI
   if (!mayExist(rules) || rules.clusterVersion == 0) return;  // level 0 compares no logs
   if (partition.leader == kNoNode || Elections::candidatesOf(partition).size() != 1) return;
   const auto left = std::ranges::find_if(isrBefore, [&](NodeId node) { return node != partition.leader; });
-  if (left == isrBefore.end()) return;
+  if (left == isrBefore.end() || std::ranges::count(partition.replicas, *left) == 0) return;
   partition.eligibleLeaders = {*left};
   partition.unverified = {*left};
 }

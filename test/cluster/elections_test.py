@@ -8,6 +8,7 @@ import time
 import pytest
 from support.backups import cold_backup, kill_all, restore
 from support.quorum import Quorum
+from support.records import Client
 from support.traffic import place, send
 from support.wire import Raw, eventually
 
@@ -157,20 +158,81 @@ def test_two_backups_do_not_verify_each_other():
         assert count_records(cluster.start()) == 11
 
 
+def reassign(node, replicas):
+    with Client(node.port, timeout=30) as client:
+        partitions = [{"partitionIndex": 0, "replicas": replicas}]
+        client.call("AlterPartitionReassignments", 0, timeoutMs=30000, topics=[{"name": "t", "partitions": partitions}])
+
+
+def restore_all_but_the_first_to_stop(cluster, replicas=(2, 3, 4), after_backups=lambda: None):
+    """Broker 2 has 11 records, and brokers 3 and 4 have one. All three are down."""
+    create(cluster, list(replicas), min_insync_replicas=2)
+    backups = {number: cold_backup(cluster, number) for number in (3, 4)}
+    after_backups()
+    cluster.wait_in_sync("t", 60)
+    assert send(cluster.leader("t"), "t")
+    for number in 2, 3, 4:
+        cluster[number].stop()
+    for number, backup in backups.items():
+        restore(cluster[number], backup)
+
+
 @pytest.mark.parametrize("starts", [(2, 3, 4), (4, 3, 2)])
 def test_two_backups_are_compared_with_the_replica_that_stopped_first(starts):
     with Quorum(1, brokers=3) as cluster:
-        create(cluster, [2, 3, 4])
-        backups = {number: cold_backup(cluster, number) for number in (3, 4)}
-        cluster.wait_in_sync("t", 60)
-        assert send(cluster.leader("t"), "t")
-        for number in 2, 3, 4:
-            cluster[number].stop()
-        for number, backup in backups.items():
-            restore(cluster[number], backup)
+        restore_all_but_the_first_to_stop(cluster)
         for number in starts:
             cluster[number].start()
         assert count_records(cluster) == 11
+
+
+def test_two_backups_are_compared_with_a_replica_of_an_unfinished_move():
+    def begin_move():
+        with paused(cluster[5]):
+            reassign(cluster[3], [3, 4, 2, 5])
+            cluster[5].kill()
+
+    with Quorum(1, brokers=4) as cluster:
+        restore_all_but_the_first_to_stop(cluster, [3, 4], begin_move)
+        for number in 4, 3, 2:
+            cluster[number].start()
+        assert count_records(cluster) == 11
+
+
+def test_two_backups_are_compared_with_a_volume_that_has_returned():
+    with Quorum(1, brokers=3) as cluster:
+        restore_all_but_the_first_to_stop(cluster)
+        volume = cluster[2].data.rename(cluster[2].base / "volume")
+        cluster[2].start().stop()
+        restore(cluster[2], volume)
+        for number in 2, 3, 4:
+            cluster[number].start()
+        assert count_records(cluster) == 11
+
+
+def test_two_backups_wait_for_a_dead_replica_that_is_not_fenced_yet():
+    with Quorum(1, "--set=broker.session.timeout.ms=18000", brokers=3) as cluster:
+        restore_all_but_the_first_to_stop(cluster)
+        cluster[2].start()
+        cluster[1].kill()
+        cluster[2].kill()
+        for number in 1, 3, 4:
+            cluster[number].start()
+        assert not eventually(lambda: cluster.leader("t"), 8)
+        assert count_records(cluster.start()) == 11
+
+
+@pytest.mark.parametrize("level", [4, 5])
+def test_a_reassignment_ends_when_its_only_replica_is_elected(level):
+    with Quorum(1, brokers=2) as cluster:
+        cluster.mq("cluster", "finalize", f"cluster.version={level}", "--downgrade", "--yes")
+        create(cluster, [2, 3], min_insync_replicas=2)
+        cluster[3].stop()
+        reassign(cluster[2], [3])
+        cluster[2].stop()
+        cluster[3].start()
+        assert eventually(lambda: cluster.describe("t")[0]["replicas"] == [3], 30)
+        assert eventually(lambda: send(cluster[3], "t"), 30)
 
 
 def test_two_backups_do_not_wait_for_the_loser_of_an_unclean_election():
@@ -194,6 +256,27 @@ def test_two_backups_do_not_wait_for_the_loser_of_an_unclean_election():
             assert eventually(lambda: len(cluster.describe("t", cluster[3])[0]["isr"]) == 2, 60)
         for number, backup in backups.items():
             cluster[number].stop()
+            restore(cluster[number], backup)
+        assert count_records(cluster.start()) == 11
+
+
+def test_backups_from_before_an_unclean_election_do_not_help_its_loser():
+    with Quorum(1, brokers=4) as cluster:
+        create(cluster, [2, 3, 4, 5], min_insync_replicas=1)
+        for number in 3, 4, 5:
+            cluster[number].stop()
+        backups = {number: shutil.copytree(cluster[number].data, cluster[number].base / "backup") for number in (4, 5)}
+        assert send(cluster[2], "t", batches=100)
+        cluster[2].stop()
+        for number in 3, 4, 5:
+            cluster[number].start()
+        assert eventually(lambda: cluster[3].mq("leader", "elect", "t", "--unclean", "--yes", check=False).returncode == 0, 60, 0.5)
+        cluster.wait_in_sync("t", 60, 3)
+        cluster[3].mq("config", "set", "--topic", "t", "min.insync.replicas=2")
+        assert send(cluster.leader("t"), "t")
+        for number in 3, 4, 5:
+            cluster[number].stop()
+        for number, backup in backups.items():
             restore(cluster[number], backup)
         assert count_records(cluster.start()) == 11
 
