@@ -63,6 +63,7 @@ FAULTS = {
     "throttles: replicas in sync are held back": (
         PARTITION, "  if (mayBeAwaited(replica)) return false;\n", ""),
     "healing: damage is not mended": (HEALER, "if (!isEarly && !ailing.needsRefill", "if (false && !ailing.needsRefill"),
+    "healing: a withdrawal for space allows a refill": (HEALER, "if (askedRefill[each.id] == found->second.needsRefill) ", ""),
     "reads: an unreadable list of aborted transactions is empty": (PARTITION, "if (!found) return found.failure();\n  if (found->empty()", "if (!found || found->empty()"),
     "reads: a header that overhangs is waited for": ("src/storage/log_read.cc", "skips || overhangs", "skips || (overhangs && false)"),
     "reads: records that are not ready count as none": (PARTITION, "if (!slice.isReady()) fetched", "if (false) fetched"),
