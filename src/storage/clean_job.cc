@@ -8,6 +8,7 @@
 #include "runtime/shortage.h"
 #include "runtime/tasks.h"
 #include "storage/batch_walk.h"
+#include "storage/directory_files.h"
 #include "storage/file_names.h"
 #include "storage/text_lines.h"
 
@@ -422,12 +423,9 @@ void commitGroup(FileSystem& files, const std::string& directory, const CleanedG
   // that these did; a clean stop may have left it unsynced.
   if (group.nextSnapshot) {
     const std::string path = filePath(directory, *group.nextSnapshot, kSnapshotSuffix);
-    if (files.exists(path)) files.open(path, OpenMode::readWrite)->sync();
+    if (const FileRef file = openUnlessGone(files, path, OpenMode::readWrite)) file->sync();
   }
-  for (Offset offset : group.outdatedSnapshots) {
-    const std::string path = filePath(directory, offset, kSnapshotSuffix);
-    if (files.exists(path)) files.remove(path);
-  }
+  for (Offset offset : group.outdatedSnapshots) removeUnlessGone(files, filePath(directory, offset, kSnapshotSuffix));
   try {
     for (auto segment = group.segments.rbegin(); segment != group.segments.rend(); ++segment) {
       for (std::string_view suffix : kDerivedSuffixes) swap(segment->facts.base, suffix);

@@ -4,6 +4,7 @@
 
 #include "base/crc32c.h"
 #include "storage/checksums.h"
+#include "storage/directory_files.h"
 #include "storage/file_names.h"
 #include "storage/shard_logs.h"
 
@@ -179,9 +180,7 @@ Co<void> DerivedFiles::work(LogLock lock) {
             if (names) system.syncDirectory(directory);
             if (!epochs.empty()) system.replaceFile(directory + "/" + std::string(kLeaderEpochFile), epochs);
             writeChecksums(system, directory, checksums);
-            for (const Offset offset : old)
-              if (const std::string path = filePath(directory, offset, kSnapshotSuffix); system.exists(path))
-                system.remove(path);
+            for (const Offset offset : old) removeUnlessGone(system, filePath(directory, offset, kSnapshotSuffix));
           });
     } catch (...) {
       failed.emplace(caughtException());

@@ -28,6 +28,19 @@ bool isJournalFile(std::string_view name) {
   return name == kJournalHeadFile || parseNumber(name, INT32_MAX).has_value();
 }
 
+void removeUnlessGone(FileSystem& files, const std::string& path) try {
+  if (files.exists(path)) files.remove(path);
+} catch (const kj::Exception&) {
+  if (files.exists(path)) throw;
+}
+
+FileRef openUnlessGone(FileSystem& files, const std::string& path, OpenMode mode) try {
+  return files.exists(path) ? files.open(path, mode) : nullptr;
+} catch (const kj::Exception&) {
+  if (files.exists(path)) throw;
+  return nullptr;
+}
+
 void shortenReserveFile(FileSystem& files, const std::string& path, uint64_t bytes) {
   try {
     const FileRef file = files.open(path, OpenMode::readWrite);

@@ -24,6 +24,10 @@ bool removeOwnFiles(FileSystem& files, const std::string& path, IsOwnFile isOwn)
 // The same, and deletes the directory if that has emptied it.
 bool removeOwnDirectory(FileSystem& files, const std::string& path, IsOwnFile isOwn);
 
+// Retention, compaction and newer snapshots each remove producer snapshots, at times the same one on two threads.
+void removeUnlessGone(FileSystem& files, const std::string& path);
+FileRef openUnlessGone(FileSystem& files, const std::string& path, OpenMode mode);  // null if it is gone
+
 // Frees this much of the reserve file, or all that is left. A start does not know how much it needs, and takes half.
 void shortenReserveFile(FileSystem& files, const std::string& path, uint64_t bytes);
 void halveReserveFile(FileSystem& files, const std::string& path);

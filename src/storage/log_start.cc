@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/saturating.h"
+#include "storage/directory_files.h"
 #include "storage/file_names.h"
 #include "storage/shard_logs.h"
 
@@ -205,9 +206,7 @@ void LogStart::unlinkLater(std::vector<std::string> paths) {
   log_.tasks.add(log_.home->shard.after(durationOfMs(now ? 0 : log_.settings().fileDeleteDelayMs))
                      .then([&shard = log_.home->shard, paths = std::move(paths)]() mutable {
                        return shard.run(Pool::background, [&system = shard.files(), paths = std::move(paths)] {
-                         for (const std::string& path : paths) {
-                           if (system.exists(path)) system.remove(path);
-                         }
+                         for (const std::string& path : paths) removeUnlessGone(system, path);
                        });
                      })
                      .then([] {},

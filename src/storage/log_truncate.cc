@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "storage/directory_files.h"
 #include "storage/file_names.h"
 #include "storage/producer_replay.h"
 #include "storage/set_aside.h"
@@ -120,7 +121,7 @@ Co<void> LogTruncation::removeSegmentsFrom(Offset base, std::string aside) {
       const bool isStale = entry.name == kLeaderEpochFile
                                ? base == Offset(0)
                                : parsed && parsed->suffix == kSnapshotSuffix && parsed->base > end;
-      if (isStale) system.remove(directory + "/" + entry.name);
+      if (isStale) removeUnlessGone(system, directory + "/" + entry.name);
     }
     system.syncDirectory(directory);
   });

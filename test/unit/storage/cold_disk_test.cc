@@ -100,6 +100,21 @@ TEST_CASE("cold disk: after a kill, a start reads the active segment from its ne
   }
 }
 
+TEST_CASE("cold disk: a snapshot that another thread removes first is no failure of the disk") {
+  JournalSite site;
+  site.node.options().diskSizes.snapshotBytes = 150'000;
+  std::set<std::string> removed;
+  site.disk.setFault([&](sim::DiskOperation operation, const std::string& path) {
+    if (operation == sim::DiskOperation::remove && path.ends_with(kSnapshotSuffix) && removed.insert(path).second)
+      site.node.shard(0).files().remove(path);
+    return 0;
+  });
+  CHECK(site.live(kStops, fillWithAborts) == "");
+  CHECK(!removed.empty());
+  CHECK_MESSAGE(!site.lines.has("cannot remove"), site.lines.all());
+  CHECK(site.live(kStops, checkAborts) == "");
+}
+
 TEST_CASE("cold disk: loads end in order, and a small one passes") {
   JournalSite site;
   site.disk.setCaps(sim::DiskCaps{20'000'000, 3000, 1ms});
