@@ -96,7 +96,7 @@ bool isAnyComparable(const metadata::Partition& partition, const TopicIdPartitio
   });
 }
 
-// A volume that was absent counts as diverged too. Only a log that ends in an earlier epoch shows that it has lost.
+// A volume that was absent counts as diverged too. Its log shows that by ending in the latest epoch.
 std::vector<NodeId> losersOfUncleanElections(const metadata::Partition& partition, const TopicIdPartition& id,
                                              const ReplicaLogs& logs) {
   const std::vector<NodeId> candidates = Elections::candidatesOf(partition);
@@ -112,7 +112,7 @@ std::vector<NodeId> losersOfUncleanElections(const metadata::Partition& partitio
   }
   std::vector<NodeId> losers;
   for (const ReportedLog& one : diverged)
-    if (one.log->lastEpoch < latest) losers.push_back(one.node);
+    if (one.log->lastEpoch < latest || one.log->end < Offset(0)) losers.push_back(one.node);
   return losers;
 }
 
@@ -179,11 +179,17 @@ bool electByComparison(metadata::Partition& partition, const TopicIdPartition& i
     Elections::lead(partition, candidates.front(), {candidates.front()}, rules);
     return true;
   }
+  // A log that is unknown or damaged ranks above an empty one. That of a move's target may never have had a record.
+  const auto unlessUnknownTarget = [&](NodeId node) {
+    const ReplicaLog* log = reportOf(logs, node, id, partition.leaderEpoch);
+    const bool isTarget = std::ranges::count(partition.adding, node) > 0 && std::ranges::count(candidates, node) == 0;
+    return isTarget && log != nullptr && log->end < Offset(0) ? MayLead::no : judge(node);
+  };
   if (Elections::isSoleCandidateInDoubt(partition)) {
     std::vector<NodeId> others = partition.replicas;
     std::erase(others, candidates.front());
     return isAnyComparable(partition, id, logs, judge, others) &&
-           electBestLog(partition, id, logs, judge, rules).has_value();
+           electBestLog(partition, id, logs, unlessUnknownTarget, rules).has_value();
   }
   // Older copies prove nothing about each other, and a replica that left the ISR before them may be newer.
   if (areAllOlder && candidates.size() < partition.replicas.size()) {
@@ -191,7 +197,7 @@ bool electByComparison(metadata::Partition& partition, const TopicIdPartition& i
     if (!awaited.empty() && !isAnyComparable(partition, id, logs, judge, awaited)) return false;
     const std::vector<NodeId> losers = losersOfUncleanElections(partition, id, logs);
     const auto unlessLoser = [&](NodeId node) {
-      return std::ranges::count(losers, node) > 0 ? MayLead::no : judge(node);
+      return std::ranges::count(losers, node) > 0 ? MayLead::no : unlessUnknownTarget(node);
     };
     return electBestLog(partition, id, logs, unlessLoser, rules).has_value();
   }

@@ -33,6 +33,26 @@ TEST_CASE("comparison: of logs with the same end, the higher start wins unless t
   }
 }
 
+TEST_CASE("comparison: a silent target of a move does not beat older copies whose records are deleted") {
+  const TopicIdPartition id{};
+  const NodeId first(1), second(2), third(3), target(4);
+  const ReplicaLog trimmed{
+      .id = id, .leaderEpoch = LeaderEpoch(0), .start = Offset(9), .highWatermark = Offset(9), .end = Offset(9)};
+  const ReplicaLog overdue{.id = id, .leaderEpoch = LeaderEpoch(0), .isOverdue = true};
+  const ReplicaLogs logs = {
+      {first, {{id, trimmed}}}, {second, {{id, trimmed}}}, {third, {{id, trimmed}}}, {target, {{id, overdue}}}};
+  for (const bool isSole : {false, true}) {
+    metadata::Partition partition;
+    partition.replicas = {target, first, second, third};
+    partition.adding = {target};
+    partition.isr = isSole ? std::vector{first} : std::vector{first, second};
+    for (const NodeId node : partition.isr) partition.unverified.insert(partition.unverified.end(), 2, node);
+    if (isSole) partition.diverged = partition.replicas;
+    REQUIRE(electByComparison(partition, id, logs, [](NodeId) { return MayLead::yes; }, {}));
+    CHECK(partition.leader == first);
+  }
+}
+
 TEST_CASE("comparison: equal logs end a reassignment that only removes a replica") {
   const TopicIdPartition id{};
   const NodeId leaving(1), staying(2);
