@@ -91,9 +91,8 @@ def test_ten_thousand_idle_share_partitions_take_little_memory():
         before = node.rss_kb()
         assert not any(worker.fetch() for worker in workers)
         assert eventually(lambda: node.total("mq_share_partitions") == 10_000, 60)
-        grown = node.rss_kb() - before
-        print(f"{grown / 10:.0f} bytes for each share partition")
-        assert grown < 20_000
+        # The allocator needs some seconds to return the temporary memory of the loads.
+        assert eventually(lambda: node.rss_kb() - before < 17_000, 60), node.rss_kb() - before
         for worker in workers:
             worker.close()
         assert eventually(lambda: node.total("mq_share_partitions") == 0, within=60)
