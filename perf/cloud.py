@@ -25,7 +25,7 @@ These run only with --only, after a restart with an empty page cache:
   replays      eight consumers read 200 MB from 100 partitions each
   spread       records of 16 kB to 200 partitions, at --produced-mb-s, with a consumer
   beside       the same, beside a replay
-  start        a start with 1,600 segments in 150 partitions; max_ms is the longest silence during the first appends
+  start        a start with 1,600 segments or more; max_ms is the longest silence during the first appends
   crash        the same after a kill, with 1,600 MB in the active segments of idle logs
   new-replica  a node with an empty, uncapped disk copies 16 partitions; mb_s is for each source (needs --nodes 3)
   everything   producers, groups, a replay of 3,000 MB and retention, while a node gets an empty disk (needs --nodes 3)
@@ -99,9 +99,10 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--drop-to", type=float, default=1, metavar="SHARE", help="halfway through each load, both caps fall to this share")
     parser.add_argument("--cache-mb", type=int, default=0, help="limit the memory that each node takes after its start, with its page cache")
     parser.add_argument("--produced-mb-s", type=float, default=8, help="the rate of spread, beside and everything (default 8)")
+    parser.add_argument("--replicas", type=int, default=150, help="of each node in start and crash (default 150)")
     given = parser.parse_args()
-    if min(given.nodes, given.seconds) <= 0:
-        parser.error("--nodes and --seconds must be positive")
+    if min(given.nodes, given.seconds, given.replicas) <= 0:
+        parser.error("--nodes, --replicas and --seconds must be positive")
     if not 0 < given.drop_to <= 1:
         parser.error("--drop-to must be above 0 and at most 1")
     return given

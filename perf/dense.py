@@ -49,10 +49,10 @@ def spread(bench: Bench, with_replay: bool) -> Figures:
 
 def start(bench: Bench, kills: bool) -> Figures:
     with contextlib.ExitStack() as stack, ThreadPoolExecutor() as pool:
-        name = fill_old(bench, stack, 150, 1600, segment_bytes=str(1 << (30 if kills else 20)))
+        name = fill_old(bench, stack, bench.replicas, 1600, segment_bytes=str(1 << (30 if kills else 20)))
         time.sleep(40 if kills else 0)  # the logs become idle
         figures = bench.restart_cold(name, kills=kills)
-        appended, longest = pool.submit(bench.fill, name, 10, "--batch-size 16384"), 0.0
+        appended, longest = pool.submit(bench.fill, name, bench.replicas / 15, "--batch-size 16384"), 0.0
         with Raw(bench.cluster.ports[1], 120) as first, Raw(bench.cluster.ports[1], 120) as second:
             while not appended.done():
                 began = time.monotonic()

@@ -24,6 +24,7 @@ class Bench:
         self.seconds: float = given.seconds
         self.drop_to: float = given.drop_to
         self.produced_mb_s: float = given.produced_mb_s
+        self.replicas: int = given.replicas
         self.caches = [CacheLimit(given.cache_mb << 20, stack) for _ in range(given.nodes if given.cache_mb else 0)]
         self.model = Model.from_options(given)
         self.volumes = [CloudVolume(self.model, stack) for _ in range(given.nodes)]
