@@ -179,17 +179,21 @@ bool electByComparison(metadata::Partition& partition, const TopicIdPartition& i
     Elections::lead(partition, candidates.front(), {candidates.front()}, rules);
     return true;
   }
-  // A log that is unknown or damaged ranks above an empty one. That of a move's target may never have had a record.
-  const auto unlessUnknownTarget = [&](NodeId node) {
+  // A log that is unknown or damaged ranks above an empty one. But a candidate whose records were deleted is as good as
+  // one that has them, and a move's target may never have had a record.
+  const bool hadRecords =
+      std::ranges::any_of(readable, [](const ReportedLog& one) { return one.log->end > Offset(0); });
+  const auto unlessUnknown = [&](NodeId node) {
     const ReplicaLog* log = reportOf(logs, node, id, partition.leaderEpoch);
-    const bool isTarget = std::ranges::count(partition.adding, node) > 0 && std::ranges::count(candidates, node) == 0;
-    return isTarget && log != nullptr && log->end < Offset(0) ? MayLead::no : judge(node);
+    const bool isUnknown = log != nullptr && log->end < Offset(0) && std::ranges::count(candidates, node) == 0;
+    return isUnknown && (hadRecords || std::ranges::count(partition.adding, node) > 0) ? MayLead::no : judge(node);
   };
   if (Elections::isSoleCandidateInDoubt(partition)) {
     std::vector<NodeId> others = partition.replicas;
     std::erase(others, candidates.front());
+    if (areAllOlder) others = older_copies::worthAwaiting(partition, std::move(others));
     return isAnyComparable(partition, id, logs, judge, others) &&
-           electBestLog(partition, id, logs, unlessUnknownTarget, rules).has_value();
+           electBestLog(partition, id, logs, unlessUnknown, rules).has_value();
   }
   // Older copies prove nothing about each other, and a replica that left the ISR before them may be newer.
   if (areAllOlder && candidates.size() < partition.replicas.size()) {
@@ -197,7 +201,7 @@ bool electByComparison(metadata::Partition& partition, const TopicIdPartition& i
     if (!awaited.empty() && !isAnyComparable(partition, id, logs, judge, awaited)) return false;
     const std::vector<NodeId> losers = losersOfUncleanElections(partition, id, logs);
     const auto unlessLoser = [&](NodeId node) {
-      return std::ranges::count(losers, node) > 0 ? MayLead::no : unlessUnknownTarget(node);
+      return std::ranges::count(losers, node) > 0 ? MayLead::no : unlessUnknown(node);
     };
     return electBestLog(partition, id, logs, unlessLoser, rules).has_value();
   }

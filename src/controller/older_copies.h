@@ -12,15 +12,20 @@ inline bool isMarked(const metadata::Partition& partition, NodeId node) {
   return std::ranges::count(partition.unverified, node) > 1;
 }
 
+// A replica that a move adds may never have been in sync, so a comparison waits for it only without others.
+inline std::vector<NodeId> worthAwaiting(const metadata::Partition& partition, std::vector<NodeId> nodes) {
+  const auto isAdded = [&](NodeId node) { return std::ranges::count(partition.adding, node) > 0; };
+  if (!std::ranges::all_of(nodes, isAdded)) std::erase_if(nodes, isAdded);
+  return nodes;
+}
+
 // The replicas that have left the ISR and may be newer than its older copies. A diverged replica may have records that
-// an unclean election has given up. One that a move adds may never have been in sync, so it counts only without others.
+// an unclean election has given up.
 inline std::vector<NodeId> formerMembers(const metadata::Partition& partition) {
   std::vector<NodeId> former = partition.replicas;
   for (const auto* others : {&partition.isr, &partition.eligibleLeaders, &partition.diverged})
     std::erase_if(former, [&](NodeId node) { return std::ranges::count(*others, node) > 0; });
-  const auto isAdded = [&](NodeId node) { return std::ranges::count(partition.adding, node) > 0; };
-  if (!std::ranges::all_of(former, isAdded)) std::erase_if(former, isAdded);
-  return former;
+  return worthAwaiting(partition, std::move(former));
 }
 
 // The only candidate stands in the ISR if it is an older copy. As an eligible one it is probably complete.

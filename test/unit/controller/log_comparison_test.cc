@@ -33,24 +33,48 @@ TEST_CASE("comparison: of logs with the same end, the higher start wins unless t
   }
 }
 
-TEST_CASE("comparison: a silent target of a move does not beat older copies whose records are deleted") {
+TEST_CASE(
+    "comparison: a silent or damaged replica outside the ISR does not beat older copies whose records are deleted") {
   const TopicIdPartition id{};
   const NodeId first(1), second(2), third(3), target(4);
   const ReplicaLog trimmed{
       .id = id, .leaderEpoch = LeaderEpoch(0), .start = Offset(9), .highWatermark = Offset(9), .end = Offset(9)};
-  const ReplicaLog overdue{.id = id, .leaderEpoch = LeaderEpoch(0), .isOverdue = true};
+  ReplicaLog unknown{.id = id, .leaderEpoch = LeaderEpoch(0), .isOverdue = true};
+  std::vector<NodeId> adding;
+  SUBCASE("it is silent") {}
+  SUBCASE("it is damaged") { unknown.isOverdue = false; }
+  SUBCASE("a move adds it") { adding = {target}; }
   const ReplicaLogs logs = {
-      {first, {{id, trimmed}}}, {second, {{id, trimmed}}}, {third, {{id, trimmed}}}, {target, {{id, overdue}}}};
+      {first, {{id, trimmed}}}, {second, {{id, trimmed}}}, {third, {{id, trimmed}}}, {target, {{id, unknown}}}};
   for (const bool isSole : {false, true}) {
     metadata::Partition partition;
     partition.replicas = {target, first, second, third};
-    partition.adding = {target};
+    partition.adding = adding;
     partition.isr = isSole ? std::vector{first} : std::vector{first, second};
     for (const NodeId node : partition.isr) partition.unverified.insert(partition.unverified.end(), 2, node);
     if (isSole) partition.diverged = partition.replicas;
     REQUIRE(electByComparison(partition, id, logs, [](NodeId) { return MayLead::yes; }, {}));
     CHECK(partition.leader == first);
   }
+}
+
+TEST_CASE("comparison: the target of a move does not verify a backup while another replica is down") {
+  const TopicIdPartition id{};
+  const NodeId backup(1), complete(2), target(3);
+  const auto endingAt = [&](int64_t end) {
+    return ReplicaLog{.id = id, .leaderEpoch = LeaderEpoch(0), .start = Offset(0), .end = Offset(end)};
+  };
+  ReplicaLogs logs = {{backup, {{id, endingAt(1)}}}, {target, {{id, endingAt(0)}}}};
+  const auto judge = [&](NodeId node) { return logs.contains(node) ? MayLead::yes : MayLead::no; };
+  metadata::Partition partition;
+  partition.replicas = partition.diverged = {backup, complete, target};
+  partition.adding = {target};
+  partition.isr = {backup};
+  partition.unverified = {backup, backup};
+  REQUIRE(!electByComparison(partition, id, logs, judge, {}));
+  logs[complete][id] = endingAt(11);
+  REQUIRE(electByComparison(partition, id, logs, judge, {}));
+  CHECK(partition.leader == complete);
 }
 
 TEST_CASE("comparison: equal logs end a reassignment that only removes a replica") {
