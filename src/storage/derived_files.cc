@@ -146,7 +146,11 @@ Co<void> DerivedFiles::work(LogLock lock) {
     const std::vector<Offset> old = takeOldSnapshots();
     Checksums checksums{.epochs = epochsSum_, .scrub = scrub_, .snapshots = recent_};
     for (const auto& [base, held] : log_.segments) checksums.add(held.segment->summary());
-    auto snapshots = std::exchange(snapshots_, {});
+    // A snapshot that found no space is tried again, unless its segment is deleted by now.
+    std::erase_if(snapshots_, [&](const auto& snapshot) {
+      return log_.segments.empty() || snapshot.first < log_.segments.begin()->first;
+    });
+    const ptrdiff_t snapshotCount = std::ssize(snapshots_);
     std::vector<Offset> sealed = sealed_;
     bool moved = !sealed.empty();
     // A clean stop trusts none of these blindly, so it need not sync them: what a power cut takes is rebuilt.
@@ -157,7 +161,7 @@ Co<void> DerivedFiles::work(LogLock lock) {
     try {
       co_await log_.home->runRetrying(
           Pool::sync, [&system = log_.home->shard.files(), directory = log_.directory, epochs = std::move(epochs),
-                       snapshots = std::move(snapshots), checksums = std::move(checksums), sealed, old, sync] {
+                       snapshots = snapshots_, checksums = std::move(checksums), sealed, old, sync] {
             for (const auto& [offset, bytes] : snapshots) {
               if (offset.value() == 0) continue;
               FileRef file = system.open(filePath(directory, offset, kSnapshotSuffix), OpenMode::create);
@@ -169,10 +173,9 @@ Co<void> DerivedFiles::work(LogLock lock) {
             for (Offset base : sealed) {
               for (std::string_view suffix : {kTransactionIndexSuffix, kOffsetIndexSuffix, kTimeIndexSuffix}) {
                 if (!sync && suffix != kTransactionIndexSuffix) continue;
-                std::string path = filePath(directory, base, suffix);
-                if (!system.exists(path)) continue;
-                FileRef file = system.open(path, OpenMode::readWrite);
-                if (!sync && file->size() == 0) continue;
+                // On a full disk, retention does not wait for this job.
+                const FileRef file = openUnlessGone(system, filePath(directory, base, suffix), OpenMode::readWrite);
+                if (!file || (!sync && file->size() == 0)) continue;
                 file->sync();
                 names = true;
               }
@@ -191,6 +194,7 @@ Co<void> DerivedFiles::work(LogLock lock) {
     } else if (failed && !log_.isRemoved()) {
       log_.home->diskFailed("writing the index and snapshot files of " + log_.directory, *failed);
     } else if (!failed) {
+      snapshots_.erase(snapshots_.begin(), snapshots_.begin() + std::min(snapshotCount, std::ssize(snapshots_)));
       // By value: segments may have been deleted meanwhile.
       std::erase_if(sealed_, [&](Offset base) { return std::ranges::find(sealed, base) != sealed.end(); });
       log_.home->touch(log_);

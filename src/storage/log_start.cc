@@ -17,7 +17,8 @@ void dropEpochsBelow(LogParts& log, Offset start) {
   if (log.settings().remoteStorage) start = start - 1;
   if (!log.appender.epochs().truncateFromStart(start)) return;
   log.derived.noteEpochsChanged();
-  log.derived.startWork();
+  // A truncation may write the same file, and starts the work when it ends.
+  if (!log.locks.has(LogOp::truncate)) log.derived.startWork();
 }
 
 // `start` is the end of one of the segments.

@@ -115,6 +115,36 @@ TEST_CASE("cold disk: a snapshot that another thread removes first is no failure
   CHECK(site.live(kStops, checkAborts) == "");
 }
 
+TEST_CASE("cold disk: an index that retention renames before its sync is no failure of the disk") {
+  JournalSite site;
+  site.settings.segmentBytes = 50'000;
+  const std::string index = filePath(kColdFolder, Offset(0), kTimeIndexSuffix);
+  bool isSealed = false, isRenamed = false;
+  site.disk.setFault([&](sim::DiskOperation operation, const std::string& path) {
+    if (operation != sim::DiskOperation::open) return 0;
+    isSealed |= path.ends_with(kSnapshotSuffix);
+    if (isSealed && path == index && !std::exchange(isRenamed, true))
+      site.node.shard(0).files().rename(path, path + std::string(kDeletedSuffix));
+    return 0;
+  });
+  CHECK(site.live(kStops, fillWithAborts) == "");
+  CHECK(isRenamed);
+  CHECK_MESSAGE(!site.lines.has("cannot open"), site.lines.all());
+}
+
+TEST_CASE("cold disk: the snapshot of a roll is written when there is space again") {
+  JournalSite site;
+  site.settings.segmentBytes = 50'000;
+  std::string refused;
+  site.disk.setFault([&](sim::DiskOperation operation, const std::string& path) {
+    if (operation != sim::DiskOperation::write || !path.ends_with(kSnapshotSuffix) || !refused.empty()) return 0;
+    refused = path;
+    return ENOSPC;
+  });
+  REQUIRE(site.live(kIsKilled, fillWithAborts) == "");
+  CHECK(!site.mount()->readFile(refused, 1_MiB).empty());
+}
+
 TEST_CASE("cold disk: loads end in order, and a small one passes") {
   JournalSite site;
   site.disk.setCaps(sim::DiskCaps{20'000'000, 3000, 1ms});
