@@ -61,7 +61,8 @@ struct Route {
   // follows as the event `end`.
   std::span<const Field> events = {};
   RunsAt place = RunsAt::here;
-  // Its result, or one ahead of it, may be large. The limit of a call to another broker then counts only silence.
+  // It may wait while records cross a slow line between brokers. So its time limit is long, and the limit of a call to
+  // another broker counts only silence.
   bool awaitsTransfers = false;
   Reply (*handle)(Call&) = nullptr;
 

@@ -20,6 +20,7 @@ namespace {
 constexpr Duration kFailoverWait = 3s;  // how long a call waits for a leader or coordinator
 constexpr Duration kRetryPause = 50ms;
 constexpr Duration kStreamTimeout = std::chrono::hours(24);
+constexpr Duration kTransferTimeout = 30min;
 constexpr size_t kCopiesInFlightMax = 64;  // to one broker
 constexpr size_t kTextBytesOnLoopMax = 64_KiB;
 
@@ -41,6 +42,8 @@ std::string resourceOfCall(const Call& call) {
   if (names("group")) return "Group:" + call.text("group");
   return names("topic") ? "Topic:" + call.text("topic") : "";
 }
+
+Duration totalLimit(const Route& route, Duration usual) { return route.awaitsTransfers ? kTransferTimeout : usual; }
 
 Failure noSuchRoute(NodeId broker, std::string_view name) {
   return failure(Error::unsupportedVersion, "Broker {} does not know the route {}. It runs another version of mq.",
@@ -93,8 +96,9 @@ Reply Service::call(const Route& route, security::Principal principal, Json argu
   }
   if (route.place == RunsAt::here)
     return runHere(route, std::move(principal), std::move(arguments), receiver,
-                   receiver.events ? kStreamTimeout : kCallTimeout);
-  return guarded(runAtPlace(route, std::move(principal), std::move(arguments)), route, kFailoverWait + kCallTimeout);
+                   receiver.events ? kStreamTimeout : totalLimit(route, kCallTimeout));
+  return guarded(runAtPlace(route, std::move(principal), std::move(arguments)), route,
+                 totalLimit(route, kFailoverWait + kCallTimeout));
 }
 
 Reply Service::callBroker(NodeId broker, std::string_view name, security::Principal principal, Json arguments,
@@ -103,7 +107,7 @@ Reply Service::callBroker(NodeId broker, std::string_view name, security::Princi
   if (route == nullptr) return Result<Json>(noSuchRoute(context_.node(), name));
   addFallbacks(route->arguments, arguments);
   return guarded(runOn(broker, *route, std::move(principal), std::move(arguments), limit), *route,
-                 route->awaitsTransfers ? kStreamTimeout : limit + 1s);
+                 totalLimit(*route, limit + 1s));
 }
 
 Co<Result<std::string>> Service::answerPeer(peer::ApiCall call) {

@@ -69,6 +69,14 @@ Co<Result<Json>> whenHalfClosed(Shard& shard, Exchange& exchange) {
                     "The request was cancelled, because its client has closed its side of the connection.");
 }
 
+// Never resolves. The call has a time limit of its own, and the client is not to blame for the wait.
+Co<Result<Json>> keepConnection(Shard& shard, Exchange& exchange) {
+  while (true) {
+    co_await shard.after(api::kCallTimeout / 3);
+    exchange.renewDeadline();
+  }
+}
+
 // Calls a route that sends no events, and prints its result.
 Co<Result<Answer>> callAndPrint(Exchange& exchange, api::Service& service, const api::Route& route,
                                 const security::Principal& principal, Json arguments, Budget::Share& memory) {
@@ -80,6 +88,7 @@ Co<Result<Answer>> callAndPrint(Exchange& exchange, api::Service& service, const
       service.call(route, principal, std::move(arguments), {.memory = isRead ? &memory : nullptr});
   account.charge(account.shard().now() - began);
   if (isRead) reply = reply.exclusiveJoin(whenHalfClosed(account.shard(), exchange));
+  if (route.awaitsTransfers) reply = reply.exclusiveJoin(keepConnection(account.shard(), exchange));
   Result<Json> result = co_await reply;
   if (!result) co_return result.failure();
 

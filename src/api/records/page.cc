@@ -73,7 +73,9 @@ Co<std::vector<FoundRecord>> PageMerge::run() {
     const std::optional<size_t> next = nextInput();
     const bool isCrowded = bufferedBytes_ >= kMergeBytesMax;
     std::vector<ScanRange> ranges;
-    if (shard.now() < deadline && reader_.scannedBytes() < scannedMax && !(isCrowded && next)) ranges = missingRanges();
+    // A window that is read in part would be lost, and the next page would begin with it again.
+    const bool hasTime = shard.now() < deadline || (page_.empty() && !next && bufferedBytes_ > 0);
+    if (hasTime && reader_.scannedBytes() < scannedMax && !(isCrowded && next)) ranges = missingRanges();
     if (ranges.empty()) {
       if (!next) break;
       take(*next);

@@ -301,6 +301,7 @@ constexpr Route kProduceRoutes[] = {
      .rewriteBody = rewriteRecord,
      .arguments = kProduceArguments,
      .result = kProduceResult,
+     .awaitsTransfers = true,
      .handle = produceOne},
     {.name = "records.produce-batch",
      .method = Method::post,
@@ -311,8 +312,13 @@ constexpr Route kProduceRoutes[] = {
      .rewriteBody = rewriteRecords,
      .arguments = kProduceBatchArguments,
      .result = kProduceBatchResult,
+     .awaitsTransfers = true,
      .handle = produceMany},
-    {.name = kAppendRoute, .method = Method::post, .place = RunsAt::leader, .handle = appendBatch},
+    {.name = kAppendRoute,
+     .method = Method::post,
+     .place = RunsAt::leader,
+     .awaitsTransfers = true,
+     .handle = appendBatch},
 };
 
 }  // namespace

@@ -111,6 +111,7 @@ constexpr Route kRecordRoutes[] = {
      .arguments = kReadArguments,
      .result = kReadResult,
      .events = kTailEvents,
+     .awaitsTransfers = true,
      .handle = readRecords},
 };
 

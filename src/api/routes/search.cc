@@ -13,7 +13,7 @@
 namespace mq::api {
 namespace {
 
-constexpr Duration kDocumentTimeMax = 20s;  // within kCallTimeout
+constexpr Duration kDocumentTimeMax = 20s;
 constexpr size_t kSearchInputsPerScan = 256;
 
 class Search {
@@ -201,6 +201,7 @@ constexpr Route kSearchRoutes[] = {
      .arguments = kSearchArguments,
      .result = kSearchResult,
      .events = kSearchEvents,
+     .awaitsTransfers = true,
      .handle = searchRecords},
 };
 
