@@ -23,7 +23,7 @@ cli_record_sources = files(
   'pipes/fetch_options.cc',
   'pipes/fetcher.cc',
   'pipes/group_consume.cc',
-  'pipes/idle_connections.cc',
+  'pipes/producer_sockets.cc',
   'pipes/last_records.cc',
   'pipes/library_reader.cc',
   'pipes/member.cc',

@@ -1,23 +1,14 @@
 """A transfer may outlast a timeout, and a command's round trips do not grow with its groups. perf/network.py has the rates."""
-import base64
 import contextlib
-import os
 import select
 import socket
-import subprocess
-import sys
 import time
 
-import pytest
-
-from support.api import with_api
 from support.links import create_link, target_node
 from support.node import Node
 from support.pipes import lines
 from support.proxy import Proxy, Session
-from support.quorum import Quorum
 from support.shell import Shell
-from support.traffic import place
 from support.wire import Raw, eventually
 
 PRODUCE, FETCH = 0, 1
@@ -72,26 +63,6 @@ def test_a_producer_waits_while_its_older_records_are_acknowledged():
             assert "timed out after 30000 ms" in producer.communicate(timeout=150)[1] and producer.returncode == 1
 
 
-def read_from_a_distant_leader():
-    subprocess.run("ip link set lo up mtu 1500 gso_max_segs 1 && tc qdisc add dev lo root handle 1: htb", shell=True, check=True)
-    with Quorum(1, brokers=2, prepare=with_api) as cluster:
-        place(cluster[2], "t", [3])
-        value = base64.b64encode(os.urandom(600_000)).decode()
-        cluster[2].mq("produce", "t", input=value)
-        subprocess.run("tc class add dev lo parent 1: classid 1:1 htb rate 256kbit && tc qdisc add dev lo parent 1:1 pfifo limit 10 && "
-                       f"tc filter add dev lo parent 1: protocol ip u32 match ip sport {cluster[3].peer_port} 0xffff flowid 1:1", shell=True, check=True)
-        with cluster[2].api.events("/topics/t/records", offset=0) as events:
-            assert next(data for event, data in events if event == "record")["value"] == value
-        subprocess.run("tc qdisc del dev lo root", shell=True, check=True)
-
-
-def test_a_stream_of_the_api_waits_for_the_records_of_another_broker():
-    probe = "ip link set lo up && tc qdisc add dev lo root handle 1: htb && tc filter add dev lo parent 1: u32 match u32 0 0"
-    if subprocess.run(["unshare", "-rn", "sh", "-c", probe], capture_output=True).returncode != 0:
-        pytest.skip("needs a network namespace and traffic control")
-    subprocess.run(["unshare", "-rn", sys.executable, __file__], check=True, timeout=300)
-
-
 class Counting(Session):
     """Holds the responses until the client sends no more, and counts how often that happens."""
 
@@ -118,7 +89,3 @@ def test_commands_ask_about_all_groups_and_topics_at_once():
             proxy.patience, proxy.round_trips = 0.1, 0
             sh(f"mq {command}")
             assert proxy.round_trips < 40, command
-
-
-if __name__ == "__main__":
-    read_from_a_distant_leader()

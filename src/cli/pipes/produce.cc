@@ -78,13 +78,15 @@ std::optional<std::string> timestampUnitWarning(int64_t timestamp, const Target&
 // A timeout that the user has set limits each record. So does the default if the command goes on after a timeout, if a
 // transaction's own timeout runs, or if repeated records share a tag.
 Producer::Timeout timeoutOf(const Arguments& arguments) {
-  const bool isSet =
-      arguments.has("timeout") || std::ranges::any_of(arguments.all("property"), [](const std::string& text) {
-        return text.contains("message.timeout.ms=") || text.contains("delivery.timeout.ms=");
-      });
-  return isSet || arguments.has("on-error") || arguments.has("txn") || arguments.has("repeat")
-             ? Producer::Timeout::ofRecord
-             : Producer::Timeout::ofSilence;
+  const auto sets = [&](const char* property) {
+    return std::ranges::any_of(arguments.all("property"),
+                               [&](const std::string& text) { return text.contains(property); });
+  };
+  const bool isSet = arguments.has("timeout") || sets("message.timeout.ms=") || sets("delivery.timeout.ms=");
+  if (isSet || arguments.has("on-error") || arguments.has("txn") || arguments.has("repeat"))
+    return Producer::Timeout::ofRecord;
+  return arguments.has("request-timeout") || sets("socket.timeout.ms=") ? Producer::Timeout::ofAcks
+                                                                        : Producer::Timeout::ofTraffic;
 }
 
 class Production {

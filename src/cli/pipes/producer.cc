@@ -11,7 +11,8 @@ namespace mq::cli {
 namespace {
 using Clock = std::chrono::steady_clock;
 using LibraryError = std::unique_ptr<rd_kafka_error_t, Destroyer<rd_kafka_error_destroy>>;
-constexpr int kCommitTryMs = 5000;  // then the signals and the time are looked at
+constexpr std::chrono::milliseconds kTransferMax{300'000};  // the longest socket.timeout.ms
+constexpr int kCommitTryMs = 5000;                          // then the signals and the time are looked at
 constexpr size_t kGatheredMax = 256;
 constexpr size_t kHeaderBytes = 2;   // the lengths of its name and its value
 constexpr size_t kSmallBytes = 900;  // fits the least message.max.bytes: a record that is too large fails at once
@@ -63,15 +64,19 @@ Properties producerProperties(size_t batchBytesMax) {
 }
 
 Producer::Producer(Conf conf, LibraryLog log, std::function<void(const Delivery&)> delivered, Timeout timeout)
-    : delivered_(std::move(delivered)), gatheredBytes_(kGatheredMax * kSmallBytes) {
+    : delivered_(std::move(delivered)),
+      isIdempotent_(propertyOf(conf.get(), "enable.idempotence") == "true"),
+      watchesTraffic_(timeout == Timeout::ofTraffic),
+      gatheredBytes_(kGatheredMax * kSmallBytes) {
   rd_kafka_conf_set_opaque(conf.get(), this);
   rd_kafka_conf_set_dr_msg_cb(conf.get(), onDelivery);
   rd_kafka_conf_set_error_cb(conf.get(), onError);
   timeoutMs_ = propertyOf(conf.get(), "message.timeout.ms").value_or("");
-  if (timeout == Timeout::ofSilence) {
+  if (timeout != Timeout::ofRecord) {
     silenceMax_.emplace(std::stoi(timeoutMs_));
     setProperty(conf.get(), "message.timeout.ms", "3600000");
   }
+  if (watchesTraffic_) setProperty(conf.get(), "socket.timeout.ms", std::to_string(kTransferMax.count()));
   if (log != LibraryLog::asConfigured) {
     window_.emplace();
     if (propertyOf(conf.get(), "partitioner") == "murmur2_random" &&
@@ -84,14 +89,16 @@ Producer::Producer(Conf conf, LibraryLog log, std::function<void(const Delivery&
     setProperty(conf.get(), "debug", contexts.empty() ? "msg" : contexts + ",msg");
     rd_kafka_conf_set_log_cb(conf.get(), onLog);
   }
-  if (log != LibraryLog::asConfigured && propertyOf(conf.get(), "enable.idempotence") != "true" &&
-      propertyOf(conf.get(), "security.protocol") == "plaintext") {
-    idle_ = std::make_unique<IdleConnections>(conf.get());
+  // With TLS or SASL, an open connection outlasts the password or certificate that a new one would need.
+  closesAfterPause_ =
+      log != LibraryLog::asConfigured && !isIdempotent_ && propertyOf(conf.get(), "security.protocol") == "plaintext";
+  if (closesAfterPause_ || watchesTraffic_) {
+    sockets_ = std::make_unique<ProducerSockets>(conf.get());
     rd_kafka_conf_set_connect_cb(conf.get(), [](int socket, const sockaddr* to, int size, const char*, void* self) {
-      return static_cast<Producer*>(self)->idle_->connect(socket, to, size);
+      return static_cast<Producer*>(self)->sockets_->connect(socket, to, size);
     });
     rd_kafka_conf_set_closesocket_cb(
-        conf.get(), [](int socket, void* self) { return static_cast<Producer*>(self)->idle_->close(socket); });
+        conf.get(), [](int socket, void* self) { return static_cast<Producer*>(self)->sockets_->close(socket); });
   }
   handle_ = openHandle(RD_KAFKA_PRODUCER, std::move(conf));
 }
@@ -141,6 +148,10 @@ CommandError Producer::explain(const Delivery& failed) const {
   const bool isTimeout = failed.error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT;
   std::string text =
       describeError(failed.error, isTimeout ? fmt::format("timed out after {} ms", timeoutMs_).c_str() : nullptr);
+  if (isTimeout && wasCut_)
+    text +=
+        "; a connection closed in the middle of a slow request: lower -X batch.size, or raise the brokers' "
+        "request.read.timeout.ms";
   if (const auto* message = failed.message) {
     if (auto reason = retryReasons_.of(rd_kafka_topic_name(message->rkt), message->partition); reason && isTimeout)
       text = *reason + "; " + text;
@@ -172,7 +183,7 @@ void Producer::send(const Record& record, uint64_t tag, const std::function<void
     window_->add(windowBytesOf(record));
   }
   acks_.sent(tag);
-  if (gathered_.empty() && idle_) idle_->closeAfterPause(handle_.get());
+  if (gathered_.empty() && closesAfterPause_) sockets_->closeAfterPause(handle_.get());
   // The library's call for many records takes neither times nor headers, and one partition for all.
   if (!isOpen_ && !record.timestamp && record.headers.empty() && record.partition == RD_KAFKA_PARTITION_UA &&
       sizeOf(record.key) + sizeOf(record.value) <= kSmallBytes)
@@ -269,13 +280,33 @@ void Producer::purgeIfDenied() {
   if (fatal_ && fatal_->exitCode == exitDenied) rd_kafka_purge(handle_.get(), RD_KAFKA_PURGE_F_QUEUE);
 }
 
+// After each third of the limit, the records get another attempt on new connections.
+Clock::duration Producer::watchSilence() {
+  constexpr std::chrono::milliseconds kLookInterval{200};
+  const Clock::time_point now = Clock::now();
+  const Clock::duration withoutAck = acks_.silence(now);
+  if (!watchesTraffic_ || withoutAck < kLookInterval || withoutAck >= kTransferMax - *silenceMax_) return withoutAck;
+  if (now - lookedAt_ >= kLookInterval) {
+    lookedAt_ = now;
+    wasCut_ = now - sockets_->cutAt() < withoutAck;
+    // Sending the same records again is no progress.
+    if (sockets_->isSendingSlowly() && !wasCut_ && !retryReasons_.any()) sendingAt_ = now;
+  }
+  const Clock::duration silence = std::min(withoutAck, now - sendingAt_);
+  if (isIdempotent_ && silence < *silenceMax_ && std::min(withoutAck, now - closedAt_) >= *silenceMax_ / 3) {
+    closedAt_ = now;
+    sockets_->closeSilent(*silenceMax_ / 6, silence >= *silenceMax_ / 2);
+  }
+  return silence;
+}
+
 // The last flush delivers the records of sound partitions, and those that waited while this process was stopped.
 void Producer::purgeIfSilent() {
   constexpr int kLastFlushMs = 1000;
   if (!silenceMax_) return;
-  if (!hasTimedOut_ && acks_.silence(Clock::now()) >= *silenceMax_) {
+  if (!hasTimedOut_ && watchSilence() >= *silenceMax_) {
     rd_kafka_flush(handle_.get(), kLastFlushMs);
-    hasTimedOut_ = acks_.silence(Clock::now()) >= *silenceMax_;
+    hasTimedOut_ = watchSilence() >= *silenceMax_;
   }
   if (hasTimedOut_) rd_kafka_purge(handle_.get(), RD_KAFKA_PURGE_F_QUEUE | RD_KAFKA_PURGE_F_INFLIGHT);
 }

@@ -5,7 +5,7 @@
 
 #include "cli/client/kafka_client.h"
 #include "cli/pipes/ack_watch.h"
-#include "cli/pipes/idle_connections.h"
+#include "cli/pipes/producer_sockets.h"
 #include "cli/pipes/retry_reasons.h"
 #include "cli/pipes/send_window.h"
 #include "cli/pipes/sticky_partitioner.h"
@@ -30,7 +30,8 @@ class Producer {
   enum class LibraryLog { asConfigured, hidden, shown };
   // What message.timeout.ms limits: the time since a record was queued, or the time in which none of the oldest records
   // is acknowledged. After such a silence all records fail, also later ones, and tags must never fall.
-  enum class Timeout { ofRecord, ofSilence };
+  // With ofTraffic, the bytes of a request end a silence too, and that rule also replaces socket.timeout.ms.
+  enum class Timeout { ofRecord, ofAcks, ofTraffic };
   // `delivered` must not throw.
   Producer(Conf conf, LibraryLog log, std::function<void(const Delivery&)> delivered,
            Timeout timeout = Timeout::ofRecord);
@@ -58,6 +59,7 @@ class Producer {
   static void onError(rd_kafka_t*, int code, const char* reason, void* opaque);
   static void onLog(const rd_kafka_t* handle, int level, const char* facility, const char* text);
   void purgeIfDenied();
+  std::chrono::steady_clock::duration watchSilence();
   void purgeIfSilent();
   void awaitWindow();
   void refuse(uint64_t tag, rd_kafka_resp_err_t error, size_t bytes);
@@ -77,12 +79,16 @@ class Producer {
   int shownLogLevel_ = -1;  // lines up to this syslog level go to stderr
   RetryReasons retryReasons_;
   AckWatch acks_;
-  std::optional<std::chrono::milliseconds> silenceMax_;  // with Timeout::ofSilence
+  std::optional<std::chrono::milliseconds> silenceMax_;  // none with Timeout::ofRecord
+  const bool isIdempotent_, watchesTraffic_;
+  bool closesAfterPause_ = false;
+  std::chrono::steady_clock::time_point lookedAt_, sendingAt_, closedAt_;  // at the sockets, in watchSilence()
+  bool wasCut_ = false;  // a slow request, since the last acknowledgement
   bool hasTimedOut_ = false;
   std::optional<SendWindow> window_;      // none for mq kcat
   std::chrono::microseconds latency_{0};  // of a recent delivery; reading it costs a look at the clock
   size_t bytesSinceLatency_ = 0;
-  std::unique_ptr<IdleConnections> idle_;  // null with idempotence, TLS or SASL, and for mq kcat
+  std::unique_ptr<ProducerSockets> sockets_;  // null unless it watches traffic or closes after a pause
   Handle handle_;
   std::map<std::string, TopicHandle, std::less<>> topics_;
   decltype(topics_)::iterator topic_ = topics_.end();  // of the last record
