@@ -50,11 +50,11 @@ def election(cluster):
     yield
 
 
-def restart(cluster):
+def restart(cluster, binary=MQ):
     """Also an upgrade, if the nodes run a release."""
     for node in cluster.nodes.values():
         assert node.stop() == 0
-        node.binary = MQ
+        node.binary = binary
         node.start(60)
         await_health(cluster)
         yield
