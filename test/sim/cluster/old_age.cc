@@ -69,7 +69,9 @@ Co<void> addTableReplicas(Workload& w, NodeId holder) {
   co_await untilDone(w.shard, "the table's reassignment", [&] {
     return client.call(request, 0, kPatience).then([](auto&& answer) {
       const auto& topics = answer.message.responses;
-      return topics.empty() ? answer.message.errorCode : topics[0].partitions.at(0).errorCode;
+      const Error error = topics.empty() ? answer.message.errorCode : topics[0].partitions.at(0).errorCode;
+      // A lost connection can fence one of these brokers for a moment.
+      return error == Error::invalidReplicaAssignment ? Error::requestTimedOut : error;
     });
   });
 }

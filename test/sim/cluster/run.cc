@@ -544,9 +544,7 @@ class Cluster {
     co_await fleet_.ensureServing();
 
     auto paf = kj::newPromiseAndFulfiller<void>();
-    clients_->start(1, [this, done = kj::mv(paf.fulfiller)](Shard& shard) mutable -> kj::Promise<void> {
-      return clients(shard, kj::mv(done));
-    });
+    clients_->start(1, [this, &paf](Shard& shard) -> kj::Promise<void> { return clients(shard, *paf.fulfiller); });
     auto clientsEnded = (tiering_ ? clients_->ended().exclusiveJoin(tiering_->watch()) : clients_->ended()).fork();
     auto ready = paf.promise.fork();
     co_await ready.addBranch().exclusiveJoin(clientsEnded.addBranch());
@@ -624,7 +622,7 @@ class Cluster {
     }
   }
 
-  Co<void> clients(Shard& shard, kj::Own<kj::PromiseFulfiller<void>> started) {
+  Co<void> clients(Shard& shard, kj::PromiseFulfiller<void>& started) {
     std::vector<Address> addresses;
     for (auto& broker : fleet_.brokers) addresses.push_back({broker->node.host(), 9092});
     workload_ = kj::heap<Workload>(
@@ -664,7 +662,7 @@ class Cluster {
     if (tiering_) co_await twins.emplace(w, marks).create();
     std::optional<WorkQueue> queue;
     if (has(FaultKind::share)) co_await queue.emplace(w, fleet_, has(FaultKind::hang)).create();
-    started->fulfill();
+    started.fulfill();
     std::vector<kj::Promise<void>> actors;
     if (queue) queue->startActors(actors);
     if (disks_) actors.push_back(moveReplicasUntilStopped(w, marks));
