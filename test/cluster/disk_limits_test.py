@@ -197,11 +197,17 @@ def test_a_cold_read_on_overlayfs_is_left_to_a_pool():
         values = [os.urandom(200_000) for _ in range(40)]
         for value in values:
             send(node, "t", batch([value], int(time.time() * 1000)))
-        with open(layers["upperdir"] / "t-0" / f"{0:020}.log", "rb") as segment:
-            os.fdatasync(segment.fileno())
-            os.posix_fadvise(segment.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
-        before = bytes_from_disk(node)
-        assert list(read_all(node, "t").values()) == values
-        in_all, by_loop = (now - then for now, then in zip(bytes_from_disk(node), before))
-        assert by_loop < in_all / 2, (by_loop, in_all)  # a loop's reads of cached pages may start the kernel's read-ahead
-        wait_above_zero(node, "mq_disk_cold_read_bytes")
+
+        def read_cold():
+            with open(layers["upperdir"] / "t-0" / f"{0:020}.log", "rb") as segment:
+                os.fdatasync(segment.fileno())
+                os.posix_fadvise(segment.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+            before = bytes_from_disk(node)
+            assert list(read_all(node, "t").values()) == values
+            in_all, by_loop = (now - then for now, then in zip(bytes_from_disk(node), before))
+            assert by_loop < in_all / 2, (by_loop, in_all)  # a loop's reads of cached pages may start the kernel's read-ahead
+            send(node, "other", batch([b"x"], int(time.time() * 1000)))  # measures the latency again
+
+        # The metric takes a read for cached if it needs under half of the disk's latency, which other processes can raise.
+        create(node, "other")
+        wait_above_zero(node, "mq_disk_cold_read_bytes", meanwhile=read_cold)
