@@ -3,6 +3,7 @@ import base64
 import concurrent.futures
 import contextlib
 import http.client
+import json
 import os
 import subprocess
 import sys
@@ -10,6 +11,7 @@ import sys
 import pytest
 
 from support.api import with_api
+from support.health import frozen
 from support.node import Node
 from support.quorum import Quorum
 from support.traffic import place
@@ -83,8 +85,30 @@ def a_producer_gives_up_a_request_that_the_broker_keeps_cutting_off():
         assert result.returncode == 1 and "request.read.timeout.ms" in result.stderr, result.stderr
 
 
+def a_producer_gives_up_slow_requests_that_the_broker_refuses():
+    with Quorum(1, brokers=2) as cluster:
+        place(cluster[2], "t", [2, 3], min_insync_replicas=2)
+        cluster[3].stop()
+        with capped(cluster[2].port, "200kbit"):
+            result = cluster[2].mq("produce", "t", input=random_text(150_000), timeout=200, check=False)
+        assert result.returncode == 1 and "min.insync.replicas" in result.stderr and "timed out after 30000 ms" in result.stderr
+
+
+def a_slow_request_to_one_leader_does_not_hide_that_another_is_frozen():
+    """The slow leader would need more than two minutes for its records."""
+    with Quorum(1, brokers=2) as cluster:
+        place(cluster[2], "t", [3], [2])
+        records = [{"partition": 0, "value": "stuck"}, *({"partition": 1, "value": random_text(80_000)} for _ in range(40))]
+        with frozen(cluster[3]), capped(cluster[2].port, "200kbit"):
+            result = cluster[2].mq("produce", "t", "-J", "--keep-partition", input="\n".join(map(json.dumps, records)), timeout=300, check=False)
+        assert result.returncode == 1 and "t-0: timed out after 30000 ms" in result.stderr
+        assert 0 < len(cluster[2].mq("consume", "t", "-p", "1", "-e").stdout.split()) < 30
+
+
 @pytest.mark.parametrize("case", [the_api_waits_for_a_distant_leader, the_last_records_arrive_in_several_slow_scans,
-                                  a_producer_sends_a_slow_request_once, a_producer_gives_up_a_request_that_the_broker_keeps_cutting_off])
+                                  a_producer_sends_a_slow_request_once, a_producer_gives_up_a_request_that_the_broker_keeps_cutting_off,
+                                  a_producer_gives_up_slow_requests_that_the_broker_refuses,
+                                  a_slow_request_to_one_leader_does_not_hide_that_another_is_frozen])
 def test_on_a_capped_line(case):
     probe = f"{LOOPBACK} && {QUEUE} && tc filter add dev lo parent 1: u32 match u32 0 0"
     if subprocess.run(["unshare", "-rn", "sh", "-c", probe], capture_output=True).returncode != 0:

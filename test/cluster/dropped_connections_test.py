@@ -1,15 +1,20 @@
 """A gateway forgets the connections of the commands, and sends no reset."""
 import contextlib
+import json
 import os
 import pathlib
+import re
 import struct
 import subprocess
 import time
 
+from support.health import frozen
 from support.logins import ADMIN, SaslNode, password_flags
 from support.node import Node
 from support.proxy import Proxy, Session
+from support.quorum import Quorum
 from support.shell import Shell
+from support.traffic import place
 from support.wire import Raw, eventually
 
 PRODUCE, SHARE_FETCH, SHARE_ACKNOWLEDGE = 0, 78, 79
@@ -55,6 +60,21 @@ class Deaf(Forgotten):
             time.sleep(60)
 
 
+class ForgottenAfterOneResponse(Session):
+    """The first connection with two Produce requests gets one response, and then none."""
+
+    def answer(self, api, version, request):
+        response = super().answer(api, version, request)
+        if api != PRODUCE or self.server.drops > 0:
+            return response
+        self.rfile.read(int.from_bytes(self.rfile.read(4)))
+        self.server.drops += 1
+        time.sleep(0.1)
+        self.wfile.write(struct.pack(">i", len(response)) + response)
+        self.rfile.read()
+        return None
+
+
 @contextlib.contextmanager
 def behind_a_gateway(session=Forgotten):
     with Node(*SMALL, start=False) as node, Proxy(node, session) as gateway, Shell(gateway.address) as sh:
@@ -72,6 +92,46 @@ def test_produce_goes_on_and_repeats_nothing():
             gateway.drops += 1
             said = producer.communicate("two\n", timeout=60)
             assert producer.returncode == 0 and sh("mq consume t -e") == "one\ntwo\n", (flags, said)
+
+
+def produce_through_a_drop_between_responses(environment=""):
+    with behind_a_gateway(ForgottenAfterOneResponse) as (gateway, sh):
+        sh(f"seq 2 | {environment} mq produce t -X batch.num.messages=1")
+        assert gateway.drops == 1 and sh("mq consume t -e") == "1\n2\n"
+
+
+def test_produce_repeats_a_request_that_left_before_the_last_response():
+    produce_through_a_drop_between_responses()
+
+
+def test_produce_needs_no_tcp_info(tmp_path):
+    source = """
+        #include <errno.h>
+        #include <netinet/in.h>
+        #include <netinet/tcp.h>
+        #include <sys/syscall.h>
+        #include <unistd.h>
+        int getsockopt(int socket, int level, int option, void* value, socklen_t* size) {
+          if (level == IPPROTO_TCP && option == TCP_INFO) return errno = ENOPROTOOPT, -1;
+          return syscall(SYS_getsockopt, socket, level, option, value, size);
+        }"""
+    subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", tmp_path / "sandbox.so"], input=source, text=True, check=True)
+    produce_through_a_drop_between_responses(f"LD_PRELOAD={tmp_path}/sandbox.so")
+
+
+def test_beside_a_frozen_leader_produce_keeps_its_idle_connections():
+    """A new one would need a password that may have changed."""
+    with Quorum(1, brokers=3) as cluster, Shell(cluster[3].address) as sh:
+        place(cluster[3], "t", [2], [3], [4])
+        producer = sh.start("mq produce t -J --keep-partition -v -X debug=broker 2>log", stdin=subprocess.PIPE)
+        for partition in range(3):
+            print(json.dumps({"partition": partition, "value": "one"}), file=producer.stdin, flush=True)
+        sh("mq consume t -n 3")
+        with frozen(cluster[2]):
+            producer.communicate(json.dumps({"partition": 0, "value": "two"}), timeout=120)
+        said = (sh.home / "log").read_text()
+        assert producer.returncode == 1 and "t-0: timed out after 30000 ms" in said
+        assert set(re.findall(r"(127[\d.:]+)/\w+: Disconnected", said)) == {cluster[2].address}
 
 
 def test_without_idempotence_a_slow_broker_gets_a_record_once():

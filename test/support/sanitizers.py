@@ -32,6 +32,7 @@ LEFT_OUT = {
     "loads a plugin into Python": ["store:*", "store_credentials:*"],
     "preloads a library": [
         "client_state:a_group_without_members_and_offsets_*", "client_state:silent_producers_make_room_*", "client_state:a_node_carries_*",
+        "dropped_connections:produce_needs_no_tcp_info",
         "durability:power_cuts_*", "journal:power_cuts_*", "replicas:power_cuts_*",
         "explain_brokers:a_slow_and_a_stuck_disk", "explain_brokers:why_the_isr_shrank_*",
         "harness:an_abort_at_the_exit_*", "harness:a_stop_that_hangs_*",

@@ -280,33 +280,24 @@ void Producer::purgeIfDenied() {
   if (fatal_ && fatal_->exitCode == exitDenied) rd_kafka_purge(handle_.get(), RD_KAFKA_PURGE_F_QUEUE);
 }
 
-// After each third of the limit, the records get another attempt on new connections.
-Clock::duration Producer::watchSilence() {
-  constexpr std::chrono::milliseconds kLookInterval{200};
-  const Clock::time_point now = Clock::now();
-  const Clock::duration withoutAck = acks_.silence(now);
-  if (!watchesTraffic_ || withoutAck < kLookInterval || withoutAck >= kTransferMax - *silenceMax_) return withoutAck;
-  if (now - lookedAt_ >= kLookInterval) {
-    lookedAt_ = now;
-    wasCut_ = now - sockets_->cutAt() < withoutAck;
-    // Sending the same records again is no progress.
-    if (sockets_->isSendingSlowly() && !wasCut_ && !retryReasons_.any()) sendingAt_ = now;
-  }
-  const Clock::duration silence = std::min(withoutAck, now - sendingAt_);
-  if (isIdempotent_ && silence < *silenceMax_ && std::min(withoutAck, now - closedAt_) >= *silenceMax_ / 3) {
-    closedAt_ = now;
-    sockets_->closeSilent(*silenceMax_ / 6, silence >= *silenceMax_ / 2);
-  }
-  return silence;
+// A request that is on its way at the deadline may finish. A later one may not, because it would only repeat records
+// that were refused or cut off, or carry others than the oldest.
+bool Producer::isSilent() {
+  const Clock::time_point now = Clock::now(), silentSince = now - acks_.silence(now);
+  if (watchesTraffic_) sockets_->watch(isIdempotent_ ? std::optional(*silenceMax_ / 3) : std::nullopt);
+  const Clock::time_point deadline = silentSince + *silenceMax_;
+  if (now < deadline || !watchesTraffic_) return now >= deadline;
+  wasCut_ = sockets_->cutAt() > silentSince;
+  return now - sockets_->sendingAt(deadline) >= *silenceMax_;
 }
 
 // The last flush delivers the records of sound partitions, and those that waited while this process was stopped.
 void Producer::purgeIfSilent() {
   constexpr int kLastFlushMs = 1000;
   if (!silenceMax_) return;
-  if (!hasTimedOut_ && watchSilence() >= *silenceMax_) {
+  if (!hasTimedOut_ && isSilent()) {
     rd_kafka_flush(handle_.get(), kLastFlushMs);
-    hasTimedOut_ = watchSilence() >= *silenceMax_;
+    hasTimedOut_ = isSilent();
   }
   if (hasTimedOut_) rd_kafka_purge(handle_.get(), RD_KAFKA_PURGE_F_QUEUE | RD_KAFKA_PURGE_F_INFLIGHT);
 }

@@ -59,7 +59,7 @@ class Producer {
   static void onError(rd_kafka_t*, int code, const char* reason, void* opaque);
   static void onLog(const rd_kafka_t* handle, int level, const char* facility, const char* text);
   void purgeIfDenied();
-  std::chrono::steady_clock::duration watchSilence();
+  bool isSilent();
   void purgeIfSilent();
   void awaitWindow();
   void refuse(uint64_t tag, rd_kafka_resp_err_t error, size_t bytes);
@@ -82,7 +82,6 @@ class Producer {
   std::optional<std::chrono::milliseconds> silenceMax_;  // none with Timeout::ofRecord
   const bool isIdempotent_, watchesTraffic_;
   bool closesAfterPause_ = false;
-  std::chrono::steady_clock::time_point lookedAt_, sendingAt_, closedAt_;  // at the sockets, in watchSilence()
   bool wasCut_ = false;  // a slow request, since the last acknowledgement
   bool hasTimedOut_ = false;
   std::optional<SendWindow> window_;      // none for mq kcat

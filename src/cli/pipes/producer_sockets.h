@@ -8,6 +8,7 @@
 #include <condition_variable>
 #include <map>
 #include <mutex>
+#include <thread>
 
 #include "cli/client/kafka_client.h"
 
@@ -17,7 +18,7 @@ class ProducerSockets {
  public:
   using Clock = std::chrono::steady_clock;
 
-  explicit ProducerSockets(const rd_kafka_conf_t* conf);
+  explicit ProducerSockets(rd_kafka_conf_t* conf);  // it outlives the producer that gets `conf`
 
   // For librdkafka's connect_cb and closesocket_cb, which run on its threads.
   int connect(int socket, const sockaddr* address, int size);
@@ -26,21 +27,28 @@ class ProducerSockets {
   // For a producer without idempotence, which cannot safely send a record twice. Call it before the producer gets
   // records. It may serve delivery reports.
   void closeAfterPause(rd_kafka_t* producer);
-  // Closes the connections that have not moved for this long. The producer sends their requests again. A request that
-  // went out before the last response looks like none, so only `evenIdle` finds it.
-  void closeSilent(std::chrono::milliseconds silence, bool evenIdle);
-  bool isSendingSlowly();  // in the last second, a broker has taken a part of a request and has answered none
-  Clock::time_point cutAt() const { return cutAt_; }  // when a connection last closed in that state
+  // Notes which connections move. Closes those that wait for a response and have stood still for `silenceMax`, so the
+  // producer sends their requests again. Without TCP_INFO, only a whole response counts as movement.
+  void watch(std::optional<std::chrono::milliseconds> silenceMax);
+  // When watch() last saw a broker take a part of a request that began before `beganBefore` and has no response yet.
+  Clock::time_point sendingAt(Clock::time_point beganBefore);
+  Clock::time_point cutAt() const { return cutAt_; }  // when a connection last closed in the middle of such a request
 
  private:
   struct Socket {
-    Clock::time_point openedAt, sendingAt;
+    std::thread::id thread;  // librdkafka has one for each connection, and names no socket with a response
+    Clock::time_point openedAt, respondedAt, sendingAt;
+    std::optional<Clock::time_point> silentSince;
+    int64_t awaitedResponses = 0;
   };
+  static rd_kafka_resp_err_t intercept(rd_kafka_t* producer, const rd_kafka_conf_t*, void* self, char*, size_t);
+  void countRequest(int socket);
+  void countResponse();
   void shutDown(int how, Clock::time_point openedBefore);
 
   const bool hasAcks_;
   const std::chrono::milliseconds setupTimeout_;
-  Clock::time_point sentAt_ = Clock::now();
+  Clock::time_point sentAt_ = Clock::now(), watchedAt_;
   std::mutex mutex_;
   std::condition_variable closed_;
   std::map<int, Socket> open_;
