@@ -25,7 +25,7 @@ std::optional<std::string> whyAwaitsDisk(const metadata::Image& image, const Par
   std::vector<NodeId> awaited = Elections::candidatesOf(partition), away, down;
   if (Elections::isSoleCandidateInDoubt(partition) && !partition.isAway(awaited.front()) &&
       mayLead(image, awaited.front()) != MayLead::no)
-    awaited = partition.replicas;
+    awaited = older_copies::awaitedBy(partition, awaited.front());
   for (const NodeId node : awaited) {
     if (partition.isAway(node))
       away.push_back(node);
@@ -73,14 +73,16 @@ std::string whyLeaderless(const metadata::Image& image, const Partition& partiti
     return "no replica is known to hold all committed records; an unclean election accepts the loss (mq help leader "
            "elect)";
   if (down.empty() && Elections::isSoleCandidateInDoubt(partition))
-    return "its only in-sync replica may hold an older copy; start another replica so that the logs can be compared, "
-           "or "
-           "run an unclean election (mq help leader elect)";
+    return fmt::format(
+        "its only in-sync replica may hold an older copy, and waits for the log of broker {}; start that broker if it "
+        "is down, or run an unclean election (mq help leader elect)",
+        fmt::join(older_copies::awaitedBy(partition, candidates.front()), " or "));
   const auto isOlder = [&](NodeId node) { return older_copies::isMarked(partition, node); };
   if (down.empty() && std::ranges::any_of(candidates, isOlder) && !older_copies::formerMembers(partition).empty())
-    return "its in-sync replicas may hold older copies; start the other replicas with their data so that the logs can "
-           "be "
-           "compared, or run an unclean election (mq help leader elect)";
+    return fmt::format(
+        "its in-sync replicas may hold older copies, and wait for the log of broker {}; start that broker with its "
+        "data, or run an unclean election (mq help leader elect)",
+        fmt::join(older_copies::formerMembers(partition), " or "));
   if (down.empty()) return "the logs of its replicas are being compared";
   if (down.size() == candidates.size())
     return fmt::format("every replica that holds all committed records is down; start broker {}",

@@ -189,10 +189,7 @@ bool electByComparison(metadata::Partition& partition, const TopicIdPartition& i
     return isUnknown && (hadRecords || std::ranges::count(partition.adding, node) > 0) ? MayLead::no : judge(node);
   };
   if (Elections::isSoleCandidateInDoubt(partition)) {
-    std::vector<NodeId> others = partition.replicas;
-    std::erase(others, candidates.front());
-    if (areAllOlder) others = older_copies::worthAwaiting(partition, std::move(others));
-    return isAnyComparable(partition, id, logs, judge, others) &&
+    return isAnyComparable(partition, id, logs, judge, older_copies::awaitedBy(partition, candidates.front())) &&
            electBestLog(partition, id, logs, unlessUnknown, rules).has_value();
   }
   // Older copies prove nothing about each other, and a replica that left the ISR before them may be newer.

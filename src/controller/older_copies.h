@@ -19,6 +19,13 @@ inline std::vector<NodeId> worthAwaiting(const metadata::Partition& partition, s
   return nodes;
 }
 
+// A sole candidate that is in doubt waits for one of these.
+inline std::vector<NodeId> awaitedBy(const metadata::Partition& partition, NodeId candidate) {
+  std::vector<NodeId> others = partition.replicas;
+  std::erase(others, candidate);
+  return isMarked(partition, candidate) ? worthAwaiting(partition, std::move(others)) : others;
+}
+
 // The replicas that have left the ISR and may be newer than its older copies. A diverged replica may have records that
 // an unclean election has given up.
 inline std::vector<NodeId> formerMembers(const metadata::Partition& partition) {

@@ -199,6 +199,27 @@ def test_two_backups_are_compared_with_a_replica_of_an_unfinished_move():
         assert count_records(cluster) == 11
 
 
+def test_a_sole_backup_waits_for_the_former_member_and_not_for_the_target_of_a_move():
+    with Quorum(1, brokers=3) as cluster:
+        lost, complete, target = cluster[2], cluster[3], cluster[4]
+        create(cluster, [2, 3])
+        backup = cold_backup(cluster, 2)
+        cluster.wait_in_sync("t", 60, 2)
+        assert send(cluster.leader("t"), "t")
+        complete.stop()
+        with paused(target):
+            reassign(lost, [2, 3, 4])
+            target.kill()
+        assert eventually(lambda: send(lost, "t", batches=1), 60)  # now broker 3 is no longer eligible
+        lost.stop()
+        restore(lost, backup)
+        target.start()
+        lost.start()
+        assert eventually(lambda: "waits for the log of broker 3;" in cluster.mq("cluster", "health", check=False).stdout, 30)
+        assert not eventually(lambda: cluster.leader("t"), 2)
+        assert count_records(cluster.start()) == 11
+
+
 def test_two_backups_are_compared_with_a_volume_that_has_returned():
     with Quorum(1, brokers=3) as cluster:
         restore_all_but_the_first_to_stop(cluster)
