@@ -5,11 +5,16 @@
 namespace mq::model {
 namespace {
 
+bool areTooMany(const Losses& losses) {
+  return losses.brokers.size() > losses.tolerated || losses.brokers.size() >= losses.copiesLeft;
+}
+
 // Too many brokers have lost data, one of them without a trace, and no replica that counts has the records.
 bool isExcused(const State& before, const State& state, Set complete) {
   const Losses& losses = state.losses;
-  const Set counted = options.anyHolderCounts ? options.brokers : before.metadata().candidates() | losses.isrAtOutage;
-  return losses.isUndetectable && losses.brokers.size() > losses.tolerated && (complete & counted).isEmpty();
+  const Metadata& was = before.metadata();
+  const Set counted = options.anyHolderCounts ? was.replicas : was.candidates() | losses.isrAtOutage;
+  return losses.isUndetectable && areTooMany(losses) && (complete & counted).isEmpty();
 }
 
 bool showsOtherRecord(State& state, Node node) {
@@ -47,8 +52,7 @@ bool isLeaderPromised(const State& state, Set serving) {
   const bool twoSuffice = now.isSynced && (now.unsynced & now.replicas).isEmpty();
   return !(ready - now.unverified).isEmpty() || (ready.size() >= 2 && (twoSuffice || ready == now.candidates())) ||
          (now.candidates().size() == 1 && !(ready - now.diverged).isEmpty()) ||
-         (serving == now.replicas && state.losses.brokers.size() <= state.losses.tolerated) ||
-         (options.isUncleanEnabled && !serving.isEmpty());
+         (serving == now.replicas && !areTooMany(state.losses)) || (options.isUncleanEnabled && !serving.isEmpty());
 }
 
 // The leader has to end an eligibility before it commits, and its proposal would not do that.
@@ -106,6 +110,7 @@ const char* brokenPromise(const State& before, State& state) {
   }
   Losses& losses = state.losses;
   losses.brokers = (losses.brokers & now.replicas) - ((complete & serving & now.isr) - now.unverified);
+  if ((complete & now.isr).size() >= now.minInSync) losses.copiesLeft = kBrokersMax;
   if (losses.brokers.isEmpty()) losses.isUndetectable = false;
   if (serving.has(now.leader)) losses.isrAtOutage = {};
 

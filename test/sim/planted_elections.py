@@ -21,6 +21,7 @@ FAULTS = {
     "page-cache-outage: the controller ends an eligibility": CONTROLLER_DROPS,
     "cascades: the controller ends an eligibility": (*CONTROLLER_DROPS[:2], "!false"),
     "backup-after-new-disk: a directory that returns is trusted": (BROKERS, "at[1] == stoppedIncarnation_", "true"),
+    "backup-and-move: the target of a move verifies a backup": ("src/controller/older_copies.h", "!std::ranges::all_of(nodes, isAdded)", "false"),
     "stops: a stop begins unprepared": (BROKERS, "!beat.prepared ||", "true ||"),
     "page-cache-to-fsync: two logs suffice at once": ("src/controller/elections.cc", "if (isUnsynced(", "if (false && isUnsynced("),
     "deletions: an older copy beats an emptied log": ("src/controller/log_comparison.cc", "&& log.start >= other.end", "&& false"),
