@@ -94,21 +94,21 @@ def a_producer_gives_up_slow_requests_that_the_broker_refuses():
         assert result.returncode == 1 and "min.insync.replicas" in result.stderr and "timed out after 30000 ms" in result.stderr
 
 
-def a_slow_request_to_one_leader_does_not_hide_that_another_is_frozen():
-    """The slow leader would need more than two minutes for its records."""
+def a_producer_reports_a_frozen_leader_after_its_backlog_for_a_slow_one():
+    """The slow leader needs 40 s for its records."""
     with Quorum(1, brokers=2) as cluster:
         place(cluster[2], "t", [3], [2])
-        records = [{"partition": 0, "value": "stuck"}, *({"partition": 1, "value": random_text(80_000)} for _ in range(40))]
+        records = [{"partition": 0, "value": "stuck"}, *({"partition": 1, "value": random_text(80_000)} for _ in range(12))]
         with frozen(cluster[3]), capped(cluster[2].port, "200kbit"):
             result = cluster[2].mq("produce", "t", "-J", "--keep-partition", input="\n".join(map(json.dumps, records)), timeout=300, check=False)
         assert result.returncode == 1 and "t-0: timed out after 30000 ms" in result.stderr
-        assert 0 < len(cluster[2].mq("consume", "t", "-p", "1", "-e").stdout.split()) < 30
+        assert len(cluster[2].mq("consume", "t", "-p", "1", "-e").stdout.split()) == 12
 
 
 @pytest.mark.parametrize("case", [the_api_waits_for_a_distant_leader, the_last_records_arrive_in_several_slow_scans,
                                   a_producer_sends_a_slow_request_once, a_producer_gives_up_a_request_that_the_broker_keeps_cutting_off,
                                   a_producer_gives_up_slow_requests_that_the_broker_refuses,
-                                  a_slow_request_to_one_leader_does_not_hide_that_another_is_frozen])
+                                  a_producer_reports_a_frozen_leader_after_its_backlog_for_a_slow_one])
 def test_on_a_capped_line(case):
     probe = f"{LOOPBACK} && {QUEUE} && tc filter add dev lo parent 1: u32 match u32 0 0"
     if subprocess.run(["unshare", "-rn", "sh", "-c", probe], capture_output=True).returncode != 0:

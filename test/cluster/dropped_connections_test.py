@@ -119,6 +119,15 @@ def test_produce_needs_no_tcp_info(tmp_path):
     produce_through_a_drop_between_responses(f"LD_PRELOAD={tmp_path}/sandbox.so")
 
 
+def test_a_busy_partition_does_not_hide_a_frozen_leader():
+    with Quorum(1, brokers=2) as cluster, Shell(cluster[3].address) as sh:
+        place(cluster[3], "t", [2], [3])
+        stuck, busy = (json.dumps({"partition": partition, "value": "x" * 5000}) for partition in range(2))
+        with frozen(cluster[2]):
+            said = sh.run(f"(echo '{stuck}'; while echo '{busy}'; do sleep 0.1; done; true) | mq produce t -J --keep-partition", 1)[1]
+        assert "t-0: timed out after 30000 ms" in said
+
+
 def test_beside_a_frozen_leader_produce_keeps_its_idle_connections():
     """A new one would need a password that may have changed."""
     with Quorum(1, brokers=3) as cluster, Shell(cluster[3].address) as sh:

@@ -67,6 +67,7 @@ Producer::Producer(Conf conf, LibraryLog log, std::function<void(const Delivery&
     : delivered_(std::move(delivered)),
       isIdempotent_(propertyOf(conf.get(), "enable.idempotence") == "true"),
       watchesTraffic_(timeout == Timeout::ofTraffic),
+      linger_(std::stoll(propertyOf(conf.get(), "linger.ms").value_or("0"))),
       gatheredBytes_(kGatheredMax * kSmallBytes) {
   rd_kafka_conf_set_opaque(conf.get(), this);
   rd_kafka_conf_set_dr_msg_cb(conf.get(), onDelivery);
@@ -117,6 +118,7 @@ void Producer::onDelivery(rd_kafka_t*, const rd_kafka_message_t* message, void* 
     if ((self.bytesSinceLatency_ += bytes + 1) >= 4_KiB) {
       self.bytesSinceLatency_ = 0;
       self.latency_ = std::chrono::microseconds(message->err ? 0 : rd_kafka_message_latency(message));
+      self.acks_.noteDelay(self.latency_ - self.linger_);
     }
     self.window_->remove(bytes, self.latency_);
   }
@@ -280,8 +282,8 @@ void Producer::purgeIfDenied() {
   if (fatal_ && fatal_->exitCode == exitDenied) rd_kafka_purge(handle_.get(), RD_KAFKA_PURGE_F_QUEUE);
 }
 
-// A request that is on its way at the deadline may finish. A later one may not, because it would only repeat records
-// that were refused or cut off, or carry others than the oldest.
+// At the deadline, a connection that is still sending may go on until its next response. A later request would only
+// repeat records that were refused or cut off.
 bool Producer::isSilent() {
   const Clock::time_point now = Clock::now(), silentSince = now - acks_.silence(now);
   if (watchesTraffic_) sockets_->watch(isIdempotent_ ? std::optional(*silenceMax_ / 3) : std::nullopt);
@@ -291,7 +293,7 @@ bool Producer::isSilent() {
   return now - sockets_->sendingAt(deadline) >= *silenceMax_;
 }
 
-// The last flush delivers the records of sound partitions, and those that waited while this process was stopped.
+// The last flush delivers the records of sound partitions, and the response that has ended a slow request.
 void Producer::purgeIfSilent() {
   constexpr int kLastFlushMs = 1000;
   if (!silenceMax_) return;

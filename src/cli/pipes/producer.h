@@ -81,6 +81,7 @@ class Producer {
   AckWatch acks_;
   std::optional<std::chrono::milliseconds> silenceMax_;  // none with Timeout::ofRecord
   const bool isIdempotent_, watchesTraffic_;
+  const std::chrono::milliseconds linger_;
   bool closesAfterPause_ = false;
   bool wasCut_ = false;  // a slow request, since the last acknowledgement
   bool hasTimedOut_ = false;

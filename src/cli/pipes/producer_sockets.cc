@@ -123,11 +123,11 @@ void ProducerSockets::watch(std::optional<std::chrono::milliseconds> silenceMax)
   }
 }
 
-ProducerSockets::Clock::time_point ProducerSockets::sendingAt(Clock::time_point beganBefore) {
+ProducerSockets::Clock::time_point ProducerSockets::sendingAt(Clock::time_point deadline) {
   const std::scoped_lock lock(mutex_);
   Clock::time_point latest;
   for (const auto& [socket, state] : open_)
-    if (state.respondedAt < beganBefore) latest = std::max(latest, state.sendingAt);
+    if (state.respondedAt < deadline) latest = std::max(latest, state.sendingAt);
   return latest;
 }
 

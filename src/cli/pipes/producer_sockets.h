@@ -30,9 +30,9 @@ class ProducerSockets {
   // Notes which connections move. Closes those that wait for a response and have stood still for `silenceMax`, so the
   // producer sends their requests again. Without TCP_INFO, only a whole response counts as movement.
   void watch(std::optional<std::chrono::milliseconds> silenceMax);
-  // When watch() last saw a broker take a part of a request that began before `beganBefore` and has no response yet.
-  Clock::time_point sendingAt(Clock::time_point beganBefore);
-  Clock::time_point cutAt() const { return cutAt_; }  // when a connection last closed in the middle of such a request
+  // When watch() last saw a broker take a part of a request, on a connection without a response since `deadline`.
+  Clock::time_point sendingAt(Clock::time_point deadline);
+  Clock::time_point cutAt() const { return cutAt_; }  // when a connection last closed in the middle of a slow request
 
  private:
   struct Socket {
