@@ -275,10 +275,13 @@ class CommandLine {
       options.emplace_back(&flag, option);
     }
 
+    const std::string lastWord = words.empty() ? "" : words.back();
     std::reverse(words.begin(), words.end());  // CLI11 takes its words last first
     try {
       app.allow_extras();
       app.parse(words);
+    } catch (const CLI::ArgumentMismatch&) {  // any other flag takes the next word
+      fail(exitUsage, "{} needs a value ('mq {} --help' lists the options)", quoteShort(lastWord), command.path);
     } catch (const CLI::ParseError& error) {
       fail(exitUsage, "{} ('mq {} --help' lists the options)", error.what(), command.path);
     }

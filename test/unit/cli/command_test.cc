@@ -70,9 +70,9 @@ TEST_CASE("command line: unknown words and flags are refused with the nearest go
         Case{{"produce", "t", "--delimeter=x"}, "did you mean --delimiter?"},
         Case{{"consume", "t", "--offest", "1"}, "did you mean --offset?"},
         Case{{"serve", "--listne", "x"}, "did you mean --listen?"},
-        Case{{"serve", "--xyzzy"}, "'mq serve --help' lists the options"}, Case{{"produce", "t", "--acks"}, "--acks"},
-        Case{{"--xyzzy"}, "'--xyzzy' is not a command"}, Case{{"topic", "create"}, "TOPIC is missing"},
-        Case{{"version", "x"}, "one argument too many"},
+        Case{{"serve", "--xyzzy"}, "'mq serve --help' lists the options"},
+        Case{{"produce", "t", "--acks"}, "'--acks' needs a value"}, Case{{"--xyzzy"}, "'--xyzzy' is not a command"},
+        Case{{"topic", "create"}, "TOPIC is missing"}, Case{{"version", "x"}, "one argument too many"},
         Case{{"produce", "t", "-p", "many"}, "--partition takes a whole number"},
         Case{{"produce", "t", "-p", "-1"}, "--partition takes a whole number"},
         Case{{"log", "dump"}, "PATH is missing"}}) {
