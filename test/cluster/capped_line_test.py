@@ -14,6 +14,7 @@ from support.api import with_api
 from support.health import frozen
 from support.node import Node
 from support.quorum import Quorum
+from support.shell import Shell
 from support.traffic import place
 
 LOOPBACK = "ip link set lo up mtu 1500 gso_max_segs 1"
@@ -105,10 +106,25 @@ def a_producer_reports_a_frozen_leader_after_its_backlog_for_a_slow_one():
         assert len(cluster[2].mq("consume", "t", "-p", "1", "-e").stdout.split()) == 12
 
 
+def a_producer_outlasts_a_line_that_slows_down_under_100_partitions():
+    """The fast start widens its window, so the slow line has a backlog of a minute."""
+    with Node() as node, Shell(node.address) as sh:
+        node.mq("topic", "create", "t", "-p", "100")
+        lines = [f"{key}:{random_text(1000)}\n" for key in range(28_000)]
+        producer = sh.start("mq produce t -K :", stdin=subprocess.PIPE)
+        producer.stdin.writelines(lines[:8000])
+        with concurrent.futures.ThreadPoolExecutor(1) as pool, capped(node.port, "1mbit"):
+            ended = pool.submit(producer.communicate, "".join(lines[8000:]), 200)
+            concurrent.futures.wait([ended], 40)
+        assert producer.returncode == 0, ended.result()
+        assert sorted(sh("mq consume t -e -K :").splitlines(True)) == sorted(lines)
+
+
 @pytest.mark.parametrize("case", [the_api_waits_for_a_distant_leader, the_last_records_arrive_in_several_slow_scans,
                                   a_producer_sends_a_slow_request_once, a_producer_gives_up_a_request_that_the_broker_keeps_cutting_off,
                                   a_producer_gives_up_slow_requests_that_the_broker_refuses,
-                                  a_producer_reports_a_frozen_leader_after_its_backlog_for_a_slow_one])
+                                  a_producer_reports_a_frozen_leader_after_its_backlog_for_a_slow_one,
+                                  a_producer_outlasts_a_line_that_slows_down_under_100_partitions])
 def test_on_a_capped_line(case):
     probe = f"{LOOPBACK} && {QUEUE} && tc filter add dev lo parent 1: u32 match u32 0 0"
     if subprocess.run(["unshare", "-rn", "sh", "-c", probe], capture_output=True).returncode != 0:

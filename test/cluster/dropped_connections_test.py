@@ -75,6 +75,17 @@ class ForgottenAfterOneResponse(Session):
         return None
 
 
+class ForgottenAtTheFirstRecord(Session):
+    """The node does not get the first Produce request."""
+
+    def answer(self, api, version, request):
+        if api != PRODUCE or self.server.drops > 0:
+            return super().answer(api, version, request)
+        self.server.drops += 1
+        self.rfile.read()
+        return None
+
+
 @contextlib.contextmanager
 def behind_a_gateway(session=Forgotten):
     with Node(*SMALL, start=False) as node, Proxy(node, session) as gateway, Shell(gateway.address) as sh:
@@ -117,6 +128,26 @@ def test_produce_needs_no_tcp_info(tmp_path):
         }"""
     subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", tmp_path / "sandbox.so"], input=source, text=True, check=True)
     produce_through_a_drop_between_responses(f"LD_PRELOAD={tmp_path}/sandbox.so")
+
+
+def test_produce_does_not_count_the_time_that_its_reader_blocks_it():
+    with behind_a_gateway(ForgottenAtTheFirstRecord) as (gateway, sh):
+        sh("for n in $(seq 150); do printf '%01000d\\n' $n; done >input")
+        sh("while read -r line; do echo $line; sleep 0.01; done <input | mq produce t --tee | (sleep 35; cmp - input)")
+        assert gateway.drops == 1
+        sh("mq consume t -e | cmp - input")
+
+
+def test_a_record_without_retries_is_reported_with_its_own_wait():
+    with behind_a_gateway(ForgottenAtTheFirstRecord) as (_, sh):
+        said = sh.run("echo one | mq produce t --acks 1 -X retries=0 -X socket.timeout.ms=3000", 1)[1]
+        assert re.search(r"timed out after (?!30000 )\d+ ms", said), said
+
+
+def test_of_the_records_that_time_out_the_summary_names_the_earliest():
+    with behind_a_gateway(ForgottenAtTheFirstRecord) as (_, sh):
+        said = sh.run("for n in $(seq 20); do echo $n; sleep 0.2; done | mq produce t --acks 1", 1)[1]
+        assert "first error: line 1: t-0: timed out" in said and "may have been written" in said, said
 
 
 def test_a_busy_partition_does_not_hide_a_frozen_leader():

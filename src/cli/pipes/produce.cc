@@ -304,8 +304,7 @@ class Production {
 
   void delivered(const Delivery& delivery) {
     if (delivery.error) {
-      // Without a cluster every further queueful of the input would wait as long again.
-      if (delivery.error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT && !arguments_.has("on-error")) isStopped_ = true;
+      if (delivery.error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT) noteTimeout(delivery.tag);
       CommandError error = producer_->explain(delivery);
       return failed(delivery.tag, error.exitCode, error.message);
     }
@@ -320,6 +319,15 @@ class Production {
     });
   }
   void printAcks() { out_.write(std::exchange(acks_, {})); }
+
+  void noteTimeout(uint64_t tag) {
+    // Without a cluster every further queueful of the input would wait as long again.
+    if (!arguments_.has("on-error")) isStopped_ = true;
+    // The library reports timeouts in any order, and a user resumes at the record that the summary names.
+    if (firstError_ && tag >= firstTimedOut_) return;
+    firstError_.reset();
+    firstTimedOut_ = tag;
+  }
 
   void failed(uint64_t tag, int exitCode, const std::string& why) {
     if (!firstError_) firstError_ = {exitCode, fmt::format("{}: {}", placeOf(tag), why)};
@@ -374,6 +382,7 @@ class Production {
   uint64_t read_ = 0, done_ = 0, committed_ = 0, bytes_ = 0;
   Clock::time_point txnBegan_;
   std::optional<CommandError> firstError_;   // of a record
+  uint64_t firstTimedOut_ = 0;               // its tag, if that error is a timeout
   std::optional<CommandError> ending_;       // of the command
   uint64_t keyless_ = 0, firstKeyless_ = 0;  // lines without the key delimiter: how many, and the first one's tag
   std::optional<std::pair<uint64_t, Clock::time_point>> skipped_;  // the oversize record being skipped: tag, since when

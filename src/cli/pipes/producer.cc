@@ -148,8 +148,12 @@ void Producer::onError(rd_kafka_t* handle, int code, const char* reason, void* o
 CommandError Producer::explain(const Delivery& failed) const {
   if (fatal_) return *fatal_;
   const bool isTimeout = failed.error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT;
+  // Without a silence, the record has used up its hour or its retries.
+  const std::string waitedMs = isTimeout && silenceMax_ && !hasTimedOut_ && failed.message
+                                   ? std::to_string(rd_kafka_message_latency(failed.message) / 1000)
+                                   : timeoutMs_;
   std::string text =
-      describeError(failed.error, isTimeout ? fmt::format("timed out after {} ms", timeoutMs_).c_str() : nullptr);
+      describeError(failed.error, isTimeout ? fmt::format("timed out after {} ms", waitedMs).c_str() : nullptr);
   if (isTimeout && wasCut_)
     text +=
         "; a connection closed in the middle of a slow request: lower -X batch.size, or raise the brokers' "
