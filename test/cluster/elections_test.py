@@ -199,6 +199,25 @@ def test_two_backups_are_compared_with_a_replica_of_an_unfinished_move():
         assert count_records(cluster) == 11
 
 
+@pytest.mark.parametrize("command, records", [("cancel t", 1), ("move t:0 --to 2,3,4", 11)])
+def test_a_canceled_move_deletes_the_second_copy_unlike_a_move_that_keeps_its_target(command, records):
+    """The limit of "A move is canceled" in mq-failures(7), and the way around it."""
+    with Quorum(1, brokers=3) as cluster:
+        leader, behind, target = cluster[2], cluster[3], cluster[4]
+        create(cluster, [2, 3], min_insync_replicas=2)
+        behind.stop()
+        reassign(leader, [3, 4])
+        cluster.wait_in_sync("t", 60, 2)
+        with paused(leader):
+            snapshot = shutil.copytree(leader.data, leader.base / "snapshot")
+        assert eventually(lambda: send(leader, "t"), 60)
+        leader.mq("reassign", *command.split())
+        assert eventually(lambda: (target.data / "t-0").exists() == (records == 11), 60)
+        leader.kill()
+        restore(leader, snapshot)
+        assert count_records(cluster.start()) == records
+
+
 def test_a_sole_backup_waits_for_the_former_member_and_not_for_the_target_of_a_move():
     with Quorum(1, brokers=3) as cluster:
         lost, complete, target = cluster[2], cluster[3], cluster[4]
