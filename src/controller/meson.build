@@ -4,6 +4,6 @@ controller_lib = static_library('controller',
     'hand_overs.cc', 'older_leaders.cc', 'unsynced_brokers.cc', 'returning_leaders.cc', 'linked_topic_change.cc', 'planner_link.cc',
     'active_controller.cc', 'local_replica.cc', 'receipts.cc', 'request_router.cc', 'live_majority.cc', 'members.cc', 'voter_watch.cc',
     'controller_client.cc', 'discovery.cc', 'dynamic_config.cc', 'elections.cc', 'events.cc', 'metadata_feed.cc', 'placement.cc', 'planner.cc', 'planner_balance.cc', 'impaired_replicas.cc', 'planner_brokers.cc', 'planner_partitions.cc', 'publisher.cc', 'quorum.cc', 'raft_driver.cc', 'raft_log.cc', 'raft_log_format.cc')),
-  cpp_pch: 'pch/precompiled.h', override_options: cold_options, include_directories: src_inc, dependencies: [base_dep, config_dep, runtime_dep, raft_dep, metadata_dep, telemetry_dep])
+  cpp_pch: 'pch/precompiled.h', cpp_args: stable_sort_flags, override_options: cold_options, include_directories: src_inc, dependencies: [base_dep, config_dep, runtime_dep, raft_dep, metadata_dep, telemetry_dep])
 controller_dep = declare_dependency(link_with: controller_lib, include_directories: src_inc,
   dependencies: [base_dep, config_dep, runtime_dep, raft_dep, metadata_dep, telemetry_dep])

@@ -50,8 +50,7 @@ monitor_sources = files(
   'silences.cc',
 )
 monitor_uses = [admin_dep, link_dep, formats_dep, json_dep]
-# clang 19 warns of a deprecated call inside libstdc++ 12's stable_sort.
 monitor_lib = static_library('monitor', custom_target(kwargs: joined, input: monitor_sources),
-  cpp_args: cpp.get_supported_arguments('-Wno-deprecated-declarations'), override_options: cold_options,
+  cpp_args: stable_sort_flags, override_options: cold_options,
   include_directories: src_inc, dependencies: [monitor_uses, wire_dep, replica_pch_dep])
 monitor_dep = declare_dependency(link_with: monitor_lib, include_directories: src_inc, dependencies: monitor_uses)

@@ -9,6 +9,8 @@ foreach list : run_command('find', meson.project_source_root() / 'test/sim', '-n
   # It edits src/ and rebuilds, so it runs last and alone.
   test('long ' + name, python, args: [list, '--build', meson.project_build_root()], suite: 'long', timeout: 0, is_parallel: false, priority: -9)
 endforeach
+test('long files compile alone', python, args: [files('compile_alone.py'), '--build', meson.project_build_root()], suite: 'long',
+  timeout: 3600, is_parallel: false)
 test('lint', python, args: [files('lint.py'), '--build', meson.project_build_root()], suite: 'lint', timeout: 1800, priority: 100,
   is_parallel: false)  # it uses every core
 foreach name : ['lint', 'tally']

@@ -5,6 +5,7 @@
 #include "base/escape.h"
 #include "base/group_kinds.h"
 #include "base/random.h"
+#include "cli/client/kafka_client.h"
 #include "cli/output.h"
 #include "cli/pipes/member.h"
 #include "wire/consumer_group_heartbeat_request.h"

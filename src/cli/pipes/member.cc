@@ -1,5 +1,7 @@
 #include "cli/pipes/member.h"
 
+#include <kj/common.h>
+
 #include "base/escape.h"
 #include "cli/output.h"
 #include "wire/offset_commit_request.h"

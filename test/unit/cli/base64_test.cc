@@ -5,7 +5,6 @@
 #include "base/random.h"
 
 using namespace mq;
-using namespace mq::cli;
 
 namespace {
 std::string encoded(std::string_view text) {

@@ -18,6 +18,7 @@
 #include "log_fixture.h"
 #include "record/batch.h"
 #include "sim_world.h"
+#include "storage/cleaner.h"
 #include "storage/file_names.h"
 
 using namespace mq;
