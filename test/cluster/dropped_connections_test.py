@@ -8,6 +8,7 @@ import struct
 import subprocess
 import time
 
+import pytest
 from support.health import frozen
 from support.logins import ADMIN, SaslNode, password_flags
 from support.node import Node
@@ -138,16 +139,33 @@ def test_produce_does_not_count_the_time_that_its_reader_blocks_it():
         sh("mq consume t -e | cmp - input")
 
 
-def test_a_record_without_retries_is_reported_with_its_own_wait():
+@pytest.mark.parametrize("flags", ["", "--on-error skip", "--timeout 30s"])
+def test_a_record_without_retries_is_reported_with_its_own_wait(flags):
     with behind_a_gateway(ForgottenAtTheFirstRecord) as (_, sh):
-        said = sh.run("echo one | mq produce t --acks 1 -X retries=0 -X socket.timeout.ms=3000", 1)[1]
-        assert re.search(r"timed out after (?!30000 )\d+ ms", said), said
+        said = sh.run(f"echo one | mq produce t --acks 1 -X retries=0 -X socket.timeout.ms=3000 {flags}", 1)[1]
+        assert (waited := re.search(r"timed out after (\d+) ms", said)) and 2000 <= int(waited[1]) < 30_000, said
 
 
 def test_of_the_records_that_time_out_the_summary_names_the_earliest():
     with behind_a_gateway(ForgottenAtTheFirstRecord) as (_, sh):
         said = sh.run("for n in $(seq 20); do echo $n; sleep 0.2; done | mq produce t --acks 1", 1)[1]
         assert "first error: line 1: t-0: timed out" in said and "may have been written" in said, said
+
+
+def test_the_summary_names_a_timeout_that_precedes_a_malformed_line():
+    with behind_a_gateway(ForgottenAtTheFirstRecord) as (_, sh):
+        sh("""printf '{"value": "%s"}\\n' $(seq 10) >input; echo broken >>input""")
+        said = sh.run("mq produce t -J --acks 1 --timeout 3s <input", 1)[1]
+        assert "first error: line 1: " in said and "timed out after 3000 ms" in said, said
+
+
+@pytest.mark.parametrize("second, cause", [('"topic": "nope"', "topic 'nope' does not exist"),
+                                           ('"topic": "t", "partition": 999', "topic 't' has no partition 999")])
+def test_an_earlier_timeout_does_not_hide_the_cause_of_the_exit_code(second, cause):
+    with behind_a_gateway(ForgottenAtTheFirstRecord) as (_, sh):
+        (sh.home / "input").write_text(f'{{"topic": "t", "partition": 0, "value": "a"}}\n{{{second}, "value": "b"}}\n')
+        said = sh.run("mq produce -J --keep-partition --acks 1 --timeout 3s --on-error skip <input", 5)[1]
+        assert "first error: line 1: " in said and f"line 2: {cause}" in said, said
 
 
 def test_a_busy_partition_does_not_hide_a_frozen_leader():

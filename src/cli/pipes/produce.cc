@@ -89,6 +89,12 @@ Producer::Timeout timeoutOf(const Arguments& arguments) {
                                                                         : Producer::Timeout::ofTraffic;
 }
 
+struct RecordError {
+  uint64_t tag;
+  int exitCode;
+  std::string message;
+};
+
 class Production {
  public:
   explicit Production(const Arguments& arguments)
@@ -248,6 +254,7 @@ class Production {
       if (!target) target = &targetOf(record_.topic);
     } catch (const CommandError& error) {
       isStopped_ = true;
+      topicError_ = errorOf(tag, error.exitCode, error.message);
       return failed(tag, error.exitCode, error.message);
     }
     const size_t size = record_.key.value_or(Bytes()).size() + record_.value.value_or(Bytes()).size();
@@ -304,7 +311,8 @@ class Production {
 
   void delivered(const Delivery& delivery) {
     if (delivery.error) {
-      if (delivery.error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT) noteTimeout(delivery.tag);
+      // Without a cluster every further queueful of the input would wait as long again.
+      if (delivery.error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT && !arguments_.has("on-error")) isStopped_ = true;
       CommandError error = producer_->explain(delivery);
       return failed(delivery.tag, error.exitCode, error.message);
     }
@@ -320,17 +328,15 @@ class Production {
   }
   void printAcks() { out_.write(std::exchange(acks_, {})); }
 
-  void noteTimeout(uint64_t tag) {
-    // Without a cluster every further queueful of the input would wait as long again.
-    if (!arguments_.has("on-error")) isStopped_ = true;
-    // The library reports timeouts in any order, and a user resumes at the record that the summary names.
-    if (firstError_ && tag >= firstTimedOut_) return;
-    firstError_.reset();
-    firstTimedOut_ = tag;
+  RecordError errorOf(uint64_t tag, int exitCode, const std::string& why) const {
+    return {tag, exitCode, fmt::format("{}: {}", placeOf(tag), why)};
   }
 
+  // Records fail in any order. A transaction fails as a whole, so there only the cause matters.
   void failed(uint64_t tag, int exitCode, const std::string& why) {
-    if (!firstError_) firstError_ = {exitCode, fmt::format("{}: {}", placeOf(tag), why)};
+    if (!earliestError_ || (tag < earliestError_->tag && !options_.isTransactional))
+      earliestError_ = errorOf(tag, exitCode, why);
+    if (!firstError_) firstError_ = earliestError_;
     isStopped_ |= options_.stopsAtError;
     if (rejects_) guarded([&] { rejects_->save(tag, placeOf(tag)); });
   }
@@ -353,10 +359,14 @@ class Production {
       line += fmt::format("; {} without the key delimiter {} got a null key (first: {})", counted(keyless_, "line"),
                           quoteShort(*options_.input.keyDelimiter), oneLine(placeOf(firstKeyless_)));
     }
-    if (firstError_) line += "; first error: " + oneLine(firstError_->message);
+    if (earliestError_) line += "; first error: " + oneLine(earliestError_->message);
     const bool isSilent = ending_ ? ending_->exitCode == exitPipe : arguments_.has("quiet") && !tellsOfKeys;
     // A stderr that takes nothing must not turn into a failure, after which a script would send everything again.
     if (done_ < read_ || !isSilent) std::fprintf(stderr, "%s\n", line.c_str());
+    if (topicError_ && topicError_->tag != earliestError_->tag)
+      complain(topicError_->message);
+    else if (firstError_ && firstError_->exitCode != earliestError_->exitCode)
+      complain(firstError_->message);
     if (ending_ && !line.ends_with(ending_->message)) complain(ending_->message);
     if (Interrupts::any()) return Interrupts::exitCode();
     return firstError_ ? firstError_->exitCode : ending_ ? ending_->exitCode : done_ < read_ ? exitFailed : exitDone;
@@ -381,10 +391,11 @@ class Production {
 
   uint64_t read_ = 0, done_ = 0, committed_ = 0, bytes_ = 0;
   Clock::time_point txnBegan_;
-  std::optional<CommandError> firstError_;   // of a record
-  uint64_t firstTimedOut_ = 0;               // its tag, if that error is a timeout
-  std::optional<CommandError> ending_;       // of the command
-  uint64_t keyless_ = 0, firstKeyless_ = 0;  // lines without the key delimiter: how many, and the first one's tag
+  std::optional<RecordError> firstError_;     // in time; it decides the exit code
+  std::optional<RecordError> earliestError_;  // in the input; the summary names it, since a user resumes there
+  std::optional<RecordError> topicError_;     // it stops the reading in spite of --on-error
+  std::optional<CommandError> ending_;        // of the command
+  uint64_t keyless_ = 0, firstKeyless_ = 0;   // lines without the key delimiter: how many, and the first one's tag
   std::optional<std::pair<uint64_t, Clock::time_point>> skipped_;  // the oversize record being skipped: tag, since when
   bool isStopped_ = false, hasToldOfZero_ = false, hasToldOfUnit_ = false, hasToldOfRetries_ = false;
 };
@@ -410,10 +421,10 @@ Command produceCommand() {
           "With --txn, consumers with read_committed isolation, such as mq consume, see all records when the input "
           "ends, or none. A failed record, malformed input or Ctrl-C aborts the transaction. A later run with the same "
           "id aborts a transaction that an earlier run left open.\n\n"
-          "If a record fails, the other records are still sent and the exit code is 1. Unless --on-error is given, "
-          "reading stops after a timeout, and with --chunk after any failure; records that were already sent still "
-          "arrive. --on-error file=PATH appends the failed records to PATH as they were in the input, so that the same "
-          "flags can send them again.\n\n"
+          "If a record fails, the other records are still sent and the exit code is 1. The summary names the earliest "
+          "record that failed. Unless --on-error is given, reading stops after a timeout, and with --chunk after any "
+          "failure; records that were already sent still arrive. --on-error file=PATH appends the failed records to "
+          "PATH as they were in the input, so that the same flags can send them again.\n\n"
           "The topic's max.message.bytes limits a batch as it is sent. So with -z, a record of up to 64 MiB is "
           "accepted if it compresses to that size. --dry-run compresses such a record too, but its size may differ "
           "slightly from that of the real run.\n\n"

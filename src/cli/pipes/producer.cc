@@ -72,9 +72,9 @@ Producer::Producer(Conf conf, LibraryLog log, std::function<void(const Delivery&
   rd_kafka_conf_set_opaque(conf.get(), this);
   rd_kafka_conf_set_dr_msg_cb(conf.get(), onDelivery);
   rd_kafka_conf_set_error_cb(conf.get(), onError);
-  timeoutMs_ = propertyOf(conf.get(), "message.timeout.ms").value_or("");
+  timeoutMs_ = std::stoll(propertyOf(conf.get(), "message.timeout.ms").value_or("0"));
   if (timeout != Timeout::ofRecord) {
-    silenceMax_.emplace(std::stoi(timeoutMs_));
+    silenceMax_.emplace(timeoutMs_);
     setProperty(conf.get(), "message.timeout.ms", "3600000");
   }
   if (watchesTraffic_) setProperty(conf.get(), "socket.timeout.ms", std::to_string(kTransferMax.count()));
@@ -148,10 +148,12 @@ void Producer::onError(rd_kafka_t* handle, int code, const char* reason, void* o
 CommandError Producer::explain(const Delivery& failed) const {
   if (fatal_) return *fatal_;
   const bool isTimeout = failed.error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT;
-  // Without a silence, the record has used up its hour or its retries.
-  const std::string waitedMs = isTimeout && silenceMax_ && !hasTimedOut_ && failed.message
-                                   ? std::to_string(rd_kafka_message_latency(failed.message) / 1000)
-                                   : timeoutMs_;
+  int64_t waitedMs = timeoutMs_;
+  // A record can also use up its retries, or the hour that the library gives it while we measure silence.
+  if (isTimeout && !hasTimedOut_ && failed.message) {
+    waitedMs = rd_kafka_message_latency(failed.message) / 1000;
+    if (!silenceMax_ && timeoutMs_ > 0) waitedMs = std::min(waitedMs, timeoutMs_);
+  }
   std::string text =
       describeError(failed.error, isTimeout ? fmt::format("timed out after {} ms", waitedMs).c_str() : nullptr);
   if (isTimeout && wasCut_)

@@ -75,7 +75,7 @@ class Producer {
   bool hasLostAllBrokers_ = false;
   int txnTimeoutMs_ = 0;  // 0: no transactions
   bool isOpen_ = false, isInDoubt_ = false;
-  std::string timeoutMs_;   // message.timeout.ms
+  int64_t timeoutMs_ = 0;   // message.timeout.ms
   int shownLogLevel_ = -1;  // lines up to this syslog level go to stderr
   RetryReasons retryReasons_;
   AckWatch acks_;
