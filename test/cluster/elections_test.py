@@ -202,7 +202,7 @@ def test_two_backups_are_compared_with_a_replica_of_an_unfinished_move():
 @pytest.mark.parametrize("command, records", [("cancel t", 1), ("move t:0 --to 2,3,4", 11)])
 def test_a_canceled_move_deletes_the_second_copy_unlike_a_move_that_keeps_its_target(command, records):
     """The limit of "A move is canceled" in mq-failures(7), and the way around it."""
-    with Quorum(1, brokers=3) as cluster:
+    with Quorum(1, "--set=broker.session.timeout.ms=120000", brokers=3) as cluster:
         leader, behind, target = cluster[2], cluster[3], cluster[4]
         create(cluster, [2, 3], min_insync_replicas=2)
         behind.stop()
