@@ -29,10 +29,14 @@ def checking_command(entry):
 
 def joined_files(build):
     """file -> the command that checks it, for the files that share a unit."""
+    entries = json.loads((build / "compile_commands.json").read_text())
+    entries = [entry for entry in entries if re.search(r"unit\d*\.cc$", entry["file"])]
+    # A default build leaves out some targets, and their units with them.
+    subprocess.run(["ninja", "-C", build, *(entry["file"] for entry in entries)], check=True, stdout=sys.stderr)
     found = {}
-    for entry in json.loads((build / "compile_commands.json").read_text()):
+    for entry in entries:
         unit = build / entry["file"]
-        names = re.findall(r'^#include "(.+\.cc)"', unit.read_text(), re.M) if unit.suffix == ".cc" else []
+        names = re.findall(r'^#include "(.+\.cc)"', unit.read_text(), re.M)
         if len(names) > 1:
             found |= dict.fromkeys(((unit.parent / name).resolve() for name in names), checking_command(entry))
     return found
@@ -42,7 +46,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("paths", nargs="*", type=lambda text: pathlib.Path(text).resolve(), default=[ROOT], metavar="PATH",
                         help="check only the files at or below these paths")
-    parser.add_argument("--build", type=pathlib.Path, default=ROOT / "build", help="a build directory in which everything is built")
+    parser.add_argument("--build", type=pathlib.Path, default=ROOT / "build", help="a build directory after ./dev build")
     given = parser.parse_args()
     commands = {path: command for path, command in joined_files(given.build).items() if any(map(path.is_relative_to, given.paths))}
     if not commands:
