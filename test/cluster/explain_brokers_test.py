@@ -90,7 +90,7 @@ def test_a_long_queue_and_too_little_memory():
         node.mq("topic", "create", "twin")
         node.mq("topic", "create", "packed", "-c", "compression.type=gzip", "-c", "compression.gzip.level=9")
         expect_healthy(node, "topic/twin", lambda: send(node, "twin"))
-        value = bytes(random.Random(1).choices(b"acgt", k=150_000))  # slow to compress
+        value = bytes(random.Random(1).choices(b"ab", k=150_000))  # gzip needs well over 100 ms for this, also on a fast machine
         expect(node, "topic/packed", "produce-slow-queue", "packed:0", meanwhile=lambda: send(node, "packed", value=value))
         expect(node, "broker/1", "produce-slow-memory", "queued.max.request.bytes", meanwhile=lambda: send(node, "packed", value=value))
 
