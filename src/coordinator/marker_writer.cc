@@ -26,9 +26,11 @@ kj::Promise<Result<void>> append(Shard& shard, replica::Partition& partition, co
 
 // On the shard of the partition.
 kj::Promise<Result<void>> writeMarker(Shard& shard, const CoordinatorShard& there, const MarkerRequest& request) {
-  const auto& [id, marker, strict] = request;
+  const auto& [id, marker, strict, leaderEpoch] = request;
   replica::Partition* partition = there.partitions->find(id);
   if (partition == nullptr) return Result<void>(there.partitions->whyMissing(id));
+  if (leaderEpoch != kNoLeaderEpoch && leaderEpoch < partition->leaderEpoch())
+    return Result<void>(Error::fencedLeaderEpoch);
   if (partition->asLink().skipsMarkerOf(marker.producer.id)) return Result<void>();
   storage::ProducerMarker asked{.producer = marker.producer.id,
                                 .epoch = marker.producer.epoch,
@@ -104,7 +106,8 @@ kj::Promise<Result<void>> MarkerWriter::tryOnce(const EndedTransaction& ended, c
   if (place == nullptr) return Result<void>(Error::unknownTopicOrPartition);
   MarkerRequest request{.partition = {topic->id, partition.partition},
                         .marker = {ended.producer, coordinatorEpoch_.value(), ended.commits},
-                        .strict = ended.clientVersion >= kEpochPerTransaction};
+                        .strict = ended.clientVersion >= kEpochPerTransaction,
+                        .leaderEpoch = place->leaderEpoch};
   if (place->leader == kNoNode) return Result<void>(Error::leaderNotAvailable);
   if (place->leader == node_.id || node_.others == nullptr) return writeMarkerHere(shard_, node_.shards, request);
   return shard_

@@ -18,6 +18,9 @@ struct MarkerRequest {
   TopicIdPartition partition;
   TransactionMarker marker;
   bool strict = false;  // as Log::mayEnd
+  // Of the partition; -1 from an older node. After a change of the leader, the coordinator sends the marker to another
+  // node. So a request of an earlier epoch may be left over on an abandoned connection, and end the next transaction.
+  LeaderEpoch leaderEpoch = kNoLeaderEpoch;
 };
 
 // To the leader of the partition: append a share group's dead letters with acks=all. A repeat appends them again.

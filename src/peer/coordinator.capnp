@@ -13,6 +13,7 @@ struct MarkerRequest {
   coordinatorEpoch @5 :Int32;
   commits @6 :Bool;
   strict @7 :Bool;
+  leaderEpoch @8 :Int32 = -1;
 }
 
 struct LettersRequest {

@@ -24,6 +24,7 @@ void members(Fields& field, coordinator::MarkerRequest& request) {
   field("coordinatorEpoch", request.marker.coordinatorEpoch, {.min = 0});
   field("commits", request.marker.commits);
   field("strict", request.strict);
+  field("leaderEpoch", request.leaderEpoch);
 }
 
 void members(Fields& field, coordinator::LettersRequest& request) {
