@@ -491,13 +491,16 @@ void Groups::applyOffset(const OffsetKey& key, std::optional<Bytes> value, Revis
     return;
   }
   PendingOffsets::Place place{key.group, key.topic, key.partition};
-  pending_.overtake(place);
-  setOffset(place, read->topicId, committedOffset(*read), revision);
+  setOffset(place, read->topicId, committedOffset(*read), revision, UINT64_MAX);
 }
 
 void Groups::setOffset(const PendingOffsets::Place& place, const TopicId& topic, const CommittedOffset& offset,
-                       Revision revision) {
+                       Revision revision, uint64_t order) {
   Group& group = findOrMake(place.group);
+  pending_.overtake(place, order);
+  const auto known = group.offsets.topics().find(place.topic);
+  if (!topic.isZero() && (known == group.offsets.topics().end() || known->second.id != topic))
+    pending_.overtakeTopic(place, topic, order);
   offsets_ += group.offsets.set(place.topic, topic, place.partition, offset);
   group.written = revision;
   weigh(place.group, group);

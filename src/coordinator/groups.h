@@ -198,8 +198,9 @@ class Groups final : public StateMachine {
   Result<void> admitMember(const std::string& id, Effects& effects);
   void drop(std::map<std::string, Group>::iterator at);
   bool isNothing(const std::string& id, const Group& group) const;
+  // It overtakes the pending offsets that came before `order`.
   void setOffset(const PendingOffsets::Place& place, const TopicId& topic, const CommittedOffset& offset,
-                 Revision revision);
+                 Revision revision, uint64_t order);
   void sweep(const std::string& id, Group& group, const Now& now, Effects& effects);
 
   const GroupSettings& settings_;

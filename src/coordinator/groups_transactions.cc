@@ -54,8 +54,7 @@ void Groups::applyPending(ProducerId producer, Bytes key, std::optional<Bytes> v
 void Groups::applyEnd(ProducerId producer, bool committed, Revision revision) {
   for (auto& [place, pending] : pending_.take(producer)) {
     if (committed && !pending.isOvertaken) {
-      pending_.overtake(place, pending.order);
-      setOffset(place, pending.topicId, pending.offset, revision);
+      setOffset(place, pending.topicId, pending.offset, revision, pending.order);
       continue;
     }
     auto found = groups_.find(place.group);

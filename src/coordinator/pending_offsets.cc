@@ -20,6 +20,16 @@ void PendingOffsets::overtake(const Place& place, uint64_t order) {
   }
 }
 
+void PendingOffsets::overtakeTopic(const Place& place, const TopicId& topicId, uint64_t order) {
+  const auto end = byPlace_.upper_bound({place.group, place.topic, INT32_MAX});
+  for (auto at = byPlace_.lower_bound({place.group, place.topic, INT32_MIN}); at != end; ++at) {
+    for (ProducerId producer : at->second) {
+      Offset& offset = byProducer_.at(producer).at(at->first);
+      if (offset.order < order && !offset.topicId.isZero() && offset.topicId != topicId) offset.isOvertaken = true;
+    }
+  }
+}
+
 void PendingOffsets::remove(const Place& place) {
   auto found = byPlace_.find(place);
   if (found == byPlace_.end()) return;

@@ -33,7 +33,9 @@ class PendingOffsets {
 
   void add(ProducerId producer, const Place& place, Offset offset);
   void overtake(const Place& place, uint64_t order = UINT64_MAX);  // what was committed there at that order counts
-  void remove(const Place& place);                                 // the offset was deleted
+  // Likewise for the group's offsets in all partitions of an earlier topic of that name.
+  void overtakeTopic(const Place& place, const TopicId& topicId, uint64_t order);
+  void remove(const Place& place);  // the offset was deleted
   // Takes out all of the producer's, for its marker; empty if there are none. The rest is as before.
   Offsets take(ProducerId producer);
 
