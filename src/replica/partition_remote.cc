@@ -87,6 +87,9 @@ kj::Promise<Result<Partition::EpochEnd>> Partition::findEpochEnd(LeaderEpoch epo
   if (asLink_.mayContinue(epoch)) return Result<EpochEnd>(EpochEnd{epoch, Offset(INT64_MAX)});
   const Result<std::optional<EpochEnd>> end = tieredBoundaryOf(epoch);
   if (!end) return Result<EpochEnd>(end.failure());
+  // A log whose records were all deleted may have no epoch left. A reader at its end has not lost anything.
+  if (*end && (*end)->end < Offset(0) && log_->epochs().empty() && epoch != kNoLeaderEpoch && epoch < leaderEpoch_)
+    return Result<EpochEnd>(EpochEnd{epoch, log_->end()});
   if (*end) return Result<EpochEnd>(**end);
   return remote_->whenDownloaded(*this).then(
       [self = shared_from_this(), epoch, currentLeaderEpoch] { return self->findEpochEnd(epoch, currentLeaderEpoch); });
