@@ -391,6 +391,15 @@ Result<void> checkTopicValues(const TopicSettings& defaults, const Overrides& ov
 
 Table topicTable() { return kTopicSections; }
 
+bool deleteAlike(const TopicSettings& one, const TopicSettings& other) {
+  if (one == other) return true;
+  for (const Section& section : topicTable()) {
+    for (const Setting& row : section.rows)
+      if (row.deletes != Deletes::nothing && row.field->print(&one) != row.field->print(&other)) return false;
+  }
+  return true;
+}
+
 const Setting* topicRowOf(std::string_view brokerSetting) {
   for (const Section& section : topicTable()) {
     for (const Setting& row : section.rows)

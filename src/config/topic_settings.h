@@ -98,6 +98,8 @@ inline size_t inSyncNeeded(const TopicSettings& settings, size_t replicas) {
 Table topicTable();
 // The topic setting whose default this broker setting is, in any of its units; null if there is none.
 const Setting* topicRowOf(std::string_view brokerSetting);
+// Whether both have the same value of every setting that can delete records.
+bool deleteAlike(const TopicSettings& one, const TopicSettings& other);
 
 // Checks names, values and their relations as CreateTopics, AlterConfigs and IncrementalAlterConfigs must:
 // Error::invalidConfig and a message that names key, value and what is allowed.

@@ -117,7 +117,7 @@ replica::Partition* PolicyRetention::findLed(const TopicIdPartition& id, const s
   replica::Partition* partition = partitions_.find(id);
   if (partition == nullptr || !partition->isLeader() || partition->offlineReason() || partition->needsTierSeed())
     return nullptr;
-  return partition->settings().retentionPolicy == setting ? partition : nullptr;
+  return partition->settings().retentionPolicy == setting && !partitions_.isCleanupPaused() ? partition : nullptr;
 }
 
 void PolicyRetention::keepAll(const TopicIdPartition& id) {

@@ -67,6 +67,9 @@ struct Followed {
   # Instead of bytes, which holds less than 512 MiB: the first wideLength bytes of this list.
   wideBytes @11 :List(UInt64);
   wideLength @12 :UInt32;
+  # Of storage::CompactionLimit. An older node sends neither, which sets no limit.
+  compactedEnd @13 :Int64 = 0x7fffffffffffffff;
+  tombstonesFrom @14 :Int64 = 0x7fffffffffffffff;
 }
 
 struct FollowResponse {

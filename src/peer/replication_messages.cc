@@ -100,6 +100,8 @@ void write(schema::Followed::Builder into, const replica::Followed& followed) {
   into.setHighWatermark(followed.highWatermark.value());
   into.setLogStart(followed.logStart.value());
   into.setCompactedEverywhere(followed.compactedEverywhere.value());
+  into.setCompactedEnd(followed.compacted.end.value());
+  into.setTombstonesFrom(followed.compacted.tombstonesFrom.value());
   into.setDivergingEpoch(followed.diverging.epoch.value());
   into.setDivergingEnd(followed.diverging.end.value());
 }
@@ -122,6 +124,7 @@ std::vector<replica::Followed> read(schema::FollowResponse::Reader response) {
     followed.highWatermark = offsetAtLeast(-1, from.getHighWatermark());
     followed.logStart = offsetAtLeast(-1, from.getLogStart());
     followed.compactedEverywhere = offsetAtLeast(0, from.getCompactedEverywhere());
+    followed.compacted = {offsetAtLeast(0, from.getCompactedEnd()), offsetAtLeast(0, from.getTombstonesFrom())};
     followed.diverging = {epochOf(from.getDivergingEpoch()), offsetAtLeast(-1, from.getDivergingEnd())};
     // Const is only the reader's view of the memory: a message that was received lies in an array of its own.
     followed.bytes = {const_cast<uint8_t*>(bytes.begin()), bytes.size()};

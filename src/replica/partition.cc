@@ -53,7 +53,8 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
   const bool wasLeader = isLeader();
   // What came to the old role must not land in the new one.
   if (isNews) log_->withdrawPending(failure(Error::notLeaderOrFollower, "{} has a new leader epoch", name_));
-  if (isNews) setPolicyKeepFrom(Offset(0));
+  // Another leader may have dropped the markers of transactions of which an unfinished copy has some records.
+  if (leader_ != leader) log_->setCompactedEverywhere(std::min(log_->compactedEverywhere(), log_->end()));
   const bool hasOthers = replicas_ != assignment.replicas;
   leader_ = leader;
   leaderEpoch_ = assignment.leaderEpoch;
@@ -66,6 +67,8 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
   // A replica that copies the log may have stopped between the records of a transaction and its marker.
   log_->keepMarkers(inSyncCount_ < replicas_.size());
   if (isNews) isCutOff_ = false;
+  if (wasLeader) leaderCompacted_ = storage::kNothingCompacted;
+  setPolicyKeepFrom(isNews ? Offset(0) : policyKeepFrom_);
   isDiverged_ = std::ranges::count(assignment.diverged, self_) > 0;
   callHealer();
   if (isLeader()) {
@@ -108,10 +111,10 @@ bool Partition::isThrottled(NodeId replica) const {
 }
 
 void Partition::setSettings(const config::TopicSettings& settings) {
-  const bool hasNewPolicy = settings_.retentionPolicy != settings.retentionPolicy;
+  if (!config::deleteAlike(settings_, settings)) endRemovals();
   const bool changesRecall = settings.remoteRecall != settings_.remoteRecall;
   settings_ = settings;
-  setPolicyKeepFrom(hasNewPolicy ? Offset(0) : policyKeepFrom_);
+  limitRemovals();
   if (log_) log_->setSettings(settings);
   tierChanged();
   if (changesRecall && isFollower()) watcher_.followAnew(*this);
@@ -123,13 +126,27 @@ std::vector<storage::SegmentInfo> Partition::segments() const {
   return log_ ? log_->segments() : std::vector<storage::SegmentInfo>();
 }
 
-// A follower has no decision of the policy, so it only follows the leader's log start.
+// Local retention needs no cancellation, because it decides and commits in one step.
+void Partition::endRemovals() {
+  policyKeepFrom_ = Offset(0);
+  if (log_) log_->cancelCompaction();
+  removals_.notify();
+}
+
 void Partition::setPolicyKeepFrom(Offset offset) {
   policyKeepFrom_ = offset;
+  limitRemovals();
+}
+
+// Only the leader removes records by the topic's settings. Any other replica follows its log start and its compaction.
+void Partition::limitRemovals() {
   if (log_ == nullptr) return;
+  const bool decides = isLeader() && !isCutOff_;
   // Local retention of a tiered partition deletes only copies. There the policy limits the start of the tier.
-  log_->limitRetention(storage::RetentionOwner::policy,
-                       {.keepFrom = settings_.remoteStorage ? Offset(INT64_MAX) : retentionKeepFrom()});
+  storage::RetentionLimits limits{.keepFrom = settings_.remoteStorage ? Offset(INT64_MAX) : retentionKeepFrom()};
+  if (!decides) limits.ms = limits.bytes = -1;
+  log_->limitRetention(storage::RetentionOwner::policy, limits);
+  log_->limitCompaction(decides ? storage::CompactionLimit{} : leaderCompacted_);
 }
 
 void Partition::show(metrics::Registry& registry) {
@@ -272,7 +289,9 @@ void Partition::startStored(Offset start) {
 
 void Partition::compacted() {
   if (isFollower()) return watcher_.durableHere(*this);
-  if (isLeader()) asLeader_.advanceCompacted();
+  if (!isLeader()) return;
+  asLeader_.advanceCompacted();
+  watcher_.startMoved(*this);  // wakes the followers' sessions
 }
 
 void Partition::wentOffline(const std::string&) {

@@ -41,6 +41,7 @@
 #include "runtime/file.h"
 #include "runtime/shard.h"
 #include "storage/log.h"
+#include "storage/waiters.h"
 
 namespace mq::replica {
 
@@ -253,6 +254,12 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   Offset retentionKeepFrom() const { return settings_.retentionPolicy.empty() ? Offset(INT64_MAX) : policyKeepFrom_; }
   void setPolicyKeepFrom(Offset offset);
 
+  // Resolves at the next change of a setting that can delete. A removal that has begun must end then.
+  kj::Promise<void> whenRemovalEnds() { return removals_.wait(); }
+  bool mayBeCompacted() const {
+    return log_ && (log_->mayBeCompactedAbove(Offset(0)) || tierHead()->compactedEnd > logStart());
+  }
+
   // --- replication
 
   LeaderRole& asLeader() { return asLeader_; }
@@ -361,6 +368,8 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   // Where the records of an epoch end here, of our leader epoch or an earlier one; -1: nothing is known of it.
   EpochEnd boundaryOf(LeaderEpoch epoch) const;
   bool isFollower() const { return !stopped_ && leader_ != self_ && leader_ != kNoNode; }
+  void endRemovals();
+  void limitRemovals();
   void endWaits();
   void callHealer();
   void appendFailed(const Failure& why);
@@ -418,6 +427,8 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   LinkRole asLink_{*this, shard_};
 
   Offset policyKeepFrom_{0};
+  storage::CompactionLimit leaderCompacted_ = storage::kNothingCompacted;  // as this follower has last heard
+  storage::Waiters removals_;
   Offset durableStart_{0};  // of our log, at least
   bool isCutting_ = false;
   std::optional<metadata::Partition> nextAssignment_;  // that came meanwhile

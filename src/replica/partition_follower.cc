@@ -104,9 +104,17 @@ std::optional<FollowerRole::Next> FollowerRole::replicate(const Followed& news,
   }
   // The other replicas may have dropped tombstones that this log has never seen: it comes from an old copy of the disk,
   // or the node was out of the assignment for a while. Copying on from its end would keep deleted keys alive.
-  if (log().start() < log().end() && news.compactedEverywhere > std::max(log().end(), log().compactedEverywhere())) {
+  const bool missedTombstones = news.compactedEverywhere > std::max(log().end(), log().compactedEverywhere());
+  // An unfinished copy lacks values because of later ones, which an unclean election may have taken away.
+  const bool lacksKeys = replica_.isDiverged_ && copiedEpoch_ != news.leaderEpoch && copiedCompactedEnd_ > log().end();
+  if (log().start() < log().end() && (missedTombstones || lacksKeys)) {
     beginAt(news.logStart);
     return Next::stay;
+  }
+  if (std::exchange(replica_.leaderCompacted_, news.compacted) != news.compacted) replica_.limitRemovals();
+  if (!news.bytes.empty() && news.compacted != storage::CompactionLimit{}) {
+    copiedEpoch_ = news.leaderEpoch;
+    copiedCompactedEnd_ = std::max(copiedCompactedEnd_, news.compacted.end);
   }
   log().setCompactedEverywhere(std::max(news.compactedEverywhere, std::min(log().compactedEverywhere(), log().end())));
   leaderHighWatermark_ = news.highWatermark;
@@ -235,13 +243,20 @@ void FollowerRole::cutTo(Offset end, bool isSuperseded) {
   shard_.log().info("truncated", "{}: truncating from offset {} to {} to follow node {} in epoch {}", replica_.name_,
                     log().end(), end, replica_.leader_, replica_.leaderEpoch_);
   if (isAll) return beginAt(end, removed);
+  // Compaction may have removed older values because of the records that are lost. Only the leader still has those.
+  if (removed == storage::Removed::setAside && log().mayBeCompactedAbove(replica_.tierHead()->end))
+    return restartAt(leaderStart_, removed);
   replica_.isCutting_ = true;
   auto done = [self = replica_.shared_from_this()](Result<void>&& outcome) { self->cutDone(outcome); };
   shard_.spawn(Partition::orStorageError(log().truncateTo(end, removed)).then(kj::mv(done)));
 }
 
 void FollowerRole::beginAt(Offset start, storage::Removed removed) {
-  if (replica_.awaitsTierSeed(start)) return;
+  if (!replica_.awaitsTierSeed(start)) restartAt(start, removed);
+}
+
+void FollowerRole::restartAt(Offset start, storage::Removed removed) {
+  copiedCompactedEnd_ = Offset(0);
   shard_.log().info("log-begins-anew",
                     "{}: restarting the log at offset {} in place of [{}, {}), to follow node {} in epoch {}",
                     replica_.name_, start, log().start(), log().end(), replica_.leader_, replica_.leaderEpoch_);

@@ -71,7 +71,10 @@ void Partition::noteLackOfSpace() {
 bool Partition::judgeContact(bool isQuorumSilent, bool reachesLeader) {
   const bool follows = reachesLeader && asFollower_.isCaughtUp();
   const bool isCutOff = isQuorumSilent && !stopped_ && (isLeader() ? asLeader_.mayHaveBeenReplaced() : !follows);
-  if (std::exchange(isCutOff_, isCutOff) != isCutOff && isCutOff) watcher_.changed(*this);
+  if (std::exchange(isCutOff_, isCutOff) != isCutOff) {
+    limitRemovals();
+    if (isCutOff) watcher_.changed(*this);
+  }
   return isCutOff && isLeader();
 }
 

@@ -3,36 +3,6 @@
 #include "replica/partition.h"
 
 namespace mq::replica {
-namespace {
-
-// Whether a follower's own retention can have moved its log start this far. Its segments end at other offsets.
-bool retentionExplains(Offset start, const std::vector<storage::SegmentInfo>& segments,
-                       const config::TopicSettings& settings, WallMs now) {
-  if (!settings.cleanup.deletes || !settings.retentionPolicy.empty()) return false;  // the leader applies a policy
-  uint64_t bytesKept = 0;
-  bool isExpired = settings.retentionMs >= 0;
-  for (const storage::SegmentInfo& segment : segments) {
-    if (segment.end > start) {
-      bytesKept += segment.bytes;
-    } else if (segment.bytes > 0 && now - segment.ageFrom <= settings.retentionMs) {
-      isExpired = false;
-    }
-  }
-  return isExpired || (settings.retentionBytes >= 0 && bytesKept >= static_cast<uint64_t>(settings.retentionBytes));
-}
-
-// The highest log start that retention can explain, and at least `least`.
-Offset latestExplainedStart(Offset least, const std::vector<storage::SegmentInfo>& segments,
-                            const config::TopicSettings& settings, WallMs now) {
-  const auto unexplained = std::ranges::partition_point(segments, [&](const storage::SegmentInfo& segment) {
-    return retentionExplains(segment.base, segments, settings, now);
-  });
-  if (unexplained == segments.begin()) return least;
-  const Offset end = std::prev(unexplained)->end;
-  return std::max(least, retentionExplains(end, segments, settings, now) ? end : end - 1);
-}
-
-}  // namespace
 
 storage::Log& LeaderRole::log() const { return *replica_.log_; }
 bool LeaderRole::isActive() const { return !replica_.stopped_ && replica_.isLeader(); }
@@ -126,8 +96,7 @@ Followed LeaderRole::follow(const FollowerId& who, const FollowPlace& place, boo
   }
   // A disk that was copied before a recall lacks records that have left the store. As leader it would delete them.
   const bool missedRecall =
-      mayHaveMissedRecall(who.node) && place.logStart > std::max(news.logStart, replica_.tierHead()->end) &&
-      !retentionExplains(place.logStart, replica_.segments(), replica_.settings_, shard_.wallNow());
+      mayHaveMissedRecall(who.node) && place.logStart > std::max(news.logStart, replica_.tierHead()->end);
   if (isForeign || missedRecall || place.from < log().start() || place.from > log().end()) {
     news.error = Error::offsetOutOfRange;
     return news;
@@ -138,6 +107,7 @@ Followed LeaderRole::follow(const FollowerId& who, const FollowPlace& place, boo
     news.highWatermark = replica_.highWatermark_;
   }
   news.compactedEverywhere = log().compactedEverywhere();
+  news.compacted = log().compactionDone();
   if (place.from >= log().end() || (bytesMax == 0 && !firstBatchWhole)) return news;
   Result<storage::LogSlice> slice = log().read(place.from, bytesMax, log().end(), firstBatchWhole, disk);
   if (!slice) {
@@ -196,7 +166,8 @@ void LeaderRole::heardFrom(NodeId node, Offset compacted) {
 
 // Once every replica has compacted past a tombstone or a marker, none holds the records that it cancels.
 void LeaderRole::advanceCompacted() {
-  if (!replica_.settings_.cleanup.compacts) return;
+  // The local start of a tiered log says nothing about the records before it, which a recall brings back.
+  if (!replica_.settings_.cleanup.compacts || replica_.settings_.remoteStorage) return;
   const Offset end = followers_.compactedEnd(log().compactedEnd());
   if (end <= log().compactedEverywhere()) return;
   log().setCompactedEverywhere(end);
@@ -295,8 +266,7 @@ std::optional<std::vector<NodeId>> LeaderRole::wantedInSync(
   auto isWelcome = [&](NodeId node, const Uuid& incarnation) {
     if (!mayEnter(node, incarnation) || followers_.isProposedAndLags(node, now, lagMax)) return false;
     if (!mayHaveMissedRecall(node)) return true;
-    const Offset start = latestExplainedStart(std::max(replica_.logStart(), replica_.tierHead()->end),
-                                              replica_.segments(), replica_.settings_, shard_.wallNow());
+    const Offset start = std::max(replica_.logStart(), replica_.tierHead()->end);
     return followers_.serves(node, std::min(start, wantedOfFollowers().end));
   };
   auto wanted = followers_.wanted(now, lagMax, wantedOfFollowers(), isWelcome);

@@ -137,6 +137,9 @@ storage::Removed Partition::fateBefore(const TierSeed& seed) const {
 
 Co<Result<void>> Partition::applyTierSeed(TierSeed seed) {
   const std::shared_ptr<Partition> self = shared_from_this();
+  storage::ProducerState uploaded;
+  if (!seed.producers.empty())
+    if (Result<void> decoded = uploaded.decodeSnapshot(seed.producers); !decoded) co_return decoded;
   if (!isLeader() || !tiered_.agreesWith(*log_)) {
     shard_.log().info("log-begins-anew",
                       "{}: restarting the log at offset {} in place of [{}, {}), after the tiered records", name_,
@@ -149,6 +152,10 @@ Co<Result<void>> Partition::applyTierSeed(TierSeed seed) {
   }
   if (!isLeader()) co_return Result<void>();
   for (const storage::ProducerView& producer : tiered_.unfinishedTransactions(*log_)) {
+    // The log of the leader that uploaded may have started after the transaction's first record. That leader has not
+    // waited for the outcome then, and only the coordinator knows it.
+    const auto known = uploaded.producers().find(producer.id);
+    if (known == uploaded.producers().end() || known->second.transactionFirst < Offset(0)) continue;
     const bool isAborted = std::ranges::count(seed.aborted, producer.id) > 0;
     shard_.log().warning(
         "transaction-completed",

@@ -245,7 +245,7 @@ void Partitions::take(const metadata::Topic& topic, int32_t index) {
 
 std::vector<TopicIdPartition> Partitions::ledWithRetentionPolicy() const {
   std::vector<TopicIdPartition> ids;
-  if (config_.settings().cleanupPaused) return ids;
+  if (isCleanupPaused()) return ids;
   for (const auto& [id, partition] : partitions_) {
     const config::TopicSettings& settings = partition->settings();
     if (partition->isLeader() && settings.cleanup.deletes && !settings.retentionPolicy.empty()) ids.push_back(id);
@@ -259,7 +259,9 @@ kj::Promise<void> Partitions::open(TopicIdPartition id, TopicPartition name) {
                                                const TopicId& topic, bool isListed) {
       return isProvenDeleted(*image, topic, isContinued && isListed);
     };
-    Result<storage::Log*> log = co_await self.logs_.open(name, id.topic, self.settingsOf(name.topic), wasDeleted);
+    config::TopicSettings settings = self.settingsOf(name.topic);
+    pauseCleanup(settings);  // until the partition knows its role
+    Result<storage::Log*> log = co_await self.logs_.open(name, id.topic, std::move(settings), wasDeleted);
     self.opening_.erase(id);
     const metadata::Partition* assignment = self.image_->partition(id);
     // Taken from this node while it was being opened. remove() opens it again if it has been given back.

@@ -92,6 +92,7 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   // Lets go of every log: before LogShard::close().
   void close();
 
+  bool isCleanupPaused() const { return config_.settings().cleanupPaused; }
   std::vector<TopicIdPartition> ledWithRetentionPolicy() const;
 
   // For DescribeLogDirs.

@@ -22,6 +22,7 @@
 #include "base/types.h"
 #include "runtime/file.h"
 #include "storage/cold_range.h"
+#include "storage/compaction_limit.h"
 
 namespace mq::replica {
 
@@ -76,9 +77,10 @@ struct Followed {
   FileRef file;  // the leader's side: whole batches [position, position + length) of it; null: none
   uint64_t position = 0;
   uint32_t length = 0;
-  MutableBytes bytes;             // the follower's side: the same bytes, in the answer's buffer
-  storage::ColdRange cold;        // never sent: what the leader has to load first
-  Offset compactedEverywhere{0};  // the leader's storage::Log::compactedEverywhere()
+  MutableBytes bytes;                  // the follower's side: the same bytes, in the answer's buffer
+  storage::ColdRange cold;             // never sent: what the leader has to load first
+  Offset compactedEverywhere{0};       // the leader's storage::Log::compactedEverywhere()
+  storage::CompactionLimit compacted;  // its compactionDone(); an older leader sets no limit
 };
 
 struct FollowResponse {

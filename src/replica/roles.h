@@ -116,13 +116,17 @@ class FollowerRole {
   storage::Removed fateOf(Offset from);
   storage::DiskShortage toleratedShortage(Bytes batches);
   void cutTo(Offset end, bool isSuperseded);
-  void beginAt(Offset start, storage::Removed removed = storage::Removed::discard);
+  void beginAt(Offset start, storage::Removed removed = storage::Removed::discard);  // or after the tiered records
+  void restartAt(Offset start, storage::Removed removed);
   storage::Log& log() const;  // not after the partition has stopped
 
   Partition& replica_;
   Shard& shard_;
   Offset leaderHighWatermark_{-1};
   Offset leaderStart_{-1};
+  // The leader epoch of the last copied records, and how far the leaders had compacted what this process has copied.
+  LeaderEpoch copiedEpoch_ = kNoLeaderEpoch;
+  Offset copiedCompactedEnd_{0};
   bool isMovingStart_ = false;
   bool hasConsumers_ = false;
 };

@@ -164,7 +164,7 @@ FollowResponse ServedFollower::look(uint32_t bytesMax) {
       if (throttle) throttle->spend(news.length, shard_.now());
     } else if (kept.place.from >= partition->logEnd()) {
       bool isQuiet = news.highWatermark == kept.toldHighWatermark && news.logStart == kept.toldStart &&
-                     news.compactedEverywhere == kept.toldCompacted;
+                     news.compactedEverywhere == kept.toldCompactedEverywhere && news.compacted == kept.toldCompacted;
       if (isQuiet) {
         notDue(kept);
         continue;
@@ -196,7 +196,8 @@ void ServedFollower::noteTold(const FollowResponse& response) {
     Kept& kept = places_.at(news.id);
     kept.toldHighWatermark = news.highWatermark;
     kept.toldStart = news.logStart;
-    kept.toldCompacted = news.compactedEverywhere;
+    kept.toldCompactedEverywhere = news.compactedEverywhere;
+    kept.toldCompacted = news.compacted;
     kept.isAwaited = news.error != Error::none || news.diverging.end.value() >= 0 || news.length > 0;
     notDue(kept);
   }

@@ -65,7 +65,8 @@ class ServedFollower final : public FollowerSession {
     Due::iterator due;
     Offset toldHighWatermark{-1};
     Offset toldStart{-1};
-    Offset toldCompacted{0};
+    Offset toldCompactedEverywhere{0};
+    storage::CompactionLimit toldCompacted;
   };
   Co<FollowResponse> serve(FollowRequest request);
   void take(const FollowRequest& request);

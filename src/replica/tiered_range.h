@@ -23,8 +23,8 @@ class TieredRange {
   Offset logStart(const storage::Log& log) const;    // of the tiered and the local records together
   bool agreesWith(const storage::Log& log) const;    // the log has the head's last record, or starts after it
   Offset coveredEnd(const storage::Log& log) const;  // the log does not need its records below this offset
-  // Every transaction below the head's end was complete when it was uploaded. One that is still open in the log lost
-  // its marker in an unclean election or a restore.
+  // Those that began below the head's end. A leader uploads only the transactions that it knows to be complete, so such
+  // a transaction may have lost its marker in an unclean election or a restore.
   std::vector<storage::ProducerView> unfinishedTransactions(storage::Log& log) const;
   // Whether an OFFSET_OUT_OF_RANGE can only be explained by a head that this node has not received yet.
   bool isBehind(const storage::Log& log, const Followed& news) const;

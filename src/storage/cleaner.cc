@@ -250,6 +250,7 @@ Result<FilterPass::Fate> FilterPass::filterData(const BatchView& batch, record::
     record::emptied(batch, out);
     return Fate::rewritten;
   }
+  if (hasTombstone) figures_.firstTombstone = std::min(figures_.firstTombstone, batch.baseOffset());
   const bool needsHorizon = hasTombstone && !batch.hasDeleteHorizon() && !rules_.isTail;
   if (kept == batch.recordCount() && !needsHorizon) return Fate::kept;
 

@@ -137,7 +137,8 @@ class FilterPass {
   struct Figures {
     uint64_t recordsRead = 0;
     uint64_t recordsKept = 0;
-    uint64_t keyless = 0;  // dropped because they had no key
+    uint64_t keyless = 0;              // dropped because they had no key
+    Offset firstTombstone{INT64_MAX};  // the base of the first batch in which one has stayed
   };
 
   FilterPass(const KeyMap& keys, std::vector<AbortedTransaction> aborted, FilterRules rules);

@@ -163,7 +163,7 @@ Co<bool> Compactor::work(LogParts& log, LogLock& lock, std::shared_ptr<CleanJob>
     const Instant began = logs_.shard.now();
     DiskTurnRef turn = co_await logs_.scheduler.turn(logs_.shard, DiskWork::compaction,
                                                      std::max(kPieceBytes, logs_.scheduler.seekBytes()));
-    if (!lock.resume() || log.unusable() || !enabled()) co_return false;
+    if (!lock.resume() || log.unusable() || log.cleaning.isCancelled() || !enabled()) co_return false;
     const CleanJob::Figures before = job->figures();
     auto step = [job, bytes = turn->bytes()] { return job->step(bytes); };
     const Result<CleanJob::State> stepped =
@@ -177,7 +177,8 @@ Co<bool> Compactor::work(LogParts& log, LogLock& lock, std::shared_ptr<CleanJob>
     if (*stepped == CleanJob::State::group) {
       if (!co_await log.cleaning.replaceSegments(job->group(), lock)) co_return false;
     } else if (*stepped == CleanJob::State::done) {
-      co_await log.cleaning.finishClean(job->end(), lock);
+      co_await log.cleaning.finishClean({job->end(), std::min(job->end(), job->figures().records.firstTombstone)},
+                                        lock);
       co_return true;
     }
     lock.pause();

@@ -137,6 +137,16 @@ kj::Promise<Mended> Log::mend(Offset first, Buffer copy) {
 Offset Log::lastEpochStart() const { return epochs().empty() ? start() : epochs().back().start; }
 Offset Log::compactedEnd() const { return std::max(parts_->cleaning.cleanedTo(), start()); }
 
+CompactionLimit Log::compactionDone() const { return parts_->cleaning.done(); }
+void Log::limitCompaction(CompactionLimit limit) { parts_->cleaning.setLimit(limit); }
+void Log::cancelCompaction() { parts_->cleaning.cancel(); }
+
+bool Log::mayBeCompactedAbove(Offset offset) const try {
+  return std::max({compactedEnd(), compactedEverywhere(), parts_->segments.gapsEnd()}) > std::max(offset, start());
+} catch (const kj::Exception&) {
+  return true;
+}
+
 void Log::storeOffsetsSoon() {
   if (parts_->isTouched && !parts_->isClosing()) parts_->home->markMoved();
 }

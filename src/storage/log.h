@@ -37,6 +37,7 @@
 #include "runtime/file.h"
 #include "runtime/tasks.h"
 #include "storage/cold_range.h"
+#include "storage/compaction_limit.h"
 #include "storage/leader_epochs.h"
 #include "storage/options.h"
 #include "storage/producer_state.h"
@@ -158,7 +159,7 @@ class LogObserver {
   virtual void startMoved(Offset start) = 0;                // by retention or deleteRecordsTo
   virtual void wentOffline(const std::string& reason) = 0;  // every call answers KAFKA_STORAGE_ERROR from now on
   virtual void foundDamage(OffsetRange batch) = 0;          // by scrubbing: the batch is not served any more
-  virtual void compacted() {}                               // compactedEnd() moved
+  virtual void compacted() {}                               // compactionDone() has changed
   virtual void sealed(Offset /*end*/) {}                    // the log has rolled at this offset
   // The waits of whenDurable() for an end above `from` have failed. This one may come inside a call into the log.
   virtual void notDurable(Offset /*from*/, const kj::Exception& /*reason*/) {}
@@ -255,6 +256,11 @@ class Log final {
   Offset compactedEverywhere() const;
   void setCompactedEverywhere(Offset offset);
   void keepMarkers(bool keeps);  // also below that offset
+  // Whether this log, or one that it was copied from, may have been compacted beyond this offset and the log start.
+  bool mayBeCompactedAbove(Offset offset) const;
+  CompactionLimit compactionDone() const;
+  void limitCompaction(CompactionLimit limit);  // it is not stored; a lower one cancels the running compaction
+  void cancelCompaction();                      // the segments that it has replaced stay
 
   // Resolves when written. The caller keeps the bytes alive and untouched until then, also if it stops waiting:
   // dropping the promise does not take the append back. Errors are Kafka's for Produce: CORRUPT_MESSAGE,

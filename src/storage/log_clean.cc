@@ -33,6 +33,14 @@ bool isCleanedLocally(const config::TopicSettings& settings) {
 LogCleaning::LogCleaning(LogParts& log, const RecoveredLog& recovered)
     : log_(log), cleanedTo_(recovered.cleanedTo <= recovered.end ? recovered.cleanedTo : recovered.start) {}
 
+CompactionLimit LogCleaning::done() const {
+  return {log_.settings().remoteStorage ? std::max(cleanedTo_, tailCleanedTo_) : cleanedTo_, tombstonesFrom_};
+}
+
+void LogCleaning::setLimit(CompactionLimit limit) {
+  if (limit.end < std::exchange(limit_, limit).end) cancel();
+}
+
 // The active segment is never cleaned, and a quiet one would never be sealed.
 void LogCleaning::rollForCompaction() {
   if (log_.unusable() || !log_.settings().cleanup.compacts) return;
@@ -46,8 +54,7 @@ std::optional<CleanRange> LogCleaning::cleanRange() {
   if (log_.unusable() || uncleanable_ || !log_.durability.isListed() || !log_.settings().cleanup.compacts ||
       log_.segments.size() < 2)
     return std::nullopt;
-  CleanRange range{.dirty = std::max(cleanedTo_, log_.start.offset()), .uncleanable = Offset(0)};
-  if (log_.settings().remoteStorage) range.dirty = std::max(range.dirty, tailCleanedTo_);
+  CleanRange range{.dirty = std::max(done().end, log_.start.offset()), .uncleanable = Offset(0)};
   if (range.dirty > log_.appender.end()) range.dirty = log_.start.offset();
   // What a record is dropped for has to be safe itself: committed, stable, and on the disk with the marker that says
   // so.
@@ -61,7 +68,7 @@ std::optional<CleanRange> LogCleaning::cleanRange() {
   WallMs earliest(INT64_MAX);
   for (auto at = log_.segments.begin(); std::next(at) != log_.segments.end(); ++at) {
     const Offset end = log_.segments.endOf(at);
-    if (end > bound) break;
+    if (end > std::min(bound, limit_.end)) break;
     const bool isDirty = end > range.dirty;
     if (isDirty && log_.settings().minCompactionLagMs > 0 &&
         now - at->second.ageFrom() < log_.settings().minCompactionLagMs)
@@ -74,6 +81,8 @@ std::optional<CleanRange> LogCleaning::cleanRange() {
   }
   if (range.dirtyBytes == 0 || range.uncleanable <= range.dirty) return std::nullopt;
   range.isLate = earliest.value() != INT64_MAX && now - earliest > log_.settings().maxCompactionLagMs;
+  // A follower makes one pass for each of its leader's. Its own dirty ratio could let it skip one, and keep far more.
+  range.isLate |= limit_.end <= log_.appender.end() && log_.segments.holding(limit_.end)->first == range.uncleanable;
   return range;
 }
 
@@ -101,6 +110,7 @@ Co<void> LogCleaning::checkAborted() {
 }
 
 std::optional<CleanPlan> LogCleaning::planClean(CleanRange range) {
+  isCancelled_ = false;
   CleanPlan plan;
   plan.directory = log_.directory;
   plan.dirty = range.dirty;
@@ -108,6 +118,7 @@ std::optional<CleanPlan> LogCleaning::planClean(CleanRange range) {
   plan.isTail = isCleaningTail_ = log_.settings().remoteStorage;
   plan.now = log_.home->wall.now();
   if (log_.offsets.limitsExpiry()) plan.expiresBelow = log_.offsets.compactedEverywhere();
+  plan.expiresBelow = std::min(plan.expiresBelow, limit_.tombstonesFrom);
   plan.keepsMarkers = log_.offsets.keepsMarkers();
   plan.deleteRetentionMs = log_.home->wall.extended(log_.settings().deleteRetentionMs);
   plan.segmentBytesMax = static_cast<uint64_t>(log_.settings().segmentBytes);
@@ -138,7 +149,7 @@ std::optional<CleanPlan> LogCleaning::planClean(CleanRange range) {
 
 bool LogCleaning::isReplaceable(const CleanedGroup& group, const LogLock& clean) const {
   if (log_.unusable() || clean.isCancelled() || log_.derived.isDiskFull()) return false;
-  if (!isCleanedLocally(log_.settings()) || isCleaningTail_ != log_.settings().remoteStorage) return false;
+  if (isCancelled_ || !isCleanedLocally(log_.settings())) return false;
   auto at = log_.segments.find(group.replaced.front().base);
   for (const SegmentFacts& facts : group.replaced) {
     if (at == log_.segments.end() || std::next(at) == log_.segments.end()) return false;
@@ -231,21 +242,24 @@ void LogCleaning::placeSegments(const CleanedGroup& group, const LogLock& lock) 
 }
 
 // The names are made durable first: with a replaced segment back, what is said to be clean would not be.
-Co<void> LogCleaning::finishClean(Offset end, const LogLock& clean) {
+Co<void> LogCleaning::finishClean(CompactionLimit done, const LogLock& clean) {
   co_await log_.home->runRetrying(Pool::sync, [&system = log_.home->shard.files(), directory = log_.directory] {
     system.syncDirectory(directory);
   });
   if (clean.isCancelled() || log_.unusable()) co_return;
-  tailCleanedTo_ = end;
-  if (isCleaningTail_) co_return;
-  cleanedTo_ = end;
-  co_await log_.home->storeCleaned(log_.name, end);
+  tailCleanedTo_ = done.end;
+  tombstonesFrom_ = done.tombstonesFrom;
+  if (!isCleaningTail_) {
+    cleanedTo_ = done.end;
+    co_await log_.home->storeCleaned(log_.name, done.end);
+  }
   if (log_.observer != nullptr) log_.observer->compacted();
 }
 
 void LogCleaning::truncateTo(Offset end) {
   cleanedTo_ = std::min(cleanedTo_, end);
   tailCleanedTo_ = std::min(tailCleanedTo_, end);
+  tombstonesFrom_ = std::min(tombstonesFrom_, end);
   uncleanable_ = false;
   log_.lastRuns.compactionFailure.clear();
 }

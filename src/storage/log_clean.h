@@ -17,7 +17,7 @@ struct CleanRange {
   Offset uncleanable;  // the base of the first segment that may not be
   uint64_t cleanBytes = 0;
   uint64_t dirtyBytes = 0;  // of [dirty, uncleanable)
-  bool isLate = false;      // max.compaction.lag.ms is over for some of it
+  bool isLate = false;      // max.compaction.lag.ms is over for some of it, or the leader has compacted it
   double ratio() const {
     return static_cast<double>(dirtyBytes) / static_cast<double>(std::max<uint64_t>(cleanBytes + dirtyBytes, 1));
   }
@@ -31,6 +31,12 @@ class LogCleaning {
   bool isUncleanable() const { return uncleanable_; }
   void setUncleanable(bool is) { uncleanable_ = is; }
 
+  // As in Log.
+  CompactionLimit done() const;
+  void setLimit(CompactionLimit limit);
+  void cancel() { isCancelled_ = true; }
+  bool isCancelled() const { return isCancelled_; }  // the latest plan
+
   void rollForCompaction();
   void giveUp(const std::string& reason);
   // Checks the transaction indexes that a plan needs, one at a time. The caller holds the lock of a clean.
@@ -39,7 +45,7 @@ class LogCleaning {
   std::optional<CleanPlan> planClean(CleanRange range);  // nullopt: not now
   // Puts a group of the clean that holds this lock in place. False: the log has moved on, nothing was done.
   Co<bool> replaceSegments(const CleanedGroup& group, const LogLock& clean);
-  Co<void> finishClean(Offset end, const LogLock& clean);  // once all groups are in place
+  Co<void> finishClean(CompactionLimit done, const LogLock& clean);  // once all groups are in place
 
   void truncateTo(Offset end);  // once the lower cleaner offset is stored
 
@@ -52,7 +58,10 @@ class LogCleaning {
   Offset cleanedTo_;
   // The progress in a tiered log. It is not stored, because a recall brings back records that those cleans did not see.
   Offset tailCleanedTo_{0};
+  Offset tombstonesFrom_{0};  // the last clean has kept no tombstone below it
+  CompactionLimit limit_;
   bool isCleaningTail_ = false;  // by the latest plan
+  bool isCancelled_ = false;
   bool uncleanable_ = false;
 };
 

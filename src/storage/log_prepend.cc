@@ -62,6 +62,9 @@ Co<void> LogTruncation::prependNow(OlderSegment older, Answer answer) {
   const Offset startBefore = log_.start.offset();
   std::optional<Failure> failed;
   try {
+    // No local clean has seen these records. The next one must map every key, or a tombstone could outlive its effect.
+    if (log_.cleaning.cleanedTo() > older.start) co_await log_.home->storeCleaned(log_.name, older.start);
+    log_.cleaning.truncateTo(older.start);
     if (hasFile) co_await insertOlder(older, *checked);
     log_.appender.epochs().extendBackwards(older.epochs, older.start);
     failed = co_await storeEpochs(log_);

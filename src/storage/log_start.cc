@@ -99,7 +99,7 @@ Co<void> LogStart::storeStartNow(Offset start, Answer answer) {
   if (stored) {
     storedStart_ = std::max(storedStart_, start);
     dropEpochsBelow(log_, std::min(start, start_));
-    sealDeletedOnFullDisk();
+    sealIfDeleted();
     dropSegmentsBelowStart();
   }
   trimming_ = false;
@@ -107,10 +107,9 @@ Co<void> LogStart::storeStartNow(Offset start, Answer answer) {
   if (answer.get() != nullptr) answer->fulfill(std::move(stored));
 }
 
-// The active segment is never deleted, and no producer can fill it now.
-void LogStart::sealDeletedOnFullDisk() {
-  if (log_.home->shortage == DiskShortage::none || !log_.locks.admits(LogOp::append) || start_ < log_.appender.end())
-    return;
+// The active segment is never deleted, so it is sealed once all its records lie below the start.
+void LogStart::sealIfDeleted() {
+  if (!log_.locks.admits(LogOp::append) || start_ < log_.appender.end()) return;
   if (const Result<void> rolled = log_.appender.roll(); !rolled && !log_.unusable())
     log_.home->shard.log().warning("roll-failed", "{}: {}", log_.name, rolled.failure().message);
 }
@@ -239,8 +238,8 @@ RetentionRules LogStart::retentionRules() const {
 
 void LogStart::enforceRetention() {
   if (log_.unusable() || !log_.locks.admits(LogOp::append) || log_.segments.empty()) return;
+  sealIfDeleted();
   if (!log_.settings().cleanup.deletes) return;
-  sealDeletedOnFullDisk();
   const std::vector<SegmentInfo> segments = agedSegments(log_);
   const RetentionRules rules = retentionRules();
   auto [start, rollActive] = decideRetention(segments, rules);

@@ -49,7 +49,7 @@ class LogStart {
   void advanceStart(Offset start, Answer answer);
   void storeStart(Answer answer);
   Co<void> storeStartNow(Offset start, Answer answer);
-  void sealDeletedOnFullDisk();
+  void sealIfDeleted();
   Offset keepFrom() const;
 
   LogParts& log_;

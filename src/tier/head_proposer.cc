@@ -26,7 +26,9 @@ kj::Promise<Result<void>> HeadProposer::propose(Change change) {
 
 Co<void> HeadProposer::sendAll() {
   co_await kj::evalLater([] {});  // collects the changes of this turn
-  while (!waiting_.empty()) {
+  for (;;) {
+    std::erase_if(waiting_, [](Waiting& waiting) { return !waiting.outcome->isWaiting(); });
+    if (waiting_.empty()) break;
     controller::AlterTierRequest request{.broker = self_, .partitions = {}, .purged = {}};
     std::set<TopicIdPartition> named;
     while (!waiting_.empty() && named.size() < kChangesPerRequest && named.insert(waiting_.front().change.id).second) {

@@ -20,6 +20,7 @@ class HeadProposer {
   HeadProposer(Shard& shard, NodeId self, AlterTier alter);
 
   // requestTimedOut: the change may still be committed. Any other failure: it never will be.
+  // Dropping the promise withdraws a change that has not been sent.
   kj::Promise<Result<void>> propose(Change change);
   Co<Result<void>> reportPurged(TopicId topic);
   Co<Result<void>> proposeClaim(metadata::StoreClaim claim);  // the image then shows whether it was accepted

@@ -147,6 +147,14 @@ OffsetRange TieredPartition::deletable() const {
   return {partition_->logStart(), std::min(partition_->highWatermark(), partition_->retentionKeepFrom())};
 }
 
+// A change of the head that the controller has received may still be committed.
+kj::Promise<Result<void>> TieredPartition::unlessSettingsChange(kj::Promise<Result<void>> removal) {
+  return removal.exclusiveJoin(partition_->whenRemovalEnds().then([this] {
+    sweptSequence_ = -1;  // it may have stored objects
+    return Result<void>();
+  }));
+}
+
 void TieredPartition::applyRetention(storage::Log& log) {
   if (isMovingStart_) return;
   // Without their manifest, the tiered records expire together, when the newest of them does.
@@ -162,7 +170,7 @@ void TieredPartition::applyRetention(storage::Log& log) {
   shard_.log().info("retention", "{}: log start moves from {} to {}", partition_->name(), start, decision.start);
   isMovingStart_ = true;
   HeadProposer::Change change{partition_->id(), epoch_, {.manifest = {}, .start = decision.start}, true};
-  tasks_.add(context_.proposer.propose(std::move(change)).then([this](const Result<void>& moved) {
+  tasks_.add(unlessSettingsChange(context_.proposer.propose(std::move(change))).then([this](const Result<void>& moved) {
     isMovingStart_ = false;  // the next tick tries again
     if (!moved) shard_.log().debug("retention", "{}: {}", partition_->name(), moved.failure().message);
   }));
@@ -463,7 +471,7 @@ Co<Result<void>> TieredPartition::compactInTurn() {
     }
     const std::optional<Offset> end = compactionEnd();
     if (!end || era_ != context_.era) co_return Result<void>();
-    if (turn) co_return co_await compact(*end);
+    if (turn) co_return co_await unlessSettingsChange(compact(*end));
   }
 }
 

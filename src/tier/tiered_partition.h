@@ -56,6 +56,7 @@ class TieredPartition {
   bool isLeading() const;  // in the epoch of the job, with a log that continues the head
 
   void followEpoch();
+  kj::Promise<Result<void>> unlessSettingsChange(kj::Promise<Result<void>> removal);
   void applyRetention(storage::Log& log);
   void watchPredecessors();
   Co<void> patrol();
