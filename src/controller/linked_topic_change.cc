@@ -150,6 +150,7 @@ Result<void> LinkedTopicChange::promote() {
   if (asked_.fence != next_.fence)
     return failure(Error::leaderNotAvailable, "the fence of {} has changed; try again", asked_.name);
   if (Result<void> named = checkNamesAllPartitions(); !named) return named;
+  const int64_t deleteRetentionMs = settings().deleteRetentionMs;
   for (const auto& asked : asked_.partitions) {
     const metadata::Partition& partition = *topic_->partition(asked.index);
     const bool isTruncating = std::ranges::any_of(linked(asked.index).truncations, [&](const auto& truncation) {
@@ -159,6 +160,7 @@ Result<void> LinkedTopicChange::promote() {
       return failure(Error::leaderNotAvailable, "the end of {}-{} is not known yet; try again", asked_.name,
                      asked.index);
     linked(asked.index).promotedEnd = asked.offset;
+    linked(asked.index).deleteRetentionMs = deleteRetentionMs;
   }
   next_.wasForced = request_.isForced;
   next_.promotedAt = request_.time;
@@ -189,9 +191,14 @@ Result<void> LinkedTopicChange::takeFromLeader(const AlterLinkRequest::Partition
   using Kind = AlterLinkRequest::Kind;
   if (!next_.isCopy() || isStale(asked)) return {};
   if (request_.kind == Kind::raiseEpoch) return raiseAbove(asked.index, asked.sourceEpoch);
-  if (request_.kind == Kind::restart) return truncate(asked.index, Offset(0), false);
+  if (request_.kind == Kind::restart) {
+    // The source has compacted the topic, and no longer does.
+    if (linked(asked.index).completeUpTo != kNoTimestamp && !settings().cleanup.compacts) next_.acceptsGaps = true;
+    return truncate(asked.index, Offset(0), false);
+  }
   if (request_.kind == Kind::setComplete) {
     linked(asked.index).completeUpTo = asked.time;
+    linked(asked.index).deleteRetentionMs = settings().deleteRetentionMs;
     return {};
   }
   linked(asked.index).reason = asked_.reason;
@@ -232,7 +239,7 @@ void LinkedTopicChange::enter(LinkedState state) {
 Result<void> LinkedTopicChange::truncate(int32_t index, Offset end, bool setsAside) {
   const TopicIdPartition id{topic_->id, index};
   // The records after `end` may have superseded earlier ones, which only the source still has.
-  if (config::resolveTopic(defaults_, *image_.topicConfigs(topic_->name)).cleanup.compacts) end = Offset(0);
+  if (settings().cleanup.compacts) end = Offset(0);
   if (const metadata::TierHead& head = *image_.tierHead(id); end < std::max(head.start, head.end)) {
     if (setsAside && !head.isEmpty()) {
       return failure(
@@ -275,6 +282,10 @@ metadata::Partition& LinkedTopicChange::edit(int32_t index) {
   const auto [entry, isNew] = partitions_.try_emplace(index, *topic_->partition(index));
   if (isNew) ++entry->second.partitionEpoch;
   return entry->second;
+}
+
+config::TopicSettings LinkedTopicChange::settings() const {
+  return config::resolveTopic(defaults_, *image_.topicConfigs(topic_->name));
 }
 
 bool LinkedTopicChange::isStale(const AlterLinkRequest::Partition& asked) const {

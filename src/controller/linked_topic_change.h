@@ -36,6 +36,7 @@ class LinkedTopicChange {
   LeaderEpoch beginEpoch(int32_t index);
   metadata::Partition& edit(int32_t index);
   metadata::LinkedPartition& linked(int32_t index) { return next_.partitions[static_cast<size_t>(index)]; }
+  config::TopicSettings settings() const;
   bool isStale(const AlterLinkRequest::Partition& asked) const;
   Result<void> checkNamesAllPartitions() const;
   Failure wrongState(std::string_view needed) const;

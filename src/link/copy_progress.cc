@@ -33,6 +33,14 @@ void CopyProgress::committed(Offset highWatermark) {
   goal_.reset();
 }
 
+void CopyProgress::noteDeleteRetention(int64_t ms, WallMs now) {
+  if (ms > retentionMs_) {
+    formerMs_ = tombstonesKeptMs(caughtUpAt_);
+    raisedAt_ = now;
+  }
+  retentionMs_ = ms;
+}
+
 void CopyProgress::describe(PartitionStatus& status, bool isCopying, Instant now, WallMs wall) const {
   constexpr Duration kLagKnownFor = 6s;
   status.bytesPerSecond = bytes_.perSecond(now);

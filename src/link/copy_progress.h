@@ -1,5 +1,6 @@
 // CopyProgress: how far the copy of one partition is behind its source, and how much of it is not committed. Pure.
 #pragma once
+#include <algorithm>
 #include <optional>
 #include <vector>
 
@@ -18,6 +19,11 @@ class CopyProgress {
   Instant lastContact() const { return contact_; }
   // The copy has committed all that the source had at this time; -1: no such time is known.
   WallMs caughtUpAt() const { return caughtUpAt_; }
+  void noteDeleteRetention(int64_t ms, WallMs now);
+  // How long the source keeps the tombstones that it got after this time. They keep their expiry if the setting rises.
+  int64_t tombstonesKeptMs(WallMs since) const {
+    return since < raisedAt_ ? std::min(formerMs_, retentionMs_) : retentionMs_;
+  }
   uint64_t uncommittedBytes() const { return uncommittedBytes_; }
   Duration uncommittedFor(Instant now) const { return uncommitted_.empty() ? 0s : now - uncommitted_.front().at; }
 
@@ -40,6 +46,9 @@ class CopyProgress {
   Instant contact_;
   std::optional<Goal> goal_;
   WallMs heardAt_ = kNoTimestamp, caughtUpAt_ = kNoTimestamp, committedTimestamp_ = kNoTimestamp;
+  // delete.retention.ms, when it last rose, and its lowest value between caughtUpAt_ and then.
+  int64_t retentionMs_ = INT64_MAX, formerMs_ = INT64_MAX;
+  WallMs raisedAt_ = kNoTimestamp;
   std::vector<Append> uncommitted_;
   uint64_t uncommittedBytes_ = 0;
   replica::Rate bytes_, records_, sourceRecords_;

@@ -87,13 +87,19 @@ bool PartitionCopy::isWatched() const { return topic_->isCopy() || topic_->state
 void PartitionCopy::tick() {
   progress_.committed(replica_->highWatermark());
   const config::TopicSettings& settings = replica_->settings();
+  progress_.noteDeleteRetention(settings.deleteRetentionMs, shard_.wallNow());
   if (wasEmptyAt_ != kNoTimestamp && hasFirstCopyEnded()) wasEmptyAt_ = kNoTimestamp;
   if (isFollowing() && settings.cleanup.compacts) storeCompleteness();
   if (isRunning_ || shard_.now() < retryAt_) return;
   const Offset start = std::min(sourceStart_, replica_->highWatermark());
-  if (isFollowing()) {
+  if (hasCompactedByFormerPolicy()) {
+    // An operator may have changed the policy here, while the copy is all that is left.
+    if (phase_ == Phase::checked && shard_.now() - progress_.lastContact() < kListEndEvery)
+      copyAnew("the copy was compacted, and cleanup.policy no longer has compact");
+  } else if (isFollowing()) {
     const bool mayDelete = settings.cleanup.deletes || !settings.remoteStorage;  // see Tier::moveStart()
-    if (start > replica_->logStart() && mayDelete) run(replica_->asLink().moveStart(start));
+    if (start > replica_->logStart() && mayDelete && !context_.partitions.isCleanupPaused())
+      run(replica_->asLink().moveStart(start));
   } else if (replica_->logEnd() == Offset(0) && linked().promotedEnd > Offset(0)) {
     startAt(linked().promotedEnd);
   } else if (!topic_->isCopy() && watch_ == Watch::aborting) {
@@ -102,6 +108,18 @@ void PartitionCopy::tick() {
       return std::move(aborted);
     }));
   }
+}
+
+// The source may have kept what the copy has removed.
+bool PartitionCopy::hasCompactedByFormerPolicy() const {
+  return isFollowing() && !replica_->settings().cleanup.compacts && linked().completeUpTo != kNoTimestamp &&
+         replica_->mayBeCompacted();
+}
+
+void PartitionCopy::copyAnew(const std::string& why) {
+  shard_.log().warning("link-copies-anew", "{}: {}", name(), why);
+  context_.proposer.add(Proposer::Request::Kind::restart, *replica_, {});
+  retryLater(Problem::localError, why);
 }
 
 // A first copy includes the records that came meanwhile; if those began a new one, it would never end. An interruption
@@ -121,8 +139,10 @@ bool PartitionCopy::isInterruption(int64_t ms) const {
 void PartitionCopy::storeCompleteness() {
   const WallMs stored = linked().completeUpTo;
   const WallMs known = stored == kNoTimestamp ? shard_.wallNow() : std::max(progress_.caughtUpAt(), wasEmptyAt_);
+  const int64_t setting = replica_->settings().deleteRetentionMs;  // which the controller stores with the time
+  if (progress_.tombstonesKeptMs(known) < setting) return;
   if (stored == kNoTimestamp ||
-      known - stored > std::max(replica_->settings().deleteRetentionMs / 4, kStoreCompletenessMsMin))
+      known - stored > std::max(linked().tombstonesKeptMs(setting) / 4, kStoreCompletenessMsMin))
     context_.proposer.add(Proposer::Request::Kind::setComplete, *replica_, {.time = known});
 }
 
@@ -321,16 +341,19 @@ bool PartitionCopy::mayAppend(const BatchScan& scan, WallMs askedAt) {
 // The source has compacted records that were not copied yet. If it returns true, it has begun the cure.
 bool PartitionCopy::mayHaveMissedTombstones() {
   const bool isFirstCopy = wasEmptyAt_ != kNoTimestamp;
-  const int64_t behindMs = shard_.wallNow() - std::max({linked().completeUpTo, progress_.caughtUpAt(), wasEmptyAt_});
-  if (behindMs <= std::max(replica_->settings().deleteRetentionMs, isFirstCopy ? kFirstCopyMsMin : 0)) return false;
+  const WallMs now = shard_.wallNow(), stored = linked().completeUpTo,
+               known = std::max(progress_.caughtUpAt(), wasEmptyAt_);
+  progress_.noteDeleteRetention(replica_->settings().deleteRetentionMs, now);
+  const int64_t behindMs = now - std::max(stored, known);
+  if (now - stored <= linked().tombstonesKeptMs(progress_.tombstonesKeptMs(stored)) ||
+      now - known <= progress_.tombstonesKeptMs(known) || (isFirstCopy && behindMs <= kFirstCopyMsMin))
+    return false;
   const std::string why = fmt::format(
       "the copy is {} s behind, which exceeds delete.retention.ms, so it may have missed tombstones", behindMs / 1000);
   if (isFirstCopy) {  // a second copy would be no faster
     stop(Reason::tooFarBehind, atEnd(), why);
   } else {
-    shard_.log().warning("link-copies-anew", "{}: {}", name(), why);
-    context_.proposer.add(Proposer::Request::Kind::restart, *replica_, {});
-    retryLater(Problem::localError, why);
+    copyAnew(why);
   }
   return true;
 }
@@ -408,6 +431,8 @@ void PartitionCopy::takeReaders(const Result<GroupReaders>& readers) {
   for (const GroupReader& reader : *readers)
     if (reader.name == name() && reader.offset < gapEnd_)
       return stopAtGap(fmt::format(", and group {} would miss them", quoteShort(reader.group)));
+  if (context_.partitions.isCleanupPaused())
+    return retryLater(Problem::localError, gap + ", and log.cleanup.paused keeps the records before them");
   shard_.log().warning("link-gap", "{}: {}; the copy continues after them", name(), gap);
   context_.proposer.add(Proposer::Request::Kind::restart, *replica_, {});
   retryLater(failures_ < 2 ? Problem::none : Problem::localError, gap);
@@ -486,7 +511,8 @@ PartitionStatus PartitionCopy::status() {
   }
   if (watch_ == Watch::lateWrite) status.lateWrites = OffsetRange{watchedEnd_, status.sourceEnd.value_or(watchedEnd_)};
   const auto producers = replica_->producers();
-  if (!producers) status.leaderEpoch = kNoLeaderEpoch;  // it does not serve, so no cut-over may rely on this status
+  // It does not serve, or is about to be emptied, so no cut-over may rely on this status.
+  if (!producers || hasCompactedByFormerPolicy()) status.leaderEpoch = kNoLeaderEpoch;
   for (const replica::ActiveProducer& producer : producers.value_or(std::vector<replica::ActiveProducer>())) {
     if (producer.transactionStart >= Offset(0))
       status.openTransactions.push_back({producer.id, producer.epoch, producer.transactionStart});

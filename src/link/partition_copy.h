@@ -9,12 +9,14 @@
 #include "link/proposer.h"
 #include "link/readers.h"
 #include "link/source.h"
+#include "replica/partitions.h"
 #include "wire/fetch_response.h"
 
 namespace mq::link {
 
 struct CopyContext {  // one per shard
   Shard& shard;
+  const replica::Partitions& partitions;
   Proposer proposer;
   uint64_t copiedBytes = 0;
 };
@@ -96,6 +98,8 @@ class PartitionCopy {
   bool checkOverlap(Bytes& records);
   bool mayAppend(const BatchScan& scan, WallMs askedAt);
   bool mayHaveMissedTombstones();
+  bool hasCompactedByFormerPolicy() const;
+  void copyAnew(const std::string& why);
   Co<void> append(BatchScan scan, ResponseFrame frame);
   bool hasFirstCopyEnded() const;
   bool isInterruption(int64_t ms) const;

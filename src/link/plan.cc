@@ -67,6 +67,16 @@ class LinkPlanner {
     co_return std::move(plan_);
   }
 
+  Co<Result<Plan>> runForSettings(std::vector<std::string> topics) {
+    listsUncopiedSettings_ = false;
+    const auto described = co_await describeWithRights(source_, std::move(topics));
+    if (!described) co_return described.failure();
+    for (const auto& topic : described->topics)
+      if (topic.name) planTopic(*topic.name, topic);
+    if (const Result<void> done = co_await planSettings(); !done) co_return done.failure();
+    co_return std::move(plan_);
+  }
+
  private:
   static constexpr size_t kTopicsPerRequest = 100;
   static constexpr int64_t kPartitionBytesMax = int64_t{1} << 44;  // so that no sum overflows
@@ -189,7 +199,7 @@ class LinkPlanner {
       if (entry.name == "remote.storage.enable" && entry.value == "true" && topic.partitionsHere == 0)
         tiered_.push_back(topic.name);
       if (!isCopiedSetting(entry.name)) {
-        if (origin != config::Source::defaultValue)
+        if (origin != config::Source::defaultValue && listsUncopiedSettings_)
           skip("setting", entry.name, row == nullptr ? "mq has no such setting" : "each cluster has its own value");
         continue;
       }
@@ -317,6 +327,7 @@ class LinkPlanner {
   const metadata::Link link_;
   const metadata::ImageRef before_;  // from before the first request
   Selection selection_;
+  bool listsUncopiedSettings_ = true;  // those that no link copies
   std::vector<int32_t> brokers_;
   SourceAccess access_;
   std::vector<std::string> tiered_;                        // new topics
@@ -338,6 +349,12 @@ Co<Result<Plan>> planLink(admin::Context& context, Source& source, metadata::Lin
 Co<Result<Plan>> planLinkAccess(admin::Context& context, Source& source, metadata::Link link) {
   LinkPlanner planner(context, source, std::move(link));
   co_return co_await planner.run(Purpose::access);
+}
+
+Co<Result<Plan>> planLinkSettings(admin::Context& context, Source& source, metadata::Link link,
+                                  std::vector<std::string> topics) {
+  LinkPlanner planner(context, source, std::move(link));
+  co_return co_await planner.runForSettings(std::move(topics));
 }
 
 Co<Result<Plan>> previewLink(admin::Context& context, metadata::Link link) {

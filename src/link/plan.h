@@ -62,6 +62,9 @@ struct Plan {
 // These fail as Source does, or with INVALID_REGULAR_EXPRESSION. The caller authorizes.
 Co<Result<Plan>> planLink(admin::Context& context, Source& source, metadata::Link link);
 Co<Result<Plan>> planLinkAccess(admin::Context& context, Source& source, metadata::Link link);  // without topics
+// Only the settings and partitions of these copies.
+Co<Result<Plan>> planLinkSettings(admin::Context& context, Source& source, metadata::Link link,
+                                  std::vector<std::string> topics);
 // For a link that need not exist. `link.sourceCluster` may be empty.
 Co<Result<Plan>> previewLink(admin::Context& context, metadata::Link link);
 // It goes on after a failure where it can, and returns the first one.

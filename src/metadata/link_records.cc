@@ -80,7 +80,8 @@ Record recordOf(const TopicId& id, const LinkedTopic& topic) {
                                  .promotedEnd = from.promotedEnd.value(),
                                  .firstOwnEpoch = from.firstOwnEpoch.value(),
                                  .completeUpTo = from.completeUpTo.value(),
-                                 .rewoundEnd = from.rewoundEnd.value()});
+                                 .rewoundEnd = from.rewoundEnd.value(),
+                                 .deleteRetentionMs = from.deleteRetentionMs});
     for (const auto& [node, end, epoch, setsAside] : from.truncations)
       record.partitions.back().truncations.push_back({node.value(), end.value(), epoch.value(), setsAside, {}});
   }
@@ -139,7 +140,8 @@ void applyTo(LinkState& state, const LinkedTopicRecord& record) {
                                 .promotedEnd = Offset(from.promotedEnd),
                                 .firstOwnEpoch = LeaderEpoch(from.firstOwnEpoch),
                                 .completeUpTo = WallMs(from.completeUpTo),
-                                .rewoundEnd = Offset(from.rewoundEnd)});
+                                .rewoundEnd = Offset(from.rewoundEnd),
+                                .deleteRetentionMs = from.deleteRetentionMs});
     for (const auto& each : from.truncations) {
       topic.partitions.back().truncations.push_back(
           {NodeId(each.node), Offset(each.end), LeaderEpoch(each.leaderEpoch), each.setsAside});

@@ -1,6 +1,7 @@
 // LinkState: the part of the image that holds the links to other clusters, their topics and their groups.
 // A source's address and login are only in the brokers' files.
 #pragma once
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <optional>
@@ -74,7 +75,13 @@ struct LinkedPartition {
   LeaderEpoch firstOwnEpoch = kNoLeaderEpoch;  // once writable: batches of lower epochs are the source's
   WallMs completeUpTo = kNoTimestamp;          // compacted topics: no tombstone from before this time is missing
   std::vector<Truncation> truncations = {};
-  Offset rewoundEnd{-1};  // of the last rewind; the source continues there in another epoch
+  Offset rewoundEnd{-1};           // of the last rewind; the source continues there in another epoch
+  int64_t deleteRetentionMs = -1;  // the topic's when completeUpTo was stored, or at the promotion; -1: unknown
+
+  // How long the tombstones since then stay at least. A higher setting does not help those that have their expiry.
+  int64_t tombstonesKeptMs(int64_t setting) const {
+    return deleteRetentionMs < 0 ? setting : std::min(deleteRetentionMs, setting);
+  }
   friend bool operator==(const LinkedPartition&, const LinkedPartition&) = default;
 };
 
@@ -88,7 +95,7 @@ struct LinkedTopic {
   bool wasForced = false;   // promoted without the source
   WallMs promotedAt = kNoTimestamp;
   SourceFence fence = SourceFence::none;
-  bool acceptsGaps = false;  // it was resumed after missingOffsets
+  bool acceptsGaps = false;  // it was resumed after missingOffsets, or was compacted earlier
   // By index. Partitions that were added after the promotion have no entry.
   std::vector<LinkedPartition> partitions = {};
 

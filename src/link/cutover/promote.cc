@@ -66,6 +66,41 @@ StepResult checkFenceable(Cutover& cutover) {
   co_return planned ? Result<void>() : Result<void>(planned.failure());
 }
 
+// The link leaves the settings of a promoted topic alone, so it copies their last changes. Returns those.
+Co<Result<Plan>> copySettings(Cutover& cutover) {
+  const metadata::Link* link = cutover.context.image().links().byName.find(cutover.request.link);
+  if (link == nullptr) co_return failure(kRefused, "The link {} was deleted.", cutover.request.link);
+  Result<Plan> plan = co_await planLinkSettings(cutover.context, *cutover.source, *link, cutover.names());
+  if (!plan) co_return std::move(plan);
+  if (!plan->missingRights.empty())
+    co_return failure(kRefused, "The link's user needs {}.", plan->missingRights.front().toString());
+  for (const NotCopied& each : plan->notCopied)
+    if (each.kind == "topic")
+      co_return failure(kPending, "The settings of {} are unknown: {}.", each.name, each.reason);
+  if (cutover.request.isDryRun) co_return std::move(plan);
+  if (const Result<void> copied = co_await applyPlan(cutover.context, cutover.request.link, *plan); !copied)
+    co_return failure(kPending, "The link {}.", copied.failure().message);
+  co_return std::move(plan);
+}
+
+// The verification depends on cleanup.policy.
+StepResult copySettingsBeforeFence(Cutover& cutover) {
+  if (cutover.request.cursor != 0 && !cutover.request.isDryRun) co_return Result<void>();
+  const Result<Plan> plan = co_await copySettings(cutover);
+  co_return plan ? Result<void>() : Result<void>(plan.failure());
+}
+
+StepResult copySettingsAfterFence(Cutover& cutover) {
+  const Result<Plan> plan = co_await copySettings(cutover);
+  if (!plan) co_return plan.failure();
+  for (const PlannedTopic& topic : plan->topics)
+    if (topic.settings.contains("cleanup.policy"))
+      co_return failure(kRefused, "The cleanup.policy of {} has changed at the source. Promote it again.", topic.name);
+  for (const NotCopied& each : plan->notCopied)
+    cutover.report.warnings.push_back(fmt::format("The setting {} is not copied: {}.", each.name, each.reason));
+  co_return Result<void>();
+}
+
 // Each round covers what was written during the one before, so that little is left while the producers wait.
 StepResult verifyBeforeFence(Cutover& cutover) {
   if (isPastChecks(cutover)) co_return Result<void>();
@@ -232,12 +267,22 @@ StepResult warnOfUnlinked(Cutover& cutover) {
 constexpr LinkedState kReturnStates[] = {LinkedState::returning, LinkedState::returned};
 constexpr CutoverStep kRefusalSteps[] = {{"check", requireFollowing}};
 constexpr CutoverStep kListingSteps[] = {{"switch", listPromoted}};
-constexpr size_t kStepsBeforeFence = 7;
+constexpr size_t kStepsBeforeFence = 8;
 constexpr CutoverStep kPromotionSteps[] = {
-    {"check", requireFollowing},   {"check", locateAtSource}, {"check", checkFenceable},
-    {"verify", verifyBeforeFence}, {"check", checkDrainable}, {"check", compareAccess},
-    {"check", checkProvable},      {"fence", fenceSource},    {"drain", drain},
-    {"drain", verifyTail},         {"drain", confirmEnds},    {"switch", adoptFences},
+    {"check", requireFollowing},
+    {"check", locateAtSource},
+    {"check", checkFenceable},
+    {"check", copySettingsBeforeFence},
+    {"verify", verifyBeforeFence},
+    {"check", checkDrainable},
+    {"check", compareAccess},
+    {"check", checkProvable},
+    {"fence", fenceSource},
+    {"drain", drain},
+    {"drain", verifyTail},
+    {"drain", confirmEnds},
+    {"switch", copySettingsAfterFence},
+    {"switch", adoptFences},
     {"switch", commitPromotion},
 };
 constexpr CutoverStep kForcedSteps[] = {

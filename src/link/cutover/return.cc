@@ -124,10 +124,12 @@ StepResult warnOfRights(Cutover& cutover) {
 StepResult checkTombstones(Cutover& cutover) {
   for (const CutoverTopic& topic : cutover.topics) {
     const config::TopicSettings settings = effectiveSettings(cutover.context, topic.name());
+    const int64_t keptMs = topic.linked->partitions.front().tombstonesKeptMs(settings.deleteRetentionMs);
     if (!cutover.request.isForced && settings.cleanup.compacts &&
-        cutover.context.shard().wallNow() - topic.linked->promotedAt > settings.deleteRetentionMs)
+        cutover.context.shard().wallNow() - topic.linked->promotedAt > keptMs)
       co_return failure(kRefused,
-                        "The topic {} was promoted longer ago than its delete.retention.ms, so keys that were deleted "
+                        "The topic {} was promoted longer ago than its delete.retention.ms, now or at the promotion, "
+                        "so keys that were deleted "
                         "since may live on at the source. --force accepts that.",
                         topic.name());
   }

@@ -46,8 +46,24 @@ StepResult reportStopped(Cutover& cutover) {
   co_return Result<void>();
 }
 
+// Compaction changes what an earlier command has verified, so the first round compares such a topic from its start.
+std::vector<JobRequest> jobsOfRound(const Cutover& cutover) {
+  std::vector<JobRequest> jobs = cutover.jobs(JobKind::verify);
+  if (cutover.report.cursor % kCursorRounds != 0) return jobs;
+  auto job = jobs.begin();
+  for (const CutoverTopic& topic : cutover.topics) {
+    const bool isOrWasCompacted =
+        effectiveSettings(cutover.context, topic.name()).cleanup.compacts || topic.linked->acceptsGaps ||
+        std::ranges::any_of(topic.linked->partitions,
+                            [](const auto& each) { return each.completeUpTo != kNoTimestamp; });
+    for (; job != jobs.end() && job->topic == topic.name(); ++job)
+      if (isOrWasCompacted) job->from = Offset(0);
+  }
+  return jobs;
+}
+
 StepResult reportDifferences(Cutover& cutover) {
-  return runVerification(cutover, cutover.jobs(JobKind::verify), OnDifference::report);
+  return runVerification(cutover, jobsOfRound(cutover), OnDifference::report);
 }
 
 constexpr CutoverStep kVerifySteps[] = {
@@ -55,9 +71,7 @@ constexpr CutoverStep kVerifySteps[] = {
 
 }  // namespace
 
-StepResult verifyRound(Cutover& cutover) {
-  return runVerification(cutover, cutover.jobs(JobKind::verify), OnDifference::fail);
-}
+StepResult verifyRound(Cutover& cutover) { return runVerification(cutover, jobsOfRound(cutover), OnDifference::fail); }
 
 StepResult verifyTail(Cutover& cutover) {
   std::vector<JobRequest> jobs = cutover.jobs(JobKind::verify);
