@@ -1,0 +1,47 @@
+// KeyedWriter: a client that writes values, tombstones and transactions to one partition, and remembers them. Its
+// transactions use the protocol before KIP-890, in which all of them have the same epoch.
+#pragma once
+#include "twin_tables.h"
+
+namespace mq::sim {
+
+class KeyedWriter {
+ public:
+  KeyedWriter(Shard& shard, ClusterClient& client, Prng random, std::string topic)
+      : shard_(shard), client_(client), random_(random), topic_(std::move(topic)) {}
+
+  const std::string& topic() const { return topic_; }
+  int64_t end() const { return written_.empty() ? 0 : written_.back().offset + 1; }  // without the last markers
+
+  Co<void> put(std::string key, bool deletes = false);
+  Co<void> pad(uint64_t records);      // with keys of their own
+  Co<void> churn(uint64_t records);    // values, tombstones and transactions, on few keys
+  Co<void> transact(std::string key);  // begins a transaction if none is open
+  Co<void> endTransaction(bool commits);
+  void loseFrom(int64_t offset);  // in an unclean election
+
+  // What a read_committed consumer must get.
+  TwinTables::Values valuesFrom(int64_t start) const;
+
+ private:
+  struct Written {
+    int64_t offset = 0;
+    std::string key;
+    std::optional<std::string> value;
+    bool isCommitted = false;
+  };
+  Co<void> produce(std::string key, bool deletes, bool isTransactional);
+
+  Shard& shard_;
+  ClusterClient& client_;
+  Prng random_;
+  const std::string topic_;
+  std::vector<Written> written_;
+  std::vector<size_t> open_;  // in written_
+  uint64_t values_ = 0;
+  int64_t producer_ = -1;
+  int16_t epoch_ = -1;
+  int32_t sequence_ = 0;
+};
+
+}  // namespace mq::sim
