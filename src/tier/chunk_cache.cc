@@ -16,6 +16,7 @@ constexpr Duration kHeldWhileRead = 2s;
 constexpr Duration kRoomRetry = 50ms;
 // After this time without a request, a queued chunk is not downloaded and an unread one no longer counts as read-ahead.
 constexpr Duration kChunkAbandoned = 30s;
+constexpr Duration kChunkUnusedMax = std::chrono::hours(12);
 
 uint64_t chargeOfChunk(const Chunk& chunk) { return std::max<uint64_t>(chunk.bytes, kChunkChargeMin); }
 
@@ -56,6 +57,11 @@ Co<void> ChunkCache::prepare(std::string dataDirectory) {
   }
   isPrepared_ = true;
   setBudget(budget_);
+  // Their records may be deleted by now, and must not stay on the disk just because it has room.
+  for (;;) {
+    co_await shard_.after(kChunkUnusedMax);
+    while (!uses_.empty() && shard_.now() - uses_.front()->lastUse >= kChunkUnusedMax) evict(*uses_.front());
+  }
 }
 
 void ChunkCache::setBudget(uint64_t bytes) {

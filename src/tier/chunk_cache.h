@@ -10,7 +10,7 @@
 // The budget is the node's. A shard drops only its own chunks, so near the limit it asks the shard with the least
 // recently used ones to do that.
 //
-// The cache is empty after a start. It keeps no file open.
+// The cache is empty after a start, and drops a chunk within a day of its last use. It keeps no file open.
 #pragma once
 #include <deque>
 

@@ -10,6 +10,7 @@ import unittest
 
 import crash
 from support.journal import SEGMENT, crash_with_records_only_in_the_journal, defer_records, is_in_memory, metric, need_a_disk, send
+from support.moved_clock import MovedClock
 from support.node import Node, free_port
 from support.records import Client, batch, produce, produced
 from support.wire import eventually
@@ -50,6 +51,26 @@ def test_acknowledgements_share_the_syncs_of_the_journal():
         assert eventually(lambda: metric(http, "mq_journal_syncs") > 10) and format_of(node) == "2"
         assert node.stop() == 0
         assert format_of(node) == "1" and not (node.data / "journal").exists()
+
+
+def test_deleted_records_leave_the_journal_within_a_day():
+    need_a_disk()
+    with Node("--set", "shards=1", start=False) as node:
+        clock = MovedClock(node)
+        node.start().mq("topic", "create", "t", "-p", "100", "-c", "compression.type=producer")
+
+        def is_in_journal():
+            with contextlib.suppress(FileNotFoundError):
+                return any(b"personal" in path.read_bytes() for path in (node.data / "journal").glob("*"))
+            return is_in_journal()
+        assert eventually(lambda: send(node, ["personal"], 100) or is_in_journal(), 60)
+        node.mq("topic", "delete", "t", "--yes")
+        clock.advance(12 * 60)
+        assert eventually(lambda: clock.advance(1) or not is_in_journal(), 60)
+        node.mq("topic", "create", "t", "-p", "100")
+        send(node, ["one", "two", "three"], 100)
+        node.kill()
+        assert len(node.start().mq("consume", "t", "-e").stdout.split()) == 300
 
 
 def test_there_is_no_journal_when_it_is_off_or_on_tmpfs():

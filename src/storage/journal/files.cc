@@ -79,9 +79,8 @@ JournalFiles::Allocated JournalFiles::allocated() const {
 void JournalFiles::noteWritten(uint64_t number) { head_.written = std::max(head_.written, number); }
 
 // The file has its full size at once, without blocks, so that a replay notices when it was cut short.
-void JournalFiles::create(size_t file) {
-  system_.makeDirectory(directory_);
-  const FileRef made = system_.open(fmt::format("{}/{}", directory_, file), OpenMode::create);
+void JournalFiles::createEmpty(size_t file) {
+  const FileRef made = system_.open(pathOf(file), OpenMode::create);
   try {
     made->truncate(head_.fileBytes);
   } catch (const kj::Exception& reason) {
@@ -90,6 +89,11 @@ void JournalFiles::create(size_t file) {
     throw withCause(kj::cp(reason), Cause::noSpace);
   }
   made->sync();
+}
+
+void JournalFiles::create(size_t file) {
+  system_.makeDirectory(directory_);
+  createEmpty(file);
   if (headFile_ == nullptr)
     headFile_ = system_.open(fmt::format("{}/{}", directory_, kJournalHeadFile), OpenMode::create);
   system_.syncDirectory(directory_);
@@ -99,9 +103,22 @@ void JournalFiles::create(size_t file) {
   allocated_.push_back(0);
 }
 
-void JournalFiles::open(size_t file) {
-  const std::string path = fmt::format("{}/{}", directory_, file);
+// An empty file takes its name, so a crash finds a file of the right size in any case.
+void JournalFiles::erase(size_t file) {
+  if (file >= allocated_.size()) return;
+  const size_t unused = std::max<size_t>(allocated_.size(), head_.files);
+  createEmpty(unused);
   file_ = nullptr;
+  system_.rename(pathOf(unused), pathOf(file));
+  allocated_[file] = 0;
+  hasUnsyncedName_ = true;
+}
+
+void JournalFiles::open(size_t file) {
+  const std::string path = pathOf(file);
+  file_ = nullptr;
+  if (hasUnsyncedName_) system_.syncDirectory(directory_);
+  hasUnsyncedName_ = false;
   openFile_ = file;
   try {
     file_ = system_.open(path, isDirect_ ? OpenMode::direct : OpenMode::readWrite);

@@ -26,6 +26,7 @@ class JournalFiles {
   void storeFirst(uint64_t first);  // makes the frames below it void
   // Stores which frames were written, so that a replay can tell damage to the last one from a torn write.
   void storeWritten();
+  void erase(size_t file);  // which has only void frames
 
   // The blocks of the open file that a direct write can overwrite without changing the file system's metadata.
   struct Allocated {
@@ -37,6 +38,8 @@ class JournalFiles {
   void noteWritten(uint64_t number);  // of a frame that was written into those blocks
 
  private:
+  std::string pathOf(size_t file) const { return fmt::format("{}/{}", directory_, file); }
+  void createEmpty(size_t file);
   void create(size_t file);
   void open(size_t file);
   void storeHead(JournalHead head);
@@ -52,6 +55,7 @@ class JournalFiles {
   FileRef file_;
   size_t openFile_ = 0;
   bool isDirect_ = true;
+  bool hasUnsyncedName_ = false;     // erase() has replaced a file
   std::vector<uint64_t> allocated_;  // of each file: how far it has been written
   uint64_t averageFrameBytes_ = 0;
   MappedMemory zeros_;

@@ -135,7 +135,7 @@ bool Journal::takeAlarm() {
 
 bool Journal::goIdle() {
   const std::scoped_lock lock(mutex_);
-  isWatched_ = next_ > progress_.first;
+  isWatched_ = next_ > progress_.first || !toErase_.empty();
   isAlarmed_ = false;
   return !isWatched_;
 }
@@ -146,6 +146,13 @@ uint64_t Journal::beginCheckpoint() {
   wasRefused_ = false;
   checkpointBytes_ = liveBytes_;
   return next_;
+}
+
+bool Journal::eraseSoon() {
+  const std::scoped_lock lock(mutex_);
+  for (size_t file = 0; file < lastFrames_.size(); ++file)
+    if (lastFrames_[file] > 0) toErase_.insert(file);
+  return !toErase_.empty();
 }
 
 // --- who writes
@@ -290,6 +297,7 @@ void Journal::suspend(const kj::Exception& reason) {
 
 void Journal::finishCheckpoint(uint64_t first) {
   writeThrough(first - 1);
+  std::vector<size_t> free;
   useFiles([&](JournalFiles& files) {
     files.storeFirst(first);
     const std::scoped_lock lock(mutex_);
@@ -300,7 +308,22 @@ void Journal::finishCheckpoint(uint64_t first) {
     if (first == next_) isSuspended_ = false;
     tellPressure();
     ++figures_.checkpoints;
+    std::ranges::copy_if(toErase_, std::back_inserter(free), [&](size_t file) { return lastFrames_[file] < first; });
+    if (!free.empty()) allocated_ = {};
   });
+  eraseFiles(free);
+}
+
+// Shards may place new frames in these files meanwhile, but only this thread can write them.
+void Journal::eraseFiles(const std::vector<size_t>& free) try {
+  for (const size_t file : free) {
+    useFiles([file](JournalFiles& files) { files.erase(file); });
+    const std::scoped_lock lock(mutex_);
+    toErase_.erase(file);
+    if (lastFrames_[file] < progress_.first) lastFrames_[file] = 0;
+  }
+} catch (const kj::Exception& reason) {
+  if (!isNoSpace(reason)) throw;  // else the next checkpoint tries again
 }
 
 void Journal::rest() {

@@ -15,6 +15,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <variant>
 #include <vector>
 
@@ -53,6 +54,9 @@ class Journal : public std::enable_shared_from_this<Journal> {
   // Returns the argument for finishCheckpoint(), which may be called once all entries added so far are in synced
   // segments.
   uint64_t beginCheckpoint();
+  // Void frames still hold records that may be deleted by now. Each file that has frames now is emptied by the first
+  // checkpoint that frees it, and the journal is not idle until then. False: there is no such file.
+  bool eraseSoon();
 
   // --- who writes: the journal's thread or one shard, never both
 
@@ -106,6 +110,7 @@ class Journal : public std::enable_shared_from_this<Journal> {
   MutableBytes seal(Frame& frame) const;
   std::optional<Frame> takeFrame(uint64_t last);
   void suspend(const kj::Exception& reason);
+  void eraseFiles(const std::vector<size_t>& free);
   template <class Work>
   void useFiles(Work work);
 
@@ -123,8 +128,9 @@ class Journal : public std::enable_shared_from_this<Journal> {
   std::deque<Frame> frames_;  // not yet taken by the journal's thread
   bool isOpen_ = false;       // the last of them takes more entries
   std::vector<MappedMemory> spare_;
-  std::vector<uint64_t> lastFrames_;  // of each file
-  size_t file_ = 0;                   // where the next frame goes
+  std::vector<uint64_t> lastFrames_;  // of each file; 0: it has none
+  std::set<size_t> toErase_;
+  size_t file_ = 0;  // where the next frame goes
   uint64_t position_;
   uint64_t liveBytes_ = 0;
   uint64_t checkpointBytes_ = 0;  // of those: freed by the checkpoint under way

@@ -49,9 +49,17 @@ void LogDirectory::State::tellJournalSpace() {
 void LogDirectory::State::wakeJournal() {
   if (journalWake) journalWake->fulfill();
   if (!closingSince && !std::exchange(watchesJournal, true)) tasks.add(watchJournal());
+  if (!closingSince && !std::exchange(erasesJournal, true)) tasks.add(eraseJournalRegularly());
 }
 
-// Runs only while the journal has live frames, so an idle node has no timer for it.
+Co<void> LogDirectory::State::eraseJournalRegularly() {
+  while (!offline && !closingSince) {
+    co_await shard.after(options.journalEraseInterval);
+    if (journal->eraseSoon()) wakeJournal();
+  }
+}
+
+// Runs only while the journal has live frames or files to erase, so an idle node has no timer for it.
 Co<void> LogDirectory::State::watchJournal() {
   Instant due = shard.now() + options.checkpointAge;
   Instant mayBeEarly;

@@ -177,6 +177,7 @@ class Driver {
     options.tailBytes = uint64_t{64_KiB} << random_.below(3);
     options.tailFromWritesPerSecond = 1;
     options.checkpointAge = random_.chance(1, 2) ? 50ms : 30s;
+    options.journalEraseInterval = 4 * options.checkpointAge;
     options.pageCacheSyncInterval = 30ms;
     options.tuning.scrubBytesPerSecond = random_.chance(1, 2) ? 1_MiB : 0;
     options.scrubPassMin = 20ms;
