@@ -370,7 +370,17 @@ class RealFileSystem final : public FileSystem {
   }
 
   void rename(const std::string& from, const std::string& to) override {
-    if (::rename(from.c_str(), to.c_str()) != 0) throw ioError(("rename to " + to + " the file").c_str(), from, errno);
+    if (::rename(from.c_str(), to.c_str()) == 0) return;
+    const int error = errno;
+    struct stat status{};
+    if (error != EXDEV || ::lstat(from.c_str(), &status) != 0 || !S_ISDIR(status.st_mode))
+      throw ioError(("rename to " + to + " the file").c_str(), from, error);
+    // overlayfs does not rename a directory that came with the image, but it renames its files. They go in the order of
+    // their names, so after a crash the rest of a partition still has its partition.metadata.
+    makeDirectory(to);
+    for (const DirectoryEntry& entry : list(from)) rename(from + "/" + entry.name, to + "/" + entry.name);
+    syncDirectory(to);
+    removeDirectory(from);
   }
 
   void syncDirectory(const std::string& path) override {
