@@ -42,6 +42,14 @@ groups:
           summary: "{{ $labels.directory }} on {{ $labels.instance }} has failed, hangs or is missing."
           next: mq doctor
 
+      - alert: MqRecordsDamaged
+        expr: mq_partitions_damaged > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has damaged records that no other replica has repaired."
+          next: mq cluster health
+
       - alert: MqDiskFull
         expr: mq_log_directory_full > 0
         for: 1m

@@ -63,6 +63,11 @@ constexpr ConditionRow kConditionRows[] = {
     {.name = "replicas-offline",
      .summary = "replicas are corrupt or could not be opened",
      .detail = "Lost files count too; a shard checks about 200 logs a second."},
+    {.name = "records-damaged",
+     .summary = "replicas have damaged records, at which their consumers stop",
+     .advice = "start the brokers of the other replicas. If none has these records, restore the segment, trim the "
+               "partition, or give them up with mq log verify --accept-loss; see: mq help recovery",
+     .detail = "A sound replica repairs them within seconds."},
     {.name = "coordinator-not-loaded",
      .summary = "a group or transaction coordinator cannot load its partition",
      .advice = "read the broker's log",

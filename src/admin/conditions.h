@@ -23,6 +23,7 @@ enum class ConditionId : uint8_t {
   voterUnavailable,
   setAside,
   replicasOffline,
+  recordsDamaged,
   coordinatorNotLoaded,
   stalled,
   partitionsOffline,

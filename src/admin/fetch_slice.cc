@@ -15,4 +15,8 @@ kj::Promise<replica::Fetched> fetchSlice(Context& context, TopicIdPartition id, 
   return context.shard().call(owner, std::move(fetch));
 }
 
+void reportDamage(Context& context, TopicIdPartition id, Offset offset) {
+  context.partitionsOf(context.shardOf(id)).suspect(context.shard(), id, offset);
+}
+
 }  // namespace mq::admin

@@ -7,5 +7,7 @@ namespace mq::admin {
 // Waits for the disk, a download or an index check, but not beyond `deadline`. Checks no access.
 kj::Promise<replica::Fetched> fetchSlice(Context& context, TopicIdPartition id, const replica::Fetch& request,
                                          Instant deadline);
+// The reader of such a slice could not use the batch at this offset.
+void reportDamage(Context& context, TopicIdPartition id, Offset offset);
 
 }  // namespace mq::admin

@@ -16,6 +16,8 @@ void reportReplicas(replica::Partitions& partitions, const storage::LogShard& lo
   for (const std::string& line : troubles.setAside) report.add(ConditionId::setAside, admin::parseConditionItem(line));
   for (const std::string& line : troubles.offline)
     report.add(ConditionId::replicasOffline, admin::parseConditionItem(line));
+  for (const std::string& line : troubles.damaged)
+    report.add(ConditionId::recordsDamaged, admin::parseConditionItem(line));
   if (partitions.counts().underMinInSync == 0) return;
   for (const replica::Partitions::Usage& held : partitions.usage()) {
     const replica::Partition* partition = partitions.find(held.id);
@@ -47,6 +49,7 @@ void showReplicas(const replica::Partitions& partitions, metrics::ShardMetrics& 
   shown.underMinInSync.set(gaugeValue(counts.underMinInSync));
   shown.replicasRefilled.value = counts.refills;
   shown.partitionsOffline.set(gaugeValue(counts.offline));
+  shown.partitionsDamaged.set(gaugeValue(counts.damaged));
 }
 
 struct ShardReplication {

@@ -178,6 +178,7 @@ PlainRange PlainBatches::read(const StoredRange& range, uint64_t bytesMax) {
       const size_t before = copied.size();
       const bool isChanged =
           isWanted && size < kKeptFromBytes && batch.crcOk() && record::decompressed(batch, workspace, copied);
+      if (isWanted && !isChanged && !batch.crcOk()) plain.damaged = batch.baseOffset();
       if (!isChanged) copied.insert(copied.end(), stored.begin(), stored.end());
       if (total > 0 && plain.bytes + copied.size() > bytesMax) {
         copied.resize(before);

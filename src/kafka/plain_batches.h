@@ -44,8 +44,9 @@ struct PlainRange {
   std::vector<Bytes> pieces;
   std::vector<std::shared_ptr<const void>> owners;  // of the pieces
   size_t bytes = 0;
-  size_t changed = 0;  // batches
-  Offset end;          // of the last batch
+  size_t changed = 0;             // batches
+  Offset end;                     // of the last batch
+  std::optional<Offset> damaged;  // the base of a batch that could not be decompressed
 };
 
 // A node has one. Any thread may call it.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "admin/fetch_slice.h"
 #include "kafka/fetch_reader.h"
 #include "kafka/plain_batches.h"
 #include "kafka/server.h"
@@ -55,6 +56,7 @@ class Decompressions {
   };
 
   void keep(FetchEntry& entry, PlainRange plain, uint64_t bytesMax) {
+    if (plain.damaged) admin::reportDamage(server_, entry.id(), *plain.damaged);
     if (plain.changed == 0 && (plain.bytes == 0 || plain.bytes == entry.found.length)) return;
     if (left_ == 0 || bytesMax > left_) return entry.leaveOut();  // a large batch of another partition took its room
     left_ -= std::min<uint64_t>(left_, plain.bytes);

@@ -284,6 +284,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   std::vector<OffsetRange> damage() const { return log_ ? log_->damage() : std::vector<OffsetRange>(); }
   storage::Absence absence() const { return log_ ? log_->absence() : storage::Absence::none; }
   bool isUnreadable() const { return log_ && log_->isUnreadable(); }
+  bool isDamaged() const { return !offlineReason() && (isUnreadable() || !damage().empty()); }
   kj::Promise<storage::Mended> mend(Offset first, Buffer copy);
   kj::Promise<Result<Buffer>> copy(Offset from);  // see CopyRequest
   // Until then readers that meet damage are told to try again (KAFKA_STORAGE_ERROR), from then on CORRUPT_MESSAGE.

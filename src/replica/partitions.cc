@@ -465,9 +465,23 @@ std::vector<Partitions::Active> Partitions::takeActivity() {
   return taken;
 }
 
+static std::string describeDamage(const Partition& partition) {
+  const std::vector<OffsetRange> damage = partition.damage();
+  if (damage.empty()) return fmt::format("{}: the disk cannot read one of its segments", partition.name());
+  return fmt::format("{}: the offsets [{}, {}) are damaged{}", partition.name(), damage.front().first,
+                     damage.front().end,
+                     damage.size() > 1 ? fmt::format(", and others below {}", damage.back().end) : "");
+}
+
+void Partitions::suspect(Shard& from, const TopicIdPartition& id, Offset offset) {
+  from.post(shard_.index(), [this, id, offset] {
+    if (Partition* partition = find(id)) partition->suspect(offset);
+  });
+}
+
 Partitions::Troubles Partitions::troubles() const {
   constexpr Duration kStalledAfter = 5s;
-  Troubles troubles{.stalled = {}, .setAside = logs_.setAside(), .offline = {}};
+  Troubles troubles{.stalled = {}, .setAside = logs_.setAside(), .offline = {}, .damaged = {}};
   for (const TopicIdPartition& id : active_) {
     auto found = partitions_.find(id);
     if (found == partitions_.end() || found->second->stalledFor() < kStalledAfter) continue;
@@ -482,6 +496,8 @@ Partitions::Troubles Partitions::troubles() const {
     troubles.offline.push_back(
         fmt::format("{}: {}", found->second->name(), found->second->offlineReason().value_or("")));
   }
+  for (const auto& [id, partition] : partitions_)
+    if (partition->isDamaged()) troubles.damaged.push_back(describeDamage(*partition));
   for (const auto& [id, why] : failed_) {
     if (auto topic = image_->topic(id.topic))
       troubles.offline.push_back(fmt::format("{}-{}: {}", topic->name, id.partition, why.message));
@@ -499,6 +515,7 @@ Partitions::Counts Partitions::counts() const {
       counts.underMinInSync += inSync < partition->inSyncNeeded();
     }
     counts.offline += partition->offlineReason().has_value();
+    counts.damaged += partition->isDamaged();
     counts.bytes += partition->sizeBytes();
   }
   return counts;

@@ -116,13 +116,17 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
     std::vector<std::string> stalled;   // producers wait, and the high watermark has not moved for several seconds
     std::vector<std::string> setAside;  // committed records were truncated; shard 0 reports them for the whole node
     std::vector<std::string> offline;   // the replica cannot be served
+    std::vector<std::string> damaged;   // some of its records cannot
   };
   Troubles troubles() const;
+  // As Partition::suspect(), from any shard.
+  void suspect(Shard& from, const TopicIdPartition& id, Offset offset);
   struct Counts {
     size_t held = 0;
     size_t led = 0;
     size_t underReplicated = 0, underMinInSync = 0;  // of those that are led
     size_t offline = 0;    // cannot be served: damaged, could not be opened, or the directory failed
+    size_t damaged = 0;    // some of their records cannot be served
     uint64_t bytes = 0;    // of their logs
     uint64_t refills = 0;  // since the start
   };

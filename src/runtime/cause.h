@@ -16,6 +16,7 @@ enum class Cause : uint8_t {
   fileTooLarge,       // for the file system or for the process's limit
   invalidArgument,    // which is how a file system refuses direct I/O
   connectionRefused,  // the host is there, and nobody listens
+  foreignDirectory,   // a new log has found the directory of another topic under its name
   nodeIdInUse,        // a peer has a connection from another process with this node's id
 };
 

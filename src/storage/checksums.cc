@@ -51,6 +51,7 @@ std::string Checksums::encode() const {
   std::string text = fmt::format("gaps {}\n", gapsEnd == Offset(INT64_MAX) ? Offset(0) : gapsEnd);
   if (epochs) text += fmt::format("epochs {}\n", *epochs);
   if (scrub.number > 0) text += fmt::format("scrub {} {}\n", scrub.number, scrub.after);
+  for (const Offset offset : damaged) text += fmt::format("damaged {}\n", offset);
   for (const auto& [base, segment] : segments) text += fmt::format("segment {}\n", encodeSummary(segment));
   for (const auto& [sum, segment] : snapshots) text += fmt::format("snapshot {} {}\n", sum, encodeSummary(segment));
   return text + crcLine(text);
@@ -66,6 +67,8 @@ Checksums Checksums::decode(std::string_view text) {
       found.epochs = takeNumber<uint32_t>(line);
     } else if (kind == "scrub") {
       found.scrub = {takeNumber(line), takeNumber<Offset>(line)};
+    } else if (kind == "damaged") {
+      found.damaged.push_back(takeNumber<Offset>(line));
     } else if (kind == "segment") {
       if (const auto segment = decodeSummary(line)) found.add(*segment);
     } else if (kind == "snapshot") {
@@ -85,7 +88,13 @@ Checksums readChecksums(FileSystem& files, const std::string& directory) {
 void writeChecksums(FileSystem& files, const std::string& directory, Checksums checksums) try {
   checksums.gapsEnd = gapsBelow(files, directory);  // the largest offset if that file is being written
   const std::string text = checksums.encode();
-  const FileRef file = files.open(fmt::format("{}/{}", directory, kChecksumsFile), OpenMode::create);
+  const std::string path = fmt::format("{}/{}", directory, kChecksumsFile);
+  try {
+    if (!checksums.damaged.empty()) return files.replaceFile(path, text);
+  } catch (const kj::Exception& reason) {
+    if (!isNoSpace(reason)) throw;  // the file's own blocks may be enough
+  }
+  const FileRef file = files.open(path, OpenMode::create);
   file->write(0, asBytes(text));
   if (file->size() > text.size()) file->truncate(text.size());
 } catch (const kj::Exception& reason) {

@@ -4,6 +4,7 @@
 //   gaps OFFSET            what the file `compacted` says
 //   epochs CRC             of leader-epoch-checkpoint
 //   scrub NUMBER OFFSET    where the scrubber was; on a shard, the log with the highest number tells
+//   damaged OFFSET         of known damage; a start checks that whole segment
 //   segment SUMMARY
 //   snapshot CRC SUMMARY   a producer snapshot, and its segment as it was then
 //   crc HEX                of the lines above
@@ -11,8 +12,8 @@
 // A SUMMARY has the base and end offsets, the size, the largest timestamp and its offset, the time of the file, the
 // count and sum of the aborted transactions and, if known, the counts of offset and time index entries and their sum.
 //
-// The file is not synced, and older releases do not update it. So it may be missing or out of date, and a difference
-// only makes the recovery read the segment, which decides.
+// The file is synced only while it names damage, and older releases do not update it. So it may be missing or out of
+// date, and a difference only makes the recovery read the segment, which decides.
 #pragma once
 #include <map>
 #include <optional>
@@ -35,6 +36,7 @@ struct Checksums {
   Offset gapsEnd{0};
   std::optional<uint32_t> epochs;
   ScrubPosition scrub = {};
+  std::vector<Offset> damaged = {};
   std::vector<OfSnapshot> snapshots = {};          // the newest last
   std::map<Offset, SegmentSummary> segments = {};  // by base
 

@@ -234,7 +234,7 @@ Result<std::vector<AbortedTransaction>> CleanJob::readAborted(Offset from) {
     if (!decoded.problem.empty() || decoded.entries.size() != index.count)
       return failure(Error::corruptMessage, "{}: {}", file->path(), decoded.problem);
     if (index.sum && index.sum != sumOf(decoded.entries))
-      return failure(Error::corruptMessage, "{} is damaged. Restart the node to rebuild it", file->path());
+      return failure(Error::corruptMessage, "{} is damaged", file->path());
     for (const AbortedTransaction& entry : decoded.entries) {
       if (entry.overlaps(from, plan_.uncleanable)) found.push_back(entry);
     }
@@ -262,7 +262,7 @@ Result<void> CleanJob::map(uint64_t bytes) {
   while (at_ < plan_.segments.size() && !isFull) {
     if (done() >= until) return {};
     auto batch = reading([&] {
-      if (!source_) source_ = std::make_unique<Source>(files_, plan_.directory, plan_.segments[at_], plan_.ioBytes);
+      if (!source_) openSource();
       return source_->next(plan_.dirty);
     });
     if (!batch) return batch.failure();
@@ -293,6 +293,11 @@ Result<void> CleanJob::map(uint64_t bytes) {
   at_ = 0;
   state_ = State::filtering;
   return {};
+}
+
+void CleanJob::openSource() {
+  segment_ = plan_.segments[at_].base;
+  source_ = std::make_unique<Source>(files_, plan_.directory, plan_.segments[at_], plan_.ioBytes);
 }
 
 void CleanJob::nextGroup() {
@@ -361,7 +366,7 @@ Result<void> CleanJob::filter(uint64_t bytes) {
         continue;
       }
       auto opened = reading([&]() -> Result<void> {
-        source_ = std::make_unique<Source>(files_, plan_.directory, plan_.segments[at_], plan_.ioBytes);
+        openSource();
         return {};
       });
       if (!opened) return opened.failure();

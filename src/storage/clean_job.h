@@ -81,12 +81,14 @@ class CleanJob {
   const CleanedGroup& group() const { return group_; }  // in state group; step() goes on behind it
   Offset end() const;                                   // once mapping is over: records below are cleaned when done
   Figures figures() const;
+  Offset segment() const { return segment_; }  // the base of the one that it has opened last
 
  private:
   class Source;
   class Writer;
   Result<void> map(uint64_t bytes);
   Result<void> filter(uint64_t bytes);
+  void openSource();
   void nextGroup();
   void startWriting();
   void write(Bytes batch);
@@ -103,6 +105,7 @@ class CleanJob {
   record::Workspace workspace_;
   size_t at_ = 0;  // in plan_.segments
   std::unique_ptr<Source> source_;
+  Offset segment_{0};
   std::vector<std::unique_ptr<Writer>> writers_;  // of the group
   CleanedGroup group_;
   size_t groupLeft_ = 0;        // segments of the group not yet begun

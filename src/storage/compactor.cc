@@ -171,6 +171,7 @@ Co<bool> Compactor::work(LogParts& log, LogLock& lock, std::shared_ptr<CleanJob>
     if (lock.isCancelled()) co_return false;
     if (!stepped) {
       if (log.unusable() || log.segments.begin()->first != first) co_return false;  // deleted under our hands
+      logs_.suspectSegment(log.name, job->segment());
       log.cleaning.giveUp(stepped.failure().message);
       co_return false;
     }

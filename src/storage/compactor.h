@@ -3,9 +3,9 @@
 // pool; only the renames of finished segments happen on the loop. How many cleans run in a node at a time the directory
 // on shard 0 says.
 //
-// A log that cannot be cleaned (a damaged batch, an unreadable file) is left alone with a reason until it is cut or the
-// process starts anew; the others go on. Lack of space puts a clean off. Failed writes take the directory offline.
-// Belongs to its ShardLogs.
+// A log that cannot be cleaned (a damaged batch, an unreadable file) is left alone with a reason until it is repaired,
+// or for a while; the others go on. Lack of space puts a clean off. Failed writes take the directory offline. Belongs
+// to its ShardLogs.
 #pragma once
 #include <optional>
 #include <string>

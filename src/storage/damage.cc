@@ -48,7 +48,8 @@ CheckedPiece checkPiece(const File& log, const SegmentFacts& facts, SegmentPlace
     piece.next = behindDamage(log, facts, piece.next);
     piece.damage.push_back({scan.validEnd,
                             {scan.nextOffset, piece.next.offset},
-                            fmt::format("at byte {}, offset {}: {}", scan.validEnd, scan.nextOffset, scan.problem)});
+                            fmt::format("at byte {}, offset {}: {}", scan.validEnd, scan.nextOffset, scan.problem),
+                            piece.next.position});
   }
   return piece;
 }

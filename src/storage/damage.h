@@ -20,6 +20,7 @@ struct Damage {
   uint64_t position = 0;  // of the first bad batch
   OffsetRange offsets;    // up to the next batch or, where that cannot be found, to the end of the segment
   std::string problem;
+  uint64_t endPosition = 0;  // of the next good batch, or the segment's size
 };
 
 struct CheckedPiece {

@@ -2,9 +2,12 @@
 
 #include <algorithm>
 
+#include <kj/debug.h>
+
 #include "base/check.h"
 #include "base/wording.h"
 #include "record/recompress.h"
+#include "runtime/cause.h"
 #include "storage/append_time.h"
 #include "storage/file_names.h"
 #include "storage/partition_metadata.h"
@@ -460,11 +463,32 @@ bool LogAppender::mustRoll(const HeldSegment& active, uint64_t bytes, Offset las
   return active.firstAppend != kNoTimestamp && now - active.firstAppend > ageMax - active.rollAfterMs;
 }
 
+// Opens partition.metadata, unless that of another topic is there. Then only this log fails.
+FileRef LogAppender::claimDirectory() {
+  FileSystem& system = log_.home->shard.files();
+  const std::string path = log_.path(kPartitionMetadataFile);
+  try {
+    FileRef file = system.open(path, hasClaimedDirectory_ ? OpenMode::create : OpenMode::createNew);
+    hasClaimedDirectory_ = true;
+    return file;
+  } catch (const kj::Exception&) {
+    if (hasClaimedDirectory_ || !system.exists(path)) throw;
+  }
+  if (system.readFile(path, 64_KiB) == encodePartitionMetadata(log_.topic)) return system.open(path, OpenMode::create);
+  const std::string reason = fmt::format(
+      "{} belongs to another topic. If this volume ignores the case of names, delete this topic and choose another "
+      "name",
+      log_.directory);
+  log_.home->shard.log().error("partition-offline", "{}: {}", log_.name, reason);
+  log_.tasks.add(kj::evalLater([this, reason] { log_.goOffline(reason); }));
+  throw withCause(KJ_EXCEPTION(FAILED, kj::str(reason.c_str())), Cause::foreignDirectory);
+}
+
 void LogAppender::makeDirectory() {
   if (hasDirectory_) return;
   FileSystem& system = log_.home->shard.files();
   system.makeDirectory(log_.directory);
-  FileRef metadata = system.open(log_.path(kPartitionMetadataFile), OpenMode::create);
+  FileRef metadata = claimDirectory();
   metadata->write(0, asBytes(encodePartitionMetadata(log_.topic)));
   log_.durability.noteFile(std::move(metadata));
   hasDirectory_ = true;

@@ -104,6 +104,7 @@ class LogAppender {
   std::optional<Failure> makeRoom(uint64_t bytes, OffsetRange batch, WallMs now, bool isBacklog);
   std::optional<Failure> noteGaps(Offset below);
   bool mustRoll(const HeldSegment& active, uint64_t bytes, Offset last, WallMs now, bool isBacklog);
+  FileRef claimDirectory();
   void sealActive();
   void refuse(Pending pending, Failure failure);
   void takeBack(std::vector<Queued>& writes, Offset end, uint64_t size, const kj::Exception& reason);
@@ -129,6 +130,7 @@ class LogAppender {
   Instant endLoadedAt_;
   bool mayDefer_ = true;  // all that is queued
   bool hasDirectory_;
+  bool hasClaimedDirectory_ = false;  // but may have found no space to write its partition.metadata
 };
 
 }  // namespace mq::storage

@@ -51,8 +51,8 @@ void LogCleaning::rollForCompaction() {
 
 std::optional<CleanRange> LogCleaning::cleanRange() {
   if (!isCleanedLocally(log_.settings()) || !log_.locks.admits(LogOp::clean)) return std::nullopt;
-  if (log_.unusable() || uncleanable_ || !log_.durability.isListed() || !log_.settings().cleanup.compacts ||
-      log_.segments.size() < 2)
+  if (uncleanable_ && (log_.home->shard.now() < retryAt_ || log_.repair.damageFrom(Offset(0)))) return std::nullopt;
+  if (log_.unusable() || !log_.durability.isListed() || !log_.settings().cleanup.compacts || log_.segments.size() < 2)
     return std::nullopt;
   CleanRange range{.dirty = std::max(done().end, log_.start.offset()), .uncleanable = Offset(0)};
   if (range.dirty > log_.appender.end()) range.dirty = log_.start.offset();
@@ -87,9 +87,12 @@ std::optional<CleanRange> LogCleaning::cleanRange() {
 }
 
 void LogCleaning::giveUp(const std::string& reason) {
-  uncleanable_ = true;
-  log_.lastRuns.compactionFailure = reason;
-  log_.home->shard.log().error("uncleanable", "compaction of {} has stopped: {}", log_.name, reason);
+  retryPause_ = std::exchange(uncleanable_, true) ? std::min(2 * retryPause_, kRetryPauseMax) : kRetryPauseMin;
+  retryAt_ = log_.home->shard.now() + retryPause_;
+  log_.reads.suspectAborted();
+  if (std::exchange(log_.lastRuns.compactionFailure, reason) != reason)
+    log_.home->shard.log().error("uncleanable", "compaction of {} has stopped, and is tried again later: {}", log_.name,
+                                 reason);
 }
 
 Co<void> LogCleaning::checkAborted() {
@@ -247,6 +250,8 @@ Co<void> LogCleaning::finishClean(CompactionLimit done, const LogLock& clean) {
     system.syncDirectory(directory);
   });
   if (clean.isCancelled() || log_.unusable()) co_return;
+  uncleanable_ = false;
+  log_.lastRuns.compactionFailure.clear();
   tailCleanedTo_ = done.end;
   tombstonesFrom_ = done.tombstonesFrom;
   if (!isCleaningTail_) {

@@ -29,7 +29,7 @@ class LogCleaning {
 
   Offset cleanedTo() const { return cleanedTo_; }  // everything below has been compacted once
   bool isUncleanable() const { return uncleanable_; }
-  void setUncleanable(bool is) { uncleanable_ = is; }
+  void resume() { retryAt_ = {}; }  // what has stopped it may be gone
 
   // As in Log.
   CompactionLimit done() const;
@@ -38,7 +38,7 @@ class LogCleaning {
   bool isCancelled() const { return isCancelled_; }  // the latest plan
 
   void rollForCompaction();
-  void giveUp(const std::string& reason);
+  void giveUp(const std::string& reason);  // for a while
   // Checks the transaction indexes that a plan needs, one at a time. The caller holds the lock of a clean.
   Co<void> checkAborted();
   std::optional<CleanRange> cleanRange();                // nullopt: there is nothing to clean
@@ -62,7 +62,9 @@ class LogCleaning {
   CompactionLimit limit_;
   bool isCleaningTail_ = false;  // by the latest plan
   bool isCancelled_ = false;
-  bool uncleanable_ = false;
+  bool uncleanable_ = false;  // until a clean succeeds
+  Duration retryPause_{0};
+  Instant retryAt_;
 };
 
 }  // namespace mq::storage

@@ -23,21 +23,53 @@ bool LogRepair::isUnchanged(const ScrubTarget& target) {
   return now && now->facts.base == target.facts.base && now->replacement == target.replacement;
 }
 
-void LogRepair::damageFound(const ScrubTarget& target, const Damage& damage) {
+void LogRepair::adopt(const RecoveredLog& recovered) {
+  for (const Damage& damage : recovered.damagedBatches) damageFound(damage);
+  if (recovered.unreadable) unreadableFound(recovered.unreadable->first, recovered.unreadable->second);
+}
+
+std::vector<Offset> LogRepair::toRemember() const {
+  std::vector<Offset> offsets;
+  for (const auto& [first, damage] : damaged_) offsets.push_back(first);
+  if (isUnreadable()) offsets.push_back(*unreadable_);
+  return offsets;
+}
+
+void LogRepair::damageFound(const Damage& damage) {
   if (damage.offsets.end <= log_.start.offset() || !damaged_.emplace(damage.offsets.first, damage).second) return;
   ++log_.home->figures.damagedBatches;
-  log_.home->shard.log().error("batch-damaged", "{} {}: offsets [{}, {}) are no longer served", target.path,
-                               damage.problem, damage.offsets.first, damage.offsets.end);
+  log_.home->shard.log().error("batch-damaged", "{} {}: offsets [{}, {}) are no longer served",
+                               log_.segments.holding(damage.offsets.first)->second.segment->path(), damage.problem,
+                               damage.offsets.first, damage.offsets.end);
+  log_.derived.storeChecksums();
   if (log_.observer != nullptr) log_.observer->foundDamage(damage.offsets);
 }
 
-void LogRepair::unreadableFound(const ScrubTarget& target, const std::string& why) {
-  if (isUnreadable()) return;
-  unreadable_ = target.facts.base;
+// The error may pass, so the segment is read again after growing pauses.
+void LogRepair::unreadableFound(Offset segment, const std::string& why) {
+  const bool isNew = !isUnreadable();
+  if (!isNew && segment != *unreadable_) return;
+  unreadable_ = segment;
+  rereadAfter_ = isNew ? kRetryPauseMin : std::min(2 * rereadAfter_, kRetryPauseMax);
+  if (!std::exchange(awaitsReread_, true)) {
+    log_.tasks.add(log_.home->shard.after(rereadAfter_).then([this] {
+      awaitsReread_ = false;
+      if (isUnreadable() && !log_.unusable()) log_.home->suspectSegment(log_.name, *unreadable_);
+    }));
+  }
+  if (!isNew) return;
   log_.home->shard.log().error(
       "segment-unreadable",
       "{}. Check the disk. If the partition has other replicas, this one is copied again from them", why);
-  if (log_.observer != nullptr) log_.observer->foundDamage({target.facts.base, target.facts.end});
+  log_.derived.storeChecksums();
+  if (log_.observer != nullptr) log_.observer->foundDamage({segment, segment});
+}
+
+void LogRepair::wasRead(Offset segment) {
+  if (unreadable_ != segment) return;
+  unreadable_.reset();
+  log_.cleaning.resume();
+  log_.derived.storeChecksums();
 }
 
 bool LogRepair::isUnreadable() const { return unreadable_ && log_.segments.contains(*unreadable_); }
@@ -95,8 +127,9 @@ Co<Mended> LogRepair::mendNow(Offset first, std::shared_ptr<const Buffer> copy) 
     held.replacement = log_.segments.nextReplacement();
     held.segment->forgetReaders();
     damaged_.erase(damaged_.lower_bound(first), damaged_.lower_bound(patch->end));
-    log_.cleaning.setUncleanable(false);
+    log_.cleaning.resume();
     co_await log_.home->shard.run(Pool::sync, [file] { file->sync(); });
+    log_.derived.storeChecksums();
     ++log_.home->figures.mendedBatches;
     log_.home->shard.log().info("batch-mended", "{}: offsets [{}, {}) at byte {} were copied from another replica",
                                 target->path, first, patch->end, damage.position);

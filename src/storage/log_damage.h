@@ -1,4 +1,5 @@
-// LogRepair: the damage that the Scrubber has found in one log, and its repair with another replica's bytes.
+// LogRepair: the known damage of one log, and its repair with another replica's bytes. Readers tell the Scrubber where
+// they have failed, and only the Scrubber and the recovery say what is damaged.
 #pragma once
 #include <map>
 #include <memory>
@@ -9,6 +10,7 @@
 #include "runtime/coro.h"
 #include "storage/damage.h"
 #include "storage/log.h"
+#include "storage/recovery.h"
 
 namespace mq::storage {
 
@@ -24,6 +26,9 @@ class LogRepair {
  public:
   explicit LogRepair(LogParts& log) : log_(log) {}
 
+  void adopt(const RecoveredLog& recovered);
+  std::vector<Offset> toRemember() const;  // for the next start
+
   // As in Log.
   std::vector<OffsetRange> damage() const;
   bool isUnreadable() const;
@@ -33,8 +38,9 @@ class LogRepair {
 
   std::optional<ScrubTarget> scrubTarget(Offset offset);  // the segment that holds it; nullopt: not now
   bool isUnchanged(const ScrubTarget& target);            // but for appends and what cancels a lock
-  void damageFound(const ScrubTarget& target, const Damage& damage);
-  void unreadableFound(const ScrubTarget& target, const std::string& why);
+  void damageFound(const Damage& damage);
+  void unreadableFound(Offset segment, const std::string& why);
+  void wasRead(Offset segment);  // to its end
 
   void forgetBelow(Offset start);
   void forgetFrom(Offset end);
@@ -46,6 +52,8 @@ class LogRepair {
   LogParts& log_;
   std::map<Offset, Damage> damaged_;  // by first offset
   std::optional<Offset> unreadable_;  // base of a segment that could not be read
+  Duration rereadAfter_{0};
+  bool awaitsReread_ = false;
 };
 
 }  // namespace mq::storage

@@ -90,6 +90,16 @@ kj::Promise<std::optional<TopicId>> LogDirectory::State::topicOf(const std::stri
   });
 }
 
+// Whether the directory of that name has another topic's files, as on a volume that ignores the case of names.
+Co<bool> LogDirectory::State::isForeign(TopicPartition name, TopicId topic) {
+  if (const std::optional<TopicId> owner = co_await topicOf(directoryName(name)))
+    co_return namesOtherTopic(encodePartitionMetadata(*owner), topic);
+  if (catalog.isListed(name, topic)) co_return false;
+  co_return co_await runRetrying(Pool::read, [&files = shard.files(), directory = path(directoryName(name))] {
+    return holdsRecords(files, directory);
+  });
+}
+
 bool LogDirectory::State::knows(const TopicPartition& name) const {
   return open.contains(name) || catalog.listed().contains(name) ||
          (!unlisted.empty() && unlisted.contains(directoryName(name)));
@@ -227,7 +237,10 @@ Co<void> LogDirectory::State::removePartition(TopicPartition name, TopicId topic
   }
   std::string doomed;
   try {
-    doomed = co_await retire(directoryName(name), {topic, name.partition}, how);
+    if (!co_await isForeign(name, topic))
+      doomed = co_await retire(directoryName(name), {topic, name.partition}, how);
+    else if (isListed)
+      co_await quarantine(directoryName(name), Removal::unproven);
   } catch (...) {
     kj::Exception reason = caughtException();
     if (!isNoSpace(reason)) fail("deleting " + path(directoryName(name)), reason);
@@ -236,7 +249,7 @@ Co<void> LogDirectory::State::removePartition(TopicPartition name, TopicId topic
   catalog.remove(name, topic);
   // An earlier attempt that found no space has left the list entry's removal pending.
   if ((isListed || catalog.hasChanges()) && !offline) co_await storeRemoval(std::vector(1, doomed));
-  if (how == Removal::moved) {
+  if (how == Removal::moved && !doomed.empty()) {
     co_await unlinkDirectory(doomed);  // the next move may need its name or its space
   } else if (!doomed.empty()) {
     tasks.add(unlinkDirectory(doomed));
@@ -253,6 +266,8 @@ Co<Result<Offset>> LogDirectory::State::trimDamaged(TopicPartition name, TopicId
                       highest);
   start = std::max(start, lowest);
   try {
+    if (co_await isForeign(name, topic))
+      co_return failure(Error::kafkaStorageError, "{} belongs to another topic", path(directoryName(name)));
     co_await storeStart(name, start);
     co_await runRetrying(Pool::sync, [&files = shard.files(), root = options.path, name, lowest, start, highest] {
       if (start == highest) makeDurably(files, root + "/" + directoryName(name));

@@ -86,6 +86,7 @@ struct LogDirectory::State {
   void wakeJournal();
 
   // --- for Disks
+  Co<bool> isForeign(TopicPartition name, TopicId topic);
   bool knows(const TopicPartition& name) const;                // a log of this name is open here, or has files
   Co<std::vector<ListedPartition>> foundAtStart();             // the partition directories, listed or not
   Co<void> listCopy(MovedOffsets log, const Catalog& source);  // gives the copy of a move its name and its offsets
@@ -125,6 +126,7 @@ struct LogDirectory::State {
   Co<void> storeRemoval(std::vector<std::string> doomed);
   void tellJournalSpace();
   Co<void> watchJournal();
+  Co<void> eraseJournalRegularly();
   Co<bool> checkpoint(Journal::Status status);
   Co<void> closeJournal();
 
@@ -160,6 +162,7 @@ struct LogDirectory::State {
   uint64_t replayedBytes = 0;
   std::map<TopicPartition, ReplayedTail> replayedTails;  // of logs that have not been opened yet
   bool watchesJournal = false;
+  bool erasesJournal = false;
   kj::Own<kj::PromiseFulfiller<void>> journalWake;
   bool keepsJournal = false;  // a shard has stopped with entries that are in no synced segment
 

@@ -35,6 +35,7 @@ LogParts::LogParts(ShardLogs& logs, TopicPartition partition, TopicId id, config
   if (durability.hasUnsynced()) durability.requestSync();
   durability.advanceDurable();
   derived.snapshotIfDue();
+  if (!offline_) repair.adopt(recovered);
 }
 
 LogParts::~LogParts() noexcept(false) {

@@ -89,6 +89,13 @@ bool LogReads::isChecked(Segment& segment, Disk disk) {
   return false;
 }
 
+void LogReads::suspectAborted() {
+  for (const Offset base : log_.segments.withAborted()) {
+    Segment& segment = *log_.segments.at(base).segment;
+    if (&segment != log_.segments.active().segment.get() && !log_.derived.isPending(base)) segment.setVerified(false);
+  }
+}
+
 // Appends go on meanwhile, and get no index entries.
 void LogReads::startCheck(Segment& segment) {
   const OffsetRange range = oneSegment(segment.base());
@@ -110,6 +117,7 @@ void LogReads::startCheck(Segment& segment) {
         KJ_DEFER(lock = nullptr);
         if (const auto* findings = std::get_if<SegmentFindings>(&found)) return adopt(segment, *findings);
         forget(segment.base());
+        if (!isNoSpace(std::get<kj::Exception>(found))) log_.home->suspectSegment(log_.name, segment.base());
         checkFailed_.emplace(segment.base(), FailedCheck{std::get<kj::Exception>(found), log_.home->shard.now()});
       }));
 }
@@ -251,6 +259,7 @@ Result<std::vector<AbortedTransaction>> LogReads::abortedTransactions(Offset fir
     kj::Exception reason = caughtException();
     if (isShortage(reason)) return log_.ioFailed("reading " + log_.directory, reason);
     log_.home->shard.log().error("read-failed", "transaction index of {}: {}", log_.name, describe(reason));
+    suspectAborted();
     return Failure(Error::kafkaStorageError, describe(reason));
   }
 }
@@ -325,11 +334,20 @@ Co<std::optional<Result<TimestampedOffset>>> LogReads::tryTimeLookUp(int64_t tim
       co_await log_.locks.changed();
       co_return std::nullopt;
     }
-    auto answer = co_await readInTurn(
-        *log_.home, [view = segment.view(), time = WallMs(timestamp), wantMax, from, upper]() mutable {
-          return wantMax ? view.findMaxTimestamp(from, upper) : view.findTimestamp(time, from, upper);
-        });
-    if (!answer) co_return Answer(answer.failure());
+    auto search = [view = segment.view(), time = WallMs(timestamp), wantMax, from, upper]() mutable {
+      return wantMax ? view.findMaxTimestamp(from, upper) : view.findTimestamp(time, from, upper);
+    };
+    Result<std::optional<TimestampOffset>> answer;
+    try {
+      answer = co_await readInTurn(*log_.home, std::move(search));
+    } catch (const kj::Exception&) {
+      log_.home->suspectSegment(log_.name, candidate.base);
+      throw;
+    }
+    if (!answer) {
+      log_.home->suspectSegment(log_.name, candidate.base);
+      co_return Answer(answer.failure());
+    }
     if (*answer && (!found || (*answer)->timestamp > found->timestamp)) found = **answer;
   }
   if (!found) co_return Answer(TimestampedOffset{});

@@ -26,6 +26,7 @@ class LogReads {
   // end. It throws the error of a check that has just failed.
   bool isChecked(Segment& segment, Disk disk = Disk::avoid);
   void startCheck(Segment& segment);  // on a pool, if the locks admit it
+  void suspectAborted();  // the transaction indexes of the sealed segments are checked again before their next use
   // For the holder of a truncation's lock. The first blocks, and the second leaves it nothing to wait for.
   void checkNow(Segment& segment);
   Co<void> prepareTruncation(Offset offset);

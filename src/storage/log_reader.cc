@@ -9,6 +9,7 @@
 #include "record/records.h"
 #include "storage/batch_verdict.h"
 #include "storage/batch_walk.h"
+#include "storage/checksums.h"
 #include "storage/clean_job.h"
 #include "storage/file_names.h"
 #include "storage/partition_metadata.h"
@@ -99,13 +100,18 @@ LogFileSummary LogReader::readLog(const LogFileName& file, const std::function<v
     BatchView batch(header);
     size_t size = batch.sizeBytes();
     verdict = judgeHeader(batch, base, summary.nextOffset, false);
+    const OffsetRange claimed = verdict ? OffsetRange{batch.baseOffset(), batch.nextOffset()}
+                                        : OffsetRange{summary.nextOffset, summary.nextOffset + 1};
     bool intact = loadBatch(*log, position, size, buffer);
     if (!intact)
       verdict = {ScanStop::badCrc, "the checksum is wrong"};
     else
       batch = BatchView(buffer);
     if (!verdict) {
-      problem(file, position, verdict.problem);
+      problem(
+          file, position,
+          intact ? verdict.problem
+                 : fmt::format("{} in the batch of the offsets [{}, {})", verdict.problem, claimed.first, claimed.end));
       // A length that is wrong leads nowhere; then what follows is no batch that can be found.
       uint64_t next = position + size;
       if (next < summary.size) {
@@ -222,6 +228,7 @@ void LogReader::verify() {
   Offset end{0};
   bool compacted = false;  // gaps are as they should be
   const Offset gapsEnd = gapsBelow(system_, directory_);
+  const Checksums checksums = readChecksums(system_, directory_);
   struct Border {
     const LogFileName* file;
     Offset before;
@@ -274,7 +281,15 @@ void LogReader::verify() {
       case LogFileKind::offsetIndex: readOffsetIndex(file, true); break;
       case LogFileKind::timeIndex: readTimeIndex(file, true); break;
       case LogFileKind::transactionIndex: {
+        const size_t earlier = problems_.size();
         const std::vector<AbortedTransaction> entries = readTransactionIndex(file);
+        const SegmentSummary* noted =
+            logs.contains(file.base) ? checksums.find(file.base, logs.at(file.base)->size) : nullptr;
+        if (noted != nullptr && problems_.size() == earlier && noted->aborted == entries.size() &&
+            noted->abortedSum != sumOf(entries)) {
+          problem(file, 0, "does not match its checksum");
+          break;
+        }
         // Those of the active segment may be in memory, until a clean stop leaves a snapshot at the end.
         const auto isAtEnd = [&](const LogFileName& one) {
           return one.kind == LogFileKind::snapshot && one.base == end;
@@ -291,6 +306,7 @@ void LogReader::verify() {
         break;
       }
       case LogFileKind::snapshot: {
+        if (file.size == 0) break;  // a full disk leaves such files, and no start uses them
         if (file.base > end)
           problem(file, 0, fmt::format("the snapshot is at offset {}, past the log's end {}", file.base, end));
         ProducerState state = readSnapshot(file);

@@ -104,6 +104,7 @@ Co<void> LogTruncation::removeSegmentsFrom(Offset base, std::string aside) {
     log_.segments.erase(bases.back(), lock_);
   }
   log_.repair.forgetSegmentsFrom(base);
+  if (!log_.appender.hasDirectory()) co_return;
   co_await log_.home->runRetrying(Pool::sync, [&system = log_.home->shard.files(), directory = log_.directory, bases,
                                                base, aside, end = std::min(base, log_.appender.end())] {
     if (!system.exists(directory)) return;

@@ -13,6 +13,9 @@ namespace mq::storage {
 // Periodic work never repeats faster than this, so that an interval of 0 or 1 ms does not keep a CPU busy.
 inline constexpr Duration kIntervalMin = 20ms;
 
+// After a read error, the scrubber and compaction try again. The pause doubles from the first to the second.
+inline constexpr Duration kRetryPauseMin = 10s, kRetryPauseMax = 600s;
+
 // How far the free disk space has fallen. A write names the worst level at which it is still made.
 enum class DiskShortage : uint8_t {
   none,
@@ -54,9 +57,10 @@ struct Options {
   uint32_t openFilesMax = 512;                                                      // of one shard's logs
 
   // The journal (journal/journal.h).
-  uint64_t journalBytes = 0;         // at most; 0: there is none
-  Duration checkpointAge = 30s;      // of its oldest entry
-  size_t journaledLogsMax = 16'384;  // of one shard; each keeps a file open until its checkpoint
+  uint64_t journalBytes = 0;                               // at most; 0: there is none
+  Duration checkpointAge = 30s;                            // of its oldest entry
+  Duration journalEraseInterval = std::chrono::hours(12);  // of the frames that are no longer needed
+  size_t journaledLogsMax = 16'384;                        // of one shard; each keeps a file open until its checkpoint
 
   uint64_t tailBytes = 0;  // of memory for the tails of segments (log_tail.h); 0: appends are written at once
   uint32_t tailFromWritesPerSecond = 8;

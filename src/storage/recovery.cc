@@ -84,6 +84,7 @@ class Recovery {
       removeFile(name);
     }
     checkTransactions();
+    for (const RecoveredSegment& segment : log_.segments) checkKnownDamage(segment.facts);
     if (log_.wasClean) noteFinalSnapshot();
     // A log that began anew may have been given the producers of the records before its start.
     if (found.bases.empty()) log_.producers = rebuildProducers(files_, directory_, {}, log_.end, settings_.now);
@@ -381,6 +382,13 @@ class Recovery {
     return true;
   }
 
+  void damageByOverlap(Offset end, Offset next) {
+    damage(
+        "{} overlaps the segment before it, which ends at offset {}. If this directory is a copy, make it again "
+        "without the files of an earlier copy, as rsync --delete does",
+        pathOf(next, kLogSuffix), end);
+  }
+
   // A sealed segment below the mark: its headers have to lead to its end, and its end to the next segment.
   void inspect(Offset base, Offset next) {
     std::string problem;
@@ -389,6 +397,7 @@ class Recovery {
       return damage("{} is damaged below the recovery point {}, after offset {}: {}", pathOf(base, kLogSuffix),
                     settings_.mark, facts.end, problem);
     }
+    if (facts.end > next) return damageByOverlap(facts.end, next);
     if (!joins(facts.end, next)) {
       return damage("{} ends at offset {}, but the next segment is {}: {} missing", pathOf(base, kLogSuffix), facts.end,
                     fileName(next, kLogSuffix), counted(next - facts.end, "record is", "records are"));
@@ -498,6 +507,7 @@ class Recovery {
     for (size_t i = first; i < bases.size(); ++i) {
       Offset base = bases[i];
       if (i > 0 && !joins(log_.end, base)) {
+        if (log_.end > base && base < settings_.mark) return damageByOverlap(log_.end, base);
         if (log_.end < settings_.mark) {
           return damage(
               "{} begins at offset {}, but the log before it ends at {}: {} missing below the recovery point {}",
@@ -508,7 +518,7 @@ class Recovery {
              settings_.mark);
         return setAside(bases, i);
       }
-      if (i > first && base > settings_.mark) restoreSnapshot(base);
+      if (i > first && base >= settings_.mark) restoreSnapshot(base);
       if (!scanOne(base, i + 1 == bases.size(), std::exchange(resumed, std::nullopt)))
         return log_.damage ? void() : setAside(bases, i + 1);
     }
@@ -678,6 +688,18 @@ class Recovery {
     }
   }
 
+  // The operator may have put a sound copy of the segment back.
+  void checkKnownDamage(const SegmentFacts& facts) try {
+    if (std::ranges::none_of(checksums_.damaged, [&](Offset at) { return at >= facts.base && at < facts.end; })) return;
+    const FileRef file = files_.open(pathOf(facts.base, kLogSuffix), OpenMode::read);
+    const CheckedPiece checked = checkPiece(*file, facts, {0, facts.base}, facts.size, facts.base >= gapsBelow_);
+    std::ranges::copy(checked.damage, std::back_inserter(log_.damagedBatches));
+    if (progress_ != nullptr) *progress_ += facts.size;
+  } catch (const kj::Exception& reason) {
+    if (isShortage(reason)) throw;
+    log_.unreadable = {facts.base, describe(reason)};
+  }
+
   void setAside(const std::vector<Offset>& bases, size_t from) {
     // Highest first: a crash on the way leaves no hole.
     for (size_t i = bases.size(); i-- > from;) {
@@ -740,6 +762,8 @@ class Recovery {
   // A log without sealed segments gets the file at its next clean stop.
   void finishChecksums() {
     Checksums now{.gapsEnd = gapsBelow_, .epochs = log_.epochsSum, .scrub = log_.scrub, .snapshots = log_.snapshots};
+    for (const Damage& found : log_.damagedBatches) now.damaged.push_back(found.offsets.first);
+    if (log_.unreadable) now.damaged.push_back(log_.unreadable->first);
     for (const RecoveredSegment& segment : log_.segments)
       if (segment.abortedUnwritten.empty()) now.add(segment.summary());
     if (now.encode() != checksums_.encode() && (log_.wasClean || log_.segments.size() > 1))

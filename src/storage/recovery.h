@@ -10,7 +10,7 @@
 // is not enough if a sync of the last process failed: Linux then keeps the pages, as clean ones that no later sync
 // writes (Rebello et al., "Can Applications Recover from fsync Failures?", ATC 2020). Hence `readsDisk`.
 //
-// A sealed segment is not read if its file has the size and time that `checksums` notes.
+// A sealed segment is not read if its file has the size and time that `checksums` notes, and no known damage.
 // After a clean stop the mark is the log end, so no batch is read but the headers behind the last index entry.
 // Otherwise the headers from the newest usable producer snapshot on are read, and from the mark on the batches whole.
 // Derived files (indexes, snapshots, epoch checkpoint, partition.metadata) that are missing or wrong are rebuilt
@@ -27,6 +27,7 @@
 #include "record/compression.h"
 #include "runtime/file.h"
 #include "storage/checksums.h"
+#include "storage/damage.h"
 #include "storage/leader_epochs.h"
 #include "storage/producer_state.h"
 #include "storage/segment_scan.h"
@@ -89,8 +90,11 @@ struct RecoveredLog {
   bool epochsChanged = false;         // the file must be written
   std::optional<uint32_t> epochsSum;  // of the file, if it is sound
   ProducerState producers;
-  std::optional<std::string> damage;
-  bool wasClean = false;  // nothing had to be looked at
+  std::optional<std::string> damage;  // it keeps the log offline
+  // What is left of the damage that was known before this start. The log serves its other batches.
+  std::vector<Damage> damagedBatches;
+  std::optional<std::pair<Offset, std::string>> unreadable;  // the base of a segment, and the error
+  bool wasClean = false;                                     // nothing had to be looked at
   uint64_t cutBytes = 0;
   uint64_t scannedBytes = 0;
   std::vector<std::string> notes;  // what was repaired or cut, one line each, for the person who runs mq

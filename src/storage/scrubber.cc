@@ -107,7 +107,7 @@ Co<void> Scrubber::pass(Place from, Instant activeAt) {
         } else if (Log* log = find(name);
                    log && log->parts().segments.after(*base - 1, true) == base) {  // not deleted meanwhile
           logs_.shard.log().warning("scrub-failed", "{} at {}: {}", name, *base, describe(reason));
-          suspect(name, *base);
+          suspect(name, *base, false);
         }
       }
       if (++scrubbed > kSegmentsUnpaced && logs_.shard.now() < due) co_await logs_.shard.after(due - logs_.shard.now());
@@ -150,11 +150,12 @@ Co<void> Scrubber::scrub(TopicPartition name, Offset offset, Pace pace) {
     lock.pause();
     if (!piece) co_await logs_.checkDisk();
     if (!isUnchanged()) co_return;
-    if (!piece) co_return log->parts().repair.unreadableFound(*target, piece.failure().message);
-    for (const Damage& damage : piece->damage) log->parts().repair.damageFound(*target, damage);
+    if (!piece) co_return log->parts().repair.unreadableFound(target->facts.base, piece.failure().message);
+    for (const Damage& damage : piece->damage) log->parts().repair.damageFound(damage);
     const uint64_t bytes = piece->next.position - at.position;
     logs_.figures.scrubbedBytes += bytes;
     at = piece->next;
+    if (at.position >= target->facts.size) log->parts().repair.wasRead(target->facts.base);
     if (pace == Pace::atOnce) continue;
     Duration due(static_cast<int64_t>(bytes * 1'000'000'000 / logs_.tuning.scrubBytesPerSecond));
     if (logs_.scheduler.isScarce())
@@ -170,9 +171,11 @@ Co<void> Scrubber::scrub(TopicPartition name, Offset offset, Pace pace) {
 
 // --- suspects
 
-void Scrubber::suspect(const TopicPartition& name, Offset offset) {
-  auto [at, isNew] = suspects_.try_emplace(name, offset);
-  at->second = std::min(at->second, offset);
+void Scrubber::suspect(const TopicPartition& name, Offset offset, bool isAnywhere) {
+  Log* log = find(name);
+  if (log == nullptr || log->parts().segments.empty()) return;
+  const auto [at, isNew] = suspects_.try_emplace({name, log->parts().segments.holding(offset)->first}, offset);
+  at->second = {std::min(at->second.offset, offset), at->second.isAnywhere || isAnywhere};
   if (isNew && suspects_.size() == 1) looks_.add(lookAtSuspects());
 }
 
@@ -180,11 +183,12 @@ Co<void> Scrubber::lookAtSuspects() {
   for (auto at = suspects_.begin(); !suspects_.empty(); at = suspects_.erase(at)) {
     co_await logs_.shard.after(kSuspectEvery);
     if (at == suspects_.end()) at = suspects_.begin();
-    const TopicPartition name = at->first;
-    const Offset offset = behindGap(name, at->second);
+    const TopicPartition name = at->first.first;
+    const Offset offset = behindGap(name, at->second.offset);
     try {
       // Only a walk from the beginning of the segment knows which batch is the bad one.
-      if (!co_await looksGood(name, offset)) co_await scrub(name, offset, Pace::atOnce);
+      const bool isNews = at->second.isAnywhere ? !hasKnownDamage(name, offset) : !co_await looksGood(name, offset);
+      if (isNews) co_await scrub(name, offset, Pace::atOnce);
     } catch (...) {
       logs_.shard.log().warning("scrub-failed", "{} at {}: {}", name, offset, describe(caughtException()));
     }
@@ -201,6 +205,14 @@ Offset Scrubber::behindGap(const TopicPartition& name, Offset offset) {
     offset = *next;
   }
   return offset;
+}
+
+// In the segment that holds the offset. A reader that keeps failing there must not have it read again and again.
+bool Scrubber::hasKnownDamage(const TopicPartition& name, Offset offset) {
+  Log* log = find(name);
+  const auto target = log ? log->parts().repair.scrubTarget(offset) : std::nullopt;
+  const auto known = target && !log->isUnreadable() ? log->parts().repair.damageFrom(target->facts.base) : std::nullopt;
+  return known && known->first < target->facts.end;
 }
 
 // What a reader gets there. Damage that is known already is no news.

@@ -27,7 +27,8 @@ class Scrubber {
   explicit Scrubber(ShardLogs& logs);
   void restart();  // the rate is another
   void stop();
-  void suspect(const TopicPartition& name, Offset offset);  // as Log::suspect; of one log the lowest is kept
+  // As Log::suspect; of one segment the lowest offset is kept. `isAnywhere`: in the segment that holds the offset.
+  void suspect(const TopicPartition& name, Offset offset, bool isAnywhere);
 
  private:
   enum class Pace { bounded, atOnce };
@@ -43,11 +44,16 @@ class Scrubber {
   Co<void> scrub(TopicPartition name, Offset offset, Pace pace);
   Co<void> lookAtSuspects();
   Offset behindGap(const TopicPartition& name, Offset offset);
+  bool hasKnownDamage(const TopicPartition& name, Offset offset);
   Co<bool> looksGood(TopicPartition name, Offset offset);
 
   ShardLogs& logs_;
-  int64_t lastNumber_ = 0;                     // of a stored position
-  std::map<TopicPartition, Offset> suspects_;  // the one that is being looked at, too
+  int64_t lastNumber_ = 0;  // of a stored position
+  struct Suspect {
+    Offset offset;
+    bool isAnywhere = false;
+  };
+  std::map<std::pair<TopicPartition, Offset>, Suspect> suspects_;  // by segment; the one that is being looked at, too
   Tasks passes_, looks_;
 };
 

@@ -590,8 +590,9 @@ bool Segment::collectAborted(Offset first, Offset end, std::vector<AbortedTransa
   FileRef file = indexFile(transactionSlot_, kTransactionIndexSuffix, transactionIndex_.written());
   const uint64_t bytes = transactionIndex_.written() * AbortedTransaction::kBytes;
   if (file && file->size() < bytes)
-    throw KJ_EXCEPTION(FAILED, kj::str(file->path().c_str(),
-                                       " was truncated or removed. Remove it and restart the node to rebuild it"));
+    throw KJ_EXCEPTION(FAILED,
+                       kj::str(file->path().c_str(),
+                               " was truncated or removed. If this error persists, restart the node to rebuild it"));
   const CachedFile cached(file, bytes, bytes, bytes);
   transactionIndex_.visitAfter(
       disk == Disk::avoid ? static_cast<const File*>(&cached) : file.get(),

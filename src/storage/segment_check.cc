@@ -1,5 +1,7 @@
 #include "storage/segment_check.h"
 
+#include <algorithm>
+
 #include <kj/debug.h>
 
 #include "storage/file_names.h"
@@ -8,17 +10,18 @@
 namespace mq::storage {
 namespace {
 
+bool isWhole(FileSystem& files, const std::string& directory, const SegmentFacts& facts, bool checkCrc) {
+  const FileRef log = files.open(filePath(directory, facts.base, kLogSuffix), OpenMode::read);
+  const ScanOptions options{.nextOffset = facts.base, .sizeMax = facts.size, .checkCrc = checkCrc};
+  return scanSegment(*log, facts.base, options).validEnd == facts.size;
+}
+
 IndexCounts checkOrRebuildIndexes(FileSystem& files, const SegmentCheck& check) {
   const SegmentFacts& facts = check.segment.facts;
   const std::optional<IndexCounts>& known = check.segment.indexes;
   if (known && matchIndexes(files, check.directory, facts.base, *known)) return *known;
   // A rebuilt index would end at a damaged header, and the batches behind it could not be read.
-  const auto hasSoundHeaders = [&] {
-    const FileRef log = files.open(filePath(check.directory, facts.base, kLogSuffix), OpenMode::read);
-    const ScanOptions headers{.nextOffset = facts.base, .sizeMax = facts.size, .checkCrc = false};
-    return scanSegment(*log, facts.base, headers).validEnd == facts.size;
-  };
-  if (!(known || check.hasBadIndex) || !hasSoundHeaders())
+  if (!(known || check.hasBadIndex) || !isWhole(files, check.directory, facts, false))
     return checkIndexes(files, check.directory, facts, check.indexIntervalBytes);
   IndexCounts counts = rebuildIndexes(files, check.directory, facts, check.indexIntervalBytes);
   counts.mended = known ? "they do not match their checksum" : "an entry does not match its batch";
@@ -49,8 +52,14 @@ SegmentFindings checkSegment(FileSystem& files, const SegmentCheck& check) {
     return found;
   found.rebuiltAborted = findAborted(files, check.directory, check.earlier, segment.facts, check.now);
   const std::string path = filePath(check.directory, segment.facts.base, kTransactionIndexSuffix);
-  KJ_REQUIRE(found.rebuiltAborted->size() >= segment.aborted, "this index and its segment are both damaged",
-             path.c_str());
+  // It rightly has fewer entries once compaction has removed the records of an aborted transaction. But so it has if
+  // damage has hidden a marker, or has ended the walk through an earlier segment.
+  const auto isSound = [&](const SegmentFacts& facts) {
+    return isWhole(files, check.directory, facts, facts.base == segment.facts.base);
+  };
+  KJ_REQUIRE(found.rebuiltAborted->size() >= segment.aborted ||
+                 (isSound(segment.facts) && std::ranges::all_of(check.earlier, isSound)),
+             "this index cannot be rebuilt, because a segment is damaged too", path.c_str());
   files.replaceFile(path, asText(encodeIndex(*found.rebuiltAborted)));
   return found;
 }

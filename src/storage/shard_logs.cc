@@ -314,7 +314,8 @@ void ShardLogs::tellDirty(uint32_t percent) {
              [&directory = directory_, index = shard.index(), percent] { directory.dirtyPercents[index] = percent; });
 }
 
-void ShardLogs::suspect(const TopicPartition& name, Offset offset) { scrubber_->suspect(name, offset); }
+void ShardLogs::suspect(const TopicPartition& name, Offset offset) { scrubber_->suspect(name, offset, false); }
+void ShardLogs::suspectSegment(const TopicPartition& name, Offset base) { scrubber_->suspect(name, base, true); }
 
 size_t ShardLogs::uncleanable() const { return compactor_->uncleanable(); }
 
@@ -507,7 +508,7 @@ void ShardLogs::endUnlinking(size_t jobs) {
 }
 
 void ShardLogs::diskFailed(const std::string& what, const kj::Exception& reason) {
-  if (offline) return;
+  if (offline || causeOf(reason) == Cause::foreignDirectory) return;
   std::string text = fmt::format("log directory {} is offline: {}: {}", options.path, what, describe(reason));
   shard.log().error("directory-offline", "{}", text);
   goOffline(text);

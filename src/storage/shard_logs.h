@@ -114,6 +114,7 @@ class ShardLogs {
   void tellDirty(uint32_t percent);  // the dirty part of the dirtiest log
 
   void suspect(const TopicPartition& name, Offset offset);
+  void suspectSegment(const TopicPartition& name, Offset base);  // a reader has failed somewhere in it
   void flushAtEndOfTurn(LogParts& log);
   std::vector<Bytes> sparePieces;  // each flush borrows the memory of these two
   std::vector<BatchMark> spareMarks;

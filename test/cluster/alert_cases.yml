@@ -14,6 +14,8 @@ tests:
       - {series: 'mq_partitions_under_min_isr{job="mq-well",instance="a"}', values: 0x90}
       - {series: 'mq_log_directory_offline{job="mq",instance="a"}', values: 1x90}
       - {series: 'mq_log_directory_offline{job="mq-well",instance="a"}', values: 0x90}
+      - {series: 'mq_partitions_damaged{job="mq",instance="a"}', values: 1x90}
+      - {series: 'mq_partitions_damaged{job="mq-well",instance="a"}', values: 0x90}
       - {series: 'mq_log_directory_full{job="mq",instance="a"}', values: 1x90}
       - {series: 'mq_log_directory_full{job="mq-well",instance="a"}', values: 0x90}
       - {series: 'mq_cluster_unclean_elections_total{job="mq",instance="a"}', values: 0x85 1x4}
@@ -75,6 +77,7 @@ tests:
           - {labels: '{alertname="MqPartitionsOffline",job="mq"}', value: 1}
           - {labels: '{alertname="MqUnderMinIsr",job="mq"}', value: 1}
           - {labels: '{alertname="MqDiskFailed",job="mq"}', value: 1}
+          - {labels: '{alertname="MqRecordsDamaged",job="mq"}', value: 1}
           - {labels: '{alertname="MqDiskFull",job="mq"}', value: 1}
           - {labels: '{alertname="MqUncleanElection",job="mq"}', value: 1}
           - {labels: '{alertname="MqUnhealthy",job="mq"}', value: 1}

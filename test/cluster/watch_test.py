@@ -122,6 +122,7 @@ QUIET = {
     "mq_cluster_unclean_elections": "several nodes: replicas_test",
     **dict.fromkeys(["mq_cluster_leader_elections", "mq_cluster_controller_elections", "mq_cluster_isr_shrinks", "mq_cluster_isr_expands",
                      "mq_produce_replication_seconds"], "several nodes: prometheus_test"),
+    "mq_partitions_damaged": "a damaged segment: known_damage_test",
     "mq_partitions_under_min_isr": "several nodes: replicas_test",
     "mq_partitions_under_replicated": "several nodes: replicas_test",
     "mq_replica_mended_batches": "several nodes: replicas_test",

@@ -182,6 +182,7 @@ Co<ReadProgress> PartitionReader::read(int32_t partition, OffsetRange range, std
     const RequestTime account(call_.context, call_.principal);
     ReadProgress step = co_await account.run(options_.pool, std::move(job));
     charge(partition, step.bytes);
+    if (step.failure) admin::reportDamage(call_.context, {topic_->id, partition}, step.next);
     progress = {step.next,
                 progress.bytes + step.bytes,
                 progress.records + step.records,

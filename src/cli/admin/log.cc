@@ -1,5 +1,5 @@
 // `mq log dump|grep|stat|verify`: what lies in a data directory, ours or Kafka's, of a running broker or a stopped one.
-// They only read. `mq log replay` completes the segments of a node that crashed.
+// They only read, apart from --accept-loss. `mq log replay` completes the segments of a node that crashed.
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
@@ -18,6 +18,7 @@
 #include "cli/output.h"
 #include "runtime/tasks.h"
 #include "runtime/uv/file_system.h"
+#include "storage/accept_loss.h"
 #include "storage/journal/replay.h"
 
 namespace mq::cli {
@@ -260,6 +261,14 @@ Verified verifyPlace(FileSystem& files, JournaledLogs& journaled, const Place& p
   }
 }
 
+void giveUpDamage(FileSystem& files, const Place& place) try {
+  if (!place.file.empty()) fail(exitUsage, "--accept-loss needs a partition directory or a data directory, not a file");
+  for (const auto lost : storage::acceptLoss(files, place.directory))
+    printNote("{}: gave up the offsets [{}, {})", place.name, lost.first, lost.end);
+} catch (const kj::Exception& reason) {
+  fail(exitFailed, "{}", mq::describe(reason));
+}
+
 int runVerify(const Arguments& arguments) {
   auto files = realFileSystem();
   Output out;
@@ -267,6 +276,7 @@ int runVerify(const Arguments& arguments) {
   size_t partitions = 0, segments = 0, problems = 0;
   uint64_t bytes = 0;
   for (const Place& place : allPlaces(*files, arguments.positionals())) {
+    if (arguments.has("accept-loss")) giveUpDamage(*files, place);
     Verified verified = verifyPlace(*files, journaled, place);
     ++partitions;
     segments += verified.segments;
@@ -346,7 +356,8 @@ std::vector<Command> logCommands() {
        .summary = "Search the record values in log files",
        .details =
            "The command needs no running broker. It searches compressed batches too, and finds aborted or deleted "
-           "records that are still on disk. Exits with 3 if nothing matches, and with 10 if anything is corrupt.",
+           "records that are still in a segment; it reads neither the journal nor the cache of tiered records. Exits "
+           "with 3 if nothing matches, and with 10 if anything is corrupt.",
        .positionals = {{.name = "REGEX", .help = "a regular expression in RE2 syntax"}, kPath},
        .flags = {{.name = "json", .shortNames = "J", .help = "print records as JSON lines, like 'mq consume -J'"}},
        .examples = {{"mq log grep 'id.:42' mq-data/orders-*", "find the partition and offset of a value"}},
@@ -376,11 +387,17 @@ std::vector<Command> logCommands() {
        .run = runStat},
       {.path = "log verify",
        .summary = "Check every checksum, offset and index of a log",
-       .details = "The command only reads. It works while the broker runs, and on data directories of Apache Kafka. It "
+       .details = "The command works while the broker runs, and on data directories of Apache Kafka. It "
                   "prints each problem with its position and a remedy. Exits with 0 if all is intact, with 10 if "
-                  "anything is corrupt, and with 1 if the files cannot be read.",
+                  "anything is corrupt, and with 1 if the files cannot be read.\n\n"
+                  "--accept-loss is for damage that no replica and no backup can repair. It needs a node that was "
+                  "stopped cleanly. "
+                  "It replaces each damaged batch by one without records, so that consumers get past it, and keeps "
+                  "the damaged bytes in a .cut file. All other records keep their offsets.",
        .positionals = {kPath},
-       .flags = {{.name = "json", .shortNames = "J", .help = "print one JSON object per problem"}},
+       .flags = {{.name = "json", .shortNames = "J", .help = "print one JSON object per problem"},
+                 {.name = "accept-loss",
+                  .help = "give up the records of damaged batches; without it the command only reads"}},
        .examples = {{"mq log verify mq-data", "check all partitions"}},
        .run = runVerify},
   };

@@ -27,7 +27,8 @@ std::string_view remedyFor(LogFileKind kind) {
   switch (kind) {
     case LogFileKind::log:
       return "if this is the end of the log after a crash, the next start truncates it and keeps a .cut file; "
-             "otherwise the broker repairs it from another replica. If there is none, see: mq help recovery";
+             "otherwise the broker repairs it from another replica. If there is none, restore the segment, trim the "
+             "partition, or give the batch up with --accept-loss; see: mq help recovery";
     case LogFileKind::metadataSnapshot: return "restore the file from another controller or a backup";
     case LogFileKind::offsetIndex:
     case LogFileKind::timeIndex:

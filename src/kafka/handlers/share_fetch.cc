@@ -3,6 +3,7 @@
 // together.
 #include <algorithm>
 
+#include "admin/fetch_slice.h"
 #include "kafka/fetch_wait.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/lookup.h"
@@ -263,6 +264,7 @@ class Acquirer {
                                             ? kj::Promise<PlainRange>(work())
                                             : server_.shard().run(Pool::compute, std::move(work));
       PlainRange plain = co_await reading;
+      if (plain.damaged) admin::reportDamage(server_, delivery.id, *plain.damaged);
       if (plain.bytes == 0) {
         sendAsStored();
         continue;

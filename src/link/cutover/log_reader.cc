@@ -114,6 +114,8 @@ Co<Result<void>> LogReader::fill() {
   };
   auto decoding = shard.within(kDecodeWithin, shard.run(Pool::read, std::move(decode), disk));
   Result<DecodedSlice> decoded = co_await decoding;
+  if (!decoded && side_ == Side::local)
+    admin::reportDamage(job_.context, {job_.topicId, job_.request.partition}, next_);
   if (!decoded)
     co_return failure(kDifferent, "{} cannot be read {}: {}.", job_.name(), where(), decoded.failure().message);
   emptyFetches_ = decoded->next == next_ ? emptyFetches_ + 1 : 0;
