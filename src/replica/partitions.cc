@@ -467,7 +467,9 @@ std::vector<Partitions::Active> Partitions::takeActivity() {
 
 static std::string describeDamage(const Partition& partition) {
   const std::vector<OffsetRange> damage = partition.damage();
-  if (damage.empty()) return fmt::format("{}: the disk cannot read one of its segments", partition.name());
+  if (damage.empty())
+    return fmt::format("{}: the disk cannot read the segment that begins at offset {}", partition.name(),
+                       partition.unreadableSegment().value_or(Offset(0)));
   return fmt::format("{}: the offsets [{}, {}) are damaged{}", partition.name(), damage.front().first,
                      damage.front().end,
                      damage.size() > 1 ? fmt::format(", and others below {}", damage.back().end) : "");

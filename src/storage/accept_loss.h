@@ -1,7 +1,8 @@
 // Gives up the damaged batches of a log that no node has open, and keeps its other records. Blocking.
 //
-// A batch without records takes the place of each damaged range, as after a compaction, so all offsets stay. The
-// damaged bytes are kept beside the log as <offset>.cut. After a crash the segment is either the old or the new one.
+// A batch without records takes the place of each damaged range, as after a compaction, so all offsets stay.
+// Transaction markers among them are written again. The damaged bytes are kept beside the log as <offset>.cut. After a
+// crash each segment is either the old or the new one.
 #pragma once
 #include <string>
 #include <vector>
@@ -11,9 +12,8 @@
 
 namespace mq::storage {
 
-// Returns the offsets that are lost. It leaves a segment alone if the file `checksums` does not describe it, because
-// only that file knows where a damaged segment ends. Throws a message for the operator if a node uses the directory,
-// or has left a journal.
+// Returns the offsets that are lost. It changes nothing and throws a message for the operator if a node uses the
+// directory or has left a journal, or if the files do not tell what the damaged batches stood for.
 std::vector<OffsetRange> acceptLoss(FileSystem& files, const std::string& directory);
 
 }  // namespace mq::storage

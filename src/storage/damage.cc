@@ -19,19 +19,25 @@ std::optional<Offset> goodBatchAt(const File& log, const SegmentFacts& facts, ui
 }
 
 // Any field of a bad batch may be wrong: its length counts only if it leads to a good batch, and that tells the offset.
-SegmentPlace behindDamage(const File& log, const SegmentFacts& facts, SegmentPlace bad) {
+SegmentPlace behindDamage(const File& log, const SegmentFacts& facts, SegmentPlace bad,
+                          std::span<const uint64_t> indexed) {
   HeaderWalk walk(log, bad.position, facts.size);
   while (auto header = walk.current()) {
     walk.next(*header);
     auto base = goodBatchAt(log, facts, walk.position());
     if (base && *base > bad.offset && *base < facts.end) return {walk.position(), *base};
   }
+  for (const uint64_t position : indexed) {
+    const auto base = position > bad.position ? goodBatchAt(log, facts, position) : std::nullopt;
+    if (base && *base > bad.offset && *base < facts.end) return {position, *base};
+  }
   return {facts.size, facts.end};
 }
 
 }  // namespace
 
-CheckedPiece checkPiece(const File& log, const SegmentFacts& facts, SegmentPlace from, uint64_t bytes, bool dense) {
+CheckedPiece checkPiece(const File& log, const SegmentFacts& facts, SegmentPlace from, uint64_t bytes, bool dense,
+                        std::span<const uint64_t> indexed) {
   CheckedPiece piece{.next = from};
   const uint64_t stop = std::min(facts.size, from.position + bytes);
   while (piece.next.position < stop) {
@@ -45,7 +51,7 @@ CheckedPiece checkPiece(const File& log, const SegmentFacts& facts, SegmentPlace
     if (scan.validEnd >= stop) break;
     if (scan.stop == ScanStop::end)
       scan.problem = fmt::format("the file has {} of {} bytes", scan.fileSize, facts.size);
-    piece.next = behindDamage(log, facts, piece.next);
+    piece.next = behindDamage(log, facts, piece.next, indexed);
     piece.damage.push_back({scan.validEnd,
                             {scan.nextOffset, piece.next.offset},
                             fmt::format("at byte {}, offset {}: {}", scan.validEnd, scan.nextOffset, scan.problem),

@@ -2,6 +2,7 @@
 // nothing is written here.
 #pragma once
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -29,7 +30,9 @@ struct CheckedPiece {
 };
 
 // Checks whole batches from `from` on, about `bytes` of them. `dense`: a gap between offsets is damage.
-CheckedPiece checkPiece(const File& log, const SegmentFacts& facts, SegmentPlace from, uint64_t bytes, bool dense);
+// `indexed` has the positions of some batches, at which the check can go on after a damaged header.
+CheckedPiece checkPiece(const File& log, const SegmentFacts& facts, SegmentPlace from, uint64_t bytes, bool dense,
+                        std::span<const uint64_t> indexed = {});
 
 // The batches at the beginning of `copy` that fill the damage exactly: behind them the segment goes on with a good
 // batch at the next offset, or ends. Replicas hold the same bytes unless compaction has treated them differently.

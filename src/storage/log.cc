@@ -134,6 +134,8 @@ kj::Promise<Mended> Log::mend(Offset first, Buffer copy) {
   return parts_->home->failureSignal.unlessRaised(parts_->repair.mend(first, std::move(copy)));
 }
 
+std::optional<Offset> Log::unreadableSegment() const { return parts_->repair.unreadableSegment(); }
+
 Offset Log::lastEpochStart() const { return epochs().empty() ? start() : epochs().back().start; }
 Offset Log::compactedEnd() const { return std::max(parts_->cleaning.cleanedTo(), start()); }
 

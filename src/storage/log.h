@@ -335,8 +335,9 @@ class Log final {
 
   // A reader could not use what lies at this offset: the scrubber looks there first. Cheap, and may be wrong.
   void suspect(Offset offset);
-  std::vector<OffsetRange> damage() const;  // found and not mended, ascending
-  bool isUnreadable() const;                // the disk keeps refusing bytes of a segment; the rest is served
+  std::vector<OffsetRange> damage() const;          // found and not mended, ascending
+  std::optional<Offset> unreadableSegment() const;  // its base
+  bool isUnreadable() const;                        // the disk keeps refusing bytes of a segment; the rest is served
   // Writes another replica's committed batches, from `first` on, over the damage that begins there.
   kj::Promise<Mended> mend(Offset first, Buffer copy);
 

@@ -32,6 +32,7 @@ class LogRepair {
   // As in Log.
   std::vector<OffsetRange> damage() const;
   bool isUnreadable() const;
+  std::optional<Offset> unreadableSegment() const { return isUnreadable() ? unreadable_ : std::nullopt; }
   kj::Promise<Mended> mend(Offset first, Buffer copy);
   // The damaged batch that holds the offset, or else the next one.
   std::optional<OffsetRange> damageFrom(Offset offset) const;

@@ -428,7 +428,9 @@ class Recovery {
     std::string problem;
     SegmentFacts facts = factsOf(base, &problem);
     if (!problem.empty() || facts.end != settings_.mark) return false;
-    if (!lastBatchGood(facts)) return false;
+    const bool hasKnownDamage =
+        unchanged(base) != nullptr && std::ranges::any_of(checksums_.damaged, [&](Offset at) { return at >= base; });
+    if (!hasKnownDamage && !lastBatchGood(facts)) return false;
     if (log_.segments.empty() ? false : !joins(log_.segments.back().facts.end, base)) return false;
     std::string snapshot = pathOf(facts.end, kSnapshotSuffix);
     if (facts.end.value() > 0) {

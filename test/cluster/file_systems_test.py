@@ -7,8 +7,10 @@ import subprocess
 import threading
 import unittest
 
+from support.compacted import put
 from support.disks import Disks
 from support.node import MQ, Node
+from support.records import Client
 from support.wire import eventually
 from syscall_filter import ALLOW, ERRNO, FilteredNode
 
@@ -132,3 +134,38 @@ def test_a_topic_is_deleted_while_another_program_takes_every_free_block():
         (files / "other").unlink()
         assert node.start().mq("consume", "kept", "-e").stdout == LINES
         node.mq("cluster", "health", "--wait", "30")
+
+
+def test_a_topic_that_came_with_an_image_can_be_deleted():
+    if subprocess.run(["unshare", "-rm", "true"], check=False).returncode != 0:
+        raise unittest.SkipTest("it needs a user namespace")
+    with Node(*SMALL) as node:
+        fill(node, "old")
+        fill(node, "kept")
+        assert node.stop() == 0
+        node.data.rename(node.base / "lower")
+        for directory in node.data, node.base / "upper", node.base / "work":
+            directory.mkdir()
+        mount = f"cd {node.base} && mount -t overlay -o userxattr,lowerdir=lower,upperdir=upper,workdir=work none {node.data} && cd -"
+        if subprocess.run(["unshare", "-rm", "sh", "-c", mount], check=False, capture_output=True).returncode != 0:
+            raise unittest.SkipTest("this machine refuses overlayfs")
+        node.prefix = ["unshare", "-rm", "sh", "-c", f'{mount} >/dev/null && exec "$@"', "sh"]
+        node.start().mq("topic", "delete", "old", "--yes")
+        assert eventually(lambda: not os.path.exists(f"/proc/{node.process.pid}/root{node.data}/old-0"), 60), node.log()
+        assert node.stop() == 0
+        assert node.start().mq("consume", "kept", "-e").stdout == LINES and '"level":"error"' not in node.log_path.read_text()
+
+
+def test_a_topic_leaves_the_directory_of_another_one_alone():
+    """A volume that ignores case shows the directory of orders under the name of Orders. A copy stands in for that."""
+    with Node(*SMALL) as node:
+        fill(node, "orders")
+        twin = shutil.copytree(node.data / "orders-0", node.data / "Orders-0")
+        files = {path: path.read_bytes() for path in twin.iterdir()}
+        node.mq("topic", "create", "Orders", "-p", "1")
+        with Client(node.port, 60) as client:
+            assert eventually(lambda: put(client, "Orders", [(b"k", b"v")])[0] != 0 and "another topic" in node.log_path.read_text(), 60)
+        node.mq("topic", "delete", "Orders", "--yes")
+        node.mq("produce", "orders", input="last\n")
+        node.mq("cluster", "health", "--wait", "60")
+        assert node.stop() == 0 and {path: path.read_bytes() for path in twin.iterdir()} == files

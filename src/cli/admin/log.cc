@@ -1,5 +1,8 @@
 // `mq log dump|grep|stat|verify`: what lies in a data directory, ours or Kafka's, of a running broker or a stopped one.
 // They only read, apart from --accept-loss. `mq log replay` completes the segments of a node that crashed.
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
@@ -262,7 +265,9 @@ Verified verifyPlace(FileSystem& files, JournaledLogs& journaled, const Place& p
 }
 
 void giveUpDamage(FileSystem& files, const Place& place) try {
-  if (!place.file.empty()) fail(exitUsage, "--accept-loss needs a partition directory or a data directory, not a file");
+  if (struct stat status{}; ::stat(place.directory.c_str(), &status) == 0 && status.st_uid != ::geteuid())
+    fail(exitUsage, "{} belongs to the user {}, whose node could not open the new files; run the command as that user",
+         place.directory, status.st_uid);
   for (const auto lost : storage::acceptLoss(files, place.directory))
     printNote("{}: gave up the offsets [{}, {})", place.name, lost.first, lost.end);
 } catch (const kj::Exception& reason) {
@@ -275,6 +280,10 @@ int runVerify(const Arguments& arguments) {
   JournaledLogs journaled(*files);
   size_t partitions = 0, segments = 0, problems = 0;
   uint64_t bytes = 0;
+  for (const std::string& path : arguments.positionals())
+    if (arguments.has("accept-loss") && !files->exists(path + "/partition.metadata"))
+      fail(exitUsage, "--accept-loss needs the directory of one partition, such as mq-data/orders-0, but {} is none",
+           path);
   for (const Place& place : allPlaces(*files, arguments.positionals())) {
     if (arguments.has("accept-loss")) giveUpDamage(*files, place);
     Verified verified = verifyPlace(*files, journaled, place);
@@ -391,9 +400,10 @@ std::vector<Command> logCommands() {
                   "prints each problem with its position and a remedy. Exits with 0 if all is intact, with 10 if "
                   "anything is corrupt, and with 1 if the files cannot be read.\n\n"
                   "--accept-loss is for damage that no replica and no backup can repair. It needs a node that was "
-                  "stopped cleanly. "
+                  "stopped cleanly, and the directory of a partition. "
                   "It replaces each damaged batch by one without records, so that consumers get past it, and keeps "
-                  "the damaged bytes in a .cut file. All other records keep their offsets.",
+                  "the damaged bytes in a .cut file. After a damaged header it also gives up the batches before the "
+                  "next index entry. All other records keep their offsets.",
        .positionals = {kPath},
        .flags = {{.name = "json", .shortNames = "J", .help = "print one JSON object per problem"},
                  {.name = "accept-loss",
