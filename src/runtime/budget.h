@@ -24,7 +24,7 @@ class Budget {
   KJ_DISALLOW_COPY(Budget);
 
   uint64_t limit() const { return limit_; }
-  void setLimit(uint64_t limit) { limit_ = limit; }  // only of a budget for which nobody waits
+  void setLimit(uint64_t limit) { limit_ = limit; }  // those that wait notice it at the next repayment
   uint64_t used() const { return used_; }
   uint64_t room() const {
     const uint64_t all = limit_, taken = used_;

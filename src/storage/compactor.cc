@@ -10,12 +10,14 @@ namespace {
 
 constexpr uint64_t kPieceBytes = 1_MiB;
 constexpr double kLoadFactorMin = 0.01;  // at 0 each clean would map one key and read the whole log for it
-constexpr Duration kBusyPause = 200ms;   // until a place among the cleans of the node may be free
 
 }  // namespace
 
 Compactor::Compactor(ShardLogs& logs)
-    : logs_(logs), ended_(kj::Promise<void>(kj::READY_NOW).fork()), tasks_(logs.shard.log(), "compaction-failed") {
+    : logs_(logs),
+      cleans_(*logs.options.cleans, &logs.shard),
+      ended_(kj::Promise<void>(kj::READY_NOW).fork()),
+      tasks_(logs.shard.log(), "compaction-failed") {
   auto paf = kj::newPromiseAndFulfiller<void>();
   ended_ = paf.promise.fork();
   tasks_.add(run().attach(kj::defer([fulfiller = kj::mv(paf.fulfiller)]() mutable { fulfiller->fulfill(); })));
@@ -38,12 +40,13 @@ size_t Compactor::uncleanable() const {
 
 bool Compactor::enabled() const { return logs_.tuning.cleansMax > 0 && !logs_.offline && !stopping_; }
 
-// Ends early when somebody wakes it.
-Co<void> Compactor::pause(Duration wait) {
+Co<void> Compactor::pause(Duration wait) { return unlessWoken(logs_.shard.after(wait)); }
+
+Co<void> Compactor::unlessWoken(kj::Promise<void> wait) {
   if (stopping_) co_return;
   auto paf = kj::newPromiseAndFulfiller<void>();
   wake_ = kj::mv(paf.fulfiller);
-  co_await logs_.shard.after(wait).exclusiveJoin(kj::mv(paf.promise));
+  co_await wait.exclusiveJoin(kj::mv(paf.promise));
   wake_ = nullptr;
 }
 
@@ -61,22 +64,14 @@ Co<void> Compactor::run() {
 
 // True: there may be more to do.
 Co<bool> Compactor::cleanDirtiest() {
-  LogParts* log = enabled() ? dirtiest() : nullptr;
-  if (log == nullptr) co_return false;
-  const TopicPartition name = log->name;
-  if (!co_await logs_.takeClean()) {
-    co_await pause(kBusyPause);
-    co_return true;
-  }
-  bool cleaned = false;
-  std::optional<kj::Exception> failed;
-  try {
-    if (const auto at = logs_.logs.find(name); at != logs_.logs.end()) cleaned = co_await clean(at->second->parts());
-  } catch (...) {
-    failed.emplace(caughtException());
-  }
-  logs_.giveClean(cleaned);
-  if (failed) kj::throwFatalException(kj::mv(*failed));
+  if (!enabled() || dirtiest() == nullptr) co_return false;
+  logs_.options.cleans->setLimit(logs_.tuning.cleansMax);
+  KJ_DEFER(giveUpTurn());
+  co_await unlessWoken(cleans_.borrow(1).then([this](Loan turn) { turn_ = kj::mv(turn); }));
+  LogParts* log = turn_ && enabled() ? dirtiest() : nullptr;
+  if (log == nullptr) co_return true;
+  const bool cleaned = co_await clean(*log);
+  if (cleaned) logs_.tellCleaned();
   co_return cleaned;
 }
 
@@ -178,8 +173,9 @@ Co<bool> Compactor::work(LogParts& log, LogLock& lock, std::shared_ptr<CleanJob>
     if (*stepped == CleanJob::State::group) {
       if (!co_await log.cleaning.replaceSegments(job->group(), lock)) co_return false;
     } else if (*stepped == CleanJob::State::done) {
-      co_await log.cleaning.finishClean({job->end(), std::min(job->end(), job->figures().records.firstTombstone)},
-                                        lock);
+      co_await log.cleaning.finishClean(
+          {job->end(), std::min(job->end(), job->figures().records.firstTombstone), job->figures().records.longKept},
+          lock);
       co_return true;
     }
     lock.pause();

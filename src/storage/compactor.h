@@ -1,7 +1,7 @@
 // Compactor: cleans the compacted logs of one shard, the dirtiest first, one at a time, under an I/O budget
 // (log.cleaner.*). Works on Pool::background in the steps of the disk's scheduler, so that it stops soon and shares the
-// pool; only the renames of finished segments happen on the loop. How many cleans run in a node at a time the directory
-// on shard 0 says.
+// pool; only the renames of finished segments happen on the loop. The shards and disks of a node get the cleaner in
+// turn (Options::cleans).
 //
 // A log that cannot be cleaned (a damaged batch, an unreadable file) is left alone with a reason until it is repaired,
 // or for a while; the others go on. Lack of space puts a clean off. Failed writes take the directory offline. Belongs
@@ -11,6 +11,7 @@
 #include <string>
 
 #include "base/types.h"
+#include "runtime/budget.h"
 #include "runtime/coro.h"
 #include "runtime/tasks.h"
 #include "storage/clean_job.h"
@@ -24,14 +25,16 @@ class ShardLogs;
 class Compactor {
  public:
   explicit Compactor(ShardLogs& logs);
-  void tuned();                // looks again at once
-  kj::Promise<void> stop();    // resolves when nothing is under way any more
-  size_t uncleanable() const;  // logs
+  void tuned();                      // looks again at once
+  kj::Promise<void> stop();          // resolves when nothing is under way any more
+  void giveUpTurn() { turn_ = {}; }  // a step may hang on a failed disk
+  size_t uncleanable() const;        // logs
 
  private:
   Co<void> run();
   Co<bool> cleanDirtiest();
   Co<void> pause(Duration wait);
+  Co<void> unlessWoken(kj::Promise<void> wait);
   bool enabled() const;
   LogParts* dirtiest();
   Co<bool> clean(LogParts& log);
@@ -39,6 +42,8 @@ class Compactor {
   Co<bool> work(LogParts& log, LogLock& lock, std::shared_ptr<CleanJob> job, Offset first);
 
   ShardLogs& logs_;
+  Account cleans_;
+  Loan turn_;
   bool stopping_ = false;
   kj::Own<kj::PromiseFulfiller<void>> wake_;
   kj::ForkedPromise<void> ended_;

@@ -50,17 +50,6 @@ kj::Promise<void> LogDirectory::State::storeCleaned(TopicPartition name, Offset 
   return stored();
 }
 
-bool LogDirectory::State::takeClean() {
-  if (cleansOfNode() >= tuning.cleansMax) return false;
-  ++cleans;
-  return true;
-}
-
-void LogDirectory::State::giveClean(bool cleaned) {
-  --cleans;
-  if (cleaned) lastClean = shard.wallNow();
-}
-
 kj::Promise<void> LogDirectory::State::storeOffsets(const std::vector<MovedOffsets>& moved) {
   for (const auto& [name, topic, offsets] : moved) {
     if (!catalog.isListed(name, topic)) continue;  // deleted meanwhile

@@ -78,8 +78,6 @@ struct LogDirectory::State {
   Co<Result<Offset>> trimDamaged(TopicPartition name, TopicId topic, Offset start);
   kj::Promise<void> storeStart(TopicPartition name, Offset start);
   kj::Promise<void> storeCleaned(TopicPartition name, Offset cleanedTo);
-  bool takeClean();
-  void giveClean(bool cleaned);
   kj::Promise<void> storeOffsets(const std::vector<MovedOffsets>& moved);
   void noteOffsets(const std::vector<MovedOffsets>& moved);  // as storeOffsets(), but nobody waits
   void goOffline(const std::string& reason);
@@ -167,8 +165,6 @@ struct LogDirectory::State {
   bool keepsJournal = false;  // a shard has stopped with entries that are in no synced segment
 
   std::atomic<Instant> scrubPaidAt = Instant();  // all shards share the scrubber's rate
-  uint32_t cleans = 0;                           // under way
-  std::function<uint32_t()> cleansOfNode = [this] { return cleans; };
   WallMs lastClean = kNoTimestamp;
   std::vector<uint32_t> dirtyPercents;  // of the dirtiest log, by shard
   bool writing = false;

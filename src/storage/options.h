@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/types.h"
+#include "runtime/budget.h"
 #include "runtime/client_memory.h"
 
 namespace mq::storage {
@@ -46,6 +47,7 @@ struct Options {
   Tuning tuning;                   // at the start
   uint64_t reserveBytes = 16_MiB;  // a file that is given up when the disk is full at start; 0: none
   Duration spaceCheckInterval = 1s;
+  std::shared_ptr<Budget> cleans = std::make_shared<Budget>(1);  // of the node: all disks and shards share it
 
   Duration markInterval = 3s;            // the durable marks of what changed are written this often
   Duration pageCacheSyncInterval = 30s;  // under page-cache: how often the unsynced is synced behind the appends' back

@@ -304,10 +304,6 @@ kj::Promise<void> ShardLogs::storeCleaned(TopicPartition name, Offset cleanedTo)
   return shard.call(0, [&directory = directory_, name, cleanedTo] { return directory.storeCleaned(name, cleanedTo); });
 }
 
-kj::Promise<bool> ShardLogs::takeClean() {
-  return shard.call(0, [&directory = directory_] { return directory.takeClean(); });
-}
-
 void ShardLogs::tellDirty(uint32_t percent) {
   if (std::exchange(dirtyPercent_, percent) == percent) return;
   shard.post(0,
@@ -319,8 +315,8 @@ void ShardLogs::suspectSegment(const TopicPartition& name, Offset base) { scrubb
 
 size_t ShardLogs::uncleanable() const { return compactor_->uncleanable(); }
 
-void ShardLogs::giveClean(bool cleaned) {
-  shard.post(0, [&directory = directory_, cleaned] { directory.giveClean(cleaned); });
+void ShardLogs::tellCleaned() {
+  shard.post(0, [&directory = directory_] { directory.lastClean = directory.shard.wallNow(); });
 }
 
 void ShardLogs::touch(LogParts& log) {
@@ -532,6 +528,7 @@ void ShardLogs::goOffline(const std::string& reason) {
   if (offline) return;
   offline = reason;
   for (auto& [name, log] : logs) log->parts().goOffline(reason);
+  if (compactor_) compactor_->giveUpTurn();
   failureSignal.raise(reason);
   journal.noteLogChanged();
   if (!isAway()) return;

@@ -106,11 +106,9 @@ class ShardLogs {
                           [this](const kj::Exception& reason) { return mayRetry(reason); });
   }
 
-  // One of the cleans that may run in the node at a time; give it back. False: all are taken.
-  kj::Promise<bool> takeClean();
-  void giveClean(bool cleaned);
   std::atomic<Instant>& scrubPaidAt() { return directory_.scrubPaidAt; }
   CopyRoom& copyRoom() { return directory_.copyRoom; }
+  void tellCleaned();
   void tellDirty(uint32_t percent);  // the dirty part of the dirtiest log
 
   void suspect(const TopicPartition& name, Offset offset);

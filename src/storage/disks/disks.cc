@@ -66,11 +66,6 @@ DiskParts& Disks::State::addDisk(const std::string& path) {
   auto directory = std::make_unique<LogDirectory::State>(isSeveral ? *disk.shard : shard, optionsOfDisk(options, path));
   directory->tuning = tuning.directory;
   directory->onOffline = [this, &disk] { wentOffline(disk); };
-  directory->cleansOfNode = [this] {
-    uint32_t cleans = 0;
-    for (const auto& each : disks) cleans += each->isOnline() ? each->directory->cleans : 0;
-    return cleans;
-  };
   disk.directory = directory.get();
   disk.outside.reset(new LogDirectory(std::move(directory)));
   return disk;
