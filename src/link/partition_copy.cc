@@ -92,10 +92,10 @@ void PartitionCopy::tick() {
   if (isFollowing() && settings.cleanup.compacts) storeCompleteness();
   if (isRunning_ || shard_.now() < retryAt_) return;
   const Offset start = std::min(sourceStart_, replica_->highWatermark());
-  if (hasCompactedByFormerPolicy()) {
+  if (hasLostCompaction()) {
     // An operator may have changed the policy here, while the copy is all that is left.
     if (phase_ == Phase::checked && shard_.now() - progress_.lastContact() < kListEndEvery)
-      copyAnew("the copy was compacted, and cleanup.policy no longer has compact");
+      copyAnew("cleanup.policy no longer has compact, and the copy may have been compacted");
   } else if (isFollowing()) {
     const bool mayDelete = settings.cleanup.deletes || !settings.remoteStorage;  // see Tier::moveStart()
     if (start > replica_->logStart() && mayDelete && !context_.partitions.isCleanupPaused())
@@ -110,10 +110,9 @@ void PartitionCopy::tick() {
   }
 }
 
-// The source may have kept what the copy has removed.
-bool PartitionCopy::hasCompactedByFormerPolicy() const {
-  return isFollowing() && !replica_->settings().cleanup.compacts && linked().completeUpTo != kNoTimestamp &&
-         replica_->mayBeCompacted();
+// The source may have kept what any replica of the copy has removed, or the reverse.
+bool PartitionCopy::hasLostCompaction() const {
+  return isFollowing() && !replica_->settings().cleanup.compacts && linked().completeUpTo != kNoTimestamp;
 }
 
 void PartitionCopy::copyAnew(const std::string& why) {
@@ -512,7 +511,7 @@ PartitionStatus PartitionCopy::status() {
   if (watch_ == Watch::lateWrite) status.lateWrites = OffsetRange{watchedEnd_, status.sourceEnd.value_or(watchedEnd_)};
   const auto producers = replica_->producers();
   // It does not serve, or is about to be emptied, so no cut-over may rely on this status.
-  if (!producers || hasCompactedByFormerPolicy()) status.leaderEpoch = kNoLeaderEpoch;
+  if (!producers || hasLostCompaction()) status.leaderEpoch = kNoLeaderEpoch;
   for (const replica::ActiveProducer& producer : producers.value_or(std::vector<replica::ActiveProducer>())) {
     if (producer.transactionStart >= Offset(0))
       status.openTransactions.push_back({producer.id, producer.epoch, producer.transactionStart});

@@ -98,7 +98,7 @@ class PartitionCopy {
   bool checkOverlap(Bytes& records);
   bool mayAppend(const BatchScan& scan, WallMs askedAt);
   bool mayHaveMissedTombstones();
-  bool hasCompactedByFormerPolicy() const;
+  bool hasLostCompaction() const;
   void copyAnew(const std::string& why);
   Co<void> append(BatchScan scan, ResponseFrame frame);
   bool hasFirstCopyEnded() const;

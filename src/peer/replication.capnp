@@ -70,6 +70,8 @@ struct Followed {
   # Of storage::CompactionLimit. An older node sends neither, which sets no limit.
   compactedEnd @13 :Int64 = 0x7fffffffffffffff;
   tombstonesFrom @14 :Int64 = 0x7fffffffffffffff;
+  longKeptFirst @15 :Int64;
+  longKeptEnd @16 :Int64;
 }
 
 struct FollowResponse {

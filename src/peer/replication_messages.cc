@@ -102,6 +102,8 @@ void write(schema::Followed::Builder into, const replica::Followed& followed) {
   into.setCompactedEverywhere(followed.compactedEverywhere.value());
   into.setCompactedEnd(followed.compacted.end.value());
   into.setTombstonesFrom(followed.compacted.tombstonesFrom.value());
+  into.setLongKeptFirst(followed.compacted.longKept.first.value());
+  into.setLongKeptEnd(followed.compacted.longKept.end.value());
   into.setDivergingEpoch(followed.diverging.epoch.value());
   into.setDivergingEnd(followed.diverging.end.value());
 }
@@ -124,7 +126,9 @@ std::vector<replica::Followed> read(schema::FollowResponse::Reader response) {
     followed.highWatermark = offsetAtLeast(-1, from.getHighWatermark());
     followed.logStart = offsetAtLeast(-1, from.getLogStart());
     followed.compactedEverywhere = offsetAtLeast(0, from.getCompactedEverywhere());
-    followed.compacted = {offsetAtLeast(0, from.getCompactedEnd()), offsetAtLeast(0, from.getTombstonesFrom())};
+    followed.compacted = {offsetAtLeast(0, from.getCompactedEnd()),
+                          offsetAtLeast(0, from.getTombstonesFrom()),
+                          {offsetAtLeast(0, from.getLongKeptFirst()), offsetAtLeast(0, from.getLongKeptEnd())}};
     followed.diverging = {epochOf(from.getDivergingEpoch()), offsetAtLeast(-1, from.getDivergingEnd())};
     // Const is only the reader's view of the memory: a message that was received lies in an array of its own.
     followed.bytes = {const_cast<uint8_t*>(bytes.begin()), bytes.size()};

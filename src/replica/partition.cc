@@ -54,7 +54,8 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
   // What came to the old role must not land in the new one.
   if (isNews) log_->withdrawPending(failure(Error::notLeaderOrFollower, "{} has a new leader epoch", name_));
   // Another leader may have dropped the markers of transactions of which an unfinished copy has some records.
-  if (leader_ != leader) log_->setCompactedEverywhere(std::min(log_->compactedEverywhere(), log_->end()));
+  if (leader_ != leader && log_->lastStableOffset(log_->end()) < log_->end())
+    log_->setCompactedEverywhere(std::min(log_->compactedEverywhere(), log_->end()));
   const bool hasOthers = replicas_ != assignment.replicas;
   leader_ = leader;
   leaderEpoch_ = assignment.leaderEpoch;

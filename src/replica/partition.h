@@ -256,9 +256,6 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
 
   // Resolves at the next change of a setting that can delete. A removal that has begun must end then.
   kj::Promise<void> whenRemovalEnds() { return removals_.wait(); }
-  bool mayBeCompacted() const {
-    return log_ && (log_->mayBeCompactedAbove(Offset(0)) || tierHead()->compactedEnd > logStart());
-  }
 
   // --- replication
 
@@ -284,6 +281,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   std::vector<OffsetRange> damage() const { return log_ ? log_->damage() : std::vector<OffsetRange>(); }
   storage::Absence absence() const { return log_ ? log_->absence() : storage::Absence::none; }
   bool isUnreadable() const { return log_ && log_->isUnreadable(); }
+  std::optional<Offset> unreadableSegment() const { return log_ ? log_->unreadableSegment() : std::nullopt; }
   bool isDamaged() const { return !offlineReason() && (isUnreadable() || !damage().empty()); }
   kj::Promise<storage::Mended> mend(Offset first, Buffer copy);
   kj::Promise<Result<Buffer>> copy(Offset from);  // see CopyRequest

@@ -40,13 +40,17 @@ size_t placesFor(const CleanPlan& plan) {
 
 class CleanJob::Source {
  public:
-  Source(FileSystem& files, const std::string& directory, const SegmentFacts& facts, size_t ioBytes)
+  Source(FileSystem& files, const CleanPlan& plan, const SegmentFacts& facts)
       : facts_(facts),
-        log_(files.open(filePath(directory, facts.base, kLogSuffix), OpenMode::read)),
-        window_(*log_, std::clamp(ioBytes, kIoBytesMin, kIoBytesMax)) {}
+        logStart_(plan.start),
+        log_(files.open(filePath(plan.directory, facts.base, kLogSuffix), OpenMode::read)),
+        window_(*log_, std::clamp(plan.ioBytes, kIoBytesMin, kIoBytesMax)) {}
 
   uint64_t position() const { return position_; }
-  void moveTo(uint64_t position) { position_ = position; }
+  void moveTo(uint64_t position) {
+    position_ = position;
+    next_ = facts_.base;
+  }
 
   // The batch at position(), which moves behind it. nullopt: the end. Those that end below `from` are passed over.
   Result<std::optional<BatchView>> next(Offset from) {
@@ -57,20 +61,18 @@ class CleanJob::Source {
       if (header.kind != record::NextBatch::Kind::whole || header.sizeBytes > left)
         return damaged("invalid batch header");
       const size_t size = header.sizeBytes;
-      if (BatchView(bytes).lastOffset() < from) {
+      const Offset last = BatchView(bytes).lastOffset();
+      const bool isSound = last >= from && load(size, bytes);
+      if (!isSound && last >= std::max(from, logStart_)) return damaged("the checksum is wrong");
+      if (!isSound) {
         position_ += size;
         continue;
       }
-      if (size <= window_.capacity()) {
-        bytes = window_.at(position_, size, window_.capacity());
-        if (bytes.size() < size || !BatchView(bytes).crcOk()) return damaged("the checksum is wrong");
-      } else if (loadBatch(*log_, position_, size, large_)) {
-        bytes = large_;
-      } else {
-        return damaged("the checksum is wrong");
-      }
       BatchView batch(bytes.first(size));
       if (batch.lastOffsetDelta() < 0 || batch.recordCount() < 0) return damaged("invalid batch header");
+      // The checksum does not cover the base offset.
+      if (batch.baseOffset() < std::exchange(next_, batch.nextOffset()) || next_ > facts_.end)
+        return damaged("the offsets are out of order");
       position_ += size;
       return batch;
     }
@@ -78,11 +80,23 @@ class CleanJob::Source {
   }
 
  private:
+  bool load(size_t size, Bytes& bytes) {
+    if (size <= window_.capacity()) {
+      bytes = window_.at(position_, size, window_.capacity());
+      return bytes.size() >= size && BatchView(bytes).crcOk();
+    }
+    const bool isSound = loadBatch(*log_, position_, size, large_);
+    bytes = large_;
+    return isSound;
+  }
+
   Failure damaged(std::string_view what) const {
     return failure(Error::corruptMessage, "{}: at byte {}: {}", log_->path(), position_, what);
   }
 
   SegmentFacts facts_;
+  Offset logStart_;
+  Offset next_ = facts_.base;
   FileRef log_;
   FileWindow window_;
   Buffer large_;
@@ -287,6 +301,7 @@ Result<void> CleanJob::map(uint64_t bytes) {
                                                         .mapped = end(),
                                                         .uncleanable = plan_.uncleanable,
                                                         .expiresBelow = plan_.expiresBelow,
+                                                        .longKept = plan_.longKept,
                                                         .keepsMarkers = plan_.keepsMarkers,
                                                         .producers = std::move(plan_.producers),
                                                         .isTail = plan_.isTail});
@@ -297,7 +312,7 @@ Result<void> CleanJob::map(uint64_t bytes) {
 
 void CleanJob::openSource() {
   segment_ = plan_.segments[at_].base;
-  source_ = std::make_unique<Source>(files_, plan_.directory, plan_.segments[at_], plan_.ioBytes);
+  source_ = std::make_unique<Source>(files_, plan_, plan_.segments[at_]);
 }
 
 void CleanJob::nextGroup() {
@@ -390,7 +405,7 @@ Result<void> CleanJob::filter(uint64_t bytes) {
       if (*fate == FilterPass::Fate::kept) continue;
       startWriting();
       // Up to here nothing changed.
-      Source again(files_, plan_.directory, group_.replaced.front(), plan_.ioBytes);
+      Source again(files_, plan_, group_.replaced.front());
       while (again.position() < position) {
         auto before = reading([&] { return again.next(Offset(0)); });
         if (!before) return before.failure();

@@ -31,6 +31,7 @@ struct CleanPlan {
   std::string directory;
   std::vector<SegmentFacts> segments;  // sealed, in order: from the log start, all below `uncleanable`
   std::vector<Aborted> aborted;        // of these and all later ones that have any
+  Offset start{0};                     // of the log; a wrong checksum below it is passed over
   Offset dirty;                        // records from here on have never been cleaned
   Offset uncleanable;                  // the base of the first segment that may not be
   std::map<ProducerId, LastOfProducer> producers;
@@ -43,9 +44,10 @@ struct CleanPlan {
   double loadFactor = 0.9;
   size_t ioBytes = 0;
   uint64_t seed = 0;
-  Offset expiresBelow{INT64_MAX};  // see FilterRules
-  bool keepsMarkers = false;       // likewise
-  bool isTail = false;             // likewise
+  Offset expiresBelow{INT64_MAX};              // see FilterRules
+  OffsetRange longKept{Offset(0), Offset(0)};  // likewise
+  bool keepsMarkers = false;                   // likewise
+  bool isTail = false;                         // likewise
 };
 
 struct CleanedSegment {

@@ -142,7 +142,8 @@ bool FilterPass::isLastOfProducer(const BatchView& batch) const {
 }
 
 bool FilterPass::isExpired(const BatchView& batch) const {
-  if (rules_.isTail) return false;
+  if (rules_.isTail || (batch.lastOffset() >= rules_.longKept.first && batch.baseOffset() < rules_.longKept.end))
+    return false;
   return batch.hasDeleteHorizon() && *batch.deleteHorizon() <= rules_.now && batch.lastOffset() < rules_.expiresBelow;
 }
 
@@ -250,7 +251,11 @@ Result<FilterPass::Fate> FilterPass::filterData(const BatchView& batch, record::
     record::emptied(batch, out);
     return Fate::rewritten;
   }
-  if (hasTombstone) figures_.firstTombstone = std::min(figures_.firstTombstone, batch.baseOffset());
+  if (OffsetRange& range = figures_.longKept;
+      hasTombstone && batch.deleteHorizon() > horizonAt(rules_.now, rules_.deleteRetentionMs))
+    range = {range.end > range.first ? range.first : batch.baseOffset(), batch.nextOffset()};
+  else if (hasTombstone)
+    figures_.firstTombstone = std::min(figures_.firstTombstone, batch.baseOffset());
   const bool needsHorizon = hasTombstone && !batch.hasDeleteHorizon() && !rules_.isTail;
   if (kept == batch.recordCount() && !needsHorizon) return Fate::kept;
 

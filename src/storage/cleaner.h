@@ -125,7 +125,8 @@ struct FilterRules {
   Offset mapped;                   // end() of the KeyPass
   Offset uncleanable;              // the batch that ends here is kept
   Offset expiresBelow{INT64_MAX};  // tombstones and markers from here on stay, whatever their delete horizon
-  bool keepsMarkers = false;       // all of them
+  OffsetRange longKept{Offset(0), Offset(0)};  // so do these
+  bool keepsMarkers = false;                   // all of them
   std::map<ProducerId, LastOfProducer> producers;
   // Earlier records exist outside this walk. So tombstones and markers stay, and get no delete horizon.
   bool isTail = false;
@@ -138,7 +139,8 @@ class FilterPass {
     uint64_t recordsRead = 0;
     uint64_t recordsKept = 0;
     uint64_t keyless = 0;              // dropped because they had no key
-    Offset firstTombstone{INT64_MAX};  // the base of the first batch in which one has stayed
+    Offset firstTombstone{INT64_MAX};  // the base of the first batch in which one has stayed, apart from these:
+    OffsetRange longKept{Offset(0), Offset(0)};  // the batches whose tombstones stay longer than a new one would
   };
 
   FilterPass(const KeyMap& keys, std::vector<AbortedTransaction> aborted, FilterRules rules);

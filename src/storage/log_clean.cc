@@ -34,7 +34,8 @@ LogCleaning::LogCleaning(LogParts& log, const RecoveredLog& recovered)
     : log_(log), cleanedTo_(recovered.cleanedTo <= recovered.end ? recovered.cleanedTo : recovered.start) {}
 
 CompactionLimit LogCleaning::done() const {
-  return {log_.settings().remoteStorage ? std::max(cleanedTo_, tailCleanedTo_) : cleanedTo_, tombstonesFrom_};
+  return {log_.settings().remoteStorage ? std::max(cleanedTo_, tailCleanedTo_) : cleanedTo_, tombstonesFrom_,
+          longKept_};
 }
 
 void LogCleaning::setLimit(CompactionLimit limit) {
@@ -51,7 +52,7 @@ void LogCleaning::rollForCompaction() {
 
 std::optional<CleanRange> LogCleaning::cleanRange() {
   if (!isCleanedLocally(log_.settings()) || !log_.locks.admits(LogOp::clean)) return std::nullopt;
-  if (uncleanable_ && (log_.home->shard.now() < retryAt_ || log_.repair.damageFrom(Offset(0)))) return std::nullopt;
+  if ((uncleanable_ && log_.home->shard.now() < retryAt_) || log_.repair.damageFrom(Offset(0))) return std::nullopt;
   if (log_.unusable() || !log_.durability.isListed() || !log_.settings().cleanup.compacts || log_.segments.size() < 2)
     return std::nullopt;
   CleanRange range{.dirty = std::max(done().end, log_.start.offset()), .uncleanable = Offset(0)};
@@ -122,6 +123,8 @@ std::optional<CleanPlan> LogCleaning::planClean(CleanRange range) {
   plan.now = log_.home->wall.now();
   if (log_.offsets.limitsExpiry()) plan.expiresBelow = log_.offsets.compactedEverywhere();
   plan.expiresBelow = std::min(plan.expiresBelow, limit_.tombstonesFrom);
+  plan.longKept = limit_.longKept;
+  plan.start = log_.start.offset();
   plan.keepsMarkers = log_.offsets.keepsMarkers();
   plan.deleteRetentionMs = log_.home->wall.extended(log_.settings().deleteRetentionMs);
   plan.segmentBytesMax = static_cast<uint64_t>(log_.settings().segmentBytes);
@@ -254,6 +257,7 @@ Co<void> LogCleaning::finishClean(CompactionLimit done, const LogLock& clean) {
   log_.lastRuns.compactionFailure.clear();
   tailCleanedTo_ = done.end;
   tombstonesFrom_ = done.tombstonesFrom;
+  longKept_ = done.longKept;
   if (!isCleaningTail_) {
     cleanedTo_ = done.end;
     co_await log_.home->storeCleaned(log_.name, done.end);

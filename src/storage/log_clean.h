@@ -58,7 +58,8 @@ class LogCleaning {
   Offset cleanedTo_;
   // The progress in a tiered log. It is not stored, because a recall brings back records that those cleans did not see.
   Offset tailCleanedTo_{0};
-  Offset tombstonesFrom_{0};  // the last clean has kept no tombstone below it
+  Offset tombstonesFrom_{0};  // the last clean has kept no tombstone below it, but in this range:
+  OffsetRange longKept_{Offset(0), Offset(0)};
   CompactionLimit limit_;
   bool isCleaningTail_ = false;  // by the latest plan
   bool isCancelled_ = false;

@@ -38,6 +38,7 @@ std::vector<Offset> LogRepair::toRemember() const {
 void LogRepair::damageFound(const Damage& damage) {
   if (damage.offsets.end <= log_.start.offset() || !damaged_.emplace(damage.offsets.first, damage).second) return;
   ++log_.home->figures.damagedBatches;
+  log_.cleaning.cancel();
   log_.home->shard.log().error("batch-damaged", "{} {}: offsets [{}, {}) are no longer served",
                                log_.segments.holding(damage.offsets.first)->second.segment->path(), damage.problem,
                                damage.offsets.first, damage.offsets.end);

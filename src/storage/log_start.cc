@@ -99,7 +99,7 @@ Co<void> LogStart::storeStartNow(Offset start, Answer answer) {
   if (stored) {
     storedStart_ = std::max(storedStart_, start);
     dropEpochsBelow(log_, std::min(start, start_));
-    sealIfDeleted();
+    if (log_.home->shortage != DiskShortage::none) sealIfDeleted();  // else later: Kafka Streams trims all the time
     dropSegmentsBelowStart();
   }
   trimming_ = false;

@@ -74,7 +74,7 @@ Co<Result<std::string>> LogTruncation::prepareSetAside(Offset from, std::optiona
       segment = log_.home->shard.files().open(holder.path(), OpenMode::read);
     }
     const OffsetRange committed{
-        from, log_.offsets.highWatermark() > from ? log_.offsets.highWatermark() : log_.appender.end()};
+        from, partOf && log_.offsets.highWatermark() > from ? log_.offsets.highWatermark() : log_.appender.end()};
     std::string directory = co_await log_.home->runRetrying(
         Pool::background, [&system = log_.home->shard.files(), root = log_.home->options.path, name = log_.name,
                            committed, segment, position, size] {
