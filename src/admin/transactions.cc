@@ -107,9 +107,14 @@ Co<wire::ListTransactionsResponse> listTransactions(Context& context, const Prin
   response.errorCode = all.errorCode();
   if (all) response.transactionStates = std::move(*all);
   std::erase_if(response.transactionStates, [&](const auto& listed) {
-    return !context.allows(principal, security::onTransaction(Operation::describe, listed.transactionalId)) ||
-           (pattern && !pattern->matches(listed.transactionalId));
+    return !context.allows(principal, security::onTransaction(Operation::describe, listed.transactionalId));
   });
+  if (!pattern) co_return response;
+  auto select = [wanted = std::move(*pattern), states = std::move(response.transactionStates)]() mutable {
+    std::erase_if(states, [&](const auto& listed) { return !wanted.matches(listed.transactionalId); });
+    return std::move(states);
+  };
+  response.transactionStates = co_await context.shard().run(Pool::search, std::move(select));
   co_return response;
 }
 

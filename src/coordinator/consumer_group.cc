@@ -145,8 +145,11 @@ Result<Response> ConsumerGroup::keepAlive(const wire::ConsumerGroupHeartbeatRequ
 void ConsumerGroup::refresh(std::string reason, Assigning assigning, const Now& now, const Write& write,
                             Effects& effects) {
   if (!effects.canWrite) return;
-  if (!reason.empty() || hashedAt_ != now.image.offset()) {
-    hashedAt_ = now.image.offset();
+  const int64_t version = matcher_.versionAt(now.image);
+  // A target from a part of the matches would revoke the partitions of the other topics, for example after a load.
+  const auto awaitsMatches = [&] { return targetEpoch_ >= kFirstEpoch && !subscriptions_.areResolved(now.image); };
+  if (!reason.empty() || (hashedAt_ != version && !awaitsMatches())) {
+    hashedAt_ = version;
     int64_t hash = metadataHash(now);
     if (reason.empty() && hash != hash_) reason = "the subscribed topics changed";
     if (!reason.empty()) bump(std::move(reason), hash, now, write, effects);
@@ -157,7 +160,7 @@ void ConsumerGroup::refresh(std::string reason, Assigning assigning, const Now& 
                        std::ranges::any_of(target_, [](const auto& target) { return !target.second.empty(); });
   const bool waits = assigning == Assigning::batched && mayWait && assignedAt_ &&
                      now.instant - *assignedAt_ < assignmentInterval(now.image);
-  if (!waits) assign(now, write);
+  if (!waits && !awaitsMatches()) assign(now, write);
 }
 
 Duration ConsumerGroup::assignmentInterval(const metadata::Image&) {
@@ -367,7 +370,7 @@ AssignorInput ConsumerGroup::assignorInput(const metadata::Image& image) const {
   for (const auto& [id, member] : members_) {
     AssignorInput::Member& in = input.members[id];
     in.instance = member.wants.instanceId;
-    if (member.subscription) in.topics = Subscriptions::topicsOf(*member.subscription, image);
+    if (member.subscription) in.topics = subscriptions_.topicsOf(*member.subscription, image);
     if (auto before = target_.find(id); before != target_.end()) in.before = before->second;
   }
   return input;

@@ -213,7 +213,7 @@ class ConsumerGroup {
   std::map<std::string, Assignment> target_;
   std::map<std::pair<TopicId, int32_t>, std::string> owners_;
 
-  int64_t hashedAt_ = -1;  // the image that hash_ was last held against
+  int64_t hashedAt_ = -1;  // the version of the matcher that hash_ was last held against
   config::ConsumerGroupSettings times_;
   int64_t timesAt_ = -1;  // the image that they are of
   WallMs emptySince_ = kNoTimestamp;

@@ -12,7 +12,9 @@ GroupCoordinator::GroupCoordinator(Shard& shard, replica::Partitions& partitions
             [this](GroupEvent event) {
               if (listener_) listener_(std::move(event));
             }},
-           [this](int32_t, LeaderEpoch) { return std::make_unique<Groups>(options_.settings, counters_); }) {
+           [this, &shard](int32_t, LeaderEpoch) {
+             return std::make_unique<Groups>(options_.settings, counters_, &shard);
+           }) {
   subscription_ = feed.subscribe([this](const metadata::ImageRef& image, const metadata::Delta& delta) {
     const int64_t before = std::exchange(imageOffset_, image->offset());
     led_.forEachActive<Groups>([&](Groups& groups) { groups.followTopics(before, *image, delta); });

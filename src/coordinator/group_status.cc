@@ -100,7 +100,7 @@ void ConsumerGroup::fillStatus(const Now& now, GroupStatus& status) {
       setAwaited(shown, Awaited::heartbeat, std::max(heard, bumped_.value_or(heard)), member.sessionEnd, now);
     shown.subscribed.insert(member.wants.subscribedTopicNames.begin(), member.wants.subscribedTopicNames.end());
     if (member.subscription && !member.wants.subscribedTopicRegex.value_or("").empty())
-      for (const TopicId& topic : Subscriptions::topicsOf(*member.subscription, now.image))
+      for (const TopicId& topic : subscriptions_.topicsOf(*member.subscription, now.image))
         shown.subscribed.insert(now.image.topic(topic)->name);
     addAssigned(member.assigned, now.image, shown);
     addAssigned(member.pendingRevocation, now.image, shown);

@@ -51,7 +51,9 @@ class Groups final : public StateMachine {
     uint64_t unknown = 0;  // records of the log that were skipped
   };
 
-  Groups(const GroupSettings& settings, Counters& counters) : settings_(settings), counters_(counters) {}
+  // The shard is for the TopicMatcher.
+  Groups(const GroupSettings& settings, Counters& counters, Shard* shard = nullptr)
+      : settings_(settings), counters_(counters), matcher_(shard) {}
 
   void join(const Caller& caller, wire::JoinGroupRequest asked, const Now& now, Answer<wire::JoinGroupResponse> answer,
             Effects& effects);

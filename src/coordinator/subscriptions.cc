@@ -6,22 +6,69 @@
 #include "base/crc32c.h"
 
 namespace mq::coordinator {
+namespace {
+
+constexpr uint64_t kStepsHereMax = 1 << 21, kStepsPerJob = 1 << 24;
+
+}  // namespace
 
 const std::set<std::string>& TopicMatcher::Expression::matchesIn(const metadata::Image& image) {
-  if (imageOffset_ == image.offset()) return names_;
+  if (std::exchange(imageOffset_, image.offset()) == image.offset()) return names_;
+  onPool_ = nullptr;
+  isOnPool_ = isResolved_ = false;
   names_.clear();
-  for (const auto& [name, topic] : image.topics()) {
-    if (pattern_.matches(name)) names_.insert(names_.end(), name);
-  }
-  imageOffset_ = image.offset();
+  untested_.clear();
+  for (const auto& [name, topic] : image.topics()) untested_.push_back(name);
+  uint64_t steps = kStepsHereMax;
+  testUntested(steps);
   return names_;
+}
+
+bool TopicMatcher::Expression::isResolvedIn(const metadata::Image& image) {
+  matchesIn(image);
+  return isResolved_;
+}
+
+std::vector<std::string> TopicMatcher::Expression::takeUntested(uint64_t& steps) {
+  std::vector<std::string> taken;
+  for (; !untested_.empty() && pattern_->stepsMax(untested_.front()) <= steps; untested_.pop_front()) {
+    steps -= pattern_->stepsMax(untested_.front());
+    taken.push_back(std::move(untested_.front()));
+  }
+  return taken;
+}
+
+void TopicMatcher::Expression::testUntested(uint64_t& stepsHere) {
+  if (isOnPool_) return;
+  if (matcher_.shard_ == nullptr) stepsHere = UINT64_MAX;
+  for (std::string& name : takeUntested(stepsHere))
+    if (pattern_->matches(name)) names_.insert(std::move(name));
+  isResolved_ |= untested_.empty();
+  isOnPool_ = !untested_.empty();
+  if (isOnPool_) onPool_ = kj::Promise<void>(testOnPool()).eagerlyEvaluate(nullptr);
+}
+
+// In short jobs, so that the expressions of all groups take turns.
+Co<void> TopicMatcher::Expression::testOnPool() {
+  while (!untested_.empty()) {
+    uint64_t steps = std::max(kStepsPerJob, pattern_->stepsMax(untested_.front()));
+    auto test = [pattern = pattern_, names = takeUntested(steps)]() mutable {
+      std::erase_if(names, [&](const std::string& name) { return !pattern->matches(name); });
+      return std::move(names);
+    };
+    for (std::string& name : co_await matcher_.shard_->run(Pool::search, std::move(test)))
+      names_.insert(std::move(name));
+    ++matcher_.arrivals_;
+  }
+  isOnPool_ = false;
+  isResolved_ = true;
 }
 
 Result<std::shared_ptr<TopicMatcher::Expression>> TopicMatcher::use(const std::string& expression) {
   if (auto found = expressions_.find(expression); found != expressions_.end()) return found->second.lock();
   auto pattern = TopicPattern::compile(expression);
   if (!pattern) return pattern.failure();
-  std::shared_ptr<Expression> made(new Expression(std::move(*pattern)), [this, expression](Expression* unused) {
+  std::shared_ptr<Expression> made(new Expression(*this, std::move(*pattern)), [this, expression](Expression* unused) {
     delete unused;
     expressions_.erase(expression);
   });
@@ -30,13 +77,13 @@ Result<std::shared_ptr<TopicMatcher::Expression>> TopicMatcher::use(const std::s
 }
 
 void TopicMatcher::follow(int64_t before, const metadata::Image& image, const metadata::Delta& delta) {
+  uint64_t steps = kStepsHereMax;
   for (const auto& [text, used] : expressions_) {
     const std::shared_ptr<Expression> expression = used.lock();
     if (expression->imageOffset_ != before) continue;
     for (const metadata::TopicRef& topic : delta.deleted) expression->names_.erase(topic->name);
-    for (const metadata::TopicRef& topic : delta.created) {
-      if (expression->pattern_.matches(topic->name)) expression->names_.insert(topic->name);
-    }
+    for (const metadata::TopicRef& topic : delta.created) expression->untested_.push_back(topic->name);
+    expression->testUntested(steps);
     expression->imageOffset_ = image.offset();
   }
 }
@@ -69,9 +116,9 @@ void Subscriptions::remove(Handle handle) {
   hashedAt_.reset();
 }
 
-const TopicSet& Subscriptions::topicsOf(Handle handle, const metadata::Image& image) {
+const TopicSet& Subscriptions::topicsOf(Handle handle, const metadata::Image& image) const {
   Entry& entry = handle->second;
-  if (entry.imageOffset == image.offset()) return entry.topics;
+  if (entry.version == matcher_.versionAt(image)) return entry.topics;
   std::set<TopicId> ids;
   auto add = [&](const std::string& name) {
     if (auto topic = image.topic(name)) ids.insert(topic->id);
@@ -82,7 +129,7 @@ const TopicSet& Subscriptions::topicsOf(Handle handle, const metadata::Image& im
       if (isVisible(handle->first, entry, name, image)) add(name);
   }
   entry.topics = TopicSet(std::move(ids));
-  entry.imageOffset = image.offset();
+  entry.version = matcher_.versionAt(image);
   return entry.topics;
 }
 
@@ -103,7 +150,7 @@ std::vector<metadata::TopicRef> Subscriptions::topics(const metadata::Image& ima
 }
 
 bool Subscriptions::includes(const std::string& topic, const metadata::Image& image) const {
-  return std::ranges::any_of(entries_, [&](const auto& subscription) {
+  return !areResolved(image) || std::ranges::any_of(entries_, [&](const auto& subscription) {
     const auto& [key, entry] = subscription;
     return std::ranges::count(key.names, topic) > 0 ||
            (entry.expression && entry.expression->matchesIn(image).contains(topic) &&
@@ -111,8 +158,14 @@ bool Subscriptions::includes(const std::string& topic, const metadata::Image& im
   });
 }
 
+bool Subscriptions::areResolved(const metadata::Image& image) const {
+  return std::ranges::all_of(entries_, [&](const auto& subscription) {
+    return !subscription.second.expression || subscription.second.expression->isResolvedIn(image);
+  });
+}
+
 int64_t Subscriptions::hash(const metadata::Image& image) {
-  if (hashedAt_ == image.offset()) return hash_;
+  if (hashedAt_ == matcher_.versionAt(image)) return hash_;
   Buffer bytes;
   ByteWriter writer(bytes);
   for (const metadata::TopicRef& topic : topics(image)) {
@@ -123,7 +176,7 @@ int64_t Subscriptions::hash(const metadata::Image& image) {
   writer.int8(1);
   const uint64_t high = crc32c(bytes);
   hash_ = static_cast<int64_t>(high << 32 | low);
-  hashedAt_ = image.offset();
+  hashedAt_ = matcher_.versionAt(image);
   return hash_;
 }
 

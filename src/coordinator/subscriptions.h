@@ -1,6 +1,7 @@
 // Resolves the subscriptions of consumer group members to topics. The work is done once per distinct subscription and
 // once per distinct regular expression, however many members share them.
 #pragma once
+#include <deque>
 #include <map>
 #include <memory>
 #include <set>
@@ -11,27 +12,40 @@
 #include "coordinator/assignors.h"
 #include "coordinator/topic_pattern.h"
 #include "metadata/image.h"
+#include "runtime/shard.h"
 #include "security/access.h"
 
 namespace mq::coordinator {
 
-// The regular expressions that the groups of one partition use, each with the topic names that it matches.
+// The regular expressions that the groups of one partition use, each with the topic names that it matches. Matches
+// that could take long run on a pool, so their names arrive later.
 class TopicMatcher {
  public:
   class Expression {
    public:
-    explicit Expression(TopicPattern pattern) : pattern_(std::move(pattern)) {}
+    Expression(TopicMatcher& matcher, TopicPattern pattern)
+        : matcher_(matcher), pattern_(std::make_shared<const TopicPattern>(std::move(pattern))) {}
     // Scans all topics, unless follow() has kept the names up to date.
     const std::set<std::string>& matchesIn(const metadata::Image& image);
+    // False: that scan has not ended, so any name may be missing.
+    bool isResolvedIn(const metadata::Image& image);
 
    private:
     friend class TopicMatcher;
-    TopicPattern pattern_;
+    std::vector<std::string> takeUntested(uint64_t& steps);
+    void testUntested(uint64_t& stepsHere);
+    Co<void> testOnPool();
+
+    TopicMatcher& matcher_;
+    const std::shared_ptr<const TopicPattern> pattern_;
     std::set<std::string> names_;
-    std::optional<int64_t> imageOffset_;  // of the image that names_ is true for
+    std::deque<std::string> untested_;
+    std::optional<int64_t> imageOffset_;  // of the image that these two are true for
+    bool isResolved_ = false, isOnPool_ = false;
+    kj::Promise<void> onPool_ = nullptr;
   };
 
-  TopicMatcher() = default;
+  explicit TopicMatcher(Shard* shard = nullptr) : shard_(shard) {}  // without one, it matches everything at once
   TopicMatcher(const TopicMatcher&) = delete;
   TopicMatcher& operator=(const TopicMatcher&) = delete;
 
@@ -39,8 +53,12 @@ class TopicMatcher {
   Result<std::shared_ptr<Expression>> use(const std::string& expression);
   // `delta` leads from the image at offset `before` to `image`. Only created and deleted topics are matched.
   void follow(int64_t before, const metadata::Image& image, const metadata::Delta& delta);
+  // Grows with the image's offset, and whenever names have arrived from the pool.
+  int64_t versionAt(const metadata::Image& image) const { return image.offset() + arrivals_; }
 
  private:
+  Shard* const shard_;
+  int64_t arrivals_ = 0;
   std::map<std::string, std::weak_ptr<Expression>> expressions_;  // an entry is erased with its last user
 };
 
@@ -57,7 +75,7 @@ class Subscriptions {
     std::shared_ptr<TopicMatcher::Expression> expression;  // null: none
     const security::AccessPolicy* access = nullptr;        // null: every match counts
     TopicSet topics;
-    std::optional<int64_t> imageOffset;  // of the image that `topics` is true for
+    std::optional<int64_t> version;  // of the matcher, for which `topics` is true
   };
 
  public:
@@ -72,10 +90,11 @@ class Subscriptions {
   void remove(Handle handle);
 
   // The existing topics of one subscription.
-  static const TopicSet& topicsOf(Handle handle, const metadata::Image& image);
+  const TopicSet& topicsOf(Handle handle, const metadata::Image& image) const;
   // The existing topics of all subscriptions, by name.
   std::vector<metadata::TopicRef> topics(const metadata::Image& image) const;
-  bool includes(const std::string& topic, const metadata::Image& image) const;
+  bool includes(const std::string& topic, const metadata::Image& image) const;  // or may do so
+  bool areResolved(const metadata::Image& image) const;
   // Of the ids and partition counts of topics(). When it changes, the target assignment may have to change.
   int64_t hash(const metadata::Image& image);
 
@@ -86,7 +105,7 @@ class Subscriptions {
   const security::AccessPolicy* access_ = nullptr;
   std::map<Key, Entry> entries_;
   int64_t hash_ = 0;
-  std::optional<int64_t> hashedAt_;  // the image offset; none: the subscriptions have changed
+  std::optional<int64_t> hashedAt_;  // the version of the matcher; none: the subscriptions have changed
 };
 
 }  // namespace mq::coordinator

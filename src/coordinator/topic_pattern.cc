@@ -5,7 +5,7 @@
 
 namespace mq::coordinator {
 namespace {
-constexpr size_t kExpressionMax = 4096;
+constexpr size_t kExpressionMax = 32767;
 constexpr int64_t kMemoryMax = 1 << 20;
 }  // namespace
 
@@ -32,6 +32,10 @@ Result<TopicPattern> TopicPattern::compile(const std::string& expression) {
                    pattern->compiled_->expression.error());
   }
   return pattern;
+}
+
+uint64_t TopicPattern::stepsMax(std::string_view topic) const {
+  return static_cast<uint64_t>(compiled_->expression.ProgramSize()) * (topic.size() + 1);
 }
 
 bool TopicPattern::matches(std::string_view topic) const {

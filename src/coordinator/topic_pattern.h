@@ -18,7 +18,8 @@ class TopicPattern {
   TopicPattern& operator=(TopicPattern&&) noexcept;
   TopicPattern();
 
-  bool matches(std::string_view topic) const;
+  bool matches(std::string_view topic) const;       // on any thread
+  uint64_t stepsMax(std::string_view topic) const;  // of that match; a step takes some nanoseconds
 
  private:
   struct Compiled;

@@ -57,7 +57,7 @@ TEST_CASE("Subscriptions: members with the same subscription share it until the 
   const int64_t byName = subscriptions.hash(*image);
   const auto one = subscriptions.add({}, "a.*");
   const auto other = subscriptions.add({}, "a.*");
-  CHECK(&Subscriptions::topicsOf(one, *image) == &Subscriptions::topicsOf(other, *image));
+  CHECK(&subscriptions.topicsOf(one, *image) == &subscriptions.topicsOf(other, *image));
   CHECK(subscriptions.topics(*image).size() == 2);
   CHECK(subscriptions.hash(*image) != byName);
   subscriptions.remove(one);
