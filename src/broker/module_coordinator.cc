@@ -125,7 +125,18 @@ class CoordinatorModule final : public Module {
       return coordinator::writeMarkerHere(node_.first, node_.coordinators, request);
     });
     node_.peerHandlers.on(peer::kMayEnter, [this](const coordinator::EntryRequest& request) {
-      return coordinator::mayEnterHere(node_.first, node_.coordinators, *node_.controller->image(), request);
+      return coordinator::mayEnterHere(node_.first, node_.coordinators, *node_.controller->image(), {request});
+    });
+    node_.peerHandlers.on(peer::kMayAllEnter, [this](coordinator::EntryRequests requests) {
+      return coordinator::mayEnterHere(node_.first, node_.coordinators, *node_.controller->image(),
+                                       std::move(requests));
+    });
+    node_.peerHandlers.on(peer::kWriteMarkers, [this](coordinator::MarkerRequests requests) {
+      // Another shard hands them out, because this one carries all calls of the node.
+      const uint32_t shard = requests.empty() ? 0 : node_.partitions[0]->shardOf(requests.front().partition);
+      return node_.first.call(shard, [&shards = node_.coordinators, requests = std::move(requests)](Shard& there) {
+        return coordinator::writeMarkersHere(there, shards, requests);
+      });
     });
     node_.peerHandlers.on(peer::kShareStates, [this](coordinator::ShareStateCalls calls) {
       return coordinator::shareStatesHere(node_.first, node_.coordinators, *node_.controller->image(),

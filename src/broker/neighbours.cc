@@ -151,6 +151,18 @@ kj::Promise<Result<void>> Neighbours::mayEnter(NodeId node, coordinator::EntryRe
   return call(peer::kMayEnter, node, std::move(request), limit);
 }
 
+kj::Promise<Result<std::vector<Error>>> Neighbours::writeMarkers(NodeId node, coordinator::MarkerRequests requests,
+                                                                 Duration limit) {
+  return call(peer::kWriteMarkers, node, std::move(requests), limit);
+}
+
+kj::Promise<Result<void>> Neighbours::mayAllEnter(NodeId node, coordinator::EntryRequests requests, Duration limit) {
+  return call(peer::kMayAllEnter, node, std::move(requests), limit).then([](Result<void>&& result) {
+    const bool isLost = result.errorCode() == Error::brokerNotAvailable || result.errorCode() == Error::requestTimedOut;
+    return isLost ? Failure(Error::coordinatorNotAvailable, result.failure().message) : std::move(result);
+  });
+}
+
 kj::Promise<Result<coordinator::ShareStateResults>> Neighbours::shareStates(NodeId node,
                                                                             coordinator::ShareStateCalls calls,
                                                                             Duration limit) {

@@ -52,6 +52,9 @@ class Neighbours final : public controller::Peers, public coordinator::RemoteCoo
 
   kj::Promise<Result<void>> writeMarker(NodeId node, coordinator::MarkerRequest request, Duration limit) override;
   kj::Promise<Result<void>> mayEnter(NodeId node, coordinator::EntryRequest request, Duration limit) override;
+  kj::Promise<Result<std::vector<Error>>> writeMarkers(NodeId node, coordinator::MarkerRequests requests,
+                                                       Duration limit) override;
+  kj::Promise<Result<void>> mayAllEnter(NodeId node, coordinator::EntryRequests requests, Duration limit) override;
   kj::Promise<Result<coordinator::ShareStateResults>> shareStates(NodeId node, coordinator::ShareStateCalls calls,
                                                                   Duration limit) override;
   kj::Promise<Result<coordinator::GroupOffsets>> groupOffsets(NodeId node, coordinator::GroupOffsetsRequest request,

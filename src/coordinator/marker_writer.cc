@@ -1,6 +1,7 @@
 #include "coordinator/marker_writer.h"
 
 #include <algorithm>
+#include <map>
 
 #include "coordinator/group_coordinator.h"
 #include "record/builder.h"
@@ -46,7 +47,40 @@ kj::Promise<Result<void>> writeMarker(Shard& shard, const CoordinatorShard& ther
   return ended.then([](Result<Left>&& result) { return result ? Result<void>() : Result<void>(result.failure()); });
 }
 
+Co<std::vector<Error>> writeMarkers(Shard& shard, CoordinatorShard there, MarkerRequests requests) {
+  std::vector<kj::Promise<Result<void>>> written;
+  for (const MarkerRequest& request : requests) written.push_back(writeMarker(shard, there, request));
+  std::vector<Error> errors;
+  for (auto& one : written) errors.push_back((co_await one).errorCode());
+  co_return errors;
+}
+
 }  // namespace
+
+Co<Result<std::vector<Error>>> writeMarkersHere(Shard& from, const std::vector<CoordinatorShard>& shards,
+                                                MarkerRequests requests) try {
+  const auto ownerOf = [&](const MarkerRequest& request) {
+    return shards[from.index()].partitions->shardOf(request.partition);
+  };
+  std::vector<MarkerRequests> shares(shards.size());
+  for (const MarkerRequest& request : requests) shares[ownerOf(request)].push_back(request);
+  std::map<uint32_t, kj::Promise<std::vector<Error>>> calls;
+  for (uint32_t owner = 0; owner < shares.size(); ++owner) {
+    if (shares[owner].empty()) continue;
+    auto write = [there = shards[owner], share = std::move(shares[owner])](Shard& shard) {
+      return writeMarkers(shard, there, share);
+    };
+    calls.emplace(owner, from.call(owner, std::move(write)));
+  }
+  std::vector<std::vector<Error>> ofShards(shards.size());
+  for (auto& [owner, call] : calls) ofShards[owner] = co_await call;
+  std::vector<size_t> taken(shards.size());
+  std::vector<Error> errors;
+  for (const MarkerRequest& request : requests) errors.push_back(ofShards[ownerOf(request)][taken[ownerOf(request)]++]);
+  co_return errors;
+} catch (const kj::Exception& reason) {
+  co_return Failure(Error::kafkaStorageError, describe(reason));
+}
 
 kj::Promise<Result<void>> writeMarkerHere(Shard& from, const std::vector<CoordinatorShard>& shards,
                                           const MarkerRequest& request) {
@@ -69,10 +103,37 @@ void MarkerWriter::write(EndedTransaction ended) { tasks_.add(run(std::move(ende
 Co<void> MarkerWriter::run(EndedTransaction ended) {
   // The caller may be in a step or at the end of its load, where it cannot take the result yet.
   if (ended.partitions.empty()) co_await kj::evalLater([] {});
-  std::vector<kj::Promise<void>> partitions;
-  for (const TopicPartition& partition : ended.partitions) partitions.push_back(writeUntilDone(ended, partition));
-  for (auto& partition : partitions) co_await partition;
+  std::map<NodeId, Share> shares;
+  for (const TopicPartition& partition : ended.partitions) {
+    const auto request = requestFor(ended, partition);
+    Share& share = shares[request ? request->first : kNoNode];
+    share.partitions.push_back(&partition);
+    if (request) share.requests.push_back(request->second);
+  }
+  std::vector<kj::Promise<void>> leaders;
+  for (auto& [leader, share] : shares) leaders.push_back(writeShare(ended, leader, std::move(share)));
+  for (auto& leader : leaders) co_await leader;
   done_(ended.transactionalId, ended.producer);
+}
+
+Co<void> MarkerWriter::writeShare(const EndedTransaction& ended, NodeId leader, Share share) {
+  Result<std::vector<Error>> errors = Error::leaderNotAvailable;
+  if (leader != kNoNode && share.requests.size() > 1) {
+    auto send = [others = node_.others, leader, requests = share.requests] {
+      return others->writeMarkers(leader, requests, kRemoteWithin);
+    };
+    if (leader == node_.id || node_.others == nullptr)
+      errors = co_await writeMarkersHere(shard_, node_.shards, std::move(share.requests));
+    else
+      errors = co_await shard_.call(0, std::move(send)).catch_([](kj::Exception&&) {
+        return Result<std::vector<Error>>(Error::networkException);
+      });
+  }
+  std::vector<kj::Promise<void>> left;
+  for (size_t i = 0; i < share.partitions.size(); ++i)
+    if (!errors || i >= errors->size() || (*errors)[i] != Error::none)
+      left.push_back(writeUntilDone(ended, *share.partitions[i]));
+  for (auto& partition : left) co_await partition;
 }
 
 Co<void> MarkerWriter::writeUntilDone(const EndedTransaction& ended, const TopicPartition& partition) {
@@ -100,19 +161,26 @@ Co<void> MarkerWriter::writeUntilDone(const EndedTransaction& ended, const Topic
   }
 }
 
-kj::Promise<Result<void>> MarkerWriter::tryOnce(const EndedTransaction& ended, const TopicPartition& partition) {
+std::optional<std::pair<NodeId, MarkerRequest>> MarkerWriter::requestFor(const EndedTransaction& ended,
+                                                                         const TopicPartition& partition) const {
   auto topic = feed_.image()->topic(partition.topic);
   const metadata::Partition* place = topic == nullptr ? nullptr : topic->partition(partition.partition);
-  if (place == nullptr) return Result<void>(Error::unknownTopicOrPartition);
-  MarkerRequest request{.partition = {topic->id, partition.partition},
-                        .marker = {ended.producer, coordinatorEpoch_.value(), ended.commits},
-                        .strict = ended.clientVersion >= kEpochPerTransaction,
-                        .leaderEpoch = place->leaderEpoch};
-  if (place->leader == kNoNode) return Result<void>(Error::leaderNotAvailable);
-  if (place->leader == node_.id || node_.others == nullptr) return writeMarkerHere(shard_, node_.shards, request);
+  if (place == nullptr) return std::nullopt;
+  return {{place->leader,
+           {.partition = {topic->id, partition.partition},
+            .marker = {ended.producer, coordinatorEpoch_.value(), ended.commits},
+            .strict = ended.clientVersion >= kEpochPerTransaction,
+            .leaderEpoch = place->leaderEpoch}}};
+}
+
+kj::Promise<Result<void>> MarkerWriter::tryOnce(const EndedTransaction& ended, const TopicPartition& partition) {
+  const auto found = requestFor(ended, partition);
+  if (!found) return Result<void>(Error::unknownTopicOrPartition);
+  const auto& [leader, request] = *found;
+  if (leader == kNoNode) return Result<void>(Error::leaderNotAvailable);
+  if (leader == node_.id || node_.others == nullptr) return writeMarkerHere(shard_, node_.shards, request);
   return shard_
-      .call(0, [others = node_.others, leader = place->leader,
-                request] { return others->writeMarker(leader, request, kRemoteWithin); })
+      .call(0, [others = node_.others, leader, request] { return others->writeMarker(leader, request, kRemoteWithin); })
       .catch_([](kj::Exception&& e) { return Result<void>(Failure(Error::networkException, describe(e))); });
 }
 

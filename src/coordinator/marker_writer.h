@@ -1,6 +1,6 @@
 // MarkerWriter: brings the markers of transactions whose end is decided to their partitions, on whichever node they are
-// led, and tries each again, with growing pauses, until it is committed. Belongs to one machine and goes with it: the
-// next one begins anew from the log.
+// led, with one call to each leader. It tries each that fails again, with growing pauses, until it is committed.
+// Belongs to one machine and goes with it: the next one begins anew from the log.
 #pragma once
 #include <functional>
 #include <string>
@@ -21,6 +21,9 @@ namespace mq::coordinator {
 // From any shard of the node; never rejected.
 kj::Promise<Result<void>> writeMarkerHere(Shard& from, const std::vector<CoordinatorShard>& shards,
                                           const MarkerRequest& request);
+// The same with one message to each shard. Has one error for each request.
+Co<Result<std::vector<Error>>> writeMarkersHere(Shard& from, const std::vector<CoordinatorShard>& shards,
+                                                MarkerRequests requests);
 
 class MarkerWriter final : public MarkerOutbox {
  public:
@@ -35,6 +38,13 @@ class MarkerWriter final : public MarkerOutbox {
 
  private:
   Co<void> run(EndedTransaction ended);
+  std::optional<std::pair<NodeId, MarkerRequest>> requestFor(const EndedTransaction& ended,
+                                                             const TopicPartition& partition) const;
+  struct Share {  // of one leader
+    std::vector<const TopicPartition*> partitions;
+    MarkerRequests requests;
+  };
+  Co<void> writeShare(const EndedTransaction& ended, NodeId leader, Share share);
   Co<void> writeUntilDone(const EndedTransaction& ended, const TopicPartition& partition);
   kj::Promise<Result<void>> tryOnce(const EndedTransaction& ended, const TopicPartition& partition);
 

@@ -38,6 +38,10 @@ struct EntryRequest {
   TopicId topicId = {};  // zero from an older node
 };
 
+// Several of one transaction, in one call. Entries succeed or fail together.
+using MarkerRequests = std::vector<MarkerRequest>;
+using EntryRequests = std::vector<EntryRequest>;
+
 // To the coordinator of the group: its committed offsets in a topic.
 struct GroupOffsetsRequest {
   std::string group;
@@ -50,8 +54,8 @@ struct ConsumedOffset {
 using GroupOffsets = std::vector<ConsumedOffset>;  // by partition
 
 // One per node, on shard 0. Never rejected: what cannot be delivered, or is not answered within the limit, fails with
-// an error on which the caller tries again, and may have been done all the same. Requests to one node arrive in the
-// order of the calls, or not at all: so an earlier attempt never takes effect behind a later one.
+// an error on which the caller tries again, and may have been done all the same. Requests on one connection arrive in
+// the order of the calls, or not at all.
 class RemoteCoordinators {
  public:
   virtual ~RemoteCoordinators() noexcept(false) {}
@@ -59,6 +63,10 @@ class RemoteCoordinators {
   virtual kj::Promise<Result<void>> writeMarker(NodeId node, MarkerRequest request, Duration limit) = 0;
   // COORDINATOR_NOT_AVAILABLE: not delivered or not answered.
   virtual kj::Promise<Result<void>> mayEnter(NodeId node, EntryRequest request, Duration limit) = 0;
+  // The same for several partitions. UNSUPPORTED_VERSION: that node takes only single calls.
+  virtual kj::Promise<Result<std::vector<Error>>> writeMarkers(NodeId node, MarkerRequests requests,
+                                                               Duration limit) = 0;
+  virtual kj::Promise<Result<void>> mayAllEnter(NodeId node, EntryRequests requests, Duration limit) = 0;
   // COORDINATOR_NOT_AVAILABLE: not delivered or not answered.
   virtual kj::Promise<Result<GroupOffsets>> groupOffsets(NodeId node, GroupOffsetsRequest request, Duration limit) = 0;
   // COORDINATOR_NOT_AVAILABLE: not delivered or not answered.

@@ -5,11 +5,14 @@ namespace {
 
 // A transaction takes only partitions that its coordinator knows. Every later coordinator then knows them too, so a
 // partition that is missing when the markers are written has been deleted.
-Result<void> checkKnown(const metadata::Image& image, const EntryRequest& request) {
-  const metadata::TopicRef topic = image.topic(request.partition.topic);
-  const bool isSame = topic != nullptr && (request.topicId.isZero() || topic->id == request.topicId);
-  if (isSame && topic->partition(request.partition.partition) != nullptr) return {};
-  return failure(Error::coordinatorLoadInProgress, "its metadata does not have {} yet", request.partition);
+Result<void> checkKnown(const metadata::Image& image, const EntryRequests& requests) {
+  for (const EntryRequest& request : requests) {
+    const metadata::TopicRef topic = image.topic(request.partition.topic);
+    const bool isSame = topic != nullptr && (request.topicId.isZero() || topic->id == request.topicId);
+    if (!isSame || topic->partition(request.partition.partition) == nullptr)
+      return failure(Error::coordinatorLoadInProgress, "its metadata does not have {} yet", request.partition);
+  }
+  return {};
 }
 
 }  // namespace
@@ -48,21 +51,24 @@ TransactionCoordinator::Figures TransactionCoordinator::figures() const {
 }
 
 kj::Promise<Result<void>> mayEnterHere(Shard& from, const std::vector<CoordinatorShard>& shards,
-                                       const metadata::Image& image, const EntryRequest& request) {
+                                       const metadata::Image& image, EntryRequests requests) {
+  if (requests.empty()) return Result<void>();
+  const EntryRequest& request = requests.front();
   metadata::TopicRef topic = image.topic(kTransactionsTopic);
   if (topic == nullptr) return Result<void>(Error::notCoordinator);
   int32_t index = partitionOf(request.transactionalId, topic->partitionCount());
   uint32_t owner = shards[from.index()].partitions->shardOf({topic->id, index});
   Transactions::Add add{.id = request.transactionalId,
                         .producer = request.producer,
-                        .partitions = {request.partition},
+                        .partitions = {},
                         .clientVersion = request.adds ? kEpochPerTransaction : int16_t{0}};
   auto call = [there = shards[owner].transactions, index, add = std::move(add),
-               request]() mutable -> kj::Promise<Result<void>> {
-    if (request.adds) {
+               requests = std::move(requests)]() mutable -> kj::Promise<Result<void>> {
+    for (const EntryRequest& each : requests) add.partitions.push_back(each.partition);
+    if (requests.front().adds) {
       auto added = there->ask<Left>(
           index, [&](Transactions& transactions, const Now& now, Answer<Left> answer, Effects& effects) {
-            if (auto known = checkKnown(now.image, request); !known) return answer(known.failure());
+            if (auto known = checkKnown(now.image, requests); !known) return answer(known.failure());
             transactions.add(std::move(add), now, std::move(answer), effects);
           });
       return added.then([](Result<Left>&& result) { return result ? Result<void>() : Result<void>(result.failure()); });
@@ -70,12 +76,13 @@ kj::Promise<Result<void>> mayEnterHere(Shard& from, const std::vector<Coordinato
     using Errors = std::vector<Error>;
     auto verified = there->ask<Errors>(
         index, [&](Transactions& transactions, const Now& now, Answer<Errors> answer, Effects& effects) {
-          if (auto known = checkKnown(now.image, request); !known) return answer(known.failure());
+          if (auto known = checkKnown(now.image, requests); !known) return answer(known.failure());
           transactions.verify(add, std::move(answer), effects);
         });
     return verified.then([](Result<Errors>&& result) -> Result<void> {
       if (!result) return result.failure();
-      if (result->front() != Error::none) return result->front();
+      for (const Error error : *result)
+        if (error != Error::none) return error;
       return {};
     });
   };

@@ -56,6 +56,6 @@ class TransactionCoordinator {
 // Asks the transaction's coordinator, which must be on this node (else NOT_COORDINATOR). From any shard of the node;
 // never rejected.
 kj::Promise<Result<void>> mayEnterHere(Shard& from, const std::vector<CoordinatorShard>& shards,
-                                       const metadata::Image& image, const EntryRequest& request);
+                                       const metadata::Image& image, EntryRequests requests);
 
 }  // namespace mq::coordinator

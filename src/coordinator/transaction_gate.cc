@@ -30,6 +30,7 @@ Failure toProducer(const Failure& why) {
 void TransactionGate::stop() {
   stopped_ = true;
   tasks_.cancelAll();
+  joined_.clear();
   for (auto& [key, line] : std::exchange(lines_, {}))
     for (Waiting& waiting : line) refuse(waiting.append, stopping());
 }
@@ -83,7 +84,7 @@ Co<Result<uint64_t>> TransactionGate::admit(Asked asked) {
     if (!partition->isLeader()) co_return Error::notLeaderOrFollower;  // nobody needs to be asked
     uint64_t guard = partition->guardTransaction(producer, epoch);
     if (guard == 0) co_return guard;
-    auto allowed = co_await askCoordinator(asked);
+    auto allowed = co_await ask(asked);
     partition = partitions_.find(asked.id);
     if (partition == nullptr) co_return partitions_.whyMissing(asked.id);
     if (!allowed) {
@@ -98,24 +99,69 @@ Co<Result<uint64_t>> TransactionGate::admit(Asked asked) {
   co_return Error::invalidTxnState;
 }
 
-kj::Promise<Result<void>> TransactionGate::askCoordinator(const Asked& asked) {
+Co<Result<void>> TransactionGate::ask(const Asked& asked) {
+  const EntryRequest request{.transactionalId = asked.transactionalId,
+                             .producer = asked.producer,
+                             .partition = {asked.topic, asked.id.partition},
+                             .adds = asked.adds,
+                             .topicId = asked.id.topic};
+  if (joining_) {
+    auto answer = kj::newPromiseAndFulfiller<Result<void>>();
+    joining_->requests.push_back(request);
+    joining_->answers.push_back(kj::mv(answer.fulfiller));
+    Result<void> joint = co_await answer.promise;
+    // The first may be about another partition of the request.
+    if (joint.errorCode() != Error::transactionAbortable && joint.errorCode() != Error::unsupportedVersion)
+      co_return joint;
+  }
+  co_return co_await askCoordinator(EntryRequests(1, request));
+}
+
+void TransactionGate::endJoint(const std::shared_ptr<JointEntry>& joint) {
+  Joining own = std::move(*std::exchange(joining_, std::nullopt));
+  {
+    const std::scoped_lock lock(joint->mutex_);
+    if (!own.requests.empty()) {
+      std::ranges::move(own.requests, std::back_inserter(joint->requests_));
+      joint->askers_.push_back(shard_.index());
+      joined_.emplace(joint.get(), std::move(own.answers));
+    }
+    if (--joint->shardsLeft_ > 0 || joint->askers_.empty()) return;
+  }
+  if (!stopped_) tasks_.add(askForAll(joint));
+}
+
+Co<void> TransactionGate::askForAll(std::shared_ptr<JointEntry> joint) {
+  const Result<void> result = co_await askCoordinator(std::move(joint->requests_));
+  for (const uint32_t asker : joint->askers_) {
+    auto tell = [gate = node_.shards[asker].gate, joint, result] {
+      if (auto answers = gate->joined_.extract(joint.get()))
+        for (auto& answer : answers.mapped()) answer->fulfill(Result<void>(result));
+    };
+    if (asker == shard_.index())
+      tell();
+    else
+      shard_.post(asker, std::move(tell));
+  }
+}
+
+kj::Promise<Result<void>> TransactionGate::askCoordinator(EntryRequests requests) {
   metadata::TopicRef topic = feed_.image()->topic(kTransactionsTopic);
   if (topic == nullptr) {
     // Nobody ever had a transaction; or, in a cluster, the news of it is still on its way here.
     return Result<void>(node_.others == nullptr ? Error::invalidProducerIdMapping : Error::coordinatorNotAvailable);
   }
-  EntryRequest request{.transactionalId = asked.transactionalId,
-                       .producer = asked.producer,
-                       .partition = {asked.topic, asked.id.partition},
-                       .adds = asked.adds,
-                       .topicId = asked.id.topic};
-  NodeId leader = topic->partition(partitionOf(asked.transactionalId, topic->partitionCount()))->leader;
+  NodeId leader = topic->partition(partitionOf(requests.front().transactionalId, topic->partitionCount()))->leader;
   if (leader == kNoNode) return Result<void>(Error::coordinatorNotAvailable);
-  if (leader == node_.id || node_.others == nullptr) return mayEnterHere(shard_, node_.shards, *feed_.image(), request);
-  return shard_
-      .call(0, [others = node_.others, leader,
-                request = std::move(request)] { return others->mayEnter(leader, request, kRemoteWithin); })
-      .catch_([](kj::Exception&& e) { return Result<void>(Failure(Error::coordinatorNotAvailable, describe(e))); });
+  if (leader == node_.id || node_.others == nullptr)
+    return mayEnterHere(shard_, node_.shards, *feed_.image(), std::move(requests));
+  auto send = [others = node_.others, leader, requests = std::move(requests)]() mutable {
+    if (requests.size() == 1) return others->mayEnter(leader, std::move(requests.front()), kRemoteWithin);
+    return others->mayAllEnter(leader, std::move(requests), kRemoteWithin);
+  };
+  return shard_.call(0, std::move(send)).catch_([](kj::Exception&& e) {
+    return Result<void>(Failure(Error::coordinatorNotAvailable, describe(e)));
+  });
 }
 
 }  // namespace mq::coordinator

@@ -7,6 +7,8 @@
 #pragma once
 #include <deque>
 #include <map>
+#include <memory>
+#include <mutex>
 #include <string>
 #include <utility>
 #include <vector>
@@ -14,6 +16,19 @@
 #include "coordinator/marker_writer.h"
 
 namespace mq::coordinator {
+
+// Collects the questions of one Produce request from its shards, so that the coordinator gets them in one call.
+class JointEntry {
+ public:
+  explicit JointEntry(size_t shards) : shardsLeft_(shards) {}
+
+ private:
+  friend class TransactionGate;
+  std::mutex mutex_;
+  size_t shardsLeft_;
+  EntryRequests requests_;
+  std::vector<uint32_t> askers_;  // the shards that wait for the answer
+};
 
 class TransactionGate {
  public:
@@ -36,6 +51,9 @@ class TransactionGate {
   // Partition::submit for a batch of a transaction. Where the coordinator cannot tell yet: NOT_ENOUGH_REPLICAS, on
   // which every client tries again.
   void submit(Asked asked, replica::AppendRef append);
+  // Each shard of a request calls these around its submit()s, in one turn. The last one asks for all.
+  void beginJoint() { joining_.emplace(); }
+  void endJoint(const std::shared_ptr<JointEntry>& joint);
 
   // write(guard) in the turn in which a batch of the transaction would be taken.
   template <class Answered, class Write>
@@ -67,10 +85,17 @@ class TransactionGate {
     Asked asked;
     replica::AppendRef append;
   };
+  using Answers = std::vector<kj::Own<kj::PromiseFulfiller<Result<void>>>>;
+  struct Joining {
+    EntryRequests requests;
+    Answers answers;
+  };
 
   // The guard with which the producer's next batch is taken; 0: none is needed.
   Co<Result<uint64_t>> admit(Asked asked);
-  kj::Promise<Result<void>> askCoordinator(const Asked& asked);
+  Co<Result<void>> ask(const Asked& asked);
+  kj::Promise<Result<void>> askCoordinator(EntryRequests requests);
+  Co<void> askForAll(std::shared_ptr<JointEntry> joint);
   Co<void> serve(Key key);
   void letIn(Waiting waiting, uint64_t guard);
   void refuse(replica::AppendRef append, Failure why) {
@@ -82,6 +107,8 @@ class TransactionGate {
   controller::MetadataFeed& feed_;
   CoordinatorNode node_;
   std::map<Key, std::deque<Waiting>> lines_;
+  std::optional<Joining> joining_;
+  std::map<const JointEntry*, Answers> joined_;
   bool stopped_ = false;
   Tasks tasks_;  // last
 };

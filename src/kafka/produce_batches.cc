@@ -1,5 +1,6 @@
 #include "kafka/produce_batches.h"
 
+#include <algorithm>
 #include <ranges>
 
 #include "coordinator/transaction_gate.h"
@@ -42,6 +43,8 @@ void Produces::start(Held request) {
     batch.options.recordErrors = &batch.recordErrors;
     batch.next = std::exchange(firstOfShard_[server_.shardOf(batch.id)], &batch);
   }
+  if (!batches.transactionalId.empty() && batches.each.size() > 1)
+    batches.joint = std::make_shared<coordinator::JointEntry>(std::ranges::count_if(firstOfShard_, std::identity()));
   for (uint32_t shard = 0; shard < firstOfShard_.size(); ++shard) {
     if (ProduceBatch* first = firstOfShard_[shard]; first != nullptr && shard != batches.home)
       here.post(shard, [this, shard, first] { submit(shard, *first); });
@@ -53,6 +56,7 @@ void Produces::start(Held request) {
 void Produces::submit(uint32_t shard, ProduceBatch& first) {
   replica::Partitions& partitions = server_.partitionsOf(shard);
   const std::shared_ptr<ProduceBatches> all = first.all->shared_from_this();
+  if (all->joint) server_.gateOf(shard).beginJoint();
   for (ProduceBatch* batch = &first; batch != nullptr; batch = batch->next) {
     if (batch->topic != nullptr) {
       const record::BatchView view(batch->batch);
@@ -68,6 +72,7 @@ void Produces::submit(uint32_t shard, ProduceBatch& first) {
       replica::Append::refuse(partitions.shard(), {all, batch}, partitions.whyMissing(batch->id));
     }
   }
+  if (all->joint) server_.gateOf(shard).endJoint(all->joint);
 }
 
 void Produces::written(ProduceBatches& batches) {

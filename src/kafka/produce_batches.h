@@ -11,6 +11,10 @@
 #include "metadata/image.h"
 #include "replica/append.h"
 
+namespace mq::coordinator {
+class JointEntry;
+}
+
 namespace mq::kafka {
 
 struct ProduceBatches;
@@ -63,6 +67,7 @@ class Produces {
 struct ProduceBatches : std::enable_shared_from_this<ProduceBatches> {
   std::vector<ProduceBatch> each;
   std::string transactionalId;
+  std::shared_ptr<coordinator::JointEntry> joint;  // only for several batches of a transaction
   Instant deadline = Instant::max();
   Signal answerDue;  // all have ended, or the deadline has passed
 

@@ -14,6 +14,15 @@ void requestField(Fields& field, Request& request) {
 }
 void statusField(Fields& field, Result<void>& status) { field("status", status); }
 
+template <class Requests>
+void requestsField(Fields& field, Requests& requests) {
+  field("requests", requests);
+}
+void markersResults(Fields& field, Result<std::vector<Error>>& errors) {
+  copyFailure(field, "status", errors);
+  if (errors) field("errors", *errors);
+}
+
 void groupOffsetsResults(Fields& field, Result<coordinator::GroupOffsets>& result) {
   copyFailure(field, "status", result);
   if (!result) return;
@@ -90,6 +99,10 @@ const Method<coordinator::MarkerRequest, void> kWriteMarker = {"writeMarker", Ch
                                                                requestField, statusField};
 const Method<coordinator::EntryRequest, void> kMayEnter = {"mayEnter", Channel::control, Error::coordinatorNotAvailable,
                                                            requestField, statusField};
+const Method<coordinator::MarkerRequests, std::vector<Error>> kWriteMarkers = {
+    "writeMarkers", Channel::control, std::nullopt, requestsField, markersResults};
+const Method<coordinator::EntryRequests, void> kMayAllEnter = {"mayAllEnter", Channel::control, std::nullopt,
+                                                               requestsField, statusField};
 const Method<coordinator::LettersRequest, void> kAppendLetters = {"appendLetters", Channel::bulk,
                                                                   Error::networkException, requestField, statusField};
 const Method<coordinator::GroupOffsetsRequest, coordinator::GroupOffsets> kGroupOffsets = {

@@ -27,6 +27,8 @@ struct Method {
 
 extern const Method<coordinator::MarkerRequest, void> kWriteMarker;
 extern const Method<coordinator::EntryRequest, void> kMayEnter;
+extern const Method<coordinator::MarkerRequests, std::vector<Error>> kWriteMarkers;
+extern const Method<coordinator::EntryRequests, void> kMayAllEnter;
 extern const Method<coordinator::LettersRequest, void> kAppendLetters;
 extern const Method<coordinator::GroupOffsetsRequest, coordinator::GroupOffsets> kGroupOffsets;
 extern const Method<coordinator::ShareStateCalls, coordinator::ShareStateResults> kShareStates;

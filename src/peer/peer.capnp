@@ -65,4 +65,6 @@ interface Services {
       -> (status :Controller.Status, sizes :List(Int64));
   # The status is an error unless all are ready. Then `ready` has those that are; an older node sends none.
   prepareHandOvers @14 (handOvers :List(HandOver)) -> (status :Controller.Status, ready :List(HandOver));
+  writeMarkers @15 (requests :List(Coordinator.MarkerRequest)) -> (status :Controller.Status, errors :List(Int16));
+  mayAllEnter @16 (requests :List(Coordinator.EntryRequest)) -> (status :Controller.Status);
 }

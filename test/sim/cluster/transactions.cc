@@ -149,20 +149,30 @@ class Producer {
     if (told == Told::unanswered && !isNew_) producerId_.reset();
   }
 
-  // One batch, again and again with the same bytes.
+  // Each batch again and again with the same bytes. Several go in one request first, whoever leads their partitions.
   Co<Told> send(TransactionHistory::Number transaction) {
-    TopicPartition to{kTransactionTopics[random_.below(2)],
-                      static_cast<int32_t>(random_.below(static_cast<uint64_t>(w_.partitions)))};
-    std::vector<RecordId> ids;
-    Buffer bytes = batchFor(to, random_.between(1, 5), ids);
-    for (RecordId id : ids) history_.sent(transaction, id);
-    Told told = isNew_ ? Told::done : co_await add(to);
-    if (told == Told::done) told = co_await produce(to, bytes);
-    if (told == Told::done) {
-      for (RecordId id : ids) history_.acknowledged(transaction, to, id);
-      sequences_[to] += static_cast<int32_t>(ids.size());
+    std::map<TopicPartition, std::pair<Buffer, std::vector<RecordId>>> batches;
+    for (uint64_t left = random_.chance(1, 3) ? 4 : 1; left > 0; --left)
+      batches[{kTransactionTopics[random_.below(2)],
+               static_cast<int32_t>(random_.below(static_cast<uint64_t>(w_.partitions)))}];
+    wire::ProduceRequest joint{.transactionalId = name_, .acks = -1, .timeoutMs = 5000};
+    for (auto& [to, batch] : batches) {
+      auto& [bytes, ids] = batch;
+      bytes = batchFor(to, random_.between(1, 5), ids);
+      for (RecordId id : ids) history_.sent(transaction, id);
+      if (const Told told = isNew_ ? Told::done : co_await add(to); told != Told::done) co_return told;
+      joint.topicData.push_back(
+          {.name = to.topic, .partitionData = {{.index = to.partition, .records = wire::Blob(Bytes(bytes))}}});
     }
-    co_return told;
+    if (batches.size() > 1)
+      co_await attempted(
+          client_.call(std::move(joint), static_cast<int16_t>(isNew_ ? 12 : 9), kPatience).ignoreResult());
+    for (const auto& [to, batch] : batches) {
+      if (const Told told = co_await produce(to, batch.first); told != Told::done) co_return told;
+      for (RecordId id : batch.second) history_.acknowledged(transaction, to, id);
+      sequences_[to] += static_cast<int32_t>(batch.second.size());
+    }
+    co_return Told::done;
   }
 
   Buffer batchFor(const TopicPartition& to, uint64_t count, std::vector<RecordId>& ids) {

@@ -46,6 +46,13 @@ class Others final : public RemoteCoordinators {
     entries.push_back({node, std::move(request)});
     return onEntry(entries.back());
   }
+  // As an older node, it takes only single calls.
+  kj::Promise<Result<std::vector<Error>>> writeMarkers(NodeId, MarkerRequests, Duration) override {
+    return Result<std::vector<Error>>(Error::unsupportedVersion);
+  }
+  kj::Promise<Result<void>> mayAllEnter(NodeId, EntryRequests, Duration) override {
+    return Result<void>(Error::unsupportedVersion);
+  }
   kj::Promise<Result<ShareStateResults>> shareStates(NodeId, ShareStateCalls, Duration) override {
     return Result<ShareStateResults>(Error::coordinatorNotAvailable);
   }

@@ -82,7 +82,7 @@ TEST_CASE("mayEnterHere: asked of a node that is not the coordinator, or has not
   sim::SimWorld world({.seed = 3});
   live(world, [](Site& site) -> Co<void> {
     EntryRequest asked{.transactionalId = "txn", .producer = kProducer, .partition = {"t", 0}, .adds = true};
-    auto ask = [&] { return mayEnterHere(site.shard, site.node.shards, *site.feed.image(), asked); };
+    auto ask = [&] { return mayEnterHere(site.shard, site.node.shards, *site.feed.image(), {asked}); };
     CHECK((co_await ask()).errorCode() == Error::notCoordinator);
     site.topic(std::string(kTransactionsTopic), {{.replicas = {2, 1}, .leader = 2}});
     CHECK((co_await ask()).errorCode() == Error::notCoordinator);
