@@ -102,6 +102,11 @@ class StorageModule final : public Module {
     const config::BrokerConfig config = controller::configOf(node_.id, node_.options.config, image);
     isCleanupPaused_ = config.settings().cleanupPaused;
     node_.clientMemory->configure(config.settings().clientStateBytes);
+    // Compaction shares these threads, and leaves one for the other work.
+    node_.first.limitThreads(Pool::background,
+                             static_cast<uint32_t>(std::max<int64_t>(
+                                 config.settings().recoveryThreads,
+                                 config.settings().cleanerThreads > 1 ? config.settings().cleanerThreads + 1 : 1)));
     node_.disks->tune({storageTuning(config.settings(), node_.first.count()), config.settings().cordonedLogDirs.items,
                        static_cast<uint64_t>(config.settings().logDirMoveBytesPerSecond)});
   }

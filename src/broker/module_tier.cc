@@ -2,6 +2,7 @@
 #include "base/saturating.h"
 #include "broker/module.h"
 #include "broker/tier_copies.h"
+#include "controller/dynamic_config.h"
 #include "tier/tiering.h"
 
 namespace mq::broker {
@@ -49,6 +50,10 @@ class TierModule final : public Module {
 
   Co<void> join() override {
     budgets_->compactions.setLimit(static_cast<uint64_t>(std::max<int64_t>(node_.settings.cleanerThreads, 1)));
+    applySettings(*node_.controller->image());
+    node_.followMetadata([this](const metadata::ImageRef& image, const metadata::Delta& delta) {
+      if (controller::changesConfigOf(node_.id, delta)) applySettings(*image);
+    });
     auto make = [this, rates = std::make_shared<tier::StoreRates>()](Shard& shard, ShardBase& base) {
       tier::TieringOptions options{node_.id, node_.options.config, node_.options.dataDirectory, store_, rates, {}};
       options.gate = gate_;
@@ -89,6 +94,20 @@ class TierModule final : public Module {
   }
 
  private:
+  void applySettings(const metadata::Image& image) {
+    constexpr uint64_t kMemoryPerUpload = 256_MiB, kUploadsMin = 8;
+    const config::BrokerConfig config = controller::configOf(node_.id, node_.options.config, image);
+    const uint64_t usual =
+        std::max(kUploadsMin, std::min<uint64_t>(node_.first.count(), node_.options.memoryBytesMax / kMemoryPerUpload));
+    const auto size = [&](Pool pool, Budget& waiting, int32_t setting, uint64_t otherwise) {
+      const uint64_t threads = setting > 0 ? static_cast<uint64_t>(setting) : otherwise;
+      node_.first.limitThreads(pool, static_cast<uint32_t>(threads));
+      waiting.setLimit(2 * threads);
+    };
+    size(Pool::upload, budgets_->transfers, config.settings().remoteUploadThreads, usual);
+    size(Pool::download, budgets_->downloads, config.settings().remoteDownloadThreads, 2 * usual);
+  }
+
   std::shared_ptr<plugin::SegmentStore> store_;
   std::shared_ptr<tier::StoreGate> gate_ = std::make_shared<tier::StoreGate>();
   std::shared_ptr<tier::NodeBudgets> budgets_ = std::make_shared<tier::NodeBudgets>(node_.first.count());

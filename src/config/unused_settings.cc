@@ -21,7 +21,7 @@ constexpr Setting unusedRow(std::string_view name, int64_t min, std::string_view
 }
 
 constexpr std::string_view kNoThreadPools = "No effect: the setting shards determines the number of threads.";
-constexpr std::string_view kNoTierPools = "No effect: tiered storage has fixed pools for uploads and downloads.";
+constexpr std::string_view kNoTierPools = "No effect: the threads for uploads and downloads do this work.";
 constexpr std::string_view kNoAssignmentDelay = "No effect: mq computes a new assignment as soon as the group changes.";
 constexpr std::string_view kNoOffload = "No effect: the coordinator computes assignments itself.";
 
@@ -43,12 +43,10 @@ constexpr Setting kUnusedBrokerRows[] = {
                             "No effect: a download continues when the fetch that started it times out."),
     unusedRow<int64_t, 1073741824>("remote.log.index.file.cache.total.size.bytes", 1,
                                    "No effect: remote.log.cache.bytes limits the cache of tiered storage."),
-    unusedRow<int32_t, 10>("remote.log.manager.copier.thread.pool.size", 1, kNoTierPools),
     unusedRow<int32_t, 10>("remote.log.manager.expiration.thread.pool.size", 1, kNoTierPools),
     unusedRow<int32_t, 2>("remote.log.manager.follower.thread.pool.size", 1, kNoTierPools),
     unusedRow<bool, 0>("remote.log.storage.system.enable", kAnyValue,
                        "No effect: remote.log.storage.url turns tiered storage on."),
-    unusedRow<int32_t, 10>("remote.log.reader.threads", 1, kNoTierPools),
 };
 
 // A group lists these only if they are set on it.

@@ -21,7 +21,7 @@ struct StepRule {
   size_t stepsMax;  // at a time
 };
 // In the order of DiskWork.
-constexpr StepRule kStepRules[kDiskWorkCount] = {{}, {}, {4, 8}, {4, 4}, {2, 4}, {2, 2}, {2, 2}, {1, 2}};
+constexpr StepRule kStepRules[kDiskWorkCount] = {{}, {}, {4, 8}, {4, 4}, {2, 4}, {2, 8}, {2, 2}, {1, 2}};
 
 }  // namespace
 

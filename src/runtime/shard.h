@@ -44,7 +44,7 @@ enum class Pool {
   download,    // reads from a segment store
   login,       // TLS handshakes, password hashes and token signatures; few threads, to leave processors free
   browse,      // the API's reads of records, at a low priority
-  search,      // the API's searches, at a low priority
+  search,      // the API's searches and clients' costly patterns, at a low priority
   plugin,      // the other calls into plugins
 };
 inline constexpr size_t kPoolCount = static_cast<size_t>(Pool::plugin) + 1;
@@ -100,6 +100,8 @@ class Shard {
   virtual void offloadTo(DiskIndex /*disk*/, Pool pool, Task job, Task done) {
     offload(pool, std::move(job), std::move(done));
   }
+  // Changes the bound of a pool for the whole node. Threads that have started stay.
+  virtual void limitThreads(Pool /*pool*/, uint32_t /*threads*/) {}
   // Calls `check` at this interval on a thread of its own, also while every loop is stuck, until the result is dropped.
   // If it returns false, the process ends at once with exit code 1. The simulation never calls it.
   virtual kj::Own<void> startWatchdog(Duration /*interval*/, std::function<bool()> /*check*/) { return {}; }

@@ -125,6 +125,13 @@ WorkerPool& UvNode::poolOf(DiskIndex disk, Pool pool) {
   return *own;
 }
 
+void UvNode::limitThreads(Pool pool, uint32_t threads) {
+  const std::scoped_lock lock(diskPoolsMutex_);
+  pools_[static_cast<size_t>(pool)]->limitThreads(threads);
+  for (const auto& [key, own] : diskPools_)
+    if (key.second == pool) own->limitThreads(threads);
+}
+
 DiskScheduler& UvNode::schedulerOf(DiskIndex disk) {
   if (disk == kHomeDisk) return *homeScheduler_;
   const std::scoped_lock lock(diskPoolsMutex_);

@@ -63,6 +63,7 @@ class UvNode {
   friend class UvNetwork;
   bool isReserved(int descriptor, Port port) const;
   WorkerPool& poolOf(DiskIndex disk, Pool pool);
+  void limitThreads(Pool pool, uint32_t threads);
   DiskScheduler& schedulerOf(DiskIndex disk);
   void serve(uint32_t index);
   void arrive(uint32_t index);  // this shard has stopped; returns when it is its turn to be destroyed

@@ -3,6 +3,7 @@
 #pragma once
 #include <semaphore.h>
 
+#include <atomic>
 #include <deque>
 #include <functional>
 #include <mutex>
@@ -36,6 +37,7 @@ class WorkerPool {
   }
 
   std::unique_ptr<WorkerPool> another() const { return std::make_unique<WorkerPool>(name_, threadsMax_, niceness_); }
+  void limitThreads(uint32_t threads) { threadsMax_ = threads; }
   void submit(Home& home, Task job, Task done);  // any thread
   // Lets running jobs end and joins the threads. Jobs that did not start never will: their `done` is delivered unrun,
   // for the home to destroy.
@@ -50,7 +52,7 @@ class WorkerPool {
   void serve();
 
   const std::string name_;
-  const uint32_t threadsMax_;
+  std::atomic<uint32_t> threadsMax_;
   const int niceness_;
   std::mutex mutex_;
   sem_t wake_;  // a condition variable would cost one more system call for each job

@@ -118,6 +118,8 @@ void UvShard::offloadTo(DiskIndex disk, Pool pool, Task job, Task done) {
   node_.poolOf(disk, pool).submit(*this, std::move(job), std::move(done));
 }
 
+void UvShard::limitThreads(Pool pool, uint32_t threads) { node_.limitThreads(pool, threads); }
+
 kj::Own<void> UvShard::startWatchdog(Duration interval, std::function<bool()> check) {
   return kj::heap<std::jthread>([interval, check = std::move(check)](const std::stop_token& stop) {
     pthread_setname_np(pthread_self(), "mq-watchdog");

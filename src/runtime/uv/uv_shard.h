@@ -37,6 +37,7 @@ class UvShard final : public Shard, private WorkerPool::Home, private EventPort:
   void post(uint32_t shard, Task task) override;
   void offload(Pool pool, Task job, Task done) override;
   void offloadTo(DiskIndex disk, Pool pool, Task job, Task done) override;
+  void limitThreads(Pool pool, uint32_t threads) override;
   kj::Own<void> startWatchdog(Duration interval, std::function<bool()> check) override;
   void spawn(kj::Promise<void> task) override { spawned_.add(kj::mv(task)); }
   void atEnd(Task task) override { atEnd_.push_back(std::move(task)); }
