@@ -47,6 +47,7 @@ LOADS = {
     "one-partition-256k": Load(partitions=1, producers=1, batch=262_144, members=1),
     "transaction": Load(partitions=12, producers=1, keys=MANY, transaction=10, members=1),
     "transactions": Load(producers=16, keys=MANY, transaction=50),
+    "transactions-wide": Load(nodes=3, partitions=300, producers=4, keys=MANY, size=300, transaction=1000),
     "zstd": Load(rate=20_000, batch=131_072, codec="zstd"),
     "gzip": Load(rate=20_000, batch=131_072, codec="gzip"),
     "plain-readers": Load(rate=40_000, batch=131_072, groups=3, software="other"),
@@ -58,6 +59,7 @@ LOADS = {
     "reconnects": Load(producers=16, rate=60, linger=0, reconnects=True, tls=True),
     "listings": Load(partitions=3000, rate=300, keys=MANY, listings=100),
     "reference-max": Load(nodes=3, keys=MANY, window=2000, groups=3, members=2),
+    "reference-wide": Load(nodes=3, partitions=192, keys=MANY, window=20_000, batch=131_072, linger=50, groups=3, members=2),
     "reference": Load(nodes=3, rate=5000, keys=MANY, window=2000, groups=3, members=2),
 }
 README_ROWS = {

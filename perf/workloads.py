@@ -5,13 +5,18 @@
   ./dev bench workloads --targets mq,old=mq:binary=PATH --only keys  two builds of mq
   ./dev bench workloads --targets mq,one=mq:shards=1 --cloud         a setting, on modelled volumes
   ./dev bench workloads --targets mq,limit --only requests           beside a broker that only syncs
+  ./dev bench workloads --targets mq:shards=16 --only wide --threads which thread would limit a large machine
 
 Each figure is the median of the rounds. A ratio is to the last target of its load, and is the median of the rounds' ratios.
   records_s               acknowledged records a second
   cpu_us                  CPU time of all nodes for one record
   p50_ms, p99_ms, max_ms  from when a record was due until it was consumed; only for paced loads
   rss_mb                  memory of all nodes at the end of a run
-  jit_share               the part of the CPU time that the JVM's compilers take"""
+  jit_share               the part of the CPU time that the JVM's compilers take
+With --threads, for mq:
+  busiest_us              CPU time of the busiest thread for one record; the progress lines name it
+  to_median               that, to the time of the median shard
+  ceiling                 records a second at which that thread would never be idle; an estimate"""
 import argparse
 import contextlib
 import dataclasses
@@ -31,11 +36,13 @@ from support.bench import topics
 from support.bench.brokers import BenchError, Target
 from support.bench.formatting import number, ratio
 from support.bench.load import WARM_JIT_SHARE, Figures, Usage, usage
+from support.bench.threads import busiest_thread, thread_times
 from support.bench.volumes import CloudVolume, Model, prepare_process
 from support.node import ROOT
 
 CLIENTS = ROOT / "build/perf/clients"
 COLUMNS = ("records_s", "cpu_us", "p50_ms", "p99_ms", "max_ms", "rss_mb", "jit_share")
+THREAD_COLUMNS = ("busiest_us", "to_median", "ceiling")
 README_COLUMNS = {"records_s": "Records/s", "cpu_us": "CPU µs/record", "p99_ms": "p99 ms"}
 # Retention and compaction must come round within a short run.
 SETTINGS = {"log.retention.check.interval.ms": "2000", "log.cleaner.backoff.ms": "2000", "tls": "clients"}
@@ -75,6 +82,7 @@ class Bench:
         self.cluster = stack.enter_context(self.target.cluster(nodes, None))
         self.cluster.data |= {node: volume.path / "data" for node, volume in enumerate(self.volumes, 1)}
         self.cluster.start()
+        self.reads_threads = given.threads and target.kind == "mq"
 
     @contextlib.contextmanager
     def running(self, load: Load) -> Iterator[Callable[[float], Figures]]:
@@ -109,10 +117,15 @@ class Bench:
 
     def measure(self, clients: subprocess.Popen[bytes], load: Load, seconds: float) -> Figures:
         before, _ = self.sample(clients)
+        threads = thread_times(self.cluster) if self.reads_threads else {}
         time.sleep(seconds)
         after, latencies = self.sample(clients)
         records, cpu_seconds = latencies.pop("records"), after.cpu_seconds - before.cpu_seconds
-        return (latencies if load.rate else {}) | {
+        busiest: Figures = {}
+        if threads and records:
+            busiest, names = busiest_thread(threads, thread_times(self.cluster), records)
+            say(f"busiest threads, in µs for a record: {names}")
+        return (latencies if load.rate else {}) | busiest | {
             "records_s": records / (after.time - before.time), "cpu_us": cpu_seconds * 1e6 / max(records, 1), "rss_mb": after.rss_mb,
             "jit_share": max(0, after.compiler_seconds - before.compiler_seconds) / cpu_seconds if cpu_seconds else 0}
 
@@ -154,14 +167,14 @@ def median(runs: list[Figures], column: str) -> str:
     return f"{value:,.0f}" if value >= 1000 else number(value)
 
 
-def full_table(results: dict[str, Rounds]) -> Iterator[list[str]]:
-    yield ["load", "target", *COLUMNS]
+def full_table(results: dict[str, Rounds], columns: tuple[str, ...]) -> Iterator[list[str]]:
+    yield ["load", "target", *columns]
     for name, rounds in results.items():
         *others, base = rounds
         for label in rounds:
-            yield [name, label, *(median(rounds[label], column) for column in COLUMNS)]
+            yield [name, label, *(median(rounds[label], column) for column in columns)]
         for label in others:
-            yield [name, f"{label}/{base}", *(median(rounds[label], column) and ratio(rounds[label], rounds[base], column) for column in COLUMNS)]
+            yield [name, f"{label}/{base}", *(median(rounds[label], column) and ratio(rounds[label], rounds[base], column) for column in columns)]
 
 
 def readme_table(results: dict[str, Rounds], labels: list[str]) -> Iterator[list[str]]:
@@ -176,6 +189,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--targets", default="mq,kafka", help="[LABEL=]mq|kafka|limit[:SETTING=VALUE...],... (default mq,kafka)")
     parser.add_argument("--only", default="", metavar="REGEX", help="run the loads whose name matches")
     parser.add_argument("--readme", action="store_true", help="print the table of README.md; implies --seconds 3")
+    parser.add_argument("--threads", action="store_true", help="also measure the busiest thread of mq")
     parser.add_argument("--list", action="store_true", help="print the loads; perf/loads.py explains their fields")
     parser.add_argument("--rounds", type=int, default=3, help="runs of each load on each target (default 3)")
     parser.add_argument("--seconds", type=float, default=8, help="measured time of a run (default 8)")
@@ -245,7 +259,7 @@ def main() -> int:
                 cold += its_cold
         except (BenchError, OSError) as error:
             say(f"{', '.join(its_names)} FAILED: {error}")
-    header, *rows = readme_table(results, labels) if given.readme else full_table(results)
+    header, *rows = readme_table(results, labels) if given.readme else full_table(results, COLUMNS + THREAD_COLUMNS * given.threads)
     for row in [header, ["---"] * len(header), *rows]:
         print("|", " | ".join(row), "|")
     if cold:
