@@ -18,7 +18,7 @@ Result<void> checkGroupAccess(Context& context, const Principal& principal, Oper
 
 // The refusal does not name the topic, which the principal may not see.
 Result<void> authorizeUsedTopic(Context& context, const Principal& principal, const std::string& topic) {
-  if (context.authorize(principal, security::onTopic(Operation::describe, topic))) return {};
+  if (context.authorizer().authorizeUnnamed(principal, security::onTopic(Operation::describe, topic))) return {};
   return Failure(Error::topicAuthorizationFailed,
                  "The group uses a topic on which the permission Describe is missing.");
 }

@@ -23,7 +23,8 @@ Result<void> authorizeAssignedTopics(Context& context, const Principal& principa
   for (const auto& member : group.members) {
     for (const auto* assignment : {&member.assignment, &member.targetAssignment}) {
       for (const auto& topic : assignment->topicPartitions) {
-        if (context.authorize(principal, security::onTopic(Operation::describe, topic.topicName))) continue;
+        if (context.authorizer().authorizeUnnamed(principal, security::onTopic(Operation::describe, topic.topicName)))
+          continue;
         return failure(Error::topicAuthorizationFailed,
                        "The group reads a topic on which the permission Describe is missing.");
       }

@@ -21,7 +21,7 @@ inline Result<metadata::TopicRef> findTopic(Context& context, const Principal& p
                                             const TopicId& id) {
   metadata::TopicRef topic = context.image().topic(id);
   if (topic == nullptr) return Error::unknownTopicId;
-  if (context.authorize(principal, security::onTopic(operation, topic->name))) return topic;
+  if (context.authorizer().authorizeUnnamed(principal, security::onTopic(operation, topic->name))) return topic;
   return failure(Error::topicAuthorizationFailed, "The permission {} on the topic with id {} is missing.",
                  metadata::nameOf(operation), id);
 }

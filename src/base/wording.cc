@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "base/escape.h"
+
 namespace mq {
 
 std::string counted(uint64_t count, std::string_view singular, std::string_view plural) {
@@ -12,12 +14,24 @@ std::string counted(uint64_t count, std::string_view singular, std::string_view 
   return fmt::format("{} {}", count, count == 1 ? singular : plural);
 }
 
-std::string shellWord(std::string_view text) {
+std::string rawShellWord(std::string_view text) {
   auto isPlain = [](unsigned char c) { return std::isalnum(c) || std::string_view("._-/:,@+").contains(c); };
   if (!text.empty() && std::ranges::all_of(text, isPlain)) return std::string(text);
   std::string word = "'";
   for (char c : text) word += c == '\'' ? "'\\''" : std::string_view(&c, 1);
   return word + "'";
+}
+
+std::string shellWord(std::string_view text) {
+  const std::string quoted = rawShellWord(text);
+  std::string word;
+  for (std::string_view left = quoted; !left.empty();) {
+    const std::string_view character = left.substr(0, std::max<size_t>(utf8CharacterLength(left), 1));
+    left.remove_prefix(character.size());
+    const std::string shown = escapeText(character);
+    word += shown == character ? shown : fmt::format("'$'{}''", shown);
+  }
+  return word;
 }
 
 std::string humanBytes(uint64_t bytes) {

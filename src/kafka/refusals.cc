@@ -141,7 +141,9 @@ class ErrorCounter {
     const auto* id = static_cast<const Uuid*>(part.find(wire::Type::uuid, "topicId"));
     if (id == nullptr) return "";
     const std::optional<std::string> name = request_.server.nameOfTopic(*id);
-    return name ? "Topic:" + *name : "TopicId:" + id->toString();
+    const bool isVisible = name && request_.server.allows(request_.session.principal,
+                                                          security::onTopic(security::Operation::describe, *name));
+    return isVisible ? "Topic:" + *name : "TopicId:" + id->toString();
   }
 
   const Request& request_;

@@ -38,9 +38,14 @@ void AuditTrail::loginFailed(const Principal& claimed, std::string_view listener
                     shard_.wallNow());
 }
 
+void AuditTrail::deniedInLogOnly(const Principal& principal, std::string_view operation, std::string_view resource,
+                                 std::string_view reason) {
+  write(denials_, principal.host + ' ' + principal.name, {principal, operation, resource, "denied", reason});
+}
+
 void AuditTrail::denied(const Principal& principal, std::string_view operation, std::string_view resource,
                         std::string_view reason) {
-  write(denials_, principal.host + ' ' + principal.name, {principal, operation, resource, "denied", reason});
+  deniedInLogOnly(principal, operation, resource, reason);
   incidents_.record(Incident::Kind::denied, principal, operation, resource, {.reason = std::string(reason)},
                     shard_.wallNow());
 }

@@ -26,6 +26,8 @@ class AuditTrail {
                    std::string_view reason);
   void denied(const Principal& principal, std::string_view operation, std::string_view resource,
               std::string_view reason);
+  void deniedInLogOnly(const Principal& principal, std::string_view operation, std::string_view resource,
+                       std::string_view reason);  // no incident
   // A change that was authorized, whether or not it succeeded. `action`: "CreateTopics". `resource`: "Topic:orders".
   // `detail` must hold no secret.
   void changed(const Principal& principal, std::string_view action, std::string_view resource, Error outcome,

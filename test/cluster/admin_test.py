@@ -143,7 +143,8 @@ def test_a_bundle_has_the_state_and_no_secret():
         sh("echo hunter2 | mq produce orders --create && mq group seek \"'; touch hacked; '\" orders=0")
         key = b"-----%s PRIVATE KEY-----\n"
         (sh.home / "secrets").write_bytes(b'ssl.key.password = "\xff hunter2"\nsecret = """\nhunter2\n"""\n{"Token":"hunter2"}\n'
-                                          b"s3://me:hunter2@host/\n" + key % b"BEGIN" + b"hunter2\n" + key % b"END" + b"node.id = 1\n")
+                                          b's3://me:hunter2@host/\nurl = "https://hunter2@host/keys"\nazure://logs/mq?sv=1&sig=hunter2\n'
+                                          + key % b"BEGIN" + b"hunter2\n" + key % b"END" + b"node.id = 1\n")
         files = bundle("up.tgz", 0)
         assert b"orders" in files["topics.txt"] and b"orders" in files["groups.txt"] and b"# EOF" in files["broker-1-metrics.txt"]
         assert not re.findall(rb"exit [^0].* -b .*", files["index.txt"]), files["index.txt"]

@@ -11,6 +11,7 @@
 
 #include "admin/topic_order.h"
 #include "base/address.h"
+#include "base/escape.h"
 #include "cli/client/admin.h"
 #include "cli/client/config_admin.h"
 #include "cli/client/group_admin.h"
@@ -34,6 +35,12 @@ Address httpAddressOf(Client& client, int32_t broker) {
   if (auto listening = Address::parse(brokerSetting(client, broker, "http.listen").value_or("")))
     return {Address::parse(client.where())->host, listening->port};
   fail(exitNotFound, "broker {} does not serve metrics; start it with --http-listen HOST:PORT", broker);
+}
+
+// Labels have the names that clients chose.
+void printMetrics(std::string_view page) {
+  const std::string shown = stdoutIsTerminal() ? escapeText(page, LineBreaks::keep) : std::string(page);
+  std::fwrite(shown.data(), 1, shown.size(), stdout);
 }
 
 int runMetrics(const Arguments& arguments) {
@@ -64,7 +71,7 @@ int runMetrics(const Arguments& arguments) {
     }
     const Result<std::string> page = perform(request);
     if (!page) fail(exitFailed, "{}: {}", url, page.failure().message);
-    std::fputs(page->c_str(), stdout);
+    printMetrics(*page);
     return exitDone;
   }
   try {
@@ -83,7 +90,8 @@ int runMetrics(const Arguments& arguments) {
     auto http = kj::newHttpClient(names, *stream);
     auto response = inTime(http->request(kj::HttpMethod::GET, "/metrics", headers).response);
     if (response.statusCode != 200) fail(exitFailed, "{} responded with HTTP status {}", url, response.statusCode);
-    std::fputs(inTime(response.body->readAllText(kPartBytesMax)).cStr(), stdout);
+    const kj::String page = inTime(response.body->readAllText(kPartBytesMax));
+    printMetrics({page.begin(), page.size()});
   } catch (const kj::Exception& error) {
     fail(exitFailed, "{}: {}; check that the broker's http.listen is reachable from this machine", url,
          error.getDescription().cStr());
@@ -125,7 +133,7 @@ class Bundle {
     const fs::path top = fs::path(scratch.path()) / "mq-bundle";
     fs::create_directory(top);
     for (const auto& [name, text] : files_) replacePrivateFile(top / name, text);
-    Captured tar = capture(fmt::format("tar -czf - -C {} mq-bundle", shellWord(scratch.path())));
+    Captured tar = capture(fmt::format("tar -czf - -C {} mq-bundle", rawShellWord(scratch.path())));
     if (tar.exitCode != 0) fail(exitFailed, "tar exited with {}; no bundle was written", tar.exitCode);
     return std::move(tar.text);
   }
@@ -134,7 +142,7 @@ class Bundle {
   std::map<std::string, std::string> files_;
 };
 
-std::string self() { return shellWord(fs::read_symlink("/proc/self/exe").string()); }
+std::string self() { return rawShellWord(fs::read_symlink("/proc/self/exe").string()); }
 
 void addMachine(Bundle& bundle, const Arguments& arguments) {
   const std::string config = arguments.text("config", "/etc/mq/mq.toml");
@@ -142,7 +150,7 @@ void addMachine(Bundle& bundle, const Arguments& arguments) {
     bundle.add("mq.toml", readTextFile(config, kSmallFileBytesMax, SIZE_MAX, InvalidUtf8::keep));
   if (auto log = arguments.text("log")) {
     if (::access(log->c_str(), R_OK) != 0) fail(exitUsage, "cannot read {}: {}", *log, strerror(errno));
-    bundle.run("log.txt", "tail -n 10000 -- " + shellWord(*log));
+    bundle.run("log.txt", "tail -n 10000 -- " + rawShellWord(*log));
   } else {
     bundle.run("log.txt", "journalctl -u mq -n 10000 -o short-iso-precise --no-pager");
   }
@@ -158,8 +166,8 @@ void addCluster(Bundle& bundle, const ClientOptions& options) {
   Client client(options);
   auto metadata = client.metadata(nullptr);
   admin::moveInternalLast(metadata.topics, [](const auto& topic) { return topic.isInternal; });
-  const std::string where = fmt::format("-b {}{} --request-timeout {}", shellWord(client.where()), options.loginFlags,
-                                        options.timeout.count());
+  const std::string where = fmt::format("-b {}{} --request-timeout {}", rawShellWord(client.where()),
+                                        options.loginFlags, options.timeout.count());
   // Not in their arguments, which every user can read.
   if (const auto& password = options.security.password) ::setenv(kPasswordVariable, password->c_str(), 1);
   auto ask = [&](const std::string& name, std::string_view words, std::string_view names = "") {
@@ -178,12 +186,13 @@ void addCluster(Bundle& bundle, const ClientOptions& options) {
   ask("topics", "topic list --internal");
   std::string topics;
   for (size_t i = 0; i < std::min(metadata.topics.size(), kDescribedMax); ++i)
-    topics += " " + shellWord(metadata.topics[i].name.value_or(""));
+    topics += " " + rawShellWord(metadata.topics[i].name.value_or(""));
   if (!topics.empty()) ask("topics", "topic describe", " --" + topics);
   ask("groups", "group list");
   const auto groups = listGroups(client);
   std::string names;
-  for (size_t i = 0; i < std::min(groups.size(), kDescribedMax); ++i) names += " " + shellWord(groups[i].name);
+  for (size_t i = 0; i < std::min(groups.size(), kDescribedMax); ++i)
+    if (!groups[i].name.contains('\0')) names += " " + rawShellWord(groups[i].name);
   if (!names.empty()) ask("groups", "group describe", " --" + names);
 }
 

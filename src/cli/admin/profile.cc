@@ -86,7 +86,7 @@ int runEdit(const Arguments&) {
   const std::filesystem::path path = profilesPath();
   std::filesystem::create_directories(path.parent_path());
   if (!std::filesystem::exists(path)) replacePrivateFile(path, "# [local]\n# brokers = \"localhost:9092\"\n");
-  if (std::system(("${VISUAL:-${EDITOR:-vi}} " + shellWord(path.string())).c_str()) != 0)
+  if (std::system(("${VISUAL:-${EDITOR:-vi}} " + rawShellWord(path.string())).c_str()) != 0)
     fail(exitFailed, "the editor failed on {}; set EDITOR to choose another editor", path.string());
   return printLine(fmt::format("{} in {}", counted(readProfiles().size(), "profile"), path.string()));
 }

@@ -169,6 +169,8 @@ class Acquirer {
       if (isAnswerable_ || (isEnough && left <= 0s)) break;
       co_await waitForNews(left);
       endWait();
+      isAnswerable_ = server_.authorizer().version() != aclVersion_;  // the next request is authorized anew
+      if (isAnswerable_) break;
     }
     // A response that has waited in vain says which partitions have records.
     if (maySkip && !isAnswerable_ && !request_.session.isLeaving)
@@ -303,6 +305,7 @@ class Acquirer {
   const share::Look look_;
   SharedPartitions& partitions_;
   const Lz4Support lz4_ = request_.session.lz4Support(server_.settings());
+  const uint64_t aclVersion_ = server_.authorizer().version();
   std::optional<uint32_t> wokenBy_;         // and not looked at since
   std::vector<TopicIdPartition> notReady_;  // in the last look
   bool isAnswerable_ = false, isPending_ = false, hasLeftSuspects_ = false;

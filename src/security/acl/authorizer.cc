@@ -63,6 +63,14 @@ Operations Authorizer::cachedOperations(const Principal& principal, const Resour
   return cache_.emplace(key_, compute()).first->second;
 }
 
+bool Authorizer::authorizeUnnamed(const Principal& principal, const Access& access) {
+  if (allows(principal, {Operation::describe, access.resource})) return authorize(principal, access).has_value();
+  if (allows(principal, access)) return true;
+  audit_.deniedInLogOnly(principal, metadata::nameOf(access.operation), access.resource.toString(),
+                         decide(policy_, *acls_, principal, access).toString());
+  return false;
+}
+
 // Only the audit line names the deciding ACL, because the client may not have the right to see ACLs.
 Failure Authorizer::refuse(const Principal& principal, const Access& access) {
   const Decision decision = decide(policy_, *acls_, principal, access);

@@ -31,6 +31,8 @@ class Authorizer {
   bool allows(const Principal& principal, const Access& access) {
     return !policy_.isOn || (cachedOperations(principal, access.resource) & bitOf(access.operation)) != 0;
   }
+  // For a topic whose name the client has not sent. If the client may not describe it, only the audit line names it.
+  bool authorizeUnnamed(const Principal& principal, const Access& access);
   // As Kafka's responses list them.
   Operations authorizedOperations(const Principal& principal, const Resource& resource);
   bool mayWriteSomeTopic(const Principal& principal);

@@ -6,6 +6,7 @@
 
 #include "base/saturating.h"
 #include "base/text_file.h"
+#include "base/url_secrets.h"
 #include "base/wording.h"
 #include "runtime/http_request.h"
 
@@ -29,16 +30,6 @@ Result<std::string> readJwks(FileSystem& files, const HttpRequest& request) {
   } catch (const kj::Exception& exception) {
     return Failure(Error::invalidConfig, describe(exception));
   }
-}
-
-// A URL's user information and query may hold secrets.
-std::string withoutUrlSecrets(std::string url) {
-  url = url.substr(0, url.find('?'));
-  const size_t host = url.find("://") + 3;
-  if (const size_t at = url.rfind('@', url.find('/', host)); at != std::string::npos && at >= host) {
-    url.erase(host, at + 1 - host);
-  }
-  return url;
 }
 
 }  // namespace
@@ -87,17 +78,17 @@ Co<void> JwksCache::fetch() {
 
   std::string error;
   if (!keys) {
-    error = fmt::format("cannot fetch the JWKS from {}: {}", withoutUrlSecrets(url_), keys.failure().message);
+    error = fmt::format("cannot fetch the JWKS from {}: {}", maskedUrl(url_), keys.failure().message);
   } else {
     if (keys->size() == 0) {
       error = fmt::format("the JWKS from {} has no RSA key of 2048 bits or more and no ECDSA key for signatures",
-                          withoutUrlSecrets(url_));
+                          maskedUrl(url_));
     } else if (!keys_ || !lastError_.empty()) {
-      shard_.log().info("jwks-loaded", "{} from {}", counted(keys->size(), "key"), withoutUrlSecrets(url_));
+      shard_.log().info("jwks-loaded", "{} from {}", counted(keys->size(), "key"), maskedUrl(url_));
     }
     if (!keys->skipped().empty() && (!keys_ || keys_->skipped() != keys->skipped())) {
-      shard_.log().warning("jwks-key-skipped", "the JWKS from {} has keys that are skipped: {:.1000}",
-                           withoutUrlSecrets(url_), fmt::to_string(fmt::join(keys->skipped(), "; ")));
+      shard_.log().warning("jwks-key-skipped", "the JWKS from {} has keys that are skipped: {:.1000}", maskedUrl(url_),
+                           fmt::to_string(fmt::join(keys->skipped(), "; ")));
     }
     keys_ = std::make_shared<const KeySet>(std::move(*keys));
   }
