@@ -42,16 +42,18 @@ class TopicSpread {
   }
 
   // The replicas of one more partition; fewer than asked for: there is room for no more.
-  std::vector<NodeId> place(int32_t replicationFactor) {
+  std::vector<NodeId> place(int32_t replicationFactor, size_t minInSync) {
     std::ranges::fill(inRack_, 0);
     std::vector<size_t> taken;
     while (taken.size() < static_cast<size_t>(replicationFactor)) {
+      const auto down = std::ranges::count_if(taken, [&](size_t place) { return row_[place].broker->isDown; });
+      const bool mustBeLive = replicationFactor - down <= static_cast<int64_t>(minInSync);
       std::optional<size_t> best;
       Rank rankOfBest;
       for (size_t place = 0; place < row_.size(); ++place) {
         if (std::ranges::find(taken, place) != taken.end() || !hasRoom(row_[place])) continue;
         if (taken.empty() && row_[place].broker->isDown) continue;
-        Rank rank = taken.empty() ? asLeader(place) : asFollower(place, taken.front(), taken.size() == 1);
+        Rank rank = taken.empty() ? asLeader(place) : asFollower(place, taken.front(), taken.size() == 1, mustBeLive);
         if (best && rank >= rankOfBest) continue;
         best = place;
         rankOfBest = rank;
@@ -74,20 +76,22 @@ class TopicSpread {
   struct Partner {
     int64_t first = 0, any = 0;  // partitions of a leader whose first follower, or any, it is
   };
-  using Rank = std::tuple<int, int64_t, int64_t, int64_t, int64_t, int64_t, size_t>;  // the least is the best
+  using Rank = std::tuple<int, int64_t, bool, int64_t, int64_t, int64_t, int64_t, size_t>;  // the least is the best
 
   bool hasRoom(const Seat& seat) const { return seat.broker->holds + seat.added < replicasMax_; }
 
   Rank asLeader(size_t place) const {
     const Seat& seat = row_[place];
-    return {reluctanceOf(*seat.broker), seat.leads, 0, 0, 0, 0, place};
+    return {reluctanceOf(*seat.broker), seat.leads, false, 0, 0, 0, 0, place};
   }
-  Rank asFollower(size_t place, size_t leader, bool isFirst) const {
+  Rank asFollower(size_t place, size_t leader, bool isFirst, bool mustBeLive) const {
     const Seat& seat = row_[place];
     const Partner& partner = partners_[leader * row_.size() + place];
     size_t behind = (place + row_.size() - leader) % row_.size();
-    return {reluctanceOf(*seat.broker),
+    const int reluctance = seat.broker->isSpare ? reluctanceOf(*seat.broker) : 0;
+    return {mustBeLive && seat.broker->isDown ? reluctance + 2 : reluctance,
             inRack_[seat.rack],
+            seat.broker->isDown,
             seat.holds,
             isFirst ? partner.first : 0,
             partner.any,
@@ -169,7 +173,7 @@ Failure Placement::overBudget(int64_t asked) const {
                  replicasMax_);
 }
 
-Result<std::vector<std::vector<NodeId>>> Placement::place(int32_t count, int32_t replicationFactor,
+Result<std::vector<std::vector<NodeId>>> Placement::place(int32_t count, int32_t replicationFactor, size_t minInSync,
                                                           const metadata::Topic* topic) {
   if (replicationFactor > static_cast<int64_t>(brokers_.size()))
     return failure(Error::invalidReplicationFactor, "Unable to replicate the partition {}: only {} registered",
@@ -190,7 +194,7 @@ Result<std::vector<std::vector<NodeId>>> Placement::place(int32_t count, int32_t
   std::vector<std::vector<NodeId>> placed;
   placed.reserve(static_cast<size_t>(count));
   while (placed.size() < static_cast<size_t>(count)) {
-    placed.push_back(spread.place(replicationFactor));
+    placed.push_back(spread.place(replicationFactor, minInSync));
     if (placed.back().size() < static_cast<size_t>(replicationFactor)) return overBudget(asked);
   }
   for (const std::vector<NodeId>& replicas : placed) {

@@ -11,7 +11,9 @@
 //   partners  the first followers of one broker's partitions are different ones, so that the load of a dead leader
 //             spreads over all others.
 //
-// Drained brokers get only what the others cannot take, and brokers that are down only what no live broker can take.
+// A broker that is down gets a replica where that spreads a partition over the racks, as in Kafka, or where no other
+// can take it. Drained brokers get only what the others cannot take. Both rules give way to min.insync.replicas: so
+// many replicas are on live brokers, if there are enough.
 // A broker with cordoned.log.dirs=* counts as drained. A full broker (max.partitions) gets no more.
 #pragma once
 #include <map>
@@ -41,7 +43,7 @@ class Placement {
 
   // Replicas of `count` new partitions, of a topic that has these already, and takes them into account from now on.
   // Refusals change nothing: invalidReplicationFactor (not enough brokers), policyViolation (the budget).
-  Result<std::vector<std::vector<NodeId>>> place(int32_t count, int32_t replicationFactor,
+  Result<std::vector<std::vector<NodeId>>> place(int32_t count, int32_t replicationFactor, size_t minInSync,
                                                  const metadata::Topic* topic = nullptr);
   // The same for replicas chosen by hand, which are all registered: checks the budget only.
   Result<void> take(const std::vector<std::vector<NodeId>>& replicas);

@@ -14,6 +14,7 @@
 #include "controller/elections.h"
 #include "controller/placement.h"
 #include "controller/quorum_recovery.h"
+#include "controller/safety_settings.h"
 #include "controller/tier_rules.h"
 #include "telemetry/subscriptions.h"
 
@@ -143,6 +144,7 @@ class TopicMaker {
       : now_(now),
         config_(config),
         settings_(config.settings()),
+        enforced_(enforcedTopicDefaults(settings_.topicDefaults, now.image)),
         placement_(placementAt(now, settings_.partitionsMax)),
         records_(now) {}
 
@@ -161,7 +163,7 @@ class TopicMaker {
       return ok.failure();
     if (auto ok = checkTierSettings(now_.image, settings_, topic.name, created.configs); !ok) return ok.failure();
 
-    auto placed = place(topic);
+    auto placed = place(topic, created.configs);
     if (!placed) return placed.failure();
     created.id = newId(now_.random);
     created.partitions = static_cast<int32_t>(placed->size());
@@ -192,15 +194,17 @@ class TopicMaker {
                    other);
   }
 
-  Result<std::vector<std::vector<NodeId>>> place(const NewTopic& topic) {
+  Result<std::vector<std::vector<NodeId>>> place(const NewTopic& topic, const config::Overrides& configs) {
     if (!topic.assignments.empty()) return placeByHand(topic);
     if (topic.partitions == 0 || topic.partitions < -1)
       return failure(Error::invalidPartitions, "Number of partitions was set to an invalid non-positive value.");
     if (topic.replicationFactor == 0 || topic.replicationFactor < -1)
       return failure(Error::invalidReplicationFactor,
                      "Replication factor must be larger than 0, or -1 to use the default value.");
-    return placement_.place(topic.partitions == -1 ? settings_.partitionsDefault : topic.partitions,
-                            topic.replicationFactor == -1 ? defaultReplicationFactor() : topic.replicationFactor);
+    const int32_t replicas = topic.replicationFactor == -1 ? defaultReplicationFactor() : topic.replicationFactor;
+    return placement_.place(
+        topic.partitions == -1 ? settings_.partitionsDefault : topic.partitions, replicas,
+        config::inSyncNeeded(config::resolveTopic(enforced_, configs), static_cast<size_t>(replicas)));
   }
 
   int32_t defaultReplicationFactor() const {
@@ -233,6 +237,7 @@ class TopicMaker {
   const Now& now_;
   const config::BrokerConfig& config_;
   const config::BrokerSettings& settings_;
+  const config::TopicSettings enforced_;
   Placement placement_;
   Records records_;
   std::map<std::string, std::string> made_;  // by metric name
@@ -368,7 +373,9 @@ Plan<DeleteTopicsResponse> Planner::deleteTopics(Now now, const DeleteTopicsRequ
 Plan<CreatePartitionsResponse> Planner::createPartitions(Now now, const CreatePartitionsRequest& request) const {
   Plan<CreatePartitionsResponse> plan;
   Records records(now);
-  Placement placement = placementAt(now, effective(now.image).settings().partitionsMax);
+  const config::BrokerSettings settings = effective(now.image).settings();
+  const Elections elections(now.image, settings);
+  Placement placement = placementAt(now, settings.partitionsMax);
   auto counts = countOf(request.topics, [](const NewPartitions& t) { return std::string_view(t.topic); });
   std::set<std::string_view> answered;
   for (auto& asked : request.topics) {
@@ -405,7 +412,8 @@ Plan<CreatePartitionsResponse> Planner::createPartitions(Now now, const CreatePa
         placed = *asked.assignments;
         if (auto ok = placement.take(placed); !ok) return ok.failure();
       } else {
-        auto chosen = placement.place(added, static_cast<int32_t>(replicationFactor), topic.get());
+        auto chosen = placement.place(added, static_cast<int32_t>(replicationFactor),
+                                      elections.rulesOf(*topic, replicationFactor).minInSync, topic.get());
         if (!chosen) return chosen.failure();
         placed = std::move(*chosen);
       }
