@@ -1,6 +1,8 @@
 #include "admin/reassign_plan.h"
 
 #include <algorithm>
+#include <array>
+#include <ranges>
 #include <tuple>
 
 #include <fmt/ranges.h>
@@ -26,62 +28,99 @@ bool has(const List& list, int32_t node) {
 
 class Planning {
  public:
-  Planning(const Racks& alive, const Assignment& present, const PlanWish& wish)
-      : alive_(alive), wish_(wish), present_(present), next_(present) {
+  Planning(const Racks& alive, const Racks& others, const Assignment& present, const PlanWish& wish) : wish_(wish) {
+    std::map<std::optional<std::string>, int32_t> racks;
+    for (const Racks* known : {&alive, &others})
+      for (const auto& [id, rack] : *known) brokers_[id].rack = racks.emplace(rack, racks.size()).first->second;
     for (const auto& [id, rack] : alive)
       if (mayStay(id)) open_.push_back(id);
-    for (const auto& [partition, replicas] : present) count(partition, replicas, 1);
-    for (const auto& [partition, replicas] : present)
-      if (!wish.chosen || wish.chosen->contains(partition)) chosen_.push_back(partition);
+    chosen_.reserve(present.size());
+    const std::string* topic = nullptr;
+    for (const auto& [name, replicas] : present) {
+      if (topic == nullptr || *topic != name.topic) ++topics_;
+      topic = &name.topic;
+      const Partition partition{name, topics_ - 1, replicas, replicas};
+      count(partition, 1);
+      if (wish.chosen && !wish.chosen->contains(name)) continue;
+      chosen_.push_back(partition);
+      for (int32_t node : replicas) brokers_[node].topics[partition.topic].chosen.push_back(&chosen_.back());
+    }
   }
 
   Result<Assignment> run() {
-    for (const TopicPartition& partition : chosen_)
+    for (Partition& partition : chosen_)
       if (auto ok = repair(partition); !ok) return ok.failure();
     if (wish_.balance) {
-      for (const TopicPartition& partition : chosen_) spreadOverRacks(partition);
-      evenOut();
+      for (Partition& partition : chosen_) spreadOverRacks(partition);
+      evenOut(&PlannedLoad::holds, &Planning::moveOne);
     }
-    evenLeaders();
+    evenOut(&PlannedLoad::leads, &Planning::moveLeader);
     Assignment changed;
-    for (const TopicPartition& partition : chosen_)
-      if (next_.at(partition) != present_.at(partition)) changed.emplace(partition, next_.at(partition));
+    for (const Partition& partition : chosen_)
+      if (partition.next != partition.present) changed.emplace(partition.name, partition.next);
     return changed;
   }
 
  private:
-  bool mayStay(int32_t node) const { return !wish_.away.contains(node) && (!wish_.to || wish_.to->contains(node)); }
+  struct Partition {
+    const TopicPartition& name;
+    size_t topic;
+    const Replicas& present;
+    Replicas next;
+  };
+  struct Share : PlannedLoad {  // of one broker in one topic
+    std::vector<Partition*> chosen;
+  };
+  struct Broker : PlannedLoad {
+    std::optional<int32_t> rack;
+    std::map<size_t, Share> topics;
+  };
 
-  void count(const TopicPartition& partition, const Replicas& replicas, int64_t by) {
-    if (!replicas.empty()) leads_[replicas.front()] += by;
-    for (int32_t node : replicas) {
-      holds_[node] += by;
-      ofTopic_[{partition.topic, node}] += by;
+  bool mayStay(int32_t node) const { return !wish_.away.contains(node) && (!wish_.to || wish_.to->contains(node)); }
+  bool isOpen(int32_t node) const { return std::ranges::binary_search(open_, node); }
+  const Share& shareOf(int32_t node, size_t topic) const {
+    const auto& shares = brokers_.at(node).topics;
+    const auto found = shares.find(topic);
+    return found == shares.end() ? noShare_ : found->second;
+  }
+
+  void count(const Partition& partition, int64_t by) {
+    for (int32_t node : partition.next) {
+      Broker& broker = brokers_[node];
+      for (PlannedLoad* load : std::array<PlannedLoad*, 2>{&broker, &broker.topics[partition.topic]}) {
+        load->holds += by;
+        if (node == partition.next.front()) load->leads += by;
+      }
     }
   }
-  void set(const TopicPartition& partition, Replicas replicas) {
-    Replicas& now = next_.at(partition);
-    count(partition, now, -1);
-    count(partition, replicas, 1);
-    now = std::move(replicas);
+  // A new replica is the first to move again, which copies nothing more. The partition's old ones are the last, so that
+  // new brokers do not share all their partitions with each other.
+  void set(Partition& partition, Replicas replicas) {
+    if (!std::ranges::is_permutation(replicas, partition.next)) {
+      for (int32_t node : partition.next) std::erase(brokers_[node].topics[partition.topic].chosen, &partition);
+      for (int32_t node : replicas) {
+        std::vector<Partition*>& chosen = brokers_[node].topics[partition.topic].chosen;
+        chosen.insert(has(partition.present, node) ? chosen.end() : chosen.begin(), &partition);
+      }
+    }
+    count(partition, -1);
+    partition.next = std::move(replicas);
+    count(partition, 1);
   }
 
-  // A broker that is not alive has told nobody its rack; it is taken for one of its own.
-  std::pair<int32_t, std::optional<std::string>> rackOf(int32_t node) const {
-    auto found = alive_.find(node);
-    return found == alive_.end() ? std::pair(node, std::optional<std::string>()) : std::pair(-1, found->second);
-  }
+  // A broker that is not registered has no known rack; it is taken for one of its own.
+  int32_t rackOf(int32_t node) const { return brokers_.at(node).rack.value_or(-1 - node); }
   int64_t inRackOf(int32_t node, const Replicas& replicas) const {
-    return std::ranges::count_if(replicas, [&](int32_t other) { return rackOf(other) == rackOf(node); });
+    return std::ranges::count(replicas, rackOf(node), [&](int32_t other) { return rackOf(other); });
   }
 
   // The best of the open brokers for one more replica beside these; none: all of them have one.
-  std::optional<int32_t> best(const TopicPartition& partition, const Replicas& beside) {
+  std::optional<int32_t> best(const Partition& partition, const Replicas& beside) const {
     std::optional<int32_t> best;
     std::tuple<int64_t, int64_t, int64_t> rankOfBest;
     for (int32_t node : open_) {
       if (has(beside, node)) continue;
-      std::tuple rank(inRackOf(node, beside), ofTopic_[{partition.topic, node}], holds_[node]);
+      std::tuple rank(inRackOf(node, beside), shareOf(node, partition.topic).holds, brokers_.at(node).holds);
       if (best && rank >= rankOfBest) continue;
       best = node;
       rankOfBest = rank;
@@ -89,18 +128,17 @@ class Planning {
     return best;
   }
 
-  Result<void> repair(const TopicPartition& partition) {
-    const Replicas& present = next_.at(partition);
+  Result<void> repair(Partition& partition) {
+    const Replicas& present = partition.present;
     const size_t wanted = wish_.replicas.value_or(present.size());
     Replicas kept;
     for (int32_t node : present)
       if (mayStay(node)) kept.push_back(node);
     // Of too many, one in the fullest rack goes, there the one that holds most; the preferred leader is the last to go.
     while (kept.size() > wanted) {
-      auto worst = std::max_element(kept.begin() + 1, kept.end(), [&](int32_t a, int32_t b) {
-        return std::tuple(inRackOf(a, kept), holds_[a]) < std::tuple(inRackOf(b, kept), holds_[b]);
-      });
-      kept.erase(worst);
+      kept.erase(std::ranges::max_element(kept.begin() + 1, kept.end(), {}, [&](int32_t node) {
+        return std::tuple(inRackOf(node, kept), !isOpen(node), brokers_.at(node).holds);
+      }));
     }
     Replicas replicas;
     for (int32_t node : present) {
@@ -118,7 +156,7 @@ class Planning {
       auto added = best(partition, replicas);
       if (!added)
         return failure(Error::invalidReplicationFactor, "{} needs {}, but the number of available brokers is {} ({})",
-                       fmt::to_string(partition), counted(wanted, "replica"), mayHold(present).size(),
+                       fmt::to_string(partition.name), counted(wanted, "replica"), mayHold(present).size(),
                        fmt::join(mayHold(present), ", "));
       replicas.push_back(*added);
     }
@@ -132,13 +170,14 @@ class Planning {
     return all;
   }
 
-  void spreadOverRacks(const TopicPartition& partition) {
+  void spreadOverRacks(Partition& partition) {
     for (;;) {
-      const Replicas& now = next_.at(partition);
+      const Replicas& now = partition.next;
       auto crowded = std::ranges::max_element(now, {}, [&](int32_t node) {
-        return std::tuple(alive_.contains(node) ? inRackOf(node, now) : 0, holds_[node]);
+        return std::tuple(isOpen(node) ? inRackOf(node, now) : 0, shareOf(node, partition.topic).holds,
+                          brokers_.at(node).holds);
       });
-      if (crowded == now.end() || !alive_.contains(*crowded)) return;
+      if (crowded == now.end() || !isOpen(*crowded) || inRackOf(*crowded, now) == 1) return;
       Replicas others = now;
       others.erase(others.begin() + (crowded - now.begin()));
       auto better = best(partition, others);
@@ -149,86 +188,88 @@ class Planning {
     }
   }
 
-  // One replica after the other from a broker that holds more to one that holds less. Each move brings the squares of
-  // the loads down, so it ends.
-  void evenOut() {
-    std::map<int32_t, std::set<TopicPartition>> held;  // of those that may change
-    for (const TopicPartition& partition : chosen_)
-      for (int32_t node : next_.at(partition)) held[node].insert(partition);
-    while (moveOne(held)) {
+  // Each move brings down the squares of a topic's loads, or leaves those and brings down the squares of the totals. So
+  // it ends, and no move is left for a second plan.
+  void evenOut(int64_t PlannedLoad::* load, bool (Planning::*move)(size_t topic, int32_t from, int32_t to)) {
+    const auto total = [&](int32_t node) { return brokers_.at(node).*load; };
+    const auto moveOfAnyTopic = [&](int32_t from, int32_t to) {
+      return std::ranges::any_of(brokers_.at(from).topics, [&](const auto& share) {
+        return share.second.*load > shareOf(to, share.first).*load && (this->*move)(share.first, from, to);
+      });
+    };
+    for (bool hasMoved = true; hasMoved;) {
+      hasMoved = false;
+      for (size_t topic = 0; topic < topics_; ++topic)
+        hasMoved |= moveWhileUneven([&](int32_t node) { return shareOf(node, topic).*load; }, total,
+                                    [&](int32_t from, int32_t to) { return (this->*move)(topic, from, to); });
+      hasMoved |= moveWhileUneven(total, total, moveOfAnyTopic);
     }
   }
-  bool moveOne(std::map<int32_t, std::set<TopicPartition>>& held) {
-    Replicas byLoad = open_;
-    std::ranges::sort(byLoad, {}, [&](int32_t node) { return std::pair(holds_[node], node); });
-    for (auto from = byLoad.rbegin(); from != byLoad.rend(); ++from) {
-      for (int32_t to : byLoad) {
-        if (holds_[*from] - holds_[to] < 2) break;
-        const TopicPartition* best = nullptr;
-        int64_t gainOfBest = 0;
-        for (const TopicPartition& partition : held[*from]) {
-          if (!mayMove(next_.at(partition), *from, to)) continue;
-          int64_t gain = ofTopic_[{partition.topic, *from}] - ofTopic_[{partition.topic, to}];
-          if (best && gain <= gainOfBest) continue;
-          best = &partition;
-          gainOfBest = gain;
+  // From the broker with most to the one with least. A pair without a move is not tried again.
+  bool moveWhileUneven(const auto& loadOf, const auto& totalOf, const auto& move) {
+    std::set<std::pair<int32_t, int32_t>> tried;
+    const auto moveNext = [&] {
+      std::vector<std::tuple<int64_t, int64_t, int32_t>> byLoad;
+      for (int32_t node : open_) byLoad.emplace_back(loadOf(node), totalOf(node), node);
+      std::ranges::sort(byLoad);
+      for (const auto& [most, fromTotal, from] : byLoad | std::views::reverse) {
+        for (const auto& [least, toTotal, to] : byLoad) {
+          if (most - least < 2) break;
+          if (!tried.contains({from, to}) && move(from, to)) return true;
+          tried.emplace(from, to);
         }
-        if (!best) continue;
-        const TopicPartition moved = *best;
-        Replicas replicas = next_.at(moved);
-        std::ranges::replace(replicas, *from, to);
-        set(moved, std::move(replicas));
-        held[*from].erase(moved);
-        held[to].insert(moved);
-        return true;
       }
-    }
-    return false;
-  }
-  bool mayMove(const Replicas& replicas, int32_t from, int32_t to) const {
-    if (has(replicas, to)) return false;
-    Replicas others = replicas;
-    std::erase(others, from);
-    return inRackOf(to, others) <= inRackOf(from, others);
+      return false;
+    };
+    bool hasMoved = false;
+    while (moveNext()) hasMoved = true;
+    return hasMoved;
   }
 
-  void evenLeaders() {
-    std::map<int32_t, std::set<TopicPartition>> led;
-    for (const TopicPartition& partition : chosen_)
-      if (wish_.balance || next_.at(partition) != present_.at(partition))
-        led[next_.at(partition).front()].insert(partition);
-    while (moveLeader(led)) {
-    }
-  }
-  bool moveLeader(std::map<int32_t, std::set<TopicPartition>>& led) {
-    Replicas byLoad = open_;
-    std::ranges::sort(byLoad, {}, [&](int32_t node) { return std::pair(leads_[node], node); });
-    for (auto from = byLoad.rbegin(); from != byLoad.rend(); ++from) {
-      for (int32_t to : byLoad) {
-        if (leads_[*from] - leads_[to] < 2) break;
-        auto found = std::ranges::find_if(
-            led[*from], [&](const TopicPartition& partition) { return has(next_.at(partition), to); });
-        if (found == led[*from].end()) continue;
-        const TopicPartition moved = *found;
-        Replicas replicas = next_.at(moved);
-        std::iter_swap(replicas.begin(), std::ranges::find(replicas, to));
-        set(moved, std::move(replicas));
-        led[*from].erase(moved);
-        led[to].insert(moved);
-        return true;
-      }
+  bool moveOne(size_t topic, int32_t from, int32_t to) {
+    const bool isSameRack = rackOf(from) == rackOf(to);
+    for (Partition* partition : shareOf(from, topic).chosen) {
+      const Replicas& now = partition->next;
+      if (has(now, to) || (!isSameRack && inRackOf(to, now) >= inRackOf(from, now))) continue;
+      Replicas replicas = now;
+      std::ranges::replace(replicas, from, to);
+      set(*partition, std::move(replicas));
+      return true;
     }
     return false;
   }
 
-  const Racks& alive_;
+  // If `to` follows none of the partitions of `from`, brokers in between each take one partition and give another.
+  bool moveLeader(size_t topic, int32_t from, int32_t to) {
+    if (shareOf(to, topic).chosen.empty()) return false;
+    std::map<int32_t, Partition*> taken = {{from, nullptr}};
+    Replicas reached = {from};
+    for (size_t i = 0; i < reached.size() && !taken.contains(to); ++i) {
+      for (Partition* partition : shareOf(reached[i], topic).chosen) {
+        if (partition->next.front() != reached[i] || (!wish_.balance && partition->next == partition->present))
+          continue;
+        for (int32_t node : partition->next)
+          if (isOpen(node) && taken.emplace(node, partition).second) reached.push_back(node);
+        if (has(partition->next, to)) break;
+      }
+    }
+    if (!taken.contains(to)) return false;
+    for (int32_t node = to; node != from;) {
+      Partition& partition = *taken.at(node);
+      Replicas replicas = partition.next;
+      std::iter_swap(replicas.begin(), std::ranges::find(replicas, node));
+      node = partition.next.front();
+      set(partition, std::move(replicas));
+    }
+    return true;
+  }
+
   const PlanWish& wish_;
-  const Assignment& present_;
-  Assignment next_;
-  std::vector<TopicPartition> chosen_;
-  Replicas open_;  // alive, and may get replicas
-  std::map<int32_t, int64_t> holds_, leads_;
-  std::map<std::pair<std::string, int32_t>, int64_t> ofTopic_;
+  const Share noShare_ = {};
+  std::vector<Partition> chosen_;
+  size_t topics_ = 0;
+  std::map<int32_t, Broker> brokers_;
+  Replicas open_;  // alive, and may get replicas; sorted
 };
 
 Failure noPlan(std::string_view what) { return failure(Error::invalidRequest, "not a reassignment plan: {}", what); }
@@ -272,8 +313,9 @@ Result<void> addDirectories(const Json& row, const TopicPartition& name, const R
 
 }  // namespace
 
-Result<Assignment> planReassignment(const Racks& alive, const Assignment& present, const PlanWish& wish) {
-  return Planning(alive, present, wish).run();
+Result<Assignment> planReassignment(const Racks& alive, const Assignment& present, const PlanWish& wish,
+                                    const Racks& others) {
+  return Planning(alive, others, present, wish).run();
 }
 
 PlanCost costOf(const Assignment& present, const Assignment& plan) {

@@ -9,9 +9,10 @@
 //   1. Replicas that must go are replaced where they stand in the list, by the broker that suits best: in a rack that
 //      the partition is not in yet, holding least of the topic, then least of all.
 //   2. With `balance`, replicas move into racks that the partition lacks, and from brokers that hold most to those that
-//      hold least, until none holds two more than another where a move could change that.
-//   3. Who leads is evened out by the order of the list, which copies nothing: of the partitions that change anyway,
-//      and with `balance` of all that were chosen.
+//      hold least, until none holds two more than another where a move could change that. That goes first for each
+//      topic, and then for all topics together. No such move puts more replicas of a partition into one rack.
+//   3. Who leads is evened out in the same way by the order of the list, which copies nothing: of the partitions that
+//      change anyway, and with `balance` of all that were chosen.
 #pragma once
 #include <cstdint>
 #include <map>
@@ -38,13 +39,14 @@ struct PlanWish {
   bool balance = false;
 };
 
-// Brokers that are alive, with their racks; those without one are together one more rack, as when topics are made.
+// Brokers with their racks; those without one are together one more rack, as when topics are made.
 using Racks = std::map<int32_t, std::optional<std::string>>;
 
-// The partitions of `present` (all of the cluster, which says what brokers carry) that change, as they should be. A
-// replica on a broker that is not alive stays unless it must go: the broker may come back. The message of a refusal
-// names the partition that cannot have its replicas.
-Result<Assignment> planReassignment(const Racks& alive, const Assignment& present, const PlanWish& wish);
+// The partitions of `present` (all of the cluster, which says what brokers carry) that change, as they should be. Only
+// the brokers of `alive` get replicas. A replica on another broker stays unless it must go, and counts for the rack
+// that `others` has for it. The message of a refusal names the partition that cannot have its replicas.
+Result<Assignment> planReassignment(const Racks& alive, const Assignment& present, const PlanWish& wish,
+                                    const Racks& others = {});
 
 // What becomes of the plan, for people.
 struct PlanCost {

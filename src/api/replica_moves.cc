@@ -37,7 +37,8 @@ Result<void> firstRefusal(const Result<controller::AlterReassignmentsResponse>& 
 admin::ClusterLayout layoutOf(const metadata::Image& image, const std::vector<metadata::TopicRef>& topics) {
   admin::ClusterLayout layout;
   for (const auto& [id, broker] : image.brokers()) {
-    layout.brokers[id.value()] = {.isOnline = !broker->fenced, .isDrained = controller::isDrained(image, id)};
+    layout.brokers[id.value()] = {
+        .isOnline = !broker->fenced, .isDrained = controller::isDrained(image, id), .rack = broker->rack};
     if (broker->mayHold()) layout.alive.emplace(id.value(), broker->rack);
   }
   for (const metadata::TopicRef& topic : topics) {
@@ -59,6 +60,7 @@ Json summaryOf(const admin::ClusterLayout& layout, const admin::Assignment& chan
   summary["copied"] = cost.copied;
   summary["removed"] = cost.removed;
   summary["reordered"] = cost.reordered;
+  if (const auto lost = admin::racksLostBy(layout, changes)) summary["warnings"].push_back(*lost + ".");
   auto before = admin::loadsAfter(layout.assigned, {}), after = admin::loadsAfter(layout.assigned, changes);
   for (const auto& broker : before) after.try_emplace(broker.first);
   Json& rows = summary["brokers"] = Json::array();

@@ -50,6 +50,7 @@ inline constexpr Field kMoveSummaryFields[] = {
     field("removed", integer(0), "The number of replicas that are removed."),
     field("reordered", integer(0), "The number of partitions of which only the preferred leader or the order changes."),
     field("brokers", listOf(object("PlannedLoad", kPlannedLoadFields)), "The load of each broker."),
+    optional("warnings", listOf(text()), "Present if partitions span fewer racks afterwards."),
 };
 inline constexpr Field kMoveSummaryResult =
     field("summary", object("MoveSummary", kMoveSummaryFields), "What the reassignments cost and achieve.");

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/escape.h"
+#include "base/wording.h"
 #include "controller/live_majority.h"
 #include "controller/requests.h"
 
@@ -18,6 +20,41 @@ Failure unusableBroker(int32_t broker, std::string_view state = "not online") {
   return failure(Error::invalidReplicaAssignment, "broker {} is {}; nothing was changed", broker, state);
 }
 
+// Every plan comes from here.
+Result<Assignment> planOnUndrained(const ClusterLayout& layout, const PlanWish& wish) {
+  Racks usable = layout.alive, others;
+  Replicas drained;
+  for (const auto& [id, broker] : layout.brokers) {
+    if (broker.isDrained == true && !wish.to && usable.erase(id) > 0 && !wish.away.contains(id)) drained.push_back(id);
+    if (!usable.contains(id)) others[id] = broker.rack;
+  }
+  Result<Assignment> plan = planReassignment(usable, layout.assigned, wish, others);
+  if (plan || drained.empty()) return plan;
+  return failure(plan.errorCode(), "{}, and drained brokers ({}) get no replicas until they are resumed",
+                 plan.failure().message, fmt::join(drained, ", "));
+}
+
+Result<void> checkDrainsAreKnown(const ClusterLayout& layout, int32_t except = -1) {
+  for (const auto& [id, broker] : layout.brokers) {
+    if (id != except && layout.alive.contains(id) && !broker.isDrained.has_value())
+      return failure(Error::clusterAuthorizationFailed,
+                     "cannot tell whether broker {} is drained; that needs DescribeConfigs on the cluster", id);
+  }
+  return {};
+}
+
+// A broker that is not registered counts as a rack of its own, as in the plans.
+std::set<std::string> rackNamesOf(const ClusterLayout& layout, const Replicas& replicas) {
+  std::set<std::string> names;
+  for (const int32_t id : replicas) {
+    const auto broker = layout.brokers.find(id);
+    names.insert(broker == layout.brokers.end() ? fmt::format("the rack of broker {}", id)
+                 : broker->second.rack          ? "rack " + escapeText(*broker->second.rack)
+                                                : "the brokers without a rack");
+  }
+  return names;
+}
+
 }  // namespace
 
 void ClusterLayout::add(const TopicPartition& name, Partition partition, const Replicas& removing) {
@@ -29,18 +66,12 @@ Result<Assignment> proposeMoves(const ClusterLayout& layout, PlanWish wish) {
   wish.balance = wish.balance || wish.to || (wish.away.empty() && !wish.replicas);
   for (const int32_t broker : wish.to.value_or(std::set<int32_t>()))
     if (!layout.alive.contains(broker)) return unusableBroker(broker);
-  return planReassignment(layout.alive, layout.assigned, wish);
+  return planOnUndrained(layout, wish);
 }
 
 Result<Assignment> planBalance(const ClusterLayout& layout) {
-  Racks usable = layout.alive;
-  for (const auto& [id, broker] : layout.brokers) {
-    if (usable.contains(id) && !broker.isDrained.has_value())
-      return failure(Error::clusterAuthorizationFailed,
-                     "cannot tell whether broker {} is drained; that needs DescribeConfigs on the cluster", id);
-    if (broker.isDrained == true) usable.erase(id);
-  }
-  return planReassignment(usable, layout.assigned, {.balance = true});
+  if (const auto known = checkDrainsAreKnown(layout); !known) return known.failure();
+  return planOnUndrained(layout, {.balance = true});
 }
 
 Result<Assignment> planMoves(const ClusterLayout& layout, Assignment wanted) {
@@ -64,6 +95,24 @@ Result<Assignment> planCancel(const ClusterLayout& layout, const std::vector<Top
   for (const auto& [name, partition] : layout.partitions)
     if (partition.isMoving && (chosen.empty() || std::ranges::binary_search(chosen, name))) changes[name] = {};
   return changes;
+}
+
+std::optional<std::string> racksLostBy(const ClusterLayout& layout, const Assignment& changes) {
+  if (std::ranges::none_of(layout.brokers, [](const auto& one) { return one.second.rack.has_value(); })) return {};
+  std::vector<TopicPartition> narrowed;
+  std::set<std::string> lost;
+  for (const auto& [name, replicas] : changes) {
+    const auto before = rackNamesOf(layout, layout.assigned.at(name)), after = rackNamesOf(layout, replicas);
+    if (after.size() >= before.size()) continue;
+    narrowed.push_back(name);
+    std::ranges::set_difference(before, after, std::inserter(lost, lost.end()));
+  }
+  if (narrowed.empty()) return {};
+  return fmt::format(
+      "{} fewer racks, such as {}, because replicas leave {}; the failure of one rack can then stop them. To keep a "
+      "rack, start or resume another broker in it, and then balance the cluster",
+      counted(narrowed.size(), "partition will span", "partitions will span"), narrowed.back(),
+      fmt::join(lost, " and "));
 }
 
 Result<LeaderTransfer> planLeaderTransfer(const ClusterLayout& layout, const std::vector<TopicPartition>& chosen,
@@ -114,8 +163,10 @@ Result<Decommission> planDecommission(const ClusterLayout& layout, const control
     if (const auto safe = controller::predictLiveMajority(quorum, NodeId(broker), false); !safe)
       return refuse(safe.errorCode(), safe.failure().message);
   }
-  auto changes = planReassignment(layout.alive, layout.assigned, {.away = {broker}});
+  auto changes = planOnUndrained(layout, {.away = {broker}});
   if (!changes) return refuse(changes.errorCode(), changes.failure().message + ". Add a broker first");
+  if (const auto known = checkDrainsAreKnown(layout, broker); !known && !changes->empty())
+    return refuse(known.errorCode(), known.failure().message);
   plan.changes = std::move(*changes);
   if (plan.held.empty()) plan.step = isOnline ? Decommission::Step::stopProcess : Decommission::Step::unregister;
   return plan;

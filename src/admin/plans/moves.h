@@ -12,6 +12,7 @@ struct ClusterLayout {
   struct Broker {
     bool isOnline = false;
     std::optional<bool> isDrained = std::nullopt;  // none: unknown
+    std::optional<std::string> rack = std::nullopt;
   };
   struct Partition {
     Replicas replicas, inSync;  // during a reassignment, `replicas` has the old and the new ones
@@ -26,12 +27,16 @@ struct ClusterLayout {
   void add(const TopicPartition& name, Partition partition, const Replicas& removing);
 };
 
-// These four return the partitions that change. An empty list of replicas cancels a reassignment.
+// These four return the partitions that change. An empty list of replicas cancels a reassignment. A drained broker
+// keeps its replicas, and gets more only if the wish or the list names it.
 Result<Assignment> proposeMoves(const ClusterLayout& layout, PlanWish wish);  // balances if nothing else is asked for
-Result<Assignment> planBalance(const ClusterLayout& layout);                  // drained brokers keep what they have
+Result<Assignment> planBalance(const ClusterLayout& layout);
 Result<Assignment> planMoves(const ClusterLayout& layout, Assignment wanted);
 Result<Assignment> planCancel(const ClusterLayout& layout,
                               const std::vector<TopicPartition>& chosen);  // sorted; or all
+
+// A warning if partitions span fewer racks after these changes. A plan does that only where it has no other way.
+std::optional<std::string> racksLostBy(const ClusterLayout& layout, const Assignment& changes);
 
 struct LeaderTransfer {
   Assignment changes;                   // they make the broker the preferred leader

@@ -287,12 +287,13 @@ int runDecommission(const Arguments& arguments) {
   const bool isRegistered = findBroker(client, id).has_value();  // in Kafka, others can hold replicas too
   bool hasBegun = false;
   const auto nextStep = [&] {
-    view = viewCluster(client);
+    view = viewCluster(client, [&](int32_t other) { return other != id; });
     if (isRegistered || hasBegun) view.brokers.try_emplace(id);
     const bool hasUnseen = view.alive.contains(id) && hasUnseenReplicas(client, view, id);
     return planOrFail(client, admin::planDecommission(view, stateOf(describeQuorum(client)), id, hasUnseen));
   };
   admin::Decommission plan = retryDuringFailover(client, nextStep);
+  warnOfLostRacks(view, plan.changes);
   if (arguments.has("dry-run")) {
     printLoads(view, plan.changes);
     printNote("would move all replicas off broker {}; {}", id, costText(view.assigned, plan.changes));
@@ -303,6 +304,8 @@ int runDecommission(const Arguments& arguments) {
   const auto deadline = Clock::now() + wait;
   // First, so that it gets no new topics, and clients turn to other leaders before its replicas go.
   if (isRegistered) setDrained(client, id, true);
+  // Another broker may have been drained while the question waited.
+  if (plan.step == Step::move) plan = retryDuringFailover(client, nextStep);
   for (hasBegun = true; plan.step == Step::move; plan = retryDuringFailover(client, nextStep)) {
     if (!plan.changes.empty()) complain(costText(view.assigned, plan.changes));
     if (int code = startMoves(client, plan.changes); code != exitDone) return code;
@@ -379,7 +382,9 @@ std::vector<Command> brokerCommands() {
        .details = "Drains the broker, reassigns its replicas to the least loaded brokers across racks, and waits until "
                   "the new replicas are in sync. Then stop the broker and run the command again to unregister it. The "
                   "command also works for a broker that is already down. It refuses to run if fewer brokers would "
-                  "remain than a partition has replicas, or if the quorum needs the broker's vote.\n\nIf the command "
+                  "remain than a partition has replicas, or if the quorum needs the broker's vote. Drained brokers get "
+                  "no replicas. If no other broker can keep a partition in as many racks, the command warns before it "
+                  "asks.\n\nIf the command "
                   "is interrupted or times out, run it again "
                   "to continue. To keep the broker instead, run 'mq reassign cancel --all' and 'mq broker resume ID'.",
        .positionals = broker,

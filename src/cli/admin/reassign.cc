@@ -49,7 +49,7 @@ int runPlan(const Arguments& arguments) {
     auto chosen = partitionsOf(client, arguments.positionals());
     wish.chosen.emplace(chosen.begin(), chosen.end());
   }
-  ClusterView view = viewCluster(client);
+  ClusterView view = viewCluster(client, [&](int32_t broker) { return !wish.to && !wish.away.contains(broker); });
   const Assignment plan = planOrFail(client, admin::proposeMoves(view, wish), kBrokerNotOnline);
   Output out;
   std::string text;
@@ -58,6 +58,7 @@ int runPlan(const Arguments& arguments) {
   out.flush();
   printLoads(view, plan);
   printNote("{}", plan.empty() ? "no replicas need to move" : costText(view.assigned, plan));
+  warnOfLostRacks(view, plan);
   return exitDone;
 }
 
@@ -86,6 +87,7 @@ int apply(Client& client, const Assignment& plan, const Arguments& arguments,
   const Assignment changed = planOrFail(client, admin::planMoves(view, plan), kBrokerNotOnline);
   const auto wait = secondsFlag(arguments, "wait");
   checkDirectories(client, directories);
+  warnOfLostRacks(view, changed);
   setThrottle(client, arguments);
   std::set<TopicPartition> waited;
   for (const auto& [partition, replicas] : plan)
@@ -256,10 +258,12 @@ std::vector<Command> reassignCommands() {
   return {
       {.path = "cluster balance",
        .summary = "Spread replicas and leaders evenly over the brokers",
-       .details = "Shows each broker's replica and leader counts before and after, asks for confirmation, and moves as "
-                  "few replicas as possible. It balances the number of replicas, not their size. Drained brokers get "
-                  "no new replicas. With --wait, a preferred leader election follows. To review or edit the plan "
-                  "first, use 'mq reassign plan'.",
+       .details =
+           "Shows each broker's replica and leader counts before and after, asks for confirmation, and moves as "
+           "few replicas as possible. It spreads each partition over the racks, and evens the replicas and leaders of "
+           "each topic, then the totals. It balances the number of replicas, not their size. Drained brokers get "
+           "no new replicas. With --wait, a preferred leader election follows. To review or edit the plan "
+           "first, use 'mq reassign plan'.",
        .flags = withBrokerFlags({kThrottle, kWait, kYes, kDryRun}),
        .examples = {{"mq cluster balance --throttle 50M --wait 3600", "spread the load after adding a broker"}},
        .run = runBalance},
@@ -269,7 +273,8 @@ std::vector<Command> reassignCommands() {
        .details =
            "Without options, the plan spreads the replicas and leaders of all topics evenly over the online brokers. "
            "It places the replicas of a partition in as many racks as possible, and moves as few replicas as possible. "
-           "A replica on a broker that is down stays there, unless --away or --to excludes that broker.\n\nThe plan "
+           "A replica on a broker that is down stays there, unless --away or --to excludes that broker. A drained "
+           "broker gets replicas only if --to names it. The command warns if a partition loses a rack.\n\nThe plan "
            "has the JSON format of kafka-reassign-partitions. You can edit it before you pass it to 'mq reassign "
            "apply'. Each broker's counts before and after go to stderr. The command changes nothing.",
        .positionals = partitions,

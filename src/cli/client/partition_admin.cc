@@ -4,6 +4,7 @@
 #include <thread>
 
 #include "admin/topic_order.h"
+#include "cli/client/cluster_admin.h"
 #include "cli/client/config_admin.h"
 #include "cli/client/failover.h"
 #include "cli/client/topic_layout.h"
@@ -11,6 +12,7 @@
 #include "cli/output.h"
 #include "wire/alter_partition_reassignments_request.h"
 #include "wire/alter_partition_reassignments_response.h"
+#include "wire/describe_cluster_request.h"
 #include "wire/elect_leaders_request.h"
 #include "wire/elect_leaders_response.h"
 #include "wire/list_partition_reassignments_request.h"
@@ -105,10 +107,13 @@ static ClusterView viewClusterOnce(Client& client, const std::function<bool(int3
     if (std::exchange(moves, std::move(again)) == moves) break;
   }
   ClusterView view;
+  if (std::ranges::any_of(metadata.brokers, [](const auto& broker) { return broker.rack.has_value(); }) &&
+      client.versionOf<wire::DescribeClusterRequest>() >= 0)
+    for (const auto& broker : describeCluster(client).brokers) view.brokers[broker.brokerId].rack = broker.rack;
   const std::string first = client.where();  // the next command asks this broker too, and must see the changes
   client.forEach(metadata.brokers, [&](const auto& broker) {
     view.alive.emplace(broker.nodeId, broker.rack);
-    view.brokers[broker.nodeId].isOnline = true;
+    view.brokers[broker.nodeId] = {.isOnline = true, .rack = broker.rack};
     if (!asksIfDrained || !asksIfDrained(broker.nodeId)) return;
     try {
       view.brokers[broker.nodeId].isDrained = brokerSetting(client, broker.nodeId, kDrained) == "true";
@@ -226,6 +231,10 @@ std::string costText(const Assignment& present, const Assignment& plan) {
   return fmt::format("{}: {} to copy, {} to remove, {} only reordered",
                      counted(plan.size(), "partition changes", "partitions change"), counted(cost.copied, "replica"),
                      counted(cost.removed, "replica"), cost.reordered);
+}
+
+void warnOfLostRacks(const ClusterView& view, const Assignment& plan) {
+  if (const auto lost = admin::racksLostBy(view, plan)) printNote("warning: {}", *lost);
 }
 
 void printLoads(const ClusterView& view, const Assignment& plan) {

@@ -34,7 +34,8 @@ using Moves = std::vector<wire::ListPartitionReassignmentsResponse::OngoingTopic
 Moves movesUnderWay(Client& client);
 
 using ClusterView = admin::ClusterLayout;
-// Has only the online brokers. Asks those that `asksIfDrained` chooses whether they are drained.
+// Has the brokers that are down only if the cluster has racks. Asks the online ones that `asksIfDrained` chooses
+// whether they are drained.
 ClusterView viewCluster(Client& client, const std::function<bool(int32_t)>& asksIfDrained = nullptr);
 
 // Begins (or, without replicas, cancels) the moves, some hundred at a time. What is refused is said on stderr.
@@ -51,6 +52,7 @@ int electLeaders(Client& client, Election type, const std::vector<TopicPartition
 
 // "5 partitions change: 8 replicas to copy, 2 replicas to remove, 1 only reordered".
 std::string costText(const Assignment& present, const Assignment& plan);
+void warnOfLostRacks(const ClusterView& view, const Assignment& plan);
 // A table for people, on stderr: what each broker holds and leads now and then.
 void printLoads(const ClusterView& view, const Assignment& plan);
 

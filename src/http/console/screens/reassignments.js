@@ -23,8 +23,9 @@ const LOAD_COLUMNS = [
   column("Preferred leaders", (load) => `${count(load.leaders_before)} to ${count(load.leaders_after)}`, "number"),
 ];
 
-const showPlan = ({ summary: { changed, copied, removed, brokers } }) =>
+const showPlan = ({ summary: { changed, copied, removed, brokers, warnings = [] } }) =>
   html`<p><b>${counted(changed, "partition")} would change: ${counted(copied, "replica")} to copy and ${count(removed)} to remove.</b></p>
+    ${warnings.map((text) => html`<${Notice}>${text}<//>`)}
     <${Table} columns=${LOAD_COLUMNS} rows=${brokers} />`;
 
 /** @param {{topic?: string}} props */
