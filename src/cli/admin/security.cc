@@ -196,8 +196,10 @@ std::string newProfileName(const Arguments& arguments, const std::string& author
 int runSecurityInit(const Arguments& arguments) {
   constexpr size_t kPasswordBytes = 20, kControllers = 3;
   std::vector<SecureNode> nodes;
+  addSecureNodes(arguments.all("controller"), nodes, /*areBrokers=*/false);
+  const size_t dedicated = nodes.size();
   addSecureNodes(arguments.positionals(), nodes);
-  if (nodes.empty()) fail(exitUsage, "no host is given");
+  if (nodes.size() == dedicated) fail(exitUsage, "no host is given");
   const std::string admin = plainUserName(arguments.text("admin", "admin")), password = randomHex(kPasswordBytes);
   SecurityDirectory directory(arguments);
   if (!directory.list("").empty()) fail(exitConflict, "{} is not empty; choose another --dir", directory.path());
@@ -205,10 +207,12 @@ int runSecurityInit(const Arguments& arguments) {
   const std::string profileName = newProfileName(arguments, directory.pathOf("ca.pem"));
 
   directory.createAuthorities();
-  const auto voters = static_cast<ptrdiff_t>(nodes.size() < kControllers ? 1 : kControllers);
+  const auto voters = static_cast<ptrdiff_t>(dedicated > 0                 ? dedicated
+                                             : nodes.size() < kControllers ? 1
+                                                                           : kControllers);
   for (const SecureNode& node : nodes) {
     directory.addNode(node, {.controllers = {nodes.begin(), nodes.begin() + voters}, .admin = admin}, arguments);
-    directory.add(node.folder() + "/first-admin", fmt::format("{}:{}\n", admin, password));
+    if (node.port != 0) directory.add(node.folder() + "/first-admin", fmt::format("{}:{}\n", admin, password));
   }
   directory.add(admin + ".properties", javaSettingsText(profile));
   directory.add(admin + ".conf", librdkafkaSettingsText(profile));
@@ -242,6 +246,7 @@ int runSecurityAddNode(const Arguments& arguments) {
     const config::BrokerSettings& settings = config->settings();
     const Address client = (settings.advertised.empty() ? settings.listeners : settings.advertised).at(0).address;
     nodes.push_back({settings.nodeId, client.host, client.port, settings.peerListen.front().address.port});
+    if (!settings.roles.broker) nodes.back() = {settings.nodeId, settings.peerAddress().host, 0, nodes.back().peerPort};
     input.controllers.clear();
     for (const config::Voter& voter : settings.controllers)
       input.controllers.push_back({.id = voter.id, .host = voter.address.host, .peerPort = voter.address.port});
@@ -310,7 +315,8 @@ std::vector<Command> securityCommands() {
        .details = "Creates one certificate authority (CA) for clients and servers and another for peers. Each node "
                   "gets a folder with its "
                   "certificates and an mq.toml that turns on TLS, SASL, ACLs and mutual TLS between nodes. The first "
-                  "three nodes are controllers; of fewer than three, the first one is. The first admin is a super user "
+                  "three nodes are controllers; of fewer than three, the first one is. With --controller, the HOSTs "
+                  "are only brokers. The first admin is a super user "
                   "with a random password. The command adds a profile that logs in as that user, and writes the same "
                   "settings to ADMIN.properties for Java and to ADMIN.conf for kcat and librdkafka.\n\nThe directory "
                   "must be empty or absent. Keep its folder authorities/ secret: whoever has it can join the cluster.",
@@ -319,6 +325,10 @@ std::vector<Command> securityCommands() {
                  days,
                  installDir,
                  altName,
+                 {.name = "controller",
+                  .value = "HOST",
+                  .help = "a dedicated controller, as [ID@]HOST[:PEER-PORT]; these nodes get the first ids",
+                  .repeats = true},
                  {"admin", "", "NAME", "the name of the first admin (default admin)"},
                  {"save-profile", "", "NAME", "the name of the new profile (default secure)"},
                  kDryRun},

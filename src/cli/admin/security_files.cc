@@ -17,12 +17,16 @@ bool isLoopbackHost(const std::string& host) {
   return host == "localhost" || host == "::1" || (isIpAddress(host) && host.starts_with("127."));
 }
 
-SecureNode parseSecureNode(const std::string& word, const std::vector<SecureNode>& earlier) {
+SecureNode parseSecureNode(const std::string& word, const std::vector<SecureNode>& earlier, bool isBroker) {
   constexpr int kFirstPort = 9092, kPortStep = 100;
   static const RE2 form(R"((?:(\d{1,9})@)?(?:\[([0-9a-fA-F:.]+)\]|(\w[\w.-]{0,252}))(?::(\d{1,5}))?(?::(\d{1,5}))?)");
   std::string id, address6, name, port, peerPort;
   if (!RE2::FullMatch(word, form, &id, &address6, &name, &port, &peerPort) || (name.empty() && !isIpAddress(address6)))
     fail(exitUsage, "{} is not [ID@]HOST[:PORT[:PEER-PORT]]; write an IPv6 address in brackets", quoteShort(word));
+  if (!isBroker && !peerPort.empty())
+    fail(exitUsage, "{} is not [ID@]HOST[:PEER-PORT]; a dedicated controller has no port for clients",
+         quoteShort(word));
+  if (!isBroker) std::swap(port, peerPort);
   SecureNode node{.id = 1, .host = address6 + name};
   if (node.host.find_first_not_of("0:.") == std::string::npos)
     fail(exitUsage, "{} is a wildcard address; give the name under which clients reach the node", quoteShort(word));
@@ -30,14 +34,17 @@ SecureNode parseSecureNode(const std::string& word, const std::vector<SecureNode
   int clientPort = kFirstPort;
   for (const SecureNode& other : earlier) {
     node.id = std::max(node.id, other.id + 1);
-    if (other.host == node.host) clientPort = std::max(clientPort, other.port + kPortStep);
+    if (other.host == node.host)
+      clientPort = std::max(clientPort, (other.port != 0 ? other.port : other.peerPort - 1) + kPortStep);
   }
   if (!id.empty()) node.id = std::stoi(id);
   if (!port.empty()) clientPort = std::stoi(port);
   const int otherPort = peerPort.empty() ? clientPort + 1 : std::stoi(peerPort);
-  if (std::min(clientPort, otherPort) < 1 || std::max(clientPort, otherPort) > UINT16_MAX || clientPort == otherPort)
-    fail(exitUsage, "{} needs two different ports from 1 to {}", quoteShort(word), UINT16_MAX);
-  node.port = static_cast<uint16_t>(clientPort);
+  const auto isPort = [](int number) { return number >= 1 && number <= UINT16_MAX; };
+  if (!isPort(otherPort) || (isBroker && (!isPort(clientPort) || clientPort == otherPort)))
+    fail(exitUsage, "{} needs {} from 1 to {}", quoteShort(word), isBroker ? "two different ports" : "a port",
+         UINT16_MAX);
+  if (isBroker) node.port = static_cast<uint16_t>(clientPort);
   node.peerPort = static_cast<uint16_t>(otherPort);
   return node;
 }
@@ -54,13 +61,13 @@ std::vector<std::string> SecureNode::certificateHosts() const {
   return hosts;
 }
 
-void addSecureNodes(const std::vector<std::string>& words, std::vector<SecureNode>& nodes) {
+void addSecureNodes(const std::vector<std::string>& words, std::vector<SecureNode>& nodes, bool areBrokers) {
   for (const std::string& list : words) {
     for (const std::string& word : splitAt(list, ',')) {
-      const SecureNode node = parseSecureNode(word, nodes);
+      const SecureNode node = parseSecureNode(word, nodes, areBrokers);
       for (const SecureNode& other : nodes) {
         auto uses = [&](uint16_t port) {
-          return other.host == node.host && (other.port == port || other.peerPort == port);
+          return port != 0 && other.host == node.host && (other.port == port || other.peerPort == port);
         };
         if (other.id == node.id || uses(node.port) || uses(node.peerPort)) {
           fail(exitUsage, "{} has the id or a port of node {} ({} with ports {} and {})", quoteShort(word), other.id,
@@ -88,7 +95,19 @@ std::string nodeSettingsText(const SecureNode& node, const NodeSettingsInput& in
   std::string text =
       fmt::format("# A secured node. The manual page mq-security(7) explains these settings.\nnode.id = {}\n", node.id);
   if (!isController) text += "roles = [\"broker\"]\n";
+  if (node.port == 0) text += "roles = [\"controller\"]\n";
   text += fmt::format("data.dir = {}\n", jsonText(input.dataDir));
+  const std::string peers = fmt::format(R"(
+# Nodes accept each other by certificates of a separate CA.
+controllers = [{}]
+peer.listen = "{}"{}
+peer.tls = "require"
+peer.ssl.keystore.location = {}
+peer.ssl.truststore.location = {}
+)",
+                                        fmt::join(voters, ", "), Address{bindHost, node.peerPort}.toString(),
+                                        peerAdvertise, path("peer.pem"), path("peer-ca.pem"));
+  if (node.port == 0) return text + peers;
   text += fmt::format(
       R"(
 # Clients connect with TLS and log in with SASL.
@@ -105,14 +124,7 @@ ssl.principal.mapping.rules = 'RULE:^CN=([^,]+)$/$1/,DEFAULT'
 authorizer.class.name = "StandardAuthorizer"
 super.users = "User:{admin}"
 bootstrap.admin.file = {adminFile}
-
-# Nodes accept each other by certificates of a separate CA.
-controllers = [{voters}]
-peer.listen = "{peerListen}"{peerAdvertise}
-peer.tls = "require"
-peer.ssl.keystore.location = {peer}
-peer.ssl.truststore.location = {peerAuthority}
-
+{peers}
 # These lines turn on the JSON API and the console, with TLS and the same logins. Each node of a host needs its own port.
 # http.listen = "{httpListen}"
 # http.tls = true
@@ -123,9 +135,7 @@ peer.ssl.truststore.location = {peerAuthority}
       fmt::arg("httpListen", Address{bindHost, 9644}.toString()),
       fmt::arg("advertised", Address{node.host, node.port}.toString()), fmt::arg("server", path("server.pem")),
       fmt::arg("authority", path("ca.pem")), fmt::arg("admin", input.admin), fmt::arg("adminFile", path("first-admin")),
-      fmt::arg("voters", fmt::join(voters, ", ")), fmt::arg("peerListen", Address{bindHost, node.peerPort}.toString()),
-      fmt::arg("peerAdvertise", peerAdvertise), fmt::arg("peer", path("peer.pem")),
-      fmt::arg("peerAuthority", path("peer-ca.pem")));
+      fmt::arg("peers", peers));
   return text;
 }
 
@@ -137,7 +147,8 @@ Profile adminProfile(const std::vector<SecureNode>& nodes, const std::string& au
                                  {"sasl.username", user},
                                  {"sasl.password", password}}};
   for (const SecureNode& node : nodes)
-    profile.brokers += (profile.brokers.empty() ? "" : ",") + Address{node.host, node.port}.toString();
+    if (node.port != 0)
+      profile.brokers += (profile.brokers.empty() ? "" : ",") + Address{node.host, node.port}.toString();
   return profile;
 }
 

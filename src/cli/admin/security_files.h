@@ -16,7 +16,7 @@ namespace mq::cli {
 struct SecureNode {
   int32_t id = 0;
   std::string host;
-  uint16_t port = 0;
+  uint16_t port = 0;  // 0: a dedicated controller
   uint16_t peerPort = 0;
 
   std::string folder() const;                         // "node-1"
@@ -25,7 +25,8 @@ struct SecureNode {
 
 // Appends the nodes of words like [ID@]HOST[:PORT[:PEER-PORT]], with defaults that differ from the nodes before them.
 // A word that is not of that form, or that repeats an id or an address, is a usage error.
-void addSecureNodes(const std::vector<std::string>& words, std::vector<SecureNode>& nodes);
+// Dedicated controllers have the form [ID@]HOST[:PEER-PORT].
+void addSecureNodes(const std::vector<std::string>& words, std::vector<SecureNode>& nodes, bool areBrokers = true);
 
 struct NodeSettingsInput {
   std::vector<SecureNode> controllers;
