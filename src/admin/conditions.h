@@ -43,6 +43,7 @@ enum class ConditionId : uint8_t {
   linkLagging,
   voterAlone,
   votersEven,
+  controllersIncomplete,
   settingsDisagree,
   cleanupPaused,
   clientStateFilling,

@@ -20,11 +20,16 @@ struct LevelRange {
 inline constexpr const char* kSettingsToCompare[] = {"authorizer.class.name", "allow.everyone.if.no.acl.found",
                                                      "super.users", "remote.log.storage.url"};
 
+// The settings by which a partition's leader deletes records for all replicas.
+std::vector<std::string> cleanupDefaults();
+std::vector<std::string> settingsToCompare();  // both lists
+
 struct NodeFacts {
   struct Directory {
     std::string path;
     Error error = Error::none;
     int64_t totalBytes = -1, usableBytes = -1;  // -1: not told
+    bool isBelowFloor = false;  // of a dedicated controller; a broker reports the condition writes-refused
   };
   int32_t id = -1;
   std::string address;  // as clients are told
@@ -36,11 +41,12 @@ struct NodeFacts {
   std::vector<Directory> directories;
   bool isDrained = false;
   std::vector<metrics::Condition> conditions;   // as the broker reports them; other kinds of brokers report none
-  std::map<std::string, std::string> settings;  // those of kSettingsToCompare that the broker shows
+  std::map<std::string, std::string> settings;  // those of settingsToCompare() that the broker shows
   std::string version = {};                     // of mq; empty: not told
   // Only a broker knows these two.
   bool isShutDown = false;  // or is shutting down
   bool isSilent = false;    // it was fenced for missing heartbeats
+  std::optional<std::string> rack = std::nullopt;
 };
 
 struct PartitionFacts {
@@ -56,6 +62,8 @@ struct TopicFacts {
   bool isInternal = false;
   int32_t minInSync = 0;  // 0: two of three or more replicas, else one
   std::vector<PartitionFacts> partitions;
+
+  size_t inSyncNeeded(size_t replicas) const;
 };
 
 struct QuorumFacts {
@@ -84,6 +92,11 @@ struct Facts {
   std::vector<TopicFacts> topics;
   std::string clusterId = {};
   std::optional<int32_t> gatheredBy = std::nullopt;  // a broker, which has tried the peer ports; nullopt: a client
+  // The voters and running observers that are no brokers, with their rack, conditions and directory. One has a version
+  // only if it differs from that of the broker that has asked it.
+  std::vector<NodeFacts> controllers = {};
+
+  std::string suggest(std::string_view words) const;  // "mq WORDS FLAGS"
 };
 
 }  // namespace mq::admin

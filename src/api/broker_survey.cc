@@ -6,7 +6,6 @@
 #include "api/cluster_access.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
-#include "api/typed_json.h"
 #include "config/http_api.h"
 #include "config/names.h"
 #include "controller/elections.h"
@@ -29,10 +28,6 @@ struct Survey {
   std::optional<SurveyedDisk> disk;                // of several, their sum
   std::optional<std::vector<SurveyedDisk>> disks;  // if there are several
 };
-template <>
-inline constexpr auto kMembers<Condition> =
-    std::array{member<&Condition::name>("name"), member<&Condition::isProblem>("is_problem"),
-               member<&Condition::summary>("summary"), member<&Condition::items>("items")};
 template <>
 inline constexpr auto kMembers<SurveyedDisk> = std::array{member<&SurveyedDisk::path>("path"),
                                                           member<&SurveyedDisk::total>("total"),
@@ -125,7 +120,7 @@ std::map<std::string, std::string> ownComparedSettings(Call& call) {
   const metadata::ConfigResource self{metadata::ResourceType::broker, fmt::to_string(call.context.node())};
   const auto entries = admin::describeConfigs(call.context, call.principal, self);
   if (!entries) return settings;
-  for (const char* key : admin::kSettingsToCompare) {
+  for (const std::string& key : admin::settingsToCompare()) {
     const auto entry = std::ranges::find(*entries, key, &config::Entry::name);
     if (entry != entries->end() && !entry->secret) settings[key] = entry->value;
   }
@@ -186,6 +181,7 @@ admin::NodeFacts registeredFacts(Call& call, const metadata::Broker& broker) {
   facts.address = isAllowedOnCluster(call, admin::Operation::describe) ? broker.peer.toString() : "its peer port";
   facts.isDrained =
       controller::isDrained(image, broker.id) && isAllowedOnCluster(call, admin::Operation::describeConfigs);
+  facts.rack = broker.rack;
   facts.isShutDown = broker.stopping;
   facts.isSilent = controller::outageOf(broker) == controller::Outage::silent;
   if (broker.fenced && broker.id != call.context.node())

@@ -6,8 +6,14 @@
 #include "admin/cluster.h"
 #include "admin/diagnosis.h"
 #include "api/route.h"
+#include "api/typed_json.h"
 
 namespace mq::api {
+
+template <>
+inline constexpr auto kMembers<metrics::Condition> =
+    std::array{member<&metrics::Condition::name>("name"), member<&metrics::Condition::isProblem>("is_problem"),
+               member<&metrics::Condition::summary>("summary"), member<&metrics::Condition::items>("items")};
 
 // The version and the supported features always come.
 struct SurveyParts {

@@ -2,6 +2,7 @@
 
 #include "admin/enforced_configs.h"
 #include "api/cluster_access.h"
+#include "api/controller_survey.h"
 #include "api/topic_lookup.h"
 #include "metadata/reported_isr.h"
 #include "monitor/rules/diagnosis.h"
@@ -53,6 +54,9 @@ admin::TopicFacts factsOfTopic(const metadata::Topic& topic, int32_t minInSync) 
 }  // namespace
 
 Co<ClusterFacts> gatherClusterFacts(Call& call, SurveyParts parts) {
+  // Health does not ask for disks, and judges a controller only by its vote.
+  using Controllers = kj::Promise<std::vector<admin::NodeFacts>>;
+  Controllers controllers = parts.disk ? Controllers(surveyControllers(call)) : std::vector<admin::NodeFacts>();
   std::vector<SurveyedBroker> brokers = co_await surveyBrokers(call, parts);
   ClusterFacts gathered;
   admin::Facts& facts = gathered.facts;
@@ -62,6 +66,7 @@ Co<ClusterFacts> gatherClusterFacts(Call& call, SurveyParts parts) {
     facts.nodes.push_back(std::move(broker.facts));
   }
   if (isAllowedOnCluster(call, admin::Operation::describe)) co_await addQuorumFacts(call, facts);
+  facts.controllers = co_await controllers;
 
   const config::TopicSettings defaults = admin::describedTopicDefaults(call.context);
   const std::vector<metadata::TopicRef> topics = describableTopics(call);

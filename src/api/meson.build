@@ -5,6 +5,7 @@ api_sources = files(
   'call.cc',
   'change_effects.cc',
   'cluster_facts.cc',
+  'controller_survey.cc',
   'event_items.cc',
   'event_search.cc',
   'explain/broker.cc',

@@ -25,6 +25,7 @@ std::span<const Route* const> routes() {
         linkCutoverRoutes(),
         pluginRoutes(),
         brokerSurveyRoutes(),
+        controllerSurveyRoutes(),
         metadataChangeRoutes(),
 
         // Topics.

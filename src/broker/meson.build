@@ -10,7 +10,7 @@ broker_without_api_dep = declare_dependency(link_with: broker_lib, include_direc
   dependencies: [kafka_dep, replica_dep, controller_dep, storage_dep, config_dep, runtime_dep])
 
 # These modules are apart, so that the tests of the Kafka port need no second build of api/ and http/ under ASan.
-broker_api_lib = static_library('broker_api', custom_target(input: files('module_api.cc', 'module_http.cc', 'in_sync.cc'), output: 'api_unit.cc', command: joined['command']),
+broker_api_lib = static_library('broker_api', custom_target(input: files('module_api.cc', 'module_http.cc', 'module_survey.cc', 'in_sync.cc'), output: 'api_unit.cc', command: joined['command']),
   override_options: cold_options, include_directories: src_inc,
   dependencies: [broker_uses, api_dep, http_dep])
 broker_dep = declare_dependency(link_with: broker_api_lib, dependencies: broker_without_api_dep)

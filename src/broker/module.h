@@ -57,6 +57,7 @@ std::unique_ptr<Module> makeTierModule(NodeParts& node);
 std::unique_ptr<Module> makeLinkModule(NodeParts& node);
 std::unique_ptr<Module> makeKafkaModule(NodeParts& node);
 std::unique_ptr<Module> makeApiModule(NodeParts& node);
+std::unique_ptr<Module> makeSurveyModule(NodeParts& node);
 std::unique_ptr<Module> makeLinkSyncModule(NodeParts& node);
 std::unique_ptr<Module> makeApplyModule(NodeParts& node);
 

@@ -27,6 +27,9 @@ void reportSharedAddresses(const metadata::Image& image, ConditionReport& report
 void reportFewVoters(const metadata::Image& image, const config::BrokerSettings& settings, ConditionReport& report) {
   if (image.voters().size() == 1 && settings.controllers.size() > 1)
     report.add(ConditionId::voterAlone, "node {} is the only voter", image.voters().front().id);
+  const auto isOther = [&](const metadata::Voter& voter) { return voter.id != NodeId(settings.nodeId); };
+  if (settings.controllers.size() == 1 && settings.roles.controller && std::ranges::any_of(image.voters(), isOther))
+    report.add(ConditionId::controllersIncomplete, "node {} lists none of the other voters", settings.nodeId);
   if (image.voters().size() != 2) return;
   const NodeId first = image.voters().front().id, second = image.voters().back().id;
   const auto isThird = [&](const auto& broker) { return broker.first != first && broker.first != second; };

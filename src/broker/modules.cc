@@ -20,6 +20,7 @@ std::vector<ModuleRow> modulesFor(const config::BrokerSettings& settings) {
       // The same replica of the metadata log as an observer, which only follows.
       {"metadata", [](Settings s) { return !s.roles.controller; }, {}, makeMetadataModule},
       {"logins", [](Settings) { return true; }, {}, makeLoginsModule},
+      {"survey", [](Settings s) { return !s.roles.broker; }, {}, makeSurveyModule},
       {"storage", broker, {}, makeStorageModule},
       {"replication", broker, {"storage"}, makeReplicationModule},
       {"coordinator", broker, {"replication"}, makeCoordinatorModule},

@@ -132,12 +132,13 @@ class Node::Impl {
   // What lies here would be served by nobody, and its replicas would be missing without a word.
   void checkHoldsNothing() {
     if (size_t count = node_.disks->partitionCount(); !node_.settings.roles.broker && count > 0)
-      kj::throwFatalException(KJ_EXCEPTION(
-          FAILED,
-          fmt::format("{} holds {}, which a node without the role broker does not serve: start it as a broker, move "
+      throw kj::Exception(
+          kj::Exception::Type::FAILED, __FILE__, __LINE__,
+          kj::str(fmt::format(
+                      "{} holds {}, which a node without the role broker does not serve: start it as a broker, move "
                       "them to others (mq help reassign) and unregister it, or give this node another directory",
                       node_.options.dataDirectory, counted(count, "partition"))
-              .c_str()));
+                      .c_str()));
   }
 
   struct Modules {

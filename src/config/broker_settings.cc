@@ -36,7 +36,7 @@ constexpr Setting kNode[] = {
      .field = &kField<&B::rack>,
      .max = 255,
      .doc = "Rack or zone of this broker. Replicas are spread over racks, and consumers can fetch from a replica in "
-            "their own rack."},
+            "their own rack. On a dedicated controller, it serves only to check the racks of the voters."},
     {.name = "data.dir",
      .field = &kField<&B::dataDir>,
      .min = 1,

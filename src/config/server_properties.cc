@@ -317,7 +317,7 @@ class ServerProperties {
       file_.notices.emplace_back(
           "mq does not use ZooKeeper, so this node runs alone and shares no topics with other brokers; to form a "
           "cluster, set controller.quorum.voters (KAFKA_CONTROLLER_QUORUM_VOTERS) on every node, and start all with "
-          "empty data directories");
+          "new data directories; the present ones keep their records");
     }
   }
 

@@ -39,6 +39,7 @@ monitor_sources = files(
   'rules/group_stalls.cc',
   'rules/hot_keys.cc',
   'rules/led_partitions.cc',
+  'rules/racks.cc',
   'rules/reassignments.cc',
   'rules/recent_changes.cc',
   'rules/records.cc',

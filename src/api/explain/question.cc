@@ -1,5 +1,6 @@
 #include "api/explain/question.h"
 
+#include "api/controller_survey.h"
 #include "base/escape.h"
 
 namespace mq::api {
@@ -43,6 +44,8 @@ Co<Result<std::string>> answerQuestion(Service& service, security::Principal pri
     if (!arguments) co_return arguments.failure();
     co_return co_await runAskedRoute(service, *named, std::move(principal), std::move(*arguments));
   }
+  if (question.subject == kControllerSurveyRoute)
+    co_return co_await runAskedRoute(service, *findRoute(question.subject), std::move(principal), Json::object());
   const bool isClientList = question.subject == "clients";  // `name` is the cursor
   const bool isLockList = question.subject == "locks";
   if (isLockList) question.subject = "group";

@@ -19,6 +19,7 @@ std::span<const Route> linkChangeRoutes();
 std::span<const Route> linkSurveyRoutes();
 std::span<const Route> pluginRoutes();
 std::span<const Route> brokerSurveyRoutes();
+std::span<const Route> controllerSurveyRoutes();
 std::span<const Route> metadataChangeRoutes();
 std::span<const Route> linkCutoverRoutes();
 

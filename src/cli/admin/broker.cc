@@ -7,6 +7,8 @@
 
 #include "admin/topic_order.h"
 #include "base/address.h"
+#include "cli/admin/survey.h"
+#include "cli/admin/third_voter.h"
 #include "cli/client/cluster_admin.h"
 #include "cli/client/config_admin.h"
 #include "cli/client/failover.h"
@@ -167,12 +169,6 @@ int runDescribe(const Arguments& arguments) {
   if (isAlive) out.line("disk        {}", diskText(client, id));
   out.flush();
   return exitDone;
-}
-
-bool isKnownDrained(Client& client, int32_t id) try {
-  return brokerSetting(client, id, kDrained) == "true";
-} catch (const CommandError&) {
-  return false;  // a drain may well wait for a broker that does not answer
 }
 
 // Says for each partition that the broker still leads what its drain waits for.

@@ -1,6 +1,7 @@
 // `mq cluster ...`: what the cluster is, and who votes in its quorum.
 #include <algorithm>
 
+#include "cli/admin/third_voter.h"
 #include "cli/client/admin.h"
 #include "cli/client/cluster_admin.h"
 #include "cli/client/failover.h"
@@ -105,7 +106,7 @@ int changeQuorum(const Arguments& arguments, bool joins) {
          id, client.suggest("cluster quorum"));
   Outcome outcome;
   std::string what = fmt::format("node {}", id);
-  if (const std::string step = stepToThirdVoter(client, quorum, id); !joins && !step.empty())
+  if (const std::string step = joins ? "" : stepToThirdVoter(client, quorum, id); !step.empty())
     printNote("without {}, two voters remain, and they cannot tolerate a failure; {}", what, step);
   if (arguments.has("dry-run")) {
     if (const auto safe = controller::predictLiveMajority(stateOf(quorum), NodeId(id), joins); !safe)

@@ -171,6 +171,10 @@ int change(const Arguments& arguments, const SettingChanges& changes) {
   if (resource.type == kTopicResource) warnIfLinkOverwrites(client, resource.name, changedKeys(changes));
   if (resource.type == kBrokerResource)
     for (const SettingChange& each : changes) warnOfIgnoredExpiry(client, resource, each);
+  for (const SettingChange& each : changes)
+    if (resource.type == kBrokerResource && !resource.name.empty() && each.value &&
+        each.key == "leader.hot.bytes.per.second")
+      printNote("warning: {} takes effect only on the active controller; set it with --all-brokers", each.key);
   return exitDone;
 }
 

@@ -52,8 +52,11 @@ void compareClusterIds(const ClientOptions& options, std::vector<Finding>& findi
       .summary = fmt::format("the addresses belong to {} clusters, and a client sees only the records of one",
                              clusters.size()),
       .advice =
-          "give clients the addresses of one cluster. To form one cluster, save the records that you need, and start "
-          "all nodes with the same voters and empty data directories"};
+          "give clients the addresses of the cluster that you keep, and leave its nodes as they are. To add a stray "
+          "node "
+          "to it, copy the records that only this node has, list the voters in its controllers, and start it with a "
+          "new "
+          "data.dir"};
   for (const auto& [id, addresses] : clusters)
     finding.evidence.push_back(fmt::format("cluster {}: {}", escapeText(id), monitor::someOf(addresses)));
   findings.insert(findings.begin(), std::move(finding));
@@ -95,7 +98,8 @@ Command doctorCommand() {
           .summary = "Diagnose a cluster and suggest fixes",
           .details =
               "Lists the advertised address of each broker and whether it is reachable from this machine. Then checks "
-              "controllers, brokers, disks, coordinators, partitions, topics, settings, clocks and versions. A PROBLEM "
+              "controllers, brokers, disks, coordinators, partitions, topics, racks, settings, clocks and versions. A "
+              "PROBLEM "
               "means that something does not work, or would stop working with one more failure. A warning is a risk or "
               "an unusual state. The problems that 'mq explain' finds in groups, transactions and clients are warnings "
               "here. 'mq help causes' explains the conditions that brokers report.\n\nThe command changes "

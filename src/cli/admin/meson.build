@@ -44,6 +44,7 @@ cli_admin_sources = custom_target(kwargs: joined_many, input: files(
   'security_files.cc',
   'share_locks.cc',
   'survey.cc',
+  'third_voter.cc',
   'tier.cc',
   'tier_client.cc',
   'tier_restore.cc',

@@ -5,7 +5,9 @@
 #include <future>
 
 #include "admin/topic_order.h"
+#include "api/controller_survey.h"
 #include "base/address.h"
+#include "cli/admin/route_client.h"
 #include "cli/client/cluster_admin.h"
 #include "cli/client/config_admin.h"
 #include "cli/client/partition_admin.h"
@@ -78,7 +80,7 @@ void requestVersions(Client& client, const std::string& clusterId, NodeFacts& no
 }
 
 void requestSettingsToCompare(Client& client, NodeFacts& node) {
-  const std::vector<std::string> keys(std::begin(admin::kSettingsToCompare), std::end(admin::kSettingsToCompare));
+  const std::vector<std::string> keys = admin::settingsToCompare();
   for (const auto& config : describeSettings(client, {kBrokerResource, std::to_string(node.id)}, keys).configs)
     if (!config.isSensitive) node.settings[config.name] = config.value.value_or("");
 }
@@ -105,7 +107,7 @@ void surveyBroker(NodeFacts& node, const std::string& clusterId, ClientOptions o
     for (const auto& row : client.call(request).results)
       node.directories.push_back({row.logDir, row.errorCode, row.totalBytes, row.usableBytes});
   });
-  std::ignore = errorMessageOf([&] { node.isDrained = brokerSetting(client, node.id, kDrained) == "true"; });
+  node.isDrained = isKnownDrained(client, node.id);
   std::ignore = errorMessageOf([&] { requestSettingsToCompare(client, node); });
 }
 
@@ -214,6 +216,19 @@ void surveyTopicDetails(Client& client, Facts& facts) {
 
 }  // namespace
 
+std::vector<NodeFacts> surveyControllers(Client& client) try {
+  const auto answer = tryRoute(client, std::string(api::kControllerSurveyRoute), OutputJson::object());
+  return api::controllersIn(answer ? jsonLine(*answer) : "");
+} catch (const CommandError&) {
+  return {};
+}
+
+bool isKnownDrained(Client& client, int32_t broker) try {
+  return brokerSetting(client, broker, kDrained) == "true";
+} catch (const CommandError&) {
+  return false;
+}
+
 std::map<std::string, std::vector<std::string>> surveyClusterIds(const ClientOptions& options) {
   const auto requestId = [&](const std::string& address) {
     ClientOptions one = withSurveyTimeout(options);
@@ -245,6 +260,7 @@ Facts surveyCluster(Client& client, const ClientOptions& options, SurveyDepth de
   Facts facts{.flags = options.flags()};
   const auto add = [&](int32_t id, const auto& broker, bool isFenced) {
     facts.nodes.push_back({id, Address{broker.host, static_cast<uint16_t>(broker.port)}.toString(), isFenced});
+    facts.nodes.back().rack = broker.rack;
   };
   const bool isDeep = depth == SurveyDepth::everything;
   if (isDeep && isServedBy<wire::DescribeClusterRequest>(client)) {
@@ -261,8 +277,13 @@ Facts surveyCluster(Client& client, const ClientOptions& options, SurveyDepth de
     facts.nodes.front().address = client.where();
     facts.clusterId.clear();  // a fenced broker may have answered there
   }
+  auto controllers = std::async(isDeep ? std::launch::async : std::launch::deferred, [&] {
+    Client own(withSurveyTimeout(options));
+    return surveyControllers(own);
+  });
   surveyBrokers(options, depth, facts);
   surveyQuorum(options, depth, facts);
+  if (isDeep) facts.controllers = controllers.get();
   if (isDeep && !facts.noQuorum) std::ignore = errorMessageOf([&] { requestReassignments(options, facts); });
   if (isDeep) surveyTopicDetails(client, facts);
   return facts;

@@ -15,11 +15,16 @@ using admin::TopicFacts;
 enum class SurveyDepth : uint8_t {
   address,  // only whether the right broker responds
   conditions,
-  everything,  // also fenced brokers, disks and settings
+  everything,  // also fenced brokers, dedicated controllers, disks and settings
 };
 
 // At the depth `everything`, it throws CommandError with exitDenied if the user may not describe the quorum.
 Facts surveyCluster(Client& client, const ClientOptions& options, SurveyDepth depth);
+
+// The dedicated controllers, as a broker reaches them. None if the broker cannot tell.
+std::vector<NodeFacts> surveyControllers(Client& client);
+// False also if the broker does not answer.
+bool isKnownDrained(Client& client, int32_t broker);
 
 // The addresses of `options` by the id of their cluster. One that does not answer is left out.
 std::map<std::string, std::vector<std::string>> surveyClusterIds(const ClientOptions& options);

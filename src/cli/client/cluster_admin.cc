@@ -24,18 +24,6 @@ Quorum describeQuorum(Client& client) {
   return quorum;
 }
 
-std::string stepToThirdVoter(Client& client, const Quorum& quorum, int32_t leaving) {
-  const controller::QuorumState state = stateOf(quorum);
-  using Replica = controller::QuorumState::Replica;
-  if (state.voters.size() != 3 || std::ranges::count(state.voters, NodeId(leaving), &Replica::id) == 0) return "";
-  const auto heard = std::ranges::max_element(state.observers, {}, &Replica::lastFetch);
-  constexpr int64_t kLiveWithinMs = 10'000;
-  const WallMs now = std::ranges::max(state.voters, {}, &Replica::lastFetch).lastFetch;
-  if (heard == state.observers.end() || now - heard->lastFetch > kLiveWithinMs)
-    return "start another node and make it a voter; see: mq help cluster";
-  return "make another node a voter: " + client.suggest(fmt::format("cluster join {}", heard->id));
-}
-
 controller::QuorumState stateOf(const Quorum& quorum) {
   auto contactOf = [](const auto& member) -> controller::QuorumState::Replica {
     return {.id = NodeId(member.replicaId),

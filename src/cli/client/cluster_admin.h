@@ -15,8 +15,6 @@ wire::DescribeClusterResponse describeCluster(Client& client);  // with the brok
 using Quorum = wire::DescribeQuorumResponse::PartitionData;
 Quorum describeQuorum(Client& client);
 controller::QuorumState stateOf(const Quorum& quorum);  // with the members and their last contacts only
-// The step that keeps three voters if this voter leaves; empty: it does not leave two.
-std::string stepToThirdVoter(Client& client, const Quorum& quorum, int32_t leaving);
 
 using LogDirectory = wire::DescribeLogDirsResponse::DescribeLogDirsResult;
 std::vector<LogDirectory> logDirectories(Client& client, int32_t broker,

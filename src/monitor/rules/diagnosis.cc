@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <ranges>
 #include <set>
+#include <span>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -13,6 +14,7 @@
 #include "base/text_file.h"
 #include "base/wording.h"
 #include "config/security_settings.h"
+#include "monitor/rules/racks.h"
 
 namespace mq::monitor {
 namespace {
@@ -50,7 +52,7 @@ std::string comparableSetting(std::string_view key, std::string_view value) {
 std::vector<metrics::Condition> mergedConditions(const Facts& facts) {
   std::vector<metrics::Condition> merged;
   std::set<std::pair<std::string_view, std::string_view>> seen;  // every broker repeats the cluster-wide items
-  for (const NodeFacts& node : facts.nodes) {
+  for (const NodeFacts& node : std::array{std::span(facts.nodes), std::span(facts.controllers)} | std::views::join) {
     for (const metrics::Condition& condition : node.conditions) {
       const std::string& name = condition.name;
       if (admin::rowOf(conditionIdOf(condition)).isInMetadata) continue;
@@ -102,12 +104,14 @@ class Doctor {
     conditions();
     nodes();
     unreachable();
+    controllers();
     versions();
     features();
     settings();
     directories();
     partitions();
     topics();
+    std::ranges::move(avoidableRackLosses(facts_), std::back_inserter(findings_));
     std::ranges::stable_sort(findings_, {}, &Finding::severity);
     return std::move(result_);
   }
@@ -125,9 +129,6 @@ class Doctor {
   static void listAs(std::string_view condition, Finding& finding, bool failsHealth = true) {
     finding.condition = condition;
     finding.failsHealth = failsHealth;
-  }
-  std::string suggest(std::string_view words) const {
-    return facts_.flags.empty() ? fmt::format("mq {}", words) : fmt::format("mq {} {}", words, facts_.flags);
   }
 
   // --- the quorum
@@ -157,7 +158,7 @@ class Doctor {
             voter.heardAt < 0 ? "" : fmt::format(" (silent for {})", spanText(quorum.leaderNow - voter.heardAt));
         leave = {fmt::format("start them after any maintenance; if node {}{} is lost for good, remove its vote",
                              voter.id, silence),
-                 suggest(fmt::format("cluster leave {}", voter.id))};
+                 facts_.suggest(fmt::format("cluster leave {}", voter.id))};
         awayIds.insert(voter.id);
         away.push_back(fmt::format("node {}: has {} the active controller, node {}", voter.id,
                                    voter.heardAt < 0 ? "never contacted" : "lost contact with", quorum.leader));
@@ -165,7 +166,7 @@ class Doctor {
         add("voter-behind",
             fmt::format("voter {} is {} entries behind in the metadata log", voter.id,
                         quorum.highWatermark - voter.logEnd),
-            {}, {"watch its lag", suggest("cluster quorum")});
+            {}, {"watch its lag", facts_.suggest("cluster quorum")});
       }
     }
     const size_t voters = quorum.voters.size(), needed = voters / 2 + 1, present = voters - away.size();
@@ -186,14 +187,12 @@ class Doctor {
                       quorum.leader),
           {}, {"add two more voters; see: mq help cluster join"});
     } else if (voters > 1 && voters % 2 == 0) {
-      const auto spare = std::ranges::find_if(live_, [&](int32_t node) {
-        return !drained_.contains(node) && std::ranges::count(quorum.voters, node, &QuorumFacts::Voter::id) == 0;
-      });
+      const auto spare = proposeVoter(facts_);
       Advice todo = {"add or remove a voter to get an odd number; see: mq help cluster"};
-      const bool lacksThird = voters == 2 && spare != live_.end();  // a cluster of two nodes has none
+      const bool lacksThird = voters == 2 && spare;  // a cluster of two nodes has none
       if (lacksThird)
-        todo = {fmt::format("if node {} is not being removed, make it a voter", *spare),
-                suggest(fmt::format("cluster join {}", *spare))};
+        todo = {fmt::format("if node {} is not being removed, make it a voter", spare->id),
+                facts_.suggest(fmt::format("cluster join {}", spare->id))};
       add("voters-even",
           voters == 2 ? "two voters cannot tolerate a failure"
                       : fmt::format("{} voters tolerate no more failures than {}", voters, voters - 1),
@@ -290,9 +289,10 @@ class Doctor {
         findings_.back().failsHealth = result_.brokersDown.contains(node.id);
       }
       if (node.isDrained)
-        about(add("broker-drained",
-                  fmt::format("broker {} is drained: it leads a partition only if no other replica can", node.id), {},
-                  {"when its maintenance is finished, resume it", suggest(fmt::format("broker resume {}", node.id))}));
+        about(add(
+            "broker-drained",
+            fmt::format("broker {} is drained: it leads a partition only if no other replica can", node.id), {},
+            {"when its maintenance is finished, resume it", facts_.suggest(fmt::format("broker resume {}", node.id))}));
     }
     for (const int32_t id : result_.brokersDown) {
       if (std::ranges::count(facts_.nodes, id, &NodeFacts::id) > 0) continue;
@@ -324,6 +324,20 @@ class Doctor {
     finding.next = Subject::broker(NodeId(ids.front())).explainCommand();
   }
 
+  // The quorum has reported the voters that are down.
+  void controllers() {
+    if (std::ranges::count(conditions_, ConditionId::voterUnavailable, conditionIdOf) > 0) return;
+    std::vector<std::string> items;
+    for (const NodeFacts& node : facts_.controllers) {
+      const auto isHeard = [&](const auto& voter) { return voter.id == node.id && !facts_.quorum->isSilent(voter); };
+      if (node.unreachable && facts_.quorum && std::ranges::any_of(facts_.quorum->voters, isHeard))
+        items.push_back(fmt::format("node {}: {}", node.id, *node.unreachable));
+    }
+    if (!items.empty())
+      add("controller-unreachable", "dedicated controllers do not answer a broker, so their state is unknown",
+          std::move(items), {"brokers ask them on the peer port; read the logs of these nodes"});
+  }
+
   void versions() {
     std::vector<std::string> items;
     const NodeFacts* first = nullptr;
@@ -337,9 +351,13 @@ class Doctor {
         items.push_back(
             fmt::format("broker {} runs {}, and broker {} runs {}", node.id, node.version, first->id, first->version));
     }
+    const std::string who = items.empty() ? "controllers and brokers" : "brokers";
+    for (const NodeFacts& node : facts_.controllers)
+      if (!node.version.empty())
+        items.push_back(fmt::format("controller {} runs {}, unlike the broker that asked it", node.id, node.version));
     if (!items.empty())
-      add("versions-mixed", "brokers run different versions of mq", std::move(items),
-          {"finish the upgrade; compare the supported levels", suggest("cluster features")});
+      add("versions-mixed", who + " run different versions of mq", std::move(items),
+          {"finish the upgrade; compare the supported levels", facts_.suggest("cluster features")});
   }
 
   // Only an operator's own choice leaves the other features below their highest level.
@@ -366,7 +384,7 @@ class Doctor {
     if (items.empty()) return;
     add("upgrade-not-finalized", "every broker supports feature levels that are not finalized", std::move(items),
         {"once the dedicated controllers are upgraded too, and you will not roll back, finalize them",
-         suggest(fmt::format("cluster finalize{}", levels))});
+         facts_.suggest(fmt::format("cluster finalize{}", levels))});
     findings_.back().next = "mq cluster features";  // the command of the advice cannot be undone
   }
 
@@ -379,38 +397,41 @@ class Doctor {
     if (std::ranges::any_of(facts_.nodes, lacksDisk))
       return {start + "repair or replace the disks that are offline; see: mq help disks"};
     return {start + "only if the data is lost for good, run an unclean election, which loses what the new leader lacks",
-            suggest(fmt::format("leader elect {} --unclean", partition))};
+            facts_.suggest(fmt::format("leader elect {} --unclean", partition))};
+  }
+
+  void checkSpace(const std::string& who, const NodeFacts::Directory& directory, Advice todo, int32_t node) {
+    if (directory.totalBytes <= 0 || directory.usableBytes < 0) return;
+    if (directory.usableBytes >= directory.totalBytes / 100 * kNearFullPercent && !directory.isBelowFloor) return;
+    std::string what = fmt::format("{}: {} has only {} of {} free", who, directory.path,
+                                   humanBytes(static_cast<uint64_t>(directory.usableBytes)),
+                                   humanBytes(static_cast<uint64_t>(directory.totalBytes)));
+    Finding& finding = add("disk-full", std::move(what), {}, std::move(todo));
+    finding.involves = brokerSubjects({node});
+    if (directory.usableBytes >= directory.totalBytes / 100 * kFullPercent) finding.severity = Severity::warning;
   }
 
   void directories() {
     for (const NodeFacts& node : facts_.nodes) {
+      Advice todo = {"add space, reassign partitions, or delete records by retention.ms; see: mq help topic alter"};
+      if (node.directories.size() > 1)
+        todo = {"move replicas to the broker's other disks", facts_.suggest(fmt::format("disk balance {}", node.id))};
       for (const NodeFacts::Directory& directory : node.directories) {
-        if (directory.error != Error::none) {
-          if (lacksDisk(node)) continue;
+        if (directory.error == Error::none)
+          checkSpace(fmt::format("broker {}", node.id), directory, todo, node.id);
+        else if (!lacksDisk(node))
           add("directory-offline", fmt::format("broker {}: log directory {} is offline", node.id, directory.path), {},
               {"read the broker's log, which names the error"});
-        } else if (directory.totalBytes > 0 && directory.usableBytes >= 0 &&
-                   directory.usableBytes < directory.totalBytes / 100 * kNearFullPercent) {
-          bool isFull = directory.usableBytes < directory.totalBytes / 100 * kFullPercent;
-          std::string what = fmt::format("broker {}: {} has only {} of {} free", node.id, directory.path,
-                                         humanBytes(static_cast<uint64_t>(directory.usableBytes)),
-                                         humanBytes(static_cast<uint64_t>(directory.totalBytes)));
-          Advice todo = {"add space, reassign partitions, or delete records by retention.ms; see: mq help topic alter"};
-          if (node.directories.size() > 1)
-            todo = {"move replicas to the broker's other disks", suggest(fmt::format("disk balance {}", node.id))};
-          add("disk-full", std::move(what), {}, std::move(todo)).involves = brokerSubjects({node.id});
-          if (!isFull) findings_.back().severity = Severity::warning;
-        }
       }
     }
+    for (const NodeFacts& node : facts_.controllers)
+      for (const NodeFacts::Directory& directory : node.directories)
+        checkSpace(fmt::format("controller {}", node.id), directory,
+                   {"free or add disk space, because the metadata log cannot grow on a full disk"}, node.id);
   }
 
   // --- partitions
 
-  static size_t needed(const TopicFacts& topic, size_t replicas) {
-    size_t wanted = topic.minInSync > 0 ? static_cast<size_t>(topic.minInSync) : replicas >= 3 ? 2 : 1;
-    return std::min(wanted, replicas);
-  }
   std::vector<int32_t> deadOf(const std::vector<int32_t>& nodes) const {
     std::vector<int32_t> dead;
     for (int32_t node : nodes)
@@ -469,7 +490,7 @@ class Doctor {
         if (replicas == 0) continue;
         std::vector<int32_t> out = partition.replicas;
         std::erase_if(out, [&](int32_t node) { return has(partition.inSync, node); });
-        const size_t least = needed(topic, replicas - partition.adding.size());
+        const size_t least = topic.inSyncNeeded(replicas - partition.adding.size());
         for (const int32_t node : out) {
           if (has(partition.removing, node) && inSync >= least) continue;  // nothing waits for it
           isReplicaDown |= !live_.contains(node);
@@ -508,13 +529,14 @@ class Doctor {
       addPartitions("partitions-under-min-isr",
                     fmt::format("{} acks=all because fewer than min.insync.replicas replicas are in sync",
                                 counted(refusing.size(), "partition rejects", "partitions reject")),
-                    refusing, missed, {repair + ", then wait for the replicas", suggest("cluster health --wait 60")});
+                    refusing, missed,
+                    {repair + ", then wait for the replicas", facts_.suggest("cluster health --wait 60")});
     if (!lacking.empty())
       addPartitions(
           "partitions-under-replicated",
           fmt::format("{} under-replicated", counted(lacking.size(), "partition is", "partitions are")), lacking,
           outOfSync,
-          {repair + "; a replica catches up once it can fetch and write", suggest("cluster health --wait 60")});
+          {repair + "; a replica catches up once it can fetch and write", facts_.suggest("cluster health --wait 60")});
     if (!lacking.empty() && isOnlyCopying) findings_.back().resources.emplace_back("replicas:adding");
     if (!away.empty())
       add("leaders-not-preferred",
@@ -528,9 +550,9 @@ class Doctor {
 
   // --- settings
 
-  void settings() {
+  std::vector<std::string> differencesIn(const auto& keys) const {
     std::vector<std::string> items;
-    for (const char* key : kSettingsToCompare) {
+    for (const auto& key : keys) {
       std::map<std::string, std::vector<int32_t>> byValue;
       for (const NodeFacts& node : facts_.nodes)
         if (const auto shown = node.settings.find(key); shown != node.settings.end())
@@ -540,7 +562,16 @@ class Doctor {
         items.push_back(fmt::format("{} is {} on broker {}", key, value.empty() ? "not set" : quoteShort(value, 200),
                                     list(brokers)));
     }
-    if (!items.empty())
+    return items;
+  }
+
+  void settings() {
+    if (auto items = differencesIn(admin::cleanupDefaults()); !items.empty())
+      add("cleanup-defaults-differ",
+          "brokers differ in defaults that delete records, so what a partition keeps changes with its leader",
+          std::move(items),
+          {"give every broker the same value, in its configuration or as a dynamic setting of all brokers"});
+    if (auto items = differencesIn(kSettingsToCompare); !items.empty())
       add("settings-differ",
           "brokers differ in settings that decide who has access, or where tiered records are stored", std::move(items),
           {std::string(admin::rowOf(ConditionId::settingsDisagree).advice)});
@@ -570,7 +601,7 @@ class Doctor {
       }
       if (replicas == 1 && brokers > 1) {
         single.push_back(topic.name);
-      } else if (replicas > 1 && needed(topic, replicas) == replicas) {
+      } else if (replicas > 1 && topic.inSyncNeeded(replicas) == replicas) {
         if (strict.empty()) loosen = fmt::format("topic alter {} -c min.insync.replicas={}", topic.name, replicas - 1);
         strictTopics.push_back(topic.name);
         strict.push_back(
@@ -579,8 +610,8 @@ class Doctor {
     }
     auto widen = [&](const std::string& advice, const std::string& names) -> Advice {
       if (live_.size() < wanted) return {fmt::format("once {} brokers are running, {}", wanted, advice)};
-      return {advice,
-              suggest(fmt::format("reassign plan{} --replicas {}", names, wanted)) + " | " + suggest("reassign apply")};
+      return {advice, facts_.suggest(fmt::format("reassign plan{} --replicas {}", names, wanted)) + " | " +
+                          facts_.suggest("reassign apply")};
     };
     if (!internal.empty())
       add("internal-replicas",
@@ -597,7 +628,7 @@ class Doctor {
                     counted(strict.size(), "topic rejects", "topics reject")),
         std::move(strict),
         {"if acknowledged records may have one copy less, lower min.insync.replicas, starting with the first",
-         suggest(loosen)});
+         facts_.suggest(loosen)});
     findings_.back().next = Subject{Subject::Kind::topic, strictTopics.front()}.explainCommand();
     for (const std::string& topic : strictTopics | std::views::take(kInvolvedTopicsMax))
       findings_.back().resources.push_back("topic:" + topic);

@@ -8,6 +8,7 @@ namespace mq::broker {
 
 std::unique_ptr<Module> makeApiModule(NodeParts& node) { return std::make_unique<Module>(node); }
 std::unique_ptr<Module> makeHttpModule(NodeParts& node) { return std::make_unique<Module>(node); }
+std::unique_ptr<Module> makeSurveyModule(NodeParts& node) { return std::make_unique<Module>(node); }
 
 }  // namespace mq::broker
 
