@@ -65,7 +65,7 @@ def voters_are(*ids):
 
 
 def test_running_a_cluster():
-    steps = page_steps("cluster")
+    steps = steps_in(guide("cluster").replace(guide("cluster", "Across three zones"), ""))  # zones_test.py types that section
     start_third, = (step.command.rstrip("&") for step in steps if step.command.startswith("mq serve --node-id 3"))
     run_session(steps, *outage(start_third),
                 Cue("mq cluster balance", before=brokers_run(4)),
