@@ -84,7 +84,6 @@ Child::Child(const std::string& command, const Environment& environment, std::st
   posix_spawn_file_actions_destroy(&actions);
   if (error != 0) fail(exitFailed, "cannot run '{}': {}", command, strerror(error));
   process_ = kj::AutoCloseFd(static_cast<int>(::syscall(SYS_pidfd_open, pid_, 0)));
-  if (process_.get() < 0) fail(exitFailed, "cannot wait for '{}': {}", command, strerror(errno));
 }
 
 Child::~Child() = default;
@@ -103,7 +102,10 @@ Child::Environment Child::variablesOf(const Record& record) {
 void Child::waitForAny(const std::vector<const Child*>& children, std::chrono::milliseconds atMost) {
   std::vector<pollfd> items;
   items.reserve(children.size());
-  for (const Child* child : children) items.push_back({child->process_.get(), POLLIN, 0});
+  for (const Child* child : children) {
+    items.push_back({child->process_.get(), POLLIN, 0});
+    if (child->process_.get() < 0) atMost = std::min(atMost, std::chrono::milliseconds(2));
+  }
   ::poll(items.data(), items.size(), static_cast<int>(atMost.count()));
 }
 

@@ -25,7 +25,7 @@ class Child {
   static constexpr int kAgain = 75;  // the exit code that asks for another attempt (EX_TEMPFAIL)
 
   static Environment variablesOf(const Record& record);  // MQ_TOPIC, MQ_PARTITION, MQ_OFFSET and MQ_KEY
-  // Returns when one of them has ended, or after the time.
+  // Returns when one of them has ended, or after the time. Without pidfd_open it returns early.
   static void waitForAny(const std::vector<const Child*>& children, std::chrono::milliseconds atMost);
 
   // Ends the command (CommandError) where no process can be started.
@@ -39,7 +39,7 @@ class Child {
   std::optional<int> wait(std::chrono::milliseconds atMost);
 
  private:
-  kj::AutoCloseFd process_;  // readable once it has ended
+  kj::AutoCloseFd process_;  // readable once it has ended; none before Linux 5.3
   pid_t pid_ = -1;
   std::optional<int> code_;
 };
