@@ -159,7 +159,7 @@ groups:
         expr: mq_tls_certificate_expiry_seconds - time() < 14 * 86400
         labels: {severity: warning}
         annotations:
-          summary: "The certificate of {{ $labels.listener }} on {{ $labels.instance }} expires within 14 days."
+          summary: "The certificate or the last CA of {{ $labels.listener }} on {{ $labels.instance }} expires within 14 days."
           next: mq doctor
 
       # Clients get only a part of the descriptors. Dedicated controllers and older releases report only the total.

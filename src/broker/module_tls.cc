@@ -136,7 +136,11 @@ class TlsModule final : public Module {
 
   static void measure(const security::TlsPorts::Entry& entry, metrics::TlsMetrics& set) {
     const std::shared_ptr<const TlsContext> context = entry.port->context();
-    const WallMs first = std::ranges::min(context->chain(), {}, &TlsContext::CertificateFacts::validUntil).validUntil;
+    constexpr auto kExpiry = &TlsContext::CertificateFacts::validUntil;
+    WallMs first = std::ranges::min(context->chain(), {}, kExpiry).validUntil;
+    // Only the last CA counts, because the others may be retired.
+    if (!context->authorities().empty())
+      first = std::min(first, std::ranges::max(context->authorities(), {}, kExpiry).validUntil);
     constexpr int64_t kNanosecondsPerMs = 1'000'000;
     set.certificateExpiry.set(std::min(first.value(), INT64_MAX / kNanosecondsPerMs) * kNanosecondsPerMs);
     set.reloadFailing.set(entry.reloadFailure.empty() ? 0 : 1);
