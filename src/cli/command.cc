@@ -122,6 +122,7 @@ const Flag* Command::flag(std::string_view name) const {
 
 void Arguments::set(std::string_view flag, std::vector<std::string> values) {
   std::string name(known(flag).name);
+  typed_.try_emplace(name, all(name));
   if (values.empty())
     flags_.erase(name);
   else
@@ -142,6 +143,11 @@ const std::vector<std::string>& Arguments::all(std::string_view flag) const {
   known(flag);
   auto found = flags_.find(flag);
   return found == flags_.end() ? kNone : found->second;
+}
+
+const std::vector<std::string>& Arguments::typed(std::string_view flag) const {
+  const auto found = typed_.find(flag);
+  return found == typed_.end() ? all(flag) : found->second;
 }
 
 std::optional<std::string> Arguments::text(std::string_view flag) const {

@@ -68,7 +68,8 @@ class Arguments {
   bool has(std::string_view flag) const;
   std::optional<std::string> text(std::string_view flag) const;  // the last one given
   std::string text(std::string_view flag, std::string_view otherwise) const;
-  const std::vector<std::string>& all(std::string_view flag) const;  // in the order given
+  const std::vector<std::string>& all(std::string_view flag) const;    // in the order given
+  const std::vector<std::string>& typed(std::string_view flag) const;  // all(), without the effects of set()
   // A whole number within [low, high]; anything else ends the command with a usage error that names flag and bounds.
   std::optional<int64_t> number(std::string_view flag, int64_t low, int64_t high) const;
   const std::vector<std::string>& positionals() const { return positionals_; }
@@ -80,7 +81,7 @@ class Arguments {
   friend class CommandLine;
   const Flag& known(std::string_view flag) const;
   const Command& command_;
-  std::map<std::string, std::vector<std::string>, std::less<>> flags_;
+  std::map<std::string, std::vector<std::string>, std::less<>> flags_, typed_;
   std::vector<std::string> positionals_;
 };
 

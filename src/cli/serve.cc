@@ -1,5 +1,5 @@
 // `mq serve`: a node, until a signal. The first SIGTERM, SIGINT or SIGHUP stops it cleanly within shutdown.timeout.ms.
-// A SIGTERM or SIGINT after that stops it at once.
+// A second SIGTERM or SIGINT, as Interrupts counts them, stops it at once.
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -17,6 +17,7 @@
 #include "base/saturating.h"
 #include "broker/node.h"
 #include "cli/apply/declaration_files.h"
+#include "cli/client/kafka_client.h"
 #include "cli/commands.h"
 #include "cli/dev_command.h"
 #include "cli/dev_directory.h"
@@ -552,6 +553,15 @@ int runServe(const Arguments& arguments) {
     std::string stopped;        // why it ends, when it is not a signal
     KJ_DEFER(plugins->stop());  // also after a stop that timed out: the pools end only when their calls have
     kj::Promise<int> signalled = world.signal();  // before the data directory is opened
+    // From the stop on, a second signal ends it at once, whatever the loop does. Not by the system's default, which is
+    // to ignore it when we are process 1 of a container.
+    std::optional<std::chrono::steady_clock::time_point> signalledAt;
+    const auto expectSecondSignal = [&] {
+      std::signal(SIGHUP, SIG_IGN);  // a terminal that closes may send it twice
+      Interrupts::expectSecond(signalledAt);
+    };
+    KJ_DEFER(expectSecondSignal());
+    const kj::Promise<int> handlers = world.signal();  // libuv restores the defaults when its last wait ends
     broker::Node node = buildNode(first,
                                   {loaded, directory, MQ_VERSION, processUsage, plugins, usableMemory(), inodeUse,
                                    declarations.declared, start.users, namesOfThisHost},
@@ -580,16 +590,16 @@ int runServe(const Arguments& arguments) {
     if (arguments.has("exit-with-parent")) serve = serve.exclusiveJoin(parentExited(first, parent));
     std::optional<kj::Exception> failure;
     try {
-      co_await serve.exclusiveJoin(signalled.then([&](int number) { signal = number; }));
+      co_await serve.exclusiveJoin(signalled.then([&](int number) {
+        signal = number;
+        signalledAt = std::chrono::steady_clock::now();
+      }));
     } catch (...) {
       failure.emplace(caughtException());
     }
     extending = nullptr;
-    std::signal(SIGHUP, SIG_IGN);  // a terminal that closes may send it twice
+    expectSecondSignal();
     systemd::notify("STOPPING=1\nSTATUS=flushing and closing");
-    // From here a second signal ends it at once, whatever the loop does. Not by the system's default, which is to
-    // ignore it when we are process 1 of a container.
-    for (int number : {SIGINT, SIGTERM}) std::signal(number, [](int again) { ::_exit(128 + again); });
     if (failure) {
       exitCode = exitFailed;  // said at the end, where it is seen
     } else if (!stopped.empty()) {
@@ -620,7 +630,7 @@ Command serveCommand() {
           "one wins. "
           "etc/mq.toml documents all settings.\n\n"
           "On SIGTERM, SIGHUP or Ctrl-C the node answers pending requests, flushes its logs and stops. "
-          "A second SIGTERM or Ctrl-C stops it immediately.\n\n"
+          "A second Ctrl-C stops it immediately, and so does another SIGTERM after a second or more.\n\n"
           "'mq serve --dev -- COMMAND...' starts a temporary node on a free port, runs the command with the address in "
           "MQ_BROKERS and KAFKA_BOOTSTRAP_SERVERS, and exits with the command's code. See mq-testing(7).",
       .positionals =

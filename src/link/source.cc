@@ -17,6 +17,7 @@ struct Source::State {
   explicit State(Result<SourceSettings> given) : settings(std::move(given)) {}
 
   const Result<SourceSettings> settings;
+  security::KeptToken token;
   std::map<int32_t, Address> brokers;
   std::multimap<Address, Connection> idle;
   size_t candidate = 0;  // counts through the addresses; it stays at one that works
@@ -138,7 +139,7 @@ Co<Result<Source::Connection>> Source::connect(Address address) {
     if (idle.mapped()->isReusable()) co_return std::move(idle.mapped());
   std::erase_if(state_->idle, [](auto& entry) { return !entry.second->isReusable(); });
 
-  Connection connection = std::make_unique<SourceConnection>(shard_, *state_->settings, address);
+  Connection connection = std::make_unique<SourceConnection>(shard_, *state_->settings, state_->token, address);
   const Result<wire::MetadataResponse> cluster = co_await connection->open();
   if (!cluster) co_return cluster.failure();
   const std::string found = cluster->clusterId.value_or("");

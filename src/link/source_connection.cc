@@ -115,11 +115,14 @@ Co<Result<void>> SourceConnection::learnVersions() {
 }
 
 Co<Result<void>> SourceConnection::logIn() {
-  auto begin = [settings = settings_, &files = shard_.files(), host = address_.host] {
-    return settings.beginLogin(files, host);
+  const auto token = std::make_shared<security::KeptToken>(token_);  // a copy, because another thread renews it
+  auto begin = [settings = settings_, &files = shard_.files(), host = address_.host, token, now = shard_.wallNow()] {
+    return settings.beginLogin(files, host, *token, now);
   };
   // It may wait for a token endpoint or a KDC. A silent KDC would occupy the few threads of tiered reads.
   auto begun = co_await shard_.run(settings_.kerberos.empty() ? Pool::download : Pool::plugin, std::move(begin));
+  token_ = *token;
+  if (begun.errorCode() == Error::networkException) co_return failed(Error::networkException, begun.failure().message);
   if (!begun) co_return loginFailed(begun.failure().message);
   const auto client = std::make_shared<security::SaslClient>(std::move(*begun));
 
@@ -138,6 +141,7 @@ Co<Result<void>> SourceConnection::logIn() {
     wire::SaslAuthenticateResponse response;
     received = co_await sendSmall(request, response);
     if (!received) co_return received.failure();
+    if (response.errorCode != Error::none) token_ = {};
     if (response.errorCode != Error::none && client->afterRefusal)
       co_await shard_.run(Pool::login, client->afterRefusal);
     if (response.errorCode != Error::none)

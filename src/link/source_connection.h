@@ -11,8 +11,8 @@ int16_t commonVersion(const ServedVersions& served, const wire::Message& request
 
 class SourceConnection {
  public:
-  SourceConnection(Shard& shard, const SourceSettings& settings, Address address)
-      : shard_(shard), settings_(settings), address_(std::move(address)) {}
+  SourceConnection(Shard& shard, const SourceSettings& settings, security::KeptToken& token, Address address)
+      : shard_(shard), settings_(settings), token_(token), address_(std::move(address)) {}
 
   // Connects and logs in. The response has the cluster id and the brokers.
   Co<Result<wire::MetadataResponse>> open();
@@ -38,6 +38,7 @@ class SourceConnection {
 
   Shard& shard_;
   const SourceSettings& settings_;
+  security::KeptToken& token_;  // shared by the connections to a source
   const Address address_;
   kj::Own<Stream> stream_;
   ServedVersions versions_;

@@ -7,7 +7,6 @@
 #include "config/text.h"
 #include "runtime/tasks.h"
 #include "security/client/client_kerberos.h"
-#include "security/client/client_token.h"
 
 namespace mq::link {
 namespace {
@@ -128,12 +127,14 @@ Result<security::ClientTls> SourceSettings::loadTls(FileSystem& files) const try
   return Failure(Error::invalidConfig, describe(unreadable));
 }
 
-Result<security::SaslClient> SourceSettings::beginLogin(FileSystem& files, const std::string& host) const try {
+Result<security::SaslClient> SourceSettings::beginLogin(FileSystem& files, const std::string& host,
+                                                        security::KeptToken& kept, WallMs now) const try {
   security::ClientCredentials credentials{.user = user, .password = password, .kerberos = kerberos, .brokerHost = host};
   if (!token.empty()) {
-    const Result<std::string> obtained = security::obtainToken(token, [&](const std::string& path) {
+    const auto read = [&](const std::string& path) {
       return decodeTextFile(files.readFile(path, security::kTokenFileBytesMax)).value_or("");  // refused as no token
-    });
+    };
+    const Result<std::string> obtained = security::obtainToken(token, read, kept, now);
     if (!obtained) return obtained.failure();
     credentials.token = *obtained;
     credentials.extensions = *security::tokenExtensions(token);

@@ -7,6 +7,7 @@
 #include "config/broker_settings.h"
 #include "runtime/file.h"
 #include "security/client/client_tls.h"
+#include "security/client/client_token.h"
 #include "security/client/sasl_client.h"
 
 namespace mq::link {
@@ -24,7 +25,8 @@ struct SourceSettings {
 
   // Both block. They read their files anew, so a renewed certificate or token needs no restart.
   Result<security::ClientTls> loadTls(FileSystem& files) const;
-  Result<security::SaslClient> beginLogin(FileSystem& files, const std::string& host) const;
+  Result<security::SaslClient> beginLogin(FileSystem& files, const std::string& host, security::KeptToken& kept,
+                                          WallMs now) const;
 };
 
 // Checks all tables and their key files. It does not contact a source, a KDC or a token endpoint.

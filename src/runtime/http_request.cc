@@ -72,8 +72,10 @@ Result<std::string> perform(const HttpRequest& request) {
   if (code != CURLE_OK) return Failure(Error::networkException, reason);
   long status = 0;
   curl.easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status);
+  const bool isRefused = status == 400 || status == 401 || status == 403;
   if (status != 200 && !(request.isProbe && status == 503))
-    return failure(Error::networkException, "the server answered with HTTP status {}", status);
+    return failure(isRefused ? Error::saslAuthenticationFailed : Error::networkException,
+                   "the server answered with HTTP status {}", status);
   return std::move(transfer.body);
 }
 

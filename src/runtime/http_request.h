@@ -22,7 +22,8 @@ struct HttpRequest {
   std::shared_ptr<std::atomic<bool>> cancel;  // may be null; setting it ends the request within a second
 };
 
-// The body of a response with status 200.
+// The body of a response with status 200. Fails with SASL_AUTHENTICATION_FAILED if the server refuses the request
+// (400, 401 or 403), and otherwise with NETWORK_EXCEPTION.
 Result<std::string> perform(const HttpRequest& request);
 
 }  // namespace mq

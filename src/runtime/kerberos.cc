@@ -92,7 +92,10 @@ Result<OM_uint32> callGss(Function function, Arguments... arguments) {
   const OM_uint32 error = GSS_ROUTINE_ERROR(major);
   const bool hasDetail = minor != 0 && (error == GSS_S_FAILURE || error == GSS_S_NO_CRED);
   const bool isErrno = hasDetail && minor < 256;  // the codes of Kerberos itself are far larger
-  return Failure(isErrno ? Error::kafkaStorageError : Error::saslAuthenticationFailed,
+  const bool isOutage = hasDetail && minor == static_cast<OM_uint32>(KRB5_KDC_UNREACH);
+  return Failure(isErrno    ? Error::kafkaStorageError
+                 : isOutage ? Error::networkException
+                            : Error::saslAuthenticationFailed,
                  hasDetail ? statusText(minor, GSS_C_MECH_CODE) : statusText(major, GSS_C_GSS_CODE));
 }
 
@@ -297,8 +300,8 @@ Result<KerberosContext> KerberosContext::forClient(const KerberosOptions& option
     return failure(Error::saslAuthenticationFailed, "{}; run kinit, or set sasl.kerberos.keytab",
                    acquired.failure().message);
   if (const Result<void> checked = checkKeytab(options); !checked) return checked.failure();
-  return failure(Error::saslAuthenticationFailed, "cannot get a ticket with the keytab {}: {}",
-                 escapeText(options.keytab), acquired.failure().message);
+  return failure(acquired.errorCode(), "cannot get a ticket with the keytab {}: {}", escapeText(options.keytab),
+                 acquired.failure().message);
 }
 
 Result<std::string> KerberosContext::step(std::string_view token) {

@@ -253,6 +253,7 @@ def test_a_second_sigterm_ends_it_at_once():
         time.sleep(1)  # until the node has nobody left who takes an answer
         node.process.send_signal(signal.SIGTERM)
         assert eventually(lambda: '"event":"stopping"' in node.log(), 30, 0.01), node.log()
+        time.sleep(1)  # an earlier one would count as the first signal again
         node.process.send_signal(signal.SIGTERM)
         code = node.process.wait(10)
         for client in clients:

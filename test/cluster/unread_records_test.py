@@ -84,15 +84,18 @@ def test_a_parent_that_begins_to_read_late_keeps_the_jobs_that_it_leaves(node):
     assert len(node.mq("consume", "big", "-e", "--share", "workers").stdout.split()) == 20_000
 
 
-@pytest.mark.parametrize("is_parent", [True, False])
-def test_only_the_parent_may_leave_a_socket_unread(node, is_parent):
+@pytest.mark.parametrize("holders", ["parent", "other", "parent and other"])
+def test_only_the_parent_may_leave_a_socket_unread(node, holders):
     ours, theirs = socket.socketpair()
-    with ours, theirs, subprocess.Popen(["sleep", "10"], stdin=ours):
-        if not is_parent:
+    with ours, theirs, subprocess.Popen(["sleep", "10"], stdin=ours if "other" in holders else subprocess.DEVNULL) as other:
+        if "parent" not in holders:
             ours.close()
         with running(node.address, "consume", "t", "-e", "-g", "g", stdout=theirs) as consumer:
+            if "other" in holders:
+                other.wait(60)
+                consumer.terminate()
             consumer.wait(60)
-    assert rest(node, "-g g") == ([] if is_parent else list(range(300)))
+    assert rest(node, "-g g") == ([] if holders == "parent" else list(range(300)))
 
 
 def test_a_worker_whose_reader_pauses_is_not_idle(node):

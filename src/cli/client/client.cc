@@ -10,6 +10,7 @@
 #include "base/address.h"
 #include "base/escape.h"
 #include "base/text_file.h"
+#include "cli/client/background.h"
 #include "cli/client/client_properties.h"
 #include "cli/client/connection.h"
 #include "cli/client/failover.h"
@@ -126,9 +127,10 @@ Client::LineRef Client::open(std::string address) {
   const LineRef before = current_;
   std::unique_ptr<Connection> connection;
   std::exception_ptr failure;
+  const auto begun = openings_.extract(address);
   turns_->end();
   try {
-    if (opening) connection = std::make_unique<Connection>(address, options_);
+    if (opening) connection = begun ? begun.mapped()->take() : std::make_unique<Connection>(address, options_);
     if (!opening) std::shared_future(line->opened).wait();
   } catch (...) {
     failure = std::current_exception();
@@ -142,6 +144,75 @@ Client::LineRef Client::open(std::string address) {
   }
   if (line->failure) std::rethrow_exception(line->failure);
   return line->connection ? line : open(address);
+}
+
+bool Client::isOpen(const std::string& address) const {
+  const auto found = connections_.find(address);
+  return found != connections_.end() && found->second && found->second->connection;
+}
+
+std::unique_ptr<Client::Opening> Client::startOpening(const std::string& address) const {
+  return std::make_unique<Opening>(
+      [address, options = options_] { return std::make_unique<Connection>(address, options); });
+}
+
+bool Client::tryConnect(const std::string& address, std::chrono::milliseconds wait) {
+  if (isOpen(address)) return true;
+  std::unique_ptr<Opening>& opening = openings_[address];
+  if (!opening) opening = startOpening(address);
+  return opening->isDone(wait) && open(address);
+}
+
+// While one broker is silent, the next is tried too, and the first to complete its connection wins.
+Client::LineRef Client::openAny() {
+  constexpr std::chrono::milliseconds kAttemptDelay{1000}, kLookEvery{10};
+  const std::vector<std::string> candidates = options().brokers;
+  std::map<size_t, std::unique_ptr<Opening>> attempts;
+  std::vector<std::string> problems(candidates.size());
+  bool hasLastAccepted = false;
+  Clock::time_point nextAt;
+  for (size_t next = 0; next < candidates.size() || !attempts.empty();) {
+    if (next < candidates.size() && (attempts.empty() || Clock::now() >= nextAt)) {
+      if (isOpen(candidates[next])) return connections_[candidates[next]];
+      attempts[next] = startOpening(candidates[next]);
+      nextAt = Clock::now() + kAttemptDelay;
+      ++next;
+    }
+    const auto done = std::ranges::find_if(attempts, [&](const auto& each) { return each.second->isDone(kLookEvery); });
+    if (done == attempts.end()) continue;
+    const size_t index = done->first;
+    try {
+      return connections_[candidates[index]] =
+                 std::make_shared<Line>(candidates[index], std::shared_future<void>(), done->second->take());
+    } catch (const BrokenConnection& error) {
+      problems[index] = error.message;
+      hasLastAccepted |= index + 1 == candidates.size();
+    } catch (const CommandError& error) {
+      if (error.exitCode != exitFailed) throw;
+      problems[index] = error.message;
+    }
+    attempts.erase(done);
+  }
+  fail(exitFailed, "{}{}", fmt::join(problems, "; "),
+       hasLastAccepted ? " Use -b HOST:PORT for another broker"
+                       : "; use -b HOST:PORT or MQ_BROKERS for another broker, or start one with 'mq serve'");
+}
+
+ClientOptions Client::options() const {
+  ClientOptions known = options_;
+  for (const auto& [id, address] : addresses_)
+    if (std::ranges::count(known.brokers, address) == 0) known.brokers.push_back(address);
+  if (const auto present = std::ranges::find(known.brokers, where()); present != known.brokers.end())
+    std::rotate(known.brokers.begin(), present, present + 1);
+  return known;
+}
+
+std::string Client::addressOf(int32_t broker) {
+  if (!addresses_.contains(broker)) brokers();
+  const auto found = addresses_.find(broker);
+  if (found == addresses_.end())
+    throw TransientError{{exitNotFound, fmt::format("broker {} is not in the cluster", broker)}};
+  return found->second;
 }
 
 void Client::repeat(size_t count, const std::function<void()>& call) {
@@ -194,8 +265,8 @@ void Client::disconnect() {
   current_ = nullptr;
   connections_.clear();
   coordinators_.clear();
-  for (const auto& [id, address] : std::exchange(addresses_, {}))
-    if (std::ranges::count(options_.brokers, address) == 0) options_.brokers.push_back(address);
+  options_ = options();
+  addresses_.clear();
   std::ranges::rotate(options_.brokers, options_.brokers.begin() + 1);
 }
 
@@ -206,48 +277,19 @@ void Client::prefer(const std::string& address) {
   current_ = nullptr;
 }
 
-void Client::reconnect() try {
-  const std::string address = where();
-  const bool wasConnected = std::exchange(current_, nullptr) != nullptr;
+void Client::reconnect() {
+  prefer(where());
   connections_.clear();
-  if (wasConnected) current_ = open(address);
-} catch (const CommandError& error) {
-  if (error.exitCode != exitFailed) throw;
 }
 
 int16_t Client::versionOf(int16_t apiKey, int16_t min, int16_t max, int32_t broker) {
   if (broker == kController && controller_ < 0) brokers();
   int32_t id = broker == kController ? controller_ : broker;
   if (id >= 0) {
-    if (!addresses_.contains(id)) brokers();
-    auto found = addresses_.find(id);
-    if (found == addresses_.end())
-      throw TransientError{{exitNotFound, fmt::format("broker {} is not in the cluster", id)}};
-    current_ = open(found->second);
+    current_ = open(addressOf(id));
   } else if (!current_ || !current_->connection || current_->failure) {
     current_ = nullptr;
-    std::vector<std::string> problems;
-    bool hasLastAccepted = false;
-    std::vector<std::string> candidates = options_.brokers;
-    for (const auto& [known, address] : addresses_)
-      if (std::ranges::count(candidates, address) == 0) candidates.push_back(address);
-    for (const std::string& address : candidates) {
-      try {
-        current_ = open(address);
-        break;
-      } catch (const BrokenConnection& error) {
-        problems.push_back(error.message);
-        hasLastAccepted = true;
-      } catch (const CommandError& error) {
-        if (error.exitCode != exitFailed) throw;
-        problems.push_back(error.message);
-        hasLastAccepted = false;
-      }
-    }
-    if (!current_)
-      fail(exitFailed, "{}{}", fmt::join(problems, "; "),
-           hasLastAccepted ? " Use -b HOST:PORT for another broker"
-                           : "; use -b HOST:PORT or MQ_BROKERS for another broker, or start one with 'mq serve'");
+    current_ = openAny();
   }
   auto served = current_->connection->versions().find(apiKey);
   if (served == current_->connection->versions().end()) return -1;

@@ -22,6 +22,8 @@ namespace mq::cli {
 
 class Connection;
 class Turns;
+template <class Value>
+class Background;
 
 // An error that new metadata may cure: a broker is unreachable, or a partition has no leader or another one.
 struct TransientError : CommandError {};
@@ -75,7 +77,11 @@ class Client {
     repeat(std::ranges::size(items), [&] { each(*next++); });
   }
   void prefer(const std::string& address);  // for requests that any broker can answer; empty: no change
-  std::unique_ptr<Connection> takeConnection(int32_t broker);  // it must not outlive this client
+  std::string addressOf(int32_t broker);
+  // Connects in the background, and waits at most `wait`. False: the attempt goes on. Throws if it has failed.
+  bool tryConnect(const std::string& address, std::chrono::milliseconds wait);
+  std::unique_ptr<Connection> takeConnection(int32_t broker);
+  ClientOptions options() const;  // with all brokers that are known by now, the present one first
   // The version that call() would use; -1: the broker does not serve the request at all.
   int16_t versionOf(int16_t apiKey, int16_t min, int16_t max, int32_t broker = kAnyBroker);
 
@@ -146,7 +152,11 @@ class Client {
   bool mayAskAnother(int16_t apiKey, std::chrono::steady_clock::time_point began) const;
   struct Line;
   using LineRef = std::shared_ptr<Line>;
+  using Opening = Background<std::unique_ptr<Connection>>;
   LineRef open(std::string address);
+  LineRef openAny();
+  std::unique_ptr<Opening> startOpening(const std::string& address) const;
+  bool isOpen(const std::string& address) const;
   void repeat(size_t count, const std::function<void()>& call);
   int16_t connectionTo(int32_t broker, int16_t apiKey, int16_t min, int16_t max);
   using Coordinated = std::pair<Kind, std::string>;
@@ -157,8 +167,9 @@ class Client {
   void throttled(int32_t milliseconds);
 
   ClientOptions options_;
-  std::map<std::string, LineRef> connections_;  // by address
-  std::map<int32_t, std::string> addresses_;    // of brokers, by id
+  std::map<std::string, LineRef> connections_;                // by address
+  std::map<std::string, std::unique_ptr<Opening>> openings_;  // of tryConnect()
+  std::map<int32_t, std::string> addresses_;                  // of brokers, by id
   std::map<Coordinated, int32_t> coordinators_;
   int32_t controller_ = -1;
   LineRef current_;

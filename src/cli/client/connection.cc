@@ -52,6 +52,8 @@ Buffer bodyOf(const Request& request, int16_t version) {
 struct TlsRefusal : CommandError {
   bool hasSeenCertificate = false;
 };
+// A broker has refused a token that was kept. A new one may be signed with a newer key.
+struct StaleToken : BrokenConnection {};
 
 }  // namespace
 
@@ -60,7 +62,12 @@ Connection::Connection(std::string address, const ClientOptions& options)
   if (const std::string why = options.security.whyNoLogin(); !why.empty())
     failSecurity(exitUsage, "{}; nothing was sent", why);
   open();
-  if (options.security.logsIn()) logIn();
+  try {
+    if (options.security.logsIn()) logIn();
+  } catch (const StaleToken&) {
+    open();
+    logIn();
+  }
 }
 
 Connection::~Connection() = default;
@@ -358,7 +365,12 @@ typename Request::Response Connection::call(const Request& request, int16_t vers
 void Connection::logIn() {
   const Security& security = options_.security;
   logInAgainAt_ = Clock::time_point::max();
+  TokenSource::Token token;
   auto refuse = [&](Error error, const std::optional<std::string>& why) {
+    if (token.wasKept) {
+      security.token.forgetToken();
+      throw StaleToken{{{{exitFailed, fmt::format("{} refused the token: {}", address_, describeError(error, why))}}}};
+    }
     warnOfInvisibleEdge("the user name", security.user);
     warnOfInvisibleEdge("the password", security.password.value_or(""));
     failSecurity(exitDenied, "{} refused the login{}: {}", address_,
@@ -369,7 +381,8 @@ void Connection::logIn() {
                                           .kerberos = security.kerberos,
                                           .brokerHost = Address::parse(address_)->host};
   if (security.takes(config::SaslCredential::token)) {
-    credentials.token = security.token.token();
+    token = security.token.token();
+    credentials.token = token.text;
     credentials.extensions = security.token.extensions();
   }
   wire::SaslHandshakeResponse offer{.errorCode = Error::illegalSaslState};
@@ -384,7 +397,11 @@ void Connection::logIn() {
   };
   const auto client =
       security.takes(config::SaslCredential::kerberosTicket) ? waitForKdc(options_.timeout, begin) : begin();
-  if (!client) failSecurity(exitDenied, "{}: the login failed: {}", address_, client.failure().message);
+  if (!client)
+    failWithoutCredentials(
+        client.errorCode(),
+        securityError(exitDenied, fmt::format("{}: the login failed: {}", address_, client.failure().message)));
+  hasHadCredentials = true;
   using Authenticate = wire::SaslAuthenticateRequest;
   const auto served = versions_.find(Authenticate::kApiKey);
   const int16_t version = served != versions_.end() && served->second.contains(1) ? 1 : 0;

@@ -18,7 +18,7 @@ namespace mq::cli {
 
 class Connection {
  public:
-  // Connects, completes the TLS handshake, asks for the versions and logs in. The options outlive it.
+  // Connects, completes the TLS handshake, asks for the versions and logs in.
   Connection(std::string address, const ClientOptions& options);
   ~Connection();
 
@@ -61,7 +61,7 @@ class Connection {
   [[noreturn]] void broken(std::string_view doing, std::string_view reason) const;
 
   std::string address_;
-  const ClientOptions& options_;
+  const ClientOptions options_;
   kj::AutoCloseFd socket_;
   std::unique_ptr<TlsSession> tls_;  // null: plaintext
   int32_t correlation_ = 0;

@@ -199,20 +199,25 @@ void noSuchGroup(const Client& client, const std::string& name) {
        client.suggest("group list"));
 }
 
-StoredOffsets storedOffsets(Client& client, const std::string& group, bool awaitsTransactions) {
+StoredOffsets storedOffsets(Client& client, const std::string& group, const std::set<TopicPartition>& toRead) {
   using Request = wire::OffsetFetchRequest;
   Request request;
   int16_t version =
       client.versionOf(Request::kApiKey, Request::kVersionMin, kFetchNamesLast, client.coordinatorOf(group));
   constexpr int16_t kStableFrom = 7;
-  request.requireStable = awaitsTransactions && version >= kStableFrom;
+  request.requireStable = !toRead.empty() && version >= kStableFrom;
+  const auto name = [&](auto& topics) {
+    topics.reset();
+    for (const TopicPartition& at : toRead)
+      topicEntry(topics ? *topics : topics.emplace(), at.topic).partitionIndexes.push_back(at.partition);
+  };
   if (version >= kFetchGroupsFrom) {
     auto& asked = request.groups.emplace_back();
     asked.groupId = group;
-    asked.topics = std::nullopt;
+    name(asked.topics);
   } else {
     request.groupId = group;
-    request.topics = std::nullopt;
+    name(request.topics);
   }
   auto response = client.callCoordinator(
       group, request,
@@ -226,7 +231,10 @@ StoredOffsets storedOffsets(Client& client, const std::string& group, bool await
     for (const auto& topic : topics) {
       for (const auto& partition : topic.partitions) {
         TopicPartition at{topic.name, partition.partitionIndex};
-        failOnError(fmt::format("group {}, {}", quoteShort(group), at), partition.errorCode);
+        if (partition.errorCode == Error::unstableOffsetCommit)
+          stored[at] = {.offset = kPendingOffset};
+        else
+          failOnError(fmt::format("group {}, {}", quoteShort(group), at), partition.errorCode);
         if (partition.committedOffset < 0) continue;
         stored[at] = {.offset = partition.committedOffset,
                       .leaderEpoch = partition.committedLeaderEpoch,

@@ -59,7 +59,9 @@ std::optional<GroupView> findGroup(Client& client, const std::string& name, bool
 GroupView describeGroup(Client& client, const std::string& name, bool withHistory = false);  // or ends with 5
 [[noreturn]] void noSuchGroup(const Client& client, const std::string& name);
 
-StoredOffsets storedOffsets(Client& client, const std::string& group, bool awaitsTransactions = false);
+// With `toRead`, only of these partitions. One whose offset is part of an open transaction then gets kPendingOffset.
+inline constexpr int64_t kPendingOffset = -2;
+StoredOffsets storedOffsets(Client& client, const std::string& group, const std::set<TopicPartition>& toRead = {});
 admin::PartitionsByTopic partitionsOfGroup(Client& client, const GroupView& group, const StoredOffsets& stored);
 // As a client outside of the group; what was refused goes to the outcome. Returns what is stored now.
 StoredOffsets storeOffsets(Client& client, const std::string& group, const StoredOffsets& offsets, Outcome& outcome);

@@ -20,10 +20,26 @@ namespace mq::cli {
 namespace {
 // Signal handlers cannot reach anything else.
 std::atomic<int> firstSignal{0};
+std::atomic<std::chrono::steady_clock::time_point> firstSignalAt;
 
-void onSignal(int number) {
-  int none = 0;
-  if (!firstSignal.compare_exchange_strong(none, number)) _exit(128 + number);
+// A wrapper such as timeout or npm sends a signal that the process also gets as a member of its group. A terminal sends
+// one for each Ctrl-C.
+void onSignal(int number, siginfo_t* info, void*) {
+  constexpr std::chrono::seconds kRepeatedWithin{1};
+  const auto now = std::chrono::steady_clock::now();
+  if (std::chrono::steady_clock::time_point first; firstSignalAt.compare_exchange_strong(first, now))
+    firstSignal = number;
+  else if (info->si_code == SI_KERNEL || now - first >= kRepeatedWithin)
+    _exit(128 + number);
+}
+
+void handleSignals(std::chrono::steady_clock::time_point first) {
+  firstSignalAt = first;
+  struct sigaction action{};
+  action.sa_sigaction = onSignal;
+  action.sa_flags = SA_SIGINFO;  // without SA_RESTART: a read that waits for input ends
+  sigaction(SIGINT, &action, nullptr);
+  sigaction(SIGTERM, &action, nullptr);
 }
 
 // librdkafka hands this property to the token callback, so it carries the TokenSource.
@@ -32,31 +48,30 @@ constexpr const char* kTokenConfig = "sasl.oauthbearer.config";
 // librdkafka calls it again after 80 % of the token's lifetime.
 void refreshToken(rd_kafka_t* handle, const char* config, void*) try {
   const TokenSource source = TokenSource::parse(config ? config : "");
-  const std::string token = source.token();
+  const std::string token = source.token().text;
   const auto extensions = source.extensions();
   std::vector<const char*> words;
   for (const auto& [name, value] : extensions) words.insert(words.end(), {name.c_str(), value.c_str()});
   // An expired token is sent too, so that the broker names the cause.
-  const int64_t now = wallClockMs(), expiry = std::max(expiryOfToken(token).value_or(now + 60'000), now + 5'000);
+  const int64_t now = wallClockMs(),
+                expiry = std::max(security::expiryOfToken(token).value_or(now + 60'000), now + 5'000);
   char error[512];
   if (rd_kafka_oauthbearer_set_token(handle, token.c_str(), expiry, "mq", words.data(), words.size(), error,
                                      sizeof error))
     rd_kafka_oauthbearer_set_token_failure(handle, error);
 } catch (const CommandError& error) {
-  complain(error.message);
+  if (error.exitCode != exitFailed) complain(error.message);  // the error callback gets an outage too
   rd_kafka_oauthbearer_set_token_failure(handle, error.message.c_str());
 }
 
 // False: the token is librdkafka's business, or there is none.
-bool suppliesToken(rd_kafka_conf_t* conf) {
+bool suppliesToken(const rd_kafka_conf_t* conf) {
   const std::string config = propertyOf(conf, kTokenConfig).value_or("");
   const TokenSource source = TokenSource::parse(config);
   if (!config::mechanismTakes(propertyOf(conf, "sasl.mechanisms").value_or(""), config::SaslCredential::token) ||
       !source.isGiven() || (!config.empty() && source.properties.empty()))
     return false;
   source.check();
-  rd_kafka_conf_set_oauthbearer_token_refresh_cb(conf, refreshToken);
-  rd_kafka_conf_enable_sasl_queue(conf, 1);
   return true;
 }
 
@@ -161,13 +176,23 @@ Conf makeConf(const Arguments& arguments, const Properties& own) {
 Handle openHandle(rd_kafka_type_t type, Conf conf) {
   char error[512];
   const bool hasTokenCallback = suppliesToken(conf.get());
+  if (hasTokenCallback) {
+    rd_kafka_conf_set_oauthbearer_token_refresh_cb(conf.get(), refreshToken);
+    rd_kafka_conf_enable_sasl_queue(conf.get(), 1);
+  }
   rd_kafka_conf_set_socket_cb(conf.get(), openSocketWithKeepalive);
-  Handle handle(rd_kafka_new(type, conf.get(), error, sizeof error));
+  Handle handle;
+  followTlsFiles([&] { handle.reset(rd_kafka_new(type, conf.get(), error, sizeof error)); });
   if (!handle) fail(exitUsage, "{}", error);
   conf.release();  // the handle has it now
   // On librdkafka's own thread, because not every command polls while it waits for a broker.
   if (hasTokenCallback) rd_kafka_error_destroy(rd_kafka_sasl_background_callbacks_enable(handle.get()));
   return handle;
+}
+
+void renewLibraryToken(rd_kafka_t* handle) {
+  const rd_kafka_conf_t* conf = rd_kafka_conf(handle);
+  if (suppliesToken(conf)) refreshToken(handle, propertyOf(conf, kTokenConfig).value_or("").c_str(), nullptr);
 }
 
 Handle makeHandle(rd_kafka_type_t type, const Arguments& arguments, const Properties& own, void* opaque,
@@ -223,13 +248,15 @@ std::string describeError(rd_kafka_resp_err_t error, const char* detail) {
 
 Interrupts::Interrupts() {
   firstSignal = 0;
-  struct sigaction action{};
-  action.sa_handler = onSignal;  // without SA_RESTART: a read that waits for input ends
-  sigaction(SIGINT, &action, nullptr);
-  sigaction(SIGTERM, &action, nullptr);
+  handleSignals({});
+}
+
+void Interrupts::expectSecond(std::optional<std::chrono::steady_clock::time_point> first) {
+  handleSignals(first.value_or(std::chrono::steady_clock::now() - std::chrono::hours(1)));
 }
 
 Interrupts::~Interrupts() {
+  if (any()) return;  // the same signal may still come again
   std::signal(SIGINT, SIG_DFL);
   std::signal(SIGTERM, SIG_DFL);
 }

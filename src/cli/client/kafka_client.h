@@ -42,6 +42,7 @@ void printLibraryLog(const rd_kafka_t*, int level, const char* facility, const c
 void setProperty(rd_kafka_conf_t* conf, const std::string& key, const std::string& value);
 std::optional<std::string> propertyOf(const rd_kafka_conf_t* conf, const std::string& key);
 Handle openHandle(rd_kafka_type_t type, Conf conf);
+void renewLibraryToken(rd_kafka_t* handle);  // gives it the present token, if mq supplies one
 // makeConf() and openHandle(). `opaque` is what callbacks get.
 Handle makeHandle(rd_kafka_type_t type, const Arguments& arguments, const Properties& own, void* opaque,
                   void (*setCallbacks)(rd_kafka_conf_t*));
@@ -52,11 +53,14 @@ Record& view(const rd_kafka_message_t& message, Record& into);  // valid as long
 int exitCodeOf(rd_kafka_resp_err_t error);
 std::string describeError(rd_kafka_resp_err_t error, const char* detail);  // text, name and code in one line
 
-// Counts SIGINT and SIGTERM from construction to destruction. The second one ends the process at once.
+// Counts SIGINT and SIGTERM from construction to destruction. The second one ends the process at once, unless it
+// comes within a second of the first and not from the terminal.
 class Interrupts {
  public:
   Interrupts();
   ~Interrupts();
+  // For a process that is already stopping: because of a signal at that time, or else for another reason.
+  static void expectSecond(std::optional<std::chrono::steady_clock::time_point> first);
   static bool any();
   static int signal();    // the first one received; 0: none
   static int exitCode();  // 130 for SIGINT, 143 for SIGTERM

@@ -1,9 +1,8 @@
 // Limits a command's wait for the KDC. MIT's library takes no timeout, and a call cannot be cancelled.
 #pragma once
 #include <chrono>
-#include <future>
-#include <thread>
 
+#include "cli/client/background.h"
 #include "cli/client/security_errors.h"
 
 namespace mq::cli {
@@ -11,16 +10,11 @@ namespace mq::cli {
 // `call` must own what it uses: after the timeout, its thread goes on until the library gives up.
 template <class Call>
 auto waitForKdc(std::chrono::milliseconds timeout, Call call) {
-  std::packaged_task<decltype(call())()> task(std::move(call));
-  auto result = task.get_future();
-  std::thread thread(std::move(task));
-  if (result.wait_for(timeout) == std::future_status::timeout) {
-    thread.detach();
-    failSecurity(exitDenied, "no Kerberos ticket within {} ms; check that the KDC of krb5.conf and DNS respond",
-                 timeout.count());
-  }
-  thread.join();
-  return result.get();
+  Background<decltype(call())> request(std::move(call));
+  if (request.isDone(timeout)) return request.take();
+  const std::string why =
+      fmt::format("no Kerberos ticket within {} ms; check that the KDC of krb5.conf and DNS respond", timeout.count());
+  failWithoutCredentials(Error::networkException, securityError(exitDenied, why));
 }
 
 }  // namespace mq::cli

@@ -51,6 +51,40 @@ std::string tls12SuitesOf(SSL_CTX* native) {
   return list;
 }
 
+std::mutex libraryTlsMutex;
+Security libraryTls;  // a command has only one
+thread_local bool isCreatingLibraryClient = false;
+
+void useRenewedFiles(SSL* connection) try {
+  const std::lock_guard lock(libraryTlsMutex);
+  const std::shared_ptr<TlsContext> context = clientTlsOf(libraryTls).context;
+  SSL_CTX* native = context->native();
+  if (STACK_OF(X509)* chain = nullptr; !context->chain().empty() && SSL_CTX_get0_chain_certs(native, &chain) == 1) {
+    SSL_certs_clear(connection);
+    SSL_use_cert_and_key(connection, SSL_CTX_get0_certificate(native), SSL_CTX_get0_privatekey(native), chain, 1);
+  }
+  if (context->authorities().empty()) return;
+  SSL_set1_verify_cert_store(connection, SSL_CTX_get_cert_store(native));
+  X509_VERIFY_PARAM_set_flags(SSL_get0_param(connection), X509_VERIFY_PARAM_get_flags(SSL_CTX_get0_param(native)));
+} catch (const CommandError&) {
+  return;  // a renewal is under way, so the files of the command's start are used
+}
+
+// librdkafka takes a bootstrap address such as [::1] for a host name, which no certificate has.
+void expectIpv6Address(X509_VERIFY_PARAM* checks) {
+  const char* expected = X509_VERIFY_PARAM_get0_host(checks, 0);
+  const std::string host = expected != nullptr ? expected : "";
+  if (host.starts_with('[') && X509_VERIFY_PARAM_set1_ip_asc(checks, host.substr(1, host.size() - 2).c_str()) == 1)
+    X509_VERIFY_PARAM_set1_host(checks, nullptr, 0);
+}
+
+void onLibraryTlsEvent(const SSL* given, int event, int) {
+  if (event != SSL_CB_HANDSHAKE_START) return;
+  SSL* connection = const_cast<SSL*>(given);
+  useRenewedFiles(connection);
+  expectIpv6Address(SSL_get0_param(connection));
+}
+
 }  // namespace
 
 void configureLibraryTls(const Security& security, rd_kafka_conf_t* conf) {
@@ -84,6 +118,21 @@ void configureLibraryTls(const Security& security, rd_kafka_conf_t* conf) {
   }
   if (security::hasIanaSuites(security.tls) || !security::propertyValue(security.tls, "ssl.enabled.protocols").empty())
     set("ssl.cipher.suites", tls12SuitesOf(context->native()).c_str());
+  const std::lock_guard lock(libraryTlsMutex);
+  libraryTls = std::move(own);
+}
+
+// librdkafka does not show its SSL_CTX, but OpenSSL announces each new one to those who attach data to such objects.
+void followTlsFiles(const std::function<void()>& create) {
+  const auto onNewContext = [](void* context, void*, CRYPTO_EX_DATA*, int, long, void*) {
+    if (isCreatingLibraryClient) SSL_CTX_set_info_callback(static_cast<SSL_CTX*>(context), onLibraryTlsEvent);
+  };
+  static std::once_flag once;
+  if (const std::lock_guard lock(libraryTlsMutex); libraryTls.usesTls())
+    std::call_once(once, [&] { SSL_CTX_get_ex_new_index(0, nullptr, onNewContext, nullptr, nullptr); });
+  isCreatingLibraryClient = true;
+  create();
+  isCreatingLibraryClient = false;
 }
 
 std::string libraryOnlyTlsProperty(const Security& security) {

@@ -2,6 +2,7 @@
 #pragma once
 #include <librdkafka/rdkafka.h>
 
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -25,5 +26,8 @@ std::string libraryOnlyTlsProperty(const Security& security);
 std::unique_ptr<TlsSession> makeTlsSession(const Security& security, const std::string& host);
 // Replaces the keys, authorities and cipher suites in `conf` with those of the thin client. Fails as above.
 void configureLibraryTls(const Security& security, rd_kafka_conf_t* conf);
+// librdkafka reads its files only once. A client that `create` makes gets the present certificates and authorities of
+// configureLibraryTls() for each connection.
+void followTlsFiles(const std::function<void()>& create);
 
 }  // namespace mq::cli

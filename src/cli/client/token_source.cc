@@ -1,13 +1,11 @@
 #include "cli/client/token_source.h"
 
-#include <algorithm>
+#include <mutex>
 
-#include <nlohmann/json.hpp>
-
+#include "cli/client/security_errors.h"
 #include "cli/output.h"
 #include "cli/small_files.h"
 #include "formats/base64.h"
-#include "formats/json_tree.h"
 #include "security/crypto.h"
 #include "security/login/sasl_messages.h"
 
@@ -18,10 +16,18 @@ constexpr std::string_view kEncodedSourcePrefix = "mq,";
 
 template <class T>
 T tokenPartOrFail(Result<T> result) {
-  if (!result)
-    fail(result.errorCode() == Error::invalidConfig ? exitUsage : exitDenied, "{}", result.failure().message);
+  if (!result) fail(exitUsage, "{}", result.failure().message);
   return *std::move(result);
 }
+
+// All connections of a command share it, and so do both clients.
+struct SharedToken {
+  security::KeptToken kept;
+  Result<std::string> last = std::string();
+  std::chrono::steady_clock::time_point retryAt;  // after a failure
+};
+std::mutex sharedTokensMutex;
+std::map<security::PropertyMap, SharedToken> sharedTokens;
 
 }  // namespace
 
@@ -33,10 +39,25 @@ security::BearerExtensions TokenSource::extensions() const {
 
 void TokenSource::check() const { tokenPartOrFail(security::checkTokenProperties(properties)); }
 
-std::string TokenSource::token() const {
+TokenSource::Token TokenSource::token() const {
   const char* variable = std::getenv(kTokenVariable);
   const auto read = [](const std::string& path) { return readTextFile(path, security::kTokenFileBytesMax); };
-  return tokenPartOrFail(security::obtainToken(properties, read, variable ? variable : ""));
+  const std::scoped_lock lock(sharedTokensMutex);
+  auto& [kept, last, retryAt] = sharedTokens[properties];
+  const std::string before = kept.text;
+  if (last || std::chrono::steady_clock::now() >= retryAt) {
+    last = security::obtainToken(properties, read, kept, WallMs(wallClockMs()), variable ? variable : "");
+    retryAt = std::chrono::steady_clock::now() + std::chrono::seconds(1);
+  }
+  if (!last && last.errorCode() != Error::invalidConfig)
+    failWithoutCredentials(last.errorCode(), {exitDenied, last.failure().message});
+  hasHadCredentials = true;
+  return {tokenPartOrFail(last), !before.empty() && before == kept.text};
+}
+
+void TokenSource::forgetToken() const {
+  const std::scoped_lock lock(sharedTokensMutex);
+  sharedTokens.erase(properties);
 }
 
 std::string TokenSource::encode() const {
@@ -53,14 +74,6 @@ TokenSource TokenSource::parse(std::string_view text) {
     source.properties[key] = fromBase64(security::takeField(text, ',')).value_or("");
   }
   return source;
-}
-
-std::optional<int64_t> expiryOfToken(std::string_view token) {
-  security::takeField(token, '.');
-  const auto claims = formats::parseOrDiscard(fromBase64Url(security::takeField(token, '.')).value_or(""));
-  const auto expiry = claims.find("exp");
-  if (expiry == claims.end() || !expiry->is_number()) return std::nullopt;
-  return static_cast<int64_t>(std::clamp(expiry->get<double>(), 0.0, 1e11) * 1000);
 }
 
 }  // namespace mq::cli

@@ -19,8 +19,13 @@ struct TokenSource {
 
   bool isGiven() const;
   void check() const;  // ends the command if the properties contradict each other
-  // Reads the file or asks the endpoint anew, so a long command gets renewed tokens. A failure ends the command.
-  std::string token() const;
+  struct Token {
+    std::string text;
+    bool wasKept = false;  // from an earlier call
+  };
+  // Reads the file anew, or asks the endpoint if its last token is due. A failure ends the command.
+  Token token() const;
+  void forgetToken() const;                                             // a broker has refused it
   std::vector<std::pair<std::string, std::string>> extensions() const;  // sent with the token (KIP-342)
 
   // As one word, for librdkafka to hand to its callback. parse() ignores text that encode() did not make.
@@ -29,8 +34,5 @@ struct TokenSource {
 
   bool operator==(const TokenSource&) const = default;
 };
-
-// In milliseconds since 1970, if the token is a JWT. The signature is not checked.
-std::optional<int64_t> expiryOfToken(std::string_view token);
 
 }  // namespace mq::cli

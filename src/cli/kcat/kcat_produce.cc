@@ -15,7 +15,9 @@ class KcatProducer {
         topic_(kcat.topic()),
         bytesMax_(std::stoul(*propertyOf(kcat.conf.get(), "message.max.bytes"))),
         isTransactional_(propertyOf(kcat.conf.get(), "transactional.id")),
-        producer_(std::move(kcat.conf), Producer::LibraryLog::asConfigured,
+        client_{.brokers = splitAt(*propertyOf(kcat.conf.get(), "metadata.broker.list"), ','),
+                .security = kcat.security},
+        producer_(std::move(kcat.conf), client_, Producer::LibraryLog::asConfigured,
                   [this](const Delivery& delivery) { delivered(delivery); }) {
     record_.topic = topic_;
     record_.partition = static_cast<int32_t>(kcat.number("partition", -1));
@@ -117,6 +119,7 @@ class KcatProducer {
   Record record_;
   Output out_;
   bool hasFailed_ = false;
+  const ClientOptions client_;
   Producer producer_;
 };
 

@@ -29,9 +29,8 @@ std::string namesOf(rd_kafka_topic_partition_list_t* list) {
 
 }  // namespace
 
-ClassicMember::ClassicMember(const Arguments& arguments, const Subscription& subscription)
-    : Member(arguments, subscription) {
-  const std::set<std::string>& topics = subscription.topics;
+ClassicMember::ClassicMember(const Arguments& arguments, const Subscription& subscription, LateSpans& late)
+    : Member(arguments, subscription, late), topics_(subscription.topics) {
   Properties properties = consumerProperties(arguments, subscription.read);
   properties.emplace_back("group.id", group_);
   properties.emplace_back("enable.auto.commit", "false");
@@ -46,22 +45,26 @@ ClassicMember::ClassicMember(const Arguments& arguments, const Subscription& sub
     rd_kafka_conf_set_error_cb(conf, onError);
   });
   rd_kafka_poll_set_consumer(handle_.get());
-  PartitionList list(rd_kafka_topic_partition_list_new(static_cast<int>(topics.size())));
-  for (const std::string& topic : topics)
+  PartitionList list(rd_kafka_topic_partition_list_new(static_cast<int>(topics_.size())));
+  for (const std::string& topic : topics_)
     rd_kafka_topic_partition_list_add(list.get(), topic.c_str(), RD_KAFKA_PARTITION_UA);
   if (auto error = rd_kafka_subscribe(handle_.get(), list.get()))
     fail(exitCodeOf(error), "group {}: {}", quoteShort(group_), describeError(error, nullptr));
 }
 
 const Record* ClassicMember::next(milliseconds atMost) {
-  if (fetcher_.isDone() || Clock::now() >= pollDue_) poll(fetcher_.isDone() && !isDone() ? atMost : kNoWait);
-  if (!untaken_.empty() && atMost != kNoWait) takeAssigned();
-  return nextRecord(atMost);
+  const bool wasIdle = fetcher_.isDone();
+  if (wasIdle || Clock::now() >= pollDue_) poll(kNoWait);
+  const Record* record = nextRecord(atMost);
+  if (record == nullptr && wasIdle && fetcher_.isDone() && !isDone()) poll(atMost);
+  return record;
 }
 
 void ClassicMember::serve() { poll(kNoWait); }
 
-bool ClassicMember::isDone() const { return isBounded_ && isAssigned_ && untaken_.empty() && fetcher_.isDone(); }
+Member::Assignment ClassicMember::assignment() const {
+  return !isAssigned_ ? Assignment::awaited : isCooperative() ? Assignment::cooperative : Assignment::whole;
+}
 
 // Before version 2.8 the library tells the generation only in this form: a tag, the number, and then the names.
 Member::Identity ClassicMember::identity() {
@@ -141,15 +144,19 @@ void ClassicMember::onError(rd_kafka_t*, int code, const char* reason, void* opa
   auto& self = *static_cast<ClassicMember*>(opaque);
   auto error = static_cast<rd_kafka_resp_err_t>(code);
   if (error == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN && !self.aloneSince_) self.aloneSince_ = Clock::now();
-  if (error == RD_KAFKA_RESP_ERR__AUTHENTICATION)
-    self.problem_ = std::make_exception_ptr(CommandError{exitDenied, describeError(error, reason)});
+  self.check_.noteError(error, reason);
 }
 
 void ClassicMember::poll(milliseconds atMost) {
   const Message polled(rd_kafka_consumer_poll(handle_.get(), static_cast<int>(atMost.count())));
   pollDue_ = Clock::now() + kPollEvery;
   if (problem_) std::rethrow_exception(std::exchange(problem_, nullptr));
-  if (isAssigned_) aloneSince_.reset();  // the fetcher notices that itself
+  if (isAssigned_) {
+    aloneSince_.reset();  // the fetcher notices that itself
+    assignedAt_ = pollDue_;
+  }
+  if (auto refusal = check_.poll(handle_.get(), pollDue_ - assignedAt_ > Trouble::kQuiet))
+    throw CommandError(std::move(*refusal));
   if (isBounded_ && aloneSince_ && Clock::now() - *aloneSince_ > 3 * client_.timeout())
     fail(exitFailed, "group {}: none of the brokers {} responds", quoteShort(group_), brokerList(arguments_));
   if (!polled) return;
@@ -187,8 +194,8 @@ bool ClassicMember::isCooperative() const {
 
 void ClassicMember::assign(rd_kafka_topic_partition_list_t* list) {
   tellDetail(fmt::format("group {}: assigned {}", quoteShort(group_), namesOf(list)));
-  for (const auto& item : itemsOf(list)) untaken_.insert({item.topic, item.partition});
   isAssigned_ = true;
+  check_.clear();
   // The library keeps the group's assignment apart from what it is told to fetch.
   const PartitionList none(rd_kafka_topic_partition_list_new(0));
   if (isCooperative()) {
@@ -196,23 +203,18 @@ void ClassicMember::assign(rd_kafka_topic_partition_list_t* list) {
   } else if (auto error = rd_kafka_assign(handle_.get(), none.get())) {
     fail(exitFailed, "group {}: {}", quoteShort(group_), describeError(error, nullptr));
   }
-  if (hasLeft_ || untaken_.empty()) return;
-  takeAssigned();
-  rd_kafka_yield(handle_.get());
-}
-
-void ClassicMember::takeAssigned() {
-  const auto fresh = take(untaken_);
-  if (!fresh) {
-    if (!failingSince_) failingSince_ = Clock::now();
-    if (isBounded_ && Clock::now() - *failingSince_ > 3 * client_.timeout()) fail(exitFailed, "{}", trouble_);
-    return;
+  if (hasLeft_) return;
+  std::set<TopicPartition> added;
+  for (const auto& item : itemsOf(list)) {
+    if (!topics_.contains(item.topic))
+      fail(exitConflict,
+           "group {} has assigned the topic {}, to which this member does not subscribe; if an earlier member with the "
+           "same --instance did, remove that one first; see: mq help group kick",
+           quoteShort(group_), quoteShort(item.topic));
+    added.insert({item.topic, item.partition});
   }
-  untaken_.clear();
-  failingSince_.reset();
-  if (!fresh->empty())
-    complain(fmt::format("group {} has no committed offset for {}; starting at the beginning", quoteShort(group_),
-                         fmt::join(*fresh, ", ")));
+  take(added);
+  rd_kafka_yield(handle_.get());
 }
 
 void ClassicMember::revoke(rd_kafka_topic_partition_list_t* list) {
@@ -234,7 +236,6 @@ void ClassicMember::revoke(rd_kafka_topic_partition_list_t* list) {
     }
   }
   giveUp(revoked);
-  std::erase_if(untaken_, [&](const TopicPartition& at) { return revoked.contains(at); });
   isAssigned_ = isCooperative() && !isLost;
   if (isCooperative()) {
     if (rd_kafka_error_t* error =

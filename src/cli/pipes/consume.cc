@@ -61,7 +61,7 @@ std::set<std::string> topicsOf(const Arguments& arguments) {
   return topics;
 }
 
-std::vector<int32_t> partitionsWanted(const Arguments& arguments) {
+PartitionsByTopic partitionsWanted(const Arguments& arguments, const std::set<std::string>& topics) {
   std::set<int32_t> wanted;
   for (const std::string& list : arguments.all("partition")) {
     for (const std::string& item : splitAt(list, ',')) {
@@ -71,24 +71,22 @@ std::vector<int32_t> partitionsWanted(const Arguments& arguments) {
       wanted.insert(static_cast<int32_t>(number));
     }
   }
-  return {wanted.begin(), wanted.end()};
+  PartitionsByTopic byTopic;
+  for (const std::string& topic : topics) byTopic[topic].assign(wanted.begin(), wanted.end());
+  return byTopic;
 }
 
 // Like spansOf(). With -e it also says why a partition yields fewer records than the user may expect.
 Spans spansWithWarnings(Client& client, const Arguments& arguments, const std::string& topic,
-                        const Subscription& wanted, const StoredOffsets& stored = {}) {
+                        const std::vector<int32_t>& partitions, const Subscription& wanted) {
   const bool untilEnd = arguments.has("exit") || arguments.has("tail");
-  const std::vector<int32_t> chosen = partitionsWanted(arguments);
   std::map<int32_t, int64_t> watermarks;  // read first, so that new records do not pass for an open transaction
-  if (untilEnd && !arguments.has("quiet") && !arguments.has("follow")) {
-    std::vector<int32_t> partitions = partitionsOf(client, topic);
-    std::erase_if(partitions,
-                  [&](int32_t index) { return !chosen.empty() && !std::ranges::binary_search(chosen, index); });
+  if (untilEnd && !arguments.has("quiet") && !arguments.has("follow"))
     watermarks = listOffsets(client, topic, partitions, -1, Read::uncommitted);
-  }
-  Spans spans = spansOf(client, topic, wanted.range, untilEnd, wanted.read, chosen);
+  Spans spans = spansOf(client, topic, wanted.range, untilEnd, wanted.read, partitions);
   using Kind = OffsetPoint::Kind;
   const bool namesOffset = wanted.range.from.kind == Kind::absolute || wanted.range.from.kind == Kind::fromStart;
+  const StoredOffsets none, &stored = wanted.range.from.kind == Kind::stored && wanted.stored ? *wanted.stored : none;
   std::vector<std::string> beyond, blocked;
   for (const auto& [index, end] : watermarks) {
     const PartitionBounds& span = spans[{topic, index}];
@@ -105,20 +103,28 @@ Spans spansWithWarnings(Client& client, const Arguments& arguments, const std::s
   return spans;
 }
 
-Spans spansOfGroup(const Arguments& arguments, const Subscription& wanted, bool isClassic) {
+LateSpans::Resolve resolverOf(const Arguments& arguments, const Subscription& wanted) {
+  return [arguments, wanted](Client& client, const std::string& topic, const std::vector<int32_t>& partitions) {
+    return spansWithWarnings(client, arguments, topic, partitions, wanted);
+  };
+}
+
+void findStartOfGroup(const Arguments& arguments, Subscription& wanted, LateSpans& late) {
   const bool isStored = wanted.range.from.kind == OffsetPoint::Kind::stored;
+  if (isStored) wanted.reset = resetOfNewGroup(arguments);
   Client client(clientOptions(arguments));
   client.forEach(wanted.topics, [&](const std::string& topic) { partitionsOf(client, topic); });  // it must exist
-  // Such a member can begin while a partition has no leader.
-  if (isClassic && isStored && !wanted.range.to && !arguments.has("exit")) return {};
-  StoredOffsets stored;  // read before the ends, which other members cannot have passed by then
-  if (isStored && arguments.has("exit") && !arguments.has("quiet"))
-    stored = storedOffsets(client, *arguments.text("group"));
-  Spans spans;
-  client.forEach(wanted.topics, [&](const std::string& topic) {
-    spans.merge(spansWithWarnings(client, arguments, topic, wanted, stored));
-  });
-  return spans;
+  wanted.brokers = client.options().brokers;
+  if (isStored && wanted.reset != OffsetReset::latest && !wanted.range.to && !arguments.has("exit")) return;
+  try {  // before the ends, which other members cannot have passed by then
+    if (!isStored || (arguments.has("exit") && !arguments.has("quiet")))
+      wanted.stored = storedOffsets(client, groupOf(arguments));
+  } catch (const CommandError& error) {
+    if (isStored || isFinal(error)) throw;
+  }
+  Subscription resolved = wanted;
+  if (wanted.reset == OffsetReset::latest) resolved.range.from = {OffsetPoint::Kind::end, 0};
+  wanted.spans = late.start(client, partitionsWanted(arguments, wanted.topics), resolverOf(arguments, resolved));
 }
 
 void consumeAlone(const Arguments& arguments, const Subscription& wanted, Reading& reading) {
@@ -130,11 +136,12 @@ void consumeAlone(const Arguments& arguments, const Subscription& wanted, Readin
   options.byTime =
       arguments.has("order") ? choiceFlag(arguments, "order", {"offset", "time"}) == "time" : tail.has_value();
 
-  Spans spans;
+  LateSpans late;
   Fetcher source(options, {});
-  Client& client = source.client();
-  client.forEach(wanted.topics,
-                 [&](const std::string& topic) { spans.merge(spansWithWarnings(client, arguments, topic, wanted)); });
+  const bool needsAll = options.byTime || tail;
+  Spans spans =
+      late.start(source.client(), partitionsWanted(arguments, wanted.topics), resolverOf(arguments, wanted), needsAll);
+  source.addWhenResolved(late);
   Interrupts interrupts;
   if (tail) spans = lastRecords(options, spans, *tail, [&](const Record& record) { return reading.matches(record); });
   if (arguments.has("follow")) {
@@ -176,7 +183,7 @@ int runConsume(const Arguments& given) {
     consumeInShareGroup(arguments, topicsOf(arguments), reading);
     return reading.end();
   }
-  const bool isClassic = choiceFlag(arguments, "protocol", {"classic", "consumer", "share"}) == "classic";
+  choiceFlag(arguments, "protocol", {"classic", "consumer", "share"});
   Subscription wanted{.range = rangeOf(arguments)};
   if (wanted.range.to && arguments.has("follow"))
     fail(exitUsage, "--follow cannot be combined with an --offset range that has an end");
@@ -185,8 +192,12 @@ int runConsume(const Arguments& given) {
       arguments.has("read-uncommitted"))
     wanted.read = Read::uncommitted;
   wanted.topics = topicsOf(arguments);
-  if (arguments.has("group")) wanted.spans = spansOfGroup(arguments, wanted, isClassic);
-  arguments.has("group") ? consumeInGroup(arguments, wanted, reading) : consumeAlone(arguments, wanted, reading);
+  if (LateSpans late; arguments.has("group")) {
+    findStartOfGroup(arguments, wanted, late);
+    consumeInGroup(arguments, wanted, late, reading);
+  } else {
+    consumeAlone(arguments, wanted, reading);
+  }
   const bool hasEnd = arguments.has("exit") || wanted.range.to || (arguments.has("tail") && !arguments.has("follow"));
   if (hasEnd && reading.hasIdledOut())
     complain("warning: --idle-timeout passed before the end was reached, so the output may be incomplete");
@@ -203,7 +214,10 @@ Command consumeCommand() {
           "Reads all partitions, or those given with -p, from the beginning and then waits for new records. -e stops "
           "at the end offsets as they are when the command starts. Each value is written to stdout, followed by a "
           "newline. On a terminal, control characters and invalid UTF-8 are escaped. Records of open and aborted "
-          "transactions are not shown. Without -p or an end, partitions that are added later are read too.\n\n"
+          "transactions are not shown. Without -p or an end, partitions that are added later are read too. "
+          "A partition whose leader is missing or silent does not hold up the others, except with --tail or --order "
+          "time. "
+          "Its start and end are resolved when the leader responds.\n\n"
           "--offset takes FROM or FROM:TO, where TO is exclusive. Each is earliest (or start), latest (or end), an "
           "offset N, -N (before the end), +N (after the start) or @TIME. TIME is epoch seconds or milliseconds, a "
           "date, RFC 3339, or a duration before now such as -1h or -30m. If the range names offsets that were deleted, "
@@ -212,7 +226,12 @@ Command consumeCommand() {
           "records that remain. If the filters match nothing, the exit code is 3. In a group, filtered records are "
           "committed too. --decode schema shows Avro, Protobuf and JSON records as JSON; see mq help schemas.\n\n"
           "With -g, the members of the group share the partitions. They start at the group's committed offsets "
-          "(stored), or at the beginning if there are none. Records that stdout has taken are committed every second "
+          "(stored), or at the beginning if there are none; -X auto.offset.reset=latest or error on the command line "
+          "changes that. "
+          "--offset applies to the partitions that the member gets when it joins, unless another member commits there "
+          "meanwhile. "
+          "A partition that it takes over later continues at the committed offset. Records that stdout has taken are "
+          "committed every second "
           "and on exit, also after a closed pipe, Ctrl-C or SIGTERM. So is the position in each partition, which "
           "includes the start that --offset chose, and markers and aborted records at the end. So --offset moves the "
           "group even if the run fails before its first record; --no-commit prevents that. A record that is still in a "

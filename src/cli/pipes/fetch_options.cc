@@ -37,4 +37,12 @@ FetchOptions fetchOptions(const Arguments& arguments, Read read) {
   return options;
 }
 
+OffsetReset resetOfNewGroup(Arguments arguments) {
+  if (arguments.has("from-beginning")) return OffsetReset::earliest;
+  std::vector<std::string> typed = arguments.typed("property");
+  std::erase_if(typed, [](const std::string& text) { return !text.contains("auto.offset.reset"); });
+  arguments.set("property", std::move(typed));
+  return fetchOptions(arguments, Read::committed).reset;
+}
+
 }  // namespace mq::cli

@@ -20,5 +20,7 @@ struct FetchOptions {
 
 // Takes librdkafka's properties for fetches from -X, and refuses those that the library refuses.
 FetchOptions fetchOptions(const Arguments& arguments, Read read);
+// Where a group starts without a committed offset. Only -X decides that, because a file may be an application's.
+OffsetReset resetOfNewGroup(Arguments arguments);
 
 }  // namespace mq::cli

@@ -62,7 +62,7 @@ struct Fetcher::Cursor {
 
 struct Fetcher::Line {
   std::unique_ptr<Connection> connection;
-  std::optional<Clock::time_point> askedAt;
+  std::optional<Clock::time_point> connectingSince, askedAt;
   int16_t version = 0;
   size_t bytesMax = kAnswerBytes;
   std::optional<CommandError> trouble;  // of its last fetch
@@ -70,16 +70,10 @@ struct Fetcher::Line {
 
 Spans spansOf(Client& client, const std::string& topic, const OffsetRange& range, bool untilEnd, Read read,
               std::vector<int32_t> partitions) {
-  std::vector<int32_t> there = partitionsOf(client, topic);
-  for (int32_t partition : partitions) {
-    if (!std::ranges::binary_search(there, partition))
-      fail(exitNotFound, "topic '{}' has no partition {}; its partitions are 0 to {}", topic, partition,
-           std::ssize(there) - 1);
-  }
+  if (partitions.empty()) partitions = partitionsOf(client, topic);
   Spans spans;
   std::vector<std::string> deleted;
-  for (const auto& [partition, bounds] :
-       resolveBounds(client, topic, partitions.empty() ? there : partitions, range, untilEnd, read)) {
+  for (const auto& [partition, bounds] : resolveBounds(client, topic, partitions, range, untilEnd, read)) {
     spans[{topic, partition}] = bounds;
     if (bounds.deletedFrom)
       deleted.push_back(fmt::format("{}-{} starts at offset {}; offsets {} to {} were deleted", topic, partition,
@@ -123,7 +117,14 @@ void Fetcher::add(const TopicPartition& at, PartitionBounds bounds, ReadEpochs e
   leadersDue_ = {};
 }
 
+void Fetcher::addWhenResolved(LateSpans& late) {
+  late_ = &late;
+  for (const TopicPartition& at : late.missing())
+    partitionCounts_[at.topic] = std::max(partitionCounts_[at.topic], at.partition + 1);
+}
+
 void Fetcher::drop(const TopicPartition& at) {
+  isConnecting_ = false;
   auto node = cursors_.extract(at);
   if (!node) return;
   if (current_ == node.mapped().get()) current_ = nullptr;
@@ -138,21 +139,27 @@ std::optional<Uuid> Fetcher::idOf(const std::string& topic) const {
   return topic == recreated_ ? std::nullopt : std::optional(topicIds_.at(topic));
 }
 
-bool Fetcher::hasBegun() const {
-  return std::ranges::none_of(
+bool Fetcher::hasBegun() const { return !isReceiving() && (!isConnecting_ || lasting_.isPresent()); }
+
+bool Fetcher::isReceiving() const {
+  return std::ranges::any_of(
       lines_, [](auto& entry) { return entry.second->askedAt && entry.second->connection->isReceiving(); });
 }
 
 bool Fetcher::isDone() const {
-  return !current_ && ready_.empty() &&
+  return !current_ && ready_.empty() && (late_ == nullptr || late_->missing().empty()) &&
          std::ranges::all_of(cursors_, [](auto& entry) { return entry.second->isDone(); });
 }
 
 const Record* Fetcher::next(milliseconds wait) {
   if (const Record* record = pop()) return record;
   if (wait == kNoWait || isDone()) return nullptr;
-  fetch(std::min(wait, options_.client.timeout / 2));
-  return pop();
+  // A round that only waits for a connection is short, so it does not count as the caller's wait.
+  for (const auto end = Clock::now() + 2 * wait;;) {
+    fetch(std::min(wait, options_.client.timeout / 2));
+    const Record* record = pop();
+    if (record != nullptr || !isConnecting_ || Clock::now() >= end) return record;
+  }
 }
 
 const Record* Fetcher::nextOrEnd() {
@@ -273,7 +280,11 @@ bool Fetcher::openBatch(Cursor& cursor) {
 // --- from the brokers
 
 void Fetcher::fetch(milliseconds wait) {
-  if (std::exchange(trouble_, std::nullopt) || Clock::now() >= leadersDue_) findLeaders();
+  if (late_ != nullptr)
+    for (const auto& [at, bounds] : late_->takeResolved()) add(at, bounds);
+  waited_ = {};
+  const bool isDue = std::exchange(trouble_, std::nullopt) || Clock::now() >= leadersDue_;
+  const bool reachesCluster = !isDue || findLeaders();
   std::map<int32_t, std::vector<Cursor*>> byBroker;
   std::vector<Cursor*> wanted;
   for (auto& [at, cursor] : cursors_) {
@@ -286,14 +297,12 @@ void Fetcher::fetch(milliseconds wait) {
       trouble_ = {exitFailed,
                   fmt::format("{}: {}", fmt::to_string(at), describeError(Error::leaderNotAvailable, std::nullopt))};
   }
-  std::vector<int32_t> unconnected;
+  milliseconds pause = 2 * wait;
+  isConnecting_ = false;
   for (const auto& [broker, cursors] : byBroker) {
     if (!lines_[broker]) lines_[broker] = std::make_unique<Line>();
-    if (!lines_[broker]->connection) unconnected.push_back(broker);
+    if (!lines_[broker]->connection && reachesCluster) pause = std::min(pause, connect(*lines_[broker], broker));
   }
-  client_.forEach(unconnected, [&](int32_t broker) {
-    tryLine(*lines_[broker], [&] { lines_[broker]->connection = client_.takeConnection(broker); });
-  });
   // A merge needs the response of every leader, so a quiet one must not hold up one that has records.
   const bool isHurried = options_.byTime && wasBusy_ && (byBroker.size() > 1 || !ready_.empty());
   for (auto& [broker, cursors] : byBroker) {
@@ -303,7 +312,7 @@ void Fetcher::fetch(milliseconds wait) {
   }
   const uint64_t before = answers_;
   do {
-    receive(2 * wait);
+    receive(pause);
   } while (options_.byTime && !Interrupts::any() && std::ranges::any_of(wanted, &Cursor::askedOn));
   for (Cursor* cursor : wanted)
     if (std::exchange(cursor->isOutOfRange, false)) outOfRange(*cursor);
@@ -313,12 +322,26 @@ void Fetcher::fetch(milliseconds wait) {
   bearTrouble(wait);
 }
 
+// Returns when to look again. That is soon at first, so that the pauses add little to the time of a connection.
+milliseconds Fetcher::connect(Line& line, int32_t broker) {
+  if (!line.connectingSince) line.connectingSince = Clock::now();
+  tryLine(line, [&] {
+    if (!client_.tryConnect(client_.addressOf(broker), kNoWait)) return;
+    line.connection = client_.takeConnection(broker);
+    line.connectingSince.reset();
+  });
+  if (!line.connectingSince) return milliseconds::max();
+  isConnecting_ = true;
+  return std::chrono::ceil<milliseconds>((Clock::now() - *line.connectingSince) / 8);
+}
+
 void Fetcher::tryLine(Line& line, const std::function<void()>& call) try { call(); } catch (const CommandError& error) {
-  if (error.exitCode == exitDenied) throw;
+  if (isFinal(error)) throw;
   trouble_ = {exitFailed, error.message};
+  waited_ = Clock::now() - line.askedAt.value_or(line.connectingSince.value_or(Clock::now()));
   if (line.connection && line.connection->address() == lastHeard_) lastHeard_.clear();
+  if (line.connection) client_.disconnect();  // its connections may be dead too
   line = {.trouble = trouble_};
-  client_.disconnect();  // its connections may be dead too
   for (auto& [at, cursor] : cursors_) {
     if (cursor->askedOn == &line) cursor->askedOn = nullptr;
     cursor->nearReplica = -1;
@@ -379,7 +402,7 @@ void Fetcher::receive(milliseconds wait) {
       hasAny |= !line->askedAt;
     }
     const auto left = std::chrono::ceil<milliseconds>(end - Clock::now());
-    if (hasAny || awaited.empty() || left <= kNoWait ||
+    if (hasAny || (awaited.empty() && !isConnecting_) || left <= kNoWait ||
         ::poll(awaited.data(), awaited.size(), static_cast<int>(left.count())) < 0)
       return;
   }
@@ -505,12 +528,12 @@ void Fetcher::outOfRange(Cursor& cursor) {
   cursor.position = next;
 }
 
-void Fetcher::findLeaders() {
+bool Fetcher::findLeaders() {
   std::vector<std::string> names;
   for (const auto& [name, id] : topicIds_) names.push_back(name);
   wire::MetadataResponse metadata;
   client_.prefer(lastHeard_);
-  if (!tryClient([&](Client& client) { metadata = client.metadata(&names); })) return;
+  if (!tryClient([&](Client& client) { metadata = client.metadata(&names); })) return false;
   leadersDue_ = Clock::now() + kLeadersEvery;
   for (auto& [at, cursor] : cursors_) cursor->leader = -1;
   for (const auto& topic : metadata.topics) {
@@ -534,15 +557,18 @@ void Fetcher::findLeaders() {
       found->second->leaderEpoch = partition.leaderEpoch;
     }
   }
+  return true;
 }
 
 bool Fetcher::tryClient(const std::function<void(Client&)>& call) {
+  const Clock::time_point began = Clock::now();
   try {
     call(client_);
     return true;
   } catch (const CommandError& error) {
-    if (error.exitCode == exitDenied) throw;
+    if (isFinal(error)) throw;
     trouble_ = {exitFailed, error.message};
+    waited_ = Clock::now() - began;
     client_.disconnect();
     lastHeard_.clear();
     return false;
@@ -550,23 +576,17 @@ bool Fetcher::tryClient(const std::function<void(Client&)>& call) {
 }
 
 void Fetcher::bearTrouble(milliseconds wait) {
-  if (!trouble_) {
-    if (std::ranges::any_of(lines_, [](auto& entry) { return entry.second->askedAt && entry.second->trouble; })) return;
-    troubleSince_.reset();
-    isTroubleTold_ = false;
-    return;
-  }
-  if (!troubleSince_) troubleSince_ = Clock::now();
-  auto lasting = Clock::now() - *troubleSince_;
-  if (trouble_->exitCode != exitFailed && lasting >= kQuietTrouble) throw *trouble_;
-  if (std::ranges::all_of(cursors_, [](auto& entry) { return entry.second->end != INT64_MAX; })) {
-    if (wasBusy_ || !hasBegun())
-      troubleSince_.reset();
-    else if (lasting >= 3 * options_.client.timeout)
-      throw *trouble_;
-  } else if (lasting >= kQuietTrouble && !std::exchange(isTroubleTold_, true)) {
-    complain("still trying: " + trouble_->message);
-  }
+  if (wasBusy_) lasting_.noteProgress();
+  const auto isAskedAgain = [](auto& entry) { return entry.second->askedAt && entry.second->trouble; };
+  if (trouble_)
+    lasting_.note(trouble_->message, waited_);
+  else if (late_ != nullptr && !late_->missing().empty())
+    lasting_.note(late_->problem());
+  else
+    return isConnecting_ || std::ranges::any_of(lines_, isAskedAgain) ? void() : lasting_.clear();
+  if (trouble_ && trouble_->exitCode != exitFailed && lasting_.age() >= kQuietTrouble) throw *trouble_;
+  if (isReceiving()) lasting_.noteProgress();  // from another broker
+  lasting_.report(std::ranges::all_of(cursors_, [](auto& entry) { return entry.second->end != INT64_MAX; }));
   if (!wasBusy_) std::this_thread::sleep_for(wait);
 }
 

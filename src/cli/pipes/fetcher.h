@@ -4,22 +4,22 @@
 // back to where the logs differ.
 //
 // Brokers that fail are tried again: for three request time-outs if all partitions have an end, otherwise until they
-// are back, with a line on stderr. Memory is one answer of each leader; in the order of time, one piece of each
-// partition.
+// are back (trouble.h). Connections are opened in the background. Memory is one answer of each leader; in the order of
+// time, one piece of each partition.
 #pragma once
 #include <functional>
 
 #include "cli/client/group_admin.h"
 #include "cli/client/offset_range.h"
+#include "cli/client/trouble.h"
 #include "cli/formats/record.h"
 #include "cli/pipes/fetch_options.h"
+#include "cli/pipes/late_spans.h"
 #include "cli/pipes/read_epochs.h"
 #include "record/compression.h"
 #include "wire/fetch_response.h"
 
 namespace mq::cli {
-
-using Spans = std::map<TopicPartition, PartitionBounds>;
 
 // resolveBounds() of these partitions; none: of all. Warns if the range names deleted offsets.
 Spans spansOf(Client& client, const std::string& topic, const OffsetRange& range, bool untilEnd, Read read,
@@ -44,6 +44,7 @@ class Fetcher final : public PartitionSource {
 
   static constexpr int64_t kLogStart = -1;  // as a position, until the leader has told
   void add(const TopicPartition& at, PartitionBounds bounds, ReadEpochs epochs = {});
+  void addWhenResolved(LateSpans& late);               // it must outlive the fetcher
   void addNewPartitions() { addsPartitions_ = true; }  // those that its topics gain, from their start
   Client& client() { return client_; }                 // the fetcher goes on with its connections
   // For a group. The call returns the position from which it needs the records again.
@@ -51,7 +52,7 @@ class Fetcher final : public PartitionSource {
   void drop(const TopicPartition& at) override;
   const Record* next(std::chrono::milliseconds wait) override;
   bool isDone() const override;
-  bool hasBegun() const override;                              // not while a response is arriving
+  bool hasBegun() const override;  // not while a first connection or a response is on its way
   const std::string& lastHeard() const { return lastHeard_; }  // the address of a broker that is probably not frozen
   const ReadEpochs& epochsOf(const TopicPartition& at) const;
   std::optional<Uuid> idOf(const std::string& topic) const;  // zero: not known. nullopt: it was created again
@@ -69,13 +70,15 @@ class Fetcher final : public PartitionSource {
   bool openBatch(Cursor& cursor);
   void fetch(std::chrono::milliseconds wait);
   void send(Line& line, std::vector<Cursor*>& cursors, std::chrono::milliseconds wait);
+  std::chrono::milliseconds connect(Line& line, int32_t broker);
+  bool isReceiving() const;
   void receive(std::chrono::milliseconds wait);
   void take(Line& line, Bytes body);
   void take(Cursor& cursor, const wire::FetchResponse::PartitionData& answer, const std::string& address);
   void refused(const std::string& what, Error error);
   void rewind(Cursor& cursor, int64_t position);
   void tryLine(Line& line, const std::function<void()>& call);
-  void findLeaders();
+  bool findLeaders();  // false: no broker responds
   void outOfRange(Cursor& cursor);
   bool tryClient(const std::function<void(Client&)>& call);
   void bearTrouble(std::chrono::milliseconds wait);
@@ -97,8 +100,10 @@ class Fetcher final : public PartitionSource {
   bool wasBusy_ = true;   // the last round brought records
   Clock::time_point leadersDue_{};
   std::optional<CommandError> trouble_;  // of this round
-  std::optional<Clock::time_point> troubleSince_;
-  bool isTroubleTold_ = false;
+  Clock::duration waited_{};             // before a line failed in this round
+  Trouble lasting_{options_.client.timeout};
+  bool isConnecting_ = false;  // in this round
+  LateSpans* late_ = nullptr;
   bool addsPartitions_ = false;
 };
 

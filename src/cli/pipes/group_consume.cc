@@ -39,18 +39,21 @@ class Printer {
   }
   ~Printer() { member_.writeTo(nullptr); }
 
+  // The member may get more partitions while it waits for the reader.
   void printAll() {
-    try {
-      printRecords();
-    } catch (const CommandError&) {
-      if (isCommitting_) reader_.drainBeforeExit([this] { member_.keepSession(); });
-      throw;
-    }
-    if (!isCommitting_) return;
-    reader_.drainBeforeExit([this] {
-      member_.serve();
-      member_.commitSometimes();
-    });
+    do {
+      try {
+        printRecords();
+      } catch (const CommandError&) {
+        if (isCommitting_) reader_.drainBeforeExit([this] { member_.keepSession(); });
+        throw;
+      }
+      if (!isCommitting_) return;
+      reader_.drainBeforeExit([this] {
+        member_.serve();
+        member_.commitSometimes();
+      });
+    } while (reading_.wantsMoreOf(member_));
   }
 
  private:
@@ -141,7 +144,7 @@ class Printer {
   const bool isUnbuffered_;
   bool isCommitting_ = false;
   Output out_;
-  PipeReader reader_{out_};
+  PipeReader reader_{out_, "the records in the pipe are committed"};
   std::string text_;
   std::string piece_;
   std::vector<Mark> marks_;  // one for each record of the piece
@@ -318,10 +321,10 @@ void asMember(Member& member, const std::map<TopicPartition, PartitionBounds>& s
 
 }  // namespace
 
-void consumeInGroup(const Arguments& arguments, const Subscription& subscription, Reading& reading) {
+void consumeInGroup(const Arguments& arguments, const Subscription& subscription, LateSpans& late, Reading& reading) {
   std::unique_ptr<Member> member = arguments.text("protocol") == "consumer"
-                                       ? heartbeatMember(arguments, subscription)
-                                       : std::make_unique<ClassicMember>(arguments, subscription);
+                                       ? heartbeatMember(arguments, subscription, late)
+                                       : std::make_unique<ClassicMember>(arguments, subscription, late);
   Interrupts interrupts;
   std::map<TopicPartition, PartitionBounds> starts;
   if (subscription.range.from.kind != OffsetPoint::Kind::stored && !arguments.has("no-commit"))

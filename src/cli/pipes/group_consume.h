@@ -10,6 +10,6 @@
 
 namespace mq::cli {
 
-void consumeInGroup(const Arguments& arguments, const Subscription& subscription, Reading& reading);
+void consumeInGroup(const Arguments& arguments, const Subscription& subscription, LateSpans& late, Reading& reading);
 
 }  // namespace mq::cli

@@ -3,7 +3,6 @@
 #include <thread>
 
 #include "base/escape.h"
-#include "base/group_kinds.h"
 #include "base/random.h"
 #include "cli/client/kafka_client.h"
 #include "cli/output.h"
@@ -22,8 +21,8 @@ constexpr int32_t kRebalanceTimeoutMs = 300'000;
 
 class HeartbeatMember final : public Member {
  public:
-  HeartbeatMember(const Arguments& arguments, const Subscription& subscription)
-      : Member(arguments, subscription), topics_(subscription.topics.begin(), subscription.topics.end()) {
+  HeartbeatMember(const Arguments& arguments, const Subscription& subscription, LateSpans& late)
+      : Member(arguments, subscription, late), topics_(subscription.topics.begin(), subscription.topics.end()) {
     std::random_device device;
     id_ = Prng(uint64_t{device()} << 32 | device()).uuid().toString();
     if (client_.versionOf<Heartbeat>() < 0)
@@ -35,20 +34,12 @@ class HeartbeatMember final : public Member {
 
   const Record* next(milliseconds wait) override {
     serve();
-    if (!fetcher_.isDone()) return nextRecord(wait);
-    if (wait == kNoWait) return nullptr;
-    // Having nothing to read is the end only when no partition is still on its way from another member.
-    if (isBounded_ && epoch_ != kJoining) {
-      bool isStable = false;
-      tryClient(
-          [&](Client& client) { isStable = describeGroup(client, group_).state == kafkaName(GroupState::stable); });
-      heartbeat();
-      isDone_ = isStable && epoch_ != kJoining && !target_;
-    }
-    if (!isDone_ && !target_) std::this_thread::sleep_for(wait);
-    return nullptr;
+    const bool wasIdle = fetcher_.isDone();
+    const Record* record = nextRecord(wait);
+    if (record == nullptr && wasIdle && fetcher_.isDone() && !isDone()) std::this_thread::sleep_for(wait);
+    return record;
   }
-  bool isDone() const override { return isDone_; }
+  bool isDone() const override { return Member::isDone() && !target_; }
 
   void keepSession() override {
     if (!isFenced_ && Clock::now() >= heartbeatDue_) heartbeat();
@@ -76,6 +67,8 @@ class HeartbeatMember final : public Member {
 
  private:
   Identity identity() override { return {id_, epoch_}; }
+  Assignment assignment() const override { return epoch_ == kJoining ? Assignment::awaited : Assignment::reconciled; }
+  std::string whyUnassigned() const override { return heartbeats_.isPresent() ? heartbeats_.message() : ""; }
 
   Heartbeat heartbeatOf(int32_t epoch) const {
     return {.groupId = group_,
@@ -112,18 +105,28 @@ class HeartbeatMember final : public Member {
       if (response) trouble_ = describeError(error, response->errorMessage);
       return refused(error);
     }
-    failingSince_.reset();
+    heartbeats_.clear();
     id_ = response->memberId.value_or(id_);
     epoch_ = response->memberEpoch;
     heartbeatDue_ = Clock::now() + std::clamp<milliseconds>(milliseconds(response->heartbeatIntervalMs), 10ms, 1s);
     if (!response->assignment) return;
     target_.emplace();
     for (const auto& topic : response->assignment->topicPartitions) {
-      if (!names_.contains(topic.topicId))
-        fail(exitFailed, "group {}: a topic was deleted and recreated while it was being read", quoteShort(group_));
+      if (!names_.contains(topic.topicId)) {
+        failIfRecreated();
+        continue;  // a static member had it before it returned with other topics
+      }
       for (int32_t partition : topic.partitions) target_->insert({names_[topic.topicId], partition});
     }
     if (target_ == has) target_.reset();
+  }
+
+  void failIfRecreated() {
+    wire::MetadataResponse metadata;
+    tryClient([&](Client& client) { metadata = client.metadata(&topics_); });
+    for (const auto& topic : metadata.topics)
+      if (topic.errorCode == Error::none && !names_.contains(topic.topicId))
+        fail(exitFailed, "group {}: a topic was deleted and recreated while it was being read", quoteShort(group_));
   }
 
   void refused(Error error) {
@@ -134,8 +137,10 @@ class HeartbeatMember final : public Member {
       target_.emplace();
       return;
     }
-    if (!failingSince_) failingSince_ = Clock::now();
-    if (isRetriable(error) && (!isBounded_ || Clock::now() - *failingSince_ < 3 * client_.timeout())) return;
+    if (isRetriable(error)) {
+      heartbeats_.note(fmt::format("group {}: {}", quoteShort(group_), trouble_), failedAfter_);
+      return heartbeats_.report(isBounded_);
+    }
     bool isTaken = error == Error::unreleasedInstanceId || error == Error::fencedInstanceId;
     fail(isTaken ? exitConflict : exitCodeOf(error), "group {}: {}", quoteShort(group_), trouble_);
   }
@@ -152,8 +157,10 @@ class HeartbeatMember final : public Member {
     }
     heartbeatDue_ = {};
     if (target_) return;  // a newer one came meanwhile
-    std::erase_if(target, [&](auto& at) { return serialOf(at) != 0; });
-    if (!target.empty()) assign(target);
+    for (const TopicPartition& at : owned()) target.erase(at);
+    take(target);
+    for (const TopicPartition& at : target)
+      if (arguments_.has("verbose")) tell("assigned " + fmt::to_string(at));
   }
 
   void revoke(const std::set<TopicPartition>& revoked) {
@@ -165,30 +172,21 @@ class HeartbeatMember final : public Member {
     giveUp(revoked);
   }
 
-  void assign(const std::set<TopicPartition>& added) {
-    const auto fresh = take(added);
-    if (!fresh) return std::this_thread::sleep_for(kShortWait);  // the next heartbeat names them again
-    for (const TopicPartition& at : added)
-      if (arguments_.has("verbose")) tell("assigned " + fmt::to_string(at));
-    if (!fresh->empty())
-      tell(fmt::format("no committed offset for {}; starting at the beginning", fmt::join(*fresh, ", ")));
-  }
-
   const std::vector<std::string> topics_;
   std::map<Uuid, std::string> names_;
 
   std::string id_;
   int32_t epoch_ = kJoining;
   std::optional<std::set<TopicPartition>> target_;  // while it differs from what is owned
-  bool isFenced_ = false, isDone_ = false;
+  bool isFenced_ = false;
   Clock::time_point heartbeatDue_{};
-  std::optional<Clock::time_point> failingSince_;
+  Trouble heartbeats_{client_.timeout()};
 };
 
 }  // namespace
 
-std::unique_ptr<Member> heartbeatMember(const Arguments& arguments, const Subscription& subscription) {
-  return std::make_unique<HeartbeatMember>(arguments, subscription);
+std::unique_ptr<Member> heartbeatMember(const Arguments& arguments, const Subscription& subscription, LateSpans& late) {
+  return std::make_unique<HeartbeatMember>(arguments, subscription, late);
 }
 
 }  // namespace mq::cli

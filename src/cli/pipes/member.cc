@@ -1,8 +1,12 @@
 #include "cli/pipes/member.h"
 
+#include <algorithm>
+#include <ranges>
+
 #include <kj/common.h>
 
 #include "base/escape.h"
+#include "base/group_kinds.h"
 #include "cli/output.h"
 #include "wire/offset_commit_request.h"
 #include "wire/offset_commit_response.h"
@@ -19,6 +23,18 @@ Error firstErrorOf(const wire::OffsetCommitResponse& response) {
   return Error::none;
 }
 
+ClientOptions withBrokers(ClientOptions options, const Subscription& subscription) {
+  options.brokers = subscription.brokers;
+  return options;
+}
+
+FetchOptions withBrokers(FetchOptions options, const Subscription& subscription) {
+  options.client.brokers = subscription.brokers;
+  return options;
+}
+
+}  // namespace
+
 // librdkafka joins the group that a property names.
 std::string groupOf(const Arguments& arguments) {
   constexpr std::string_view kProperty = "group.id=";
@@ -29,18 +45,22 @@ std::string groupOf(const Arguments& arguments) {
   return group;
 }
 
-}  // namespace
-
-Member::Member(const Arguments& arguments, const Subscription& subscription)
+Member::Member(const Arguments& arguments, const Subscription& subscription, LateSpans& late)
     : arguments_(arguments),
       group_(groupOf(arguments)),
       isBounded_(arguments.has("exit") || subscription.range.to),
-      client_(clientOptions(arguments)),
-      fetcher_(fetchOptions(arguments, subscription.read), {}),
+      client_(withBrokers(clientOptions(arguments), subscription)),
+      fetcher_(withBrokers(fetchOptions(arguments, subscription.read), subscription), {}),
       isCommitting_(!arguments.has("no-commit")),
-      spans_(subscription.spans) {
-  if (subscription.range.from.kind != OffsetPoint::Kind::stored)
-    for (const auto& [at, bounds] : spans_) beginnings_[at] = PartitionProgress(bounds.from, bounds.logEnd, bounds.to);
+      reset_(subscription.reset),
+      hasOwnStart_(subscription.range.from.kind != OffsetPoint::Kind::stored),
+      storedAtStart_(subscription.stored),
+      spans_(subscription.spans),
+      late_(late) {
+  if (hasOwnStart_) {
+    starting_ = late.missing();
+    for (const auto& entry : spans_) starting_.insert(entry.first);
+  }
   // Other records have these offsets now, so nothing that was handed out may be committed.
   fetcher_.onRewind([this](const TopicPartition& at, int64_t position) {
     Owned& state = owned_.at(at);
@@ -56,19 +76,64 @@ Member::Member(const Arguments& arguments, const Subscription& subscription)
 
 void Member::tell(const std::string& text) const { complain(fmt::format("group {}: {}", quoteShort(group_), text)); }
 
-bool Member::tryClient(const std::function<void(Client&)>& call) try {
-  call(client_);
-  hasFailed_ = false;
-  return true;
-} catch (const CommandError& error) {
-  if (error.exitCode == exitDenied) throw;
-  trouble_ = error.message;
-  client_.disconnect();
-  if (!std::exchange(hasFailed_, true)) client_.prefer(fetcher_.lastHeard());
-  return false;
+bool Member::tryClient(const std::function<void(Client&)>& call) {
+  const Clock::time_point began = Clock::now();
+  try {
+    gate_.pass(client_, group_, [&] { call(client_); });
+    hasFailed_ = false;
+  } catch (const CommandError& error) {
+    if (isFinal(error)) throw;
+    trouble_ = error.message;
+    failedAfter_ = Clock::now() - began;
+    client_.disconnect();
+    if (!std::exchange(hasFailed_, true)) client_.prefer(fetcher_.lastHeard());
+  }
+  return !hasFailed_;
+}
+
+// While the group rebalances, a partition may still be on its way from another member. So only a settled group ends
+// the member's start, and its reading.
+void Member::followGroup() {
+  std::string problem = untaken_.empty() ? "" : startUntaken();
+  const bool isAtEnd = isBounded_ && untaken_.empty() && fetcher_.isDone();
+  const auto isOthers = [&](const TopicPartition& at) { return !untaken_.contains(at); };
+  bool isWaiting = assignment() == Assignment::awaited;
+  if (!isWaiting && (isAtEnd || std::ranges::any_of(starting_, isOthers))) {
+    bool isSettled = assignment() == Assignment::whole;
+    if (!isSettled && !tryClient([&](Client& client) { isSettled = isGroupSettled(client); })) problem = trouble_;
+    if (isSettled) std::erase_if(starting_, isOthers);
+    isDone_ = isSettled && isAtEnd;
+    isWaiting = !isSettled && isAtEnd && problem.empty();
+  }
+  if (!fetcher_.isDone()) startTrouble_.noteProgress();
+  problem.empty() ? startTrouble_.clear() : startTrouble_.note(problem, std::exchange(failedAfter_, {}));
+  startTrouble_.report(isBounded_);
+  if (!isWaiting) return rebalance_.clear();
+  const std::string why = whyUnassigned();
+  rebalance_.note(fmt::format("group {} has not assigned its partitions: {}", quoteShort(group_),
+                              why.empty() ? "it may be waiting for another member" : why));
+  rebalance_.report(false);
+}
+
+// Between two cooperative rebalances the group is stable, but a partition that moves has no owner.
+bool Member::isGroupSettled(Client& client) {
+  const GroupView view = describeGroup(client, group_);
+  const std::string self = identity().id;
+  std::set<TopicPartition> all, own;
+  for (const GroupMember& member : view.members)
+    for (const auto& [topic, partitions] : member.assigned)
+      for (const int32_t index : partitions) {
+        all.insert({topic, index});
+        if (member.id == self) own.insert({topic, index});
+      }
+  return view.state == kafkaName(GroupState::stable) && std::ranges::count(view.members, self, &GroupMember::id) > 0 &&
+         std::ranges::includes(owned(), own) &&
+         (assignment() != Assignment::cooperative ||
+          (std::ranges::includes(all, std::views::keys(spans_)) && std::ranges::includes(all, late_.missing())));
 }
 
 const Record* Member::nextRecord(std::chrono::milliseconds wait) {
+  if (wait != kNoWait) followGroup();
   const Record* record = fetcher_.next(wait);
   if (record != nullptr) owned_.at({std::string(record->topic), record->partition}).progress.handOut(record->offset);
   return record;
@@ -80,7 +145,7 @@ uint64_t Member::serialOf(const TopicPartition& at) const {
 }
 
 std::set<TopicPartition> Member::owned() const {
-  std::set<TopicPartition> all;
+  std::set<TopicPartition> all = untaken_;
   for (const auto& [at, state] : owned_) all.insert(all.end(), at);
   return all;
 }
@@ -103,44 +168,73 @@ void Member::settle(Owned& state) {
     state.progress.deliver(state.inPipe.front().next);
 }
 
-std::optional<std::vector<TopicPartition>> Member::take(const std::set<TopicPartition>& added) {
+void Member::take(const std::set<TopicPartition>& added) {
+  isDone_ = false;
+  untaken_.insert(added.begin(), added.end());
+  if (!added.empty()) startUntaken();
+}
+
+std::string Member::startUntaken() {
+  spans_.merge(late_.takeResolved());
+  std::set<TopicPartition> ready = untaken_;
+  const bool lacksSpans = std::erase_if(ready, [&](const auto& at) { return late_.missing().contains(at); }) > 0;
+  std::string problem = lacksSpans ? late_.problem() : "";
   StoredOffsets stored;
-  const auto ask = [&](Client& client) {
-    client.brokers();  // the broker of -b may fail later
-    stored = storedOffsets(client, group_, /*awaitsTransactions=*/true);
-  };
-  if (!tryClient(ask)) return std::nullopt;
+  if (!ready.empty() && !tryClient([&](Client& client) { stored = storedOffsets(client, group_, ready); }))
+    return trouble_;
   std::vector<TopicPartition> fresh;
-  for (const TopicPartition& at : added) {
-    // A partition that was made after the command began lies behind its end.
-    PartitionBounds bounds = spans_.contains(at) ? spans_.at(at)
-                             : isBounded_        ? PartitionBounds{0, 0}
-                                                 : PartitionBounds{Fetcher::kLogStart};
+  for (const TopicPartition& at : ready) {
     const StoredOffset committed = stored.contains(at) ? stored.at(at) : StoredOffset{-1};
-    Owned state{.committed = committed.offset};
-    const auto earlier = givenUp_.extract(at);
-    if (const auto own = beginnings_.extract(at)) {
-      state.progress = own.mapped();
-    } else if (earlier && (!isCommitting_ || earlier.mapped().committed == committed.offset)) {
-      state = earlier.mapped();  // nobody else has read on, and the pipe may still have its records
-    } else if (committed.offset >= 0) {
-      state.progress = PartitionProgress(committed.offset);
-      state.epochs.assume(committed.leaderEpoch, committed.offset);
-    } else {
-      state.progress = PartitionProgress(bounds.from);
+    if (committed.offset == kPendingOffset)
+      problem = fmt::format("group {}, {}: {}", quoteShort(group_), at,
+                            describeError(Error::unstableOffsetCommit, "an open transaction commits its offset"));
+    else if (!startReading(at, committed))
       fresh.push_back(at);
-    }
-    state.serial = ++serials_;
-    bounds.from = state.progress.position();
-    fetcher_.add(at, bounds, std::exchange(state.epochs, {}));
-    owned_[at] = std::move(state);
   }
-  if (arguments_.has("quiet")) fresh.clear();
-  return fresh;
+  if (fresh.empty() || arguments_.has("quiet")) return problem;
+  const bool hasStart = spans_.contains(fresh.front()) && (hasOwnStart_ || reset_ == OffsetReset::latest);
+  printNote("group {} has no committed offset for {}; starting at {}", quoteShort(group_), fmt::join(fresh, ", "),
+            !hasStart      ? "the beginning"
+            : hasOwnStart_ ? "--offset"
+                           : "the end");
+  return problem;
+}
+
+// False: the group has no position there.
+bool Member::startReading(const TopicPartition& at, const StoredOffset& committed) {
+  // A partition that was made after the command began lies behind its end.
+  PartitionBounds bounds = spans_.contains(at) ? spans_.at(at)
+                           : isBounded_        ? PartitionBounds{0, 0}
+                                               : PartitionBounds{Fetcher::kLogStart};
+  Owned state{.progress = PartitionProgress(bounds.from, bounds.logEnd, bounds.to), .committed = committed.offset};
+  const auto earlier = givenUp_.extract(at);
+  const bool hasMoved =
+      storedAtStart_ && committed.offset != (storedAtStart_->contains(at) ? storedAtStart_->at(at).offset : -1);
+  bool hasPosition = starting_.erase(at) > 0 && !hasMoved;
+  if (!hasPosition && earlier && (!isCommitting_ || earlier.mapped().committed == committed.offset)) {
+    state = earlier.mapped();  // nobody else has read on, and the pipe may still have its records
+    hasPosition = true;
+  } else if (!hasPosition && committed.offset >= 0) {
+    state.progress = PartitionProgress(committed.offset);
+    state.epochs.assume(committed.leaderEpoch, committed.offset);
+    hasPosition = true;
+  }
+  if (!hasPosition && reset_ == OffsetReset::error)
+    fail(exitFailed,
+         "group {} has no committed offset for {}, and auto.offset.reset is error; use -o to choose a start",
+         quoteShort(group_), at);
+  state.serial = ++serials_;
+  bounds.from = state.progress.position();
+  fetcher_.add(at, bounds, std::exchange(state.epochs, {}));
+  owned_[at] = std::move(state);
+  untaken_.erase(at);
+  return hasPosition;
 }
 
 void Member::giveUp(const std::set<TopicPartition>& revoked) {
+  isDone_ = false;
   for (const TopicPartition& at : revoked) {
+    untaken_.erase(at);
     const auto node = owned_.extract(at);
     if (!node) continue;
     Owned& state = node.mapped();
@@ -154,10 +248,10 @@ void Member::giveUp(const std::set<TopicPartition>& revoked) {
 }
 
 void Member::commitSometimes() {
-  constexpr int kQuietFailures = 5;  // a rebalance or a failover ends sooner
   if (Clock::now() < commitDue_) return;
-  failedCommits_ = commitOnce() == Error::none ? 0 : failedCommits_ + 1;
-  if (failedCommits_ == kQuietFailures) tell("commits keep failing: " + trouble_);
+  if (commitOnce() == Error::none) return commitTrouble_.clear();
+  commitTrouble_.note(fmt::format("group {}: commits keep failing: {}", quoteShort(group_), trouble_), failedAfter_);
+  commitTrouble_.report(false);
 }
 
 Error Member::commitOnce() {

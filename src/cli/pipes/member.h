@@ -5,6 +5,7 @@
 #include <functional>
 #include <set>
 
+#include "cli/client/coordinator_gate.h"
 #include "cli/pipes/fetcher.h"
 #include "cli/pipes/partition_progress.h"
 #include "cli/pipes/pipe_reader.h"
@@ -15,12 +16,19 @@ struct Subscription {
   std::set<std::string> topics;
   OffsetRange range;
   Read read = Read::committed;
-  std::map<TopicPartition, PartitionBounds> spans = {};  // the range in each partition; a classic member may have none
+  // The rest is for a group, and as it was when the command began.
+  OffsetReset reset = OffsetReset::earliest;  // for a partition without a committed offset
+  std::vector<std::string> brokers = {};
+  std::optional<StoredOffsets> stored = {};
+  Spans spans = {};  // the range in each partition; none if the member has neither a start nor an end of its own
 };
+
+std::string groupOf(const Arguments& arguments);
 
 class Member : public RecordSource {
  public:
   bool hasBegun() const override { return fetcher_.hasBegun(); }
+  bool isDone() const override { return isDone_; }
   void writeTo(PipeReader* reader) { reader_ = reader; }
   // Before partitions are taken away, while what was read of them can still be committed.
   void beforeRevoke(std::function<void(const std::set<TopicPartition>&)> call) { beforeRevoke_ = std::move(call); }
@@ -39,7 +47,7 @@ class Member : public RecordSource {
 
  protected:
   using Clock = std::chrono::steady_clock;
-  Member(const Arguments& arguments, const Subscription& subscription);
+  Member(const Arguments& arguments, const Subscription& subscription, LateSpans& late);
 
   struct Identity {
     std::string id;
@@ -47,11 +55,14 @@ class Member : public RecordSource {
     std::optional<std::string> instance = {};
   };
   virtual Identity identity() = 0;
+  // How the assignment arrives: at once, in steps that the coordinator makes, or in several rebalances.
+  enum class Assignment : uint8_t { awaited, whole, reconciled, cooperative };
+  virtual Assignment assignment() const = 0;
+  virtual std::string whyUnassigned() const { return ""; }
 
   const Record* nextRecord(std::chrono::milliseconds wait);
   std::set<TopicPartition> owned() const;
-  // Returns the partitions of which to say that they have no committed offset. nullopt: try again.
-  std::optional<std::vector<TopicPartition>> take(const std::set<TopicPartition>& added);
+  void take(const std::set<TopicPartition>& added);
   void giveUp(const std::set<TopicPartition>& revoked);
   Error commitOnce();
   void failIfUncommitted(const std::optional<std::string>& problem) const;
@@ -64,6 +75,7 @@ class Member : public RecordSource {
   Client client_;
   Fetcher fetcher_;
   std::string trouble_;
+  Clock::duration failedAfter_{};  // how long the call of trouble_ took
   std::function<void(const std::set<TopicPartition>&)> beforeRevoke_;
 
  private:
@@ -80,19 +92,31 @@ class Member : public RecordSource {
     ReadEpochs epochs = {};  // while the fetcher does not have them
   };
   void settle(Owned& state);
+  void followGroup();
+  std::string startUntaken();  // returns why some partitions must wait
+  bool startReading(const TopicPartition& at, const StoredOffset& committed);
+  bool isGroupSettled(Client& client);
 
   const bool isCommitting_;
-  const Spans spans_;
-  std::map<TopicPartition, PartitionProgress> beginnings_;  // of --offset; they count once
+  const OffsetReset reset_;
+  const bool hasOwnStart_;
+  const std::optional<StoredOffsets> storedAtStart_;
+  Spans spans_;
+  LateSpans& late_;
+  std::set<TopicPartition> starting_;  // where --offset still applies
+  std::set<TopicPartition> untaken_;   // assigned, but their positions are not known yet
   std::map<TopicPartition, Owned> owned_, givenUp_;
   PipeReader* reader_ = nullptr;
   uint64_t serials_ = 0, deliveries_ = 0;
   Clock::time_point commitDue_;
-  int failedCommits_ = 0;
-  bool hasFailed_ = false;  // the last call of client_
+  CoordinatorGate gate_;
+  Trouble commitTrouble_{client_.timeout()}, startTrouble_{client_.timeout()};
+  Trouble rebalance_{client_.timeout(), std::chrono::seconds(10)};  // a new group waits for more members
+  bool hasFailed_ = false;                                          // the last call of client_
+  bool isDone_ = false;
 };
 
 // In the consumer protocol (KIP-848), which librdkafka 2.0 does not speak. The classic one is classic_member.h.
-std::unique_ptr<Member> heartbeatMember(const Arguments& arguments, const Subscription& subscription);
+std::unique_ptr<Member> heartbeatMember(const Arguments& arguments, const Subscription& subscription, LateSpans& late);
 
 }  // namespace mq::cli

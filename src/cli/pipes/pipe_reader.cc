@@ -11,9 +11,11 @@
 
 #include <filesystem>
 #include <fstream>
+#include <set>
 #include <sstream>
 
 #include "cli/client/kafka_client.h"
+#include "cli/flag_values.h"
 
 namespace mq::cli {
 namespace {
@@ -71,7 +73,7 @@ int closesWithin(int microseconds) {
 
 }  // namespace
 
-PipeReader::PipeReader(const Output& out) : out_(out) {
+PipeReader::PipeReader(const Output& out, const char* presumption) : out_(out), presumption_(presumption) {
   struct stat status = {};
   isPipe_ = ::fstat(STDOUT_FILENO, &status) == 0 && S_ISFIFO(status.st_mode);
   int domain = 0;
@@ -110,28 +112,41 @@ void PipeReader::measure() {
   taken_ = std::max(taken_, now);
 }
 
-// A shell keeps no end of the pipes of its pipelines.
-bool PipeReader::isParent() {
-  if (isParent_) return *isParent_;
+// A shell keeps no end of the pipes of its pipelines, but it keeps that of <(...) beside the program that reads it.
+const PipeReader::Holders& PipeReader::holders() {
+  if (holders_) return *holders_;
+  Holders& found = holders_.emplace(Holders{});
   struct stat pipe = {};
-  pid_t process = ::fstat(STDOUT_FILENO, &pipe) == 0 ? ::getppid() : 0;
+  if (::fstat(STDOUT_FILENO, &pipe) != 0) return found;
   if (isSocket_) pipe.st_ino = peer_;
-  if (isSocket_ && peer_ == 0) return isParent_.emplace(closesWithin(0) == 0);
-  while (process > 0 && !holdsReadEnd(process, pipe)) process = parentOf(process);
-  return isParent_.emplace(process > 0);
+  if (isSocket_ && peer_ == 0) return found = {.hasAncestor = closesWithin(0) == 0};
+  std::set<int64_t> family = {::getpid()};
+  for (pid_t process = ::getppid(); process > 0 && family.insert(process).second; process = parentOf(process))
+    found.hasAncestor = found.hasAncestor || holdsReadEnd(process, pipe);
+  std::error_code error;
+  for (std::filesystem::directory_iterator at("/proc", error), end; found.hasAncestor && !found.hasOther && at != end;
+       at.increment(error)) {
+    const auto process = integerOf(at->path().filename().string());
+    found.hasOther = process && !family.contains(*process) && holdsReadEnd(static_cast<pid_t>(*process), pipe);
+  }
+  return found;
 }
 
-bool PipeReader::noteWaiting() {
-  if (taken() == out_.accepted()) return false;
+void PipeReader::presumeIfParentReads() {
+  if (readsAfterExit_ || hasRead_ || closesWithin(0) != 0 || !holders().hasAncestor || holders().hasOther) return;
+  readsAfterExit_ = true;
+  printNote("the parent process has not read stdout, so {}; --exec waits until each is processed", presumption_);
+}
+
+void PipeReader::noteWaiting() {
+  if (taken() == out_.accepted()) return;
   if (!stalledSince_) stalledSince_ = Clock::now();
-  readsAfterExit_ =
-      !hasRead_ && Clock::now() - *stalledSince_ >= kParentStartsWithin && closesWithin(0) == 0 && isParent();
-  return readsAfterExit_;
+  if (Clock::now() - *stalledSince_ >= kParentStartsWithin) presumeIfParentReads();
 }
 
 // Another program may take long for each record. A parent may be waiting for the exit.
 bool PipeReader::hasStalled() {
-  return stalledSince_ && Clock::now() - *stalledSince_ >= kReaderStallMax && (!hasRead_ || isParent());
+  return stalledSince_ && Clock::now() - *stalledSince_ >= kReaderStallMax && (!hasRead_ || holders().hasAncestor);
 }
 
 bool PipeReader::drain(std::chrono::milliseconds limit, const std::function<void()>& meanwhile) {
@@ -149,8 +164,7 @@ void PipeReader::drainBeforeExit(const std::function<void()>& meanwhile) {
   noteWaiting();
   for (bool isLast = Interrupts::any(); !drain(std::chrono::milliseconds(500), meanwhile); isLast = Interrupts::any()) {
     noteWaiting();
-    if (isLast && !hasRead_ && isParent()) readsAfterExit_ = true;
-    if (isLast) return;
+    if (isLast) return presumeIfParentReads();
     if (!hasStalled()) continue;
     return printNote("warning: nothing has read stdout for {} s, so the records in the pipe will be delivered again",
                      kReaderStallMax.count());

@@ -26,21 +26,21 @@ constexpr int kFileShift = 44;                // a record's tag is the index of 
 constexpr size_t kKeptBytesMax = 64_MiB;      // of a record that is too large, for -T and --on-error file
 constexpr size_t kUnjudgedBytesMax = 64_MiB;  // of a record whose size only the broker can judge
 constexpr size_t kAroundRecordBytes = 100;    // the header of a batch and that of its one record, at most
+constexpr std::string_view kKeyFlags = "set one with -K, --key or --key-field";
 
 // What matters of a topic for writing to it. Kafka's defaults stand where the broker cannot be asked.
 struct Target {
   int32_t partitions = INT32_MAX;
   size_t batchBytesMax = TopicLayout().batchBytesMax();
   bool isLimitKnown = false;
-  bool changesTimes = false;
+  bool changesTimes = false, needsKeys = false;
   std::optional<int64_t> retentionMs;  // unknown: nullopt; records never expire: -1
 };
 
 // The topic is there, or made, or the command ends with the line that would make it.
-Target findTarget(const Arguments& arguments, const std::string& topic) {
+Target findTarget(Client& client, const Arguments& arguments, const std::string& topic) {
   Target target;
   if (securityOf(arguments).needsLibrary() && !arguments.has("create")) return target;
-  Client client(clientOptions(arguments));
   std::optional<TopicLayout> layout = findLayout(client, topic);
   if (!layout && !arguments.has("create")) failUnknownTopic(client, topic);
   if (!layout) {
@@ -53,9 +53,24 @@ Target findTarget(const Arguments& arguments, const std::string& topic) {
   target.isLimitKnown = layout->settings.contains("max.message.bytes");
   target.batchBytesMax = std::max<size_t>(layout->batchBytesMax(), 1);
   target.changesTimes = layout->settings["message.timestamp.type"] == "LogAppendTime";
+  target.needsKeys = layout->settings["cleanup.policy"].contains("compact");
   target.retentionMs =
       layout->settings["cleanup.policy"] == "compact" ? -1 : integerOf(layout->settings["retention.ms"]);
   return target;
+}
+
+// The input of a running command may name a new topic during an outage.
+void awaitBrokers(Client& client) {
+  for (Trouble trouble(client.timeout());; client.pause(kShortWait)) {
+    try {
+      client.brokers();
+      return;
+    } catch (const CommandError& error) {
+      if (isFinal(error) || Interrupts::any()) throw;
+      trouble.note(error.message);
+      trouble.report(true);
+    }
+  }
 }
 
 // For a timestamp that would be a plausible time if its unit were not milliseconds.
@@ -130,7 +145,7 @@ class Production {
       rejects_.emplace(*options_.rejectsPath, options_.files, options_.unit == "line" ? input.delimiter : "");
     Conf conf = options_.conf(arguments, batchBytesMax, recordBytesMax, limits_.partitions);
     producer_.emplace(
-        std::move(conf), arguments.has("verbose") ? Producer::LibraryLog::shown : Producer::LibraryLog::hidden,
+        std::move(conf), client_, arguments.has("verbose") ? Producer::LibraryLog::shown : Producer::LibraryLog::hidden,
         [this](const Delivery& delivery) { delivered(delivery); }, timeoutOf(arguments));
     if (options_.isTransactional) producer_->initTransactions(options_.timeout);
   }
@@ -168,8 +183,12 @@ class Production {
 
   Target& targetOf(std::string_view topic) {
     auto found = targets_.find(topic);
-    if (found == targets_.end()) found = targets_.emplace(topic, findTarget(arguments_, std::string(topic))).first;
-    return found->second;
+    if (found != targets_.end()) return found->second;
+    Client client(client_);
+    if (!targets_.empty() && !client_.security.needsLibrary()) awaitBrokers(client);
+    Target& target = targets_.emplace(topic, findTarget(client, arguments_, std::string(topic))).first->second;
+    client_ = client.options();
+    return target;
   }
 
   void readFile(size_t file) {
@@ -267,6 +286,9 @@ class Production {
     }
     if (record_.partition >= target->partitions)
       return failed(tag, exitNotFound, fmt::format("topic '{}' has no partition {}", record_.topic, record_.partition));
+    if (target->needsKeys && !record_.key)
+      return failed(tag, exitFailed,
+                    fmt::format("the record has no key, but topic '{}' is compacted; {}", record_.topic, kKeyFlags));
     if (record_.timestamp) checkTimestamp(*record_.timestamp, *target, tag);
 
     bytes_ += size;
@@ -286,18 +308,20 @@ class Production {
     return !isStopped_;
   }
 
-  // Errors normally wait for the summary. These two can delay the summary for a long time, so they are shown at once.
+  // Errors normally wait for the summary. The summary of a pipeline may be far off, so those that last are shown
+  // sooner.
   void showState() {
     if (skipped_ && Clock::now() - skipped_->second > std::chrono::seconds(1)) {
       warn(skipped_->first, tooLargeText(limits_) + "; skipping the rest of it");
       skipped_.reset();
     }
-    if (producer_ && !hasToldOfRetries_ && producer_->retryReasons().any()) {
-      if (auto reason = producer_->retryReasons().lasting(std::chrono::seconds(5))) {
-        hasToldOfRetries_ = true;
-        progress_.clear();
-        complain(*reason + "; retrying until --timeout");
-      }
+    std::optional<std::string> notice = producer_ ? producer_->takeNotice() : std::nullopt;
+    if (!notice && failures_ > toldFailures_ && !isStopped_ && failureReminder_->takeIfDue(Clock::now()))
+      notice = fmt::format("{} failed so far; first error: {}",
+                           counted(toldFailures_ = failures_, "record has", "records have"), earliestError_->message);
+    if (notice) {
+      progress_.clear();
+      complain(*notice);
     }
     progress_.show(read_, done_, bytes_);
   }
@@ -311,9 +335,12 @@ class Production {
 
   void delivered(const Delivery& delivery) {
     if (delivery.error) {
-      // Without a cluster every further queueful of the input would wait as long again.
-      if (delivery.error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT && !arguments_.has("on-error")) isStopped_ = true;
       CommandError error = producer_->explain(delivery);
+      // Without a cluster every further queueful of the input would wait as long again. A refusal holds for the topic.
+      const bool isLasting = delivery.error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT || (named_ && isFinal(error));
+      if (isLasting && !arguments_.has("on-error")) isStopped_ = true;
+      if (delivery.error == RD_KAFKA_RESP_ERR_INVALID_RECORD && delivery.message && !delivery.message->key)
+        error.message += fmt::format("; the record has no key, so if the topic is compacted, {}", kKeyFlags);
       return failed(delivery.tag, error.exitCode, error.message);
     }
     ++done_;
@@ -337,6 +364,7 @@ class Production {
     if (!earliestError_ || (tag < earliestError_->tag && !options_.isTransactional))
       earliestError_ = errorOf(tag, exitCode, why);
     if (!firstError_) firstError_ = earliestError_;
+    if (failures_++ == 0) failureReminder_.emplace(Clock::now() + std::chrono::seconds(8));
     isStopped_ |= options_.stopsAtError;
     if (rejects_) guarded([&] { rejects_->save(tag, placeOf(tag)); });
   }
@@ -380,6 +408,7 @@ class Production {
   Pace pace_;
   Output out_;
   const bool isTerminal_ = stdoutIsTerminal();
+  ClientOptions client_ = clientOptions(arguments_);  // with the brokers that are known by now
   std::map<std::string, Target, std::less<>> targets_;
   Target* named_ = nullptr;  // on the command line
   Target limits_;            // for the input and the producer: those of the named topic, or else the defaults
@@ -397,7 +426,9 @@ class Production {
   std::optional<CommandError> ending_;        // of the command
   uint64_t keyless_ = 0, firstKeyless_ = 0;   // lines without the key delimiter: how many, and the first one's tag
   std::optional<std::pair<uint64_t, Clock::time_point>> skipped_;  // the oversize record being skipped: tag, since when
-  bool isStopped_ = false, hasToldOfZero_ = false, hasToldOfUnit_ = false, hasToldOfRetries_ = false;
+  bool isStopped_ = false, hasToldOfZero_ = false, hasToldOfUnit_ = false;
+  uint64_t failures_ = 0, toldFailures_ = 0;
+  std::optional<Reminder> failureReminder_;
 };
 
 int runProduce(const Arguments& arguments) { return Production(arguments).run(); }
@@ -412,7 +443,8 @@ Command produceCommand() {
           "Each line is one record. The last line needs no newline, and an empty line is an empty record. Before the "
           "command exits, all in-sync replicas have acknowledged the records, in order and without duplicates. A "
           "summary on stderr counts the records that were read, acknowledged and failed. A key goes to the same "
-          "partition as with the Java producer.\n\n"
+          "partition as with the Java producer. --key-field takes a string without its quotes, and any other value as "
+          "compact JSON; null counts as missing. A compacted topic needs a key in each record.\n\n"
           "Plain lines are sent byte for byte; a byte order mark, CRLF line ends or UTF-16 only cause a warning. With "
           "-K, -J or a format with several fields, the input is UTF-8 text: a byte order mark is dropped and UTF-16 is "
           "refused. For CRLF line ends, pass -D '\\r\\n'. -J also reads the JSON output of kcat and rpk.\n\n"
@@ -422,7 +454,8 @@ Command produceCommand() {
           "ends, or none. A failed record, malformed input or Ctrl-C aborts the transaction. A later run with the same "
           "id aborts a transaction that an earlier run left open.\n\n"
           "If a record fails, the other records are still sent and the exit code is 1. The summary names the earliest "
-          "record that failed. Unless --on-error is given, reading stops after a timeout, and with --chunk after any "
+          "record that failed. Unless --on-error is given, reading stops after a timeout, when the topic denies "
+          "access, and with --chunk after any "
           "failure; records that were already sent still arrive. --on-error file=PATH appends the failed records to "
           "PATH as they were in the input, so that the same flags can send them again.\n\n"
           "The topic's max.message.bytes limits a batch as it is sent. So with -z, a record of up to 64 MiB is "
@@ -457,6 +490,9 @@ Command produceCommand() {
            .help = "read JSON lines with key, value, headers and timestamp, as mq consume -J writes them"},
           {.name = "keep-partition", .help = "with -J: send each record to the partition that its line names"},
           {.name = "key", .shortNames = "k", .value = "TEXT", .help = "the key for records that have none"},
+          {.name = "key-field",
+           .value = "FIELD",
+           .help = "take the key from a field of the JSON value, such as .user.id; a record without the field fails"},
           {.name = "key-delimiter",
            .shortNames = "K",
            .value = "TEXT",
@@ -529,6 +565,8 @@ Command produceCommand() {
       .examples = {{"seq 1000 | mq produce numbers --create", "write one record per line"},
                    {"echo 'order {{count}}' | mq produce orders --template --repeat 5 -o '%p %o\\n'",
                     "generate records and print the partition and offset of each"},
+                   {R"(echo '{"user":7}' | mq produce orders --key-field .user)",
+                    "keep the records of each user in order"},
                    {"tar c dir | mq produce blobs -p 0 --chunk 512K", "store binary data in order in one partition"},
                    {"mq produce orders --create --txn nightly < batch.txt", "write the whole file or nothing"},
                    {"mq consume orders -J -o :end | mq produce orders-copy -J",

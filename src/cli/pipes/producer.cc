@@ -11,8 +11,9 @@ namespace mq::cli {
 namespace {
 using Clock = std::chrono::steady_clock;
 using LibraryError = std::unique_ptr<rd_kafka_error_t, Destroyer<rd_kafka_error_destroy>>;
-constexpr std::chrono::milliseconds kTransferMax{300'000};  // the longest socket.timeout.ms
-constexpr int kCommitTryMs = 5000;                          // then the signals and the time are looked at
+constexpr std::chrono::milliseconds kTransferMax{300'000};        // the longest socket.timeout.ms
+constexpr int kCommitTryMs = 5000;                                // then the signals and the time are looked at
+constexpr std::chrono::seconds kStalledAfter{2}, kStallQuiet{7};  // until the search for a cause, and until the notice
 constexpr size_t kGatheredMax = 256;
 constexpr size_t kHeaderBytes = 2;   // the lengths of its name and its value
 constexpr size_t kSmallBytes = 900;  // fits the least message.max.bytes: a record that is too large fails at once
@@ -63,8 +64,11 @@ Properties producerProperties(size_t batchBytesMax) {
   };
 }
 
-Producer::Producer(Conf conf, LibraryLog log, std::function<void(const Delivery&)> delivered, Timeout timeout)
+Producer::Producer(Conf conf, const ClientOptions& client, LibraryLog log,
+                   std::function<void(const Delivery&)> delivered, Timeout timeout)
     : delivered_(std::move(delivered)),
+      check_(client),
+      stall_(client.timeout, kStallQuiet),
       isIdempotent_(propertyOf(conf.get(), "enable.idempotence") == "true"),
       watchesTraffic_(timeout == Timeout::ofTraffic),
       linger_(std::stoll(propertyOf(conf.get(), "linger.ms").value_or("0"))),
@@ -113,7 +117,7 @@ void Producer::onLog(const rd_kafka_t* handle, int level, const char* facility, 
 
 void Producer::onDelivery(rd_kafka_t*, const rd_kafka_message_t* message, void* opaque) {
   auto& self = *static_cast<Producer*>(opaque);
-  if (!message->err) self.trouble_.clear();
+  if (!message->err) self.check_.clear();
   if (const size_t bytes = windowBytesOf(*message); self.window_) {
     if ((self.bytesSinceLatency_ += bytes + 1) >= 4_KiB) {
       self.bytesSinceLatency_ = 0;
@@ -137,12 +141,9 @@ void Producer::onError(rd_kafka_t* handle, int code, const char* reason, void* o
   char text[512];
   if (auto fatal = rd_kafka_fatal_error(handle, text, sizeof text))
     self.fatal_ = {exitCodeOf(fatal), describeError(fatal, text)};
-  else if (error == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN)
-    self.hasLostAllBrokers_ = true;
-  else if (error != RD_KAFKA_RESP_ERR__AUTHENTICATION)
-    self.trouble_ = reason;
-  else if (!self.fatal_)
-    self.fatal_ = {exitDenied, describeError(error, reason)};
+  else
+    self.check_.noteError(error, reason);
+  self.hasLostAllBrokers_ |= error == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN;
 }
 
 CommandError Producer::explain(const Delivery& failed) const {
@@ -168,7 +169,7 @@ CommandError Producer::explain(const Delivery& failed) const {
     if (rd_kafka_message_status(message) != RD_KAFKA_MSG_STATUS_NOT_PERSISTED)
       text += "; the record may have been written anyway";
   }
-  if (isTimeout && !trouble_.empty()) text += "; " + trouble_;
+  if (isTimeout && !check_.cause().empty()) text += "; " + check_.cause();
   return {exitCodeOf(failed.error), text};
 }
 
@@ -182,6 +183,7 @@ void Producer::send(const Record& record, uint64_t tag, const std::function<void
     topic_ = topics_.find(record.topic);
     if (topic_ == topics_.end())
       topic_ = topics_.emplace(record.topic, openTopic(handle_.get(), std::string(record.topic))).first;
+    check_.addTopic(topic_->first);
   }
   if (gathered_.empty()) whileFull_ = whileFull;
   if (window_) {
@@ -285,7 +287,17 @@ void Producer::poll() {
 
 // The library would try the same credentials until every record has timed out.
 void Producer::purgeIfDenied() {
-  if (fatal_ && fatal_->exitCode == exitDenied) rd_kafka_purge(handle_.get(), RD_KAFKA_PURGE_F_QUEUE);
+  if (fatal_ && isFinal(*fatal_)) rd_kafka_purge(handle_.get(), RD_KAFKA_PURGE_F_QUEUE);
+}
+
+void Producer::watchProgress() {
+  const Clock::time_point now = Clock::now();
+  const bool isStalled = window_ && acks_.silence(now) >= linger_ + kStalledAfter &&
+                         !(watchesTraffic_ && now - sockets_->sendingAt(now) < kStalledAfter);
+  if (!fatal_) fatal_ = check_.poll(handle_.get(), isStalled);
+  if (!isStalled) return stall_.clear();
+  stall_.note(retryReasons_.ofAny().value_or(
+      check_.cause().empty() ? "the brokers have not acknowledged the oldest records" : check_.cause()));
 }
 
 // At the deadline, a connection that is still sending may go on until its next response. A later request would only
@@ -302,6 +314,7 @@ bool Producer::isSilent() {
 // The last flush delivers the records of sound partitions, and the response that has ended a slow request.
 void Producer::purgeIfSilent() {
   constexpr int kLastFlushMs = 1000;
+  watchProgress();
   if (!silenceMax_) return;
   if (!hasTimedOut_ && isSilent()) {
     rd_kafka_flush(handle_.get(), kLastFlushMs);
@@ -322,8 +335,10 @@ void Producer::flush(const std::function<void()>& meanwhile) {
 void Producer::initTransactions(std::chrono::milliseconds timeout) {
   txnTimeoutMs_ = static_cast<int>(timeout.count());
   if (LibraryError error{rd_kafka_init_transactions(handle_.get(), txnTimeoutMs_)}) {
-    poll();  // wrong credentials say more than a time-out
-    throw errorOf(error, "begin");
+    poll();  // the error of a connection says more than a time-out
+    CommandError failure = errorOf(error, "begin");
+    if (!trouble().empty()) failure.message += "; " + trouble();
+    throw CommandError(std::move(failure));
   }
 }
 
@@ -336,6 +351,10 @@ void Producer::commit() {
   while (LibraryError error{rd_kafka_commit_transaction(handle_.get(), kCommitTryMs)}) {
     isInDoubt_ = rd_kafka_error_is_retriable(error.get());
     if (!isInDoubt_ || Interrupts::any() || Clock::now() >= deadline) throw errorOf(error, "be committed");
+    rd_kafka_poll(handle_.get(), 0);
+    if (auto refusal = check_.poll(handle_.get(), true)) throw CommandError(std::move(*refusal));
+    stall_.note(errorOf(error, "be committed yet").message + (check_.cause().empty() ? "" : "; " + check_.cause()));
+    if (window_) stall_.report(false);
   }
   isOpen_ = isInDoubt_ = false;
 }

@@ -3,7 +3,8 @@
 #pragma once
 #include <functional>
 
-#include "cli/client/kafka_client.h"
+#include "cli/client/library_check.h"
+#include "cli/client/trouble.h"
 #include "cli/pipes/ack_watch.h"
 #include "cli/pipes/producer_sockets.h"
 #include "cli/pipes/retry_reasons.h"
@@ -32,8 +33,8 @@ class Producer {
   // is acknowledged. After such a silence all records fail, also later ones, and tags must never fall.
   // With ofTraffic, the bytes of a request end a silence too, and that rule also replaces socket.timeout.ms.
   enum class Timeout { ofRecord, ofAcks, ofTraffic };
-  // `delivered` must not throw.
-  Producer(Conf conf, LibraryLog log, std::function<void(const Delivery&)> delivered,
+  // `client` reaches the same brokers as `conf`. `delivered` must not throw.
+  Producer(Conf conf, const ClientOptions& client, LibraryLog log, std::function<void(const Delivery&)> delivered,
            Timeout timeout = Timeout::ofRecord);
   Producer(Producer&&) = delete;
 
@@ -44,9 +45,9 @@ class Producer {
   // Until every record is answered, which message.timeout.ms bounds. `meanwhile` is called five times a second.
   void flush(const std::function<void()>& meanwhile);
   CommandError explain(const Delivery& failed) const;
-  const RetryReasons& retryReasons() const { return retryReasons_; }
-  bool hasLostAllBrokers() const { return hasLostAllBrokers_; }  // at some time
-  const std::string& trouble() const { return trouble_; }        // the last one with a connection
+  std::optional<std::string> takeNotice() { return stall_.takeNotice(); }  // why records are not acknowledged
+  bool hasLostAllBrokers() const { return hasLostAllBrokers_; }            // at some time
+  const std::string& trouble() const { return check_.libraryError(); }     // the last one with a connection
 
   // Ends what an earlier run has left open under the id, and fences it. From now on send() begins transactions.
   void initTransactions(std::chrono::milliseconds timeout);
@@ -59,6 +60,7 @@ class Producer {
   static void onError(rd_kafka_t*, int code, const char* reason, void* opaque);
   static void onLog(const rd_kafka_t* handle, int level, const char* facility, const char* text);
   void purgeIfDenied();
+  void watchProgress();
   bool isSilent();
   void purgeIfSilent();
   void awaitWindow();
@@ -71,7 +73,8 @@ class Producer {
   std::function<void(const Delivery&)> delivered_;
   StickyPartitioner partitioner_;
   std::optional<CommandError> fatal_;
-  std::string trouble_;
+  LibraryCheck check_;
+  Trouble stall_;
   bool hasLostAllBrokers_ = false;
   int txnTimeoutMs_ = 0;  // 0: no transactions
   bool isOpen_ = false, isInDoubt_ = false;

@@ -58,6 +58,8 @@ RecordEditor::RecordEditor(const Arguments& arguments)
       isTemplate_(arguments.has("template")),
       random_(uint64_t{std::random_device()()} << 32 | std::random_device()()) {
   if (auto key = arguments.text("key")) fixed_.key.emplace(key->begin(), key->end());
+  for (std::string_view flag : {"key", "key-delimiter", "chunk"}) atMostOneOf(arguments, {flag, "key-field"});
+  if (auto field = arguments.text("key-field")) keyPath_.emplace(*field);
   fixed_.partition = arguments.number("partition", 0, INT32_MAX).value_or(arguments.has("chunk") ? 0 : -1);
   for (const std::string& header : arguments.all("header")) addHeader(header);
   if (!keepsTime_ && arguments.text("timestamp") != "now") timePath_.emplace(*arguments.text("timestamp"));
@@ -109,6 +111,9 @@ Result<void> RecordEditor::make(const InputRecord& given, uint64_t count, Record
   if (isTemplate_) {
     if (auto done = expand(into, count); !done) return done;
   }
+  if (keyPath_) {
+    if (auto done = takeKey(into); !done) return done;
+  }
   if (timePath_) {
     into.timestamp = parseTimeMs(timePath_->in(asText(into.value.value_or(Bytes()))).value_or(""), wallClockMs());
     if (into.value && !into.timestamp)
@@ -117,6 +122,16 @@ Result<void> RecordEditor::make(const InputRecord& given, uint64_t count, Record
   }
   if (into.value && !valuePrefix_.empty())
     into.value = asBytes(made_.emplace_back(valuePrefix_).append(asText(*into.value)));
+  return {};
+}
+
+Result<void> RecordEditor::takeKey(Record& record) {
+  if (!record.value && record.key) return {};  // a tombstone has no fields
+  const std::string_view value = asText(record.value.value_or(Bytes()));
+  std::optional<std::string> key = keyPath_->in(value);
+  if (!key || (key == "null" && keyPath_->jsonIn(value) == "null"))
+    return Failure(Error::invalidRecord, "the field of --key-field is missing or null, or the value is not JSON");
+  record.key = asBytes(made_.emplace_back(std::move(*key)));
   return {};
 }
 

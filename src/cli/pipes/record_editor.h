@@ -20,11 +20,12 @@ class RecordEditor {
 
  private:
   void addHeader(const std::string& text);
+  Result<void> takeKey(Record& record);
   Result<void> expand(Record& record, uint64_t count);
 
   JsonRecord fixed_;  // what the flags give: key, headers, partition
   bool keepsPartition_, keepsTime_, isEmptyNull_, isTemplate_;
-  std::optional<JsonPath> timePath_;
+  std::optional<JsonPath> keyPath_, timePath_;
   std::string valuePrefix_;
   Prng random_;
   std::list<std::string> made_;  // for the present record

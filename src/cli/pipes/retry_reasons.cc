@@ -36,7 +36,7 @@ void RetryReasons::readLogLine(std::string_view line) {
   // The batches that follow a refused one are out of sequence, which says nothing about the cause.
   if (error == Error::none || error == Error::outOfOrderSequenceNumber) return;
   const std::lock_guard lock(mutex_);
-  refusals_[{topic, partition}].error = error;
+  refusals_[{topic, partition}] = error;
   any_ = true;
 }
 
@@ -50,16 +50,14 @@ std::optional<std::string> RetryReasons::of(std::string_view topic, int32_t part
   const std::lock_guard lock(mutex_);
   auto found = refusals_.find({std::string(topic), partition});
   if (found == refusals_.end()) return std::nullopt;
-  return describeRefusal(found->second.error);
+  return describeRefusal(found->second);
 }
 
-std::optional<std::string> RetryReasons::lasting(std::chrono::seconds time) const {
+std::optional<std::string> RetryReasons::ofAny() const {
   const std::lock_guard lock(mutex_);
-  for (const auto& [at, refusal] : refusals_) {
-    if (std::chrono::steady_clock::now() - refusal.since >= time)
-      return fmt::format("{}-{}: {}", at.first, at.second, describeRefusal(refusal.error));
-  }
-  return std::nullopt;
+  if (refusals_.empty()) return std::nullopt;
+  const auto& [at, error] = *refusals_.begin();
+  return fmt::format("{}-{}: {}", at.first, at.second, describeRefusal(error));
 }
 
 }  // namespace mq::cli

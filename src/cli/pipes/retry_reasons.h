@@ -5,7 +5,6 @@
 // log, which has one line per batch. This class reads it there.
 #pragma once
 #include <atomic>
-#include <chrono>
 #include <map>
 #include <mutex>
 #include <optional>
@@ -24,17 +23,11 @@ class RetryReasons {
 
   // Why the partition's last batch was refused, if no record was delivered to it since.
   std::optional<std::string> of(std::string_view topic, int32_t partition) const;
-  // "TOPIC-PARTITION: reason" for a partition that has been refusing writes for this long.
-  std::optional<std::string> lasting(std::chrono::seconds time) const;
+  std::optional<std::string> ofAny() const;  // "TOPIC-PARTITION: reason"
 
  private:
-  struct Refusal {
-    Error error = Error::none;
-    std::chrono::steady_clock::time_point since = std::chrono::steady_clock::now();
-  };
-
   mutable std::mutex mutex_;
-  std::map<std::pair<std::string, int32_t>, Refusal> refusals_;
+  std::map<std::pair<std::string, int32_t>, Error> refusals_;
   std::atomic<bool> any_ = false;
 };
 

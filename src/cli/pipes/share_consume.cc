@@ -114,9 +114,7 @@ class ShareWorker {
     // Another worker may be idle, so it gets that long to take the suspects.
     constexpr std::chrono::seconds kSuspectsWaitMax{1};
     flush();
-    if (isBounded_ && reader_.noteWaiting())
-      printNote(
-          "the parent process has not read stdout, so the jobs in the pipe count as done; --exec awaits each job");
+    if (isBounded_) reader_.noteWaiting();
     reader_.drain(kNoWait, [] {});  // a quick reader's records are accepted with the next fetch
     acceptWritten();
     if (!unwritten_.empty()) reading_.restartTimeouts();  // their locks may keep the broker from sending more
@@ -165,7 +163,7 @@ class ShareWorker {
   ShareMember member_;
   bool hasSaidThatItWaits_ = false;
   Output out_;
-  PipeReader reader_{out_};
+  PipeReader reader_{out_, "the jobs in the pipe count as done"};
   uint64_t written_ = 0;                                 // bytes given to out_
   std::deque<std::pair<uint64_t, LeaseRef>> unwritten_;  // each with the end of its bytes
   std::optional<CommandError> error_;

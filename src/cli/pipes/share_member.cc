@@ -48,8 +48,12 @@ ShareMember::ShareMember(const Arguments& arguments, const std::set<std::string>
          client_.where());
   std::random_device device;
   id_ = Prng(uint64_t{device()} << 32 | device()).uuid().toString();
-  client_.forEach(topics_,
-                  [&](const std::string& topic) { spans_.merge(spansOf(client_, topic, {}, true, Read::committed)); });
+  PartitionsByTopic wanted;
+  for (const std::string& topic : topics_) wanted.try_emplace(topic);
+  spans_ = late_.start(client_, wanted, [](Client& client, const auto& topic, const auto& partitions) {
+    return spansOf(client, topic, {}, true, Read::committed, partitions);
+  });
+  for (const TopicPartition& at : late_.missing()) spans_[at] = {0, INT64_MAX};  // the leader fits a start to its log
   prepareGroup();
 }
 
@@ -121,7 +125,7 @@ void ShareMember::fixStarts() {
     if (Clock::now() >= leadersDue_) findLeaders();
     fetch({}, kShortWait);
     ShareStarts starts;
-    if (assigned_.empty() || !attempt([&] { starts = shareStarts(client_, group_); })) continue;
+    if (assigned_.empty() || !attemptAtCoordinator([&] { starts = shareStarts(client_, group_); })) continue;
     lacksStarts_ = std::ranges::any_of(assigned_, [&](const TopicIdPartition& at) {
       return starts.try_emplace({names_[at.topic], at.partition}, -1).first->second < 0;
     });
@@ -144,9 +148,8 @@ const Record* ShareMember::next(std::chrono::milliseconds wait) {
     inEachSession(&ShareSession::acknowledge);
     if (const Room room = room_(); !isDone_ && !Interrupts::any() && room.records > 0)
       fetch(room, std::min(wait, options_.timeout / 2));
-    if (trouble_ && Clock::now() - trouble_->latest > options_.timeout + kSettlingTime) trouble_.reset();
-    if (trouble_ && mayGiveUp() && !wasBusy_ && trouble_->latest - trouble_->since >= 3 * options_.timeout)
-      fail(exitFailed, "{}", trouble_->message);
+    trouble_.clearIfNoneFor(options_.timeout + kSettlingTime);
+    trouble_.report(mayGiveUp() && !wasBusy_);
   }
   while (!acquired_.empty()) {
     current_ = std::move(acquired_.front());
@@ -166,7 +169,7 @@ void ShareMember::heartbeat() {
   const wire::ShareGroupHeartbeatRequest request{
       .groupId = group_, .memberId = id_, .memberEpoch = epoch_, .rackId = rack_, .subscribedTopicNames = topics_};
   wire::ShareGroupHeartbeatResponse response;
-  const bool isAnswered = attempt(
+  const bool isAnswered = attemptAtCoordinator(
       [&] { response = client_.callCoordinator(group_, request, [](auto& answer) { return answer.errorCode; }); });
   heartbeatDue_ = Clock::now() + kShortWait;
   const Error error = response.errorCode;
@@ -262,6 +265,7 @@ void ShareMember::fetch(Room room, std::chrono::milliseconds wait) {
     lastLeader_ = turn->first;
     if (Clock::now() < retryAt_[lastLeader_]) continue;
     inSession(lastLeader_, [&](ShareSession& session) {
+      if (!session.connects()) return;
       auto [trouble, hasLeftSuspects] = session.fetch(turn->second, room.records, suspects,
                                                       wasBusy_ ? kNoWait : wait / std::ssize(byLeader), acquired_);
       if (hasLeftSuspects) suspectsSeen_ = {suspectsSeen_ ? suspectsSeen_->first : Clock::now(), Clock::now()};
@@ -275,7 +279,7 @@ void ShareMember::fetch(Room room, std::chrono::milliseconds wait) {
   emptyFetches_ = acquired_.empty() && !room.isBusy ? emptyFetches_ + 1 : 0;
   hasBegun_ = hasBegun_ || (!assigned_.empty() && std::ranges::includes(fetched_, assigned_));
   const bool wasHurried = std::exchange(wasBusy_, !acquired_.empty());
-  if (wasBusy_ && trouble_ && mayGiveUp()) trouble_->since = Clock::now();
+  if (wasBusy_) trouble_.noteProgress();
   if (!wasBusy_ && !wasHurried) std::this_thread::sleep_until(deadline);  // errors return at once
 }
 
@@ -286,11 +290,12 @@ bool ShareMember::isIdle() const {
 void ShareMember::checkEnd() {
   ShareStarts starts;
   std::map<TopicPartition, int64_t> lags;  // the start that Kafka shows is one acknowledgement behind
-  const bool isKnown = attempt([&] { starts = shareStarts(client_, group_, &lags); });
+  for (const auto& [at, bounds] : late_.takeResolved()) spans_[at] = bounds;
+  const bool isKnown = attemptAtCoordinator([&] { starts = shareStarts(client_, group_, &lags); });
   endCheckDue_ = Clock::now() + 2 * kShortWait;
   // Kafka shows no start until a record is acknowledged, which never happens if the group begins at the end.
-  const bool beginsAtEnd =
-      !resetsToEarliest_ && !trouble_ && assignedAt_ && Clock::now() - *assignedAt_ > kSettlingTime && isIdle();
+  const bool beginsAtEnd = !resetsToEarliest_ && !trouble_.isPresent() && assignedAt_ &&
+                           Clock::now() - *assignedAt_ > kSettlingTime && isIdle();
   isDone_ = isKnown && std::ranges::all_of(spans_, [&](const auto& entry) {
               const auto& [at, bounds] = entry;
               if (lags.contains(at) && lags[at] == 0) return true;
@@ -347,38 +352,41 @@ bool ShareMember::leave() {
   return isConfirmed_ || isDone_;
 }
 
-bool ShareMember::attempt(const std::function<void()>& step) {
+bool ShareMember::attempt(const std::function<void()>& step, Clock::duration waited) {
   const Clock::time_point began = Clock::now();
   bool isAnswered = false;
   try {
     step();
     isAnswered = true;
-  } catch (const TransientError& error) {
-    noteTrouble(error.message);
   } catch (const CommandError& error) {
-    if (error.exitCode != exitFailed) throw;
-    noteTrouble(error.message);
+    if (isFinal(error)) throw;
+    noteTrouble(error.message, waited + (Clock::now() - began));
   }
   if (!isAnswered) client_.forgetCoordinators();
   // A gateway that has dropped one connection may have dropped all, and each would cost a timeout of its own.
-  if (Clock::now() - began >= options_.timeout && !Interrupts::any() && isIdle()) {
-    hasTimedOut_ = true;
+  if (Clock::now() - began >= options_.timeout && !Interrupts::any()) {
+    hasTimedOut_ = hasTimedOut_ || isIdle();
     client_.reconnect();
+    if (!isAnswered) gate_.close(client_, group_, {exitFailed, trouble_.message()});
   }
   return isAnswered;
 }
 
+bool ShareMember::attemptAtCoordinator(const std::function<void()>& step) {
+  return attempt([&] { gate_.pass(client_, group_, step); });
+}
+
 void ShareMember::inSession(const std::string& address, const std::function<void(ShareSession&)>& step) {
-  const bool isNew = !sessions_.contains(address);
-  if (isNew) {
+  if (!sessions_.contains(address)) {
     ClientOptions options = options_;
     options.brokers = {address};
     sessions_.try_emplace(address, std::move(options), group_, id_, names_);
   }
   ShareSession& session = sessions_.at(address);
+  const bool isNew = session.isNew();
   const Clock::time_point began = Clock::now();
-  const bool isAlive = attempt([&] { step(session); });
-  if (!isAlive) session.abandon(trouble_->message);
+  const bool isAlive = attempt([&] { step(session); }, isNew ? began - session.createdAt() : Clock::duration());
+  if (!isAlive) session.abandon(trouble_.message());
   isConfirmed_ = session.takeOutcome().value_or(isConfirmed_);
   if (isAlive) return;
   // A silent broker gets at most half the time. After an old connection has failed, an idle worker first tries a new
@@ -394,14 +402,10 @@ void ShareMember::inEachSession(const std::function<void(ShareSession&)>& step) 
   }
 }
 
-void ShareMember::noteTrouble(std::string message) {
-  const Clock::time_point now = Clock::now();
-  leadersDue_ = std::min(leadersDue_, now + kShortWait);
-  if (!trouble_) trouble_ = Trouble{.since = now};
-  trouble_->message = std::move(message);
-  trouble_->latest = now;
-  if (now - trouble_->since >= kSettlingTime && !std::exchange(trouble_->isReported, true))
-    complain("still trying: " + trouble_->message);
+void ShareMember::noteTrouble(std::string message, Clock::duration waited) {
+  leadersDue_ = std::min(leadersDue_, Clock::now() + kShortWait);
+  trouble_.note(std::move(message), waited);
+  trouble_.report(false);
 }
 
 }  // namespace mq::cli

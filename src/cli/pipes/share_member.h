@@ -6,6 +6,7 @@
 #pragma once
 #include <functional>
 
+#include "cli/client/coordinator_gate.h"
 #include "cli/pipes/fetcher.h"
 #include "cli/pipes/share_session.h"
 
@@ -52,10 +53,12 @@ class ShareMember final : public RecordSource {
   bool isIdle() const;
   bool talksToMq();
   bool mayGiveUp() const { return isBounded_ || (hasTimeout_ && !hasBegun_); }
-  bool attempt(const std::function<void()>& step);  // false: it failed in a way that may pass
+  // False: it failed in a way that may pass. `waited`: how long the step has been under way in the background.
+  bool attempt(const std::function<void()>& step, Clock::duration waited = {});
+  bool attemptAtCoordinator(const std::function<void()>& step);
   void inSession(const std::string& address, const std::function<void(ShareSession&)>& step);
   void inEachSession(const std::function<void(ShareSession&)>& step);
-  void noteTrouble(std::string message);
+  void noteTrouble(std::string message, Clock::duration waited = {});
 
   const std::string group_;
   const std::vector<std::string> topics_;
@@ -81,17 +84,13 @@ class ShareMember final : public RecordSource {
   int32_t deliveryLimit_ = 0;  // at the start, for leaders that do not send it; 0: unknown
 
   Spans spans_;  // of the topics at the start
+  LateSpans late_;
   bool resetsToEarliest_ = false, lacksStarts_ = false, hasBegun_ = false, isDone_ = false;
   std::optional<Clock::time_point> assignedAt_, missingSince_;
   Clock::time_point heartbeatDue_, leadersDue_, endCheckDue_;
   Clock::time_point createdAt_ = Clock::now(), lettersCheckedAt_ = createdAt_;
-
-  struct Trouble {
-    std::string message;
-    Clock::time_point since, latest;
-    bool isReported = false;
-  };
-  std::optional<Trouble> trouble_;
+  CoordinatorGate gate_;
+  Trouble trouble_{options_.timeout};
 };
 
 }  // namespace mq::cli

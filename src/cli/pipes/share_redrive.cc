@@ -250,7 +250,8 @@ class Redrive {
                              delivery.error == RD_KAFKA_RESP_ERR_INVALID_RECORD;
       failed_.push_back({sent_[delivery.tag], producers_.at(key).explain(delivery), isRefused});
     };
-    return producers_.try_emplace(key, makeConf(arguments_, properties), Producer::LibraryLog::hidden, delivered)
+    return producers_
+        .try_emplace(key, makeConf(arguments_, properties), client_.options(), Producer::LibraryLog::hidden, delivered)
         .first->second;
   }
 

@@ -77,6 +77,10 @@ Result<Bytes> visitDataRecords(Bytes bytes, record::Workspace& workspace, auto e
 ShareSession::ShareSession(ClientOptions options, std::string group, std::string member, const TopicNames& names)
     : client_(std::move(options)), group_(std::move(group)), member_(std::move(member)), names_(names) {}
 
+bool ShareSession::connects() {
+  return !isNew() || client_.tryConnect(client_.where(), std::exchange(isConnecting_, true) ? kNoWait : kShortWait);
+}
+
 int32_t ShareSession::nextEpoch() { return std::exchange(epoch_, epoch_ == INT32_MAX ? 1 : epoch_ + 1); }
 
 ShareSession::Fetched ShareSession::fetch(const std::set<TopicIdPartition>& partitions, size_t count,
@@ -291,6 +295,7 @@ void ShareSession::abandon(std::string_view why) {
 
 void ShareSession::close() {
   constexpr int32_t kFinalEpoch = -1;
+  if (isNew()) return;
   for (auto& [key, lease] : leases_)
     if (!lease->verdict) lease->handBack();
   acknowledge();

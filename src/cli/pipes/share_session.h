@@ -47,6 +47,11 @@ class ShareSession {
   // `options` name the one broker. `names` outlive the session.
   ShareSession(ClientOptions options, std::string group, std::string member, const TopicNames& names);
 
+  // Connects in the background, and waits only briefly for that. False: it is not connected yet.
+  bool connects();
+  bool isNew() const { return epoch_ == 0; }  // it has sent no request
+  std::chrono::steady_clock::time_point createdAt() const { return createdAt_; }
+
   struct Fetched {
     std::optional<std::string> trouble;  // the error of a partition that new metadata may cure
     bool hasLeftSuspects = false;
@@ -80,6 +85,8 @@ class ShareSession {
   const std::string group_, member_;
   const TopicNames& names_;
   int32_t epoch_ = 0;
+  bool isConnecting_ = false;
+  const Clock::time_point createdAt_ = Clock::now();
   std::set<TopicIdPartition> partitions_;
   std::map<std::pair<TopicIdPartition, int64_t>, LeaseRef> leases_;  // by first offset
   // The last batch of a partition, while it has further records. The broker does not send it again.

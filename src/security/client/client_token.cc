@@ -4,6 +4,7 @@
 
 #include "base/text_file.h"
 #include "base/url_secrets.h"
+#include "formats/base64.h"
 #include "formats/json_tree.h"
 #include "runtime/http_request.h"
 
@@ -26,8 +27,14 @@ std::string formEncoded(std::string_view text) {
   return encoded;
 }
 
+std::optional<int64_t> secondsAsMs(const auto& object, const char* field) {
+  const auto found = object.find(field);
+  if (found == object.end() || !found->is_number()) return std::nullopt;
+  return static_cast<int64_t>(std::clamp(found->template get<double>(), 0.0, 1e11) * 1000);
+}
+
 // The client credentials grant of RFC 6749.
-Result<std::string> requestToken(const PropertyMap& properties) {
+Result<KeptToken> requestToken(const PropertyMap& properties, int64_t nowMs) {
   HttpRequest request{.url = propertyValue(properties, kEndpointKey),
                       .caFile = propertyValue(properties, kEndpointCaKey),
                       .form = "grant_type=client_credentials",
@@ -36,22 +43,37 @@ Result<std::string> requestToken(const PropertyMap& properties) {
   if (properties.contains(kScopeKey)) request.form += "&scope=" + formEncoded(propertyValue(properties, kScopeKey));
   const Result<std::string> body = perform(request);
   if (!body)
-    return failure(Error::saslAuthenticationFailed, "cannot get a token from {}: {}", maskedUrl(request.url),
-                   body.failure().message);
+    return failure(body.errorCode(), "cannot get a token from {}: {}", maskedUrl(request.url), body.failure().message);
   const auto json = formats::parseOrDiscard(*body);
   const auto token = json.find("access_token");
   if (token == json.end() || !token->is_string()) {
-    return failure(Error::saslAuthenticationFailed, "the response of {} has no access_token", maskedUrl(request.url));
+    return failure(Error::networkException, "the response of {} has no access_token", maskedUrl(request.url));
   }
-  return token->get<std::string>();
+  const auto text = token->get<std::string>();
+  const int64_t expiresAtMs = expiryOfToken(text).value_or(nowMs + secondsAsMs(json, "expires_in").value_or(0));
+  // A connection logs in again after three quarters of its token's lifetime, and must then get a new token.
+  return KeptToken{text, nowMs + (expiresAtMs - nowMs) * 2 / 3, expiresAtMs};
 }
 
-Result<std::string> rawToken(const PropertyMap& properties, const ReadFile& readText, std::string fallback) {
+Result<std::string> endpointToken(const PropertyMap& properties, KeptToken& kept, int64_t nowMs) {
+  if (nowMs < kept.dueAtMs) return kept.text;
+  const Result<KeptToken> fresh = requestToken(properties, nowMs);
+  if (fresh)
+    kept = *fresh;
+  else if (fresh.errorCode() == Error::networkException && nowMs < kept.expiresAtMs)
+    kept.dueAtMs = nowMs + (kept.expiresAtMs - nowMs) / 2;
+  else
+    return fresh.failure();
+  return kept.text;
+}
+
+Result<std::string> rawToken(const PropertyMap& properties, const ReadFile& readText, KeptToken& kept, WallMs now,
+                             std::string fallback) {
   if (properties.contains(kTokenKey)) return propertyValue(properties, kTokenKey);
   if (properties.contains(kTokenFileKey)) return readText(propertyValue(properties, kTokenFileKey));
   const std::string url = propertyValue(properties, kEndpointKey);
   if (url.starts_with("file:")) return readText(url.substr(url.starts_with("file://") ? 7 : 5));
-  if (!url.empty()) return requestToken(properties);
+  if (!url.empty()) return endpointToken(properties, kept, now.value());
   return fallback;
 }
 
@@ -98,8 +120,14 @@ Result<void> checkTokenProperties(const PropertyMap& properties) {
   return {};
 }
 
-Result<std::string> obtainToken(const PropertyMap& properties, const ReadFile& readText, std::string fallback) {
-  const Result<std::string> raw = rawToken(properties, readText, std::move(fallback));
+std::optional<int64_t> expiryOfToken(std::string_view token) {
+  takeField(token, '.');
+  return secondsAsMs(formats::parseOrDiscard(fromBase64Url(takeField(token, '.')).value_or("")), "exp");
+}
+
+Result<std::string> obtainToken(const PropertyMap& properties, const ReadFile& readText, KeptToken& kept, WallMs now,
+                                std::string fallback) {
+  const Result<std::string> raw = rawToken(properties, readText, kept, now, std::move(fallback));
   if (!raw) return raw.failure();
   std::string token(trimBlanks(*raw));
   if (token.empty() || std::ranges::any_of(token, [](char c) { return c <= ' ' || c > '~'; })) {

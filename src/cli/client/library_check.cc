@@ -1,0 +1,56 @@
+#include "cli/client/library_check.h"
+
+#include <algorithm>
+
+#include "base/address.h"
+#include "cli/client/trouble.h"
+
+namespace mq::cli {
+
+void LibraryCheck::noteError(rd_kafka_resp_err_t error, const char* reason) {
+  if (error == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) return;  // it follows the error that says why
+  libraryError_ = reason;
+  const bool isLogin = error == RD_KAFKA_RESP_ERR__AUTHENTICATION;
+  const auto isAddress = [](const std::string& text) { return static_cast<bool>(Address::parse(text)); };
+  // In TLS 1.3, a refused certificate is an error of the first read.
+  if (!options_.security.needsLibrary() && std::ranges::all_of(options_.brokers, isAddress))
+    mayBeRefused_ |= isLogin || options_.security.usesTls();
+  else if (isLogin)
+    refusal_ = {exitDenied, describeError(error, reason)};
+}
+
+void LibraryCheck::clear() {
+  libraryError_.clear();
+  found_.clear();
+}
+
+std::optional<CommandError> LibraryCheck::poll(rd_kafka_t* handle, bool isStalled) {
+  constexpr std::chrono::seconds kPause{2};
+  if (check_ && check_->isDone()) {
+    try {
+      found_ = check_->take();
+      if (checksLogin_) renewLibraryToken(handle);  // the thin client may have replaced a refused one
+    } catch (const CommandError& error) {
+      found_ = error.message;
+      if (checksLogin_ && isFinal(error)) refusal_ = error;
+      mayBeRefused_ |= checksLogin_ && isStalled;  // librdkafka does not repeat an error at once
+    }
+    check_.reset();
+    dueAt_ = std::chrono::steady_clock::now() + kPause;
+  }
+  if ((mayBeRefused_ || isStalled) && !check_ && !refusal_ && std::chrono::steady_clock::now() >= dueAt_) start();
+  return refusal_;
+}
+
+void LibraryCheck::start() {
+  if (options_.security.needsLibrary()) return;
+  checksLogin_ = std::exchange(mayBeRefused_, false);
+  const std::chrono::milliseconds wait = checksLogin_ ? options_.timeout : kLeaderWait;
+  check_.emplace([options = options_, group = group_, topics = topics_, wait] {
+    Client client(options);
+    if (!group.empty()) client.coordinatorOf(group);
+    return reachLeaders(client, topics, wait).problem;
+  });
+}
+
+}  // namespace mq::cli
