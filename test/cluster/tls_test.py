@@ -3,10 +3,13 @@ import contextlib
 import itertools
 import os
 import re
+import socket
 import ssl
 import statistics
 import struct
 import time
+
+import pytest
 
 from support.certificates import Authority, openssl, self_signed
 from support.node import Node
@@ -275,3 +278,28 @@ def test_only_a_peer_certificate_makes_a_node():
         with Quorum(1, *as_flags({**trusted, "peer.ssl.keystore.location": peers.issue(hosts="DNS:elsewhere")})) as cluster:
             expect_log(cluster.add(2, start=False).spawn(), "not for the host 127.0.0.1")
             expect_log(cluster[1], "check its host names")
+
+
+def test_the_expiry_metric_counts_the_last_ca():
+    with Site() as site:
+        retired, last = (site.authority.issue("/CN=clients", days=days, extension="basicConstraints=CA:true") for days in (2, 5))
+        truststore = site.sh.home / "clients.pem"
+        truststore.write_text("".join(openssl("x509", "-in", path) for path in (retired, last)))
+        site.start({"listener.name.plaintext.ssl.truststore.location": truststore, "listener.name.plaintext.ssl.client.auth": "required"})
+        assert abs(site.metric("mq_tls_certificate_expiry_seconds") - time.time() - 5 * 86400) < 600
+
+
+def test_librdkafka_checks_the_certificate_of_an_ipv6_address():
+    with Site() as site:
+        try:
+            socket.create_server(("::1", 0), family=socket.AF_INET6).close()
+        except OSError:
+            pytest.skip("there is no ::1")
+        site.node.host, site.node.peer_host = "[::1]", "127.0.0.1"
+        connection = site.flags.replace("127.0.0.1", "[::1]")
+        site.start({"ssl.keystore.location": site.authority.issue(hosts="IP:::1")})
+        site.sh(f"echo one | mq produce t --create {connection}")
+        assert site.sh(f"mq consume t -g g -e {connection}") == "one\n"
+        site.node.stop()
+        site.start({"ssl.keystore.location": site.authority.issue(hosts="IP:::2")})
+        assert "certificate verify failed" in site.sh.run(f"mq kcat -L -m 2 {connection}", 1)[1]

@@ -172,10 +172,13 @@ def encoded(data):
 
 
 class Issuer:
-    """Signs tokens. Its HTTP server has the key set at /jwks and gives tokens to the client app:app-secret at /token."""
+    """Signs tokens. Its HTTP server has the key set at /jwks and gives tokens to the client app:app-secret at /token.
+
+    The tokens last `lifetime` seconds. Another `status` than 200 replaces them."""
 
     def __init__(self, start=True):
         self.keys, self.fetches, self.server, self.port = {}, 0, None, free_port()
+        self.status, self.lifetime, self.last_expiry = 200, 600, 0
         self.url = f"http://127.0.0.1:{self.port}"
         self.directory = tempfile.TemporaryDirectory(prefix="mq-keys-")
         self.add_key("rsa", "RS256")
@@ -209,6 +212,9 @@ class Issuer:
             signature = b"".join(number[-32:].rjust(32, b"\0") for number in (signature[4:end], signature[end + 2:]))
         return f"{signed}.{encoded(signature)}"
 
+    def have_tokens_expired(self):
+        return time.time() > self.last_expiry + 1
+
     def settings(self, **more):
         values = {"jwks.endpoint.url": self.url + "/jwks", "expected.issuer": "https://issuer.example", "expected.audience": "mq", **more}
         return {"sasl.enabled.mechanisms": "SCRAM-SHA-256,OAUTHBEARER", **{f"sasl.oauthbearer.{key}": value for key, value in values.items()}}
@@ -235,7 +241,10 @@ class Issuer:
                 known = self.headers["Authorization"] == "Basic " + base64.b64encode(b"app:app-secret").decode()
                 if not known or b"grant_type=client_credentials" not in form:
                     return self.answer(401, "{}")
-                return self.answer(200, json.dumps({"access_token": issuer.token(sub="app")}))
+                if issuer.status != 200:
+                    return self.answer(issuer.status, "{}")
+                issuer.last_expiry = time.time() + issuer.lifetime
+                return self.answer(200, json.dumps({"access_token": issuer.token(sub="app", exp=issuer.last_expiry)}))
 
             def log_message(self, *_):
                 pass
