@@ -22,6 +22,7 @@
 #include "storage/partition_metadata.h"
 #include "storage/producer_replay.h"
 #include "storage/resumed_scan.h"
+#include "storage/uncached_file.h"
 
 namespace mq::storage {
 namespace {
@@ -694,7 +695,8 @@ class Recovery {
   void checkKnownDamage(const SegmentFacts& facts) try {
     if (std::ranges::none_of(checksums_.damaged, [&](Offset at) { return at >= facts.base && at < facts.end; })) return;
     const FileRef file = files_.open(pathOf(facts.base, kLogSuffix), OpenMode::read);
-    const CheckedPiece checked = checkPiece(*file, facts, {0, facts.base}, facts.size, facts.base >= gapsBelow_);
+    const CheckedPiece checked =
+        checkPiece(UncachedFile(file, 0), facts, {0, facts.base}, facts.size, facts.base >= gapsBelow_);
     std::ranges::copy(checked.damage, std::back_inserter(log_.damagedBatches));
     if (progress_ != nullptr) *progress_ += facts.size;
   } catch (const kj::Exception& reason) {

@@ -22,7 +22,7 @@ def test_a_suggested_command_names_the_group_and_has_no_control_character():
     with Guarded() as node, Client(node.port, WITHIN) as client:
         def commands():
             assert client.call("FindCoordinator", 2, key=name).errorCode == GROUP_DENIED
-            return [row["next"] for row in map(json.loads, explanation(node).splitlines()) if "acl add" in (row.get("next") or "")]
+            return [row["next"] for row in json.loads(explanation(node))["findings"] if "acl add" in row["next"]]
         [command] = eventually(commands, WITHIN, 0.2)
         assert command.isprintable(), command
         words = subprocess.run(["bash", "-c", f"mq() {{ printf '%s\\0' \"$@\"; }}; {command}"], capture_output=True, check=True, cwd=node.base).stdout

@@ -69,7 +69,7 @@ FAULTS = {
     "readers are not told what was aborted": (
         "src/replica/partition.cc", "fetched.aborted = std::move(*aborted);", ""),
     "a batch joins a transaction that its coordinator does not know of": (
-        "src/coordinator/transaction_gate.cc", "    auto allowed = co_await askCoordinator(asked);", "    Result<void> allowed;"),
+        "src/coordinator/transaction_gate.cc", "    auto allowed = co_await ask(asked);", "    Result<void> allowed;"),
 }
 
 

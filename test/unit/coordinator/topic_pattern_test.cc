@@ -24,7 +24,7 @@ TEST_CASE("TopicPattern: what is wrong with an expression is said") {
     CHECK(pattern.failure().error == Error::invalidRegularExpression);
     CHECK(pattern.failure().message.find(bad) != std::string::npos);
   }
-  CHECK(!TopicPattern::compile(std::string(5000, 'a')));
+  CHECK(!TopicPattern::compile(std::string(32768, 'a')));
   CHECK(!TopicPattern::compile("((a{1,100}){1,100}){1,100}"));  // small to write, huge to compile
 }
 

@@ -429,6 +429,7 @@ TEST_CASE("move: random histories") {
     for (int partition = 0; partition < 3; ++partition) {
       REQUIRE(site.append(partition));
       site.verify(partition);
+      site.waitUntil([&] { return !site.copiesOf(partition).contains(' '); });  // a cancelled move may still run
       REQUIRE(site.log(partition).directory() == fmt::format("{}/t0-{}", site.copiesOf(partition), partition));
     }
   }

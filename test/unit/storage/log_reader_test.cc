@@ -369,7 +369,7 @@ TEST_CASE("verifying names what is wrong in a damaged directory, and where") {
     REQUIRE(problems.size() == 1);
     CHECK(problems[0].file == "00000000000000000110.log");
     CHECK(problems[0].position == 5616);
-    CHECK(problems[0].what == "the checksum is wrong");
+    CHECK(problems[0].what == "the checksum is wrong in the batch of the offsets [150, 157)");
   }
   SUBCASE("a missing segment is named by its offsets") {
     files->remove(log);
