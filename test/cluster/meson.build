@@ -71,6 +71,7 @@ test('long sim cascades', mq_sim, args: ['--cascades', '--fresh', '1000'], suite
 test('sim under ASan', mq_sim, args: ['--fresh', '100'], suite: 'long-asan', timeout: 0)
 test('long sim disks', mq_sim, args: ['--fault', 'disks', '--fresh', '500'], suite: 'long', timeout: 0)
 test('long sim share', mq_sim, args: ['--fault', 'share', '--fresh', '1000'], suite: 'long', timeout: 0)
+test('long sim racks', mq_sim, args: ['--racks', '--fresh', '500'], suite: 'long', timeout: 0)
 test('long sim removals', mq_sim, args: ['--removals', '--fresh', '1000'], suite: 'long', timeout: 0)
 test('long sim restores', mq_sim, args: ['--restores', '--fresh', '1000'], suite: 'long', timeout: 0)
 test('long sim links', mq_sim, args: ['--links', '--fresh', '500'], suite: 'long', timeout: 0)

@@ -9,7 +9,7 @@
 // Each of these with --nodes N: so many brokers, whatever the seeds say; above 5 with 500 partitions for each.
 // With --fault KIND, which may be repeated: these kinds of fault_kinds.h instead of the drawn ones; `none` for none.
 // With --availability, except --suite: the runs of availability.h instead. Likewise --queues, --recovery, --restores,
-// --cascades, --links, --removals and --tiers.
+// --cascades, --links, --removals, --racks and --tiers.
 //
 // Prints a line per run; exit 1 when a promise was broken, with the command that repeats it.
 #include <fmt/format.h>
@@ -28,6 +28,7 @@
 #include "links.h"
 #include "many_seeds.h"
 #include "queue_stories.h"
+#include "racks.h"
 #include "recoveries.h"
 #include "removals.h"
 #include "restores.h"
@@ -226,7 +227,7 @@ int usage() {
              "usage: mq_sim SEED [--trace] [--until SECONDS] | --runs N [--from SEED] [--keep-going] | --fresh N |"
              " --suite\n       each with [--jobs N] [--nodes N] [--fault KIND]..., or with --availability, --queues, "
              "--recovery, "
-             "--restores, --cascades, --links, --removals "
+             "--restores, --cascades, --links, --removals, --racks "
              "or --tiers\n"
              "KIND is one of: {}none\n",
              names);
@@ -263,6 +264,9 @@ int main(int count, char** arguments) {
     } else if (word == "--tiers") {
       runKind = runTierEpisodes;
       runFlag = " --tiers";
+    } else if (word == "--racks") {
+      runKind = runRacks;
+      runFlag = " --racks";
     } else if (word == "--removals") {
       runKind = runRemovals;
       runFlag = " --removals";

@@ -6,12 +6,12 @@ mq_sim_sources = files(
   'last_epoch.cc', 'main.cc', 'many_seeds.cc', 'old_age.cc', 'operator.cc', 'outages.cc', 'peer_tls.cc', 'replicas.cc', 'reused_name.cc', 'rollback.cc', 'run.cc',
   'safety_settings.cc', 'scarcity.cc', 'sim_store.cc', 'table.cc', 'tier_episodes.cc', 'tiering.cc', 'transactions.cc',
   'link_owners.cc', 'links.cc', 'restores.cc', 'twin_tables.cc', 'twins.cc', 'workload.cc', 'ledger.cc', 'recoveries.cc',
-  'keyed_writer.cc', 'removals.cc')
+  'keyed_writer.cc', 'removals.cc', 'racks.cc')
 # A run spends much of its time in the allocator. The other tests keep glibc's, in which Meson poisons freed memory.
 sim_allocator = get_option('b_sanitize') == 'none' ? cpp.find_library('mimalloc', required: false) : []
 mq_sim = executable('mq_sim', custom_target(kwargs: joined_many, input: mq_sim_sources),
   override_options: cold_options, cpp_args: '-fPIC',  # as the precompiled header
-  dependencies: [replica_pch_dep, sim_world_dep, broker_dep, tier_dep, wire_dep, record_dep, sim_allocator])
+  dependencies: [replica_pch_dep, sim_world_dep, broker_dep, monitor_dep, tier_dep, wire_dep, record_dep, sim_allocator])
 test('sim availability', mq_sim, args: ['--availability', '--jobs', '1', '--runs', '84'], suite: 'sim', timeout: 900)
 test('sim cascades', mq_sim, args: ['--cascades', '--jobs', '1', '--runs', '40'], suite: 'sim', timeout: 900)
 test('sim cluster', mq_sim, args: ['--suite'], suite: 'sim', timeout: 1500, priority: 50)
@@ -25,6 +25,7 @@ test('sim queues', mq_sim, args: ['--queues', '--jobs', '1', '--runs', '100'], s
 test('sim recovery', mq_sim, args: ['--recovery', '--jobs', '1', '--runs', '30'], suite: 'sim', timeout: 900)
 test('sim full store', mq_sim, args: ['--tiers', '7330113'], suite: 'sim')  # it fills between an upload and its manifest
 test('sim rival quorums', mq_sim, args: ['--recovery', '7310093'], suite: 'sim')  # an empty node joins the one that gives way
+test('sim racks', mq_sim, args: ['--racks', '--jobs', '1', '--runs', '12'], suite: 'sim', timeout: 900)
 test('sim removals', mq_sim, args: ['--removals', '--jobs', '1', '--runs', '24'], suite: 'sim', timeout: 900)
 test('sim restores', mq_sim, args: ['--restores', '--jobs', '1', '--runs', '20'], suite: 'sim', timeout: 900)
 test('sim more seeds', mq_sim, args: ['--jobs', '1', '--runs', '10', '--from', '1307225378'], suite: ['sim', 'quick'], timeout: 900)
