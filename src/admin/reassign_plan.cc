@@ -161,7 +161,14 @@ class Planning {
       replicas.push_back(*added);
     }
     if (replicas != present) set(partition, std::move(replicas));
+    if (wanted < present.size() && racksOf(partition.next) < std::min(racksOf(present), wanted))
+      spreadOverRacks(partition);
     return {};
+  }
+  size_t racksOf(const Replicas& replicas) const {
+    std::set<int32_t> racks;
+    for (int32_t node : replicas) racks.insert(rackOf(node));
+    return racks.size();
   }
   std::set<int32_t> mayHold(const Replicas& present) const {
     std::set<int32_t> all(open_.begin(), open_.end());

@@ -23,7 +23,7 @@ inline constexpr auto kMembers<NodeFacts> = std::array{member<&NodeFacts::id>("i
 namespace {
 
 Co<NodeFacts> surveyController(Call& call, NodeId id) {
-  const peer::ApiCall question{.route = std::string(kControllerSurveyRoute), .arguments = "{}"};
+  const peer::ApiCall question{.route = std::string(kOwnSurveyRoute), .arguments = "{}"};
   const Result<std::string> text = co_await call.service.options().forward(id, question, kBrokerTimeout);
   Result<NodeFacts> answer = text ? decoded<NodeFacts>(parseJson(*text)) : text.failure();
   if (answer.errorCode() == Error::unsupportedVersion)

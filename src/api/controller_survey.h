@@ -10,6 +10,7 @@ namespace mq::api {
 
 // On a broker this route has the answers of all controllers, as `items`. It is the only route of a controller.
 inline constexpr std::string_view kControllerSurveyRoute = "controllers.survey";
+inline constexpr std::string_view kOwnSurveyRoute = "controllers.describe";  // only a dedicated controller answers it
 
 // None if the principal may not describe the cluster.
 Co<std::vector<admin::NodeFacts>> surveyControllers(Call& call);

@@ -16,7 +16,7 @@ class SurveyModule final : public Module {
 
  private:
   Co<Result<std::string>> answer(std::string route) {
-    if (route != api::kControllerSurveyRoute)
+    if (route != api::kOwnSurveyRoute)
       co_return failure(Error::brokerNotAvailable, "Node {} does not have the role broker.", node_.id);
     admin::NodeFacts own{.id = node_.id.value(), .version = node_.options.version};
     if (!node_.settings.rack.empty()) own.rack = node_.settings.rack;

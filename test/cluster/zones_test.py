@@ -1,12 +1,17 @@
 """Brokers in racks and dedicated controllers: what plans, placement and `mq doctor` do for the loss of a rack."""
 import json
+import os
+import pty
+import subprocess
 
 from support.api import with_api
 from support.api_users import peer_tls
 from support.manual import guide
+from support.node import MQ
 from support.quorum import Quorum
 from support.session import Cue, Step, brokers_run, run_session, steps_in
 from support.shell import Shell
+from support.traffic import place
 from support.wire import eventually
 
 
@@ -77,6 +82,37 @@ def test_a_rack_is_kept_while_its_broker_is_down_and_missed_while_it_is_drained(
         assert gap["items"] == ["kept: without rack a, 6 of 6 partitions would reject acks=all"]
         sh(gap["todo"][gap["todo"].index("mq "):] + " --yes --wait 60")
         assert spans("kept") == {"abc"}
+
+
+def test_plans_keep_racks_with_fewer_replicas_and_beside_a_second_decommission():
+    racks = {2: "a", 3: "a", 4: "b", 5: "c", 6: "c"}
+    settings = with_settings({number: [f"broker.rack={rack}"] for number, rack in racks.items()})
+    with Quorum(1, brokers=5, prepare=settings) as cluster:
+        place(cluster[2], "crowded", [2, 3, 4])
+        [planned] = json.loads(cluster.mq("reassign", "plan", "crowded", "--away", "4", "--replicas", "2").stdout)["partitions"]
+        assert sorted(racks[node] for node in planned["replicas"]) == ["a", "c"]
+
+        place(cluster[2], "spread", [2, 4, 5])
+        cluster.mq("produce", "spread", input="record\n")
+        terminal, side = pty.openpty()
+        command = [MQ, "broker", "decommission", "5", "-b", cluster[2].address]
+        with subprocess.Popen(command, stdin=side, stderr=side) as asking, open(terminal, "r+b", buffering=0) as person:
+            os.close(side)
+            said = b""
+            while b"?" not in said:
+                said += person.read(1000)
+            cluster.mq("broker", "drain", "6")
+            person.write(b"y\n")
+            assert asking.wait(60) == 6
+        assert cluster.describe("spread")[0]["replicas"] == [2, 4, 5]
+
+
+def test_doctor_does_not_take_a_silent_controller_for_a_third_rack():
+    racks = {1: "a", 2: "a", 3: "b", 4: "a", 5: "b"}
+    with Quorum(3, brokers=2, prepare=with_settings({number: [f"broker.rack={rack}"] for number, rack in racks.items()})) as cluster:
+        cluster[3].stop()
+        assert eventually(lambda: any("3" in str(row) and row["level"] != "ok" for row in findings(cluster).values()), 60)
+        assert "rack-stops-quorum" not in findings(cluster)
 
 
 def test_doctor_sees_dedicated_controllers():

@@ -290,6 +290,7 @@ int runDecommission(const Arguments& arguments) {
   };
   admin::Decommission plan = retryDuringFailover(client, nextStep);
   warnOfLostRacks(view, plan.changes);
+  const bool mayLoseRacks = admin::racksLostBy(view, plan.changes).has_value();
   if (arguments.has("dry-run")) {
     printLoads(view, plan.changes);
     printNote("would move all replicas off broker {}; {}", id, costText(view.assigned, plan.changes));
@@ -303,6 +304,8 @@ int runDecommission(const Arguments& arguments) {
   // Another broker may have been drained while the question waited.
   if (plan.step == Step::move) plan = retryDuringFailover(client, nextStep);
   for (hasBegun = true; plan.step == Step::move; plan = retryDuringFailover(client, nextStep)) {
+    if (const auto lost = admin::racksLostBy(view, plan.changes); lost && !mayLoseRacks)
+      fail(exitConflict, "the cluster has changed meanwhile: {}. Run this command again to go on all the same", *lost);
     if (!plan.changes.empty()) complain(costText(view.assigned, plan.changes));
     if (int code = startMoves(client, plan.changes); code != exitDone) return code;
     if (!waitForMoves(client, plan.held, deadline))

@@ -24,7 +24,14 @@ std::string stepToThirdVoter(Client& client, const Quorum& quorum, int32_t leavi
   }
   client.returnTo(first);
   const auto next = monitor::proposeVoter(facts, leaving);
-  if (!next || next->isMoreCrowded)
+  const bool hasRacks = std::ranges::any_of(facts.nodes, [](const NodeFacts& node) { return node.rack.has_value(); });
+  const bool mayShareRack =
+      hasRacks && std::ranges::any_of(voters, [&](const Member& voter) {
+        const auto isKnown = [&](const NodeFacts& node) { return node.id == voter.replicaId && node.rack; };
+        return voter.replicaId != leaving && std::ranges::none_of(facts.nodes, isKnown) &&
+               std::ranges::none_of(facts.controllers, isKnown);
+      });
+  if (!next || next->isMoreCrowded || mayShareRack)
     return fmt::format("start {} and make it a voter; see: mq help cluster",
                        next ? "a node in another rack than those of the remaining voters" : "another node");
   return "make another node a voter: " + client.suggest(fmt::format("cluster join {}", next->id));

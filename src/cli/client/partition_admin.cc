@@ -118,7 +118,12 @@ static ClusterView viewClusterOnce(Client& client, const std::function<bool(int3
     try {
       view.brokers[broker.nodeId].isDrained = brokerSetting(client, broker.nodeId, kDrained) == "true";
     } catch (const CommandError& error) {
-      if (error.exitCode != exitDenied) throw;
+      if (error.exitCode != exitDenied) {
+        view.brokers[broker.nodeId].isOnline = false;
+        view.alive.erase(broker.nodeId);
+        return printNote("warning: broker {} gets no replicas, because it does not answer: {}", broker.nodeId,
+                         error.message);
+      }
       printNote("warning: broker {} may be drained; reading that needs DescribeConfigs on the cluster", broker.nodeId);
     }
   });

@@ -41,11 +41,12 @@ std::vector<Subject> brokerSubjects(const std::set<int32_t>& ids) {
 std::string comparableSetting(std::string_view key, std::string_view value) {
   if (key == "authorizer.class.name" && config::isBuiltInAuthorizer(value)) return "StandardAuthorizer";
   if (key == "remote.log.storage.url" && value.ends_with('/')) value.remove_suffix(1);
-  if (key != "super.users") return std::string(value);
-  std::set<std::string_view> users;
-  for (const auto user : std::views::split(value, ';')) users.insert(trimBlanks(std::string_view(user)));
-  users.erase("");
-  return fmt::format("{}", fmt::join(users, ";"));
+  if (key != "super.users" && key != "log.cleanup.policy") return std::string(value);
+  const std::string_view separator = key == "super.users" ? ";" : ",";
+  std::set<std::string_view> items;
+  for (const auto item : std::views::split(value, separator)) items.insert(trimBlanks(std::string_view(item)));
+  items.erase("");
+  return fmt::format("{}", fmt::join(items, separator));
 }
 
 // Leaves out the conditions that repeat what Metadata shows.

@@ -103,7 +103,8 @@ void warnOfPartitions(const Facts& facts, std::vector<Finding>& into) {
     const NodeFacts& needed = *std::ranges::min_element(facts.nodes, {}, [&](const NodeFacts& node) {
       return std::tuple(mayTakeWork(node), usable[node.rack], node.isDrained);
     });
-    finding.advice = fmt::format("if broker {} stays in the cluster, {} once it runs", needed.id, finding.advice);
+    finding.advice = fmt::format("if broker {} stays in the cluster, {} once it {}", needed.id, finding.advice,
+                                 needed.isDrained ? "is resumed" : "runs");
     if (needed.isDrained)
       finding.adviceCommand =
           facts.suggest(fmt::format("broker resume {}", needed.id)) + " && " + finding.adviceCommand;
@@ -114,7 +115,9 @@ void warnOfPartitions(const Facts& facts, std::vector<Finding>& into) {
 void warnOfQuorum(const Facts& facts, const Rack& rack, std::vector<Finding>& into) {
   std::map<int32_t, Rack> racks = racksByNode(facts);
   CountByRack nodes;
-  for (const auto& [id, ofNode] : racks) ++nodes[ofNode];
+  for (const NodeFacts& broker : facts.nodes) ++nodes[broker.rack];
+  for (const NodeFacts& controller : facts.controllers)
+    if (controller.rack) ++nodes[controller.rack];  // a silent one may be in any
   const size_t voters = facts.quorum->voters.size(), tolerated = (voters - 1) / 2;
   if (leastInOneRack(nodes, voters) > tolerated) return;
   std::vector<int32_t> inRack;
