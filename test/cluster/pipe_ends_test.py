@@ -25,7 +25,7 @@ def node():
 
 
 def test_the_key_comes_from_a_field_of_the_value(node):
-    good = ['{"user":{"id":"ann"}}', '{"user":{"id":7}}', '{"user":{"id":"null"}}']
+    good = ['{"user":{"id":"ann"}}', '{"user":{"id":7}}', '{"user":{"id":"null"}}', '{"user":{"id":"1e+30"},"n":12345678901234567890123}']
     bad = ['{"user":{}}', '{"user":{"id":null}}', "no JSON"]
     rejects = node.base / "rejects"
     result = node.mq("produce", "t", "--key-field", ".user.id", "--on-error", f"file={rejects}", input="\n".join(bad + good) + "\n", check=False)
@@ -33,7 +33,10 @@ def test_the_key_comes_from_a_field_of_the_value(node):
     assert rejects.read_text().splitlines() == bad
     node.mq("produce", "t", "-J", "--key-field", ".id", input='{"key":"old","value":"{\\"id\\":\\"new\\"}"}\n{"key":"gone","value":null}\n')
     node.mq("produce", "t", "--key", ".id", input='{"id":1}\n')
-    assert node.mq("consume", "t", "-e", "-f", "%k\n").stdout.split() == ["ann", "7", "null", "new", "gone", ".id"]
+    assert node.mq("consume", "t", "-e", "-f", "%k\n").stdout.split() == ["ann", "7", "null", "1e+30", "new", "gone", ".id"]
+    for number in "18446744073709551616", "-9223372036854775809", "[12345678901234567890123]":
+        result = node.mq("produce", "t", "--key-field", ".id", input='{"id":%s}\n' % number, check=False)
+        assert result.returncode == 1 and "quote the number" in result.stderr, result.stderr
     assert node.mq("produce", "t", "--key", "a", "--key-field", ".id", input="", check=False).returncode == 2
 
 

@@ -1,5 +1,7 @@
 #include "cli/pipes/record_editor.h"
 
+#include <re2/re2.h>
+
 #include <random>
 
 #include "base/escape.h"
@@ -16,6 +18,12 @@ constexpr int64_t kExpandedBytesMax = 64_MiB;
 std::string randomUuid(Prng& random) {  // version 4
   auto bits = [&](int count) { return random.below(uint64_t{1} << count); };
   return fmt::format("{:08x}-{:04x}-4{:03x}-{:04x}-{:012x}", bits(32), bits(16), bits(12), 0x8000 | bits(14), bits(48));
+}
+
+// JsonPath gives an integer beyond 64 bits as a floating number, with an exponent of at least 18.
+bool hasRoundedNumber(std::string_view json) {
+  static const RE2 pattern(R"re(^(?:[^"]|"(?:[^"\\]|\\.)*")*\de\+(?:1[89]|[2-9]\d|\d{3}))re");
+  return RE2::PartialMatch(json, pattern);
 }
 }  // namespace
 
@@ -131,6 +139,9 @@ Result<void> RecordEditor::takeKey(Record& record) {
   std::optional<std::string> key = keyPath_->in(value);
   if (!key || (key == "null" && keyPath_->jsonIn(value) == "null"))
     return Failure(Error::invalidRecord, "the field of --key-field is missing or null, or the value is not JSON");
+  if (key->contains("e+") && hasRoundedNumber(keyPath_->jsonIn(value).value_or("")))
+    return Failure(Error::invalidRecord,
+                   "the field of --key-field has a number that is too large to be read exactly; quote the number");
   record.key = asBytes(made_.emplace_back(std::move(*key)));
   return {};
 }
