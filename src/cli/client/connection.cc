@@ -49,9 +49,6 @@ Buffer bodyOf(const Request& request, int16_t version) {
   if (auto encoded = wire::encode(request, version, body); !encoded) fail(exitFailed, "{}", encoded.failure().message);
   return body;
 }
-struct TlsRefusal : CommandError {
-  bool hasSeenCertificate = false;
-};
 // A broker has refused a token that was kept. A new one may be signed with a newer key.
 struct StaleToken : BrokenConnection {};
 
@@ -212,7 +209,7 @@ std::optional<size_t> Connection::receiveRaw(MutableBytes into, bool waits) {
 
 void Connection::refusedByTls(std::string_view reason) const {
   throw TlsRefusal{securityError(exitDenied, fmt::format("{}: the TLS handshake failed: {}", address_, reason)),
-                   tls_->hasSeenCertificate()};
+                   tls_->hasSeenCertificate(), tls_->hasSeenCertificate() && tls_->peer() == nullptr};
 }
 
 void Connection::shakeHands() {

@@ -16,6 +16,11 @@ class TlsSession;
 
 namespace mq::cli {
 
+struct TlsRefusal : CommandError {
+  bool hasSeenCertificate = false;
+  bool distrustsServer = false;  // the client has refused the broker's certificate
+};
+
 class Connection {
  public:
   // Connects, completes the TLS handshake, asks for the versions and logs in.

@@ -3,9 +3,21 @@
 #include <algorithm>
 
 #include "base/address.h"
+#include "cli/client/connection.h"
 #include "cli/client/trouble.h"
 
 namespace mq::cli {
+namespace {
+
+// The library keeps the cluster id of its first response.
+bool hasConnected(rd_kafka_t* handle) {
+  char* id = rd_kafka_clusterid(handle, 0);
+  if (id == nullptr) return false;
+  rd_kafka_mem_free(handle, id);
+  return true;
+}
+
+}  // namespace
 
 void LibraryCheck::noteError(rd_kafka_resp_err_t error, const char* reason) {
   if (error == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) return;  // it follows the error that says why
@@ -26,14 +38,20 @@ void LibraryCheck::clear() {
 
 std::optional<CommandError> LibraryCheck::poll(rd_kafka_t* handle, bool isStalled) {
   constexpr std::chrono::seconds kPause{2};
+  const auto noteFailure = [&](const CommandError& error, bool mayPass) {
+    found_ = error.message;
+    if (checksLogin_ && !mayPass) refusal_ = error;
+    mayBeRefused_ |= checksLogin_ && isStalled;  // librdkafka does not repeat an error at once
+  };
   if (check_ && check_->isDone()) {
     try {
       found_ = check_->take();
       if (checksLogin_) renewLibraryToken(handle);  // the thin client may have replaced a refused one
+    } catch (const TlsRefusal& error) {
+      // A producer would lose the records that it has read, so it waits until the broker's certificate is mended.
+      noteFailure(error, error.distrustsServer && group_.empty() && hasConnected(handle));
     } catch (const CommandError& error) {
-      found_ = error.message;
-      if (checksLogin_ && isFinal(error)) refusal_ = error;
-      mayBeRefused_ |= checksLogin_ && isStalled;  // librdkafka does not repeat an error at once
+      noteFailure(error, !isFinal(error));
     }
     check_.reset();
     dueAt_ = std::chrono::steady_clock::now() + kPause;
