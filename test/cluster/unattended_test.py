@@ -2,13 +2,15 @@
 
 A form either carries every record, or ends with the cause.
 """
+import signal
 import tempfile
 
 import pytest
 
 from support.certificates import Authority, replace
 from support.logins import Issuer
-from support.pipelines import CONSUMERS, WITHIN, Pipelines
+from support.pipelines import CONSUMERS, WITHIN, Pipelines, Running, values_in
+from support.traffic import place
 from support.wire import eventually
 
 SASL_HANDSHAKE, SASL_AUTHENTICATE = 17, 36
@@ -61,6 +63,70 @@ def test_a_silent_broker_or_an_offline_partition(event):
         site.write("held", [1])
         site.expect("held", [1])
         site.expect("first", [1])
+
+
+def test_a_partition_that_is_offline_at_the_start():
+    with Pipelines() as site:
+        def consume(name, words, *more):
+            return site.start(name, "consume", "-u", *words.split(), *more)
+
+        place(site.node, "solo", [2])
+        site.node.mq("group", "seek", "solo", "solo=0")
+        site.write("old")
+        site.cluster[2].stop()
+        gate = site.node.base / "gate"
+        busy = consume("busy", "in -g busy -e --request-timeout 2s --exec", f"cat; until [ -e {gate} ] || [ ! -d {gate.parent} ]; do sleep 0.1; done")
+        solo = consume("solo", "solo -g solo -X auto.offset.reset=latest --request-timeout 2s")
+        ends = [consume(f"end{number}", f"in {words}") for number, words in enumerate(["-o end", "-g a -o end", "-g b -X auto.offset.reset=latest"])]
+        assert eventually(busy.printed, WITHIN), busy.said()
+
+        idle = [consume(f"idle{number}", f"in --idle-timeout 500 --request-timeout 2s {words}")
+                for number, words in enumerate(["", "-g c --protocol consumer", "-g d --protocol consumer -o end"])]
+        for each in idle:
+            assert each.process.wait(WITHIN) == 1 and "in-1 has no leader" in each.said() and "in-1 was not read" in each.said(), each.said()
+        assert "--offset has not moved the group there" in idle[2].said()
+        short = consume("short", "in -n 1")
+        assert short.process.wait(WITHIN) == 0 and "in-1 was not read" in short.said(), short.said()
+
+        for each in ends:
+            assert eventually(lambda: "still trying" in each.said(), WITHIN), each.said()
+            each.process.send_signal(signal.SIGSTOP)  # so that the record is there before it asks for the end
+        site.cluster.start()
+        site.write("new", [1])
+        site.node.mq("produce", "solo", input="job\n")
+        gate.touch()
+        assert busy.process.wait(WITHIN) == 0 and "old1" in busy.printed(), busy.said()
+        assert eventually(solo.printed, WITHIN), solo.said()
+        for each in ends:
+            each.process.send_signal(signal.SIGCONT)
+            assert eventually(each.printed, WITHIN) and each.printed() == ["new1"], (each.printed(), each.said())
+
+
+def test_a_member_needs_no_right_to_the_topics_of_other_members():
+    with Issuer() as issuer, with_tokens(issuer) as site:
+        site.node.mq("acl", "add", "--deny-principal", "app", "--operation", "All", "--topic", "out")
+        site.node.mq("produce", "out", input="secret\n")
+        site.write("first")
+        words = "-g", "mixed", "--protocol", "consumer", "-u"
+        with Running(site.node.base / "other", "consume", "out", *words, "-b", site.node.address) as other:
+            assert eventually(other.printed, WITHIN), other.said()
+            member = site.start("member", "consume", "in", "-o", "beginning", "-e", *words)
+            assert member.process.wait(WITHIN) == 0 and sorted(member.printed()) == ["first0", "first1"], member.said()
+
+
+def test_a_producer_outlasts_a_wrong_certificate_of_the_broker():
+    with tempfile.TemporaryDirectory(prefix="mq-wrong-") as directory:
+        authority = Authority(directory)
+        server = authority.issue()
+        with Pipelines("SSL", {"ssl.keystore.location": server}, {"ssl.ca.location": authority.path}) as site:
+            site.producer = site.start("produce", "produce", "out", "-J", "--keep-partition", "--timeout", "5m")
+            site.feed("first", [0])
+            assert eventually(lambda: values_in(site.node, "out", 0), WITHIN, 0.2), site.producer.said()
+            restart(site, lambda: replace(server, authority.issue(hosts="DNS:wrong.invalid")))
+            site.feed("meanwhile", [0])
+            site.expect_notice("TLS handshake failed")
+            restart(site, lambda: replace(server, authority.issue()))
+            assert eventually(lambda: "meanwhile0" in values_in(site.node, "out", 0), WITHIN, 0.2), site.producer.said()
 
 
 def test_a_cut_login():

@@ -27,6 +27,8 @@ class RecordSource {
   virtual bool isDone() const = 0;
   // False: the brokers have not been asked for records yet, so no timeout for records runs.
   virtual bool hasBegun() const { return true; }
+  // The start of a partition is not resolved yet, so the timeouts for records begin again.
+  virtual bool awaitsLeader() const { return false; }
 };
 
 inline constexpr std::chrono::milliseconds kNoWait{0};

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <filesystem>
 
+#include <kj/common.h>
+
 #include "base/escape.h"
 #include "cli/client/kafka_client.h"
 #include "cli/commands.h"
@@ -103,10 +105,25 @@ Spans spansWithWarnings(Client& client, const Arguments& arguments, const std::s
   return spans;
 }
 
-LateSpans::Resolve resolverOf(const Arguments& arguments, const Subscription& wanted) {
-  return [arguments, wanted](Client& client, const std::string& topic, const std::vector<int32_t>& partitions) {
+// A leader that returns may take records before it is asked for its end. So a start that counts from the end counts
+// from the first record at or after the command's start time there.
+Spans startSpans(Client& first, const Arguments& arguments, const Subscription& wanted, LateSpans& late,
+                 LateSpans::Needs needs) {
+  using Kind = OffsetPoint::Kind;
+  const OffsetPoint began{Kind::time, wallClockMs()}, from = wanted.range.from;
+  const auto resolve = [arguments, wanted](Client& client, const auto& topic, const auto& partitions) {
     return spansWithWarnings(client, arguments, topic, partitions, wanted);
   };
+  const auto resolveLate = [=, read = wanted.read](Client& client, const auto& topic, const auto& partitions) {
+    Spans spans = resolve(client, topic, partitions);
+    if (from.kind != Kind::end && from.kind != Kind::fromEnd) return spans;
+    for (auto& [at, log] : logRanges(client, topic, partitions, began, read)) {
+      log->end = admin::offsetAt(began, *log);
+      spans[at].from = std::min(spans[at].from, admin::offsetAt(from, *log));
+    }
+    return spans;
+  };
+  return late.start(first, partitionsWanted(arguments, wanted.topics), resolve, needs, resolveLate);
 }
 
 void findStartOfGroup(const Arguments& arguments, Subscription& wanted, LateSpans& late) {
@@ -115,7 +132,10 @@ void findStartOfGroup(const Arguments& arguments, Subscription& wanted, LateSpan
   Client client(clientOptions(arguments));
   client.forEach(wanted.topics, [&](const std::string& topic) { partitionsOf(client, topic); });  // it must exist
   wanted.brokers = client.options().brokers;
-  if (isStored && wanted.reset != OffsetReset::latest && !wanted.range.to && !arguments.has("exit")) return;
+  const bool hasEnd = wanted.range.to || arguments.has("exit");
+  // Released scripts rely on a timeout that waits for the start in this protocol, and does not in the classic one.
+  const bool awaitsStart = hasRecordTimeout(arguments) && arguments.text("protocol") == "consumer";
+  if (isStored && wanted.reset != OffsetReset::latest && !hasEnd && !awaitsStart) return;
   try {  // before the ends, which other members cannot have passed by then
     if (!isStored || (arguments.has("exit") && !arguments.has("quiet")))
       wanted.stored = storedOffsets(client, groupOf(arguments));
@@ -124,7 +144,7 @@ void findStartOfGroup(const Arguments& arguments, Subscription& wanted, LateSpan
   }
   Subscription resolved = wanted;
   if (wanted.reset == OffsetReset::latest) resolved.range.from = {OffsetPoint::Kind::end, 0};
-  wanted.spans = late.start(client, partitionsWanted(arguments, wanted.topics), resolverOf(arguments, resolved));
+  wanted.spans = startSpans(client, arguments, resolved, late, hasEnd ? LateSpans::Needs::any : LateSpans::Needs::none);
 }
 
 void consumeAlone(const Arguments& arguments, const Subscription& wanted, Reading& reading) {
@@ -138,10 +158,10 @@ void consumeAlone(const Arguments& arguments, const Subscription& wanted, Readin
 
   LateSpans late;
   Fetcher source(options, {});
-  const bool needsAll = options.byTime || tail;
-  Spans spans =
-      late.start(source.client(), partitionsWanted(arguments, wanted.topics), resolverOf(arguments, wanted), needsAll);
-  source.addWhenResolved(late);
+  const auto needs = options.byTime || tail ? LateSpans::Needs::all : LateSpans::Needs::any;
+  Spans spans = startSpans(source.client(), arguments, wanted, late, needs);
+  source.addWhenResolved(late, hasRecordTimeout(arguments));
+  KJ_DEFER(warnOfUnread(source.unread()));
   Interrupts interrupts;
   if (tail) spans = lastRecords(options, spans, *tail, [&](const Record& record) { return reading.matches(record); });
   if (arguments.has("follow")) {
@@ -217,7 +237,8 @@ Command consumeCommand() {
           "transactions are not shown. Without -p or an end, partitions that are added later are read too. "
           "A partition whose leader is missing or silent does not hold up the others, except with --tail or --order "
           "time. "
-          "Its start and end are resolved when the leader responds.\n\n"
+          "Its start and end are resolved when the leader responds. There, a start of latest or -N counts from the "
+          "first record whose timestamp is at or after the command's start.\n\n"
           "--offset takes FROM or FROM:TO, where TO is exclusive. Each is earliest (or start), latest (or end), an "
           "offset N, -N (before the end), +N (after the start) or @TIME. TIME is epoch seconds or milliseconds, a "
           "date, RFC 3339, or a duration before now such as -1h or -30m. If the range names offsets that were deleted, "

@@ -3,6 +3,7 @@
 #include <poll.h>
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 #include <thread>
 
@@ -38,6 +39,7 @@ struct Fetcher::Cursor {
   bool endsWithLog = false;   // `end` was at most the end of the log
   bool wasTruncated = false;  // at the last response
   bool isOutOfRange = false;
+  bool wasServed = false;
 
   wire::Blob bytes;  // in the last response of its line, which all cursors finish before the next; by time, a copy
   Bytes unread;      // the batches behind the open one
@@ -98,6 +100,16 @@ void warnOfPartitions(const std::vector<std::string>& notes) {
     printNote("warning: {} (likewise {})", notes.front(), counted(notes.size() - 1, "other partition"));
 }
 
+bool hasRecordTimeout(const Arguments& arguments) { return arguments.has("idle-timeout") || arguments.has("timeout"); }
+
+void warnOfUnread(const std::set<TopicPartition>& unread, std::string_view consequence) {
+  constexpr size_t kNamedMax = 10;
+  if (unread.empty()) return;
+  complain(fmt::format("warning: {}{} {} not read{}", fmt::join(unread | std::views::take(kNamedMax), ", "),
+                       unread.size() > kNamedMax ? fmt::format(" and {} more", unread.size() - kNamedMax) : "",
+                       unread.size() == 1 ? "was" : "were", consequence));
+}
+
 Fetcher::Fetcher(FetchOptions options, const Spans& spans) : options_(std::move(options)), client_(options_.client) {
   for (const auto& [at, bounds] : spans) add(at, bounds);
 }
@@ -117,8 +129,9 @@ void Fetcher::add(const TopicPartition& at, PartitionBounds bounds, ReadEpochs e
   leadersDue_ = {};
 }
 
-void Fetcher::addWhenResolved(LateSpans& late) {
+void Fetcher::addWhenResolved(LateSpans& late, bool hasTimeout) {
   late_ = &late;
+  hasTimeout_ = hasTimeout;
   for (const TopicPartition& at : late.missing())
     partitionCounts_[at.topic] = std::max(partitionCounts_[at.topic], at.partition + 1);
 }
@@ -141,13 +154,21 @@ std::optional<Uuid> Fetcher::idOf(const std::string& topic) const {
 
 bool Fetcher::hasBegun() const { return !isReceiving() && (!isConnecting_ || lasting_.isPresent()); }
 
+std::set<TopicPartition> Fetcher::unread() const {
+  std::set<TopicPartition> unread;
+  if (late_ != nullptr) unread = late_->missing();
+  for (const auto& [at, cursor] : cursors_)
+    if (lasting_.isPresent() && !cursor->wasServed && !cursor->isDone()) unread.insert(at);
+  return unread;
+}
+
 bool Fetcher::isReceiving() const {
   return std::ranges::any_of(
       lines_, [](auto& entry) { return entry.second->askedAt && entry.second->connection->isReceiving(); });
 }
 
 bool Fetcher::isDone() const {
-  return !current_ && ready_.empty() && (late_ == nullptr || late_->missing().empty()) &&
+  return !current_ && ready_.empty() && !awaitsLeader() &&
          std::ranges::all_of(cursors_, [](auto& entry) { return entry.second->isDone(); });
 }
 
@@ -280,6 +301,7 @@ bool Fetcher::openBatch(Cursor& cursor) {
 // --- from the brokers
 
 void Fetcher::fetch(milliseconds wait) {
+  if (wasBusy_) noteProgress();  // the records of the last round were handed out until now
   if (late_ != nullptr)
     for (const auto& [at, bounds] : late_->takeResolved()) add(at, bounds);
   waited_ = {};
@@ -464,6 +486,7 @@ void Fetcher::take(Cursor& cursor, const wire::FetchResponse::PartitionData& ans
     return rewind(cursor, from);
   }
   cursor.isUnchecked = false;
+  cursor.wasServed = true;
   if (cursor.position > 0 && cursor.position <= answer.highWatermark && cursor.epochs.before(cursor.position) < 0)
     cursor.epochs.assume(cursor.askedInEpoch, cursor.position);
   if (answer.preferredReadReplica >= 0 && !options_.rack.empty()) {
@@ -580,13 +603,14 @@ void Fetcher::bearTrouble(milliseconds wait) {
   const auto isAskedAgain = [](auto& entry) { return entry.second->askedAt && entry.second->trouble; };
   if (trouble_)
     lasting_.note(trouble_->message, waited_);
-  else if (late_ != nullptr && !late_->missing().empty())
+  else if (awaitsLeader())
     lasting_.note(late_->problem());
   else
     return isConnecting_ || std::ranges::any_of(lines_, isAskedAgain) ? void() : lasting_.clear();
   if (trouble_ && trouble_->exitCode != exitFailed && lasting_.age() >= kQuietTrouble) throw *trouble_;
   if (isReceiving()) lasting_.noteProgress();  // from another broker
-  lasting_.report(std::ranges::all_of(cursors_, [](auto& entry) { return entry.second->end != INT64_MAX; }));
+  lasting_.report((hasTimeout_ && awaitsLeader()) ||
+                  std::ranges::all_of(cursors_, [](auto& entry) { return entry.second->end != INT64_MAX; }));
   if (!wasBusy_) std::this_thread::sleep_for(wait);
 }
 

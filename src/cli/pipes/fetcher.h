@@ -31,6 +31,11 @@ std::optional<std::string> hiddenByTransaction(const TopicPartition& at, const O
 // One warning for all partitions that have the same kind of note.
 void warnOfPartitions(const std::vector<std::string>& notes);
 
+// Whether the command ends when no record comes. It must then not wait for a leader forever.
+bool hasRecordTimeout(const Arguments& arguments);
+// For the end of a command. `consequence` follows "was not read".
+void warnOfUnread(const std::set<TopicPartition>& unread, std::string_view consequence = "");
+
 // A source whose partitions the caller chooses.
 class PartitionSource : public RecordSource {
  public:
@@ -44,15 +49,18 @@ class Fetcher final : public PartitionSource {
 
   static constexpr int64_t kLogStart = -1;  // as a position, until the leader has told
   void add(const TopicPartition& at, PartitionBounds bounds, ReadEpochs epochs = {});
-  void addWhenResolved(LateSpans& late);               // it must outlive the fetcher
-  void addNewPartitions() { addsPartitions_ = true; }  // those that its topics gain, from their start
-  Client& client() { return client_; }                 // the fetcher goes on with its connections
+  void addWhenResolved(LateSpans& late, bool hasTimeout);  // `late` must outlive the fetcher
+  void addNewPartitions() { addsPartitions_ = true; }      // those that its topics gain, from their start
+  Client& client() { return client_; }                     // the fetcher goes on with its connections
   // For a group. The call returns the position from which it needs the records again.
   void onRewind(std::function<int64_t(const TopicPartition&, int64_t)> call) { onRewind_ = std::move(call); }
   void drop(const TopicPartition& at) override;
   const Record* next(std::chrono::milliseconds wait) override;
   bool isDone() const override;
   bool hasBegun() const override;  // not while a first connection or a response is on its way
+  bool awaitsLeader() const override { return late_ != nullptr && !late_->missing().empty(); }
+  void noteProgress() { lasting_.noteProgress(); }  // the caller has worked on records, so it does not give up yet
+  std::set<TopicPartition> unread() const;          // while there is trouble: the partitions that no leader has served
   const std::string& lastHeard() const { return lastHeard_; }  // the address of a broker that is probably not frozen
   const ReadEpochs& epochsOf(const TopicPartition& at) const;
   std::optional<Uuid> idOf(const std::string& topic) const;  // zero: not known. nullopt: it was created again
@@ -104,6 +112,7 @@ class Fetcher final : public PartitionSource {
   Trouble lasting_{options_.client.timeout};
   bool isConnecting_ = false;  // in this round
   LateSpans* late_ = nullptr;
+  bool hasTimeout_ = false;
   bool addsPartitions_ = false;
 };
 

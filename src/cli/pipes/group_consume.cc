@@ -298,7 +298,10 @@ class Runner {
 template <class Work>
 void asMember(Member& member, const std::map<TopicPartition, PartitionBounds>& starts, Work work) {
   try {
-    work();
+    {
+      KJ_DEFER(member.warnOfUnread());
+      work();
+    }
     if (!starts.empty() &&
         std::ranges::none_of(starts, [&](const auto& span) { return member.serialOf(span.first) != 0; }))
       complain("warning: this member ends without a partition, so the start of --offset may not be committed");

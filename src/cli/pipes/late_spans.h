@@ -2,6 +2,7 @@
 // respond are resolved later, in the background, so that the command can read the others meanwhile.
 #pragma once
 #include <functional>
+#include <mutex>
 #include <set>
 
 #include "cli/client/background.h"
@@ -17,20 +18,31 @@ class LateSpans {
   // It must own all that it uses.
   using Resolve = std::function<Spans(Client&, const std::string& topic, const std::vector<int32_t>& partitions)>;
 
-  // Returns the spans that are known now; `wanted` is as for reachLeaders(). If no partition is reachable, or with
-  // `needsAll`, it waits for all within the request timeout, and otherwise ends the command.
-  Spans start(Client& client, const PartitionsByTopic& wanted, Resolve resolve, bool needsAll = false);
+  enum class Needs : uint8_t { none, any, all };  // of the partitions, at the start
+
+  // Returns the spans that are known now; `wanted` is as for reachLeaders(). If too few partitions are reachable, it
+  // waits for all within the request timeout, and otherwise ends the command. `resolveLate` replaces `resolve` for the
+  // missing partitions.
+  Spans start(Client& client, const PartitionsByTopic& wanted, Resolve resolve, Needs needs = Needs::any,
+              Resolve resolveLate = {});
   Spans takeResolved();  // since the last call; it never waits
 
   const std::set<TopicPartition>& missing() const { return missing_; }
-  const std::string& problem() const { return problem_; }  // of a missing partition
+  std::string problem() const;  // of a missing partition
 
  private:
+  struct Problem {
+    std::mutex mutex;
+    std::string text;
+  };
+  static Spans awaitAny(Client& client, const PartitionsByTopic& wanted, const Resolve& resolve,
+                        const std::weak_ptr<Problem>& latest);
+
   Resolve resolve_;
   std::set<TopicPartition> missing_;
-  std::string problem_;
-  std::shared_ptr<Client> client_;  // only the attempts use it
-  std::optional<Background<std::pair<Spans, std::string>>> attempt_;
+  std::shared_ptr<Problem> problem_ = std::make_shared<Problem>();  // the attempts update it
+  std::shared_ptr<Client> client_;                                  // only the attempts use it
+  std::optional<Background<Spans>> attempt_;
 };
 
 }  // namespace mq::cli

@@ -54,6 +54,7 @@ Member::Member(const Arguments& arguments, const Subscription& subscription, Lat
       isCommitting_(!arguments.has("no-commit")),
       reset_(subscription.reset),
       hasOwnStart_(subscription.range.from.kind != OffsetPoint::Kind::stored),
+      hasTimeout_(hasRecordTimeout(arguments)),
       storedAtStart_(subscription.stored),
       spans_(subscription.spans),
       late_(late) {
@@ -75,6 +76,19 @@ Member::Member(const Arguments& arguments, const Subscription& subscription, Lat
 }
 
 void Member::tell(const std::string& text) const { complain(fmt::format("group {}: {}", quoteShort(group_), text)); }
+
+bool Member::awaitsLeader() const {
+  return std::ranges::any_of(untaken_, [&](const TopicPartition& at) { return late_.missing().contains(at); });
+}
+
+void Member::warnOfUnread() const {
+  std::set<TopicPartition> unread = fetcher_.unread(), unmoved;
+  for (const TopicPartition& at : untaken_)
+    if (startTrouble_.isPresent() || late_.missing().contains(at))
+      (isCommitting_ && starting_.contains(at) ? unmoved : unread).insert(at);
+  cli::warnOfUnread(unread);
+  cli::warnOfUnread(unmoved, ", and --offset has not moved the group there");
+}
 
 bool Member::tryClient(const std::function<void(Client&)>& call) {
   const Clock::time_point began = Clock::now();
@@ -105,9 +119,10 @@ void Member::followGroup() {
     isDone_ = isSettled && isAtEnd;
     isWaiting = !isSettled && isAtEnd && problem.empty();
   }
-  if (!fetcher_.isDone()) startTrouble_.noteProgress();
+  if (hasWorked_) fetcher_.noteProgress();
+  if (std::exchange(hasWorked_, false) || (isBounded_ && !fetcher_.isDone())) startTrouble_.noteProgress();
   problem.empty() ? startTrouble_.clear() : startTrouble_.note(problem, std::exchange(failedAfter_, {}));
-  startTrouble_.report(isBounded_);
+  startTrouble_.report(isBounded_ || (hasTimeout_ && awaitsLeader()));
   if (!isWaiting) return rebalance_.clear();
   const std::string why = whyUnassigned();
   rebalance_.note(fmt::format("group {} has not assigned its partitions: {}", quoteShort(group_),
@@ -117,7 +132,15 @@ void Member::followGroup() {
 
 // Between two cooperative rebalances the group is stable, but a partition that moves has no owner.
 bool Member::isGroupSettled(Client& client) {
-  const GroupView view = describeGroup(client, group_);
+  GroupView view;
+  try {
+    if (!hiddenSince_) view = describeGroup(client, group_);
+  } catch (const CommandError& error) {
+    if (error.exitCode != exitDenied) throw;
+    hiddenSince_ = Clock::now();  // another member may read a topic that this user may not describe
+  }
+  // The first assignment is empty until other members have given up partitions, and it may stay so.
+  if (hiddenSince_) return !owned().empty() || Clock::now() - *hiddenSince_ >= client.timeout();
   const std::string self = identity().id;
   std::set<TopicPartition> all, own;
   for (const GroupMember& member : view.members)
@@ -135,6 +158,7 @@ bool Member::isGroupSettled(Client& client) {
 const Record* Member::nextRecord(std::chrono::milliseconds wait) {
   if (wait != kNoWait) followGroup();
   const Record* record = fetcher_.next(wait);
+  hasWorked_ |= record != nullptr;
   if (record != nullptr) owned_.at({std::string(record->topic), record->partition}).progress.handOut(record->offset);
   return record;
 }
@@ -152,6 +176,7 @@ std::set<TopicPartition> Member::owned() const {
 
 void Member::delivered(const TopicPartition& at, int64_t next, uint64_t outputEnd) {
   constexpr size_t kSettledEvery = 4096;
+  hasWorked_ = true;
   const auto found = owned_.find(at);
   if (found == owned_.end()) return;
   std::deque<Written>& inPipe = found->second.inPipe;
@@ -177,8 +202,10 @@ void Member::take(const std::set<TopicPartition>& added) {
 std::string Member::startUntaken() {
   spans_.merge(late_.takeResolved());
   std::set<TopicPartition> ready = untaken_;
-  const bool lacksSpans = std::erase_if(ready, [&](const auto& at) { return late_.missing().contains(at); }) > 0;
-  std::string problem = lacksSpans ? late_.problem() : "";
+  const auto needsSpan = [&](const TopicPartition& at) {
+    return late_.missing().contains(at) && (isBounded_ || starting_.contains(at));
+  };
+  std::string problem = std::erase_if(ready, needsSpan) > 0 ? late_.problem() : "";
   StoredOffsets stored;
   if (!ready.empty() && !tryClient([&](Client& client) { stored = storedOffsets(client, group_, ready); }))
     return trouble_;
@@ -188,6 +215,8 @@ std::string Member::startUntaken() {
     if (committed.offset == kPendingOffset)
       problem = fmt::format("group {}, {}: {}", quoteShort(group_), at,
                             describeError(Error::unstableOffsetCommit, "an open transaction commits its offset"));
+    else if (committed.offset < 0 && late_.missing().contains(at))
+      problem = late_.problem();
     else if (!startReading(at, committed))
       fresh.push_back(at);
   }

@@ -29,6 +29,8 @@ class Member : public RecordSource {
  public:
   bool hasBegun() const override { return fetcher_.hasBegun(); }
   bool isDone() const override { return isDone_; }
+  bool awaitsLeader() const override;
+  void warnOfUnread() const;  // before it leaves
   void writeTo(PipeReader* reader) { reader_ = reader; }
   // Before partitions are taken away, while what was read of them can still be committed.
   void beforeRevoke(std::function<void(const std::set<TopicPartition>&)> call) { beforeRevoke_ = std::move(call); }
@@ -99,7 +101,7 @@ class Member : public RecordSource {
 
   const bool isCommitting_;
   const OffsetReset reset_;
-  const bool hasOwnStart_;
+  const bool hasOwnStart_, hasTimeout_;
   const std::optional<StoredOffsets> storedAtStart_;
   Spans spans_;
   LateSpans& late_;
@@ -109,10 +111,12 @@ class Member : public RecordSource {
   PipeReader* reader_ = nullptr;
   uint64_t serials_ = 0, deliveries_ = 0;
   Clock::time_point commitDue_;
+  std::optional<Clock::time_point> hiddenSince_;  // the broker refuses to describe the group
   CoordinatorGate gate_;
   Trouble commitTrouble_{client_.timeout()}, startTrouble_{client_.timeout()};
   Trouble rebalance_{client_.timeout(), std::chrono::seconds(10)};  // a new group waits for more members
   bool hasFailed_ = false;                                          // the last call of client_
+  bool hasWorked_ = false;                                          // on records, since the last followGroup()
   bool isDone_ = false;
 };
 

@@ -142,7 +142,10 @@ void Reading::run(RecordSource& source, const std::function<void(const Record&)>
     const Record* record = source.next(wait);
     record ? each(*record) : idle();
     // Only after the source has had its chance: a slow reader of ours is no silence of the broker.
-    if (wait != kNoWait && source.hasBegun() && !source.isDone()) lookAtClock();
+    if (wait != kNoWait && source.awaitsLeader())
+      restartTimeouts();
+    else if (wait != kNoWait && source.hasBegun() && !source.isDone())
+      lookAtClock();
     wait = record ? kNoWait : kShortWait;
   }
 }
