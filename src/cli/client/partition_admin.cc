@@ -116,7 +116,8 @@ static ClusterView viewClusterOnce(Client& client, const std::function<bool(int3
     view.brokers[broker.nodeId] = {.isOnline = true, .rack = broker.rack};
     if (!asksIfDrained || !asksIfDrained(broker.nodeId)) return;
     try {
-      view.brokers[broker.nodeId].isDrained = brokerSetting(client, broker.nodeId, kDrained) == "true";
+      const auto setting = retryDuringFailover(client, [&] { return brokerSetting(client, broker.nodeId, kDrained); });
+      view.brokers[broker.nodeId].isDrained = setting == "true";
     } catch (const CommandError& error) {
       if (error.exitCode != exitDenied) {
         view.brokers[broker.nodeId].isOnline = false;
