@@ -101,7 +101,6 @@ def test_a_copy_needs_no_room_for_deleted_records():
 def test_a_compacted_follower_needs_room_only_for_what_it_lacks():
     with two_brokers(1, *FLOOR, *settings(log_cleaner_backoff_ms=100, log_segment_delete_delay_ms=0), size="64m") as cluster:
         node, disk = cluster[2], cluster[2].disks[0]
-        cluster[3].mq("config", "set", "--broker", "3", "log.cleaner.threads=0")
         place(node, "t", [3, 2], cleanup_policy="compact", segment_bytes=1 << 20, compression_type="uncompressed", min_cleanable_dirty_ratio=0)
         cluster.wait_in_sync("t", WITHIN, replicas=2)
         line = f"key:{base64.b64encode(os.urandom(300_000)).decode()}\n"
@@ -109,6 +108,7 @@ def test_a_compacted_follower_needs_room_only_for_what_it_lacks():
         assert eventually(lambda: shutil.disk_usage(disk.files).used < 8_000_000, WITHIN, 0.2), node.log()
         assert node.stop() == 0
         disk.resize("24m")
+        cluster[3].mq("config", "set", "--broker", "3", "log.cleaner.threads=0")
         cluster[3].mq("produce", "t", "-K", ":", input=line * 20)
         node.start()
         cluster.wait_in_sync("t", WITHIN, replicas=2)

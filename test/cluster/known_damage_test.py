@@ -231,6 +231,18 @@ def test_an_accepted_loss_of_a_marker_keeps_the_outcomes_of_all_transactions():
                 assert node.start().mq("consume", "t", "-e").stdout.split() == [*committed, "plain"], (outcomes, lost)
 
 
+def test_a_loss_is_not_accepted_without_a_known_end_or_for_a_whole_directory():
+    with Node(*SETTINGS) as node:
+        create(node, "t", **SMALL)
+        fill(node, "t", 0, 3)
+        assert node.stop() == 0
+        damage(node.data / "t-0")
+        (node.data / "t-0/checksums").unlink()
+        for path, code, saying in (node.data, 2, "one partition"), (node.data / "t-0", 1, "from offset 2 on"):
+            refused = node.mq("log", "verify", "--accept-loss", path, check=False)
+            assert refused.returncode == code and saying in refused.stderr and holding(node.data / "t-0", BAD), refused
+
+
 def test_an_accepted_loss_of_a_sector_ends_at_the_next_index_entry():
     with Node(*SETTINGS) as node:
         create(node, "t", compression_type="producer", retention_ms=-1)

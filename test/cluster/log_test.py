@@ -65,7 +65,7 @@ def test_damage_is_named_with_file_position_and_remedy_and_whole_records_can_be_
         flip(log, 100)
         verified = mq_log("verify", node.data)
         assert verified.returncode == 10, verified
-        assert f"{log} at byte 0: the checksum is wrong; " in verified.stdout and " problem" in verified.stderr, verified
+        assert f"{log} at byte 0: the checksum is wrong in the batch of the offsets [0, " in verified.stdout and " problem" in verified.stderr, verified
         rows = [json.loads(line) for line in mq_log("verify", "-J", node.data).stdout.splitlines()]
         assert {"file", "position", "problem", "remedy"} == set(rows[0]) and rows[0]["file"] == str(log), rows
         dumped = mq_log("dump", log)
