@@ -24,7 +24,12 @@ bool LogRepair::isUnchanged(const ScrubTarget& target) {
 }
 
 void LogRepair::adopt(const RecoveredLog& recovered) {
-  for (const Damage& damage : recovered.damagedBatches) damageFound(damage);
+  for (const Damage& damage : recovered.damagedBatches) {
+    if (damage.offsets.end <= log_.start.offset()) continue;
+    damaged_.emplace(damage.offsets.first, damage);
+    log_.home->shard.log().error("batch-damaged", "{}: offsets [{}, {}) are still damaged, and are not served",
+                                 log_.name, damage.offsets.first, damage.offsets.end);
+  }
   if (recovered.unreadable) unreadableFound(recovered.unreadable->first, recovered.unreadable->second);
 }
 
