@@ -20,6 +20,10 @@ struct NumberedImage {
 };
 std::deque<NumberedImage> numberedImages;
 
+size_t digest = 0;
+
+void addToDigest(Bytes bytes) { digest = std::hash<std::string>()(fmt::format("{} {}", digest, asText(bytes))); }
+
 struct Call {
   Controller controller;
   Request request;
@@ -49,6 +53,7 @@ class Planning {
   }
 
   Decision decide(const Call& call) {
+    addToDigest(std::bit_cast<std::array<Bytes::value_type, sizeof call>>(call));
     const metadata::Partition was = partition();
     for (const controller::HandOver& each : handOversTo(call.request.prepared)) prepared_.insert(each);
     for (const Node node : options.brokers) {
@@ -57,6 +62,7 @@ class Planning {
     }
     const bool isGranted = perform(call.request);
     commit(planner().electUnclean(now()));  // as ActiveController::watch() does after each entry
+    addToDigest(asBytes(isGranted ? "granted" : "refused"));
     return {number(), isGranted, partition().leaderEpoch != was.leaderEpoch,
             partition().partitionEpoch != was.partitionEpoch};
   }
@@ -84,7 +90,9 @@ class Planning {
     return {.image = *image_, .random = random_, .logs = &logs_, .vitals = &vitals_, .prepared = &prepared_};
   }
   void append(const std::vector<metadata::Record>& records) {
-    if (!records.empty()) image_ = metadata::apply(image_, records, image_->offset() + 1, 1).image;
+    if (records.empty()) return;
+    addToDigest(metadata::encodeRecords(records));
+    image_ = metadata::apply(image_, records, image_->offset() + 1, 1).image;
   }
   template <class Response>
   Response commit(controller::Plan<Response> plan) {
@@ -289,6 +297,8 @@ uint32_t firstImage() {
 }
 
 const Metadata& metadataOf(uint32_t image) { return numberedImages[image].metadata; }
+
+size_t digestOfDecisions() { return digest; }
 
 const Decision& decide(const Controller& controller, const Request& request) {
   return memoized<plan>(Call{controller, request});

@@ -74,5 +74,7 @@ struct Decision {
 uint32_t firstImage();
 const Metadata& metadataOf(uint32_t image);
 const Decision& decide(const Controller& controller, const Request& request);
+// A hash of every request so far, and of the records that the Planner has written for it.
+size_t digestOfDecisions();
 
 }  // namespace mq::model

@@ -47,7 +47,8 @@ def run(verifier: Path, words: str, seconds: float) -> Result:
         except subprocess.TimeoutExpired:
             return Result("unfinished", f"stopped after {seconds:g} s")
         states = re.search(r"(\S+) states, stored", ran.stdout)
-        size = f"{float(states[1]) if states else 0:,.0f} states, {time.monotonic() - began:.0f} s"
+        digest = re.search(r"^digest: (\w+)", ran.stdout, re.M)
+        size = f"{float(states[1]) if states else 0:,.0f} states, digest {digest[1] if digest else 'unknown'}, {time.monotonic() - began:.0f} s"
         if broken := re.search(r"^broken promise: (.*)", ran.stdout, re.M):
             replay = verify("-r", "search.pml.trail", MODEL_PRINT="1").stdout
             return Result(broken[1] if broken[0] in replay else "unfinished", size, "".join(re.findall(r"^>(.*\n)", replay, re.M)))

@@ -46,6 +46,7 @@ extern "C" void modelBegin(int* state) {
   options.checkAllUsed();
   MQ_CHECK(allowedSteps.size() <= MODEL_STEPS_MAX, allowedSteps.size());
   const State& first = *new (state) State(firstState());
+  MQ_CHECK(std::atexit([] { fmt::print("digest: {:016x}\n", digestOfDecisions()); }) == 0);
   printsSteps = std::getenv("MODEL_PRINT") != nullptr;
   if (!printsSteps) return;
   fmt::print("> {:52}leader isr   elig  unver diver logs\n", "");
