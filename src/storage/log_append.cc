@@ -16,8 +16,7 @@
 namespace mq::storage {
 namespace {
 
-constexpr size_t kKeptWritesMax = 8;                      // a log keeps the memory of a queue of this length
-constexpr Error kAwaitsSync = Error::offsetNotAvailable;  // no append ends with it
+constexpr size_t kKeptWritesMax = 8;  // a log keeps the memory of a queue of this length
 
 // Producers age by when we took their batches in, whatever times those carry.
 std::optional<ProducerBatch> producerBatch(const record::BatchView& batch, WallMs now) {
@@ -168,10 +167,10 @@ void LogAppender::sequence(Pending pending) {
   const bool isCopy = pending->request.origin == Origin::replica;
   for (MutableBytes left = pending->stored; !left.empty();) {
     const MutableBytes batch = isCopy ? left.first(record::BatchView(left).sizeBytes()) : left;
-    if (auto queued = queueBatch(pending, batch, batch.size() == left.size()); !queued) {
-      if (queued.errorCode() == kAwaitsSync) return putBack(std::move(pending), left);
+    if (auto obstacle = queueBatch(pending, batch, batch.size() == left.size())) {
+      if (std::holds_alternative<AwaitsSync>(*obstacle)) return putBack(std::move(pending), left);
       if (isCopy) flush();  // what is queued of this request lies in the caller's memory
-      return refuse(std::move(pending), queued.failure());
+      return refuse(std::move(pending), std::get<Failure>(std::move(*obstacle)));
     }
     left = left.subspan(batch.size());
   }
@@ -184,7 +183,7 @@ void LogAppender::putBack(Pending pending, MutableBytes rest) {
 
 // The file `compacted` may reach beyond the end of a sealed segment only once that segment is synced. Otherwise the
 // batches that a power cut takes from its end would pass for a gap of compaction.
-std::optional<Failure> LogAppender::requireSynced(Offset segmentEnd) {
+LogAppender::Obstacle LogAppender::requireSynced(Offset segmentEnd) {
   if (log_.durability.syncedEnd() >= segmentEnd) return std::nullopt;
   const Offset before = next_;
   flush();
@@ -193,17 +192,17 @@ std::optional<Failure> LogAppender::requireSynced(Offset segmentEnd) {
   awaitedSync_ = std::min(segmentEnd, end_);
   if (log_.durability.syncedEnd() >= awaitedSync_) return std::nullopt;
   log_.durability.requestSync();
-  return failure(kAwaitsSync, "{} is being synced: try again", log_.name);
+  return AwaitsSync();
 }
 
-std::optional<Failure> LogAppender::requireSyncedForRoll() {
+LogAppender::Obstacle LogAppender::requireSyncedForRoll() {
   if (log_.segments.empty() || next_ > log_.segments.gapsEnd()) return std::nullopt;
   // Before a batch that lies far behind a gap, `next_` has passed the segment's end.
   return requireSynced(writes_.empty() ? log_.segments.active().segment->end() : next_);
 }
 
 // Takes `pending` when the batch is its last one and is queued.
-Result<void> LogAppender::queueBatch(Pending& pending, MutableBytes bytes, bool last) {
+LogAppender::Obstacle LogAppender::queueBatch(Pending& pending, MutableBytes bytes, bool last) {
   const Origin origin = pending->request.origin;
   record::BatchView batch(bytes);
   // A follower takes what its leader took, when segments may have been larger.
@@ -218,8 +217,7 @@ Result<void> LogAppender::queueBatch(Pending& pending, MutableBytes bytes, bool 
   const WallMs now = log_.home->wall.now();
   const WallMs appended = pending->request.isBacklog ? appendTimeOf(batch.maxTimestamp(), now) : now;
   if (origin == Origin::replica) {
-    if (auto made = makeRoomForCopy(*pending, batch, isFirst ? batch.baseOffset() : next_, appended); !made)
-      return made;
+    if (auto full = makeRoomForCopy(*pending, batch, isFirst ? batch.baseOffset() : next_, appended)) return full;
   } else if (auto full = makeRoom(bytes.size(), {next_, next_ + batch.lastOffsetDelta()}, appended, false)) {
     return *full;
   }
@@ -282,8 +280,8 @@ Result<void> LogAppender::queueBatch(Pending& pending, MutableBytes bytes, bool 
 }
 
 // `base`: where the log continues.
-Result<void> LogAppender::makeRoomForCopy(const AppendEntry& copy, const record::BatchView& batch, Offset base,
-                                          WallMs appended) {
+LogAppender::Obstacle LogAppender::makeRoomForCopy(const AppendEntry& copy, const record::BatchView& batch, Offset base,
+                                                   WallMs appended) {
   if (batch.baseOffset() < base) {
     return failure(Error::offsetOutOfRange, "{} continues at offset {}, but the leader sent offset {}", log_.name,
                    next_, batch.baseOffset());
@@ -425,7 +423,7 @@ std::optional<Failure> LogAppender::noteGaps(Offset below) {
 // Afterwards the active segment exists and has room. What was queued may have been written for that; producer state,
 // offsets and epochs are then those of the log's end.
 // `batch`: from the base that a new segment would have to its last offset.
-std::optional<Failure> LogAppender::makeRoom(uint64_t bytes, OffsetRange batch, WallMs now, bool isBacklog) {
+LogAppender::Obstacle LogAppender::makeRoom(uint64_t bytes, OffsetRange batch, WallMs now, bool isBacklog) {
   try {
     if (!log_.segments.empty() && !mustRoll(log_.segments.active(), bytes, batch.end, now, isBacklog))
       return std::nullopt;
@@ -524,6 +522,13 @@ void LogAppender::sealActive() {
 }
 
 Result<void> LogAppender::roll() {
+  Obstacle obstacle = rollIfSynced();
+  if (!obstacle) return {};
+  if (auto* failed = std::get_if<Failure>(&*obstacle)) return std::move(*failed);
+  return failure(Error::kafkaStorageError, "{} is being synced: try again", log_.name);
+}
+
+LogAppender::Obstacle LogAppender::rollIfSynced() {
   flush();
   if (auto failure = log_.unusable()) return std::move(*failure);
   if (log_.segments.empty() || log_.segments.active().segment->size() == 0) return {};
@@ -545,8 +550,9 @@ Result<void> LogAppender::rollIfOlderThan(int64_t ms) {
   const HeldSegment& active = log_.segments.active();
   if (active.segment->size() == 0 || active.firstAppend == kNoTimestamp) return {};
   if (log_.home->wall.now() - active.firstAppend <= ms) return {};
-  Result<void> rolled = roll();
-  return rolled.errorCode() == kAwaitsSync ? Result<void>() : rolled;
+  Obstacle obstacle = rollIfSynced();
+  if (!obstacle || std::holds_alternative<AwaitsSync>(*obstacle)) return {};
+  return std::get<Failure>(std::move(*obstacle));
 }
 
 void LogAppender::truncateTo(Offset end) {

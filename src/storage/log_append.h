@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <variant>
 #include <vector>
 
 #include "storage/log.h"
@@ -88,20 +89,24 @@ class LogAppender {
     uint32_t holders;
   };
 
+  struct AwaitsSync {};                                               // the caller tries again after the sync
+  using Obstacle = std::optional<std::variant<Failure, AwaitsSync>>;  // nullopt: it is done
+
+  Obstacle rollIfSynced();
   bool mayQueue(const AppendEntry& pending);
   bool isEndLoaded();
   void check(AppendEntry& pending);
   void checkCopied(AppendEntry& pending);
   void sequence(Pending pending);
   void putBack(Pending pending, MutableBytes rest);
-  std::optional<Failure> requireSynced(Offset segmentEnd);
-  std::optional<Failure> requireSyncedForRoll();
-  Result<void> queueBatch(Pending& pending, MutableBytes batch, bool last);
-  Result<void> makeRoomForCopy(const AppendEntry& copy, const record::BatchView& batch, Offset base, WallMs appended);
+  Obstacle requireSynced(Offset segmentEnd);
+  Obstacle requireSyncedForRoll();
+  Obstacle queueBatch(Pending& pending, MutableBytes batch, bool last);
+  Obstacle makeRoomForCopy(const AppendEntry& copy, const record::BatchView& batch, Offset base, WallMs appended);
   Result<std::optional<Duplicate>> checkProducer(const ProducerBatch& batch, const AppendRequest& request);
   void queueDuplicate(Pending pending, const Duplicate& first);
   bool mayHaveOvertaken(const ProducerBatch& batch, Error verdict, const AppendRequest& request);
-  std::optional<Failure> makeRoom(uint64_t bytes, OffsetRange batch, WallMs now, bool isBacklog);
+  Obstacle makeRoom(uint64_t bytes, OffsetRange batch, WallMs now, bool isBacklog);
   std::optional<Failure> noteGaps(Offset below);
   bool mustRoll(const HeldSegment& active, uint64_t bytes, Offset last, WallMs now, bool isBacklog);
   FileRef claimDirectory();
