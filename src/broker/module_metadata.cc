@@ -2,6 +2,7 @@
 #include "broker/module.h"
 #include "broker/options.h"
 #include "controller/elections.h"
+#include "controller/leaderless.h"
 #include "controller/outage.h"
 #include "security/tls_ports.h"
 

@@ -1,11 +1,8 @@
 #include "controller/elections.h"
 
-#include <fmt/ranges.h>
-
 #include <algorithm>
 
 #include "base/check.h"
-#include "controller/older_copies.h"
 #include "controller/older_leaders.h"
 #include "controller/safety_settings.h"
 #include "controller/unsynced_brokers.h"
@@ -19,24 +16,6 @@ bool has(const std::vector<NodeId>& nodes, NodeId node) { return std::ranges::fi
 
 void insert(std::vector<NodeId>& nodes, NodeId node) {
   if (!has(nodes, node)) nodes.push_back(node);
-}
-
-std::optional<std::string> whyAwaitsDisk(const metadata::Image& image, const Partition& partition) {
-  std::vector<NodeId> awaited = Elections::candidatesOf(partition), away, down;
-  if (Elections::isSoleCandidateInDoubt(partition) && !partition.isAway(awaited.front()) &&
-      mayLead(image, awaited.front()) != MayLead::no)
-    awaited = older_copies::awaitedBy(partition, awaited.front());
-  for (const NodeId node : awaited) {
-    if (partition.isAway(node))
-      away.push_back(node);
-    else if (mayLead(image, node) == MayLead::no)
-      down.push_back(node);
-  }
-  if (away.empty()) return std::nullopt;
-  return fmt::format(
-      "its replica on broker {} is on a disk that has failed or is missing; {}repair the disk and restart "
-      "its broker, or give that copy up (mq help disk forget)",
-      fmt::join(away, " and "), down.empty() ? "" : fmt::format("start broker {}, or ", fmt::join(down, " or ")));
 }
 
 }  // namespace
@@ -60,75 +39,23 @@ MayLead mayLead(const metadata::Image& image, NodeId node) {
   return broker ? mayLead(image, *broker) : MayLead::no;
 }
 
-std::string whyLeaderless(const metadata::Image& image, const Partition& partition) {
-  const std::vector<NodeId> candidates = Elections::candidatesOf(partition);
-  std::vector<NodeId> down = candidates;
-  std::erase_if(down, [&](NodeId node) { return mayLead(image, node) != MayLead::no; });
-  if (auto why = whyAwaitsDisk(image, partition)) return std::move(*why);
-  const bool hasOnlyOlderCopy = down.empty() && !partition.isr.empty() && Elections::isSoleCandidateInDoubt(partition);
-  if ((candidates.empty() || hasOnlyOlderCopy) && !partition.absentDirectories.empty())
-    return "the broker that held all committed records has started with another data directory; start it with the "
-           "former one. Otherwise an unclean election accepts the loss (mq help leader elect)";
-  if (candidates.empty())
-    return "no replica is known to hold all committed records; an unclean election accepts the loss (mq help leader "
-           "elect)";
-  if (down.empty() && Elections::isSoleCandidateInDoubt(partition))
-    return fmt::format(
-        "its only in-sync replica may hold an older copy, and waits for the log of broker {}; start that broker if it "
-        "is down, or run an unclean election (mq help leader elect)",
-        fmt::join(older_copies::awaitedBy(partition, candidates.front()), " or "));
-  const auto isOlder = [&](NodeId node) { return older_copies::isMarked(partition, node); };
-  if (down.empty() && std::ranges::any_of(candidates, isOlder) && !older_copies::formerMembers(partition).empty())
-    return fmt::format(
-        "its in-sync replicas may hold older copies, and wait for the log of broker {}; start that broker with its "
-        "data, or run an unclean election (mq help leader elect)",
-        fmt::join(older_copies::formerMembers(partition), " or "));
-  if (down.empty()) return "the logs of its replicas are being compared";
-  if (down.size() == candidates.size())
-    return fmt::format("every replica that holds all committed records is down; start broker {}",
-                       fmt::join(down, " or "));
-  return fmt::format(
-      "its live replicas have restarted and may hold an older copy; start broker {} so that the logs can be "
-      "compared, or accept the risk of an unclean election (mq help leader elect)",
-      fmt::join(down, ", "));
-}
-
 Elections::Elections(const metadata::Image& image, const config::BrokerSettings& settings)
     : image_(image),
       defaults_(enforcedTopicDefaults(settings.topicDefaults, image)),
       clusterVersion_(image.level(metadata::kClusterVersion)) {}
 
-std::vector<NodeId> Elections::candidatesOf(const Partition& partition) {
-  std::vector<NodeId> candidates;
-  for (NodeId node : partition.replicas)
-    if (has(partition.isr, node) || has(partition.eligibleLeaders, node)) candidates.push_back(node);
-  return candidates;
-}
-
-bool Elections::isUnverified(const Partition& partition, NodeId broker) { return has(partition.unverified, broker); }
-
-bool Elections::isSoleCandidateInDoubt(const Partition& partition) {
-  const std::vector<NodeId> candidates = candidatesOf(partition);
-  return candidates.size() == 1 && partition.replicas.size() > 1 && isUnverified(partition, candidates.front()) &&
-         has(partition.diverged, candidates.front());
-}
-
 void Elections::trimEligible(Partition& partition, const PartitionRules& rules) {
   older_leaders::dropEligible(partition, rules);
   std::erase_if(partition.eligibleLeaders,
                 [&](NodeId node) { return has(partition.isr, node) || !has(partition.replicas, node); });
-  std::erase_if(partition.unverified, [&](NodeId node) {
+  partition.unverified.eraseIf([&](NodeId node) {
     return node == partition.leader || (!has(partition.isr, node) && !has(partition.eligibleLeaders, node));
   });
   std::erase_if(partition.away, [&](NodeId node) { return !has(partition.replicas, node); });
   if (partition.leader == kNoNode) return;
   partition.absentDirectories.clear();
   std::erase_if(partition.diverged,
-                [&](NodeId node) { return has(partition.isr, node) && !isUnverified(partition, node); });
-}
-
-void Elections::markDiverged(Partition& partition) {
-  for (NodeId node : partition.replicas) insert(partition.diverged, node);
+                [&](NodeId node) { return has(partition.isr, node) && !partition.unverified.contains(node); });
 }
 
 void Elections::setLeader(Partition& partition, NodeId leader) {
@@ -151,7 +78,7 @@ void Elections::doubt(Partition& partition, NodeId broker, bool lostAll) {
     return;  // what it has is all there is
   std::erase(partition.isr, broker);
   std::erase(partition.eligibleLeaders, broker);
-  std::erase(partition.unverified, broker);
+  partition.unverified.erase(broker);
   if (partition.leader == broker) setLeader(partition, kNoNode);
   if (lostAll) std::erase(partition.lastKnownEligible, broker);
 }
@@ -161,15 +88,9 @@ void Elections::markAway(Partition& partition, NodeId broker) {
   leave(partition, broker);
 }
 
-void Elections::doubtSoleCandidate(Partition& partition) {
-  if (partition.replicas.size() == 1) return;
-  partition.unverified = candidatesOf(partition);
-  markDiverged(partition);
-}
-
 void Elections::lead(Partition& partition, NodeId leader, std::vector<NodeId> isr, const PartitionRules& rules) {
   for (NodeId member : partition.isr) insert(partition.eligibleLeaders, member);
-  std::erase_if(partition.unverified, [&](NodeId node) { return has(isr, node); });
+  partition.unverified.eraseIf([&](NodeId node) { return has(isr, node); });
   partition.isr = std::move(isr);
   setLeader(partition, leader);
   trimEligible(partition, rules);
@@ -178,7 +99,7 @@ void Elections::lead(Partition& partition, NodeId leader, std::vector<NodeId> is
 bool Elections::elect(Partition& partition, const Judge& judge, const PartitionRules& rules) {
   const NodeId leaderBefore = partition.leader;
   std::vector<NodeId> secondCandidate = partition.eligibleLeaders;
-  std::erase_if(secondCandidate, [&](NodeId node) { return !isUnverified(partition, node); });
+  std::erase_if(secondCandidate, [&](NodeId node) { return !partition.unverified.contains(node); });
   const bool hasLeader = findLeader(partition, judge, rules);
   trimEligible(partition, rules);
   if (partition.leader == leaderBefore) older_leaders::keepSecondCandidate(partition, secondCandidate, rules);
@@ -203,7 +124,7 @@ bool Elections::findLeader(Partition& partition, const Judge& judge, const Parti
   };
   const bool hasOneCandidate = candidatesOf(partition).size() == 1 && !isSoleCandidateInDoubt(partition);
   auto trusted = [&](std::vector<NodeId> nodes) {
-    std::erase_if(nodes, [&](NodeId node) { return !hasOneCandidate && isUnverified(partition, node); });
+    std::erase_if(nodes, [&](NodeId node) { return !hasOneCandidate && partition.unverified.contains(node); });
     return nodes;
   };
   if (NodeId node = best(trusted(partition.isr)); node != kNoNode) {
@@ -219,7 +140,7 @@ bool Elections::findLeader(Partition& partition, const Judge& judge, const Parti
 }
 
 bool Elections::electThis(Partition& partition, NodeId leader) {
-  if (partition.leader == leader || !has(partition.isr, leader) || isUnverified(partition, leader) ||
+  if (partition.leader == leader || !has(partition.isr, leader) || partition.unverified.contains(leader) ||
       partition.isAway(leader))
     return false;
   setLeader(partition, leader);
@@ -229,7 +150,7 @@ bool Elections::electThis(Partition& partition, NodeId leader) {
 void Elections::setInSync(Partition& partition, std::vector<NodeId> isr, const PartitionRules& rules) {
   std::vector<NodeId> before = std::exchange(partition.isr, std::move(isr));
   // A leader adds only a replica that has caught up with it.
-  std::erase_if(partition.unverified, [&](NodeId node) { return has(partition.isr, node) && !has(before, node); });
+  partition.unverified.eraseIf([&](NodeId node) { return has(partition.isr, node) && !has(before, node); });
   // In the order of the replicas: equal states look equal.
   std::vector<NodeId> ordered;
   for (NodeId node : partition.replicas)
@@ -248,7 +169,7 @@ bool Elections::finishReassignment(Partition& partition, const Judge& judge, con
   for (NodeId node : partition.replicas)
     if (!has(partition.removing, node)) target.push_back(node);
   auto isInSync = [&](NodeId node) {
-    return has(partition.isr, node) && !partition.isAway(node) && !isUnverified(partition, node);
+    return has(partition.isr, node) && !partition.isAway(node) && !partition.unverified.contains(node);
   };
   // A replica that stays and is down does not hold up the move if each removed copy has an in-sync replacement. One of
   // those that stay must be in sync too: after an unclean election, the new ones may lack records.

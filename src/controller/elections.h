@@ -40,9 +40,6 @@ bool isDrained(const metadata::Image& image, NodeId node);
 MayLead mayLead(const metadata::Image& image, const metadata::Broker& broker);
 MayLead mayLead(const metadata::Image& image, NodeId node);
 
-// Why a partition has no leader, and what ends that, in one sentence.
-std::string whyLeaderless(const metadata::Image& image, const metadata::Partition& partition);
-
 class Elections {
  public:
   // `settings`: this node's; the image has the defaults that the cluster enforces. The image outlives this object.
@@ -51,12 +48,6 @@ class Elections {
   // Says who may lead; what the image says, but for what is being decided.
   using Judge = std::function<MayLead(NodeId)>;
 
-  // The ISR and the eligible replicas together, in the order of the replicas.
-  static std::vector<NodeId> candidatesOf(const metadata::Partition& partition);
-  static bool isUnverified(const metadata::Partition& partition, NodeId broker);
-  // The only candidate may have lost records. It leads only after a comparison with the other live replicas.
-  static bool isSoleCandidateInDoubt(const metadata::Partition& partition);
-
   // The broker leaves the ISR and stops leading. It stays eligible.
   static void leave(metadata::Partition& partition, NodeId broker);
   // The broker may lack what it acknowledged: nobody counts on it any more, not even when it is the last; but when it
@@ -64,8 +55,6 @@ class Elections {
   static void doubt(metadata::Partition& partition, NodeId broker, bool lostAll);
   // The replica's disk has failed or is missing. Otherwise as leave().
   static void markAway(metadata::Partition& partition, NodeId broker);
-  // The only candidate may have lost records, so any other replica may have the better log.
-  static void doubtSoleCandidate(metadata::Partition& partition);
   // A leader, unless the present one may go on. False: there is none now.
   static bool elect(metadata::Partition& partition, const Judge& judge, const PartitionRules& rules);
   // This one, if it is a verified member of the ISR. False: it is not, or leads already.
@@ -73,8 +62,6 @@ class Elections {
   static void setLeader(metadata::Partition& partition, NodeId leader);
   // Makes `leader` the leader, with `isr` as the verified ISR. The other candidates stay eligible.
   static void lead(metadata::Partition& partition, NodeId leader, std::vector<NodeId> isr, const PartitionRules& rules);
-  // The next leader may lack acknowledged records, so every replica keeps what it has to give up.
-  static void markDiverged(metadata::Partition& partition);
   // The leader's proposal was found right.
   static void setInSync(metadata::Partition& partition, std::vector<NodeId> isr, const PartitionRules& rules);
   // Removes from the partition's other lists what its replicas, its ISR and its leader have made void.

@@ -6,6 +6,7 @@
 #include <map>
 
 #include "controller/elections.h"
+#include "controller/leaderless.h"
 #include "controller/outage.h"
 
 namespace mq::controller {
@@ -103,7 +104,7 @@ std::string_view whyGone(const PartitionChange& change, NodeId node) {
   if (was != nullptr && was->incarnation != is->incarnation) return "restarted";
   if (!is->mayHold()) return eventReasonOf(outageOf(*is));
   if (change.is.isAway(node)) return "withdrawn";
-  return Elections::isUnverified(change.was, node) ? "restarted" : "";
+  return change.was.unverified.contains(node) ? "restarted" : "";
 }
 
 std::string_view whyLeftInSync(const PartitionChange& change, NodeId node) {

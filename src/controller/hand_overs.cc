@@ -48,7 +48,7 @@ std::vector<HandOver> handOversAtStop(const metadata::Image& image, NodeId broke
     for (int32_t index = 0; index < topic->partitionCount(); ++index) {
       const metadata::Partition& partition = *topic->partition(index);
       if (partition.leader != broker) continue;
-      for (const NodeId node : Elections::candidatesOf(partition))
+      for (const NodeId node : candidatesOf(partition))
         if (node != broker && mayLead(image, node) != MayLead::no)
           handOvers.push_back({{topic->id, index}, partition.leaderEpoch, node});
     }

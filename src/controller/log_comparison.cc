@@ -2,20 +2,23 @@
 
 #include <fmt/ranges.h>
 
-#include <algorithm>
 #include <tuple>
-#include <vector>
-#include "controller/older_copies.h"
+
+#include "controller/leaderless.h"
 
 namespace mq::controller {
 namespace {
+
+using metadata::Partition;
 
 struct ReportedLog {
   NodeId node;
   const ReplicaLog* log;
 };
 
-bool isLiveReplica(const metadata::Partition& partition, NodeId node, const Elections::Judge& judge) {
+bool has(const std::vector<NodeId>& nodes, NodeId node) { return std::ranges::count(nodes, node) > 0; }
+
+bool isLiveReplica(const Partition& partition, NodeId node, const Elections::Judge& judge) {
   return judge(node) != MayLead::no && !partition.isAway(node);
 }
 
@@ -64,8 +67,7 @@ bool onlyContradicts(const ReplicaLog& log, const ReplicaLog& earlier) {
          log.highWatermark <= log.lastEpochStart && log.lastEpochStart < earlier.end;
 }
 
-std::string describeLoss(const metadata::Partition& partition, const ReportedLog& best,
-                         const std::vector<ReportedLog>& live) {
+std::string describeLoss(const Partition& partition, const ReportedLog& best, const std::vector<ReportedLog>& live) {
   const ReplicaLog& log = *best.log;
   if (log.end < Offset(0))
     return fmt::format("broker {} leads; its log {}, so the loss is unknown", best.node,
@@ -85,27 +87,16 @@ std::string describeLoss(const metadata::Partition& partition, const ReportedLog
   return text;
 }
 
-// An older copy gains nothing from a comparison with the new directory of a broker whose complete one is absent.
-bool isAnyComparable(const metadata::Partition& partition, const TopicIdPartition& id, const ReplicaLogs& logs,
-                     const Elections::Judge& judge, const std::vector<NodeId>& nodes) {
-  const bool hasStandIn = !partition.isr.empty() && !partition.absentDirectories.empty();
-  return std::ranges::any_of(nodes, [&](NodeId node) {
-    const ReplicaLog* log = reportOf(logs, node, id, partition.leaderEpoch);
-    return isLiveReplica(partition, node, judge) && log != nullptr && !log->isOverdue &&
-           (!hasStandIn || log->end > Offset(0));
-  });
-}
-
 // A volume that was absent counts as diverged too. Its log shows that by ending in the latest epoch.
-std::vector<NodeId> losersOfUncleanElections(const metadata::Partition& partition, const TopicIdPartition& id,
+std::vector<NodeId> losersOfUncleanElections(const Partition& partition, const TopicIdPartition& id,
                                              const ReplicaLogs& logs) {
-  const std::vector<NodeId> candidates = Elections::candidatesOf(partition);
+  const std::vector<NodeId> candidates = candidatesOf(partition);
   std::vector<ReportedLog> diverged;
   LeaderEpoch latest = kNoLeaderEpoch;
   for (NodeId node : partition.replicas) {
     const ReplicaLog* log = reportOf(logs, node, id, partition.leaderEpoch);
     if (log == nullptr) continue;
-    if (std::ranges::count(partition.diverged, node) > 0 && std::ranges::count(candidates, node) == 0)
+    if (has(partition.diverged, node) && !has(candidates, node))
       diverged.push_back({node, log});
     else
       latest = std::max(latest, log->lastEpoch);
@@ -114,6 +105,31 @@ std::vector<NodeId> losersOfUncleanElections(const metadata::Partition& partitio
   for (const ReportedLog& one : diverged)
     if (one.log->lastEpoch < latest || one.log->end < Offset(0)) losers.push_back(one.node);
   return losers;
+}
+
+// The most complete of the candidates' logs leads, and those that equal it are in sync.
+void electBestCandidate(Partition& partition, const TopicIdPartition& id, const ReplicaLogs& logs,
+                        const KnownLogs& logOf, const Elections::Judge& judge, const PartitionRules& rules) {
+  std::vector<ReportedLog> readable;
+  for (const NodeId node : candidatesOf(partition))
+    if (logOf(node) > KnownLog::damaged) readable.push_back({node, reportOf(logs, node, id, partition.leaderEpoch)});
+  // Among equal logs the first one wins: drained brokers last, otherwise in the order of the replicas.
+  std::vector<ReportedLog> ordered = readable;
+  std::ranges::stable_partition(ordered, [&](const ReportedLog& one) { return judge(one.node) == MayLead::yes; });
+  ReportedLog best = ordered.front();
+  for (const ReportedLog& one : ordered)
+    if (isMoreComplete(*one.log, *best.log, rules)) best = one;
+  std::vector<NodeId> isr;
+  for (const ReportedLog& one : readable)
+    if (contentOf(*one.log, rules) == contentOf(*best.log, rules)) isr.push_back(one.node);
+  Elections::lead(partition, best.node, std::move(isr), rules);
+  // Replicas that start later will restart their logs. No comparison may count them until they are in sync again.
+  auto startsLater = [&](const ReportedLog& one) { return one.log->start > best.log->start; };
+  if (rules.wasTiered && std::ranges::any_of(readable, startsLater)) {
+    partition.eligibleLeaders.clear();
+    Elections::trimEligible(partition, rules);
+  }
+  Elections::finishReassignment(partition, judge, rules);  // if all logs are equal, no leader proposes anything
 }
 
 }  // namespace
@@ -125,7 +141,7 @@ const ReplicaLog* reportOf(const ReplicaLogs& logs, NodeId node, const TopicIdPa
   return found == broker->second.end() || found->second.leaderEpoch != epoch ? nullptr : &found->second;
 }
 
-Result<std::string> electBestLog(metadata::Partition& partition, const TopicIdPartition& id, const ReplicaLogs& logs,
+Result<std::string> electBestLog(Partition& partition, const TopicIdPartition& id, const ReplicaLogs& logs,
                                  const Elections::Judge& judge, const PartitionRules& rules) {
   std::vector<ReportedLog> live;
   for (NodeId node : partition.replicas) {
@@ -139,18 +155,17 @@ Result<std::string> electBestLog(metadata::Partition& partition, const TopicIdPa
                    fmt::join(partition.replicas, ", "));
   // Among equal or unknown logs the first one wins.
   std::ranges::stable_sort(live, std::greater(), [&](const ReportedLog& one) {
-    return std::tuple(Elections::isUnverified(partition, one.node),
+    return std::tuple(partition.unverified.contains(one.node),
                       std::ranges::count(partition.lastKnownEligible, one.node), judge(one.node));
   });
   ReportedLog best = live.front();
-  // A directory that is back after a crash and an absence is probably complete.
-  const bool hasFirstReturned = partition.isr.empty() && partition.eligibleLeaders == std::vector{best.node};
+  const bool hasFirstReturned = isBackAfterCrash(partition, best.node);
   for (const ReportedLog& one : live) {
     if (hasFirstReturned && onlyContradicts(*one.log, *live.front().log)) continue;
     if (isBetter(*one.log, *best.log, rules)) best = one;
   }
   std::string loss = describeLoss(partition, best, live);
-  Elections::markDiverged(partition);
+  markDiverged(partition);
   partition.isr.clear();
   partition.eligibleLeaders.clear();
   Elections::lead(partition, best.node, {best.node}, rules);
@@ -159,69 +174,42 @@ Result<std::string> electBestLog(metadata::Partition& partition, const TopicIdPa
   return loss;
 }
 
-bool electByComparison(metadata::Partition& partition, const TopicIdPartition& id, const ReplicaLogs& logs,
+bool electByComparison(Partition& partition, const TopicIdPartition& id, const ReplicaLogs& logs,
                        const Elections::Judge& judge, const PartitionRules& rules) {
   if (partition.leader != kNoNode) return false;
-  const std::vector<NodeId> candidates = Elections::candidatesOf(partition);
-  std::vector<ReportedLog> readable;
-  size_t reported = 0;
-  for (NodeId node : candidates) {
+  const KnownLogs logOf = [&](NodeId node) {
     const ReplicaLog* log = reportOf(logs, node, id, partition.leaderEpoch);
-    if (log == nullptr || log->isOverdue || !isLiveReplica(partition, node, judge)) continue;
-    ++reported;
-    if (log->end >= Offset(0)) readable.push_back({node, log});
-  }
-  const bool areAllOlder = std::ranges::all_of(
-      readable, [&](const ReportedLog& one) { return older_copies::isMarked(partition, one.node); });
-  const bool isEnough = reported == candidates.size() || (rules.isSynced && readable.size() >= 2 && !areAllOlder);
-  if (candidates.empty() || !isEnough) return false;
-  if (readable.empty()) {  // a damaged leader serves nothing, but the operator can trim its log
-    Elections::lead(partition, candidates.front(), {candidates.front()}, rules);
-    return true;
-  }
+    if (log == nullptr || log->isOverdue || !isLiveReplica(partition, node, judge)) return KnownLog::unknown;
+    if (log->end < Offset(0)) return KnownLog::damaged;
+    return log->end == Offset(0) ? KnownLog::neverWritten : KnownLog::written;
+  };
+  const std::vector<NodeId> candidates = candidatesOf(partition);
   // A log that is unknown or damaged ranks above an empty one. But a candidate whose records were deleted is as good as
   // one that has them, and a move's target may never have had a record.
-  const bool hadRecords =
-      std::ranges::any_of(readable, [](const ReportedLog& one) { return one.log->end > Offset(0); });
-  const auto unlessUnknown = [&](NodeId node) {
-    const ReplicaLog* log = reportOf(logs, node, id, partition.leaderEpoch);
-    const bool isUnknown = log != nullptr && log->end < Offset(0) && std::ranges::count(candidates, node) == 0;
-    return isUnknown && (hadRecords || std::ranges::count(partition.adding, node) > 0) ? MayLead::no : judge(node);
-  };
-  if (Elections::isSoleCandidateInDoubt(partition)) {
-    return isAnyComparable(partition, id, logs, judge, older_copies::awaitedBy(partition, candidates.front())) &&
-           electBestLog(partition, id, logs, unlessUnknown, rules).has_value();
-  }
-  // Older copies prove nothing about each other, and a replica that left the ISR before them may be newer.
-  if (areAllOlder && candidates.size() < partition.replicas.size()) {
-    const std::vector<NodeId> awaited = older_copies::formerMembers(partition);
-    if (!awaited.empty() && !isAnyComparable(partition, id, logs, judge, awaited)) return false;
-    const std::vector<NodeId> losers = losersOfUncleanElections(partition, id, logs);
-    const auto unlessLoser = [&](NodeId node) {
-      return std::ranges::count(losers, node) > 0 ? MayLead::no : unlessUnknown(node);
+  const bool hadRecords = std::ranges::count(candidates, KnownLog::written, logOf) > 0;
+  const auto electBestLogExcept = [&](const std::vector<NodeId>& losers) {
+    const auto unlessLeftOut = [&](NodeId node) {
+      const ReplicaLog* log = reportOf(logs, node, id, partition.leaderEpoch);
+      const bool isUnknown = log != nullptr && log->end < Offset(0) && !has(candidates, node);
+      if (isUnknown && (hadRecords || has(partition.adding, node))) return MayLead::no;
+      return has(losers, node) ? MayLead::no : judge(node);
     };
-    return electBestLog(partition, id, logs, unlessLoser, rules).has_value();
+    return electBestLog(partition, id, logs, unlessLeftOut, rules).has_value();
+  };
+  const NextElection next = nextElection(partition, rules.isSynced, logOf);
+  if (!next.awaited.empty()) return false;
+  switch (next.kind) {
+    using enum NextElection::Case;
+    case noCandidate:
+    case tooFewLogs: return false;
+    case allDamaged:  // a damaged leader serves nothing, but the operator can trim its log
+      Elections::lead(partition, candidates.front(), {candidates.front()}, rules);
+      return true;
+    case soleInDoubt: return electBestLogExcept({});
+    case onlyOlderCopies: return electBestLogExcept(losersOfUncleanElections(partition, id, logs));
+    case bestCandidate: electBestCandidate(partition, id, logs, logOf, judge, rules); return true;
   }
-
-  // Among equal logs the first one wins: drained brokers last, otherwise in the order of the replicas.
-  std::ranges::stable_partition(readable, [&](const ReportedLog& one) { return judge(one.node) == MayLead::yes; });
-  ReportedLog best = readable.front();
-  for (const ReportedLog& one : readable)
-    if (isMoreComplete(*one.log, *best.log, rules)) best = one;
-  std::vector<NodeId> isr;
-  for (NodeId node : candidates) {
-    auto one = std::ranges::find(readable, node, &ReportedLog::node);
-    if (one != readable.end() && contentOf(*one->log, rules) == contentOf(*best.log, rules)) isr.push_back(node);
-  }
-  Elections::lead(partition, best.node, std::move(isr), rules);
-  // Replicas that start later will restart their logs. No comparison may count them until they are in sync again.
-  auto startsLater = [&](const ReportedLog& one) { return one.log->start > best.log->start; };
-  if (rules.wasTiered && std::ranges::any_of(readable, startsLater)) {
-    partition.eligibleLeaders.clear();
-    Elections::trimEligible(partition, rules);
-  }
-  Elections::finishReassignment(partition, judge, rules);  // if all logs are equal, no leader proposes anything
-  return true;
+  return false;
 }
 
 }  // namespace mq::controller

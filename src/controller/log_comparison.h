@@ -1,11 +1,5 @@
 // Elects a leader by comparing logs: among unverified replicas, or uncleanly among all live ones. Pure.
-//
-// After kill -9 a broker cannot tell whether its data directory is current or a snapshot that was put back. Under
-// page-cache it may also have lost what it acknowledged. The controller therefore marks its replicas unverified.
-// Every replica reports its log while the partition has no leader.
-//
-//   fsync        any two in-sync or eligible replicas are compared: with one stale node, the better log is complete
-//   page-cache   all of them are compared, since each may have lost records
+// Every replica reports its log while the partition has no leader. leaderless.h says which reports are enough.
 #pragma once
 #include <map>
 

@@ -14,15 +14,15 @@ void dropEligible(metadata::Partition& partition, const PartitionRules& rules) {
 void keepSecondCandidate(metadata::Partition& partition, const std::vector<NodeId>& isrBefore,
                          const PartitionRules& rules) {
   if (!mayExist(rules) || rules.clusterVersion == 0) return;  // level 0 compares no logs
-  if (partition.leader == kNoNode || Elections::candidatesOf(partition).size() != 1) return;
+  if (partition.leader == kNoNode || candidatesOf(partition).size() != 1) return;
   const auto left = std::ranges::find_if(isrBefore, [&](NodeId node) { return node != partition.leader; });
   if (left == isrBefore.end() || std::ranges::count(partition.replicas, *left) == 0) return;
   partition.eligibleLeaders = {*left};
-  partition.unverified = {*left};
+  partition.unverified = metadata::UnverifiedReplicas({*left});
 }
 
 void settleUnverified(metadata::Partition& partition, const PartitionRules& rules) {
-  for (const NodeId node : partition.unverified) Elections::leave(partition, node);
+  for (const NodeId node : partition.unverified.nodes()) Elections::leave(partition, node);
   Elections::trimEligible(partition, rules);
 }
 

@@ -69,7 +69,7 @@ class Balance {
  private:
   void tryMove(const TopicIdPartition& id, const Partition& partition, NodeId to) {
     if (partition.leader == to || partition.leader == kNoNode || !partition.adding.empty()) return;
-    if (Elections::isUnverified(partition, to) || !isUnimpaired(now_, to, id)) return;
+    if (partition.unverified.contains(to) || !isUnimpaired(now_, to, id)) return;
     if (!brokers_.contains(to) || std::ranges::count(partition.isr, to) == 0 || moves_.size() >= kMovesMax) return;
     if (!checkHandOver(now_.prepared, id, partition, to)) return;
     const double rate = rates_.contains(id) ? rates_.at(id) : 0;

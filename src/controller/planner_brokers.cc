@@ -5,9 +5,9 @@
 #include <tuple>
 
 #include "base/wording.h"
+#include "controller/comeback.h"
 #include "controller/elections.h"
 #include "controller/impaired_replicas.h"
-#include "controller/older_copies.h"
 #include "controller/older_leaders.h"
 #include "controller/outage.h"
 #include "controller/planner.h"
@@ -51,108 +51,6 @@ Result<void> check(const Image& image, const BrokerRegistration& registration) {
   return {};
 }
 
-// What the restart of a broker means for one of its partitions.
-class Comeback {
- public:
-  Comeback(const Image& image, const Broker& broker, const Broker* before, const BrokerRegistration& registration)
-      : image_(image),
-        broker_(broker),
-        id_(broker.id),
-        isMoved_(before && !before->directories.empty() && before->directories != broker.directories),
-        mayLack_(registration.mayLack),
-        verifies_(image.level(metadata::kClusterVersion) >= 1),
-        isProven_(registration.isAlone ? !mayLack_ : before && before->incarnation == registration.stoppedIncarnation),
-        isOutdated_(before && !isMoved_ && !isProven_ && before->incarnation != registration.incarnation &&
-                    !registration.stoppedIncarnation.isZero()),
-        isUsed_(mayLack_ || !registration.stoppedIncarnation.isZero()),
-        formerDirectory_(isMoved_ ? before->directories.front() : Uuid()),
-        formerIncarnation_(isMoved_ ? before->incarnation : Uuid()),
-        stoppedIncarnation_(registration.stoppedIncarnation),
-        away_(registration.away.begin(), registration.away.end()) {}
-
-  bool concerns(const Partition& partition) const { return has(partition.replicas, id_); }
-
-  void operator()(Partition& partition, const PartitionRules& rules, const TopicIdPartition& id) const {
-    if (away_.contains(id))
-      Elections::markAway(partition, id_);
-    else
-      std::erase(partition.away, id_);
-    if (isMoved_) changeDirectory(partition, rules);
-    if (!verifies_ && mayLack_ && !rules.isSynced) Elections::doubt(partition, id_, false);
-    const std::vector<NodeId> candidates = Elections::candidatesOf(partition);
-    if (comparesLogs(partition) && isOutdated_ && has(candidates, id_)) older_copies::mark(partition, id_);
-    const bool isSuspect = verifies_ && !isProven_;
-    if (isSuspect && candidates.size() > 1 && has(candidates, id_) && !Elections::isUnverified(partition, id_))
-      partition.unverified.push_back(id_);
-    if (Elections::isUnverified(partition, id_) && !older_leaders::mayExist(rules)) Elections::leave(partition, id_);
-    if (partition.leader == id_) {
-      // Another replica takes over, or a new epoch tells consumers where records may have been lost (KIP-320).
-      if (Elections::isUnverified(partition, id_) || (verifies_ && partition.isr.size() > 1))
-        Elections::setLeader(partition, kNoNode);
-      else if (partition.isr.size() > 1)
-        Elections::leave(partition, id_);
-      else if (partition.replicas.size() > 1 || mayLack_ || isMoved_ || isSuspect)
-        Elections::setLeader(partition, id_);
-    }
-    const bool goesOn = partition.leader == id_;  // nobody else can
-    auto judge = [&](NodeId node) {
-      if (node != id_) return mayLead(image_, node);
-      return std::max(mayLead(image_, broker_), goesOn ? MayLead::atNeed : MayLead::no);
-    };
-    Elections::elect(partition, judge, rules);
-  }
-
- private:
-  // The former directory may come back, as when a volume was not mounted. It counts again if no replica has led since.
-  void changeDirectory(Partition& partition, const PartitionRules& rules) const {
-    if (has(Elections::candidatesOf(partition), id_)) noteAbsence(partition);
-    Elections::doubt(partition, id_, true);
-    older_copies::doubtIfAlone(partition);
-    if (isUsed_ && !has(partition.diverged, id_)) partition.diverged.push_back(id_);
-    if (!broker_.directories.empty()) takeBack(partition, broker_.directories.front(), rules);
-  }
-
-  // A verified directory stands in the list twice, around its last incarnation. Older releases list it once.
-  void noteAbsence(Partition& partition) const {
-    std::vector<Uuid>& absent = partition.absentDirectories;
-    const bool isVerified = !Elections::isUnverified(partition, id_);
-    if (!isVerified && !Elections::isSoleCandidateInDoubt(partition)) return;
-    // An older copy has its own id in place of the incarnation, which no stop matches.
-    absent.insert(absent.end(), older_copies::isMarked(partition, id_) ? 3 : 1, formerDirectory_);
-    if (isVerified && comparesLogs(partition)) absent.insert(absent.end(), {formerIncarnation_, formerDirectory_});
-  }
-
-  // A directory that returns may be a backup of it, unless it shows the clean stop of its last incarnation.
-  void takeBack(Partition& partition, const Uuid& directory, const PartitionRules& rules) const {
-    std::vector<Uuid>& absent = partition.absentDirectories;
-    const auto at = std::ranges::find(absent, directory);
-    if (at == absent.end()) return;
-    const bool hasIncarnation = absent.end() - at > 2 && at[2] == directory;
-    const bool isProven = hasIncarnation && at[1] == stoppedIncarnation_;
-    const bool isOlder = hasIncarnation && !isProven && (at[1] == directory || !stoppedIncarnation_.isZero());
-    absent.erase(at, at + (hasIncarnation ? 3 : 1));
-    if (!rules.isSynced && mayLack_ && partition.replicas.size() > 1) return;
-    const bool isInDoubt = comparesLogs(partition) && !isProven && Elections::candidatesOf(partition).empty();
-    partition.eligibleLeaders.push_back(id_);
-    if (isInDoubt) Elections::doubtSoleCandidate(partition);
-    if (isOlder && comparesLogs(partition)) older_copies::mark(partition, id_);
-  }
-
-  bool comparesLogs(const Partition& partition) const { return verifies_ && partition.replicas.size() > 1; }
-
-  const Image& image_;
-  const Broker& broker_;
-  NodeId id_;
-  bool isMoved_;  // its data lies elsewhere, or was wiped
-  bool mayLack_;
-  bool verifies_;    // the cluster knows unverified replicas
-  bool isProven_;    // its directory is the one that its last registration left at a clean stop
-  bool isOutdated_;  // its directory is an older copy, or its files have changed since the stop
-  bool isUsed_;      // its directory is not new
-  Uuid formerDirectory_, formerIncarnation_, stoppedIncarnation_;
-  std::set<TopicIdPartition> away_;
-};
-
 // A heartbeat of `sender` has arrived.
 void settleUnverified(Partition& partition, const TopicIdPartition& id, NodeId sender, const ReplicaLogs* logs,
                       const Elections::Judge& judge, const PartitionRules& rules) {
@@ -164,8 +62,7 @@ bool isAwaitedAsLeader(const Image& image, NodeId broker) {
   if (image.leaderlessCount() == 0) return false;
   for (const auto& [name, topic] : image.topics())
     for (const metadata::PartitionRef& partition : topic->partitions)
-      if (partition->leader == kNoNode && has(Elections::candidatesOf(*partition), broker) &&
-          !partition->isAway(broker))
+      if (partition->leader == kNoNode && has(candidatesOf(*partition), broker) && !partition->isAway(broker))
         return true;
   return false;
 }
@@ -259,9 +156,8 @@ Plan<Result<RegisteredBroker>> Planner::registerBroker(Now now, const BrokerRegi
   config::BrokerSettings settings = effective(now.image).settings();
   const auto lowered = registration.isOlderRelease ? older_leaders::lowerLevel(now.image, plan.records) : nullptr;
   Elections elections(lowered ? *lowered : now.image, settings);
-  Comeback comeback(now.image, next, present, registration);
-  append(plan.records,
-         elections.change([&](const Partition& partition) { return comeback.concerns(partition); }, comeback));
+  const auto isAffected = [&](const Partition& partition) { return has(partition.replicas, next.id); };
+  append(plan.records, elections.change(isAffected, comebackOf(now.image, next, registration)));
   return plan;
 }
 

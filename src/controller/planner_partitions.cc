@@ -5,7 +5,6 @@
 
 #include "controller/elections.h"
 #include "controller/impaired_replicas.h"
-#include "controller/older_copies.h"
 #include "controller/older_leaders.h"
 #include "controller/placement.h"
 #include "controller/planner.h"
@@ -118,11 +117,11 @@ static Partition withoutDisk(const Now& now, const Partition& present, NodeId br
   Elections::markAway(next, broker);
   if (isForgotten) {
     std::erase(next.away, broker);
-    if (Elections::candidatesOf(next) == std::vector{broker})
-      Elections::doubtSoleCandidate(next);
+    if (candidatesOf(next) == std::vector{broker})
+      metadata::doubtSoleCandidate(next);
     else
       Elections::doubt(next, broker, true);
-    older_copies::doubtIfAlone(next);
+    metadata::doubtOlderCopyIfAlone(next);
   }
   Elections::elect(next, [&](NodeId node) { return mayLead(now.image, node); }, rules);
   if (!isForgotten) older_leaders::keepSecondCandidate(next, present.isr, rules);
@@ -160,7 +159,7 @@ Plan<AlterPartitionsResponse> Planner::withdrawReplicas(Now now, const WithdrawR
     }
     Partition next = *present;
     Elections::doubt(next, request.broker, true);
-    older_copies::doubtIfAlone(next);
+    metadata::doubtOlderCopyIfAlone(next);
     std::erase(next.away, request.broker);
     if (!Elections::elect(next, others, rules)) {
       // Without a leader the replicas report their logs, and the unclean election follows. The files stay until then.
@@ -256,7 +255,7 @@ Plan<AlterReassignmentsResponse> Planner::alterReassignments(Now now, const Alte
     for (NodeId node : next.isr)
       if (has(back, node)) isr.push_back(node);
     auto takesOver = [&](NodeId node) { return has(back, node) && alive(node) != MayLead::no && !next.isAway(node); };
-    auto isVerified = [&](NodeId node) { return !Elections::isUnverified(next, node); };
+    auto isVerified = [&](NodeId node) { return !next.unverified.contains(node); };
     if (std::ranges::none_of(isr, isVerified) &&
         std::ranges::none_of(next.eligibleLeaders, [&](NodeId node) { return takesOver(node) && isVerified(node); }))
       return failure(Error::invalidReplicaAssignment,
@@ -301,7 +300,7 @@ Plan<AlterReassignmentsResponse> Planner::alterReassignments(Now now, const Alte
     std::vector<NodeId> isr;
     for (NodeId node : next.isr)
       if (has(all, node)) isr.push_back(node);
-    if (std::ranges::all_of(isr, [&](NodeId node) { return Elections::isUnverified(next, node); }))
+    if (std::ranges::all_of(isr, [&](NodeId node) { return next.unverified.contains(node); }))
       return failure(Error::invalidReplicaAssignment, "None of the remaining replicas is in sync.");
     next.replicas = all;
     next.adding = adding;

@@ -73,18 +73,18 @@ std::vector<metadata::Record> withoutLeaders(const metadata::Image& image, int32
   for (const auto& [name, topic] : image.topics()) {
     for (int32_t index = 0; index < topic->partitionCount(); ++index) {
       metadata::Partition next = *topic->partition(index);
-      if (std::ranges::all_of(Elections::candidatesOf(next), isFormer)) {
+      if (std::ranges::all_of(candidatesOf(next), isFormer)) {
         recovery.offline.push_back({name, index});
       } else if (std::ranges::any_of(next.replicas, isFormer)) {
         recovery.atRisk.push_back({name, index});
-        for (auto* nodes : {&next.isr, &next.eligibleLeaders, &next.unverified}) std::erase_if(*nodes, isFormer);
+        for (auto* nodes : {&next.isr, &next.eligibleLeaders}) std::erase_if(*nodes, isFormer);
       }
       // The survivor's ISR may be outdated, so even a replica that stopped cleanly must be compared.
-      const std::vector<NodeId> candidates = Elections::candidatesOf(next);
-      next.unverified.clear();
-      if (image.level(metadata::kClusterVersion) >= 1 && candidates.size() > 1) next.unverified = candidates;
+      const std::vector<NodeId> candidates = candidatesOf(next);
+      const bool comparesLogs = image.level(metadata::kClusterVersion) >= 1 && candidates.size() > 1;
+      next.unverified = comparesLogs ? metadata::UnverifiedReplicas(candidates) : metadata::UnverifiedReplicas();
       next.leader = kNoNode;
-      Elections::markDiverged(next);
+      markDiverged(next);
       if (std::max(next.leaderEpoch.value(), next.partitionEpoch) > INT32_MAX - skippedEpochs)
         cannotRecover(fmt::format("the epochs of {}-{} are used up", name, index));
       next.leaderEpoch = next.leaderEpoch + skippedEpochs;

@@ -32,7 +32,7 @@ void ReturningLeaders::observe(const metadata::Image& image, Instant now) {
           watched_.try_emplace({topic->id, index}, Preferred{node, broker->epoch, now}).first->second;
       const bool hasRestarted = std::exchange(preferred.brokerEpoch, broker->epoch) != broker->epoch;
       const bool isInSync =
-          broker->mayHold() && std::ranges::count(partition.isr, node) > 0 && !Elections::isUnverified(partition, node);
+          broker->mayHold() && std::ranges::count(partition.isr, node) > 0 && !partition.unverified.contains(node);
       if ((!isInSync || hasRestarted) && std::exchange(preferred.inSyncSince, std::nullopt)) ++preferred.dropOuts;
       const bool hasLed = std::exchange(preferred.leads, partition.leader == node);
       if (isInSync && (!preferred.inSyncSince || (hasLed && !preferred.leads))) preferred.inSyncSince = now;

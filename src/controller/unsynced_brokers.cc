@@ -32,8 +32,8 @@ std::optional<int64_t> markedAt(const metadata::Image& image, NodeId broker) {
 bool hasLogInDoubt(const metadata::Image& image, NodeId broker) {
   const auto isInDoubt = [broker](const metadata::PartitionRef& partition) {
     if (partition->replicas.size() == 1 || std::ranges::count(partition->replicas, broker) == 0) return false;
-    return Elections::isUnverified(*partition, broker) || !partition->absentDirectories.empty() ||
-           (partition->isAway(broker) && std::ranges::count(Elections::candidatesOf(*partition), broker) > 0);
+    return partition->unverified.contains(broker) || !partition->absentDirectories.empty() ||
+           (partition->isAway(broker) && std::ranges::count(candidatesOf(*partition), broker) > 0);
   };
   return std::ranges::any_of(image.topics(), [&](const auto& row) {
     return isMarked(image, row.second->id) && std::ranges::any_of(row.second->partitions, isInDoubt);

@@ -33,9 +33,9 @@ PartitionRef toPartition(const PartitionsRecord::Partition& from) {
   partition->adding = toNodes(from.adding);
   partition->removing = toNodes(from.removing);
   partition->directories = from.directories;
-  partition->unverified = toNodes(from.unverified);
+  partition->unverified = UnverifiedReplicas(toNodes(from.unverified));
   partition->diverged = toNodes(from.diverged);
-  partition->absentDirectories = from.absentDirectories;
+  partition->absentDirectories = decodeAbsentDirectories(from.absentDirectories);
   partition->away = toNodes(from.away);
   return partition;
 }
@@ -431,9 +431,9 @@ PartitionsRecord::Partition recordOf(const Partition& from) {
   record.adding = toNumbers(from.adding);
   record.removing = toNumbers(from.removing);
   record.directories = from.directories;
-  record.unverified = toNumbers(from.unverified);
+  record.unverified = toNumbers(from.unverified.stored());
   record.diverged = toNumbers(from.diverged);
-  record.absentDirectories = from.absentDirectories;
+  record.absentDirectories = encodeAbsentDirectories(from.absentDirectories);
   record.away = toNumbers(from.away);
   return record;
 }

@@ -21,6 +21,7 @@
 #include "base/address.h"
 #include "base/types.h"
 #include "metadata/links.h"
+#include "metadata/replica_trust.h"
 #include "metadata/security_state.h"
 #include "metadata/sorted_map.h"
 #include "metadata/tier_head.h"
@@ -39,13 +40,12 @@ struct Partition {
   std::vector<NodeId> removing;
   std::vector<Uuid> directories;  // one per replica; empty: not told
   // Members of `isr` and `eligibleLeaders` that restarted without proof that their log is current.
-  std::vector<NodeId> unverified;
+  UnverifiedReplicas unverified;
   // Brokers that may hold acknowledged records which the leader lacks, after an unclean election or a rebuilt quorum.
   // Until they are in sync again, they set aside what they would otherwise truncate or delete.
   std::vector<NodeId> diverged = {};
-  // Data directories that hold all committed records, but whose brokers have registered another one. With them are the
-  // incarnations that last ran on them. Empty while the partition has a leader.
-  std::vector<Uuid> absentDirectories = {};
+  // Data directories of candidates whose brokers have registered another one. Empty while the partition has a leader.
+  std::vector<AbsentDirectory> absentDirectories = {};
   // Replicas on a disk that has failed or is missing. They count as down, although their brokers run.
   std::vector<NodeId> away = {};
 

@@ -35,7 +35,7 @@ std::string printPartition(const Partition& p) {
                                  numbers(p.isr), p.leader, p.leaderEpoch, p.partitionEpoch);
   if (!p.eligibleLeaders.empty()) text += " eligible=" + numbers(p.eligibleLeaders);
   if (!p.lastKnownEligible.empty()) text += " lastKnownEligible=" + numbers(p.lastKnownEligible);
-  if (!p.unverified.empty()) text += " unverified=" + numbers(p.unverified);
+  if (!p.unverified.empty()) text += " unverified=" + numbers(p.unverified.stored());
   if (!p.away.empty()) text += " away=" + numbers(p.away);
   if (!p.adding.empty()) text += " adding=" + numbers(p.adding);
   if (!p.removing.empty()) text += " removing=" + numbers(p.removing);

@@ -12,8 +12,7 @@ namespace mq::metadata {
 // will be compared.
 inline std::vector<NodeId> reportedIsr(const Partition& partition) {
   std::vector<NodeId> isr = partition.isr;
-  if (partition.leader != kNoNode)
-    std::erase_if(isr, [&](NodeId node) { return std::ranges::count(partition.unverified, node) > 0; });
+  if (partition.leader != kNoNode) std::erase_if(isr, [&](NodeId node) { return partition.unverified.contains(node); });
   return isr;
 }
 

@@ -12,7 +12,7 @@ bool LeaderRole::setEligible(const metadata::Partition& assignment) {
   followers_.setEligible(assignment.eligibleLeaders);
   diverged_ = assignment.diverged;
   const std::vector<NodeId> wereEligible = std::exchange(verifiedEligible_, assignment.eligibleLeaders);
-  std::erase_if(verifiedEligible_, [&](NodeId node) { return std::ranges::count(assignment.unverified, node) > 0; });
+  std::erase_if(verifiedEligible_, [&](NodeId node) { return assignment.unverified.contains(node); });
   auto leaves = [&](NodeId node) {
     return std::ranges::count(assignment.isr, node) + std::ranges::count(verifiedEligible_, node) == 0;
   };

@@ -101,18 +101,19 @@ class Planning {
   }
   bool commitForPartition(auto plan) { return commit(std::move(plan)).partitions.at(0).result.has_value(); }
 
-  // Without the incarnations among them, which are random.
-  std::vector<Uuid> absentDirectories() const {
-    std::vector<Uuid> ids = partition().absentDirectories;
-    std::ranges::replace_if(ids, [](const Uuid& id) { return !directories_.contains(id); }, Uuid());
-    return ids;
+  // Without the incarnations, which are random.
+  std::vector<std::pair<Uuid, int>> absentDirectories() const {
+    std::vector<std::pair<Uuid, int>> shown;
+    for (const metadata::AbsentDirectory& each : partition().absentDirectories)
+      shown.emplace_back(each.id, std::to_underlying(each.trust));
+    return shown;
   }
 
   Uuid lastIncarnationOn(NodeId node, const Uuid& directory) const {
     if (image_->broker(node)->directories.front() == directory) return image_->broker(node)->incarnation;
-    const std::vector<Uuid>& absent = partition().absentDirectories;
-    const auto at = std::ranges::find(absent, directory);
-    return absent.end() - at > 1 && !directories_.contains(at[1]) ? at[1] : controller::kAlteredDirectory;
+    for (const metadata::AbsentDirectory& each : partition().absentDirectories)
+      if (each.id == directory && each.trust == metadata::Trust::verified) return each.lastIncarnation;
+    return controller::kAlteredDirectory;
   }
 
   bool perform(const Request& request) {
@@ -145,7 +146,6 @@ class Planning {
     controller::BrokerRegistration broker{
         .id = node, .incarnation = random_.uuid(), .listeners = {{"PLAINTEXT", "", 9092, 0}}};
     broker.directories = {Uuid::fromHalves(request.node + 1, request.number)};
-    directories_.insert(broker.directories.front());
     broker.isOlderRelease = request.isOlderRelease;
     broker.mayLack = request.lastStop == LastStop::crashed;
     if (request.lastStop == LastStop::clean)
@@ -264,7 +264,7 @@ class Planning {
                    .replicas = Set::of(p.replicas),
                    .isr = Set::of(p.isr),
                    .eligible = Set::of(p.eligibleLeaders),
-                   .unverified = Set::of(p.unverified),
+                   .unverified = Set::of(p.unverified.nodes()),
                    .diverged = Set::of(p.diverged),
                    .away = Set::of(p.away),
                    .minInSync = static_cast<uint8_t>(rules.minInSync),
@@ -279,7 +279,6 @@ class Planning {
   }
 
   static inline Prng random_{1};
-  static inline std::set<Uuid> directories_;
   metadata::ImageRef image_;
   controller::ReplicaLogs logs_;
   controller::BrokerVitals vitals_;

@@ -534,7 +534,7 @@ class ControllerWorld {
           fmt::format("{} leader {} epoch {} isr {} of {}", i, p.leader, p.leaderEpoch, list(p.isr), list(p.replicas));
       if (!p.eligibleLeaders.empty()) text += " eligible " + list(p.eligibleLeaders);
       if (!p.lastKnownEligible.empty()) text += " last " + list(p.lastKnownEligible);
-      if (!p.unverified.empty()) text += " unverified " + list(p.unverified);
+      if (!p.unverified.empty()) text += " unverified " + list(p.unverified.stored());
       if (!p.diverged.empty()) text += " diverged " + list(p.diverged);
       if (!p.away.empty()) text += " away " + list(p.away);
       if (!p.adding.empty()) text += " adding " + list(p.adding);

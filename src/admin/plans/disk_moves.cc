@@ -165,7 +165,7 @@ bool hasCopyElsewhere(const metadata::Image& image, const metadata::Partition& p
     const metadata::Broker* holder = image.broker(other);
     if (other == broker || holder == nullptr || holder->fenced || partition.isAway(other)) return false;
     return other == partition.leader ||
-           ((isIn(partition.isr) || isIn(partition.eligibleLeaders)) && !isIn(partition.unverified));
+           ((isIn(partition.isr) || isIn(partition.eligibleLeaders)) && !partition.unverified.contains(other));
   });
 }
 

@@ -6,6 +6,7 @@
 #include "base/wording.h"
 #include "controller/elections.h"
 #include "controller/events.h"
+#include "controller/leaderless.h"
 #include "controller/outage.h"
 #include "metadata/reported_isr.h"
 #include "monitor/history/reasons.h"
@@ -198,8 +199,7 @@ class ReplicationRules {
   }
 
   std::string nextForMissing(const metadata::Partition& partition) const {
-    const std::vector<NodeId> wanted =
-        partition.leader == kNoNode ? controller::Elections::candidatesOf(partition) : partition.replicas;
+    const std::vector<NodeId> wanted = partition.leader == kNoNode ? candidatesOf(partition) : partition.replicas;
     for (const NodeId node : wanted) {
       const metadata::Broker* broker = image_->broker(node);
       if (broker != nullptr && (!broker->mayHold() || !hasNode(reportedIsr(partition), node)))

@@ -159,7 +159,7 @@ void Tiering::checkLocalLogs(const metadata::Topic& topic) {
     const TopicPartition name{topic.name, index};
     const metadata::TierHead& head = needsOf({topic.id, index}).head;
     for (const NodeId node : topic.partition(index)->isr) {
-      if (std::ranges::count(topic.partition(index)->unverified, node) > 0) continue;  // may be an old copy of the disk
+      if (topic.partition(index)->unverified.contains(node)) continue;  // may be an old copy of the disk
       Broker& broker = *fleet_.brokers.at(static_cast<size_t>(node.value()) - 1);
       const std::vector<int64_t> bases = broker.isServing() ? segmentBases(broker, name) : std::vector<int64_t>();
       if (bases.empty() || bases.front() == 0 || history_.mayBeTrimmed(name, bases.front() - 1)) continue;

@@ -24,7 +24,8 @@ TEST_CASE("comparison: of logs with the same end, the higher start wins unless t
   }
   for (const bool wasTiered : {false, true}) {
     metadata::Partition partition;
-    partition.replicas = partition.isr = partition.unverified = {whole, trimmed};
+    partition.replicas = partition.isr = {whole, trimmed};
+    partition.unverified = metadata::UnverifiedReplicas(partition.isr);
     REQUIRE(electByComparison(partition, id, logs, [](NodeId) { return MayLead::yes; },
                               {.minInSync = 2, .wasTiered = wasTiered}));
     CHECK(partition.leader == (wasTiered ? whole : trimmed));
@@ -51,7 +52,7 @@ TEST_CASE(
     partition.replicas = {target, first, second, third};
     partition.adding = adding;
     partition.isr = isSole ? std::vector{first} : std::vector{first, second};
-    for (const NodeId node : partition.isr) partition.unverified.insert(partition.unverified.end(), 2, node);
+    for (const NodeId node : partition.isr) partition.unverified.lowerTrust(node, metadata::Trust::olderCopy);
     if (isSole) partition.diverged = partition.replicas;
     REQUIRE(electByComparison(partition, id, logs, [](NodeId) { return MayLead::yes; }, {}));
     CHECK(partition.leader == first);
@@ -70,7 +71,7 @@ TEST_CASE("comparison: the target of a move does not verify a backup while anoth
   partition.replicas = partition.diverged = {backup, complete, target};
   partition.adding = {target};
   partition.isr = {backup};
-  partition.unverified = {backup, backup};
+  partition.unverified.lowerTrust(backup, metadata::Trust::olderCopy);
   REQUIRE(!electByComparison(partition, id, logs, judge, {}));
   logs[complete][id] = endingAt(11);
   REQUIRE(electByComparison(partition, id, logs, judge, {}));
@@ -89,7 +90,8 @@ TEST_CASE("comparison: equal logs end a reassignment that only removes a replica
                        .end = Offset(9)};
   const ReplicaLogs logs = {{leaving, {{id, log}}}, {staying, {{id, log}}}};
   metadata::Partition partition;
-  partition.replicas = partition.isr = partition.unverified = {leaving, staying};
+  partition.replicas = partition.isr = {leaving, staying};
+  partition.unverified = metadata::UnverifiedReplicas(partition.isr);
   partition.removing = {leaving};
   REQUIRE(electByComparison(partition, id, logs, [](NodeId) { return MayLead::yes; }, {}));
   CHECK(partition.replicas == std::vector{staying});
