@@ -5,6 +5,9 @@
 // A replica is given up only if its partition has a leader and another disk has room: after log.dir.refill.delay.ms, or
 // at once if its disk was forgotten. Only a forgotten replica is also given up without a leader.
 // Each step is derived from the log and the image, so a lost response or a restart only repeats it.
+// A shard refills a few replicas at a time, and storage/disks/ keeps their room.
+//
+// This class is apart from Healer, whose rounds can wait for other nodes, and which a single node lacks.
 #pragma once
 #include <map>
 

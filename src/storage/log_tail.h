@@ -2,6 +2,14 @@
 //
 // Only small appends of a busy log go there, and only those whose acknowledgement waits for the journal or for a sync.
 // The shard writes the tail before any other append, when it is full, and after a second.
+//
+// Disk space is reserved for a tail, so there are tails only on ext4 and XFS, where a reservation holds. With acks=0,
+// durability=page-cache, low disk space or no memory left, an append is written at once. So it is for a while after a
+// slow reservation.
+//
+// log.tail.bytes limits the sum of the tails. A tail keeps its file open, so that limit is lowered to a share of the
+// descriptors. Several disks divide it, and each gets at least one tail. An unsent response keeps the tails that it
+// reads.
 #pragma once
 #include "storage/segment.h"
 

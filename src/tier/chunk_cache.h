@@ -11,6 +11,9 @@
 // recently used ones to do that.
 //
 // The cache is empty after a start, and drops a chunk within a day of its last use. It keeps no file open.
+//
+// All consumers share the chunks. The cache reads ahead of a consumer that reads in order. The memory for downloads and
+// indexes is limited, however many consumers read.
 #pragma once
 #include <deque>
 

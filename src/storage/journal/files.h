@@ -1,6 +1,9 @@
 // JournalFiles: writes the files of one journal (journal/format.h). They appear with the first frame. Every function
 // blocks and belongs to the journal's thread.
 //
+// Frames are written with direct I/O where that works. Files are filled on first use, so a start writes nothing. While
+// frames are small, a few zeros go ahead of them.
+//
 // An exception for which isNoSpace() holds leaves the journal valid. A failed sync is never of that kind.
 #pragma once
 #include <memory>

@@ -7,6 +7,9 @@
 //
 // A checkpoint syncs every log that has entries and then stores the number of the first frame still needed. Only then
 // are files used again. Without room, add() refuses and the log syncs its own segment.
+// A checkpoint begins when the journal fills, or after an interval. On a slow disk it begins earlier, as long as
+// checkpoints take a small part of the time. Twice a day the used files are replaced with empty ones, so that deleted
+// records leave the disk.
 //
 // The functions under "on Pool::journal" block and throw disk failures. Any thread may call the others.
 #pragma once

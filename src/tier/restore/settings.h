@@ -1,5 +1,8 @@
 // The settings that a restore gives to a topic and to the brokers. No default of this cluster may delete a record that
 // the source kept, and no default of the source may delete a record of this cluster. Pure.
+//
+// An unknown default becomes a value that deletes nothing, such as retention.ms=-1, retention.bytes=-1, the largest
+// min.compaction.lag.ms or an empty cleanup.policy.
 #pragma once
 #include "tier/restore/cluster_copy.h"
 #include "tier/restore/partition.h"
