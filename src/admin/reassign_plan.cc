@@ -181,10 +181,10 @@ class Planning {
     for (;;) {
       const Replicas& now = partition.next;
       auto crowded = std::ranges::max_element(now, {}, [&](int32_t node) {
-        return std::tuple(isOpen(node) ? inRackOf(node, now) : 0, shareOf(node, partition.topic).holds,
+        return std::tuple(inRackOf(node, now), !isOpen(node), shareOf(node, partition.topic).holds,
                           brokers_.at(node).holds);
       });
-      if (crowded == now.end() || !isOpen(*crowded) || inRackOf(*crowded, now) == 1) return;
+      if (crowded == now.end() || inRackOf(*crowded, now) == 1) return;
       Replicas others = now;
       others.erase(others.begin() + (crowded - now.begin()));
       auto better = best(partition, others);

@@ -43,8 +43,9 @@ struct PlanWish {
 using Racks = std::map<int32_t, std::optional<std::string>>;
 
 // The partitions of `present` (all of the cluster, which says what brokers carry) that change, as they should be. Only
-// the brokers of `alive` get replicas. A replica on another broker stays unless it must go, and counts for the rack
-// that `others` has for it. The message of a refusal names the partition that cannot have its replicas.
+// the brokers of `alive` get replicas. A replica on another broker counts for the rack that `others` has for it, and
+// stays unless it must go or shares that rack. The message of a refusal names the partition that cannot have its
+// replicas.
 Result<Assignment> planReassignment(const Racks& alive, const Assignment& present, const PlanWish& wish,
                                     const Racks& others = {});
 

@@ -9,6 +9,7 @@
 #include "api/metadata_change.h"
 #include "api/topic_lookup.h"
 #include "controller/elections.h"
+#include "controller/placement.h"
 #include "metadata/reported_isr.h"
 
 namespace mq::api {
@@ -37,8 +38,10 @@ Result<void> firstRefusal(const Result<controller::AlterReassignmentsResponse>& 
 admin::ClusterLayout layoutOf(const metadata::Image& image, const std::vector<metadata::TopicRef>& topics) {
   admin::ClusterLayout layout;
   for (const auto& [id, broker] : image.brokers()) {
-    layout.brokers[id.value()] = {
-        .isOnline = !broker->fenced, .isDrained = controller::isDrained(image, id), .rack = broker->rack};
+    layout.brokers[id.value()] = {.isOnline = !broker->fenced,
+                                  .isDrained = controller::isDrained(image, id),
+                                  .rack = broker->rack,
+                                  .isCordoned = controller::isCordoned(image, *broker)};
     if (broker->mayHold()) layout.alive.emplace(id.value(), broker->rack);
   }
   for (const metadata::TopicRef& topic : topics) {

@@ -75,7 +75,7 @@ void refuseSplitCluster(const config::BrokerConfig& config, const KafkaKeys& key
   const bool isVariable = !where.contains(':');
   fail(exitUsage,
        "{}: {} suggests several brokers, and mq does not use ZooKeeper. Each would become a separate cluster with "
-       "a part of the records. Give every broker its own {}, an empty data directory, and this line with the ids "
+       "a part of the records. Give every broker its own {}, a new data directory, and this line with the ids "
        "and hosts of all and a free port: {}=1@HOST1:9093,2@HOST2:9093,3@HOST3:9093. If this is the only broker, "
        "remove {}. See: mq help image",
        escapeText(where), sign, isVariable ? "KAFKA_BROKER_ID" : "broker.id",

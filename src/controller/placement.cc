@@ -121,17 +121,6 @@ class TopicSpread {
   std::vector<Partner> partners_;    // by leader's place, then follower's
 };
 
-bool isCordoned(const metadata::Image& image, const metadata::Broker& broker) {
-  for (const std::string& resource : {fmt::to_string(broker.id.value()), std::string()}) {
-    const metadata::ConfigsRef configs = image.configs({metadata::ResourceType::broker, resource});
-    const auto cordoned = configs->find("cordoned.log.dirs");
-    if (cordoned == configs->end()) continue;
-    std::vector<std::string> paths;
-    return !config::splitList(cordoned->second, paths) && std::ranges::count(paths, "*") > 0;
-  }
-  return broker.isCordoned;
-}
-
 std::vector<Broker> registered(const metadata::Image& image) {
   std::vector<Broker> brokers;
   for (const auto& [id, broker] : image.brokers()) {
@@ -146,6 +135,17 @@ std::vector<Broker> registered(const metadata::Image& image) {
 }
 
 }  // namespace
+
+bool isCordoned(const metadata::Image& image, const metadata::Broker& broker) {
+  for (const std::string& resource : {fmt::to_string(broker.id.value()), std::string()}) {
+    const metadata::ConfigsRef configs = image.configs({metadata::ResourceType::broker, resource});
+    const auto cordoned = configs->find("cordoned.log.dirs");
+    if (cordoned == configs->end()) continue;
+    std::vector<std::string> paths;
+    return !config::splitList(cordoned->second, paths) && std::ranges::count(paths, "*") > 0;
+  }
+  return broker.isCordoned;
+}
 
 Placement::Placement(const metadata::Image& image, int64_t replicasMax) : Placement(registered(image), replicasMax) {}
 

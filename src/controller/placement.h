@@ -26,6 +26,8 @@
 
 namespace mq::controller {
 
+bool isCordoned(const metadata::Image& image, const metadata::Broker& broker);
+
 class Placement {
  public:
   struct Broker {

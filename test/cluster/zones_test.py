@@ -75,7 +75,7 @@ def test_a_rack_is_kept_while_its_broker_is_down_and_missed_while_it_is_drained(
 
         assert "leave rack c" in cluster[2].api.post("/brokers/5/decommission", {"dry_run": True})["summary"]["warnings"][0]
         assert "6 partitions will span fewer racks" in sh.run("mq broker decommission 5 --yes")[1]
-        assert "drained brokers (5)" in sh.run("mq broker decommission 4 --yes", 6)[1]
+        assert "drained or cordoned brokers (5)" in sh.run("mq broker decommission 4 --yes", 6)[1]
         assert "no replicas need to move" in sh.run("mq reassign plan")[1] and spans("kept") == {"aab"}
         assert cluster[2].api.get("/reassignments/plan")["partitions"] == []
         gap = findings(cluster)["rack-stops-partitions"]

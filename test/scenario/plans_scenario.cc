@@ -1,6 +1,6 @@
 // Scenarios of admin/plans/. These lines state facts, and replace earlier facts about the same thing:
 //
-//   broker 2 [down] [stalled] [drained|drain-unknown] [voter] [silent]     silent: to the active controller
+//   broker 2 [down] [stalled] [drained|drain-unknown|cordoned] [voter] [silent]     silent: to the active controller
 //   partition t-0 1,2,3 [isr=1,2] [removing=3]                             the first replica leads
 //   log t-0 START END [at-time=N] [committed=N] | log t-0 silent|damaged
 //   tiered t-0 STATE START END
@@ -118,6 +118,7 @@ class PlansWorld {
   void learnBroker(const Command& command) {
     const int32_t id = idsOf(command.word(0)).at(0);
     layout_.brokers[id] = {.isOnline = !says(command, "down"), .isDrained = says(command, "drained")};
+    layout_.brokers[id].isCordoned = says(command, "cordoned");
     if (says(command, "drain-unknown")) layout_.brokers[id].isDrained.reset();
     layout_.alive.try_emplace(id);
     if (says(command, "down") || says(command, "stalled")) layout_.alive.erase(id);

@@ -25,22 +25,14 @@ Result<Assignment> planOnUndrained(const ClusterLayout& layout, const PlanWish& 
   Racks usable = layout.alive, others;
   Replicas drained;
   for (const auto& [id, broker] : layout.brokers) {
-    if (broker.isDrained == true && !wish.to && usable.erase(id) > 0 && !wish.away.contains(id)) drained.push_back(id);
+    const bool isSpared = broker.isDrained == true || broker.isCordoned;
+    if (isSpared && !wish.to && usable.erase(id) > 0 && !wish.away.contains(id)) drained.push_back(id);
     if (!usable.contains(id)) others[id] = broker.rack;
   }
   Result<Assignment> plan = planReassignment(usable, layout.assigned, wish, others);
   if (plan || drained.empty()) return plan;
-  return failure(plan.errorCode(), "{}, and drained brokers ({}) get no replicas until they are resumed",
+  return failure(plan.errorCode(), "{}, and drained or cordoned brokers ({}) get no replicas until they are resumed",
                  plan.failure().message, fmt::join(drained, ", "));
-}
-
-Result<void> checkDrainsAreKnown(const ClusterLayout& layout, int32_t except = -1) {
-  for (const auto& [id, broker] : layout.brokers) {
-    if (id != except && layout.alive.contains(id) && !broker.isDrained.has_value())
-      return failure(Error::clusterAuthorizationFailed,
-                     "cannot tell whether broker {} is drained; that needs DescribeConfigs on the cluster", id);
-  }
-  return {};
 }
 
 // A broker that is not registered counts as a rack of its own, as in the plans.
@@ -70,7 +62,11 @@ Result<Assignment> proposeMoves(const ClusterLayout& layout, PlanWish wish) {
 }
 
 Result<Assignment> planBalance(const ClusterLayout& layout) {
-  if (const auto known = checkDrainsAreKnown(layout); !known) return known.failure();
+  for (const auto& [id, broker] : layout.brokers) {
+    if (layout.alive.contains(id) && !broker.isDrained.has_value())
+      return failure(Error::clusterAuthorizationFailed,
+                     "cannot tell whether broker {} is drained; that needs DescribeConfigs on the cluster", id);
+  }
   return planOnUndrained(layout, {.balance = true});
 }
 
@@ -165,8 +161,6 @@ Result<Decommission> planDecommission(const ClusterLayout& layout, const control
   }
   auto changes = planOnUndrained(layout, {.away = {broker}});
   if (!changes) return refuse(changes.errorCode(), changes.failure().message + ". Add a broker first");
-  if (const auto known = checkDrainsAreKnown(layout, broker); !known && !changes->empty())
-    return refuse(known.errorCode(), known.failure().message);
   plan.changes = std::move(*changes);
   if (plan.held.empty()) plan.step = isOnline ? Decommission::Step::stopProcess : Decommission::Step::unregister;
   return plan;

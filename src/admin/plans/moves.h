@@ -13,6 +13,7 @@ struct ClusterLayout {
     bool isOnline = false;
     std::optional<bool> isDrained = std::nullopt;  // none: unknown
     std::optional<std::string> rack = std::nullopt;
+    bool isCordoned = false;  // cordoned.log.dirs=*
   };
   struct Partition {
     Replicas replicas, inSync;  // during a reassignment, `replicas` has the old and the new ones
@@ -27,8 +28,8 @@ struct ClusterLayout {
   void add(const TopicPartition& name, Partition partition, const Replicas& removing);
 };
 
-// These four return the partitions that change. An empty list of replicas cancels a reassignment. A drained broker
-// keeps its replicas, and gets more only if the wish or the list names it.
+// These four return the partitions that change. An empty list of replicas cancels a reassignment. A drained or cordoned
+// broker keeps its replicas, and gets more only if the wish or the list names it.
 Result<Assignment> proposeMoves(const ClusterLayout& layout, PlanWish wish);  // balances if nothing else is asked for
 Result<Assignment> planBalance(const ClusterLayout& layout);
 Result<Assignment> planMoves(const ClusterLayout& layout, Assignment wanted);

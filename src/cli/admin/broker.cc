@@ -254,8 +254,10 @@ int unregister(Client& client, int32_t id) {
   // Or the next broker of that number would begin drained.
   setDrained(client, id, false);
   const auto answer = callDuringFailover(client, wire::UnregisterBrokerRequest{.brokerId = id});
-  if (answer.errorCode != Error::brokerIdNotRegistered)
+  if (answer.errorCode != Error::none && answer.errorCode != Error::brokerIdNotRegistered) {
+    setDrained(client, id, true);  // it may have started again
     failOnError(fmt::format("broker {}", id), answer.errorCode, answer.errorMessage);
+  }
   printNote("broker {} was removed from the cluster", id);
   return exitDone;
 }

@@ -116,8 +116,11 @@ static ClusterView viewClusterOnce(Client& client, const std::function<bool(int3
     view.brokers[broker.nodeId] = {.isOnline = true, .rack = broker.rack};
     if (!asksIfDrained || !asksIfDrained(broker.nodeId)) return;
     try {
-      const auto setting = retryDuringFailover(client, [&] { return brokerSetting(client, broker.nodeId, kDrained); });
-      view.brokers[broker.nodeId].isDrained = setting == "true";
+      const auto setting = [&](const std::string& key) {
+        return retryDuringFailover(client, [&] { return brokerSetting(client, broker.nodeId, key); });
+      };
+      view.brokers[broker.nodeId].isDrained = setting(kDrained) == "true";
+      view.brokers[broker.nodeId].isCordoned = setting("cordoned.log.dirs") == "*";
     } catch (const CommandError& error) {
       if (error.exitCode != exitDenied) {
         view.brokers[broker.nodeId].isOnline = false;

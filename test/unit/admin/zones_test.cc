@@ -150,6 +150,10 @@ class ZonedCluster {
     REQUIRE(plan);
     REQUIRE_FALSE(carryOut(*plan));
     REQUIRE(planBalance(layout())->empty());
+    const std::set<Rack> usable = racksOf(brokersThat(&ZonedCluster::isUsable));
+    for (const auto& [name, replicas] : assigned_)
+      if (const auto racks = racksOf(replicas); racks.size() < replicas.size())
+        REQUIRE(std::ranges::includes(racks, usable));
   }
 
   Prng random_;
