@@ -94,14 +94,14 @@ Co<wire::ListTransactionsResponse> listTransactions(Context& context, const Prin
   wire::ListTransactionsResponse response;
   for (const std::string& state : filter.stateFilters)
     if (!coordinator::transactionStateOf(state)) response.unknownStateFilters.push_back(state);
-  std::optional<coordinator::TopicPattern> pattern;
+  std::shared_ptr<const coordinator::TopicPattern> pattern;
   if (filter.transactionalIdPattern && !filter.transactionalIdPattern->empty()) {
     auto compiled = coordinator::TopicPattern::compile(*filter.transactionalIdPattern);
     if (!compiled) {
       response.errorCode = compiled.failure().error;
       co_return response;
     }
-    pattern = std::move(*compiled);
+    pattern = std::make_shared<const coordinator::TopicPattern>(std::move(*compiled));
   }
   auto all = co_await listTransactionsOfNode(context, std::move(filter));
   response.errorCode = all.errorCode();
@@ -110,11 +110,18 @@ Co<wire::ListTransactionsResponse> listTransactions(Context& context, const Prin
     return !context.allows(principal, security::onTransaction(Operation::describe, listed.transactionalId));
   });
   if (!pattern) co_return response;
-  auto select = [wanted = std::move(*pattern), states = std::move(response.transactionStates)]() mutable {
-    std::erase_if(states, [&](const auto& listed) { return !wanted.matches(listed.transactionalId); });
-    return std::move(states);
-  };
-  response.transactionStates = co_await context.shard().run(Pool::search, std::move(select));
+  for (auto untested = std::exchange(response.transactionStates, {}); !untested.empty();) {
+    ListedTransactions some;
+    for (uint64_t steps = 0; !untested.empty() && steps < coordinator::TopicPattern::kStepsPerJob; untested.pop_back())
+      steps += pattern->stepsMax(some.emplace_back(std::move(untested.back())).transactionalId);
+    auto select = [pattern, some = std::move(some)]() mutable {
+      std::erase_if(some, [&](const auto& listed) { return !pattern->matches(listed.transactionalId); });
+      return std::move(some);
+    };
+    for (auto& listed : co_await context.shard().run(Pool::search, std::move(select)))
+      response.transactionStates.push_back(std::move(listed));
+  }
+  std::ranges::reverse(response.transactionStates);
   co_return response;
 }
 

@@ -1,6 +1,7 @@
 #include "coordinator/assignors.h"
 
 #include <algorithm>
+#include <queue>
 
 namespace mq::coordinator {
 namespace {
@@ -12,7 +13,6 @@ struct Load {
   const std::string* member;
   const AssignorInput::Member* from;
   std::vector<Place> has;  // what it keeps comes first
-  bool reads(const TopicId& topic) const { return from->topics.contains(topic); }
 };
 
 // Partitions that somebody reads, none of them owned yet; each member with what it had and may keep, at most `quota` of
@@ -78,43 +78,69 @@ void balanceEqual(Start& start, size_t total) {
   }
 }
 
-// Subscriptions differ: free partitions go to whoever has least and reads them, those with the fewest readers first;
-// then single partitions move from who has more to who has less, until no move makes it more even.
+// One topic of a group whose subscriptions differ. Members are indexes into `loads`, which counts their partitions.
+struct SharedTopic {
+  TopicId id;
+  std::vector<size_t> readers;
+  std::vector<int32_t> free;
+  std::map<size_t, std::vector<int32_t>> held;  // what a member keeps comes first
+
+  // Gives each free partition to the reader with least. With `mayTake`, partitions then move from the holder with most
+  // until that makes nothing more even. Returns whether any has moved.
+  bool balance(std::vector<size_t>& loads, bool mayTake) {
+    using Ranked = std::pair<size_t, size_t>;  // load, member
+    std::vector<Ranked> ranked;
+    for (const size_t member : readers) ranked.emplace_back(loads[member], member);
+    std::priority_queue takers(std::greater(), std::move(ranked));
+    const auto give = [&](int32_t partition) {
+      const size_t member = takers.top().second;
+      takers.pop();
+      held[member].push_back(partition);
+      takers.emplace(++loads[member], member);
+    };
+    for (const int32_t partition : std::exchange(free, {})) give(partition);
+    std::priority_queue<Ranked> givers;
+    for (const auto& [member, partitions] : held)
+      if (mayTake && !partitions.empty()) givers.emplace(loads[member], member);
+    bool hasMoved = false;
+    for (; !givers.empty() && givers.top().first >= takers.top().first + 2; hasMoved = true) {
+      const size_t member = givers.top().second;
+      givers.pop();
+      give(held[member].back());
+      held[member].pop_back();
+      --loads[member];
+      if (!held[member].empty()) givers.emplace(loads[member], member);
+    }
+    return hasMoved;
+  }
+};
+
+// Subscriptions differ: topic by topic, those with the fewest readers first. Subscriptions that form a long chain would
+// need many rounds, so the rounds end after a fixed amount of work, as in Kafka.
 void balanceGeneral(Start& start) {
-  std::map<TopicId, size_t> readers;
-  for (const Load& load : start.loads)
-    for (const TopicId& topic : load.from->topics) ++readers[topic];
-  std::sort(start.free.begin(), start.free.end(), [&](const Place& a, const Place& b) {
-    size_t ofA = readers[a.first], ofB = readers[b.first];
-    return ofA != ofB ? ofA < ofB : a < b;
-  });
-  for (const Place& place : start.free) {
-    Load* least = nullptr;
-    for (Load& load : start.loads) {
-      if (load.reads(place.first) && (least == nullptr || load.has.size() < least->has.size())) least = &load;
-    }
-    if (least != nullptr) least->has.push_back(place);
+  constexpr size_t kStepsMax = 1 << 22;
+  std::map<TopicId, SharedTopic> byId;
+  std::vector<size_t> loads;
+  for (Load& load : start.loads) {
+    for (const TopicId& topic : load.from->topics) byId[topic].readers.push_back(loads.size());
+    for (const auto& [topic, partition] : load.has) byId[topic].held[loads.size()].push_back(partition);
+    loads.push_back(std::exchange(load.has, {}).size());
   }
-  for (bool moved = true; moved;) {
-    moved = false;
-    for (Load& to : start.loads) {
-      Load* from = nullptr;
-      size_t at = 0;
-      for (Load& other : start.loads) {
-        if (other.has.size() < to.has.size() + 2 || (from != nullptr && other.has.size() <= from->has.size())) continue;
-        for (size_t i = other.has.size(); i > 0; --i) {
-          if (!to.reads(other.has[i - 1].first)) continue;
-          from = &other;
-          at = i - 1;
-          break;
-        }
-      }
-      if (from == nullptr) continue;
-      to.has.push_back(from->has[at]);
-      from->has.erase(from->has.begin() + static_cast<ptrdiff_t>(at));
-      moved = true;
+  for (const auto& [topic, partition] : start.free) byId[topic].free.push_back(partition);
+  std::vector<SharedTopic> topics;
+  for (auto& [id, topic] : byId) topics.emplace_back(std::move(topic)).id = id;
+  std::ranges::sort(topics, {}, [](const SharedTopic& topic) { return std::pair(topic.readers.size(), topic.id); });
+  for (SharedTopic& topic : topics) topic.balance(loads, false);
+  size_t steps = 0;
+  for (bool hasMoved = true; std::exchange(hasMoved, false) && steps < kStepsMax;) {
+    for (SharedTopic& topic : topics) {
+      hasMoved |= topic.balance(loads, true);
+      steps += topic.readers.size();
     }
   }
+  for (const SharedTopic& topic : topics)
+    for (const auto& [member, partitions] : topic.held)
+      for (const int32_t partition : partitions) start.loads[member].has.emplace_back(topic.id, partition);
 }
 
 bool allReadTheSame(const AssignorInput& input) {
@@ -155,17 +181,16 @@ Assignments range(const AssignorInput& input) {
     return a.first < b.first;
   });
   const bool isEqual = allReadTheSame(input);
-  std::vector<const std::string*> readers;
+  std::vector<const std::string*> everybody;
+  std::map<TopicId, std::vector<const std::string*>> readersOf;
+  for (const auto& [name, id] : order) {
+    everybody.push_back(id);
+    if (!isEqual)
+      for (const TopicId& topic : input.members.at(*id).topics) readersOf[topic].push_back(id);
+  }
   for (const auto& [topic, count] : input.partitions) {
-    if (isEqual && !readers.empty()) {
-      if (!input.members.begin()->second.topics.contains(topic)) continue;
-    } else {
-      readers.clear();
-      for (const auto& [name, id] : order) {
-        if (input.members.at(*id).topics.contains(topic)) readers.push_back(id);
-      }
-    }
-    if (readers.empty()) continue;
+    const auto& readers = isEqual ? everybody : readersOf[topic];
+    if (readers.empty() || !input.members.at(*readers.front()).topics.contains(topic)) continue;
     auto size = static_cast<int32_t>(readers.size());
     int32_t least = count / size, more = count % size, next = 0;
     for (int32_t i = 0; i < size && next < count; ++i) {

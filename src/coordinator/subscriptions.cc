@@ -8,7 +8,7 @@
 namespace mq::coordinator {
 namespace {
 
-constexpr uint64_t kStepsHereMax = 1 << 21, kStepsPerJob = 1 << 24;
+constexpr uint64_t kStepsHereMax = 1 << 21;
 
 }  // namespace
 
@@ -48,10 +48,9 @@ void TopicMatcher::Expression::testUntested(uint64_t& stepsHere) {
   if (isOnPool_) onPool_ = kj::Promise<void>(testOnPool()).eagerlyEvaluate(nullptr);
 }
 
-// In short jobs, so that the expressions of all groups take turns.
 Co<void> TopicMatcher::Expression::testOnPool() {
   while (!untested_.empty()) {
-    uint64_t steps = std::max(kStepsPerJob, pattern_->stepsMax(untested_.front()));
+    uint64_t steps = std::max(TopicPattern::kStepsPerJob, pattern_->stepsMax(untested_.front()));
     auto test = [pattern = pattern_, names = takeUntested(steps)]() mutable {
       std::erase_if(names, [&](const std::string& name) { return !pattern->matches(name); });
       return std::move(names);

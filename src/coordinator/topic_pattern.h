@@ -11,6 +11,8 @@ namespace mq::coordinator {
 
 class TopicPattern {
  public:
+  static constexpr uint64_t kStepsPerJob = 1 << 24;  // on a pool, so that the patterns of all clients take turns
+
   // INVALID_REGULAR_EXPRESSION with what is wrong with it.
   static Result<TopicPattern> compile(const std::string& expression);
   ~TopicPattern();

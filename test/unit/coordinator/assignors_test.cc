@@ -108,6 +108,18 @@ TEST_CASE("uniform: complete, balanced, and keeps what it can, whatever changes"
   }
 }
 
+// Comparing each member with every partition of every other one would take minutes here.
+TEST_CASE("uniform: a thousand idle members do not slow down a large handover") {
+  AssignorInput input;
+  input.partitions = {{idOf(1), 30'000}, {idOf(2), 1}};
+  for (int i = 0; i < 1000; ++i) input.members["idle" + std::to_string(i)].topics = TopicSet({idOf(2)});
+  input.members["old"].topics = input.members["new"].topics = TopicSet({idOf(1)});
+  for (int32_t i = 0; i < 30'000; ++i) input.members["old"].before[idOf(1)].insert(i);
+  Assignments result = findAssignor("uniform")(input);
+  CHECK(sizeOf(result["old"]) == 15'000);
+  CHECK(sizeOf(result["new"]) == 15'000);
+}
+
 TEST_CASE("range: contiguous, and the same partitions of equal topics") {
   Prng random(4);
   for (int round = 0; round < 300; ++round) {
