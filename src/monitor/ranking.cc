@@ -30,6 +30,19 @@ void dropRepeatedDiskLevels(std::vector<Finding>& findings) {
   });
 }
 
+// A new coordinator does not know how a group has stopped, and assumes the worst. So the unread records count too.
+void rankStoppedGroups(std::vector<Finding>& findings) {
+  constexpr int64_t kFarMore = 100;
+  const auto isStopped = [](const Finding& finding) { return finding.cause == "consumer-absent"; };
+  int64_t mostOfWarnings = 0;
+  for (const Finding& finding : findings)
+    if (isStopped(finding) && finding.severity == Severity::warning)
+      mostOfWarnings = std::max(mostOfWarnings, finding.weight);
+  for (Finding& finding : findings)
+    if (isStopped(finding) && finding.isProblem() && finding.weight < mostOfWarnings / kFarMore)
+      finding.severity = Severity::warning;
+}
+
 std::string errorOf(const Finding& finding) {
   for (const std::string& key : finding.resources)
     if (key.starts_with("error:")) return key.substr(key.find(':') + 1);
@@ -92,6 +105,7 @@ auto rankOf(const Finding& finding) {
 
 void markSymptoms(std::vector<Finding>& findings) {
   dropRepeatedDiskLevels(findings);
+  rankStoppedGroups(findings);
   std::vector<std::pair<Finding*, Cause>> causes;
   for (Finding& finding : findings)
     if (const Cause row = causeNamed(finding.cause);

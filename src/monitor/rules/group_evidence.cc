@@ -98,9 +98,7 @@ std::vector<Finding> findingsOf(const GroupEvidence& group) {
   for (Finding& finding : findings) {
     finding.subject = {Subject::Kind::group, group.status().id};
     if (finding.next.empty()) finding.next = group.command("mq group lag");
-    // A new coordinator does not know whether the members stopped cleanly, so such a group comes last.
-    const bool lacksHistory = finding.cause == "consumer-absent" && group.history.departures.empty();
-    finding.weight = lacksHistory ? 0 : admin::totalOf(group.view.lags()).records;
+    finding.weight = admin::totalOf(group.view.lags()).records;
     if (finding.isConcern()) finding.resources = resourcesOfGroup(group, finding);
     finding.affects = {finding.subject->key()};
     if (hasWord("records-skipped partitions-unavailable", finding.cause) && !group.status().members.empty())

@@ -42,6 +42,23 @@ TEST_CASE("links: a broker that no other reaches has no broken link") {
   CHECK(judgeLinks({{NodeId(1), NodeId(3), "refused"}, {NodeId(2), NodeId(3), "refused"}}).empty());
 }
 
+TEST_CASE("ranking: a stopped group with two unread records does not outrank one with thousands") {
+  const auto firstOf = [](int64_t unread) {
+    const auto stopped = [](const char* name, Severity severity, int64_t records) {
+      return Finding{.cause = "consumer-absent",
+                     .severity = severity,
+                     .subject = Subject{Subject::Kind::group, name},
+                     .weight = records};
+    };
+    std::vector findings = {stopped("unknown", Severity::problem, unread), stopped("clean", Severity::warning, 4291)};
+    markSymptoms(findings);
+    sortByUrgency(findings);
+    return findings.front().subject->name;
+  };
+  CHECK(firstOf(2) == "clean");
+  CHECK(firstOf(500) == "unknown");
+}
+
 TEST_CASE("silences: the latest order counts, for one cause and subject, until its time") {
   const Subject billing{Subject::Kind::group, "billing"};
   Silences silences;
