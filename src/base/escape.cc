@@ -69,6 +69,20 @@ std::string escapeText(std::string_view text, LineBreaks lineBreaks) {
   return shown;
 }
 
+std::string escapeJsonForTerminal(std::string_view json) {
+  std::string shown;
+  shown.reserve(json.size());
+  while (!json.empty()) {
+    const std::string_view character = json.substr(0, std::max<size_t>(utf8CharacterLength(json), 1));
+    json.remove_prefix(character.size());
+    if (const char32_t point = codePointOf(character); point >= ' ' && controlsDisplay(point))
+      fmt::format_to(std::back_inserter(shown), "\\u{:04x}", static_cast<unsigned>(point));
+    else
+      shown += character;
+  }
+  return shown;
+}
+
 std::string distinctUtf8(std::string_view text) {
   std::string shown;
   for (size_t valid = validUtf8Length(text); valid < text.size(); valid = validUtf8Length(text)) {

@@ -18,6 +18,9 @@ enum class LineBreaks : bool { escape, keep };  // keep: newline and tab pass, f
 // twice changes nothing.
 std::string escapeText(std::string_view text, LineBreaks lineBreaks = LineBreaks::escape);
 
+// JSON allows most of those characters in a string. This writes them as \uHHHH, which keeps the value.
+std::string escapeJsonForTerminal(std::string_view json);
+
 // For JSON and metrics: each byte that is not UTF-8 becomes U+FFFD and its two hex digits, so different names stay
 // apart.
 std::string distinctUtf8(std::string_view text);

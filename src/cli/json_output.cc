@@ -1,5 +1,6 @@
 #include "cli/json_output.h"
 
+#include "base/escape.h"
 #include "formats/base64.h"
 #include "formats/record_json.h"
 
@@ -13,10 +14,7 @@ static void encodeBinaryStrings(OutputJson& value) {
 
 std::string jsonLine(OutputJson value) {
   encodeBinaryStrings(value);
-  std::string line = value.dump(-1, ' ', false, OutputJson::error_handler_t::replace);
-  // JSON allows DEL, but it is a control character on a terminal.
-  for (size_t at = 0; (at = line.find('\x7f', at)) != std::string::npos;) line.replace(at, 1, "\\u007f");
-  return line + '\n';
+  return escapeJsonForTerminal(value.dump(-1, ' ', false, OutputJson::error_handler_t::replace)) + '\n';
 }
 
 std::optional<std::string> bytesOfJson(const nlohmann::json& value) {

@@ -56,6 +56,7 @@ TEST_CASE("Java properties: separators, comments, continued lines and escapes") 
 TEST_CASE("Untrusted text: controls and invalid UTF-8 are escaped, and long text is cut at a character") {
   CHECK(escapeText("\xc3\xa9\n\x1b\x7f\xc2\x9b\xe2\x80\x8f\xff") ==
         "\xc3\xa9\\n\\x1b\\x7f\\xc2\\x9b\\xe2\\x80\\x8f\\xff");
+  CHECK(escapeJsonForTerminal("\"\xc3\xa9\\n\x7f\xc2\x9b\xe2\x80\x8f\"") == "\"\xc3\xa9\\n\\u007f\\u009b\\u200f\"");
   CHECK(quoteShort("xy\xc3\xa9z", 3) == "'xy...' (5 bytes)");
 }
 
