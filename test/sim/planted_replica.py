@@ -38,9 +38,9 @@ FAULTS = {
     "ISR: a fenced leader proposes": ("src/replica/in_sync.cc", " || self->fenced", ""),
     "ISR: a refusal that is explained is waited out": ("src/replica/in_sync.cc", "isOvertaken_ = true;", ""),
     "cold: the middle of a slice is not looked at": ("src/storage/segment.cc", "if (disk == Disk::avoid) cached.probe(", "if (false) cached.probe("),
-    "ISR: a wiped replica stays": ("src/controller/planner_brokers.cc", "if (isMoved_) changeDirectory", "if (false) changeDirectory"),
+    "ISR: a wiped replica stays": ("src/controller/comeback.cc", " leaveFormerDirectory(partition);", ""),
     "ISR: an unverified replica stays without catching up": (
-        "src/controller/older_leaders.cc", "for (const NodeId node : partition.unverified) Elections::leave(partition, node);", "partition.unverified.clear();"),
+        "src/controller/older_leaders.cc", "for (const NodeId node : partition.unverified.nodes()) Elections::leave(partition, node);", "partition.unverified = {};"),
     "election: any replica may lead": ("src/controller/planner_brokers.cc", " || !rules.unclean", ""),
     "election: who is eligible stays so while the others commit": (
         "src/controller/older_leaders.cc", "partition.isr.size() >= rules.minInSync", "partition.isr.size() > rules.minInSync"),

@@ -11,19 +11,19 @@ import sys
 
 import planting
 
-BROKERS, COMPARISON, ELECTIONS, SAFETY = (
-    f"src/controller/{name}.cc" for name in ("planner_brokers", "log_comparison", "elections", "safety_settings"))
+COMEBACK, COMPARISON, ELECTIONS, LEADERLESS, SAFETY = (
+    f"src/controller/{name}.cc" for name in ("comeback", "log_comparison", "elections", "leaderless", "safety_settings"))
 
 FAULTS = {
-    "rollback: every restart is trusted": (BROKERS, "isSuspect = verifies_ && !isProven_;", "isSuspect = false && verifies_;"),
+    "rollback: every restart is trusted": (COMEBACK, "? older : unproven;", "? older : current;"),
     "rollback: any clean stop proves a directory current": (
-        BROKERS, "before && before->incarnation == registration.stoppedIncarnation", "!mayLack_"),
+        COMEBACK, "before != nullptr && before->incarnation == now.stoppedIncarnation", "!now.mayLack"),
     "rollback: an unverified replica may lead": (ELECTIONS, "return !hasOneCandidate &&", "return false && !hasOneCandidate &&"),
-    "rollback: one log is enough for a comparison": (COMPARISON, "readable.size() >= 2", "readable.size() >= 1"),
+    "rollback: one log is enough for a comparison": (LEADERLESS, "readable.size() >= 2", "readable.size() >= 1"),
     "rollback: the first log wins a comparison": (COMPARISON, "if (isMoreComplete(", "if (false && isMoreComplete("),
     "rollback: a voter that has forgotten entries counts": (
         "src/raft/rollback.cc", "if (lastIndex < 0 || known", "if (true || lastIndex < 0 || known"),
-    "crash-all: two logs are enough under page-cache": (COMPARISON, "(rules.isSynced && readable", "(readable"),
+    "crash-all: two logs are enough under page-cache": (LEADERLESS, "isSynced && readable", "readable"),
     "skew: the controller follows its own file": (
         ELECTIONS, "defaults_(enforcedTopicDefaults(settings.topicDefaults, image))", "defaults_(settings.topicDefaults)"),
     "skew: a leader follows its own file": (
