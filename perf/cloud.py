@@ -95,7 +95,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--only", default="", metavar="REGEX", help="run the loads whose name matches")
     parser.add_argument("--nodes", type=int, default=1, help="each has a replica of every partition (default 1)")
     parser.add_argument("--seconds", type=float, default=40, help="duration of a load (default 40)")
-    Model.add_options(parser, mb_s=40)
+    Model.add_options(parser, mb_s=125)
     parser.add_argument("--drop-to", type=float, default=1, metavar="SHARE", help="halfway through each load, both caps fall to this share")
     parser.add_argument("--cache-mb", type=int, default=0, help="limit the memory that each node takes after its start, with its page cache")
     parser.add_argument("--produced-mb-s", type=float, default=8, help="the rate of spread, beside and everything (default 8)")
