@@ -104,8 +104,9 @@ Result<void> LinkedTopicChange::follow() {
 Result<void> LinkedTopicChange::resume() {
   if (!next_.isCopy()) return move(LinkedState::returning, LinkedState::promoted);
   if (next_.reason == StopReason::missingOffsets) next_.acceptsGaps = true;
-  for (metadata::LinkedPartition& partition : next_.partitions)  // the operator accepts that tombstones may be missing
-    if (partition.reason == StopReason::tooFarBehind) partition.completeUpTo = kNoTimestamp;
+  const bool keepsCompacted = next_.reason == StopReason::policyChanged && !settings().cleanup.compacts;
+  for (metadata::LinkedPartition& partition : next_.partitions)  // the operator accepts that records may be missing
+    if (partition.reason == StopReason::tooFarBehind || keepsCompacted) partition.completeUpTo = kNoTimestamp;
   enter(LinkedState::following);
   return {};
 }
@@ -132,11 +133,12 @@ Result<void> LinkedTopicChange::copyAnew() {
                    "the source no longer has the topic that {} is a copy of. To give the copy up, delete it",
                    asked_.name);
   }
-  const bool isAll = why == StopReason::none || why == StopReason::paused;
+  const bool isAll = why == StopReason::none || why == StopReason::paused || why == StopReason::policyChanged;
   for (int32_t index = 0; index < std::ssize(next_.partitions); ++index) {
     const StopReason reason = linked(index).reason;
     if (!isAll && reason == StopReason::none) continue;
-    const bool isObsolete = reason == StopReason::gap || reason == StopReason::tooFarBehind;
+    const bool isObsolete =
+        reason == StopReason::gap || reason == StopReason::tooFarBehind || why == StopReason::policyChanged;
     if (Result<void> done = truncate(index, Offset(0), !isObsolete); !done) return done;
   }
   enter(LinkedState::following);
@@ -191,11 +193,7 @@ Result<void> LinkedTopicChange::takeFromLeader(const AlterLinkRequest::Partition
   using Kind = AlterLinkRequest::Kind;
   if (!next_.isCopy() || isStale(asked)) return {};
   if (request_.kind == Kind::raiseEpoch) return raiseAbove(asked.index, asked.sourceEpoch);
-  if (request_.kind == Kind::restart) {
-    // The source has compacted the topic, and no longer does.
-    if (linked(asked.index).completeUpTo != kNoTimestamp && !settings().cleanup.compacts) next_.acceptsGaps = true;
-    return truncate(asked.index, Offset(0), false);
-  }
+  if (request_.kind == Kind::restart) return truncate(asked.index, Offset(0), false);
   if (request_.kind == Kind::setComplete) {
     linked(asked.index).completeUpTo = asked.time;
     linked(asked.index).deleteRetentionMs = settings().deleteRetentionMs;
@@ -206,6 +204,7 @@ Result<void> LinkedTopicChange::takeFromLeader(const AlterLinkRequest::Partition
   if (next_.state == LinkedState::stopped) return {};
   next_.reason = asked_.reason;
   next_.detail = asked_.detail;
+  next_.acceptsGaps |= asked_.reason == StopReason::policyChanged;  // the source may have compacted too
   enter(LinkedState::stopped);
   return {};
 }

@@ -18,6 +18,7 @@ std::string_view cureOfStop(metadata::StopReason reason) {
     case diverged: return "link rewind";
     case gap: return "link copy-anew";
     case tooFarBehind:
+    case policyChanged:
     case topicRecreated: return {};  // a command would lose records, so the operator must choose
     case topicDeleted: return "link promote --force";
     default: return "link resume";

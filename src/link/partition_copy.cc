@@ -93,9 +93,7 @@ void PartitionCopy::tick() {
   if (isRunning_ || shard_.now() < retryAt_) return;
   const Offset start = std::min(sourceStart_, replica_->highWatermark());
   if (hasLostCompaction()) {
-    // An operator may have changed the policy here, while the copy is all that is left.
-    if (phase_ == Phase::checked && shard_.now() - progress_.lastContact() < kListEndEvery)
-      copyAnew("cleanup.policy no longer has compact, and the copy may have been compacted");
+    stop(Reason::policyChanged, atEnd(), "cleanup.policy no longer has compact, and the copy may have been compacted");
   } else if (isFollowing()) {
     const bool mayDelete = settings.cleanup.deletes || !settings.remoteStorage;  // see Tier::moveStart()
     if (start > replica_->logStart() && mayDelete && !context_.partitions.isCleanupPaused())
@@ -510,7 +508,7 @@ PartitionStatus PartitionCopy::status() {
   }
   if (watch_ == Watch::lateWrite) status.lateWrites = OffsetRange{watchedEnd_, status.sourceEnd.value_or(watchedEnd_)};
   const auto producers = replica_->producers();
-  // It does not serve, or is about to be emptied, so no cut-over may rely on this status.
+  // It does not serve, or is about to stop, so no cut-over may rely on this status.
   if (!producers || hasLostCompaction()) status.leaderEpoch = kNoLeaderEpoch;
   for (const replica::ActiveProducer& producer : producers.value_or(std::vector<replica::ActiveProducer>())) {
     if (producer.transactionStart >= Offset(0))

@@ -27,6 +27,7 @@ std::string_view toString(StopReason reason) {
     case StopReason::corruptBatch: return "corrupt-batch";
     case StopReason::tooFarBehind: return "too-far-behind";
     case StopReason::missingOffsets: return "missing-offsets";
+    case StopReason::policyChanged: return "policy-changed";
   }
   return "unknown";
 }

@@ -50,6 +50,7 @@ enum class StopReason : int8_t {
   corruptBatch,    // a batch is damaged
   tooFarBehind,    // compaction at the source may have removed tombstones that were not copied yet
   missingOffsets,  // the source skips offsets of a topic without compaction
+  policyChanged,   // cleanup.policy has lost compact, so the source may keep records that the copy has removed
 };
 // The ACLs that a promotion may have created at the source. `inherited`: the source had the Deny already; from level 4.
 enum class SourceFence : int8_t { none, deny, denyAndAllow, inherited };

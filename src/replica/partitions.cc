@@ -26,10 +26,11 @@ static void pauseCleanup(config::TopicSettings& settings) {
   settings.minCompactionLagMs = settings.maxCompactionLagMs = config::TopicSettings::kUnlimited;
 }
 
-// A copy starts where its source does. A topic that returns keeps what the source has yet to get.
+// A copy starts where its source does, and a stopped one stays as it is. A topic that returns keeps what the source has
+// yet to get.
 static void limitCleanup(config::TopicSettings& settings, const metadata::LinkedTopic& linked) {
   if (!linked.isCopy() && linked.state != metadata::LinkedState::returning) return;
-  linked.isCopy() ? pauseRetention(settings) : pauseCleanup(settings);
+  linked.state == metadata::LinkedState::following ? pauseRetention(settings) : pauseCleanup(settings);
   settings.retentionPolicy.clear();
 }
 
@@ -470,8 +471,8 @@ static std::string describeDamage(const Partition& partition) {
   if (damage.empty())
     return fmt::format("{}: the disk cannot read the segment that begins at offset {}", partition.name(),
                        partition.unreadableSegment().value_or(Offset(0)));
-  return fmt::format("{}: the offsets [{}, {}) are damaged{}", partition.name(), damage.front().first,
-                     damage.front().end,
+  return fmt::format("{}: the offsets [{}, {}) are damaged{}; mq doctor lists the ways to go on", partition.name(),
+                     damage.front().first, damage.front().end,
                      damage.size() > 1 ? fmt::format(", and others below {}", damage.back().end) : "");
 }
 

@@ -314,6 +314,33 @@ def test_a_compacted_topic_that_may_have_missed_tombstones_is_copied_anew():
         assert b"kept" in held and b"deleted" not in held and b"aborted" not in held
 
 
+def test_a_copy_that_loses_compact_stops_and_a_paused_one_does_not_compact():
+    with linked_nodes() as (source, target):
+        def set_policy(policy):
+            source.mq("topic", "alter", "t", "-c", f"cleanup.policy={policy}", "--yes")
+            assert eventually(lambda: policy in target.mq("config", "get", "-t", "t", "cleanup.policy").stdout, WITHIN)
+
+        source.mq("config", "set", "--broker", "1", "log.cleanup.paused=true")
+        create(source, "t", partitions=2, min_cleanable_dirty_ratio=0.01)
+        create_link(target)
+        wait_topic(target, "t", state="following")
+        target.mq("topic", "alter", "t", "-c", "internal.segment.bytes=1024")
+        for _ in range(10):
+            send(source, "t", keyed([(b"same", b"x" * 600)], now_ms()))
+        wait_equal(source, target, "t")
+        target.mq("link", "pause", "t")
+        set_policy("compact")
+        assert not eventually(lambda: "compacted" in target.log_path.read_text(), 2)
+        target.mq("link", "resume", "t")
+        assert eventually(lambda: "t-0: compacted" in target.log_path.read_text(), WITHIN)
+        set_policy("delete")
+        wait_topic(target, "t", state="stopped", reason="policy-changed")
+        assert b"same" in contents(target, "t")[2] and target.mq("link", "promote", "t", "--unfenced", check=False).returncode != 0
+        target.mq("link", "copy-anew", "t", "--yes")
+        wait_equal(source, target, "t")
+        wait_topic(target, "t", state="following", lag_records=0)
+
+
 def test_the_first_copy_of_a_busy_compacted_topic_outlasts_a_tiny_delete_retention():
     with linked_nodes() as (source, target):
         create(source, "t", internal_segment_bytes=4096, delete_retention_ms=100, min_cleanable_dirty_ratio=0.01, cleanup_policy="compact")

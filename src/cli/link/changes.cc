@@ -232,11 +232,12 @@ std::vector<Command> linkChangeCommands() {
        .run = withRouteResponses<runLinkDelete>,
        .aliases = "rm"},
       linkedTopicCommand({.path = "link pause", .summary = "Stop copying topics until they are resumed"}),
-      linkedTopicCommand({.path = "link resume",
-                          .summary = "Continue copying stopped topics",
-                          .details =
-                              "A topic stops again if the reason for its stop persists. After missing-offsets or "
-                              "too-far-behind, the command accepts the missing records or tombstones instead."}),
+      linkedTopicCommand(
+          {.path = "link resume",
+           .summary = "Continue copying stopped topics",
+           .details =
+               "A topic stops again if the reason for its stop persists. After missing-offsets, "
+               "too-far-behind or policy-changed, the command accepts the missing records or tombstones instead."}),
       linkedTopicCommand(
           {.path = "link rewind",
            .summary = "Set aside the records that the source has lost, and continue copying",

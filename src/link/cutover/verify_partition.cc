@@ -51,6 +51,7 @@ class LogComparison {
 
   Offset start() const { return std::max(local_.start(), source_.start()); }
   Offset position() const { return std::min(local_.next(), source_.next()); }
+  bool startsBeforeSource() const { return local_.start() < source_.start(); }
   bool wasIdentical() const { return wasIdentical_; }
 
   Co<Result<void>> run() {
@@ -114,6 +115,10 @@ Co<Result<void>> verifyPartition(CutoverJob& job) {
     LastValues keys(firstHash);
     LogComparison pass(job, isCompacted ? &keys : nullptr);
     if (auto equal = co_await pass.run(); !equal) co_return equal;
+    if (isCompacted && pass.startsBeforeSource() && job.context.settings().cleanupPaused)
+      co_return failure(kDifferent,
+                        "{} keeps keys below offset {} that the source has deleted. End log.cleanup.paused first.",
+                        job.name(), pass.start());
     if (const std::optional<Offset> offset = keys.differenceFrom(pass.start()))
       co_return failure(kDifferent, "{} differs from the source in the last value of the key at offset {}.", job.name(),
                         *offset);
