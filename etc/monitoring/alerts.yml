@@ -48,7 +48,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has damaged records that no other replica has repaired."
-          next: mq cluster health
+          next: mq doctor
 
       - alert: MqDiskFull
         expr: mq_log_directory_full > 0

@@ -69,6 +69,12 @@ class DamagedLog {
     return files_.exists(path) ? files_.readFile(path, 1024_MiB) : "";
   }
 
+  CheckedPiece checkWhole(const File& log, const SegmentFacts& facts, bool isDense) const try {
+    return checkPiece(files_, directory_, log, facts, {0, facts.base}, facts.size, isDense);
+  } catch (const kj::Exception& reason) {
+    refuse(describe(reason) + ". For bad sectors, a copy of the file by ddrescue will do");
+  }
+
   void check(Offset base, std::optional<Offset> next) {
     const FileRef log = files_.open(filePath(directory_, base, kLogSuffix), OpenMode::read);
     const SegmentSummary* noted = checksums_.find(base, log->size());
@@ -76,12 +82,8 @@ class DamagedLog {
                              .end = next.value_or(noted != nullptr ? noted->facts.end : kUnknownEnd),
                              .size = log->size(),
                              .maxTimestampOffset = base};
-    const std::string index = readIfThere(filePath(directory_, base, kOffsetIndexSuffix));
-    std::vector<uint64_t> indexed;
-    for (const OffsetIndexEntry& entry : decodeOffsetIndex(asBytes(index), base, facts.end, facts.size).entries)
-      indexed.push_back(entry.position);
     const bool isDense = base >= gapsEnd_;
-    auto [end, damaged] = checkPiece(*log, facts, {0, base}, facts.size, isDense, indexed);
+    auto [end, damaged] = checkWhole(*log, facts, isDense);
     if (isDense && next && end.offset < *next) damaged.push_back({facts.size, {end.offset, *next}, "", facts.size});
 
     SegmentPlace at{0, base};
@@ -109,6 +111,8 @@ class DamagedLog {
     const auto summary = checksums_.segments.find(base);
     const bool matches = summary != checksums_.segments.end() && summary->second.abortedSum == sumOf(entries);
     knowsAborted_ &= damaged_.empty() || facts.size == 0 || (matches && (next || noted != nullptr));
+    // The offsets up to the next segment may belong to one that is missing, whose index this is not.
+    if (isDense && next && end.offset < *next) knowsAborted_ &= matches && summary->second.facts.end == *next;
     aborted_.insert(aborted_.end(), entries.begin(), entries.end());
   }
 
@@ -181,15 +185,15 @@ class DamagedLog {
   void replace(const DamagedSegment& segment) {
     const Offset base = segment.facts.base;
     const std::string rewritten = writeWithoutDamage(segment);
-    // What names positions in the segment goes first.
-    checksums_.segments.erase(base);
-    std::erase_if(checksums_.snapshots, [&](const auto& snapshot) { return snapshot.segment.facts.base == base; });
-    files_.replaceFile(fmt::format("{}/{}", directory_, kChecksumsFile), checksums_.encode());
     for (const std::string_view suffix : {kOffsetIndexSuffix, kTimeIndexSuffix})
       removeUnlessGone(files_, filePath(directory_, base, suffix));
     files_.syncDirectory(directory_);
     files_.rename(rewritten, filePath(directory_, base, kLogSuffix));
     files_.syncDirectory(directory_);
+    // Last, because a second run needs the summary. A start does not trust that of a file which has changed.
+    checksums_.segments.erase(base);
+    std::erase_if(checksums_.snapshots, [&](const auto& snapshot) { return snapshot.segment.facts.base == base; });
+    files_.replaceFile(fmt::format("{}/{}", directory_, kChecksumsFile), checksums_.encode());
   }
 
   FileSystem& files_;

@@ -4,6 +4,8 @@
 
 #include "record/batch.h"
 #include "storage/batch_walk.h"
+#include "storage/file_names.h"
+#include "storage/offset_index.h"
 
 namespace mq::storage {
 namespace {
@@ -19,15 +21,18 @@ std::optional<Offset> goodBatchAt(const File& log, const SegmentFacts& facts, ui
 }
 
 // Any field of a bad batch may be wrong: its length counts only if it leads to a good batch, and that tells the offset.
-SegmentPlace behindDamage(const File& log, const SegmentFacts& facts, SegmentPlace bad,
-                          std::span<const uint64_t> indexed) {
+SegmentPlace behindDamage(FileSystem& files, const std::string& directory, const File& log, const SegmentFacts& facts,
+                          SegmentPlace bad) {
   HeaderWalk walk(log, bad.position, facts.size);
   while (auto header = walk.current()) {
     walk.next(*header);
     auto base = goodBatchAt(log, facts, walk.position());
     if (base && *base > bad.offset && *base < facts.end) return {walk.position(), *base};
   }
-  for (const uint64_t position : indexed) {
+  const std::string path = filePath(directory, facts.base, kOffsetIndexSuffix);
+  const std::string index = files.exists(path) ? files.readFile(path, 1024_MiB) : "";
+  for (const OffsetIndexEntry& entry : decodeOffsetIndex(asBytes(index), facts.base, facts.end, facts.size).entries) {
+    const uint64_t position = entry.position;
     const auto base = position > bad.position ? goodBatchAt(log, facts, position) : std::nullopt;
     if (base && *base > bad.offset && *base < facts.end) return {position, *base};
   }
@@ -36,8 +41,8 @@ SegmentPlace behindDamage(const File& log, const SegmentFacts& facts, SegmentPla
 
 }  // namespace
 
-CheckedPiece checkPiece(const File& log, const SegmentFacts& facts, SegmentPlace from, uint64_t bytes, bool dense,
-                        std::span<const uint64_t> indexed) {
+CheckedPiece checkPiece(FileSystem& files, const std::string& directory, const File& log, const SegmentFacts& facts,
+                        SegmentPlace from, uint64_t bytes, bool dense) {
   CheckedPiece piece{.next = from};
   const uint64_t stop = std::min(facts.size, from.position + bytes);
   while (piece.next.position < stop) {
@@ -51,7 +56,7 @@ CheckedPiece checkPiece(const File& log, const SegmentFacts& facts, SegmentPlace
     if (scan.validEnd >= stop) break;
     if (scan.stop == ScanStop::end)
       scan.problem = fmt::format("the file has {} of {} bytes", scan.fileSize, facts.size);
-    piece.next = behindDamage(log, facts, piece.next, indexed);
+    piece.next = behindDamage(files, directory, log, facts, piece.next);
     piece.damage.push_back({scan.validEnd,
                             {scan.nextOffset, piece.next.offset},
                             fmt::format("at byte {}, offset {}: {}", scan.validEnd, scan.nextOffset, scan.problem),

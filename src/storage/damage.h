@@ -2,7 +2,6 @@
 // nothing is written here.
 #pragma once
 #include <optional>
-#include <span>
 #include <string>
 #include <vector>
 
@@ -22,6 +21,7 @@ struct Damage {
   OffsetRange offsets;    // up to the next batch or, where that cannot be found, to the end of the segment
   std::string problem;
   uint64_t endPosition = 0;  // of the next good batch, or the segment's size
+  bool isPresumed = false;   // the segment had damage from here on, and could not be read since the start
 };
 
 struct CheckedPiece {
@@ -30,9 +30,9 @@ struct CheckedPiece {
 };
 
 // Checks whole batches from `from` on, about `bytes` of them. `dense`: a gap between offsets is damage.
-// `indexed` has the positions of some batches, at which the check can go on after a damaged header.
-CheckedPiece checkPiece(const File& log, const SegmentFacts& facts, SegmentPlace from, uint64_t bytes, bool dense,
-                        std::span<const uint64_t> indexed = {});
+// After a damaged header, the check goes on at the next batch that the offset index in `directory` names.
+CheckedPiece checkPiece(FileSystem& files, const std::string& directory, const File& log, const SegmentFacts& facts,
+                        SegmentPlace from, uint64_t bytes, bool dense);
 
 // The batches at the beginning of `copy` that fill the damage exactly: behind them the segment goes on with a good
 // batch at the next offset, or ends. Replicas hold the same bytes unless compaction has treated them differently.

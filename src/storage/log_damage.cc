@@ -41,12 +41,17 @@ std::vector<Offset> LogRepair::toRemember() const {
 }
 
 void LogRepair::damageFound(const Damage& damage) {
-  if (damage.offsets.end <= log_.start.offset() || !damaged_.emplace(damage.offsets.first, damage).second) return;
+  const auto known = damaged_.find(damage.offsets.first);
+  if (damage.offsets.end <= log_.start.offset() || (known != damaged_.end() && !known->second.isPresumed)) return;
+  damaged_.insert_or_assign(damage.offsets.first, damage);
   ++log_.home->figures.damagedBatches;
   log_.cleaning.cancel();
   log_.home->shard.log().error("batch-damaged", "{} {}: offsets [{}, {}) are no longer served",
                                log_.segments.holding(damage.offsets.first)->second.segment->path(), damage.problem,
                                damage.offsets.first, damage.offsets.end);
+  // A start does not scan a sealed segment, its damage cannot grow, and a trim can delete it. The log reports a
+  // failure.
+  if (damage.offsets.first >= log_.segments.active().segment->base()) std::ignore = log_.appender.roll();
   log_.derived.storeChecksums();
   if (log_.observer != nullptr) log_.observer->foundDamage(damage.offsets);
 }
@@ -72,8 +77,11 @@ void LogRepair::unreadableFound(Offset segment, const std::string& why) {
 }
 
 void LogRepair::wasRead(Offset segment) {
-  if (unreadable_ != segment) return;
-  unreadable_.reset();
+  const auto isDisproved = [&](const auto& row) {
+    return row.second.isPresumed && log_.segments.holding(row.first)->first == segment;
+  };
+  if (std::erase_if(damaged_, isDisproved) == 0 && unreadable_ != segment) return;
+  if (unreadable_ == segment) unreadable_.reset();
   log_.cleaning.resume();
   log_.derived.storeChecksums();
 }

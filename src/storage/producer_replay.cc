@@ -25,6 +25,7 @@ std::optional<AbortedTransaction> ProducerReplay::add(const BatchView& batch, ui
   if (batch.sizeBytes() > kControlBatchBytesMax) return std::nullopt;
   Buffer whole(batch.sizeBytes());
   if (log_.read(position, whole) < whole.size()) return std::nullopt;
+  if (damaged_ != nullptr && !BatchView(whole).crcOk()) *damaged_ = batch.baseOffset();
   auto marker = markerOf(BatchView(whole), workspace_);
   if (!marker) return std::nullopt;
   marker->timestamp = appended;
@@ -50,11 +51,11 @@ std::string readSnapshotFile(FileSystem& files, const std::string& path) {
 
 std::vector<AbortedTransaction> findAborted(FileSystem& files, const std::string& directory,
                                             const std::vector<SegmentFacts>& earlier, const SegmentFacts& segment,
-                                            WallMs now) {
-  ProducerState producers = rebuildProducers(files, directory, earlier, segment.base, now);
+                                            WallMs now, DamagedMarker& damaged) {
+  ProducerState producers = rebuildProducers(files, directory, earlier, segment.base, now, &damaged);
   std::vector<AbortedTransaction> aborted;
   const FileRef log = files.open(filePath(directory, segment.base, kLogSuffix), OpenMode::read);
-  ProducerReplay replay(producers, *log, now);
+  ProducerReplay replay(producers, *log, now, &damaged);
   scanSegment(*log, segment.base, {.nextOffset = segment.base, .sizeMax = segment.size, .checkCrc = false},
               [&](const BatchView& batch, uint64_t position) {
                 if (auto entry = replay.add(batch, position)) aborted.push_back(*entry);
@@ -63,7 +64,8 @@ std::vector<AbortedTransaction> findAborted(FileSystem& files, const std::string
 }
 
 ProducerState rebuildProducers(FileSystem& files, const std::string& directory,
-                               const std::vector<SegmentFacts>& segments, Offset end, WallMs now) {
+                               const std::vector<SegmentFacts>& segments, Offset end, WallMs now,
+                               DamagedMarker* damaged) {
   ProducerState producers;
   if (segments.empty() && end.value() == 0) return producers;
   std::vector<Offset> snapshots;
@@ -85,7 +87,7 @@ ProducerState rebuildProducers(FileSystem& files, const std::string& directory,
   for (const SegmentFacts& segment : segments) {
     if (segment.end <= from || segment.size == 0 || segment.base >= end) continue;
     FileRef log = files.open(filePath(directory, segment.base, kLogSuffix), OpenMode::read);
-    ProducerReplay replay(producers, *log, modified.contains(segment.base) ? modified.at(segment.base) : now);
+    ProducerReplay replay(producers, *log, modified.contains(segment.base) ? modified.at(segment.base) : now, damaged);
     const uint64_t position = positionBefore(files, directory, *log, segment, from);
     scanSegment(*log, segment.base,
                 {.from = position, .nextOffset = segment.base, .sizeMax = segment.size, .checkCrc = false},

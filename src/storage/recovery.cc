@@ -429,8 +429,7 @@ class Recovery {
     std::string problem;
     SegmentFacts facts = factsOf(base, &problem);
     if (!problem.empty() || facts.end != settings_.mark) return false;
-    const bool hasKnownDamage =
-        unchanged(base) != nullptr && std::ranges::any_of(checksums_.damaged, [&](Offset at) { return at >= base; });
+    const bool hasKnownDamage = std::ranges::any_of(checksums_.damaged, [&](Offset at) { return at >= base; });
     if (!hasKnownDamage && !lastBatchGood(facts)) return false;
     if (log_.segments.empty() ? false : !joins(log_.segments.back().facts.end, base)) return false;
     std::string snapshot = pathOf(facts.end, kSnapshotSuffix);
@@ -503,9 +502,9 @@ class Recovery {
     if (bases.empty()) return;
     std::optional<ResumedScan> resumed = resumeIn(bases[first]);
     if (resumed) log_.snapshots.push_back(resumed->snapshot);
-    log_.producers = resumed
-                         ? std::move(resumed->producers)
-                         : rebuildProducers(files_, directory_, factsBelow(bases[first]), bases[first], settings_.now);
+    log_.producers = resumed ? std::move(resumed->producers)
+                             : rebuildProducers(files_, directory_, factsBelow(bases[first]), bases[first],
+                                                settings_.now, &damagedMarker_);
     log_.epochs.truncateFromEnd(resumed ? resumed->snapshot.segment.facts.end : bases[first]);
     for (size_t i = first; i < bases.size(); ++i) {
       Offset base = bases[i];
@@ -553,12 +552,19 @@ class Recovery {
     log_.epochs.assign(batch.leaderEpoch(), batch.baseOffset());
   }
 
+  // No index may be written from such a marker, or readers would take aborted records for committed ones.
+  bool hasMetDamagedMarker() {
+    if (damagedMarker_ < log_.start) return false;
+    damage("the transaction marker at offset {} of {} is damaged", *damagedMarker_, directory_);
+    return true;
+  }
+
   // False: the log ends in this segment, whatever follows.
   bool scanOne(Offset base, bool isLast, const std::optional<ResumedScan>& resumed) {
     FileRef log = files_.open(pathOf(base, kLogSuffix), OpenMode::readWrite);
     SegmentFacts facts = resumed ? resumed->snapshot.segment.facts : SegmentFacts{.base = base, .end = base};
     const uint64_t from = facts.size;
-    ProducerReplay replay(log_.producers, *log, modified_.at(base));
+    ProducerReplay replay(log_.producers, *log, modified_.at(base), &damagedMarker_);
     std::vector<AbortedTransaction> aborted;
     if (resumed) aborted = resumed->aborted;
     auto take = [&](const BatchView& batch, uint64_t position) {
@@ -589,6 +595,10 @@ class Recovery {
         add(facts);
         return false;
       }
+    }
+    if (hasMetDamagedMarker()) {
+      add(facts);
+      return false;
     }
     // Up to the mark all was synced, first the names, then the bytes.
     if (const uint64_t size = log->size(); size > facts.size) {
@@ -681,7 +691,8 @@ class Recovery {
         if (segment.aborted && (noted == nullptr || noted->abortedSum == segment.abortedSum)) continue;
       }
       std::vector<AbortedTransaction> aborted =
-          findAborted(files_, directory_, factsBelow(base), segment.facts, settings_.now);
+          findAborted(files_, directory_, factsBelow(base), segment.facts, settings_.now, damagedMarker_);
+      if (hasMetDamagedMarker()) return;
       bool missing = index == nullptr;
       if (!missing || !aborted.empty()) {
         note("{} {} and was rebuilt: {} aborted transactions", pathOf(base, kTransactionIndexSuffix),
@@ -692,16 +703,22 @@ class Recovery {
   }
 
   // The operator may have put a sound copy of the segment back.
-  void checkKnownDamage(const SegmentFacts& facts) try {
-    if (std::ranges::none_of(checksums_.damaged, [&](Offset at) { return at >= facts.base && at < facts.end; })) return;
-    const FileRef file = files_.open(pathOf(facts.base, kLogSuffix), OpenMode::read);
-    const CheckedPiece checked =
-        checkPiece(UncachedFile(file, 0), facts, {0, facts.base}, facts.size, facts.base >= gapsBelow_);
-    std::ranges::copy(checked.damage, std::back_inserter(log_.damagedBatches));
-    if (progress_ != nullptr) *progress_ += facts.size;
-  } catch (const kj::Exception& reason) {
-    if (isShortage(reason)) throw;
-    log_.unreadable = {facts.base, describe(reason)};
+  void checkKnownDamage(const SegmentFacts& facts) {
+    const auto known =
+        std::ranges::find_if(checksums_.damaged, [&](Offset at) { return at >= facts.base && at < facts.end; });
+    if (known == checksums_.damaged.end()) return;
+    try {
+      const FileRef file = files_.open(pathOf(facts.base, kLogSuffix), OpenMode::read);
+      const CheckedPiece checked = checkPiece(files_, directory_, UncachedFile(file, 0), facts, {0, facts.base},
+                                              facts.size, facts.base >= gapsBelow_);
+      std::ranges::copy(checked.damage, std::back_inserter(log_.damagedBatches));
+      if (progress_ != nullptr) *progress_ += facts.size;
+    } catch (const kj::Exception& reason) {
+      if (isShortage(reason)) throw;
+      log_.unreadable = {facts.base, describe(reason)};
+      log_.damagedBatches.push_back(
+          {.position = facts.size, .offsets = {*known, facts.end}, .problem = "", .isPresumed = true});
+    }
   }
 
   void setAside(const std::vector<Offset>& bases, size_t from) {
@@ -785,6 +802,7 @@ class Recovery {
   std::vector<DirectoryEntry> entries_;
   std::vector<Offset> lostBases_;  // of .txnindex files without a log
   uint32_t finalSnapshotSum_ = 0;
+  DamagedMarker damagedMarker_;
   std::vector<EpochStart> epochsOnDisk_;
   bool epochsLost_ = false;
   bool changedNames_ = false;

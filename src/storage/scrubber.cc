@@ -19,11 +19,11 @@ constexpr int kPausesPerStep = 9;  // while the disk is at its limit
 constexpr int kReadAttempts = 3;
 
 // An error: the disk has refused it several times.
-Result<CheckedPiece> checkPatiently(const File& log, const SegmentFacts& facts, SegmentPlace at, uint64_t bytes,
-                                    bool dense) {
+Result<CheckedPiece> checkPatiently(FileSystem& files, const ScrubTarget& target, const File& log, SegmentPlace at,
+                                    uint64_t bytes, bool dense) {
   for (int attempt = 1;; ++attempt) {
     try {
-      return checkPiece(log, facts, at, bytes, dense);
+      return checkPiece(files, target.directory, log, target.facts, at, bytes, dense);
     } catch (const kj::Exception& reason) {
       if (attempt == kReadAttempts) return Failure(Error::kafkaStorageError, describe(reason));
     }
@@ -144,7 +144,7 @@ Co<void> Scrubber::scrub(TopicPartition name, Offset offset, Pace pace) {
     auto check = [&system = logs_.shard.files(), target = *target, at, bytes = turn->bytes()] {
       const bool dense = target.facts.base >= gapsBelow(system, target.directory);
       const FileRef file = target.tail ? target.tail : system.open(target.path, OpenMode::read);
-      return checkPatiently(UncachedFile(file, at.position + bytes), target.facts, at, bytes, dense);
+      return checkPatiently(system, target, UncachedFile(file, at.position + bytes), at, bytes, dense);
     };
     auto piece = co_await runStep(logs_.shard, Pool::background, std::move(turn), std::move(check));
     lock.pause();

@@ -50,15 +50,16 @@ SegmentFindings checkSegment(FileSystem& files, const SegmentCheck& check) {
   if (checkTransactionIndex(files, check.directory, segment.facts, &sum) == segment.aborted &&
       sum == segment.abortedSum)
     return found;
-  found.rebuiltAborted = findAborted(files, check.directory, check.earlier, segment.facts, check.now);
+  DamagedMarker damaged;
+  found.rebuiltAborted = findAborted(files, check.directory, check.earlier, segment.facts, check.now, damaged);
   const std::string path = filePath(check.directory, segment.facts.base, kTransactionIndexSuffix);
   // It rightly has fewer entries once compaction has removed the records of an aborted transaction. But so it has if
   // damage has hidden a marker, or has ended the walk through an earlier segment.
   const auto isSound = [&](const SegmentFacts& facts) {
     return isWhole(files, check.directory, facts, facts.base == segment.facts.base);
   };
-  KJ_REQUIRE(found.rebuiltAborted->size() >= segment.aborted ||
-                 (isSound(segment.facts) && std::ranges::all_of(check.earlier, isSound)),
+  KJ_REQUIRE(!damaged && (found.rebuiltAborted->size() >= segment.aborted ||
+                          (isSound(segment.facts) && std::ranges::all_of(check.earlier, isSound))),
              "this index cannot be rebuilt, because a segment is damaged too", path.c_str());
   files.replaceFile(path, asText(encodeIndex(*found.rebuiltAborted)));
   return found;

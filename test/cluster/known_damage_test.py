@@ -255,6 +255,50 @@ def test_an_accepted_loss_of_a_sector_ends_at_the_next_index_entry():
         assert kept[0] == 0 and kept[1:] == list(range(kept[1], 100)) and kept[1] < 15, kept
 
 
+def test_damage_in_the_active_segment_stays_narrow_and_ends_with_a_trim():
+    with Node(*SETTINGS) as node:
+        create(node, "t", compression_type="producer", retention_ms=-1)
+        fill(node, "t", 0, 100)
+        assert node.stop() == 0
+        [segment] = (node.start().data / "t-0").glob("*.log")
+        overwrite(segment, 512, bytes(512))
+        assert eventually(lambda: (fetched(node, "t", 2), damaged_partitions(node))[1], WITHIN)
+        fill(node, "t", 100, 110)
+        assert fetched(node, "t", 50)
+        node.mq("topic", "trim", "t", "--before", "100", "--yes")
+        assert eventually(lambda: not segment.exists(), WITHIN)
+        node.kill()
+        assert keys(node.start()) == list(range(100, 110)) and not damaged_partitions(node)
+
+
+@contextlib.contextmanager
+def stopped_node_with_an_abort(records_before):
+    with Node(*SETTINGS) as node:
+        create(node, "t", **SMALL)
+        producer = Producer(node, "writer").init()
+        assert producer.add("t", [0]) == producer.write("t", 0, [b"aborted"]) == 0
+        fill(node, "t", 0, records_before)
+        assert producer.end(False) == 0
+        producer.init()
+        fill(node, "t", records_before, 20)
+        assert node.stop() == 0
+        yield node, sorted((node.data / "t-0").glob("*.log"))
+
+
+def test_no_index_is_rebuilt_from_a_damaged_marker():
+    with stopped_node_with_an_abort(0) as (node, segments):
+        overwrite(segments[0], segments[0].read_bytes().index(b"aborted") + len(b"aborted") + 1 + 69, b"\1")  # now a commit
+        segments[0].with_suffix(".txnindex").unlink()
+        assert "the transaction marker at offset 1" in node.start().log_path.read_text() and not fetched(node, "t")
+
+
+def test_a_loss_is_not_accepted_if_the_marker_was_in_a_missing_segment():
+    with stopped_node_with_an_abort(7) as (node, segments):
+        segments[1].unlink()
+        refused = node.mq("log", "verify", "--accept-loss", node.data / "t-0", check=False)
+        assert refused.returncode == 1 and "its outcome is unknown" in refused.stderr, refused
+
+
 def test_compaction_refuses_a_wrong_base_offset_and_goes_on_after_a_trim():
     for at, data in (7, b"\x0a"), (100, b"?"):
         with Node(*SETTINGS) as node:

@@ -206,13 +206,14 @@ Co<void> LogMove::copyPiece(Offset base) {
   const Segment& segment = *log_.segments.at(base).segment;
   const std::string path = segment.path();
   const SegmentPlace from = segments_.contains(base) ? segments_.at(base) : SegmentPlace{0, base};
-  auto read = [&files = source_.shard.files(), path, tail = segment.tail(), facts = segment.facts(), from,
-               damageEnd = damageEnds_[base], isDense = base >= log_.segments.gapsEnd(),
+  auto read = [&files = source_.shard.files(), path, directory = log_.directory, tail = segment.tail(),
+               facts = segment.facts(), from, damageEnd = damageEnds_[base], isDense = base >= log_.segments.gapsEnd(),
                bytes = turn ? turn->bytes() : kMovePieceBytes] {
     const FileRef file = tail ? tail : openIfPresent(files, path);
     if (file == nullptr) return Piece();
-    CheckedPiece checked = from.position < damageEnd.position ? CheckedPiece{.next = damageEnd}
-                                                              : checkPiece(*file, facts, from, bytes, isDense);
+    CheckedPiece checked = from.position < damageEnd.position
+                               ? CheckedPiece{.next = damageEnd}
+                               : checkPiece(files, directory, *file, facts, from, bytes, isDense);
     // Damage may reach to the end of the segment, which is too much for one piece.
     const bool isGood = checked.damage.empty() && from.position >= damageEnd.position;
     const uint64_t length = checked.next.position - from.position;

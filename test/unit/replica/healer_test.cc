@@ -299,7 +299,7 @@ TEST_CASE("Healer: a replica whose directory fails during a repair is not given 
     w.partition(2).suspect(Offset(5));
     REQUIRE(co_await w.within(5s, [&] { return w.partition(2).ails(); }));
     w.machine->disk().setFault([](sim::DiskOperation operation, const std::string& path) {
-      return operation == sim::DiskOperation::write && path == segmentOf(2) ? EIO : 0;
+      return operation == sim::DiskOperation::write && path.starts_with("/n2/t-0/") && path.ends_with(".log") ? EIO : 0;
     });
     w.produce(1, 5);
     co_await w.sleep(2s);
