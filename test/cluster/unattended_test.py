@@ -4,6 +4,7 @@ A form either carries every record, or ends with the cause.
 """
 import signal
 import tempfile
+import time
 
 import pytest
 
@@ -77,7 +78,7 @@ def test_a_partition_that_is_offline_at_the_start():
         gate = site.node.base / "gate"
         busy = consume("busy", "in -g busy -e --request-timeout 2s --exec", f"cat; until [ -e {gate} ] || [ ! -d {gate.parent} ]; do sleep 0.1; done")
         solo = consume("solo", "solo -g solo -X auto.offset.reset=latest --request-timeout 2s")
-        ends = [consume(f"end{number}", f"in {words}") for number, words in enumerate(["-o end", "-g a -o end", "-g b -X auto.offset.reset=latest"])]
+        ends = [consume(f"end{number}", f"in --request-timeout 2s {words}") for number, words in enumerate(["-o end", "-g a -o end", "-g b -X auto.offset.reset=latest"])]
         assert eventually(busy.printed, WITHIN), busy.said()
 
         idle = [consume(f"idle{number}", f"in --idle-timeout 500 --request-timeout 2s {words}")
@@ -100,6 +101,26 @@ def test_a_partition_that_is_offline_at_the_start():
         for each in ends:
             each.process.send_signal(signal.SIGCONT)
             assert eventually(each.printed, WITHIN) and each.printed() == ["new1"], (each.printed(), each.said())
+
+
+def test_a_short_outage_at_the_start_does_not_move_the_start():
+    with Pipelines() as site:
+        site.node.mq("group", "seek", "warm", "in=0")
+        site.node.mq("produce", "in", "-p", "1", "-J", input='{"value": "ahead", "timestamp": %d}\n{"value": "last"}\n' % (time.time() * 1000 + 600_000))
+        site.cluster[2].stop()
+        last = site.start("last", "consume", "in", "-o", "-1", "-e", "--request-timeout", "60s")
+        assert eventually(lambda: "still trying" in last.said(), WITHIN), last.said()
+        site.cluster.start()
+        assert last.process.wait(WITHIN) == 0 and last.printed() == ["last"], (last.printed(), last.said())
+
+
+def test_a_member_ends_when_its_topic_is_deleted():
+    with Pipelines() as site:
+        site.write("first")
+        member = site.start("member", "consume", "in", "-g", "g", "--protocol", "consumer", "-u")
+        assert eventually(lambda: len(member.printed()) == 2, WITHIN), member.said()
+        site.node.mq("topic", "delete", "in", "--yes")
+        assert member.process.wait(WITHIN) == 5, member.said()
 
 
 def test_a_member_needs_no_right_to_the_topics_of_other_members():

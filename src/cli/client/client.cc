@@ -128,9 +128,10 @@ Client::LineRef Client::open(std::string address) {
   std::unique_ptr<Connection> connection;
   std::exception_ptr failure;
   const auto begun = openings_.extract(address);
+  const ClientOptions options = options_;  // another thread may reorder the brokers
   turns_->end();
   try {
-    if (opening) connection = begun ? begun.mapped()->take() : std::make_unique<Connection>(address, options_);
+    if (opening) connection = begun ? begun.mapped()->take() : std::make_unique<Connection>(address, options);
     if (!opening) std::shared_future(line->opened).wait();
   } catch (...) {
     failure = std::current_exception();

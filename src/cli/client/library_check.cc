@@ -1,6 +1,8 @@
 #include "cli/client/library_check.h"
 
 #include <algorithm>
+#include <ranges>
+#include <thread>
 
 #include "base/address.h"
 #include "cli/client/connection.h"
@@ -60,6 +62,11 @@ std::optional<CommandError> LibraryCheck::poll(rd_kafka_t* handle, bool isStalle
   return refusal_;
 }
 
+std::optional<CommandError> LibraryCheck::await(rd_kafka_t* handle) {
+  while (!poll(handle, false) && check_) std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  return refusal_;
+}
+
 void LibraryCheck::start() {
   if (options_.security.needsLibrary()) return;
   checksLogin_ = std::exchange(mayBeRefused_, false);
@@ -67,7 +74,12 @@ void LibraryCheck::start() {
   check_.emplace([options = options_, group = group_, topics = topics_, wait] {
     Client client(options);
     if (!group.empty()) client.coordinatorOf(group);
-    return reachLeaders(client, topics, wait).problem;
+    // A topic's own error comes with the delivery of its records, and says nothing about the others.
+    const std::vector<std::string> names(std::views::keys(topics).begin(), std::views::keys(topics).end());
+    PartitionsByTopic readable;
+    for (const auto& topic : client.metadata(&names).topics)
+      if (topic.errorCode == Error::none) readable[topic.name.value_or("")];
+    return reachLeaders(client, readable, wait).problem;
   });
 }
 

@@ -20,6 +20,7 @@ class LibraryCheck {
   void clear();                                                   // the client works again
   // Call it often; it never waits. Returns an error that is final. While `isStalled`, it keeps looking for the cause.
   std::optional<CommandError> poll(rd_kafka_t* handle, bool isStalled);
+  std::optional<CommandError> await(rd_kafka_t* handle);  // the same, once a check that is under way has ended
   const std::string& libraryError() const { return libraryError_; }  // the last one; empty: none
   const std::string& cause() const { return found_.empty() ? libraryError_ : found_; }
 

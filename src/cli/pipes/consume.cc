@@ -105,8 +105,8 @@ Spans spansWithWarnings(Client& client, const Arguments& arguments, const std::s
   return spans;
 }
 
-// A leader that returns may take records before it is asked for its end. So a start that counts from the end counts
-// from the first record at or after the command's start time there.
+// A leader that returns may take records before it is asked for its end. So after a long wait, a start that counts from
+// the end counts from the first record at or after the command's start time. A short one trusts no producer's clock.
 Spans startSpans(Client& first, const Arguments& arguments, const Subscription& wanted, LateSpans& late,
                  LateSpans::Needs needs) {
   using Kind = OffsetPoint::Kind;
@@ -116,7 +116,10 @@ Spans startSpans(Client& first, const Arguments& arguments, const Subscription& 
   };
   const auto resolveLate = [=, read = wanted.read](Client& client, const auto& topic, const auto& partitions) {
     Spans spans = resolve(client, topic, partitions);
-    if (from.kind != Kind::end && from.kind != Kind::fromEnd) return spans;
+    const bool wasLong = std::chrono::milliseconds(wallClockMs() - began.value) > client.timeout();
+    if (!wasLong || (from.kind != Kind::end && from.kind != Kind::fromEnd)) return spans;
+    printNote("{} was late at the start, so timestamps decide where the partitions {} begin", topic,
+              fmt::join(partitions, ", "));
     for (auto& [at, log] : logRanges(client, topic, partitions, began, read)) {
       log->end = admin::offsetAt(began, *log);
       spans[at].from = std::min(spans[at].from, admin::offsetAt(from, *log));
@@ -136,15 +139,17 @@ void findStartOfGroup(const Arguments& arguments, Subscription& wanted, LateSpan
   // Released scripts rely on a timeout that waits for the start in this protocol, and does not in the classic one.
   const bool awaitsStart = hasRecordTimeout(arguments) && arguments.text("protocol") == "consumer";
   if (isStored && wanted.reset != OffsetReset::latest && !hasEnd && !awaitsStart) return;
-  try {  // before the ends, which other members cannot have passed by then
-    if (!isStored || (arguments.has("exit") && !arguments.has("quiet")))
-      wanted.stored = storedOffsets(client, groupOf(arguments));
-  } catch (const CommandError& error) {
-    if (isStored || isFinal(error)) throw;
-  }
+  // Before the ends, which other members cannot have passed by then.
+  if (isStored && arguments.has("exit") && !arguments.has("quiet"))
+    wanted.stored = storedOffsets(client, groupOf(arguments));
   Subscription resolved = wanted;
   if (wanted.reset == OffsetReset::latest) resolved.range.from = {OffsetPoint::Kind::end, 0};
   wanted.spans = startSpans(client, arguments, resolved, late, hasEnd ? LateSpans::Needs::any : LateSpans::Needs::none);
+  try {  // after the start, which a slow coordinator must not move
+    if (!isStored) wanted.stored = storedOffsets(client, groupOf(arguments));
+  } catch (const CommandError& error) {
+    if (isFinal(error)) throw;
+  }
 }
 
 void consumeAlone(const Arguments& arguments, const Subscription& wanted, Reading& reading) {

@@ -302,8 +302,10 @@ bool Fetcher::openBatch(Cursor& cursor) {
 
 void Fetcher::fetch(milliseconds wait) {
   if (wasBusy_) noteProgress();  // the records of the last round were handed out until now
-  if (late_ != nullptr)
-    for (const auto& [at, bounds] : late_->takeResolved()) add(at, bounds);
+  for (const auto& [at, bounds] : late_ != nullptr ? late_->takeResolved() : Spans()) {
+    add(at, bounds);
+    lasting_.clear();  // or the timeouts would run during the first connection to its leader
+  }
   waited_ = {};
   const bool isDue = std::exchange(trouble_, std::nullopt) || Clock::now() >= leadersDue_;
   const bool reachesCluster = !isDue || findLeaders();

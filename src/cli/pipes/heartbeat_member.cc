@@ -113,20 +113,31 @@ class HeartbeatMember final : public Member {
     target_.emplace();
     for (const auto& topic : response->assignment->topicPartitions) {
       if (!names_.contains(topic.topicId)) {
-        failIfRecreated();
+        checkTopics();
         continue;  // a static member had it before it returned with other topics
       }
       for (int32_t partition : topic.partitions) target_->insert({names_[topic.topicId], partition});
     }
+    const auto losesTopic = [&](const TopicPartition& at) {
+      const auto kept = target_->lower_bound({at.topic, 0});
+      return kept == target_->end() || kept->topic != at.topic;
+    };
+    if (std::ranges::any_of(has, losesTopic)) checkTopics();
     if (target_ == has) target_.reset();
   }
 
-  void failIfRecreated() {
+  void checkTopics() {
     wire::MetadataResponse metadata;
     tryClient([&](Client& client) { metadata = client.metadata(&topics_); });
-    for (const auto& topic : metadata.topics)
+    size_t deleted = 0;
+    for (const auto& topic : metadata.topics) {
       if (topic.errorCode == Error::none && !names_.contains(topic.topicId))
         fail(exitFailed, "group {}: a topic was deleted and recreated while it was being read", quoteShort(group_));
+      if (topic.errorCode != Error::unknownTopicOrPartition) continue;
+      const std::string text = fmt::format("topic {} was deleted", quoteShort(topic.name.value_or("")));
+      if (++deleted == topics_.size()) fail(exitNotFound, "group {}: {}", quoteShort(group_), text);
+      tell(text);
+    }
   }
 
   void refused(Error error) {

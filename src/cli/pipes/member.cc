@@ -212,6 +212,8 @@ std::string Member::startUntaken() {
   std::vector<TopicPartition> fresh;
   for (const TopicPartition& at : ready) {
     const StoredOffset committed = stored.contains(at) ? stored.at(at) : StoredOffset{-1};
+    if (committed.offset == kPendingOffset && arguments_.text("protocol") == "consumer")
+      startTrouble_.noteProgress();  // released scripts wait for the transaction, whose timeout ends that
     if (committed.offset == kPendingOffset)
       problem = fmt::format("group {}, {}: {}", quoteShort(group_), at,
                             describeError(Error::unstableOffsetCommit, "an open transaction commits its offset"));

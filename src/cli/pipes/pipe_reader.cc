@@ -34,6 +34,14 @@ bool holdsReadEnd(pid_t process, const struct stat& pipe) {
   return false;
 }
 
+// A program of the same script that runs under sudo hides its descriptors. So does one that has ended.
+bool mayHoldUnseen(pid_t process) {
+  std::string line;
+  std::getline(std::ifstream(fmt::format("/proc/{}/stat", process)), line);
+  return ::getpgid(process) == ::getpgrp() && !line.substr(line.rfind(')') + 1).starts_with(" Z") &&
+         ::access(fmt::format("/proc/{}/fd", process).c_str(), R_OK) != 0 && errno == EACCES;
+}
+
 // The first number of one attribute of a Unix socket, if the kernel tells it. See sock_diag(7).
 std::optional<uint32_t> askKernel(ino_t socket, uint32_t show, uint16_t attribute) {
   struct {
@@ -127,7 +135,8 @@ const PipeReader::Holders& PipeReader::holders() {
   for (std::filesystem::directory_iterator at("/proc", error), end; found.hasAncestor && !found.hasOther && at != end;
        at.increment(error)) {
     const auto process = integerOf(at->path().filename().string());
-    found.hasOther = process && !family.contains(*process) && holdsReadEnd(static_cast<pid_t>(*process), pipe);
+    found.hasOther = process && !family.contains(*process) &&
+                     (holdsReadEnd(static_cast<pid_t>(*process), pipe) || mayHoldUnseen(static_cast<pid_t>(*process)));
   }
   return found;
 }

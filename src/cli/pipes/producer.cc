@@ -336,6 +336,7 @@ void Producer::initTransactions(std::chrono::milliseconds timeout) {
   txnTimeoutMs_ = static_cast<int>(timeout.count());
   if (LibraryError error{rd_kafka_init_transactions(handle_.get(), txnTimeoutMs_)}) {
     poll();  // the error of a connection says more than a time-out
+    if (auto refusal = check_.await(handle_.get())) throw CommandError(std::move(*refusal));
     CommandError failure = errorOf(error, "begin");
     if (!trouble().empty()) failure.message += "; " + trouble();
     throw CommandError(std::move(failure));

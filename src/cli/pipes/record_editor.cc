@@ -20,9 +20,10 @@ std::string randomUuid(Prng& random) {  // version 4
   return fmt::format("{:08x}-{:04x}-4{:03x}-{:04x}-{:012x}", bits(32), bits(16), bits(12), 0x8000 | bits(14), bits(48));
 }
 
-// JsonPath gives an integer beyond 64 bits as a floating number, with an exponent of at least 18.
+// JsonPath gives an integer beyond 64 bits as a floating number. From an exponent of 15 on, such a number may be
+// rounded.
 bool hasRoundedNumber(std::string_view json) {
-  static const RE2 pattern(R"re(^(?:[^"]|"(?:[^"\\]|\\.)*")*\de\+(?:1[89]|[2-9]\d|\d{3}))re");
+  static const RE2 pattern(R"re(^(?:[^"]|"(?:[^"\\]|\\.)*")*\de\+(?:1[5-9]|[2-9]\d|\d{3}))re");
   return RE2::PartialMatch(json, pattern);
 }
 }  // namespace
