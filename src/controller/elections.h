@@ -9,7 +9,7 @@
 //   - The last member of the ISR stays in it, unless it has lost its log. Then the partition is offline until the
 //     operator accepts the loss (unclean.leader.election.enable, or an unclean ElectLeaders).
 //   - The exception to the first rule is an unverified replica (log_comparison.h). It leads only after a comparison of
-//     logs, or when it is the only in-sync or eligible replica.
+//     logs, or when it is the only in-sync or eligible replica and not in doubt.
 //   - A replica that is away counts as down: it never leads, its log is unknown, and it may still be a candidate.
 //   - Leaders come from the ISR, in the order of the replicas, else from the eligible ones. Among these, drained
 //     brokers come last. log_comparison.h has the unclean election.

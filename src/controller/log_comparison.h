@@ -16,7 +16,7 @@ using ReplicaLogs = std::map<NodeId, std::map<TopicIdPartition, ReplicaLog>>;
 bool electByComparison(metadata::Partition& partition, const TopicIdPartition& id, const ReplicaLogs& logs,
                        const Elections::Judge& judge, const PartitionRules& rules);
 
-// The unclean election of a partition without a leader: the live replica with the best log leads. Returns a sentence
+// The unclean election, and the one after a doubt: the live replica with the best log leads. Returns a sentence
 // that says what is lost. Fails, and changes nothing, with LEADER_NOT_AVAILABLE while the report of a live replica is
 // still due, and with ELIGIBLE_LEADERS_NOT_AVAILABLE if no replica is alive.
 Result<std::string> electBestLog(metadata::Partition& partition, const TopicIdPartition& id, const ReplicaLogs& logs,

@@ -29,7 +29,7 @@ FAULTS = {
     "unclean: the losers are not marked": ("src/controller/log_comparison.cc", "  markDiverged(partition);\n", ""),
     "volume: without the case noCandidate": (LEADERLESS, "return {Case::noCandidate}", "return {Case::soleInDoubt}"),
     "restore-of-two: without the case tooFewLogs": (LEADERLESS, "!unknown.empty() && !areTwoEnough", "readable.empty() && !unknown.empty()"),
-    "both-disks: without the case allDamaged": (LEADERLESS, "return {Case::allDamaged}", "return {Case::noCandidate}"),
+    "scenarios: without the case allDamaged": (LEADERLESS, "return {Case::allDamaged}", "return {Case::noCandidate}"),
     "backup-after-new-disk: without the case soleInDoubt": (LEADERLESS, "if (isSoleCandidateInDoubt(partition))", "if (false)"),
     "scenarios: without the case onlyOlderCopies": (LEADERLESS, "if (areAllOlder && !others.empty())", "if (false)"),
     "power: without the case bestCandidate": (LEADERLESS, "return {Case::bestCandidate}", "return {Case::noCandidate}"),
