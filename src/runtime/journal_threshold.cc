@@ -22,9 +22,11 @@ void JournalThreshold::move(const DiskReading& reading, Instant now) {
   if (limit != DiskLimit::none && !journal.hasAnyLeft) operationsInJournal_ = load.operations;
   if (now < staysInJournalUntil_) return;
   if (limit == DiskLimit::bytes && load.logBytes >= kHasRoom * highest) {
-    if (journal.largestCommit == 0 || load.logBytes < kLeaveFrom * highest) return;
-    const double spare = operationsMax_ > 0 ? 1 - load.operations / operationsMax_ : 1;
-    const uint64_t lower = scaledBytes(std::min(bytes_, journal.largestCommit), 1 - std::clamp(spare / 4, 0.015, 0.25));
+    // Syncs that take all operations only put the journal's write-back off, so that keeps its share of them.
+    const double spare = operationsMax_ > 0 ? kHasRoom - load.operations / operationsMax_ : 1;
+    if (spare < 0 && isLowered()) bytes_ = std::min(scaledBytes(bytes_, 1 - spare / 4), kBypassFromMax);
+    if ((spare < 0 && isLowered()) || journal.largestCommit == 0 || load.logBytes < kLeaveFrom * highest) return;
+    const uint64_t lower = scaledBytes(std::min(bytes_, journal.largestCommit), 1 - std::clamp(spare / 4, 0.015, 0.12));
     bytes_ = std::clamp(lower, bytesMin_, kBypassFromMax);
     return;
   }

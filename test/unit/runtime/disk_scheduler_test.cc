@@ -90,7 +90,8 @@ TEST_CASE("journal threshold: it falls when the logs need all throughput, and ri
   CHECK(!threshold.isLowered());  // other work fills the disk
   full.limitedLoad.logBytes = 40e6;
   threshold.move(full, now);
-  CHECK(threshold.bytes() == 24_KiB);
+  const uint64_t lowered = threshold.bytes();
+  CHECK(lowered == scaledBytes(32_KiB, 0.88));
 
   DiskReading next{.isLimited = true,
                    .limit = DiskLimit::operations,
@@ -99,8 +100,15 @@ TEST_CASE("journal threshold: it falls when the logs need all throughput, and ri
                    .journal = {.hasAnyLeft = true}};
   SUBCASE("a little") {
     threshold.move(next, now);
-    CHECK(threshold.bytes() > 24_KiB);
+    CHECK(threshold.bytes() > lowered);
     CHECK(threshold.bytes() < 32_KiB);
+  }
+  SUBCASE("while syncs leave the write-back no operations, although the throughput is short too") {
+    threshold.move(next, now);
+    const uint64_t raised = threshold.bytes();
+    full.limitedLoad.operations = 2900;
+    threshold.move(full, now);
+    CHECK(threshold.bytes() > raised);
   }
   SUBCASE("for minutes, if the disk has hardly more operations than the journal takes") {
     next.limitedLoad.operations = 500;
