@@ -13,6 +13,7 @@ The loads go to 100 partitions, and their records do not compress, unless they s
   max-packed   batches of 16 KiB, as fast as the broker takes them
   max-plain    the same, but lz4 shrinks the records to 0.58
   max-large    batches of 256 KiB, as fast as the broker takes them
+  java-lz4     Java's producer compresses JSON records of 1 KiB; mb_s counts them before that
   paced-30     records of 8 KiB at 30 % of the disk's throughput, with a consumer
   paced-60     the same at 60 %
   quiet        500 records of 1 KiB per second to 1,000 partitions, with a consumer
@@ -49,6 +50,7 @@ from collections.abc import Callable
 
 from dense import DENSE_LOADS
 from disk_bench import Bench
+from kafka import java_tools
 from support.bench.brokers import BenchError, Target, kafka_jars
 from support.bench.formatting import number
 from support.bench.load import Figures
@@ -77,10 +79,20 @@ def late_reader(bench: Bench) -> Figures:
         return bench.measure(topic, "rawconsume --seconds 60")
 
 
+def java_lz4(bench: Bench) -> Figures:
+    with bench.topic(100) as topic:
+        began = time.monotonic()
+        sent = java_tools.produce(bench.cluster, topic, round(bench.seconds * 100_000), -1, codec="lz4")["bytes"]
+        for volume in bench.volumes:
+            volume.sync()
+        return {"mb_s": sent / 1e6 / (time.monotonic() - began)}
+
+
 LOADS: dict[str, Callable[[Bench], Figures]] = {
     "max-packed": lambda bench: bench.on_new_topic(100, bench.flood("--batch-size 16384 --random")),
     "max-plain": lambda bench: bench.on_new_topic(100, bench.flood("--batch-size 16384")),
     "max-large": lambda bench: bench.on_new_topic(100, bench.flood("--batch-size 262144 --random")),
+    "java-lz4": java_lz4,
     "paced-30": lambda bench: bench.on_new_topic(100, bench.share_of_disk(0.3)),
     "paced-60": lambda bench: bench.on_new_topic(100, bench.share_of_disk(0.6)),
     "quiet": lambda bench: bench.on_new_topic(1000, bench.steady(1024, 500)),

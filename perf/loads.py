@@ -50,6 +50,7 @@ LOADS = {
     "transactions-wide": Load(nodes=3, partitions=300, producers=4, keys=MANY, size=300, transaction=1000),
     "zstd": Load(rate=20_000, batch=131_072, codec="zstd"),
     "gzip": Load(rate=20_000, batch=131_072, codec="gzip"),
+    "lz4-max": Load(keys=MANY, window=2000, codec="lz4"),
     "plain-readers": Load(rate=40_000, batch=131_072, groups=3, software="other"),
     "large": Load(partitions=12, rate=90, size=900_000, window=16, batch=1_000_000),
     "tls": Load(producers=50, rate=10_000, groups=3, tls=True),

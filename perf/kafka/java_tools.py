@@ -38,11 +38,11 @@ def payload_file(cluster: Cluster) -> pathlib.Path:
     return path
 
 
-def produce(cluster: Cluster, topic: str, records: int, rate: int, is_random: bool = False) -> Figures:
+def produce(cluster: Cluster, topic: str, records: int, rate: int, is_random: bool = False, codec: str = "none") -> Figures:
     """The first third of the records warms the client up. A rate of -1 is no limit."""
     payload = ["--record-size", str(RECORD_BYTES)] if is_random else ["--payload-file", str(payload_file(cluster))]
     line = last_line(cluster, "ProducerPerformance", f"--topic {topic} --num-records {records} --warmup-records {records // 3} --throughput {rate}",
-                     *payload)
+                     *payload, "--command-property", f"compression.type={codec}")
     found = re.search(r"([\d.]+) records/sec.* ([\d.]+) ms avg.* (\d+) ms 99th", line)
     if not found:
         raise BenchError(f"ProducerPerformance printed no result: {line}")
