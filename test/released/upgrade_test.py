@@ -65,7 +65,7 @@ def test_nodes_of_this_build_with_one_directory_go_back():
 
 
 def test_a_cluster_goes_back_to_the_releases_with_its_levels():
-    for release in "f2527b9", "1ffe871b", "d0acfa5f":
+    for release in "f2527b9", "1ffe871b", "d0acfa5f", "5c3e25e5":
         go_back_node_by_node(str(built(release)))
 
 

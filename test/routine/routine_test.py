@@ -48,18 +48,13 @@ def dedicated_controllers_and_two_disks():
 
 
 def upgrade_from_the_last_release():
-    old = str(built("d0acfa5f"))
-
-    def raised_level(cluster):
-        cluster.mq("cluster", "finalize", "cluster.version=5", "--yes")
-        yield from m.drain(cluster)
+    old = str(built("5c3e25e5"))
 
     def way_back(cluster):
-        cluster.mq("cluster", "finalize", "cluster.version=4", "--downgrade", "--yes")
         yield from m.restart(cluster, old)
 
     with Quorum(3, leaders_return=True, prepare=lambda _, node: setattr(node, "binary", old)) as cluster:
-        m.maintain(cluster, ALL, [m.restart, raised_level, way_back], tolerates=lambda step: m.tolerance(m.restart if step is way_back else step))
+        m.maintain(cluster, ALL, [m.restart, m.drain, way_back], tolerates=lambda step: m.tolerance(m.restart if step is way_back else step))
 
 
 def upgrade():
