@@ -85,9 +85,9 @@ struct SharedTopic {
   std::vector<int32_t> free;
   std::map<size_t, std::vector<int32_t>> held;  // what a member keeps comes first
 
-  // Gives each free partition to the reader with least. With `mayTake`, partitions then move from the holder with most
-  // until that makes nothing more even. Returns whether any has moved.
-  bool balance(std::vector<size_t>& loads, bool mayTake) {
+  // Gives each free partition to the reader with least. Partitions then move from the holder with most, while it
+  // has `gap` more than that reader. Returns whether any has moved.
+  bool balance(std::vector<size_t>& loads, size_t gap) {
     using Ranked = std::pair<size_t, size_t>;  // load, member
     std::vector<Ranked> ranked;
     for (const size_t member : readers) ranked.emplace_back(loads[member], member);
@@ -101,9 +101,9 @@ struct SharedTopic {
     for (const int32_t partition : std::exchange(free, {})) give(partition);
     std::priority_queue<Ranked> givers;
     for (const auto& [member, partitions] : held)
-      if (mayTake && !partitions.empty()) givers.emplace(loads[member], member);
+      if (!partitions.empty()) givers.emplace(loads[member], member);
     bool hasMoved = false;
-    for (; !givers.empty() && givers.top().first >= takers.top().first + 2; hasMoved = true) {
+    for (; !givers.empty() && givers.top().first >= takers.top().first + gap; hasMoved = true) {
       const size_t member = givers.top().second;
       givers.pop();
       give(held[member].back());
@@ -130,13 +130,19 @@ void balanceGeneral(Start& start) {
   std::vector<SharedTopic> topics;
   for (auto& [id, topic] : byId) topics.emplace_back(std::move(topic)).id = id;
   std::ranges::sort(topics, {}, [](const SharedTopic& topic) { return std::pair(topic.readers.size(), topic.id); });
-  for (SharedTopic& topic : topics) topic.balance(loads, false);
-  size_t steps = 0;
-  for (bool hasMoved = true; std::exchange(hasMoved, false) && steps < kStepsMax;) {
+  for (SharedTopic& topic : topics) topic.balance(loads, INT32_MAX);
+  // The gap narrows slowly, or a member would give away too much of one topic, and then take others from its peers.
+  for (size_t steps = 0, gap = std::max<size_t>(2, std::ranges::max(loads));;) {
+    bool hasMoved = false;
     for (SharedTopic& topic : topics) {
-      hasMoved |= topic.balance(loads, true);
+      hasMoved |= topic.balance(loads, gap);
       steps += topic.readers.size();
     }
+    if (gap == 2 && (!hasMoved || steps >= kStepsMax)) break;
+    if (steps >= kStepsMax / 2)
+      gap = 2;
+    else if (!hasMoved)
+      gap = std::max<size_t>(2, gap * 3 / 4);
   }
   for (const SharedTopic& topic : topics)
     for (const auto& [member, partitions] : topic.held)

@@ -5,7 +5,7 @@
 
 namespace mq::coordinator {
 namespace {
-constexpr size_t kExpressionMax = 32767;
+constexpr size_t kExpressionMax = 32767, kAnySyntaxMax = 4096;
 constexpr int64_t kMemoryMax = 1 << 20;
 }  // namespace
 
@@ -22,6 +22,11 @@ Result<TopicPattern> TopicPattern::compile(const std::string& expression) {
   if (expression.size() > kExpressionMax)
     return failure(Error::invalidRegularExpression, "the regular expression has {} bytes; the limit is {}",
                    expression.size(), kExpressionMax);
+  // RE2 parses before it looks at max_mem, and these take it far longer than a list of names.
+  static const re2::RE2 costly(R"(\{|\\[pP]|\(\?[^:P])");
+  if (expression.size() > kAnySyntaxMax && re2::RE2::PartialMatch(expression, costly))
+    return failure(Error::invalidRegularExpression,
+                   "a regular expression of over {} bytes may have no braces, Unicode classes or flags", kAnySyntaxMax);
   re2::RE2::Options options;
   options.set_log_errors(false);
   options.set_max_mem(kMemoryMax);

@@ -25,6 +25,11 @@ TEST_CASE("TopicPattern: what is wrong with an expression is said") {
     CHECK(pattern.failure().message.find(bad) != std::string::npos);
   }
   CHECK(!TopicPattern::compile(std::string(32768, 'a')));
+  for (const char* costly : {"a{2}", "\\pL", "(?i)a"}) {
+    CHECK(TopicPattern::compile(costly));
+    CHECK(!TopicPattern::compile(std::string(4096, 'a') + costly));
+  }
+  CHECK(TopicPattern::compile(std::string(4096, 'a') + "|(?:b\\.[0-9]+)"));
   CHECK(!TopicPattern::compile("((a{1,100}){1,100}){1,100}"));  // small to write, huge to compile
 }
 
