@@ -39,7 +39,7 @@ struct NodeFacts {
   std::map<std::string, LevelRange> features;  // supported
   std::map<std::string, int16_t> finalized;
   std::vector<Directory> directories;
-  bool isDrained = false;
+  bool isDrained = false, isCordoned = false;   // cordoned.log.dirs=*
   std::vector<metrics::Condition> conditions;   // as the broker reports them; other kinds of brokers report none
   std::map<std::string, std::string> settings;  // those of settingsToCompare() that the broker shows
   std::string version = {};                     // of mq; empty: not told

@@ -10,6 +10,7 @@
 #include "config/names.h"
 #include "controller/elections.h"
 #include "controller/outage.h"
+#include "controller/placement.h"
 #include "runtime/socket.h"
 
 namespace mq::api {
@@ -179,8 +180,9 @@ admin::NodeFacts registeredFacts(Call& call, const metadata::Broker& broker) {
   admin::NodeFacts facts{.id = broker.id.value(), .isFenced = broker.fenced, .finalized = image.features()};
   // The peer address is the one that the survey uses.
   facts.address = isAllowedOnCluster(call, admin::Operation::describe) ? broker.peer.toString() : "its peer port";
-  facts.isDrained =
-      controller::isDrained(image, broker.id) && isAllowedOnCluster(call, admin::Operation::describeConfigs);
+  const bool seesSettings = isAllowedOnCluster(call, admin::Operation::describeConfigs);
+  facts.isDrained = seesSettings && controller::isDrained(image, broker.id);
+  facts.isCordoned = seesSettings && controller::isCordoned(image, broker);
   facts.rack = broker.rack;
   facts.isShutDown = broker.stopping;
   facts.isSilent = controller::outageOf(broker) == controller::Outage::silent;

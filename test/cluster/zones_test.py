@@ -80,6 +80,9 @@ def test_a_rack_is_kept_while_its_broker_is_down_and_missed_while_it_is_drained(
         assert cluster[2].api.get("/reassignments/plan")["partitions"] == []
         gap = findings(cluster)["rack-stops-partitions"]
         assert gap["items"] == ["kept: without rack a, 6 of 6 partitions would reject acks=all"]
+        sh("mq config set --broker 5 'cordoned.log.dirs=*'")
+        assert "cordoned.log.dirs" in findings(cluster)["rack-stops-partitions"]["todo"]
+        sh("mq config unset --broker 5 cordoned.log.dirs")
         sh(gap["todo"][gap["todo"].index("mq "):] + " --yes --wait 60")
         assert spans("kept") == {"abc"}
 

@@ -31,8 +31,10 @@ Result<Assignment> planOnUndrained(const ClusterLayout& layout, const PlanWish& 
   }
   Result<Assignment> plan = planReassignment(usable, layout.assigned, wish, others);
   if (plan || drained.empty()) return plan;
-  return failure(plan.errorCode(), "{}, and drained or cordoned brokers ({}) get no replicas until they are resumed",
-                 plan.failure().message, fmt::join(drained, ", "));
+  return failure(
+      plan.errorCode(),
+      "{}, and drained or cordoned brokers ({}) get no replicas until they are resumed or lose cordoned.log.dirs=*",
+      plan.failure().message, fmt::join(drained, ", "));
 }
 
 // A broker that is not registered counts as a rack of its own, as in the plans.

@@ -108,6 +108,7 @@ void surveyBroker(NodeFacts& node, const std::string& clusterId, ClientOptions o
       node.directories.push_back({row.logDir, row.errorCode, row.totalBytes, row.usableBytes});
   });
   node.isDrained = isKnownDrained(client, node.id);
+  std::ignore = errorMessageOf([&] { node.isCordoned = brokerSetting(client, node.id, "cordoned.log.dirs") == "*"; });
   std::ignore = errorMessageOf([&] { requestSettingsToCompare(client, node); });
 }
 

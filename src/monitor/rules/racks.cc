@@ -24,6 +24,8 @@ Harm harmOf(const admin::TopicFacts& topic, size_t replicas, size_t failed) {
 
 bool mayTakeWork(const NodeFacts& node) { return !node.isFenced && !node.isShutDown && !node.isDrained; }
 
+bool mayTakeReplicas(const NodeFacts& node) { return mayTakeWork(node) && !node.isCordoned; }
+
 std::map<int32_t, Rack> racksByNode(const Facts& facts) {
   std::map<int32_t, Rack> racks;
   for (const auto* nodes : {&facts.nodes, &facts.controllers})
@@ -70,7 +72,7 @@ void warnOfPartitions(const Facts& facts, std::vector<Finding>& into) {
   CountByRack registered, usable;
   for (const NodeFacts& node : facts.nodes) {
     ++registered[node.rack];
-    usable[node.rack] += mayTakeWork(node) ? 1 : 0;
+    usable[node.rack] += mayTakeReplicas(node) ? 1 : 0;
   }
   if (registered.size() < 2) return;
   std::map<std::tuple<const admin::TopicFacts*, Rack, Harm>, std::vector<int32_t>>
@@ -101,10 +103,12 @@ void warnOfPartitions(const Facts& facts, std::vector<Finding>& into) {
   }
   if (!isRepairable) {
     const NodeFacts& needed = *std::ranges::min_element(facts.nodes, {}, [&](const NodeFacts& node) {
-      return std::tuple(mayTakeWork(node), usable[node.rack], node.isDrained);
+      return std::tuple(mayTakeReplicas(node), usable[node.rack], node.isDrained);
     });
     finding.advice = fmt::format("if broker {} stays in the cluster, {} once it {}", needed.id, finding.advice,
-                                 needed.isDrained ? "is resumed" : "runs");
+                                 needed.isCordoned  ? "no longer has cordoned.log.dirs=*"
+                                 : needed.isDrained ? "is resumed"
+                                                    : "runs");
     if (needed.isDrained)
       finding.adviceCommand =
           facts.suggest(fmt::format("broker resume {}", needed.id)) + " && " + finding.adviceCommand;
