@@ -137,8 +137,7 @@ Result<void> LinkedTopicChange::copyAnew() {
   for (int32_t index = 0; index < std::ssize(next_.partitions); ++index) {
     const StopReason reason = linked(index).reason;
     if (!isAll && reason == StopReason::none) continue;
-    const bool isObsolete =
-        reason == StopReason::gap || reason == StopReason::tooFarBehind || why == StopReason::policyChanged;
+    const bool isObsolete = reason == StopReason::gap || reason == StopReason::tooFarBehind;
     if (Result<void> done = truncate(index, Offset(0), !isObsolete); !done) return done;
   }
   enter(LinkedState::following);

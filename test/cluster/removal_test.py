@@ -122,7 +122,7 @@ def test_a_late_marker_keeps_the_offsets_of_a_topic_that_was_created_again():
         assert topic.partitions[0].committedOffset == 7 and committed_offset(node, "group", "t") == -1
 
 
-def test_a_link_copies_again_what_it_has_compacted_by_a_policy_that_the_source_took_back():
+def test_a_link_can_copy_again_what_it_has_compacted_by_a_policy_that_the_source_took_back():
     with Node(*SMALL, *settings(log_cleaner_threads=0)) as source, target_node(source, *SMALL, *QUICK) as target:
         create(source, "t", **TABLE, cleanup_policy="compact")
         create_link(target)
@@ -130,6 +130,8 @@ def test_a_link_copies_again_what_it_has_compacted_by_a_policy_that_the_source_t
         configure(target, "internal.segment.bytes=2000")
         assert eventually(lambda: write(source, 6) or 0 < count(target) < count(source) - 12, WITHIN)
         configure(source, "cleanup.policy=delete")
+        wait_topic(target, "t", state="stopped", reason="policy-changed")
+        target.mq("link", "copy-anew", "t", "--yes")
         wait_equal(source, target, "t")
         target.mq("link", "promote", "t", "--unfenced")
         assert count(target) == count(source)
