@@ -471,8 +471,8 @@ static std::string describeDamage(const Partition& partition) {
   if (damage.empty())
     return fmt::format("{}: the disk cannot read the segment that begins at offset {}", partition.name(),
                        partition.unreadableSegment().value_or(Offset(0)));
-  return fmt::format("{}: the offsets [{}, {}) are damaged{}; mq doctor lists the ways to go on", partition.name(),
-                     damage.front().first, damage.front().end,
+  return fmt::format("{}: the offsets [{}, {}) are damaged{}; for the ways to go on, see: mq help recovery",
+                     partition.name(), damage.front().first, damage.front().end,
                      damage.size() > 1 ? fmt::format(", and others below {}", damage.back().end) : "");
 }
 

@@ -525,12 +525,12 @@ def test_a_compacted_topic_without_a_lost_object_is_not_trimmed():
 def test_pointers_to_the_help_in_messages_about_damaged_nodes():
     """Most take a damaged disk or store to provoke. A pointer to the help needs no address, so the source's text is pasted."""
     files = {"catalog.cc", "log_print.cc", "quarantine.cc", "raft_log.cc", "recovery.cc", "rollback_guard.cc", "offsets.cc",
-             "diagnosis.cc", "conditions.cc", "elections.cc", "planner.cc", "controller.cc", "raft_driver.cc", "follower.cc", "rollback.cc", "log_truncate.cc",
+             "diagnosis.cc", "conditions.cc", "leaderless.cc", "planner.cc", "controller.cc", "raft_driver.cc", "follower.cc", "rollback.cc", "log_truncate.cc",
              "settings.cc", "tier.cc", "first_admin.cc", "client_token.cc", "planner_tier.cc", "planner_link.cc", "policy_retention.cc", "loader.cc",
              "plugin_set.h", "cluster_copy.cc", "garbage.cc", "ownership.cc", "restore.cc", "tiered_partition.cc", "upload.cc",
              "lost_commit.cc", "store_guard.cc", "disk_admin.cc", "disks.cc",
              "group_types.cc", "concerns.cc", "plan_directories.cc", "module_apply.cc", "access_guards.cc", "kafka_security.h",
-             "undo.cc", "features.cc", "classic_member.cc", "accept_loss.cc"}
+             "undo.cc", "features.cc", "classic_member.cc", "accept_loss.cc", "partitions.cc"}
     with Reader() as sh:
         for path, source in sources().items():
             for _, text in texts(source) if path.name in files else ():
