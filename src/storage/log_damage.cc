@@ -41,9 +41,16 @@ std::vector<Offset> LogRepair::toRemember() const {
 }
 
 void LogRepair::damageFound(const Damage& damage) {
-  const auto known = damaged_.find(damage.offsets.first);
-  if (damage.offsets.end <= log_.start.offset() || (known != damaged_.end() && !known->second.isPresumed)) return;
-  damaged_.insert_or_assign(damage.offsets.first, damage);
+  // The scrubber has read the segment up to here, so only the rest is still presumed to be damaged.
+  const auto presumed = std::ranges::find_if(damaged_, [&](const auto& row) {
+    return row.second.isPresumed && row.first < damage.offsets.end && row.second.offsets.end > damage.offsets.first;
+  });
+  if (presumed != damaged_.end()) {
+    Damage rest = damaged_.extract(presumed).mapped();
+    rest.offsets.first = damage.offsets.end;
+    if (rest.offsets.first < rest.offsets.end) damaged_.emplace(rest.offsets.first, rest);
+  }
+  if (damage.offsets.end <= log_.start.offset() || !damaged_.emplace(damage.offsets.first, damage).second) return;
   ++log_.home->figures.damagedBatches;
   log_.cleaning.cancel();
   log_.home->shard.log().error("batch-damaged", "{} {}: offsets [{}, {}) are no longer served",

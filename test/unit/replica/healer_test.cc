@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "replica_world.h"
+#include "storage/log_parts.h"
 
 namespace mq::replica {
 namespace {
@@ -68,6 +69,27 @@ TEST_CASE("Healer: damage in records that the others have deleted does not hold 
     CHECK(w.state.isr.size() == 3);
     CHECK(read(w, 1, 5) == Error::offsetOutOfRange);
     CHECK(w.content(1) == w.content(3));
+  });
+}
+
+TEST_CASE("LogRepair: a segment that a start could not read is served only as far as the scrubber has read it") {
+  withReplicas(1, [](ReplicaWorld& w) -> Co<void> {
+    co_await fill(w);
+    storage::LogRepair& repair = w.log(1).parts().repair;
+    const auto damageOf = [](int64_t first, int64_t end, bool isPresumed) {
+      return storage::Damage{.offsets = {Offset(first), Offset(end)}, .problem = "", .isPresumed = isPresumed};
+    };
+    storage::RecoveredLog recovered;
+    recovered.damagedBatches = {damageOf(5, 30, true)};
+    repair.adopt(recovered);
+    for (const int64_t first : {5, 15}) {
+      repair.damageFound(damageOf(first, first + 5, false));
+      CHECK(read(w, 1, 25) != Error::none);
+    }
+    CHECK(read(w, 1, 10) == Error::none);
+    repair.wasRead(Offset(0));
+    CHECK(read(w, 1, 25) == Error::none);
+    CHECK(repair.damage().size() == 2);
   });
 }
 
