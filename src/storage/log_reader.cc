@@ -86,6 +86,7 @@ LogFileSummary LogReader::readLog(const LogFileName& file, const std::function<v
   FileWindow window(*log, 64 << 10);
   Buffer buffer;
   uint64_t position = 0;
+  std::optional<std::pair<size_t, Offset>> lastBad;  // the problem and the end of a batch whose header looks sound
   while (position < summary.size) {
     uint64_t left = summary.size - position;
     Bytes header = window.at(position, std::min<uint64_t>(Layout::kHeaderBytes, left), 64 << 10);
@@ -100,6 +101,7 @@ LogFileSummary LogReader::readLog(const LogFileName& file, const std::function<v
     BatchView batch(header);
     size_t size = batch.sizeBytes();
     verdict = judgeHeader(batch, base, summary.nextOffset, false);
+    const bool hasSoundHeader = bool(verdict);
     const OffsetRange claimed = verdict ? OffsetRange{batch.baseOffset(), batch.nextOffset()}
                                         : OffsetRange{summary.nextOffset, summary.nextOffset + 1};
     bool intact = loadBatch(*log, position, size, buffer);
@@ -107,7 +109,10 @@ LogFileSummary LogReader::readLog(const LogFileName& file, const std::function<v
       verdict = {ScanStop::badCrc, "the checksum is wrong"};
     else
       batch = BatchView(buffer);
+    if (const auto bad = std::exchange(lastBad, std::nullopt); bad && hasSoundHeader && bad->second == claimed.first)
+      problems_[bad->first].end = bad->second;
     if (!verdict) {
+      if (hasSoundHeader) lastBad = {problems_.size(), claimed.end};
       problem(
           file, position,
           intact ? verdict.problem

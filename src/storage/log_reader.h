@@ -47,6 +47,7 @@ struct LogProblem {
   uint64_t position = 0;
   std::string what;
   bool isTornTail = false;  // the file ends inside a batch
+  Offset end{INT64_MAX};    // of a batch with a wrong checksum, if the next batch in its file begins there
 };
 
 struct LogFileSummary {  // of one .log

@@ -137,7 +137,9 @@ def test_with_one_replica_the_damage_is_shown_and_not_served_after_a_restart():
         assert b"3...." in fetched(node, "fetch", 3)
 
         node.mq("topic", "delete", *(set(READERS) - {"fetch", "__consumer_offsets"}), "--yes")
-        node.mq("topic", "trim", "fetch:0", "--before", "3", "--yes")
+        for start, code in ("2", 10), ("3", 0):
+            node.mq("topic", "trim", "fetch:0", "--before", start, "--yes")
+            assert node.mq("log", "verify", str(node.data / "fetch-0"), check=False).returncode == code
         assert eventually(lambda: len(damaged_partitions(node)) == 1, WITHIN), damaged_partitions(node)
 
 

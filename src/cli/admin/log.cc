@@ -22,7 +22,10 @@
 #include "runtime/tasks.h"
 #include "runtime/uv/file_system.h"
 #include "storage/accept_loss.h"
+#include "storage/catalog.h"
 #include "storage/journal/replay.h"
+#include "storage/partition_directories.h"
+#include "storage/partition_metadata.h"
 
 namespace mq::cli {
 namespace {
@@ -264,6 +267,39 @@ Verified verifyPlace(FileSystem& files, JournaledLogs& journaled, const Place& p
   }
 }
 
+// Offset 0 if the data directory does not tell.
+Offset storedStartOf(FileSystem& files, const Place& place) try {
+  const std::string root = place.directory + "/..";
+  if (!storage::looksLikePartition(place.name)) return Offset(0);
+  const auto topic = storage::decodePartitionMetadata(files.readFile(place.directory + "/partition.metadata", 64_KiB));
+  struct : Logger {
+    bool enabled(LogLevel) const override { return false; }
+    void write(LogLevel, std::string_view, std::string_view) override {}
+  } silent;
+  storage::Catalog catalog(root, 0);
+  catalog.load(files, silent, /*mayHaveJournal=*/true);  // which deletes no file
+  const TopicPartition name = storage::partitionNamed(place.name);
+  return topic && catalog.isListed(name, *topic) ? catalog.get(storage::Catalog::logStart, name, *topic) : Offset(0);
+} catch (const kj::Exception&) {
+  return Offset(0);
+}
+
+// A trim leaves the batches below the log start in their segment. No reader gets them, but a start checks the last one.
+void dropTrimmedDamage(FileSystem& files, const Place& place, std::vector<LogProblem>& problems) {
+  if (problems.empty()) return;
+  const Offset start = storedStartOf(files, place);
+  std::string last;
+  for (const DirectoryEntry& entry : files.list(place.directory))
+    if (storage::kindOf(entry.name) == LogFileKind::log) last = std::max(last, entry.name);
+  const size_t trimmed =
+      std::erase_if(problems, [&](const LogProblem& one) { return one.end <= start && one.file != last; });
+  if (trimmed > 0)
+    printNote(
+        "{}: {} below the log start {}", place.name,
+        counted(trimmed, "damaged batch is ignored, because it lies", "damaged batches are ignored, because they lie"),
+        start);
+}
+
 void giveUpDamage(FileSystem& files, const Place& place) try {
   if (struct stat status{}; ::stat(place.directory.c_str(), &status) == 0 && status.st_uid != ::geteuid())
     fail(exitUsage, "{} belongs to the user {}, whose node could not open the new files; run the command as that user",
@@ -287,6 +323,7 @@ int runVerify(const Arguments& arguments) {
   for (const Place& place : allPlaces(*files, arguments.positionals())) {
     if (arguments.has("accept-loss")) giveUpDamage(*files, place);
     Verified verified = verifyPlace(*files, journaled, place);
+    dropTrimmedDamage(*files, place, verified.problems);
     ++partitions;
     segments += verified.segments;
     bytes += verified.bytes;
@@ -398,7 +435,8 @@ std::vector<Command> logCommands() {
        .summary = "Check every checksum, offset and index of a log",
        .details = "The command works while the broker runs, and on data directories of Apache Kafka. It "
                   "prints each problem with its position and a remedy. Exits with 0 if all is intact, with 10 if "
-                  "anything is corrupt, and with 1 if the files cannot be read.\n\n"
+                  "anything is corrupt, and with 1 if the files cannot be read. A wrong checksum below the log start "
+                  "does not count, unless it is in the last segment.\n\n"
                   "--accept-loss is for damage that no replica and no backup can repair. It needs a node that was "
                   "stopped cleanly, and the directory of a partition. "
                   "It replaces each damaged batch by one without records, so that consumers get past it, and keeps "
