@@ -114,13 +114,15 @@ def test_a_short_outage_at_the_start_does_not_move_the_start():
         assert last.process.wait(WITHIN) == 0 and last.printed() == ["last"], (last.printed(), last.said())
 
 
-def test_a_member_ends_when_its_topic_is_deleted():
+def test_a_member_says_that_its_topic_is_deleted():
     with Pipelines() as site:
         site.write("first")
         member = site.start("member", "consume", "in", "-g", "g", "--protocol", "consumer", "-u")
         assert eventually(lambda: len(member.printed()) == 2, WITHIN), member.said()
         site.node.mq("topic", "delete", "in", "--yes")
-        assert member.process.wait(WITHIN) == 5, member.said()
+        assert eventually(lambda: "was deleted" in member.said(), WITHIN), member.said()
+        member.process.terminate()
+        assert member.process.wait(WITHIN) == 143 and member.said().count("was deleted") == 1, member.said()
 
 
 def test_a_member_needs_no_right_to_the_topics_of_other_members():

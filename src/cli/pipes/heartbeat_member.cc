@@ -106,6 +106,7 @@ class HeartbeatMember final : public Member {
       return refused(error);
     }
     heartbeats_.clear();
+    if (!deleted_.empty()) checkTopics();
     id_ = response->memberId.value_or(id_);
     epoch_ = response->memberEpoch;
     heartbeatDue_ = Clock::now() + std::clamp<milliseconds>(milliseconds(response->heartbeatIntervalMs), 10ms, 1s);
@@ -129,14 +130,13 @@ class HeartbeatMember final : public Member {
   void checkTopics() {
     wire::MetadataResponse metadata;
     tryClient([&](Client& client) { metadata = client.metadata(&topics_); });
-    size_t deleted = 0;
     for (const auto& topic : metadata.topics) {
+      const std::string name = topic.name.value_or("");
       if (topic.errorCode == Error::none && !names_.contains(topic.topicId))
         fail(exitFailed, "group {}: a topic was deleted and recreated while it was being read", quoteShort(group_));
-      if (topic.errorCode != Error::unknownTopicOrPartition) continue;
-      const std::string text = fmt::format("topic {} was deleted", quoteShort(topic.name.value_or("")));
-      if (++deleted == topics_.size()) fail(exitNotFound, "group {}: {}", quoteShort(group_), text);
-      tell(text);
+      if (topic.errorCode == Error::unknownTopicOrPartition &&
+          deleted_.try_emplace(name, Clock::now()).first->second.takeIfDue(Clock::now()))
+        tell(fmt::format("topic {} was deleted", quoteShort(name)));
     }
   }
 
@@ -185,6 +185,7 @@ class HeartbeatMember final : public Member {
 
   const std::vector<std::string> topics_;
   std::map<Uuid, std::string> names_;
+  std::map<std::string, Reminder> deleted_;
 
   std::string id_;
   int32_t epoch_ = kJoining;
