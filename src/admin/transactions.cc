@@ -94,14 +94,14 @@ Co<wire::ListTransactionsResponse> listTransactions(Context& context, const Prin
   wire::ListTransactionsResponse response;
   for (const std::string& state : filter.stateFilters)
     if (!coordinator::transactionStateOf(state)) response.unknownStateFilters.push_back(state);
-  std::shared_ptr<const coordinator::TopicPattern> pattern;
+  std::optional<coordinator::TopicPattern> pattern;
   if (filter.transactionalIdPattern && !filter.transactionalIdPattern->empty()) {
-    auto compiled = coordinator::TopicPattern::compile(*filter.transactionalIdPattern);
+    auto compiled = co_await coordinator::TopicPattern::compile(context.shard(), *filter.transactionalIdPattern);
     if (!compiled) {
       response.errorCode = compiled.failure().error;
       co_return response;
     }
-    pattern = std::make_shared<const coordinator::TopicPattern>(std::move(*compiled));
+    pattern = std::move(*compiled);
   }
   auto all = co_await listTransactionsOfNode(context, std::move(filter));
   response.errorCode = all.errorCode();

@@ -31,7 +31,7 @@ bool TopicMatcher::Expression::isResolvedIn(const metadata::Image& image) {
 
 std::vector<std::string> TopicMatcher::Expression::takeUntested(uint64_t& steps) {
   std::vector<std::string> taken;
-  for (; !untested_.empty() && pattern_->stepsMax(untested_.front()) <= steps; untested_.pop_front()) {
+  for (; pattern_ && !untested_.empty() && pattern_->stepsMax(untested_.front()) <= steps; untested_.pop_front()) {
     steps -= pattern_->stepsMax(untested_.front());
     taken.push_back(std::move(untested_.front()));
   }
@@ -49,6 +49,13 @@ void TopicMatcher::Expression::testUntested(uint64_t& stepsHere) {
 }
 
 Co<void> TopicMatcher::Expression::testOnPool() {
+  if (!pattern_) {
+    Result<TopicPattern> compiled = co_await TopicPattern::compile(*matcher_.shard_, text_);
+    if (compiled)
+      pattern_ = std::move(*compiled);
+    else
+      untested_.clear();
+  }
   while (!untested_.empty()) {
     uint64_t steps = std::max(TopicPattern::kStepsPerJob, pattern_->stepsMax(untested_.front()));
     auto test = [pattern = pattern_, names = takeUntested(steps)]() mutable {
@@ -65,9 +72,11 @@ Co<void> TopicMatcher::Expression::testOnPool() {
 
 Result<std::shared_ptr<TopicMatcher::Expression>> TopicMatcher::use(const std::string& expression) {
   if (auto found = expressions_.find(expression); found != expressions_.end()) return found->second.lock();
-  auto pattern = TopicPattern::compile(expression);
-  if (!pattern) return pattern.failure();
-  std::shared_ptr<Expression> made(new Expression(*this, std::move(*pattern)), [this, expression](Expression* unused) {
+  const auto compiled =
+      shard_ == nullptr ? TopicPattern::compile(expression) : TopicPattern::compileIfQuick(expression);
+  if (compiled && !*compiled) return compiled->failure();
+  const auto pattern = compiled.transform([](const Result<TopicPattern>& sound) { return *sound; });
+  std::shared_ptr<Expression> made(new Expression(*this, expression, pattern), [this, expression](Expression* unused) {
     delete unused;
     expressions_.erase(expression);
   });

@@ -23,8 +23,8 @@ class TopicMatcher {
  public:
   class Expression {
    public:
-    Expression(TopicMatcher& matcher, TopicPattern pattern)
-        : matcher_(matcher), pattern_(std::make_shared<const TopicPattern>(std::move(pattern))) {}
+    Expression(TopicMatcher& matcher, std::string text, std::optional<TopicPattern> pattern)
+        : matcher_(matcher), text_(std::move(text)), pattern_(std::move(pattern)) {}
     // Scans all topics, unless follow() has kept the names up to date.
     const std::set<std::string>& matchesIn(const metadata::Image& image);
     // False: that scan has not ended, so any name may be missing.
@@ -37,7 +37,8 @@ class TopicMatcher {
     Co<void> testOnPool();
 
     TopicMatcher& matcher_;
-    const std::shared_ptr<const TopicPattern> pattern_;
+    const std::string text_;
+    std::optional<TopicPattern> pattern_;  // none until the pool has compiled it
     std::set<std::string> names_;
     std::deque<std::string> untested_;
     std::optional<int64_t> imageOffset_;  // of the image that these two are true for
@@ -49,7 +50,8 @@ class TopicMatcher {
   TopicMatcher(const TopicMatcher&) = delete;
   TopicMatcher& operator=(const TopicMatcher&) = delete;
 
-  // Compiles the expression unless it is in use. The matcher must outlive the result.
+  // Compiles the expression unless it is in use. One that may be slow is compiled later, and matches nothing if it is
+  // invalid, so the handler checks it first. The matcher must outlive the result.
   Result<std::shared_ptr<Expression>> use(const std::string& expression);
   // `delta` leads from the image at offset `before` to `image`. Only created and deleted topics are matched.
   void follow(int64_t before, const metadata::Image& image, const metadata::Delta& delta);

@@ -3,28 +3,81 @@
 
 #include <re2/re2.h>
 
+#include <algorithm>
+#include <deque>
+#include <mutex>
+
+#include "runtime/shard.h"
+
 namespace mq::coordinator {
 namespace {
+
 constexpr size_t kExpressionMax = 32767, kAnySyntaxMax = 4096;
 constexpr int64_t kMemoryMax = 1 << 20;
+
+// RE2 parses before it looks at max_mem, and these take it far longer than a list of names.
+bool hasCostlySyntax(const std::string& expression) {
+  static const re2::RE2 costly(R"(\{|\\[pP]|\(\?[^:P])", re2::RE2::Latin1);
+  return re2::RE2::PartialMatch(expression, costly);
+}
+
+// The latest results of slow compilations, because all members of a group send the same expression. Any thread.
+class SlowPatterns {
+ public:
+  std::optional<Result<TopicPattern>> find(const std::string& expression) {
+    const std::scoped_lock lock(mutex_);
+    const auto found = std::ranges::find(results_, expression, &Entry::first);
+    return found == results_.end() ? std::nullopt : std::optional(found->second);
+  }
+  void add(const std::string& expression, const Result<TopicPattern>& result) {
+    constexpr size_t kKeptMax = 8;
+    const std::scoped_lock lock(mutex_);
+    results_.emplace_front(expression, result);
+    if (results_.size() > kKeptMax) results_.pop_back();
+  }
+
+ private:
+  using Entry = std::pair<std::string, Result<TopicPattern>>;
+  std::mutex mutex_;
+  std::deque<Entry> results_;
+};
+SlowPatterns slowPatterns;
+
 }  // namespace
 
 struct TopicPattern::Compiled {
   re2::RE2 expression;
 };
 
-TopicPattern::TopicPattern() = default;
-TopicPattern::~TopicPattern() = default;
-TopicPattern::TopicPattern(TopicPattern&&) noexcept = default;
-TopicPattern& TopicPattern::operator=(TopicPattern&&) noexcept = default;
+// A count, a class or an escape can take a quarter of a millisecond.
+bool TopicPattern::mayCompileSlowly(const std::string& expression) {
+  constexpr ptrdiff_t kQuickPartsMax = 32;
+  const auto beginsPart = [](char c) { return c == '{' || c == '[' || c == '\\'; };
+  return expression.size() > kAnySyntaxMax ||
+         (std::ranges::count_if(expression, beginsPart) > kQuickPartsMax && hasCostlySyntax(expression));
+}
+
+std::optional<Result<TopicPattern>> TopicPattern::compileIfQuick(const std::string& expression) {
+  return mayCompileSlowly(expression) ? slowPatterns.find(expression) : compileAnew(expression);
+}
 
 Result<TopicPattern> TopicPattern::compile(const std::string& expression) {
+  if (auto quick = compileIfQuick(expression)) return std::move(*quick);
+  Result<TopicPattern> pattern = compileAnew(expression);
+  if (expression.size() <= kExpressionMax) slowPatterns.add(expression, pattern);
+  return pattern;
+}
+
+kj::Promise<Result<TopicPattern>> TopicPattern::compile(Shard& shard, std::string expression) {
+  if (auto quick = compileIfQuick(expression)) return std::move(*quick);
+  return shard.run(Pool::search, [expression = std::move(expression)] { return compile(expression); });
+}
+
+Result<TopicPattern> TopicPattern::compileAnew(const std::string& expression) {
   if (expression.size() > kExpressionMax)
     return failure(Error::invalidRegularExpression, "the regular expression has {} bytes; the limit is {}",
                    expression.size(), kExpressionMax);
-  // RE2 parses before it looks at max_mem, and these take it far longer than a list of names.
-  static const re2::RE2 costly(R"(\{|\\[pP]|\(\?[^:P])");
-  if (expression.size() > kAnySyntaxMax && re2::RE2::PartialMatch(expression, costly))
+  if (expression.size() > kAnySyntaxMax && hasCostlySyntax(expression))
     return failure(Error::invalidRegularExpression,
                    "a regular expression of over {} bytes may have no braces, Unicode classes or flags", kAnySyntaxMax);
   re2::RE2::Options options;

@@ -2,10 +2,17 @@
 // name has to match as a whole. Linear in the name's length whatever the expression, and bounded in memory.
 #pragma once
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
+#include <kj/async.h>
+
 #include "base/error.h"
+
+namespace mq {
+class Shard;
+}
 
 namespace mq::coordinator {
 
@@ -13,19 +20,21 @@ class TopicPattern {
  public:
   static constexpr uint64_t kStepsPerJob = 1 << 24;  // on a pool, so that the patterns of all clients take turns
 
-  // INVALID_REGULAR_EXPRESSION with what is wrong with it.
+  // INVALID_REGULAR_EXPRESSION with what is wrong with it. It can take half a second.
   static Result<TopicPattern> compile(const std::string& expression);
-  ~TopicPattern();
-  TopicPattern(TopicPattern&&) noexcept;
-  TopicPattern& operator=(TopicPattern&&) noexcept;
-  TopicPattern();
+  // For a client's expression. The first runs on a pool where the second returns nullopt.
+  static kj::Promise<Result<TopicPattern>> compile(Shard& shard, std::string expression);
+  static std::optional<Result<TopicPattern>> compileIfQuick(const std::string& expression);
+  static bool mayCompileSlowly(const std::string& expression);
 
   bool matches(std::string_view topic) const;       // on any thread
   uint64_t stepsMax(std::string_view topic) const;  // of that match; a step takes some nanoseconds
 
  private:
+  static Result<TopicPattern> compileAnew(const std::string& expression);
+
   struct Compiled;
-  std::unique_ptr<Compiled> compiled_;
+  std::shared_ptr<const Compiled> compiled_;  // copies share it
 };
 
 }  // namespace mq::coordinator

@@ -27,7 +27,7 @@ class Selection {
   bool hasGroup(std::string_view id) const { return matches(groups_, id); }
 
  private:
-  using Patterns = std::vector<std::shared_ptr<const coordinator::TopicPattern>>;
+  using Patterns = std::vector<coordinator::TopicPattern>;
 
   static Result<void> compile(const std::vector<std::string>& texts, Patterns& into) {
     for (const std::string& text : texts) {
@@ -35,12 +35,12 @@ class Selection {
       if (!pattern)
         return failure(pattern.errorCode(), "the pattern {} is not a regular expression; '.*' matches every name",
                        quoteShort(text));
-      into.push_back(std::make_shared<const coordinator::TopicPattern>(std::move(*pattern)));
+      into.push_back(std::move(*pattern));
     }
     return {};
   }
   static bool matches(const Patterns& patterns, std::string_view name) {
-    return std::ranges::any_of(patterns, [&](const auto& pattern) { return pattern->matches(name); });
+    return std::ranges::any_of(patterns, [&](const auto& pattern) { return pattern.matches(name); });
   }
 
   Patterns topics_, excludedTopics_, groups_;

@@ -94,6 +94,18 @@ def test_a_costly_pattern_is_matched_off_the_shard_and_keeps_its_assignment_over
         assert seen <= {12, 13} and member.epoch == epoch + 1
 
 
+def test_a_pattern_that_is_slow_to_parse_is_compiled_off_the_shard():
+    with Node(*SMALL) as node:
+        node.mq("topic", "create", "orders", "-p", "1")
+        assert eventually(lambda: Member(node, "none").beat() == 0, WITHIN)
+        slow = "(?i)" + "|".join([r"\pL"] * 100)
+        assert cpu_time(node, "mq-search") == 0
+        assert Member(node, slow + "(").beat() is None
+        assert cpu_time(node, "mq-search") > 0
+        member = Member(node, slow + "|ORDERS")
+        assert eventually(lambda: member.beat() == 1, WITHIN, 0.5)
+
+
 def test_a_pattern_may_list_2000_names():
     with Node(*SMALL) as node:
         node.mq("topic", "create", "orders-7", "orders-1999", "orders-2000", "-p", "1")

@@ -1,4 +1,5 @@
 #include "admin/group_types.h"
+#include "coordinator/topic_pattern.h"
 #include "kafka/handlers/group.h"
 #include "kafka/handlers/handlers.h"
 #include "wire/consumer_group_heartbeat_request.h"
@@ -33,6 +34,11 @@ Co<wire::ConsumerGroupHeartbeatResponse> consumerGroupHeartbeat(Request& request
     response.errorCode = Error::unsupportedVersion;
     response.errorMessage = "The consumer protocol is disabled because the feature group.version is at level 0.";
     co_return response;
+  }
+  if (asked.memberEpoch >= 0 && coordinator::TopicPattern::mayCompileSlowly(asked.subscribedTopicRegex.value_or(""))) {
+    const auto pattern =
+        co_await coordinator::TopicPattern::compile(request.server.shard(), *asked.subscribedTopicRegex);
+    if (!pattern) co_return admin::withError(std::move(response), pattern.failure());
   }
   std::string group = asked.groupId;
   if (asked.memberEpoch == 0 && request.server.mayBeLinked(group)) {

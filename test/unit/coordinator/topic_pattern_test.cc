@@ -33,6 +33,18 @@ TEST_CASE("TopicPattern: what is wrong with an expression is said") {
   CHECK(!TopicPattern::compile("((a{1,100}){1,100}){1,100}"));  // small to write, huge to compile
 }
 
+TEST_CASE("TopicPattern: a slow expression is compiled once, and never by the quick way") {
+  std::string classes = "(?i)", optional;
+  for (int i = 0; i < 40; ++i) classes += "|\\pL";
+  for (int i = 0; i < 2100; ++i) optional += "a?";
+  for (const std::string& slow : {classes, optional, classes + "("}) {
+    CHECK(!TopicPattern::compileIfQuick(slow));
+    const bool isValid = TopicPattern::compile(slow).has_value();
+    CHECK(TopicPattern::compileIfQuick(slow).value().has_value() == isValid);
+  }
+  CHECK(TopicPattern::compileIfQuick("(?i)" + std::string(200, 'a') + "-[0-9]{4}"));
+}
+
 TEST_CASE("TopicPattern: no expression takes long") {
   auto pattern = TopicPattern::compile("(a*)*b");
   REQUIRE(pattern);
