@@ -111,6 +111,23 @@ def test_only_a_parent_that_alone_holds_the_pipe_reads_after_the_exit(node):
             assert sh(f"mq consume t -e {form.format('alone')}") == "" and sh(f"mq consume t -e {form.format('shared')}") == lines(20)
 
 
+@pytest.mark.skipif(os.geteuid() != 0, reason="it needs a process of another user")
+def test_a_reader_that_hides_its_descriptors_may_hold_the_pipe(node):
+    node.mq("produce", "t", input=lines(20))
+    with Shell(node.address) as sh:
+        def start(group, reader):
+            ends = os.pipe()
+            consumer = f"setpriv --bounding-set -all --inh-caps -all bash -c 'mq consume t -e -g {group} >&{ends[1]}; true'"
+            process = sh.start(f"{reader} <&{ends[0]} >&- 2>&- & exec {consumer}", pass_fds=ends)
+            for end in ends:
+                os.close(end)
+            return process
+
+        for process in [start("alone", "true"), start("hidden", "setpriv --reuid 65534 sleep 15")]:
+            assert process.wait(WITHIN) == 0
+        assert sh("mq consume t -e -g alone") == "" and sh("mq consume t -e -g hidden") == lines(20)
+
+
 def test_exec_needs_no_pidfd(node, tmp_path):
     source = """#include <dlfcn.h>
 #include <errno.h>
