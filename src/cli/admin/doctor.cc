@@ -53,10 +53,8 @@ void compareClusterIds(const ClientOptions& options, std::vector<Finding>& findi
                              clusters.size()),
       .advice =
           "give clients the addresses of the cluster that you keep, and leave its nodes as they are. To add a stray "
-          "node "
-          "to it, copy the records that only this node has, list the voters in its controllers, and start it with a "
-          "new "
-          "data.dir"};
+          "node to it, copy the records that only this node has, list the voters in its controllers, and start it with "
+          "a new data.dir"};
   for (const auto& [id, addresses] : clusters)
     finding.evidence.push_back(fmt::format("cluster {}: {}", escapeText(id), monitor::someOf(addresses)));
   findings.insert(findings.begin(), std::move(finding));
