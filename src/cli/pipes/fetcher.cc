@@ -256,8 +256,13 @@ bool Fetcher::openBatch(Cursor& cursor) {
     record::NextBatch next = record::nextBatch(cursor.unread);
     if (next.kind == Kind::bad) cursor.damaged(next.reason);
     if (next.kind != Kind::whole) break;
-    cursor.unread = cursor.unread.subspan(next.sizeBytes);
     record::BatchView batch(next.batch);
+    // No checksum covers the base offset. A fetch of this very batch makes the broker check it.
+    if (batch.baseOffset().value() > std::max(cursor.position, cursor.record.highWatermark)) {
+      if (cursor.unread.size() == cursor.bytes.view().size()) cursor.damaged("its offset lies past the end of the log");
+      break;
+    }
+    cursor.unread = cursor.unread.subspan(next.sizeBytes);
     if (options_.checksCrcs && !batch.crcOk()) cursor.damaged("its checksum does not match");
     cursor.openEnd = batch.nextOffset().value();
     cursor.epochs.add(batch.leaderEpoch().value(), batch.baseOffset().value(), cursor.openEnd);
