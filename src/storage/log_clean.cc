@@ -231,6 +231,7 @@ void LogCleaning::placeSegments(const CleanedGroup& group, const LogLock& lock) 
     }
     log_.reads.forget(facts.base);
     log_.segments.erase(facts.base, lock);
+    log_.repair.forgetBelow(facts.end);
   }
   placeGroup(log_.home->shard.files(), log_.directory, group);
   const uint64_t replacement = log_.segments.nextReplacement();

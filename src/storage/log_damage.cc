@@ -25,8 +25,8 @@ bool LogRepair::isUnchanged(const ScrubTarget& target) {
 
 void LogRepair::adopt(const RecoveredLog& recovered) {
   for (const Damage& damage : recovered.damagedBatches) {
-    if (damage.offsets.end <= log_.start.offset()) continue;
     damaged_.emplace(damage.offsets.first, damage);
+    if (damage.offsets.end <= log_.start.offset()) continue;
     log_.home->shard.log().error("batch-damaged", "{}: offsets [{}, {}) are still damaged, and are not served",
                                  log_.name, damage.offsets.first, damage.offsets.end);
   }
@@ -50,7 +50,7 @@ void LogRepair::damageFound(const Damage& damage) {
     rest.offsets.first = damage.offsets.end;
     if (rest.offsets.first < rest.offsets.end) damaged_.emplace(rest.offsets.first, rest);
   }
-  if (damage.offsets.end <= log_.start.offset() || !damaged_.emplace(damage.offsets.first, damage).second) return;
+  if (!damaged_.emplace(damage.offsets.first, damage).second) return;
   ++log_.home->figures.damagedBatches;
   log_.cleaning.cancel();
   log_.home->shard.log().error("batch-damaged", "{} {}: offsets [{}, {}) are no longer served",
@@ -60,7 +60,7 @@ void LogRepair::damageFound(const Damage& damage) {
   // failure.
   if (damage.offsets.first >= log_.segments.active().segment->base()) std::ignore = log_.appender.roll();
   log_.derived.storeChecksums();
-  if (log_.observer != nullptr) log_.observer->foundDamage(damage.offsets);
+  if (log_.observer != nullptr && damage.offsets.end > log_.start.offset()) log_.observer->foundDamage(damage.offsets);
 }
 
 // The error may pass, so the segment is read again after growing pauses.
@@ -97,18 +97,27 @@ bool LogRepair::isUnreadable() const { return unreadable_ && log_.segments.conta
 
 std::vector<OffsetRange> LogRepair::damage() const {
   std::vector<OffsetRange> ranges;
-  for (const auto& [first, damage] : damaged_) ranges.push_back(damage.offsets);
+  for (const auto& [first, damage] : damaged_)
+    if (damage.offsets.end > log_.start.offset()) ranges.push_back(damage.offsets);
   return ranges;
 }
 
 std::optional<OffsetRange> LogRepair::damageFrom(Offset offset) const {
+  offset = std::max(offset, log_.start.offset());
   auto next = damaged_.upper_bound(offset);
   if (next != damaged_.begin() && std::prev(next)->second.offsets.end > offset) --next;
   return next == damaged_.end() ? std::nullopt : std::optional(next->second.offsets);
 }
 
-void LogRepair::forgetBelow(Offset start) {
-  while (!damaged_.empty() && damaged_.begin()->second.offsets.end <= start) damaged_.erase(damaged_.begin());
+uint64_t LogRepair::behindDamage(Offset base, Offset offset) const {
+  const auto next = damaged_.upper_bound(offset);
+  if (next == damaged_.begin()) return 0;
+  const Damage& last = std::prev(next)->second;
+  return last.offsets.first >= base && last.offsets.end <= offset ? last.endPosition : 0;
+}
+
+void LogRepair::forgetBelow(Offset end) {
+  while (!damaged_.empty() && damaged_.begin()->second.offsets.end <= end) damaged_.erase(damaged_.begin());
 }
 
 void LogRepair::forgetFrom(Offset end) {

@@ -37,13 +37,16 @@ class LogRepair {
   // The damaged batch that holds the offset, or else the next one.
   std::optional<OffsetRange> damageFrom(Offset offset) const;
 
+  // The position after the last damage before the offset, in the segment with that base; 0: there is none.
+  uint64_t behindDamage(Offset base, Offset offset) const;
+
   std::optional<ScrubTarget> scrubTarget(Offset offset);  // the segment that holds it; nullopt: not now
   bool isUnchanged(const ScrubTarget& target);            // but for appends and what cancels a lock
   void damageFound(const Damage& damage);
   void unreadableFound(Offset segment, const std::string& why);
   void wasRead(Offset segment);  // to its end
 
-  void forgetBelow(Offset start);
+  void forgetBelow(Offset end);  // of a segment that is deleted or rewritten
   void forgetFrom(Offset end);
   void forgetSegmentsFrom(Offset base);
 
@@ -51,7 +54,7 @@ class LogRepair {
   Co<Mended> mendNow(Offset first, std::shared_ptr<const Buffer> copy);
 
   LogParts& log_;
-  std::map<Offset, Damage> damaged_;  // by first offset
+  std::map<Offset, Damage> damaged_;  // by first offset; also below the log start, for behindDamage()
   std::optional<Offset> unreadable_;  // base of a segment that could not be read
   Duration rereadAfter_{0};
   bool awaitsReread_ = false;

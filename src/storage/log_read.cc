@@ -200,7 +200,8 @@ Result<LogSlice> LogReads::read(Offset from, uint32_t bytesMax, Offset upTo, boo
       auto found = segment.read({.offset = from,
                                  .upper = std::min(upper, segment.end()),
                                  .bytesMax = bytesMax,
-                                 .atLeastOneBatch = atLeastOne},
+                                 .atLeastOneBatch = atLeastOne,
+                                 .positionMin = log_.repair.behindDamage(segment.base(), from)},
                                 disk);
       if (!found) {
         log_.home->suspect(log_.name, from);

@@ -70,7 +70,6 @@ kj::Promise<Result<Offset>> LogStart::deleteRecordsTo(Offset offset) {
 void LogStart::advanceStart(Offset start, Answer answer) {
   MQ_CHECK(start > start_ && start <= log_.appender.end(), start, start_, log_.appender.end());
   start_ = start;
-  log_.repair.forgetBelow(start_);
   if (log_.observer != nullptr) {
     log_.tasks.add(kj::evalLater([this, start] {
       if (log_.observer != nullptr) log_.observer->startMoved(start);
@@ -193,6 +192,7 @@ void LogStart::dropSegmentsBelowStart() {
     }
     if (base.value() > 0) paths.push_back(filePath(log_.directory, base, kSnapshotSuffix));
     log_.segments.erase(base, lock);
+    log_.repair.forgetBelow(log_.segments.begin()->first);
     ++log_.home->figures.deletedSegments;
     log_.metrics.deletedBytes.add(bytes);
   }

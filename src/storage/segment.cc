@@ -65,6 +65,7 @@ Result<Found> readSlice(const File& log, const SegmentFacts& facts, const ReadWi
     walk.moveTo(*hint);
   else if (!startAt(walk, floorOffset(wish.offset)))
     *badIndex = true;
+  if (walk.position() < wish.positionMin) walk.moveTo(wish.positionMin);
 
   auto header = walk.current();
   uint64_t passedBytes = 0;

@@ -62,6 +62,7 @@ struct ReadWish {
   Offset upper;   // batches that reach this offset or lie above are left out; at most end()
   uint64_t bytesMax = 0;
   bool atLeastOneBatch = false;  // the first batch also if it is larger than bytesMax
+  uint64_t positionMin = 0;      // of a batch at or before `offset`; the headers before it may be damaged
 };
 
 struct TimestampOffset {

@@ -1,6 +1,7 @@
 """Each reader meets a wrong checksum, with the scrubber off. mq remembers the damage, repairs it if it can, and shows it if not."""
 import contextlib
 import itertools
+import os
 import pathlib
 import shutil
 import time
@@ -271,6 +272,35 @@ def test_damage_in_the_active_segment_stays_narrow_and_ends_with_a_trim():
         assert eventually(lambda: not segment.exists(), WITHIN)
         node.kill()
         assert keys(node.start()) == list(range(100, 110)) and not damaged_partitions(node)
+
+
+def test_a_header_that_claims_later_offsets_stops_only_the_readers_of_its_batch():
+    with Node(*SETTINGS) as node:
+        create(node, "t", **SMALL)
+        fill(node, "t")
+        assert node.stop() == 0
+        first = min((node.data / "t-0").glob("*.log"))
+        before = first.stat()
+        overwrite(first, 2 * before.st_size // 5 + 3, b"\1")  # the base offset grows by 2^32
+        os.utime(first, ns=(before.st_atime_ns, before.st_mtime_ns))
+        read = node.start().mq("consume", "t", "-e", "-f", "%k\n", check=False)
+        assert read.returncode != 0 and read.stdout.split() == ["0", "1"], read
+        assert eventually(lambda: damaged_partitions(node), WITHIN)
+        assert b"3...." in fetched(node, "t", 3)
+        node.mq("topic", "trim", "t", "--before", "3", "--yes")
+        assert keys(node) == list(range(3, 20)) and not damaged_partitions(node)
+        assert node.stop() == 0
+        assert keys(node.start()) == list(range(3, 20)) and not damaged_partitions(node)
+
+
+def test_verify_reports_trimmed_damage_that_a_start_would_meet():
+    with Node(*SETTINGS) as node:
+        create(node, "t", **SMALL)
+        fill(node, "t", 0, 5)
+        node.mq("topic", "trim", "t", "--before", "4", "--yes")
+        assert node.stop() == 0
+        damage(node.data / "t-0")
+        assert node.mq("log", "verify", str(node.data), check=False).returncode == 10
 
 
 @contextlib.contextmanager
