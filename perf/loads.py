@@ -66,12 +66,10 @@ LOADS = {
 README_ROWS = {
     "keys-max": "16 producers, keyed records of 300 bytes, 288 partitions",
     "keys": "4 producers of such records, paced",
-    "fan-out": "50 groups on one topic, paced",
     "one-by-one": "1 producer that waits for each record",
     "requests": "64 producers that wait for each record",
     "one-partition": "1 producer, 1 partition",
     "transactions": "16 producers, transactions of 50 records",
-    "gzip": "batches compressed with gzip, paced",
     "reference-max": "3 nodes, 3 replicas, keyed records of 1 KiB, 3 groups",
     "reference": "the same, paced",
 }

@@ -43,7 +43,7 @@ from support.node import ROOT
 CLIENTS = ROOT / "build/perf/clients"
 COLUMNS = ("records_s", "cpu_us", "p50_ms", "p99_ms", "max_ms", "rss_mb", "jit_share")
 THREAD_COLUMNS = ("busiest_us", "to_median", "ceiling")
-README_COLUMNS = {"records_s": "Records/s", "cpu_us": "CPU µs/record", "p99_ms": "p99 ms"}
+README_TARGETS = "mq,page-cache=mq:durability=page-cache,kafka"
 # Retention and compaction must come round within a short run.
 SETTINGS = {"log.retention.check.interval.ms": "2000", "log.cleaner.backoff.ms": "2000", "tls": "clients"}
 LIMIT_SETTINGS = {"sync": "true"}
@@ -178,17 +178,19 @@ def full_table(results: dict[str, Rounds], columns: tuple[str, ...]) -> Iterator
 
 
 def readme_table(results: dict[str, Rounds], labels: list[str]) -> Iterator[list[str]]:
-    first, *others = ("Kafka" if label == "kafka" else label for label in labels)
-    yield ["Load", *(cell for title in README_COLUMNS.values() for cell in (f"{title}: {first}", *others))]
+    titles = ["Kafka" if label == "kafka" else label for label in labels]
+    yield ["Load", "Figure", *titles, f"CPU time: {titles[0]} to {titles[-1]}"]
     for name, rounds in results.items():
-        yield [README_ROWS[name], *(median(rounds.get(label, []), column) for column in README_COLUMNS for label in labels)]
+        column, title = ("p99_ms", "p99 in ms") if LOADS[name].rate else ("records_s", "records/s")
+        runs = [rounds.get(label, []) for label in labels]
+        yield [README_ROWS[name], title, *(median(each, column) for each in runs), ratio(runs[0], runs[-1], "cpu_us") if all(runs) else ""]
 
 
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="./dev bench workloads", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--targets", default="mq,kafka", help="[LABEL=]mq|kafka|limit[:SETTING=VALUE...],... (default mq,kafka)")
     parser.add_argument("--only", default="", metavar="REGEX", help="run the loads whose name matches")
-    parser.add_argument("--readme", action="store_true", help="print the table of README.md; implies --seconds 3")
+    parser.add_argument("--readme", action="store_true", help="print the table of README.md; implies --seconds 3, and adds a target without syncs")
     parser.add_argument("--threads", action="store_true", help="also measure the busiest thread of mq")
     parser.add_argument("--list", action="store_true", help="print the loads; perf/loads.py explains their fields")
     parser.add_argument("--rounds", type=int, default=3, help="runs of each load on each target (default 3)")
@@ -198,7 +200,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--cloud", action="store_true", help="give each node a model of a cloud volume (needs root, FUSE and loop devices)")
     Model.add_options(parser, mb_s=125)
     if parser.parse_args().readme:
-        parser.set_defaults(seconds=3)
+        parser.set_defaults(seconds=3, targets=README_TARGETS)
     given = parser.parse_args()
     if min(given.rounds, given.seconds, given.nodes) <= 0 or given.warm_up_seconds < 0:
         parser.error("--rounds, --seconds and --nodes must be positive, and --warm-up-seconds must not be negative")
