@@ -21,6 +21,16 @@ bool hasCostlySyntax(const std::string& expression) {
   return re2::RE2::PartialMatch(expression, costly);
 }
 
+// At least the length that the expression has with its counts written out. RE2's time grows with the square of that.
+uint64_t expandedSize(const std::string& expression) {
+  constexpr uint64_t kCountMax = 1000;  // in RE2, also for the product of nested counts
+  static const re2::RE2 next(R"(\{(?:\d+,)?(\d{1,4}),?\})", re2::RE2::Latin1);
+  uint64_t sum = 0, product = 1, count = 0;
+  for (re2::StringPiece left(expression); re2::RE2::FindAndConsume(&left, next, &count); sum += count)
+    product = std::min(product * std::max<uint64_t>(count, 1), kCountMax);
+  return expression.contains(')') ? expression.size() * product : expression.size() + sum;
+}
+
 // The latest results of slow compilations, because all members of a group send the same expression. Any thread.
 class SlowPatterns {
  public:
@@ -53,7 +63,7 @@ struct TopicPattern::Compiled {
 bool TopicPattern::mayCompileSlowly(const std::string& expression) {
   constexpr ptrdiff_t kQuickPartsMax = 32;
   const auto beginsPart = [](char c) { return c == '{' || c == '[' || c == '\\'; };
-  return expression.size() > kAnySyntaxMax ||
+  return expression.size() > kAnySyntaxMax || expandedSize(expression) > kAnySyntaxMax ||
          (std::ranges::count_if(expression, beginsPart) > kQuickPartsMax && hasCostlySyntax(expression));
 }
 

@@ -20,7 +20,7 @@ class TopicPattern {
  public:
   static constexpr uint64_t kStepsPerJob = 1 << 24;  // on a pool, so that the patterns of all clients take turns
 
-  // INVALID_REGULAR_EXPRESSION with what is wrong with it. It can take half a second.
+  // INVALID_REGULAR_EXPRESSION with what is wrong with it. It can take seconds.
   static Result<TopicPattern> compile(const std::string& expression);
   // For a client's expression. The first runs on a pool where the second returns nullopt.
   static kj::Promise<Result<TopicPattern>> compile(Shard& shard, std::string expression);

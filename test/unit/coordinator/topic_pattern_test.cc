@@ -34,10 +34,11 @@ TEST_CASE("TopicPattern: what is wrong with an expression is said") {
 }
 
 TEST_CASE("TopicPattern: a slow expression is compiled once, and never by the quick way") {
-  std::string classes = "(?i)", optional;
+  std::string classes = "(?i)", optional, counts;
+  for (int i = 0; i < 5; ++i) counts += "a{0,1000}";
   for (int i = 0; i < 40; ++i) classes += "|\\pL";
   for (int i = 0; i < 2100; ++i) optional += "a?";
-  for (const std::string& slow : {classes, optional, classes + "("}) {
+  for (const std::string& slow : {classes, optional, classes + "(", counts, std::string("(?:a?b?){1000}")}) {
     CHECK(!TopicPattern::compileIfQuick(slow));
     const bool isValid = TopicPattern::compile(slow).has_value();
     CHECK(TopicPattern::compileIfQuick(slow).value().has_value() == isValid);
