@@ -44,7 +44,9 @@ class CleanJob::Source {
       : facts_(facts),
         logStart_(plan.start),
         log_(files.open(filePath(plan.directory, facts.base, kLogSuffix), OpenMode::read)),
-        window_(*log_, std::clamp(plan.ioBytes, kIoBytesMin, kIoBytesMax)) {}
+        window_(*log_, std::clamp(plan.ioBytes, kIoBytesMin, kIoBytesMax)) {
+    if (facts.base <= plan.start && plan.start < facts.end) position_ = plan.startPosition;
+  }
 
   uint64_t position() const { return position_; }
   void moveTo(uint64_t position) {

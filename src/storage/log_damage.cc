@@ -122,7 +122,11 @@ void LogRepair::forgetBelow(Offset end) {
 
 void LogRepair::forgetFrom(Offset end) {
   damaged_.erase(damaged_.lower_bound(end), damaged_.end());
-  for (auto& [first, damage] : damaged_) damage.offsets.end = std::min(damage.offsets.end, end);
+  for (auto& [first, damage] : damaged_) {
+    if (damage.offsets.end <= end) continue;
+    damage.offsets.end = end;
+    damage.endPosition = 0;  // other batches will lie there
+  }
 }
 
 void LogRepair::forgetSegmentsFrom(Offset base) {

@@ -335,8 +335,9 @@ Co<std::optional<Result<TimestampedOffset>>> LogReads::tryTimeLookUp(int64_t tim
       co_await log_.locks.changed();
       co_return std::nullopt;
     }
-    auto search = [view = segment.view(), time = WallMs(timestamp), wantMax, from, upper]() mutable {
-      return wantMax ? view.findMaxTimestamp(from, upper) : view.findTimestamp(time, from, upper);
+    auto search = [view = segment.view(), time = WallMs(timestamp), wantMax, from, upper,
+                   position = log_.repair.behindDamage(candidate.base, from)]() mutable {
+      return wantMax ? view.findMaxTimestamp(from, upper, position) : view.findTimestamp(time, from, upper, position);
     };
     Result<std::optional<TimestampOffset>> answer;
     try {

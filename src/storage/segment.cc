@@ -63,7 +63,8 @@ Result<Found> readSlice(const File& log, const SegmentFacts& facts, const ReadWi
   HeaderWalk walk(log, 0, facts.size);
   if (hint)
     walk.moveTo(*hint);
-  else if (!startAt(walk, floorOffset(wish.offset)))
+  else if (const auto entry = floorOffset(wish.offset);
+           entry && entry->position >= wish.positionMin && !startAt(walk, entry))
     *badIndex = true;
   if (walk.position() < wish.positionMin) walk.moveTo(wish.positionMin);
 
@@ -179,7 +180,8 @@ Result<void> forEachRecord(const File& log, uint64_t position, const BatchView& 
 
 }  // namespace
 
-Result<std::optional<TimestampOffset>> SegmentView::findTimestamp(WallMs time, Offset from, Offset upper) {
+Result<std::optional<TimestampOffset>> SegmentView::findTimestamp(WallMs time, Offset from, Offset upper,
+                                                                  uint64_t positionMin) {
   FileEntries<OffsetIndexEntry> offsets(offsetIndex_.get(), offsetEntries_, facts_.base);
   FileEntries<TimeIndexEntry> times(timeIndex_.get(), timeEntries_, facts_.base);
   auto floorOffset = [&](Offset offset) {
@@ -210,6 +212,7 @@ Result<std::optional<TimestampOffset>> SegmentView::findTimestamp(WallMs time, O
       }
     }
   }
+  if (walk.position() < positionMin) walk.moveTo(positionMin);
 
   Buffer buffer;
   record::Workspace workspace;
@@ -232,8 +235,8 @@ Result<std::optional<TimestampOffset>> SegmentView::findTimestamp(WallMs time, O
   return found;
 }
 
-Result<std::optional<TimestampOffset>> SegmentView::findMaxTimestamp(Offset from, Offset upper) {
-  HeaderWalk walk(*log_, 0, facts_.size);
+Result<std::optional<TimestampOffset>> SegmentView::findMaxTimestamp(Offset from, Offset upper, uint64_t positionMin) {
+  HeaderWalk walk(*log_, positionMin, facts_.size);
   Buffer buffer;
   record::Workspace workspace;
   std::optional<TimestampOffset> best;

@@ -86,9 +86,10 @@ class SegmentView {
   // The first record, in offset order, at or above `from` and below `upper` whose own timestamp is at or above `time`.
   // Compressed batches are opened. nullopt: none in this segment. A batch that cannot be decoded is an
   // Error::corruptMessage that names its position.
-  Result<std::optional<TimestampOffset>> findTimestamp(WallMs time, Offset from, Offset upper);
+  Result<std::optional<TimestampOffset>> findTimestamp(WallMs time, Offset from, Offset upper,
+                                                       uint64_t positionMin = 0);
   // The record with the largest timestamp among those in [from, upper), the first of equals. nullopt: no record there.
-  Result<std::optional<TimestampOffset>> findMaxTimestamp(Offset from, Offset upper);
+  Result<std::optional<TimestampOffset>> findMaxTimestamp(Offset from, Offset upper, uint64_t positionMin = 0);
 
  private:
   friend class Segment;

@@ -90,6 +90,11 @@ TEST_CASE("LogRepair: a segment that a start could not read is served only as fa
     repair.wasRead(Offset(0));
     CHECK(read(w, 1, 25) == Error::none);
     CHECK(repair.damage().size() == 2);
+
+    repair.damageFound({.offsets = {Offset(20), Offset(30)}, .problem = "", .endPosition = 6 * batchBytes()});
+    CHECK(repair.behindDamage(Offset(0), Offset(30)) == 6 * batchBytes());
+    repair.forgetFrom(Offset(25));
+    CHECK(repair.behindDamage(Offset(0), Offset(30)) == 0);
   });
 }
 
