@@ -53,6 +53,14 @@ struct Fetcher::Cursor {
   bool isEmpty() const { return bytes.empty(); }
   bool isDone() const { return position >= end && !isUnchecked; }
   bool isBehind() const { return position < std::min(end, available); }
+  // Of the first unread batch: it overlaps a neighbour, or a gap leads to the high watermark.
+  bool isMisplaced(const record::BatchView& batch) const {
+    const int64_t base = batch.baseOffset().value();
+    if (base <= openEnd) return base < openEnd;
+    const record::NextBatch next = record::nextBatch(unread.subspan(batch.sizeBytes()));
+    return base >= record.highWatermark || (next.kind == record::NextBatch::Kind::whole &&
+                                            record::BatchView(next.batch).baseOffset() < batch.nextOffset());
+  }
   static bool isLater(const Cursor* a, const Cursor* b) {
     return std::tie(a->record.timestamp, a->at) > std::tie(b->record.timestamp, b->at);
   }
@@ -258,10 +266,10 @@ bool Fetcher::openBatch(Cursor& cursor) {
     if (next.kind != Kind::whole) break;
     record::BatchView batch(next.batch);
     // No checksum covers the base offset. A fetch of this very batch makes the broker check it.
-    if (batch.baseOffset().value() > std::max(cursor.position, cursor.record.highWatermark)) {
-      if (cursor.unread.size() == cursor.bytes.view().size()) cursor.damaged("its offset lies past the end of the log");
-      break;
-    }
+    const bool isFirst = cursor.unread.size() == cursor.bytes.view().size();
+    if (!isFirst && cursor.isMisplaced(batch)) break;
+    if (batch.baseOffset().value() > std::max(cursor.position, cursor.record.highWatermark))
+      cursor.damaged("its offset lies past the end of the log");
     cursor.unread = cursor.unread.subspan(next.sizeBytes);
     if (options_.checksCrcs && !batch.crcOk()) cursor.damaged("its checksum does not match");
     cursor.openEnd = batch.nextOffset().value();
