@@ -39,6 +39,35 @@ SegmentPlace behindDamage(FileSystem& files, const std::string& directory, const
   return {facts.size, facts.end};
 }
 
+// What the batch before that position may reach: the base offset of a good batch there, or the segment's end.
+Offset limitAt(const File& log, const SegmentFacts& facts, uint64_t position) {
+  return std::min(goodBatchAt(log, facts, position).value_or(facts.end), facts.end);
+}
+
+// The last batch that a scan has accepted.
+struct Accepted {
+  SegmentPlace place;
+  int64_t offsets = 0;
+  SegmentPlace end;
+};
+
+// No checksum covers the base offset, and one that is too high looks like a gap. It shows where the batch overlaps
+// what follows, and would fit before it.
+bool mayLieTooHigh(const File& log, const SegmentFacts& facts, const Accepted& last) {
+  const Offset earliestEnd = last.place.offset + last.offsets;
+  if (last.end.offset <= earliestEnd) return false;
+  const Offset limit = limitAt(log, facts, last.end.position);
+  return last.end.offset > limit && earliestEnd <= limit;
+}
+
+// The next batch would fit behind the last one, so either may have the wrong base offset.
+bool nextMayLieTooLow(const File& log, const SegmentFacts& facts, const Accepted& last) {
+  HeaderWalk walk(log, last.end.position, facts.size);
+  const auto next = walk.current();
+  return next && last.end.offset + (next->nextOffset() - next->baseOffset()) <=
+                     limitAt(log, facts, last.end.position + next->sizeBytes());
+}
+
 }  // namespace
 
 CheckedPiece checkPiece(FileSystem& files, const std::string& directory, const File& log, const SegmentFacts& facts,
@@ -46,20 +75,31 @@ CheckedPiece checkPiece(FileSystem& files, const std::string& directory, const F
   CheckedPiece piece{.next = from};
   const uint64_t stop = std::min(facts.size, from.position + bytes);
   while (piece.next.position < stop) {
+    Accepted last{.place = piece.next, .end = piece.next};
+    const auto accept = [&](const record::BatchView& batch, uint64_t position) {
+      last = {last.end, batch.nextOffset() - batch.baseOffset(), {position + batch.sizeBytes(), batch.nextOffset()}};
+    };
     ScanResult scan = scanSegment(log, facts.base,
                                   {.from = piece.next.position,
                                    .nextOffset = piece.next.offset,
                                    .sizeMax = facts.size,
                                    .dense = dense,
-                                   .until = stop});
-    piece.next = {scan.validEnd, scan.nextOffset};
-    if (scan.validEnd >= stop) break;
-    if (scan.stop == ScanStop::end)
+                                   .until = stop},
+                                  accept);
+    SegmentPlace bad = piece.next = {scan.validEnd, scan.nextOffset};
+    if (mayLieTooHigh(log, facts, last)) {
+      bad = last.place;
+      piece.next = {nextMayLieTooLow(log, facts, last) ? last.end.position : bad.position, bad.offset};
+      scan.problem = "the batch overlaps the offsets that follow it";
+    } else if (scan.validEnd >= stop) {
+      break;
+    } else if (scan.stop == ScanStop::end) {
       scan.problem = fmt::format("the file has {} of {} bytes", scan.fileSize, facts.size);
+    }
     piece.next = behindDamage(files, directory, log, facts, piece.next);
-    piece.damage.push_back({scan.validEnd,
-                            {scan.nextOffset, piece.next.offset},
-                            fmt::format("at byte {}, offset {}: {}", scan.validEnd, scan.nextOffset, scan.problem),
+    piece.damage.push_back({bad.position,
+                            {bad.offset, piece.next.offset},
+                            fmt::format("at byte {}, offset {}: {}", bad.position, bad.offset, scan.problem),
                             piece.next.position});
   }
   return piece;

@@ -113,7 +113,9 @@ uint64_t LogRepair::behindDamage(Offset base, Offset offset) const {
   const auto next = damaged_.upper_bound(offset);
   if (next == damaged_.begin()) return 0;
   const Damage& last = std::prev(next)->second;
-  return last.offsets.first >= base && last.offsets.end <= offset ? last.endPosition : 0;
+  // Damage without offsets may lie at the end of an earlier segment.
+  const auto [first, end] = last.offsets;
+  return base <= first && first < end && end <= offset ? last.endPosition : 0;
 }
 
 void LogRepair::forgetBelow(Offset end) {

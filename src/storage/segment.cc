@@ -70,7 +70,9 @@ Result<Found> readSlice(const File& log, const SegmentFacts& facts, const ReadWi
 
   auto header = walk.current();
   uint64_t passedBytes = 0;
+  Offset passedEnd = facts.base;
   while (header && header->lastOffset() < wish.offset) {
+    passedEnd = header->nextOffset();
     passedBytes = header->sizeBytes();
     walk.next(*header);
     header = walk.current();
@@ -85,6 +87,7 @@ Result<Found> readSlice(const File& log, const SegmentFacts& facts, const ReadWi
     if (walk.broken()) return brokenAt(log, walk.position());
     return found;  // compaction took what there was
   }
+  if (header->baseOffset() < passedEnd) return damagedAt(log, walk.position(), "its offsets overlap earlier ones");
   slice.position = walk.position();
   slice.base = header->baseOffset();
   slice.firstBatchBytes = header->sizeBytes();

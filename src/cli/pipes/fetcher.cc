@@ -262,11 +262,11 @@ bool Fetcher::openBatch(Cursor& cursor) {
   using Kind = record::NextBatch::Kind;
   while (cursor.position < cursor.end) {
     record::NextBatch next = record::nextBatch(cursor.unread);
-    if (next.kind == Kind::bad) cursor.damaged(next.reason);
+    // No checksum covers the start of a header. A fetch of this very batch makes the broker check it.
+    const bool isFirst = cursor.unread.size() == cursor.bytes.view().size();
+    if (next.kind == Kind::bad && isFirst) cursor.damaged(next.reason);
     if (next.kind != Kind::whole) break;
     record::BatchView batch(next.batch);
-    // No checksum covers the base offset. A fetch of this very batch makes the broker check it.
-    const bool isFirst = cursor.unread.size() == cursor.bytes.view().size();
     if (!isFirst && cursor.isMisplaced(batch)) break;
     if (batch.baseOffset().value() > std::max(cursor.position, cursor.record.highWatermark))
       cursor.damaged("its offset lies past the end of the log");
