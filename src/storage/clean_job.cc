@@ -45,7 +45,7 @@ class CleanJob::Source {
         logStart_(plan.start),
         log_(files.open(filePath(plan.directory, facts.base, kLogSuffix), OpenMode::read)),
         window_(*log_, std::clamp(plan.ioBytes, kIoBytesMin, kIoBytesMax)) {
-    if (facts.base <= plan.start && plan.start < facts.end) position_ = plan.startPosition;
+    if (facts.base == plan.startSegment) position_ = plan.startPosition;
   }
 
   uint64_t position() const { return position_; }
@@ -336,7 +336,8 @@ void CleanJob::nextGroup() {
     group_.replaced.push_back(segment);
   }
   groupLeft_ = group_.replaced.size();
-  if (groupLeft_ > 1) startWriting();
+  // The log forgets its damage below a replaced segment, so that damage has to leave the file first.
+  if (groupLeft_ > 1 || (first.base == plan_.startSegment && plan_.startPosition > 0)) startWriting();
 }
 
 void CleanJob::startWriting() {

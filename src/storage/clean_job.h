@@ -32,7 +32,8 @@ struct CleanPlan {
   std::vector<SegmentFacts> segments;  // sealed, in order: from the log start, all below `uncleanable`
   std::vector<Aborted> aborted;        // of these and all later ones that have any
   Offset start{0};                     // of the log; a wrong checksum below it is passed over
-  uint64_t startPosition = 0;          // in the segment of `start`; the headers before it may be damaged
+  Offset startSegment{0};              // the base of the segment that holds `start`
+  uint64_t startPosition = 0;          // in that segment; the headers before it may be damaged
   Offset dirty;                        // records from here on have never been cleaned
   Offset uncleanable;                  // the base of the first segment that may not be
   std::map<ProducerId, LastOfProducer> producers;

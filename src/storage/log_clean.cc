@@ -125,7 +125,8 @@ std::optional<CleanPlan> LogCleaning::planClean(CleanRange range) {
   plan.expiresBelow = std::min(plan.expiresBelow, limit_.tombstonesFrom);
   plan.longKept = limit_.longKept;
   plan.start = log_.start.offset();
-  plan.startPosition = log_.repair.behindDamage(log_.segments.holding(plan.start)->first, plan.start);
+  plan.startSegment = log_.segments.holding(plan.start)->first;
+  plan.startPosition = log_.repair.behindDamage(plan.startSegment, plan.start);
   plan.keepsMarkers = log_.offsets.keepsMarkers();
   plan.deleteRetentionMs = log_.home->wall.extended(log_.settings().deleteRetentionMs);
   plan.segmentBytesMax = static_cast<uint64_t>(log_.settings().segmentBytes);

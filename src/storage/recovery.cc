@@ -256,15 +256,17 @@ class Recovery {
     return entry != nullptr && entry->size == size;
   }
 
-  // What `checksums` says of the segment. Null if its file has been written since, unless it has known damage: its
-  // headers may then lead nowhere, and checkKnownDamage() reads it anyway.
+  // What `checksums` says of the segment. Null if its file has been written since, unless its headers still lead
+  // nowhere after known damage. checkKnownDamage() then reads it.
   const SegmentSummary* unchanged(Offset base) const {
     const DirectoryEntry& file = *entryOf(base, kLogSuffix);
     const SegmentSummary* noted = checksums_.find(base, file.size);
     if (noted == nullptr) return nullptr;
-    const auto isInside = [&](Offset at) { return at >= base && at < noted->facts.end; };
-    const bool isUnwritten = file.modified > WallMs(0) && noted->facts.modified == file.modified;
-    return isUnwritten || std::ranges::any_of(checksums_.damaged, isInside) ? noted : nullptr;
+    if (file.modified > WallMs(0) && noted->facts.modified == file.modified) return noted;
+    std::string problem;
+    if (std::ranges::any_of(checksums_.damaged, [&](Offset at) { return at >= base && at < noted->facts.end; }))
+      inspectSegment(files_, directory_, base, &problem);
+    return problem.empty() ? nullptr : noted;
   }
 
   // Takes the counts of a sealed segment's index entries from `checksums`, if its files have those sizes.

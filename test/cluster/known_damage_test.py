@@ -1,12 +1,9 @@
 """Each reader meets a wrong checksum, with the scrubber off. mq remembers the damage, repairs it if it can, and shows it if not."""
 import contextlib
 import itertools
-import os
 import pathlib
 import shutil
 import time
-
-import pytest
 
 from support.api import with_api
 from support.compacted import put
@@ -274,31 +271,6 @@ def test_damage_in_the_active_segment_stays_narrow_and_ends_with_a_trim():
         assert eventually(lambda: not segment.exists(), WITHIN)
         node.kill()
         assert keys(node.start()) == list(range(100, 110)) and not damaged_partitions(node)
-
-
-@pytest.mark.parametrize("base", [2 + 2**32, 20, 3, 0])
-def test_a_wrong_base_offset_stops_only_the_readers_of_its_batch(base):
-    with Node(*SETTINGS) as node:
-        create(node, "t", **SMALL)
-        fill(node, "t")
-        assert node.stop() == 0
-        first = min((node.data / "t-0").glob("*.log"))
-        before = first.stat()
-        overwrite(first, 2 * before.st_size // 5, base.to_bytes(8, "big"))
-        os.utime(first, ns=(before.st_atime_ns, before.st_mtime_ns))
-        read = node.start().mq("consume", "t", "-e", "-f", "%k\n", check=False)
-        assert read.returncode != 0 and read.stdout.split() == ["0", "1"], read
-        assert eventually(lambda: damaged_partitions(node), WITHIN)
-        assert b"3...." in fetched(node, "t", 3)
-        node.mq("topic", "trim", "t", "--before", "3", "--yes")
-        assert keys(node) == list(range(3, 20)) and not damaged_partitions(node)
-        assert node.stop() == 0
-        first.touch()
-        assert keys(node.start()) == list(range(3, 20)) and not damaged_partitions(node)
-        assert node.mq("consume", "t", "-o", f"@{AT}", "-n", "1", "-f", "%k").stdout == "3"
-        fill(node, "t", 3, 20)
-        node.mq("config", "set", "-t", "t", "cleanup.policy=compact", "--yes")
-        assert eventually(lambda: keys(node).count(4) == 1, WITHIN, 0.2), node.log()
 
 
 def test_verify_reports_trimmed_damage_that_a_start_would_meet():

@@ -1,0 +1,166 @@
+"""No checksum covers the base offset, the length or the magic byte of a batch. Damage there stops only the readers of that batch."""
+import os
+import struct
+
+import pytest
+
+from support.health import by_name, health
+from support.node import Node
+from support.records import Client, keyed
+from support.tiered import create, send, settings
+from support.wire import eventually
+
+WITHIN = 60
+SETTINGS = settings(shards=1, log_scrub_bytes_per_second=0, log_cleaner_backoff_ms=100)
+SMALL = dict(internal_segment_bytes=2000, compression_type="producer", min_cleanable_dirty_ratio=0, retention_ms=-1)
+AT = 1_700_000_000_000
+MAGIC = 16
+
+
+def write(node, keys):
+    """Five records fill a segment."""
+    for key in keys:
+        send(node, "t", keyed([(b"%03d" % key, b"v" * 300)], AT))
+
+
+def consume(node, *arguments):
+    """The exit code, and the offset and key of each record."""
+    done = node.mq("consume", "t", "-e", "-f", "%o %k\n", *arguments, check=False)
+    return done.returncode, [tuple(map(int, line.split())) for line in done.stdout.splitlines()]
+
+
+def offsets(node, *arguments):
+    code, records = consume(node, *arguments)
+    assert code == 0, node.log()
+    return [offset for offset, _ in records]
+
+
+def first_segment(node):
+    return min((node.data / "t-0").glob("*.log"))
+
+
+def change_header(node, number, field, value):
+    """Of a batch in the first segment. The node restarts, and the file keeps its time."""
+    assert node.stop() == 0
+    path = first_segment(node)
+    before, data, at = path.stat(), bytearray(path.read_bytes()), 0
+    for _ in range(number):
+        at += 12 + struct.unpack_from(">i", data, at + 8)[0]
+    data[at + field:at + field + len(value)] = value
+    path.write_bytes(data)
+    os.utime(path, ns=(before.st_atime_ns, before.st_mtime_ns))
+    node.start()
+
+
+def change_base(node, number, base):
+    change_header(node, number, 0, base.to_bytes(8, "big"))
+
+
+def damage(node):
+    return by_name(health(node)["conditions"]).get("records-damaged", [])
+
+
+def meet_damage(node, offset):
+    with Client(node.port, WITHIN) as client:
+        client.fetch("t", 0, offset)
+    assert eventually(lambda: damage(node), WITHIN)
+
+
+def stops_after(node, records):
+    code, read = consume(node)
+    assert code != 0 and read == [(key, key) for key in range(records)], read
+    assert eventually(lambda: damage(node), WITHIN)
+
+
+def trim(node, before):
+    node.mq("topic", "trim", "t", "--before", str(before), "--yes")
+
+
+def compact(node, without):
+    node.mq("config", "set", "-t", "t", "cleanup.policy=compact,delete", "--yes")
+    assert eventually(lambda: without not in offsets(node), WITHIN, 0.2), node.log()
+
+
+@pytest.mark.parametrize("base", [2 + 2**32, 20, 3, 0])
+def test_a_trim_ends_a_wrong_base_offset(base):
+    with Node(*SETTINGS) as node:
+        create(node, "t", **SMALL)
+        write(node, [*range(6), 5, *range(7, 20)])
+        change_base(node, 2, base)
+        stops_after(node, 2)
+        assert offsets(node, "-o", "3") == list(range(3, 20))
+        trim(node, 3)
+        assert offsets(node) == list(range(3, 20)) and not damage(node)
+        assert node.stop() == 0
+        first_segment(node).touch()
+        assert offsets(node.start()) == list(range(3, 20)) and not damage(node)
+        assert offsets(node, "-o", f"@{AT}", "-n", "1") == [3]
+        compact(node, without=5)  # which changes nothing in the damaged segment
+        assert node.stop() == 0
+        assert consume(node.start(), "-n", "3") == (0, [(3, 3), (4, 4), (6, 5)]) and not damage(node)
+
+
+@pytest.mark.parametrize(("field", "value"), [(7, b"\x08"), (7, b"\x02"), (7, b"\x0b"), (MAGIC, b"\7")])
+def test_no_record_of_a_large_batch_gets_a_wrong_offset(field, value):
+    with Node(*SETTINGS) as node:
+        create(node, "t", **SMALL)
+        for first in range(0, 80, 10):
+            send(node, "t", keyed([(b"%d" % key, b"v" * 30) for key in range(first, first + 10)], AT))
+        change_header(node, 1, field, value)
+        stops_after(node, 10)
+        assert offsets(node, "-o", "40") == list(range(40, 80))
+
+
+@pytest.mark.parametrize(("number", "base"), [(2, 3), (2, 18), (4, 18)])
+def test_a_base_offset_that_looks_like_a_gap_hides_no_other_record(number, base):
+    with Node(*SETTINGS) as node:
+        create(node, "t", **SMALL)
+        write(node, [*range(6), 5, *range(7, 30)])
+        compact(node, without=5)
+        change_base(node, number, base)
+        meet_damage(node, number)
+        stops_after(node, number)
+        later = [offset for offset in range(number + 1, 30) if offset != 5]
+        for start in number + 1, 15, 19:
+            assert offsets(node, "-o", str(start)) == [offset for offset in later if offset >= start]
+
+
+def test_neither_batch_is_served_if_either_may_have_the_wrong_base_offset():
+    with Node(*SETTINGS) as node:
+        create(node, "t", **SMALL | dict(internal_segment_bytes=2400))
+        write(node, [0, 2, 2, 4, 4, 5, *range(6, 20)])
+        compact(node, without=3)
+        assert offsets(node)[:4] == [0, 2, 4, 5]
+        change_base(node, 2, 2)  # or the batch before it has moved up from offset 1
+        stops_after(node, 1)
+        assert consume(node, "-o", "2")[0] != 0 and offsets(node, "-o", "5") == list(range(5, 20))
+
+
+def test_compaction_goes_on_after_a_trim_into_a_gap():
+    with Node(*SETTINGS) as node:
+        create(node, "t", **SMALL)
+        write(node, [0, 1, 2, 3, 5, *range(5, 16)])
+        compact(node, without=4)
+        change_header(node, 3, MAGIC, b"\7")
+        meet_damage(node, 3)
+        trim(node, 4)
+        write(node, [100, *range(100, 112)])
+        compact(node, without=16)
+
+
+def test_a_compacted_segment_is_not_taken_for_the_damaged_one_of_its_size():
+    with Node(*SETTINGS) as node:
+        create(node, "t", **SMALL)
+        write(node, [*range(10), 8, 9, *range(12, 20)])
+        change_base(node, 2, 20)
+        stops_after(node, 2)
+        trim(node, 3)
+        node.mq("config", "set", "-t", "t", "internal.segment.bytes=3800", "--yes")
+        assert node.stop() == 0
+        checksums = node.data / "t-0/checksums"
+        noted, size = checksums.read_bytes(), first_segment(node).stat().st_size
+        compact(node.start(), without=8)
+        node.kill()
+        assert first_segment(node).stat().st_size == size
+        checksums.write_bytes(noted)  # as if the node had crashed before it stored them
+        assert offsets(node.start(), "-o", "5", "-n", "4") == [5, 6, 7, 10]
