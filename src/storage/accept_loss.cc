@@ -16,6 +16,7 @@
 #include "storage/leader_epochs.h"
 #include "storage/lost_markers.h"
 #include "storage/producer_replay.h"
+#include "storage/segment_check.h"
 #include "storage/set_aside.h"
 
 namespace mq::storage {
@@ -78,11 +79,14 @@ class DamagedLog {
   void check(Offset base, std::optional<Offset> next) {
     const FileRef log = files_.open(filePath(directory_, base, kLogSuffix), OpenMode::read);
     const SegmentSummary* noted = checksums_.find(base, log->size());
-    const SegmentFacts facts{.base = base,
-                             .end = next.value_or(noted != nullptr ? noted->facts.end : kUnknownEnd),
-                             .size = log->size(),
-                             .maxTimestampOffset = base};
+    SegmentFacts facts{.base = base,
+                       .end = next.value_or(noted != nullptr ? noted->facts.end : kUnknownEnd),
+                       .size = log->size(),
+                       .maxTimestampOffset = base};
     const bool isDense = base >= gapsEnd_;
+    if (const SegmentSummary* known = notedIfDamaged(files_, directory_, checksums_, base, facts.size);
+        known != nullptr && !isDense)
+      facts.end = std::min(facts.end, known->facts.end);
     auto [end, damaged] = checkWhole(*log, facts, isDense);
     if (isDense && next && end.offset < *next) damaged.push_back({facts.size, {end.offset, *next}, "", facts.size});
 

@@ -53,9 +53,10 @@ void LogRepair::damageFound(const Damage& damage) {
   if (!damaged_.emplace(damage.offsets.first, damage).second) return;
   ++log_.home->figures.damagedBatches;
   log_.cleaning.cancel();
-  log_.home->shard.log().error("batch-damaged", "{} {}: offsets [{}, {}) are no longer served",
-                               log_.segments.holding(damage.offsets.first)->second.segment->path(), damage.problem,
-                               damage.offsets.first, damage.offsets.end);
+  Segment& segment = *log_.segments.holding(damage.offsets.first)->second.segment;
+  segment.forgetReaders();
+  log_.home->shard.log().error("batch-damaged", "{} {}: offsets [{}, {}) are no longer served", segment.path(),
+                               damage.problem, damage.offsets.first, damage.offsets.end);
   // A start does not scan a sealed segment, its damage cannot grow, and a trim can delete it. The log reports a
   // failure.
   if (damage.offsets.first >= log_.segments.active().segment->base()) std::ignore = log_.appender.roll();
@@ -116,6 +117,14 @@ uint64_t LogRepair::behindDamage(Offset base, Offset offset) const {
   // Damage without offsets may lie at the end of an earlier segment.
   const auto [first, end] = last.offsets;
   return base <= first && first < end && end <= offset ? last.endPosition : 0;
+}
+
+std::optional<SegmentPlace> LogRepair::nextDamage(const SegmentFacts& segment, Offset offset) const {
+  const auto next = damaged_.upper_bound(offset);
+  if (next == damaged_.end() || next->second.isPresumed) return std::nullopt;
+  const auto [first, end] = next->second.offsets;
+  if (first < segment.base || first >= std::min(end, segment.end)) return std::nullopt;
+  return SegmentPlace{next->second.position, first};
 }
 
 void LogRepair::forgetBelow(Offset end) {

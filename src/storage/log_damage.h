@@ -39,6 +39,8 @@ class LogRepair {
 
   // The position after the last damage before the offset, in the segment with that base; 0: there is none.
   uint64_t behindDamage(Offset base, Offset offset) const;
+  // Where the first damage above the offset begins, if that is a known place in this segment.
+  std::optional<SegmentPlace> nextDamage(const SegmentFacts& segment, Offset offset) const;
 
   std::optional<ScrubTarget> scrubTarget(Offset offset);  // the segment that holds it; nullopt: not now
   bool isUnchanged(const ScrubTarget& target);            // but for appends and what cancels a lock

@@ -201,7 +201,8 @@ Result<LogSlice> LogReads::read(Offset from, uint32_t bytesMax, Offset upTo, boo
                                  .upper = std::min(upper, segment.end()),
                                  .bytesMax = bytesMax,
                                  .atLeastOneBatch = atLeastOne,
-                                 .positionMin = log_.repair.behindDamage(segment.base(), from)},
+                                 .positionMin = log_.repair.behindDamage(segment.base(), from),
+                                 .damage = log_.repair.nextDamage(segment.facts(), from)},
                                 disk);
       if (!found) {
         log_.home->suspect(log_.name, from);

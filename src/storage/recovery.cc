@@ -23,6 +23,7 @@
 #include "storage/producer_replay.h"
 #include "storage/replacements.h"
 #include "storage/resumed_scan.h"
+#include "storage/segment_check.h"
 #include "storage/uncached_file.h"
 
 namespace mq::storage {
@@ -256,17 +257,13 @@ class Recovery {
     return entry != nullptr && entry->size == size;
   }
 
-  // What `checksums` says of the segment. Null if its file has been written since, unless its headers still lead
-  // nowhere after known damage. checkKnownDamage() then reads it.
+  // What `checksums` says of the segment. Null if its file has been written since, unless it has known damage:
+  // checkKnownDamage() reads it then.
   const SegmentSummary* unchanged(Offset base) const {
     const DirectoryEntry& file = *entryOf(base, kLogSuffix);
     const SegmentSummary* noted = checksums_.find(base, file.size);
-    if (noted == nullptr) return nullptr;
-    if (file.modified > WallMs(0) && noted->facts.modified == file.modified) return noted;
-    std::string problem;
-    if (std::ranges::any_of(checksums_.damaged, [&](Offset at) { return at >= base && at < noted->facts.end; }))
-      inspectSegment(files_, directory_, base, &problem);
-    return problem.empty() ? nullptr : noted;
+    if (noted != nullptr && file.modified > WallMs(0) && noted->facts.modified == file.modified) return noted;
+    return notedIfDamaged(files_, directory_, checksums_, base, file.size);
   }
 
   // Takes the counts of a sealed segment's index entries from `checksums`, if its files have those sizes.

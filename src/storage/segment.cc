@@ -71,7 +71,9 @@ Result<Found> readSlice(const File& log, const SegmentFacts& facts, const ReadWi
   auto header = walk.current();
   uint64_t passedBytes = 0;
   Offset passedEnd = facts.base;
+  bool hasOverlapped = false;
   while (header && header->lastOffset() < wish.offset) {
+    hasOverlapped = header->baseOffset() < passedEnd;
     passedEnd = header->nextOffset();
     passedBytes = header->sizeBytes();
     walk.next(*header);
@@ -80,6 +82,7 @@ Result<Found> readSlice(const File& log, const SegmentFacts& facts, const ReadWi
   // A gap is believed only behind a sound batch: a damaged one may hold more offsets than it says.
   if (passedBytes > 0 && wish.offset < upper && (!header || header->baseOffset() > wish.offset)) {
     const uint64_t passed = walk.position() - passedBytes;
+    if (hasOverlapped) return damagedAt(log, passed, "its offsets overlap earlier ones");
     if (Buffer batch; !loadBatch(log, passed, passedBytes, batch))
       return damagedAt(log, passed, "the checksum is wrong");
   }
@@ -548,10 +551,15 @@ Result<Slice> Segment::find(const ReadWish& wish, Disk disk) {
       return std::nullopt;
     }
   };
+  SegmentFacts sound = facts_;
+  if (wish.damage) {
+    sound.size = wish.damage->position;
+    sound.end = wish.damage->offset;
+  }
   bool badIndex = false;
   KJ_DEFER(if (badIndex) forgetIndexes());
   auto found = readSlice(
-      disk == Disk::avoid ? cached : std::as_const(*log), facts_, wish, hint,
+      disk == Disk::avoid ? cached : std::as_const(*log), sound, wish, hint,
       [&](Offset offset) { return lastWhere([&](const auto& entry) { return entry.offset <= offset; }); },
       floorPosition, &badIndex);
   if (!found) return found.failure();

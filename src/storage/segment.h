@@ -24,6 +24,7 @@
 
 #include "base/error.h"
 #include "storage/cold_range.h"
+#include "storage/damage.h"
 #include "storage/file_cache.h"
 #include "storage/offset_index.h"
 #include "storage/segment_scan.h"
@@ -61,8 +62,9 @@ struct ReadWish {
   Offset offset;  // first record wanted
   Offset upper;   // batches that reach this offset or lie above are left out; at most end()
   uint64_t bytesMax = 0;
-  bool atLeastOneBatch = false;  // the first batch also if it is larger than bytesMax
-  uint64_t positionMin = 0;      // of a batch at or before `offset`; the headers before it may be damaged
+  bool atLeastOneBatch = false;             // the first batch also if it is larger than bytesMax
+  uint64_t positionMin = 0;                 // of a batch at or before `offset`; the headers before it may be damaged
+  std::optional<SegmentPlace> damage = {};  // above `offset`; the read takes it for the end of the segment
 };
 
 struct TimestampOffset {
@@ -152,7 +154,7 @@ class Segment {
   Result<Slice> read(const ReadWish& wish, Disk disk = Disk::await);
   // Position of the first batch that reaches `offset` (holds it, or is the next one); size() if there is none.
   Result<uint64_t> positionOf(Offset offset);
-  void forgetReaders() { hints_ = {}; }  // where they stopped was learned from headers that have been mended since
+  void forgetReaders() { hints_ = {}; }  // where they stopped may have been learned from damaged headers
   SegmentView view();                    // flushes index entries first
   // Aborted transactions of this segment that overlap [first, end), appended in marker order. True: later segments need
   // not be asked. The entries must be there: see transactionsChecked(). With Disk::avoid it may throw a ColdRange.

@@ -42,6 +42,15 @@ std::optional<IndexEnds> matchIndexes(FileSystem& files, const std::string& dire
                    times->empty() ? kNoTimestamp : times->back().timestamp};
 }
 
+const SegmentSummary* notedIfDamaged(FileSystem& files, const std::string& directory, const Checksums& checksums,
+                                     Offset base, uint64_t size) {
+  const SegmentSummary* noted = checksums.find(base, size);
+  if (noted == nullptr || !noted->indexes) return nullptr;
+  const auto isInside = [&](Offset at) { return at >= base && at < noted->facts.end; };
+  const bool isDamaged = std::ranges::any_of(checksums.damaged, isInside);
+  return isDamaged && matchIndexes(files, directory, base, *noted->indexes) ? noted : nullptr;
+}
+
 SegmentFindings checkSegment(FileSystem& files, const SegmentCheck& check) {
   const SegmentSummary& segment = check.segment;
   SegmentFindings found{checkOrRebuildIndexes(files, check), std::nullopt};

@@ -1,5 +1,6 @@
 // Checks the indexes of a segment against their checksums, and rebuilds those that are wrong. Blocking; for a pool.
 #pragma once
+#include "storage/checksums.h"
 #include "storage/segment_scan.h"
 
 namespace mq::storage {
@@ -29,5 +30,10 @@ struct IndexEnds {
 // nullopt: the files do not begin with the entries that `counts` describes. It reads nothing of the `.log` file.
 std::optional<IndexEnds> matchIndexes(FileSystem& files, const std::string& directory, Offset base,
                                       const IndexCounts& counts);
+
+// What `checksums` says of a segment with known damage, whose own headers may give a wrong end. Null for any other
+// segment, and if its indexes differ: compaction may have replaced it with one of the same size.
+const SegmentSummary* notedIfDamaged(FileSystem& files, const std::string& directory, const Checksums& checksums,
+                                     Offset base, uint64_t size);
 
 }  // namespace mq::storage

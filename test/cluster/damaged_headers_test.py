@@ -6,7 +6,7 @@ import pytest
 
 from support.health import by_name, health
 from support.node import Node
-from support.records import Client, keyed
+from support.records import Client, keyed, keyed_records
 from support.tiered import create, send, settings
 from support.wire import eventually
 
@@ -111,8 +111,8 @@ def test_no_record_of_a_large_batch_gets_a_wrong_offset(field, value):
         assert offsets(node, "-o", "40") == list(range(40, 80))
 
 
-@pytest.mark.parametrize(("number", "base"), [(2, 3), (2, 18), (4, 18)])
-def test_a_base_offset_that_looks_like_a_gap_hides_no_other_record(number, base):
+@pytest.mark.parametrize(("number", "base"), [(2, 3), (2, 18), (4, 18), (4, 1)])
+def test_a_wrong_base_offset_among_gaps_hides_no_other_record(number, base):
     with Node(*SETTINGS) as node:
         create(node, "t", **SMALL)
         write(node, [*range(6), 5, *range(7, 30)])
@@ -121,8 +121,35 @@ def test_a_base_offset_that_looks_like_a_gap_hides_no_other_record(number, base)
         meet_damage(node, number)
         stops_after(node, number)
         later = [offset for offset in range(number + 1, 30) if offset != 5]
+        assert node.stop() == 0
+        first_segment(node).touch()
+        stops_after(node.start(), number)
         for start in number + 1, 15, 19:
             assert offsets(node, "-o", str(start)) == [offset for offset in later if offset >= start]
+
+
+def test_a_fetch_ends_before_a_known_batch_that_claims_earlier_offsets():
+    with Node(*SETTINGS) as node:
+        create(node, "t", **SMALL)
+        write(node, range(20))
+        change_base(node, 3, 0)
+        meet_damage(node, 3)
+        with Client(node.port, WITHIN) as client:
+            for start in 1, 0, 1, 2:
+                error, _, batches = client.fetch("t", 0, start)
+                assert error == 0 and [int(row[1]) for _, rows in keyed_records(batches) for row in rows] == list(range(start, 3))
+
+
+def test_an_operator_can_accept_the_loss_of_a_batch_that_lies_behind_the_end_of_its_segment():
+    with Node(*SETTINGS) as node:
+        create(node, "t", **SMALL)
+        write(node, [0, 1, 2, 5, 6, *range(5, 20)])
+        compact(node, without=4)
+        change_base(node, 2, 4)
+        meet_damage(node, 2)
+        assert node.stop() == 0
+        node.mq("log", "verify", "--accept-loss", str(node.data / "t-0"))
+        assert offsets(node.start()) == [0, 1, *range(5, 20)] and not damage(node)
 
 
 def test_neither_batch_is_served_if_either_may_have_the_wrong_base_offset():
