@@ -2,6 +2,8 @@
 
 #include <sys/prctl.h>
 
+#include <memory>
+
 // Weak, because the link of each program chooses its allocator. The unit tests keep the system's.
 extern "C" [[gnu::weak]] int mi_version() noexcept;
 extern "C" [[gnu::weak]] void mi_collect(bool force) noexcept;
@@ -24,6 +26,12 @@ void releaseFreeMemory() {
   if (mi_collect == nullptr) return;
   constexpr int kForceIsSafeFrom = 212;
   if (mi_version() >= kForceIsSafeFrom) return mi_collect(true);
+  // This version returns a thread's free pages to the system only when the thread frees another page later, which an
+  // idle one may never do. So each call keeps a page for the next call to free.
+  constexpr size_t kOwnPageBytes = 256 << 10;
+  thread_local std::unique_ptr<char[]> page;
+  page.reset();
+  page = std::make_unique_for_overwrite<char[]>(kOwnPageBytes);
   // Here a forced collection unmaps the memory of ended threads while another thread may be reading its header.
   // Without force, an empty page is freed only after several collections.
   constexpr int kCollections = 9;
