@@ -37,8 +37,11 @@ public class Node {
         Path file = Files.createTempFile("node", ".properties");
         try (Writer out = Files.newBufferedWriter(file)) { all.store(out, null); }
         if (output == null) output = Files.createTempFile("node", ".log");
-        process = new ProcessBuilder(System.getProperty("mq.binary"), "serve", "--config", file.toString()).redirectErrorStream(true)
-            .redirectOutput(ProcessBuilder.Redirect.appendTo(output.toFile())).start();
+        // One at a time: until a child runs mq, it holds the JVM's sockets, and with them the port of the next node.
+        synchronized (Node.class) {
+            process = new ProcessBuilder(System.getProperty("mq.binary"), "serve", "--config", file.toString()).redirectErrorStream(true)
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(output.toFile())).start();
+        }
         Runner.usedNode = true;
         ALL.add(this);
     }
