@@ -24,7 +24,7 @@ std::string randomUuid(Prng& random) {  // version 4
 // rounded.
 bool hasRoundedNumber(std::string_view json) {
   static const RE2 pattern(R"re(^(?:[^"]|"(?:[^"\\]|\\.)*")*\de\+(?:1[5-9]|[2-9]\d|\d{3}))re");
-  return RE2::PartialMatch(json, pattern);
+  return RE2::PartialMatch({json.data(), json.size()}, pattern);
 }
 }  // namespace
 
