@@ -77,7 +77,10 @@ TEST_CASE("LogRepair: a segment that a start could not read is served only as fa
     co_await fill(w);
     storage::LogRepair& repair = w.log(1).parts().repair;
     const auto damageOf = [](int64_t first, int64_t end, bool isPresumed) {
-      return storage::Damage{.offsets = {Offset(first), Offset(end)}, .problem = "", .isPresumed = isPresumed};
+      return storage::Damage{.position = static_cast<uint64_t>(first / 5) * batchBytes(),
+                             .offsets = {Offset(first), Offset(end)},
+                             .problem = "",
+                             .isPresumed = isPresumed};
     };
     storage::RecoveredLog recovered;
     recovered.damagedBatches = {damageOf(5, 30, true)};
