@@ -1,5 +1,6 @@
 """The counterexamples of test/model on real processes. Node 1 is the only controller, and sees the brokers die one by one."""
 import contextlib
+import functools
 import os
 import shutil
 import signal
@@ -25,6 +26,11 @@ def create(cluster, replicas, topic="t", **configs):
 def count_records(cluster):
     assert eventually(lambda: (leader := cluster.leader("t")) and leader.running(), 60)
     return len(cluster.mq("consume", "t", "-e").stdout.split())
+
+
+def await_fence(cluster, text):
+    """Until the fence or the end of the session, the controller refuses the broker's id to another directory."""
+    assert eventually(lambda: text in cluster[1].log(), 60), cluster[1].log()
 
 
 def start_once_without_volume(cluster, node, then=lambda: None):
@@ -73,7 +79,8 @@ def test_a_follower_that_missed_commits_does_not_replace_an_unmounted_volume():
             follower.kill()
             assert send(leader, "t")
             leader.kill()
-            start_once_without_volume(cluster, leader)
+            await_fence(cluster, "broker 2: its process has ended")
+            start_once_without_volume(cluster, leader, then=functools.partial(await_fence, cluster, "broker 2: it has shut down"))
             assert count_records(cluster) == 11
 
 
