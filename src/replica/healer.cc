@@ -99,8 +99,10 @@ Co<void> Healer::mend(Case& ailing) {
   bool isLost = false;
   Buffer copy;  // the last one, which may cover the next damage too
   for (OffsetRange damage : partition.damage()) {
-    if (damage.first >= partition.highWatermark()) {  // a follower's is cut or committed soon
-      if (partition.isLeader() && ++ailing.uncommittedRounds > kUncommittedRoundsMax) ailing.needsRefill = true;
+    if (damage.first >= partition.highWatermark()) {
+      // A follower's is cut or committed soon, unless it hides the position of the cut.
+      const bool isStuck = partition.isLeader() || partition.hasFailedToTruncate();
+      if (isStuck && ++ailing.uncommittedRounds > kUncommittedRoundsMax) ailing.needsRefill = true;
       break;
     }
     copy = batchesFrom(copy, damage.first);

@@ -1,7 +1,7 @@
 // Healer: makes the ailing replicas of one shard whole again, with the help of the others.
 //
 //   a damaged batch ──▶ copied from any other replica, written in place; leader and ISR stay as they are
-//        │ good copies do not fit (compaction), or it is a leader's and cannot be committed
+//        │ good copies do not fit (compaction), or it can be neither committed nor truncated
 //        ▼
 //   a log that cannot be used or read ──▶ withdrawn at the controller ──▶ files to quarantine ──▶ follows from nothing
 //

@@ -88,6 +88,7 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
 void Partition::cutDone(const Result<void>& outcome) {
   if (stopped_) return;
   isCutting_ = false;
+  hasFailedToTruncate_ = !outcome;
   highWatermark_ = std::min(highWatermark_, log_->end());
   if (nextAssignment_) setAssignment(*std::exchange(nextAssignment_, std::nullopt));
   if (outcome) return watcher_.followAnew(*this);

@@ -173,6 +173,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   const TopicPartition& name() const { return name_; }
   const TopicIdPartition& id() const { return id_; }
   bool isLeader() const { return leader_ == self_; }
+  bool hasFailedToTruncate() const { return hasFailedToTruncate_; }  // in its last attempt
   LeaderEpoch leaderEpoch() const { return leaderEpoch_; }
   int32_t partitionEpoch() const { return followers().partitionEpoch(); }
   NodeId self() const { return self_; }
@@ -410,6 +411,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   std::vector<NodeId> replicas_;
   std::vector<NodeId> adding_;
   bool isInSync_ = false;
+  bool hasFailedToTruncate_ = false;
   size_t inSyncCount_ = 0;
   bool isCutOff_ = false;
   bool isDiverged_ = false;  // see metadata::Partition::diverged

@@ -270,6 +270,25 @@ TEST_CASE("Healer: a leader with a bad batch that nobody else has got hands over
   });
 }
 
+TEST_CASE("Healer: a former leader whose damage hides the position of its truncation is refilled") {
+  withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
+    co_await fill(w);
+    w.answers = ReplicaWorld::Answers::refuse;  // the ISR stays
+    w.isolate(1);
+    for (int i = 0; i < 3; ++i) w.produce(1, 5);
+    co_await w.sleep(100ms);
+    w.answers = ReplicaWorld::Answers::take;
+    w.lead(2, {2, 3});
+    w.produce(2, 7);
+    co_await w.sleep(1s);
+    flip(w, 1, kBatches, record::Layout::kMagic);
+    w.heal();
+    CHECK(co_await w.within(20s, [&] { return w.isr() == "2 3 1"; }));
+    CHECK(isInQuarantine(w, 1));
+    CHECK(bytesOf(w, 1) == bytesOf(w, 2));
+  });
+}
+
 TEST_CASE("Healer: where the good copy is other bytes, the replica is refilled and its files are kept") {
   withReplicas(2, [](ReplicaWorld& w) -> Co<void> {
     w.isolate(1);
