@@ -60,6 +60,7 @@ void LogRepair::damageFound(const Damage& damage) {
   // A start does not scan a sealed segment, its damage cannot grow, and a trim can delete it. The log reports a
   // failure.
   if (damage.offsets.first >= log_.segments.active().segment->base()) std::ignore = log_.appender.roll();
+  if (segment.badIndex()) log_.reads.startCheck(segment);  // a start knows the segment by the checksum of its indexes
   log_.derived.storeChecksums();
   if (log_.observer != nullptr && damage.offsets.end > log_.start.offset()) log_.observer->foundDamage(damage.offsets);
 }
@@ -125,6 +126,16 @@ std::optional<SegmentPlace> LogRepair::nextDamage(const SegmentFacts& segment, O
   const auto [first, end] = next->second.offsets;
   if (first < segment.base || first >= std::min(end, segment.end)) return std::nullopt;
   return SegmentPlace{next->second.position, first};
+}
+
+std::vector<uint64_t> LogRepair::damagedPositions(const SegmentFacts& segment) const {
+  std::vector<uint64_t> positions;
+  for (auto at = damaged_.lower_bound(segment.base); at != damaged_.end() && at->first < segment.end; ++at) {
+    const Damage& damage = at->second;
+    if (!damage.isPresumed && damage.offsets.end > std::max(at->first, log_.start.offset()))
+      positions.push_back(damage.position);
+  }
+  return positions;
 }
 
 void LogRepair::forgetBelow(Offset end) {

@@ -41,6 +41,7 @@ class LogRepair {
   uint64_t behindDamage(Offset base, Offset offset) const;
   // Where the first damage above the offset begins, if that is a known place in this segment.
   std::optional<SegmentPlace> nextDamage(const SegmentFacts& segment, Offset offset) const;
+  std::vector<uint64_t> damagedPositions(const SegmentFacts& segment) const;  // above the log start
 
   std::optional<ScrubTarget> scrubTarget(Offset offset);  // the segment that holds it; nullopt: not now
   bool isUnchanged(const ScrubTarget& target);            // but for appends and what cancels a lock

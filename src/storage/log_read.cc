@@ -45,6 +45,8 @@ void LogReads::adopt(Segment& segment, const SegmentFindings& found) {
   const bool isNews = !segment.indexesChecked() || !found.indexes.mended.empty();
   if (!found.indexes.mended.empty())
     logger.warning("index-mended", "the indexes of {} were rebuilt: {}", segment.path(), found.indexes.mended);
+  // The entry that did not match may be right, and its batch damaged.
+  if (segment.badIndex()) log_.home->suspectSegment(log_.name, segment.base());
   if (isNews) segment.adoptIndexes(found.indexes);
   if (const auto& aborted = found.rebuiltAborted) {
     logger.warning("index-mended", "{} is damaged and was rebuilt",
@@ -336,8 +338,8 @@ Co<std::optional<Result<TimestampedOffset>>> LogReads::tryTimeLookUp(int64_t tim
       co_await log_.locks.changed();
       co_return std::nullopt;
     }
-    auto search = [view = segment.view(), time = WallMs(timestamp), wantMax, from, upper,
-                   position = log_.repair.behindDamage(candidate.base, from)]() mutable {
+    auto search = [view = segment.view(log_.repair.damagedPositions(segment.facts())), time = WallMs(timestamp),
+                   wantMax, from, upper, position = log_.repair.behindDamage(candidate.base, from)]() mutable {
       return wantMax ? view.findMaxTimestamp(from, upper, position) : view.findTimestamp(time, from, upper, position);
     };
     Result<std::optional<TimestampOffset>> answer;

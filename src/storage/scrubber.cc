@@ -187,8 +187,10 @@ Co<void> Scrubber::lookAtSuspects() {
     const Offset offset = behindGap(name, at->second.offset);
     try {
       // Only a walk from the beginning of the segment knows which batch is the bad one.
-      const bool isNews = at->second.isAnywhere ? !hasKnownDamage(name, offset) : !co_await looksGood(name, offset);
-      if (isNews) co_await scrub(name, offset, Pace::atOnce);
+      const bool looksBad = !at->second.isAnywhere && !co_await looksGood(name, offset);
+      // That read may have made the whole segment suspect.
+      if (looksBad || (at->second.isAnywhere && !hasKnownDamage(name, offset)))
+        co_await scrub(name, offset, Pace::atOnce);
     } catch (...) {
       logs_.shard.log().warning("scrub-failed", "{} at {}: {}", name, offset, describe(caughtException()));
     }

@@ -186,6 +186,11 @@ Result<void> forEachRecord(const File& log, uint64_t position, const BatchView& 
 
 }  // namespace
 
+Result<void> SegmentView::refuseDamage(uint64_t position) const {
+  if (std::ranges::count(damaged_, position) == 0) return {};
+  return damagedAt(*log_, position, "its offsets and timestamps are not known");
+}
+
 Result<std::optional<TimestampOffset>> SegmentView::findTimestamp(WallMs time, Offset from, Offset upper,
                                                                   uint64_t positionMin) {
   FileEntries<OffsetIndexEntry> offsets(offsetIndex_.get(), offsetEntries_, facts_.base);
@@ -224,6 +229,7 @@ Result<std::optional<TimestampOffset>> SegmentView::findTimestamp(WallMs time, O
   record::Workspace workspace;
   std::optional<TimestampOffset> found;
   while (auto header = walk.current()) {
+    if (auto sound = refuseDamage(walk.position()); !sound) return sound.failure();
     if (header->baseOffset() >= upper) return found;
     if (header->lastOffset() >= from && header->maxTimestamp() >= time) {
       auto read =
@@ -264,12 +270,14 @@ Result<std::optional<TimestampOffset>> SegmentView::findMaxTimestamp(Offset from
       header = walk.current();
     }
     if (header && header->lastOffset() == facts_.maxTimestampOffset && header->maxTimestamp() == facts_.maxTimestamp) {
+      if (auto sound = refuseDamage(walk.position()); !sound) return sound.failure();
       if (auto read = consider(walk.position(), *header); !read) return read.failure();
       if (best && best->timestamp == facts_.maxTimestamp) return best;
     }
     walk.moveTo(0);
   }
   while (auto header = walk.current()) {
+    if (auto sound = refuseDamage(walk.position()); !sound) return sound.failure();
     if (header->baseOffset() >= upper) return best;
     // A batch's largest timestamp may be that of a record that compaction removed, so each promising one is opened.
     bool promising = header->recordCount() > 0 && (!best || header->maxTimestamp() > best->timestamp);
@@ -534,8 +542,14 @@ Result<Slice> Segment::find(const ReadWish& wish, Disk disk) {
   }
   FileRef log = logFile();
   const CachedFile cached(log, facts_.size, 0, std::min(wish.bytesMax, kLoadBytesMax) + kWalkBytes);
+  SegmentFacts sound = facts_;
+  if (wish.damage) {
+    sound.size = wish.damage->position;
+    sound.end = wish.damage->offset;
+  }
   FileRef index;  // opened when a look-up needs it
-  auto lastWhere = [&](auto before) {
+  auto lastWhere = [&](auto isWanted) {
+    const auto before = [&](const OffsetIndexEntry& entry) { return entry.position < sound.size && isWanted(entry); };
     if (index == nullptr) index = indexFile(offsetSlot_, kOffsetIndexSuffix, offsetIndex_.written());
     if (index == nullptr || disk == Disk::await) return offsetIndex_.lastWhere(index.get(), before);
     const uint64_t bytes = offsetIndex_.written() * OffsetIndexEntry::kBytes;
@@ -551,11 +565,6 @@ Result<Slice> Segment::find(const ReadWish& wish, Disk disk) {
       return std::nullopt;
     }
   };
-  SegmentFacts sound = facts_;
-  if (wish.damage) {
-    sound.size = wish.damage->position;
-    sound.end = wish.damage->offset;
-  }
   bool badIndex = false;
   KJ_DEFER(if (badIndex) forgetIndexes());
   auto found = readSlice(
@@ -582,9 +591,10 @@ Result<uint64_t> Segment::positionOf(Offset offset) {
   return slice->firstBatchBytes > 0 ? slice->position : facts_.size;
 }
 
-SegmentView Segment::view() {
+SegmentView Segment::view(std::vector<uint64_t> damaged) {
   flushIndexes();
   SegmentView view;
+  view.damaged_ = std::move(damaged);
   view.facts_ = facts_;
   view.log_ = logFile();
   if (!indexesChecked_) {

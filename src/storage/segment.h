@@ -95,7 +95,10 @@ class SegmentView {
 
  private:
   friend class Segment;
+  Result<void> refuseDamage(uint64_t position) const;
+
   SegmentFacts facts_;
+  std::vector<uint64_t> damaged_;
   FileRef log_, offsetIndex_, timeIndex_;  // indexes null: no entries
   size_t offsetEntries_ = 0, timeEntries_ = 0;
   bool badIndex_ = false;
@@ -155,7 +158,8 @@ class Segment {
   // Position of the first batch that reaches `offset` (holds it, or is the next one); size() if there is none.
   Result<uint64_t> positionOf(Offset offset);
   void forgetReaders() { hints_ = {}; }  // where they stopped may have been learned from damaged headers
-  SegmentView view();                    // flushes index entries first
+  // Flushes index entries first. A search by time fails where it reaches one of the `damaged` positions.
+  SegmentView view(std::vector<uint64_t> damaged = {});
   // Aborted transactions of this segment that overlap [first, end), appended in marker order. True: later segments need
   // not be asked. The entries must be there: see transactionsChecked(). With Disk::avoid it may throw a ColdRange.
   bool collectAborted(Offset first, Offset end, std::vector<AbortedTransaction>& into, Disk disk = Disk::await);

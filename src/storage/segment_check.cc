@@ -10,12 +10,6 @@
 namespace mq::storage {
 namespace {
 
-bool isWhole(FileSystem& files, const std::string& directory, const SegmentFacts& facts, bool checkCrc) {
-  const FileRef log = files.open(filePath(directory, facts.base, kLogSuffix), OpenMode::read);
-  const ScanOptions options{.nextOffset = facts.base, .sizeMax = facts.size, .checkCrc = checkCrc};
-  return scanSegment(*log, facts.base, options).validEnd == facts.size;
-}
-
 IndexCounts checkOrRebuildIndexes(FileSystem& files, const SegmentCheck& check) {
   const SegmentFacts& facts = check.segment.facts;
   const std::optional<IndexCounts>& known = check.segment.indexes;

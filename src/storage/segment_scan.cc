@@ -257,6 +257,13 @@ ScanResult scanSegment(const File& log, Offset base, const ScanOptions& options,
   return result;
 }
 
+bool isWhole(FileSystem& system, const std::string& directory, const SegmentFacts& facts, bool checkCrc) {
+  const FileRef log = system.open(filePath(directory, facts.base, kLogSuffix), OpenMode::read);
+  const ScanResult scan =
+      scanSegment(*log, facts.base, {.nextOffset = facts.base, .sizeMax = facts.size, .checkCrc = checkCrc});
+  return scan.validEnd == facts.size && scan.nextOffset <= facts.end;
+}
+
 SegmentFacts inspectSegment(FileSystem& system, const std::string& directory, Offset base, std::string* problem) {
   FileRef log = system.open(filePath(directory, base, kLogSuffix), OpenMode::read);
   uint64_t size = log->size();
@@ -354,14 +361,14 @@ IndexCounts checkIndexes(FileSystem& system, const std::string& directory, const
   if (problem.empty() && (offsets.zeroPadded || times.zeroPadded)) problem = "zeros after the entries";
   kept.offsets = offsets.entries;
   kept.times = times.entries;
-  // One entry that is not its batch's, and nothing in the file is believed.
-  if (!sampleAgrees(kept.offsets, [&](const auto& entry) { return agrees(*log, entry, facts.size); })) {
-    problem = "offset index: entries do not match their batches";
-    kept = {};
-  } else if (!sampleAgrees(kept.times, [&](const auto& entry) {
-               return agrees(*log, entry, floorPosition(kept.offsets, entry.offset), facts.size);
-             })) {
-    problem = "time index: entries do not match their batches";
+  const bool offsetsAgree =
+      sampleAgrees(kept.offsets, [&](const auto& entry) { return agrees(*log, entry, facts.size); });
+  const bool timesAgree = sampleAgrees(kept.times, [&](const auto& entry) {
+    return agrees(*log, entry, floorPosition(kept.offsets, entry.offset), facts.size);
+  });
+  // One wrong entry discredits both files, unless a header is damaged: only the entries lead to the batches behind it.
+  if (!(offsetsAgree && timesAgree) && isWhole(system, directory, facts, false)) {
+    problem = fmt::format("{} index: entries do not match their batches", offsetsAgree ? "time" : "offset");
     kept = {};
   }
   return complete(system, directory, facts, intervalBytes, std::move(kept),

@@ -69,6 +69,9 @@ struct SegmentFacts {
   WallMs modified = kNoTimestamp;      // of its file; not known while it grows
 };
 
+// Whether good batches fill the segment's size and stay within its offsets.
+bool isWhole(FileSystem& system, const std::string& directory, const SegmentFacts& facts, bool checkCrc);
+
 // Finds the end of a segment that was stopped cleanly: from its last index entry on, headers only; a bad index is
 // passed over. `problem` is set (and the facts are those of the good prefix) if the headers do not lead exactly to the
 // end.

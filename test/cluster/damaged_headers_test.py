@@ -14,6 +14,7 @@ WITHIN = 60
 SETTINGS = settings(shards=1, log_scrub_bytes_per_second=0, log_cleaner_backoff_ms=100)
 SMALL = dict(internal_segment_bytes=2000, compression_type="producer", min_cleanable_dirty_ratio=0, retention_ms=-1)
 AT = 1_700_000_000_000
+LENGTH = 8
 MAGIC = 16
 
 
@@ -191,3 +192,43 @@ def test_a_compacted_segment_is_not_taken_for_the_damaged_one_of_its_size():
         assert first_segment(node).stat().st_size == size
         checksums.write_bytes(noted)  # as if the node had crashed before it stored them
         assert offsets(node.start(), "-o", "5", "-n", "4") == [5, 6, 7, 10]
+
+
+@pytest.mark.parametrize(("number", "base"), [(1, 0), (2, 1), (4, 3)])
+def test_a_wrong_base_offset_is_not_taken_for_a_wrong_index_entry(number, base):
+    with Node(*SETTINGS) as node:
+        create(node, "t", **SMALL, index_interval_bytes=1)
+        write(node, [*range(6), 5, *range(7, 20)])
+        compact(node, without=5)
+        change_base(node, number, base)
+        meet_damage(node, number)
+        assert node.stop() == 0
+        first_segment(node).touch()
+        stops_after(node.start(), number)
+        assert offsets(node, "-o", "6") == list(range(6, 20))
+
+
+def test_a_wrong_length_under_the_first_index_entry_costs_only_its_batch():
+    with Node(*SETTINGS) as node:
+        create(node, "t", **SMALL, index_interval_bytes=1)
+        write(node, range(20))
+        change_header(node, 1, LENGTH + 1, b"\x10")
+        meet_damage(node, 1)
+        assert node.stop() == 0
+        node.mq("log", "verify", "--accept-loss", str(node.data / "t-0"))
+        assert offsets(node.start()) == [0, *range(2, 20)]
+
+
+@pytest.mark.parametrize("base", [18, 2 + 2**32])
+def test_a_search_by_time_does_not_believe_known_damage(base):
+    with Node(*SETTINGS) as node:
+        create(node, "t", **SMALL)
+        for key in range(25):
+            send(node, "t", keyed([(b"%03d" % key, b"v" * 300)], AT + key))
+        change_base(node, 2, base)
+        meet_damage(node, 2)
+        with Client(node.port, WITHIN) as client:
+            answers = [client.offset("t", 0, AT + key) for key in range(6)]
+            assert [None if error else offset for error, offset in answers] == [0, 1, None, None, None, 5]
+            trim(node, 3)
+            assert client.offset("t", 0, AT + 4) == (0, 4)
