@@ -96,13 +96,12 @@ Co<void> Healer::withdrawDuring(kj::Promise<void> mending) {
 
 Co<void> Healer::mend(Case& ailing) {
   Partition& partition = *ailing.partition;
-  bool isLost = false;
+  bool isLost = false, isStuck = false;
   Buffer copy;  // the last one, which may cover the next damage too
   for (OffsetRange damage : partition.damage()) {
     if (damage.first >= partition.highWatermark()) {
       // A follower's is cut or committed soon, unless it hides the position of the cut.
-      const bool isStuck = partition.isLeader() || partition.hasFailedToTruncate();
-      if (isStuck && ++ailing.uncommittedRounds > kUncommittedRoundsMax) ailing.needsRefill = true;
+      isStuck = partition.isLeader() || partition.hasFailedToTruncate();
       break;
     }
     copy = batchesFrom(copy, damage.first);
@@ -122,7 +121,10 @@ Co<void> Healer::mend(Case& ailing) {
     if (outcome && *outcome == Mended::done) continue;
     ailing.needsRefill |= unfit > 0;
     isLost |= damaged == others;
+    // A leader waits instead: a follower may have a copy, and an election could choose another follower.
+    isStuck |= !partition.isLeader() && partition.hasFailedToTruncate() && damage.end > partition.highWatermark();
   }
+  if (isStuck && ++ailing.uncommittedRounds > kUncommittedRoundsMax) ailing.needsRefill = true;
   partition.setBeyondRepair(isLost);
   if (isLost) tell(ailing, "the same batch is damaged at every replica");
 }

@@ -67,7 +67,7 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
   inSyncCount_ = assignment.isr.size();
   // A replica that copies the log may have stopped between the records of a transaction and its marker.
   log_->keepMarkers(inSyncCount_ < replicas_.size());
-  if (isNews) isCutOff_ = false;
+  if (isNews) isCutOff_ = hasFailedToTruncate_ = false;
   if (wasLeader) leaderCompacted_ = storage::kNothingCompacted;
   setPolicyKeepFrom(isNews ? Offset(0) : policyKeepFrom_);
   isDiverged_ = std::ranges::count(assignment.diverged, self_) > 0;

@@ -289,6 +289,28 @@ TEST_CASE("Healer: a former leader whose damage hides the position of its trunca
   });
 }
 
+TEST_CASE("Healer: with damage from committed to uncommitted batches, a leader stays and a follower is refilled") {
+  withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
+    co_await fill(w);
+    w.answers = ReplicaWorld::Answers::refuse;  // the ISR stays
+    w.isolate(1);
+    for (int i = 0; i < 4; ++i) w.produce(1, 5);
+    co_await w.sleep(100ms);
+    w.answers = ReplicaWorld::Answers::take;
+    const Buffer zeros(3 * batchBytes(), 0);
+    w.shard.files().open(segmentOf(1), OpenMode::readWrite)->write((kBatches - 1) * batchBytes(), zeros);
+    w.heal();
+    co_await w.sleep(8s);
+    REQUIRE(!w.log(1).damage().empty());
+    CHECK((w.state.leader == NodeId(1) && !isInQuarantine(w, 1)));
+
+    w.lead(2, {2, 3});
+    w.produce(2, 7);
+    CHECK(co_await w.within(20s, [&] { return isInQuarantine(w, 1) && w.isr() == "2 3 1"; }));
+    CHECK(bytesOf(w, 1) == bytesOf(w, 2));
+  });
+}
+
 TEST_CASE("Healer: where the good copy is other bytes, the replica is refilled and its files are kept") {
   withReplicas(2, [](ReplicaWorld& w) -> Co<void> {
     w.isolate(1);
