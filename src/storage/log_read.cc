@@ -46,7 +46,7 @@ void LogReads::adopt(Segment& segment, const SegmentFindings& found) {
   if (!found.indexes.mended.empty())
     logger.warning("index-mended", "the indexes of {} were rebuilt: {}", segment.path(), found.indexes.mended);
   // The entry that did not match may be right, and its batch damaged.
-  if (segment.badIndex()) log_.home->suspectSegment(log_.name, segment.base());
+  if (segment.badIndex() || found.indexes.hadMismatch) log_.home->suspectSegment(log_.name, segment.base());
   if (isNews) segment.adoptIndexes(found.indexes);
   if (const auto& aborted = found.rebuiltAborted) {
     logger.warning("index-mended", "{} is damaged and was rebuilt",

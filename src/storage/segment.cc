@@ -186,8 +186,8 @@ Result<void> forEachRecord(const File& log, uint64_t position, const BatchView& 
 
 }  // namespace
 
-Result<void> SegmentView::refuseDamage(uint64_t position) const {
-  if (std::ranges::count(damaged_, position) == 0) return {};
+Result<void> SegmentView::refuseDamage(uint64_t position, const BatchView& header) const {
+  if (header.lastOffset() < facts_.end && std::ranges::count(damaged_, position) == 0) return {};
   return damagedAt(*log_, position, "its offsets and timestamps are not known");
 }
 
@@ -229,7 +229,7 @@ Result<std::optional<TimestampOffset>> SegmentView::findTimestamp(WallMs time, O
   record::Workspace workspace;
   std::optional<TimestampOffset> found;
   while (auto header = walk.current()) {
-    if (auto sound = refuseDamage(walk.position()); !sound) return sound.failure();
+    if (auto sound = refuseDamage(walk.position(), *header); !sound) return sound.failure();
     if (header->baseOffset() >= upper) return found;
     if (header->lastOffset() >= from && header->maxTimestamp() >= time) {
       auto read =
@@ -270,14 +270,14 @@ Result<std::optional<TimestampOffset>> SegmentView::findMaxTimestamp(Offset from
       header = walk.current();
     }
     if (header && header->lastOffset() == facts_.maxTimestampOffset && header->maxTimestamp() == facts_.maxTimestamp) {
-      if (auto sound = refuseDamage(walk.position()); !sound) return sound.failure();
+      if (auto sound = refuseDamage(walk.position(), *header); !sound) return sound.failure();
       if (auto read = consider(walk.position(), *header); !read) return read.failure();
       if (best && best->timestamp == facts_.maxTimestamp) return best;
     }
     walk.moveTo(0);
   }
   while (auto header = walk.current()) {
-    if (auto sound = refuseDamage(walk.position()); !sound) return sound.failure();
+    if (auto sound = refuseDamage(walk.position(), *header); !sound) return sound.failure();
     if (header->baseOffset() >= upper) return best;
     // A batch's largest timestamp may be that of a record that compaction removed, so each promising one is opened.
     bool promising = header->recordCount() > 0 && (!best || header->maxTimestamp() > best->timestamp);
@@ -549,7 +549,9 @@ Result<Slice> Segment::find(const ReadWish& wish, Disk disk) {
   }
   FileRef index;  // opened when a look-up needs it
   auto lastWhere = [&](auto isWanted) {
-    const auto before = [&](const OffsetIndexEntry& entry) { return entry.position < sound.size && isWanted(entry); };
+    const auto before = [&](const OffsetIndexEntry& entry) {
+      return (!wish.damage || entry.position < sound.size) && isWanted(entry);
+    };
     if (index == nullptr) index = indexFile(offsetSlot_, kOffsetIndexSuffix, offsetIndex_.written());
     if (index == nullptr || disk == Disk::await) return offsetIndex_.lastWhere(index.get(), before);
     const uint64_t bytes = offsetIndex_.written() * OffsetIndexEntry::kBytes;

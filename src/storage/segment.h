@@ -75,7 +75,7 @@ struct TimestampOffset {
 
 // A snapshot of a segment for another thread: what it held when it was taken. Blocking functions; cold reads welcome.
 // Pins the files. An index whose entry turns out wrong is passed over (the walk begins at the first batch) and reported
-// in badIndex(), after which the owner lets checkIndexes run.
+// in badIndex().
 class SegmentView {
  public:
   const SegmentFacts& facts() const { return facts_; }
@@ -95,7 +95,7 @@ class SegmentView {
 
  private:
   friend class Segment;
-  Result<void> refuseDamage(uint64_t position) const;
+  Result<void> refuseDamage(uint64_t position, const record::BatchView& header) const;
 
   SegmentFacts facts_;
   std::vector<uint64_t> damaged_;

@@ -371,8 +371,10 @@ IndexCounts checkIndexes(FileSystem& system, const std::string& directory, const
     problem = fmt::format("{} index: entries do not match their batches", offsetsAgree ? "time" : "offset");
     kept = {};
   }
-  return complete(system, directory, facts, intervalBytes, std::move(kept),
-                  {std::move(offsets.entries), std::move(times.entries)}, std::move(problem));
+  IndexCounts counts = complete(system, directory, facts, intervalBytes, std::move(kept),
+                                {std::move(offsets.entries), std::move(times.entries)}, std::move(problem));
+  counts.hadMismatch = !(offsetsAgree && timesAgree);
+  return counts;
 }
 
 IndexCounts rebuildIndexes(FileSystem& system, const std::string& directory, const SegmentFacts& facts,

@@ -116,8 +116,9 @@ struct IndexCounts {
   size_t timeEntries = 0;
   WallMs maxTimestamp = kNoTimestamp;  // of the segment, and the last offset of the first batch that has it
   Offset maxTimestampOffset;
-  std::string mended;  // what was wrong with the files, and was written anew or added; empty: they were good
-  uint32_t sum = 0;    // of the entries of both
+  std::string mended;        // what was wrong with the files, and was written anew or added; empty: they were good
+  uint32_t sum = 0;          // of the entries of both
+  bool hadMismatch = false;  // between an entry and its batch
 };
 
 // A segment, and what its index files should hold.

@@ -16,12 +16,18 @@ SMALL = dict(internal_segment_bytes=2000, compression_type="producer", min_clean
 AT = 1_700_000_000_000
 LENGTH = 8
 MAGIC = 16
+MAX_TIMESTAMP = 35
 
 
 def write(node, keys):
     """Five records fill a segment."""
     for key in keys:
         send(node, "t", keyed([(b"%03d" % key, b"v" * 300)], AT))
+
+
+def write_with_rising_times(node, count):
+    for key in range(count):
+        send(node, "t", keyed([(b"%03d" % key, b"v" * 300)], AT + key))
 
 
 def consume(node, *arguments):
@@ -40,16 +46,22 @@ def first_segment(node):
     return min((node.data / "t-0").glob("*.log"))
 
 
-def change_header(node, number, field, value):
-    """Of a batch in the first segment. The node restarts, and the file keeps its time."""
-    assert node.stop() == 0
-    path = first_segment(node)
-    before, data, at = path.stat(), bytearray(path.read_bytes()), 0
-    for _ in range(number):
-        at += 12 + struct.unpack_from(">i", data, at + 8)[0]
-    data[at + field:at + field + len(value)] = value
+def overwrite(path, at, value):
+    """The file keeps its time."""
+    before, data = path.stat(), bytearray(path.read_bytes())
+    data[at:at + len(value)] = value
     path.write_bytes(data)
     os.utime(path, ns=(before.st_atime_ns, before.st_mtime_ns))
+
+
+def change_header(node, number, field, value):
+    """Of a batch in the first segment. The node restarts."""
+    assert node.stop() == 0
+    path = first_segment(node)
+    data, at = path.read_bytes(), 0
+    for _ in range(number):
+        at += 12 + struct.unpack_from(">i", data, at + 8)[0]
+    overwrite(path, at + field, value)
     node.start()
 
 
@@ -223,8 +235,7 @@ def test_a_wrong_length_under_the_first_index_entry_costs_only_its_batch():
 def test_a_search_by_time_does_not_believe_known_damage(base):
     with Node(*SETTINGS) as node:
         create(node, "t", **SMALL)
-        for key in range(25):
-            send(node, "t", keyed([(b"%03d" % key, b"v" * 300)], AT + key))
+        write_with_rising_times(node, 25)
         change_base(node, 2, base)
         meet_damage(node, 2)
         with Client(node.port, WITHIN) as client:
@@ -232,3 +243,37 @@ def test_a_search_by_time_does_not_believe_known_damage(base):
             assert [None if error else offset for error, offset in answers] == [0, 1, None, None, None, 5]
             trim(node, 3)
             assert client.offset("t", 0, AT + 4) == (0, 4)
+
+
+def test_a_search_by_time_reports_a_base_offset_behind_the_segment():
+    with Node(*SETTINGS) as node:
+        create(node, "t", **SMALL, index_interval_bytes=1)
+        write_with_rising_times(node, 17)
+        change_base(node, 1, 1 + 2**32)
+        with Client(node.port, WITHIN) as client:
+            assert client.offset("t", 0, AT + 1)[0] != 0
+        assert eventually(lambda: damage(node), WITHIN)
+
+
+def test_the_scrubber_reads_a_segment_whose_time_index_was_rebuilt():
+    with Node(*SETTINGS) as node:
+        create(node, "t", **SMALL, index_interval_bytes=1)
+        write_with_rising_times(node, 17)
+        change_header(node, 1, MAX_TIMESTAMP, (AT - 5).to_bytes(8, "big"))
+        assert node.stop() == 0
+        first_segment(node).touch()
+        with Client(node.start().port, WITHIN) as client:
+            client.offset("t", 0, AT + 1)
+        assert eventually(lambda: damage(node), WITHIN)
+
+
+def test_a_fetch_rebuilds_an_index_whose_entry_lies_behind_the_end_of_the_segment():
+    with Node(*SETTINGS) as node:
+        create(node, "t", **SMALL, index_interval_bytes=1)
+        write(node, range(17))
+        assert node.stop() == 0
+        index = first_segment(node).with_suffix(".index")
+        good = index.read_bytes()
+        overwrite(index, 8 + 4, b"\x40")
+        node.start()
+        assert eventually(lambda: offsets(node, "-o", "2", "-n", "1") == [2] and index.read_bytes() == good, WITHIN)
