@@ -1,4 +1,5 @@
 """A replica whose disk cannot append gives way, with one directory as with several."""
+import itertools
 import shutil
 import threading
 
@@ -61,8 +62,15 @@ def test_a_broker_without_a_disk_gives_way_and_gets_no_new_partitions():
         node.start()
         place(node, "t", [2, 3])
         assert eventually(lambda: is_acknowledged(cluster, "t"), WITHIN, 0.2), cluster.logs()
-        cluster.create("single", partitions=4, replicas=1)
-        assert {row["leader"] for row in cluster.describe("single").values()} == {3}
+        names = (f"single{number}" for number in itertools.count())
+
+        def brokers_of_a_new_topic():
+            cluster.create(name := next(names), partitions=4, replicas=1)
+            return {row["replicas"][0] for row in cluster.describe(name).values()}
+
+        # The controller learns of the missing disk from a heartbeat.
+        assert eventually(lambda: brokers_of_a_new_topic() == {3}, 10, 0.5)
+        assert brokers_of_a_new_topic() == {3}
         node.mq("disk", "forget", "2", node.disks[0].path, "--yes")
         cluster.wait_in_sync("t", WITHIN, replicas=2)
 
