@@ -26,6 +26,16 @@ Co<void> fill(ReplicaWorld& w) {
   co_await w.sleep(1s);
 }
 
+// Node 1 is isolated afterwards, and alone has the last batches.
+Co<void> fillAndWriteUncommitted(ReplicaWorld& w, int batches) {
+  co_await fill(w);
+  w.answers = ReplicaWorld::Answers::refuse;  // the ISR stays
+  w.isolate(1);
+  for (int i = 0; i < batches; ++i) w.produce(1, 5);
+  co_await w.sleep(100ms);
+  w.answers = ReplicaWorld::Answers::take;
+}
+
 // With its only segment gone while it was down.
 Co<void> comeBackDamaged(ReplicaWorld& w, int node) {
   co_await w.stop(node);
@@ -272,12 +282,7 @@ TEST_CASE("Healer: a leader with a bad batch that nobody else has got hands over
 
 TEST_CASE("Healer: a former leader whose damage hides the position of its truncation is refilled") {
   withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
-    co_await fill(w);
-    w.answers = ReplicaWorld::Answers::refuse;  // the ISR stays
-    w.isolate(1);
-    for (int i = 0; i < 3; ++i) w.produce(1, 5);
-    co_await w.sleep(100ms);
-    w.answers = ReplicaWorld::Answers::take;
+    co_await fillAndWriteUncommitted(w, 3);
     w.lead(2, {2, 3});
     w.produce(2, 7);
     co_await w.sleep(1s);
@@ -291,12 +296,7 @@ TEST_CASE("Healer: a former leader whose damage hides the position of its trunca
 
 TEST_CASE("Healer: with damage from committed to uncommitted batches, a leader stays and a follower is refilled") {
   withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
-    co_await fill(w);
-    w.answers = ReplicaWorld::Answers::refuse;  // the ISR stays
-    w.isolate(1);
-    for (int i = 0; i < 4; ++i) w.produce(1, 5);
-    co_await w.sleep(100ms);
-    w.answers = ReplicaWorld::Answers::take;
+    co_await fillAndWriteUncommitted(w, 4);
     const Buffer zeros(3 * batchBytes(), 0);
     w.shard.files().open(segmentOf(1), OpenMode::readWrite)->write((kBatches - 1) * batchBytes(), zeros);
     w.heal();
