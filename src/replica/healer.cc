@@ -100,7 +100,7 @@ Co<void> Healer::mend(Case& ailing) {
   Buffer copy;  // the last one, which may cover the next damage too
   for (OffsetRange damage : partition.damage()) {
     if (damage.first >= partition.highWatermark()) {
-      // A follower's is cut or committed soon, unless it hides the position of the cut.
+      // A follower soon truncates or commits these offsets, unless the damage makes its truncation fail.
       isStuck = partition.isLeader() || partition.hasFailedToTruncate();
       break;
     }
@@ -121,7 +121,7 @@ Co<void> Healer::mend(Case& ailing) {
     if (outcome && *outcome == Mended::done) continue;
     ailing.needsRefill |= unfit > 0;
     isLost |= damaged == others;
-    // A leader waits instead: a follower may have a copy, and an election could choose another follower.
+    // A leader is not refilled here, because the election could choose a follower that lacks another one's records.
     isStuck |= !partition.isLeader() && partition.hasFailedToTruncate() && damage.end > partition.highWatermark();
   }
   if (isStuck && ++ailing.uncommittedRounds > kUncommittedRoundsMax) ailing.needsRefill = true;
