@@ -393,9 +393,13 @@ Table topicTable() { return kTopicSections; }
 
 bool deleteAlike(const TopicSettings& one, const TopicSettings& other) {
   if (one == other) return true;
+  const auto applies = [&one](Deletes how) {
+    if (how == Deletes::nothing || how == Deletes::withAnyPolicy) return how == Deletes::withAnyPolicy;
+    return how == Deletes::byRetention ? one.cleanup.deletes : one.cleanup.compacts;
+  };
   for (const Section& section : topicTable()) {
     for (const Setting& row : section.rows)
-      if (row.deletes != Deletes::nothing && row.field->print(&one) != row.field->print(&other)) return false;
+      if (applies(row.deletes) && row.field->print(&one) != row.field->print(&other)) return false;
   }
   return true;
 }

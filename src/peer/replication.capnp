@@ -72,6 +72,7 @@ struct Followed {
   tombstonesFrom @14 :Int64 = 0x7fffffffffffffff;
   longKeptFirst @15 :Int64;
   longKeptEnd @16 :Int64;
+  segmentBase @17 :Int64 = -1;  # an older node does not send it
 }
 
 struct FollowResponse {

@@ -104,6 +104,7 @@ void write(schema::Followed::Builder into, const replica::Followed& followed) {
   into.setTombstonesFrom(followed.compacted.tombstonesFrom.value());
   into.setLongKeptFirst(followed.compacted.longKept.first.value());
   into.setLongKeptEnd(followed.compacted.longKept.end.value());
+  into.setSegmentBase(followed.segmentBase.value());
   into.setDivergingEpoch(followed.diverging.epoch.value());
   into.setDivergingEnd(followed.diverging.end.value());
 }
@@ -129,6 +130,7 @@ std::vector<replica::Followed> read(schema::FollowResponse::Reader response) {
     followed.compacted = {offsetAtLeast(0, from.getCompactedEnd()),
                           offsetAtLeast(0, from.getTombstonesFrom()),
                           {offsetAtLeast(0, from.getLongKeptFirst()), offsetAtLeast(0, from.getLongKeptEnd())}};
+    followed.segmentBase = offsetAtLeast(-1, from.getSegmentBase());
     followed.diverging = {epochOf(from.getDivergingEpoch()), offsetAtLeast(-1, from.getDivergingEnd())};
     // Const is only the reader's view of the memory: a message that was received lies in an array of its own.
     followed.bytes = {const_cast<uint8_t*>(bytes.begin()), bytes.size()};

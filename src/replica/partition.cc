@@ -149,6 +149,9 @@ void Partition::limitRemovals() {
   if (!decides) limits.ms = limits.bytes = -1;
   log_->limitRetention(storage::RetentionOwner::policy, limits);
   log_->limitCompaction(decides ? storage::CompactionLimit{} : leaderCompacted_);
+  // A compaction outlasts a change of the leader, or frequent ones would let none finish. But this node may now miss a
+  // change of the settings.
+  if (isCutOff_) log_->cancelCompaction();
 }
 
 void Partition::show(metrics::Registry& registry) {

@@ -120,6 +120,7 @@ std::optional<FollowerRole::Next> FollowerRole::replicate(const Followed& news,
   leaderHighWatermark_ = news.highWatermark;
   leaderStart_ = news.logStart;
   if (news.bytes.empty()) {
+    if (news.segmentBase == log().end()) std::ignore = log().roll();  // the next copy tries again
     followHighWatermark();
     return Next::stay;
   }
@@ -137,11 +138,16 @@ std::optional<FollowerRole::Next> FollowerRole::replicate(const Followed& news,
   const bool isBacklog = log().end() < news.highWatermark;
   const bool isCold = isBacklog && news.bytes.size() >= kBacklogBytes;
   // A replica that groups, transactions or the minimum of the ISR need may fill its disk: see toleratedShortage().
-  const bool isNeeded = metadata::isInternal(replica_.name_.topic) || replica_.inSyncCount_ < replica_.inSyncNeeded();
+  const bool lacksInSync = replica_.inSyncCount_ < replica_.inSyncNeeded();
+  const bool isNeeded = metadata::isInternal(replica_.name_.topic) || lacksInSync;
   const storage::DiskShortage tolerated = toleratedShortage(news.bytes);
   storage::Copy copy = isNeeded ? storage::Copy::none : storage::Copy::catchUp;
   if (std::ranges::count(replica_.adding_, replica_.self_) > 0) copy = storage::Copy::newReplica;
   if (!isBacklog || tolerated != storage::DiskShortage::none) copy = storage::Copy::none;
+  // Nothing above the high watermark is deleted, and it stands still now. Those records must not pin the earlier ones.
+  Offset rollsAt = news.segmentBase;
+  if (lacksInSync && tolerated != storage::DiskShortage::none && rollsAt < log().end())
+    rollsAt = std::max(rollsAt, news.highWatermark);
   entry->request = {.bytes = news.bytes,
                     .origin = storage::Origin::replica,
                     .leaderEpoch = replica_.leaderEpoch_,
@@ -149,7 +155,8 @@ std::optional<FollowerRole::Next> FollowerRole::replicate(const Followed& news,
                     .isBacklog = isBacklog,
                     .isLinked = replica_.asLink_.isCopy(),
                     .tolerates = tolerated,
-                    .copy = copy};
+                    .copy = copy,
+                    .rollsAt = rollsAt};
   log().submit(std::move(entry));
   return std::nullopt;
 }

@@ -108,6 +108,7 @@ Followed LeaderRole::follow(const FollowerId& who, const FollowPlace& place, boo
   }
   news.compactedEverywhere = log().compactedEverywhere();
   news.compacted = log().compactionDone();
+  news.segmentBase = log().segmentBaseOf(place.from);
   if (place.from >= log().end() || (bytesMax == 0 && !firstBatchWhole)) return news;
   Result<storage::LogSlice> slice = log().read(place.from, bytesMax, log().end(), firstBatchWhole, disk);
   if (!slice) {
@@ -115,6 +116,7 @@ Followed LeaderRole::follow(const FollowerId& who, const FollowPlace& place, boo
     return news;
   }
   if (slice->length > 0) followers_.setCaughtUp(who.node, slice->end >= news.highWatermark);
+  if (slice->base > place.from) news.segmentBase = log().segmentBaseOf(slice->base);  // behind a gap
   news.file = std::move(slice->file);
   news.position = slice->position;
   news.length = slice->length;

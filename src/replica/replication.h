@@ -81,6 +81,7 @@ struct Followed {
   storage::ColdRange cold;             // never sent: what the leader has to load first
   Offset compactedEverywhere{0};       // the leader's storage::Log::compactedEverywhere()
   storage::CompactionLimit compacted;  // its compactionDone(); an older leader sets no limit
+  Offset segmentBase{-1};              // of the leader's segment that has the bytes, or its end; -1: an older leader
 };
 
 struct FollowResponse {

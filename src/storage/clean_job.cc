@@ -239,8 +239,9 @@ auto reading(Read read) -> decltype(read()) {
 
 }  // namespace
 
-// Those that overlap [from, uncleanable).
+// Those that overlap the plan's segments from this offset on.
 Result<std::vector<AbortedTransaction>> CleanJob::readAborted(Offset from) {
+  const Offset end = std::max(plan_.uncleanable, plan_.segments.empty() ? from : plan_.segments.back().end);
   std::vector<AbortedTransaction> found;
   for (const CleanPlan::Aborted& index : plan_.aborted) {
     Buffer bytes(index.count * AbortedTransaction::kBytes);
@@ -252,7 +253,7 @@ Result<std::vector<AbortedTransaction>> CleanJob::readAborted(Offset from) {
     if (index.sum && index.sum != sumOf(decoded.entries))
       return failure(Error::corruptMessage, "{} is damaged", file->path());
     for (const AbortedTransaction& entry : decoded.entries) {
-      if (entry.overlaps(from, plan_.uncleanable)) found.push_back(entry);
+      if (entry.overlaps(from, end)) found.push_back(entry);
     }
   }
   return found;
@@ -269,7 +270,7 @@ Result<void> CleanJob::map(uint64_t bytes) {
     }
     auto aborted = reading([&] { return readAborted(plan_.dirty); });
     if (!aborted) return aborted.failure();
-    mapping_ = std::make_unique<KeyPass>(keys_, std::move(*aborted), plan_.dirty);
+    mapping_ = std::make_unique<KeyPass>(keys_, std::move(*aborted), plan_.dirty, plan_.uncleanable);
     // The one before the first that begins above.
     while (at_ + 1 < plan_.segments.size() && plan_.segments[at_ + 1].base <= plan_.dirty) ++at_;
   }

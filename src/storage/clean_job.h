@@ -29,13 +29,13 @@ struct CleanPlan {
     std::optional<uint32_t> sum = {};
   };
   std::string directory;
-  std::vector<SegmentFacts> segments;  // sealed, in order: from the log start, all below `uncleanable`
+  std::vector<SegmentFacts> segments;  // sealed, in order: from the log start, all with a base below `uncleanable`
   std::vector<Aborted> aborted;        // of these and all later ones that have any
   Offset start{0};                     // of the log; a wrong checksum below it is passed over
   Offset startSegment{0};              // the base of the segment that holds `start`
   uint64_t startPosition = 0;          // in that segment; the headers before it may be damaged
   Offset dirty;                        // records from here on have never been cleaned
-  Offset uncleanable;                  // the base of the first segment that may not be
+  Offset uncleanable;                  // records from here on stay as they are; it can lie in the last segment
   std::map<ProducerId, LastOfProducer> producers;
   WallMs now;
   int64_t deleteRetentionMs = 0;

@@ -102,10 +102,10 @@ Result<TransactionWalk::Marker> TransactionWalk::marker(const BatchView& control
 
 // --- KeyPass
 
-KeyPass::KeyPass(KeyMap& keys, std::vector<AbortedTransaction> aborted, Offset from)
-    : keys_(keys), transactions_(std::move(aborted)), from_(from), end_(from) {}
+KeyPass::KeyPass(KeyMap& keys, std::vector<AbortedTransaction> aborted, Offset from, Offset upTo)
+    : keys_(keys), transactions_(std::move(aborted)), from_(from), upTo_(upTo), end_(from) {}
 
-void KeyPass::reached(Offset offset) { end_ = std::max(end_, offset); }
+void KeyPass::reached(Offset offset) { end_ = std::max(end_, std::min(offset, upTo_)); }
 
 Result<bool> KeyPass::add(const BatchView& batch, record::Workspace& workspace) {
   if (batch.isControl()) {
@@ -115,14 +115,14 @@ Result<bool> KeyPass::add(const BatchView& batch, record::Workspace& workspace) 
     if (!records) return records.failure();
     record::RecordView record;
     while (records->next(record)) {
-      if (record.offset < from_ || !record.key) continue;
+      if (record.offset < from_ || record.offset >= upTo_ || !record.key) continue;
       if (!keys_.put(*record.key, record.offset)) return false;
       reached(record.offset + 1);
     }
     if (!records->ok()) return Failure(Error::corruptMessage, std::string(records->problem()));
   }
   reached(batch.nextOffset());
-  return true;
+  return batch.baseOffset() < upTo_;
 }
 
 // --- FilterPass
@@ -148,12 +148,26 @@ bool FilterPass::isExpired(const BatchView& batch) const {
 }
 
 bool FilterPass::staysEmpty(const BatchView& batch) const {
-  return batch.nextOffset() == rules_.uncleanable || isLastOfProducer(batch);
+  return batch.nextOffset() >= rules_.uncleanable || isLastOfProducer(batch);
 }
 
 Result<FilterPass::Fate> FilterPass::filter(const BatchView& batch, record::Workspace& workspace, Buffer& out) {
   figures_.recordsRead += static_cast<uint64_t>(batch.recordCount());
+  if (batch.baseOffset() >= rules_.uncleanable) return keep(batch, workspace);
   return batch.isControl() ? filterMarker(batch, workspace, out) : filterData(batch, workspace, out);
+}
+
+// The batch may be uncommitted. The transaction index of its segment is written anew all the same.
+Result<FilterPass::Fate> FilterPass::keep(const BatchView& batch, record::Workspace& workspace) {
+  figures_.recordsKept += static_cast<uint64_t>(batch.recordCount());
+  if (!batch.isControl()) {
+    transactions_.isAborted(batch);
+    return Fate::kept;
+  }
+  const auto marker = transactions_.marker(batch, workspace);
+  if (!marker) return marker.failure();
+  if (marker->aborted) abortedKept_.push_back(*marker->aborted);
+  return Fate::kept;
 }
 
 namespace {

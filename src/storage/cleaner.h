@@ -98,10 +98,11 @@ class TransactionWalk {
 
 class KeyPass {
  public:
-  // Records below `from` are not mapped.
-  KeyPass(KeyMap& keys, std::vector<AbortedTransaction> aborted, Offset from);
+  // Only the records of [from, upTo) are mapped.
+  KeyPass(KeyMap& keys, std::vector<AbortedTransaction> aborted, Offset from, Offset upTo = Offset(INT64_MAX));
 
-  // A whole batch, checksum taken. False: the map is full, the pass is over. Errors: corruptMessage, messageTooLarge.
+  // A whole batch, checksum taken. False: the pass is over, at `upTo` or with a full map. Errors: corruptMessage,
+  // messageTooLarge.
   Result<bool> add(const record::BatchView& batch, record::Workspace& workspace);
   // Everything below `offset` has been added, gaps included.
   void reached(Offset offset);
@@ -111,6 +112,7 @@ class KeyPass {
   KeyMap& keys_;
   TransactionWalk transactions_;
   Offset from_;
+  Offset upTo_;
   Offset end_;
 };
 
@@ -123,7 +125,7 @@ struct FilterRules {
   WallMs now;
   int64_t deleteRetentionMs = 0;
   Offset mapped;                   // end() of the KeyPass
-  Offset uncleanable;              // the batch that ends here is kept
+  Offset uncleanable;              // the batch that reaches it is kept, and later ones stay as they are
   Offset expiresBelow{INT64_MAX};  // tombstones and markers from here on stay, whatever their delete horizon
   OffsetRange longKept{Offset(0), Offset(0)};  // so do these
   bool keepsMarkers = false;                   // all of them
@@ -154,6 +156,7 @@ class FilterPass {
  private:
   Result<Fate> filterMarker(const record::BatchView& batch, record::Workspace& workspace, Buffer& out);
   Result<Fate> filterData(const record::BatchView& batch, record::Workspace& workspace, Buffer& out);
+  Result<Fate> keep(const record::BatchView& batch, record::Workspace& workspace);
   bool isLastOfProducer(const record::BatchView& batch) const;
   bool isExpired(const record::BatchView& batch) const;
   bool staysEmpty(const record::BatchView& batch) const;

@@ -42,6 +42,7 @@ Offset Log::end() const { return parts_->appender.end(); }
 Offset Log::durableEnd() const { return parts_->durability.durableEnd(); }
 Offset Log::highWatermark() const { return parts_->offsets.highWatermark(); }
 void Log::setHighWatermark(Offset highWatermark) { parts_->offsets.setHighWatermark(highWatermark); }
+bool Log::isStalled() const { return parts_->start.isStalled(); }
 Offset Log::lastStableOffset(Offset highWatermark) const { return parts_->offsets.lastStable(highWatermark); }
 Offset Log::compactedEverywhere() const { return parts_->offsets.compactedEverywhere(); }
 void Log::keepMarkers(bool keeps) { parts_->offsets.keepMarkers(keeps); }
@@ -52,6 +53,9 @@ uint64_t Log::bytesFrom(Offset from) { return parts_->reads.bytesFrom(from); }
 size_t Log::segmentCount() const { return parts_->segments.size(); }
 std::vector<SegmentInfo> Log::segments() const { return agedSegments(*parts_); }
 Offset Log::sealedEnd() const { return parts_->segments.empty() ? end() : parts_->segments.active().segment->base(); }
+Offset Log::segmentBaseOf(Offset offset) const {
+  return parts_->segments.empty() ? end() : parts_->segments.holding(offset)->first;
+}
 const std::vector<EpochStart>& Log::epochs() const { return parts_->appender.epochs().entries(); }
 LeaderEpoch Log::lastEpoch() const { return parts_->appender.epochs().latest().value_or(kNoLeaderEpoch); }
 EpochBoundary Log::epochEnd(LeaderEpoch epoch) const {

@@ -77,6 +77,7 @@ struct AppendRequest {
   DiskShortage tolerates = DiskShortage::none;
   Copy copy = Copy::none;
   uint32_t client = 0;  // a hash of its application, which a new producer id counts for
+  Offset rollsAt{-1};   // replica: a segment that began below this offset takes nothing from it on; -1: it rolls by age
 };
 
 struct Appended {
@@ -224,6 +225,7 @@ class Log final {
   size_t segmentCount() const;
   std::vector<SegmentInfo> segments() const;  // oldest first
   Offset sealedEnd() const;                   // the base of the active segment; without one, end()
+  Offset segmentBaseOf(Offset offset) const;  // of the segment that holds it, which may be the active one
   const std::vector<EpochStart>& epochs() const;
   LeaderEpoch lastEpoch() const;                            // of the last batch; -1: none
   const std::optional<std::string>& offlineReason() const;  // set: unusable, and why
@@ -247,6 +249,9 @@ class Log final {
   // As last set. It is stored every few seconds and at a clean stop; after a restart it is at most end().
   Offset highWatermark() const;
   void storeOffsetsSoon();  // without waiting for those seconds
+  // The high watermark has stood below the log end from one check of retention to another. It may be waiting for space
+  // on a follower, so retention, compaction and uploads do not wait for it to leave its segment.
+  bool isStalled() const;
 
   // Below this offset the log has been compacted: it holds no aborted record, and no record that a later one there
   // supersedes.
@@ -259,7 +264,7 @@ class Log final {
   // Whether this log, or one that it was copied from, may have been compacted beyond this offset and the log start.
   bool mayBeCompactedAbove(Offset offset) const;
   CompactionLimit compactionDone() const;
-  void limitCompaction(CompactionLimit limit);  // it is not stored; a lower one cancels the running compaction
+  void limitCompaction(CompactionLimit limit);  // it is not stored, and applies from the next compaction on
   void cancelCompaction();                      // the segments that it has replaced stay
 
   // Resolves when written. The caller keeps the bytes alive and untouched until then, also if it stops waiting:

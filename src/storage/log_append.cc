@@ -105,8 +105,8 @@ bool LogAppender::isEndLoaded() {
   HeldSegment& active = log_.segments.active();
   std::vector<ColdRange> cold;
   try {
-    cold = active.segment->coldEnds(
-        mustRoll(active, pending_.front()->stored.size(), next_, log_.home->wall.now(), false));
+    const AppendEntry& next = *pending_.front();
+    cold = active.segment->coldEnds(mustRoll(active, next.stored.size(), next_, log_.home->wall.now(), next.request));
   } catch (const kj::Exception&) {
     return true;  // the append meets the error too, and reports it
   }
@@ -218,7 +218,8 @@ LogAppender::Obstacle LogAppender::queueBatch(Pending& pending, MutableBytes byt
   const WallMs appended = pending->request.isBacklog ? appendTimeOf(batch.maxTimestamp(), now) : now;
   if (origin == Origin::replica) {
     if (auto full = makeRoomForCopy(*pending, batch, isFirst ? batch.baseOffset() : next_, appended)) return full;
-  } else if (auto full = makeRoom(bytes.size(), {next_, next_ + batch.lastOffsetDelta()}, appended, false)) {
+    if (batch.lastOffset() >= pending->request.rollsAt) rolledFor_ = pending->request.rollsAt;
+  } else if (auto full = makeRoom(bytes.size(), {next_, next_ + batch.lastOffsetDelta()}, appended, pending->request)) {
     return *full;
   }
   Queued queued;
@@ -292,8 +293,7 @@ LogAppender::Obstacle LogAppender::makeRoomForCopy(const AppendEntry& copy, cons
   if (isFar) flush();
   // Even then the first segment begins at the log start, or a recovery would take it for lost.
   if (!isFar || log_.segments.empty()) {
-    if (auto full = makeRoom(batch.sizeBytes(), {base, batch.lastOffset()}, appended, copy.request.isBacklog))
-      return *full;
+    if (auto full = makeRoom(batch.sizeBytes(), {base, batch.lastOffset()}, appended, copy.request)) return *full;
   }
   // A copy keeps its offsets: behind batches that were taken back it would leave a hole, which passes for compaction's.
   if (next_ != before)
@@ -306,7 +306,7 @@ LogAppender::Obstacle LogAppender::makeRoomForCopy(const AppendEntry& copy, cons
   if (!isFar) return {};
   log_.journal.bypassUntilSynced();
   end_ = next_ = batch.baseOffset();
-  const auto full = makeRoom(batch.sizeBytes(), {next_, batch.lastOffset()}, appended, copy.request.isBacklog);
+  const auto full = makeRoom(batch.sizeBytes(), {next_, batch.lastOffset()}, appended, copy.request);
   if (!full) return {};
   end_ = next_ = before;
   return *full;
@@ -423,9 +423,10 @@ std::optional<Failure> LogAppender::noteGaps(Offset below) {
 // Afterwards the active segment exists and has room. What was queued may have been written for that; producer state,
 // offsets and epochs are then those of the log's end.
 // `batch`: from the base that a new segment would have to its last offset.
-LogAppender::Obstacle LogAppender::makeRoom(uint64_t bytes, OffsetRange batch, WallMs now, bool isBacklog) {
+LogAppender::Obstacle LogAppender::makeRoom(uint64_t bytes, OffsetRange batch, WallMs now,
+                                            const AppendRequest& request) {
   try {
-    if (!log_.segments.empty() && !mustRoll(log_.segments.active(), bytes, batch.end, now, isBacklog))
+    if (!log_.segments.empty() && !mustRoll(log_.segments.active(), bytes, batch.end, now, request))
       return std::nullopt;
     if (auto unsynced = requireSyncedForRoll()) return unsynced;
     flush();
@@ -444,7 +445,8 @@ LogAppender::Obstacle LogAppender::makeRoom(uint64_t bytes, OffsetRange batch, W
   return std::nullopt;
 }
 
-bool LogAppender::mustRoll(const HeldSegment& active, uint64_t bytes, Offset last, WallMs now, bool isBacklog) {
+bool LogAppender::mustRoll(const HeldSegment& active, uint64_t bytes, Offset last, WallMs now,
+                           const AppendRequest& request) {
   Segment& segment = *active.segment;
   uint64_t size = segment.size() + queuedBytes_;
   if (size == 0) return !segment.fits(bytes, last);
@@ -453,9 +455,10 @@ bool LogAppender::mustRoll(const HeldSegment& active, uint64_t bytes, Offset las
   // Entries of the larger index, at most one per interval and per batch.
   uint64_t entries = size / std::max<uint64_t>(static_cast<uint64_t>(log_.settings().indexIntervalBytes), 61);
   if (entries * TimeIndexEntry::kBytes >= static_cast<uint64_t>(log_.settings().segmentIndexBytes)) return true;
+  if (const Offset at = request.rollsAt; at >= Offset(0)) return segment.base() < at && at <= last && at != rolledFor_;
   // The timestamps of a backfill would give each copied batch a segment of its own.
   constexpr size_t kSmallCopiedSegmentsMax = 32;
-  if (isBacklog && size < 1_MiB && log_.segments.size() >= kSmallCopiedSegmentsMax) return false;
+  if (request.isBacklog && size < 1_MiB && log_.segments.size() >= kSmallCopiedSegmentsMax) return false;
   int64_t ageMax = log_.settings().segmentMs;
   if (log_.settings().cleanup.compacts) ageMax = std::min(ageMax, log_.settings().maxCompactionLagMs);
   return active.firstAppend != kNoTimestamp && now - active.firstAppend > ageMax - active.rollAfterMs;
@@ -558,12 +561,14 @@ Result<void> LogAppender::rollIfOlderThan(int64_t ms) {
 void LogAppender::truncateTo(Offset end) {
   end_ = next_ = end;
   awaitedSync_ = Offset(0);
+  rolledFor_ = Offset(-1);
   announced_ = std::min(announced_, end);
 }
 
 void LogAppender::restartAt(Offset offset, ProducerState producers, LeaderEpochs epochs) {
   end_ = next_ = announced_ = offset;
   awaitedSync_ = Offset(0);
+  rolledFor_ = Offset(-1);
   producers_ = std::move(producers);
   countProducers();
   epochs_ = std::move(epochs);

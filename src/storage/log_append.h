@@ -106,9 +106,9 @@ class LogAppender {
   Result<std::optional<Duplicate>> checkProducer(const ProducerBatch& batch, const AppendRequest& request);
   void queueDuplicate(Pending pending, const Duplicate& first);
   bool mayHaveOvertaken(const ProducerBatch& batch, Error verdict, const AppendRequest& request);
-  Obstacle makeRoom(uint64_t bytes, OffsetRange batch, WallMs now, bool isBacklog);
+  Obstacle makeRoom(uint64_t bytes, OffsetRange batch, WallMs now, const AppendRequest& request);
   std::optional<Failure> noteGaps(Offset below);
-  bool mustRoll(const HeldSegment& active, uint64_t bytes, Offset last, WallMs now, bool isBacklog);
+  bool mustRoll(const HeldSegment& active, uint64_t bytes, Offset last, WallMs now, const AppendRequest& request);
   FileRef claimDirectory();
   void sealActive();
   void refuse(Pending pending, Failure failure);
@@ -119,6 +119,7 @@ class LogAppender {
   Offset next_;            // end_ plus what is queued
   Offset awaitedSync_{0};  // the next append waits until the log is synced so far
   Offset announced_;       // the end that the observer knows
+  Offset rolledFor_{-1};   // the last rollsAt that a batch has reached; behind a gap it is above the segment's base
   ProducerState producers_;
   ProducerMemory producerMemory_;
   size_t expiredProducers_ = 0;  // since the last roll

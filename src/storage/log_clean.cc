@@ -38,14 +38,15 @@ CompactionLimit LogCleaning::done() const {
           longKept_};
 }
 
-void LogCleaning::setLimit(CompactionLimit limit) {
-  if (limit.end < std::exchange(limit_, limit).end) cancel();
-}
-
 // The active segment is never cleaned, and a quiet one would never be sealed.
 void LogCleaning::rollForCompaction() {
-  if (log_.unusable() || !log_.settings().cleanup.compacts) return;
-  if (auto rolled = log_.appender.rollIfOlderThan(log_.settings().maxCompactionLagMs); !rolled) {
+  if (log_.unusable() || !log_.settings().cleanup.compacts || log_.segments.empty()) return;
+  int64_t ageMax = log_.settings().maxCompactionLagMs;
+  if (limit_.end <= log_.appender.end()) {  // a follower seals only what its leader has compacted
+    if (limit_.end <= std::max(log_.segments.active().segment->base(), done().end)) return;
+    ageMax = INT64_MIN;
+  }
+  if (auto rolled = log_.appender.rollIfOlderThan(ageMax); !rolled) {
     log_.home->shard.log().warning("roll-failed", "{}: {}", log_.name, rolled.failure().message);
   }
 }
@@ -59,17 +60,23 @@ std::optional<CleanRange> LogCleaning::cleanRange() {
   if (range.dirty > log_.appender.end()) range.dirty = log_.start.offset();
   // What a record is dropped for has to be safe itself: committed, stable, and on the disk with the marker that says
   // so.
-  Offset bound = log_.offsets.lastStable(log_.offsets.highWatermark());
+  const Offset stable = log_.offsets.lastStable(log_.offsets.highWatermark());
+  Offset bound = stable;
   if (log_.durability.persistentEnd() < log_.appender.end()) bound = std::min(bound, log_.durability.syncedStable());
   bound = std::min(bound, log_.journal.voidEnd());
   // A busy log need not wait for the next checkpoint to move these limits.
   if (log_.journal.hasUnsynced() && bound < log_.segments.active().segment->base()) log_.durability.requestSyncLater();
+  bound = std::min(bound, limit_.end);
+  // A clean ends inside a segment only if the bound is not about to move on. All of that segment is written anew.
+  const bool mayEndInside = bound == limit_.end || (bound == stable && log_.start.isStalled());
+  const Offset replaceableEnd = std::min(log_.durability.persistentEnd(), log_.journal.voidEnd());
   const WallMs now = log_.home->wall.now();
   range.uncleanable = log_.segments.begin()->first;
   WallMs earliest(INT64_MAX);
   for (auto at = log_.segments.begin(); std::next(at) != log_.segments.end(); ++at) {
-    const Offset end = log_.segments.endOf(at);
-    if (end > std::min(bound, limit_.end)) break;
+    Offset end = log_.segments.endOf(at);
+    if (end > bound && (!mayEndInside || at->first >= bound || end > replaceableEnd)) break;
+    end = std::min(end, bound);
     const bool isDirty = end > range.dirty;
     if (isDirty && log_.settings().minCompactionLagMs > 0 &&
         now - at->second.ageFrom() < log_.settings().minCompactionLagMs)
@@ -83,7 +90,7 @@ std::optional<CleanRange> LogCleaning::cleanRange() {
   if (range.dirtyBytes == 0 || range.uncleanable <= range.dirty) return std::nullopt;
   range.isLate = earliest.value() != INT64_MAX && now - earliest > log_.settings().maxCompactionLagMs;
   // A follower makes one pass for each of its leader's. Its own dirty ratio could let it skip one, and keep far more.
-  range.isLate |= limit_.end <= log_.appender.end() && log_.segments.holding(limit_.end)->first == range.uncleanable;
+  range.isLate |= range.uncleanable == limit_.end;
   return range;
 }
 

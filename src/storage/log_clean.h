@@ -14,7 +14,7 @@ namespace mq::storage {
 
 struct CleanRange {
   Offset dirty;        // from here on nothing has been cleaned
-  Offset uncleanable;  // the base of the first segment that may not be
+  Offset uncleanable;  // from here on nothing may be; it can lie inside a sealed segment
   uint64_t cleanBytes = 0;
   uint64_t dirtyBytes = 0;  // of [dirty, uncleanable)
   bool isLate = false;      // max.compaction.lag.ms is over for some of it, or the leader has compacted it
@@ -33,7 +33,7 @@ class LogCleaning {
 
   // As in Log.
   CompactionLimit done() const;
-  void setLimit(CompactionLimit limit);
+  void setLimit(CompactionLimit limit) { limit_ = limit; }
   void cancel() { isCancelled_ = true; }
   bool isCancelled() const { return isCancelled_; }  // the latest plan
 

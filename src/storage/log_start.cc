@@ -108,7 +108,25 @@ Co<void> LogStart::storeStartNow(Offset start, Answer answer) {
 
 // The active segment is never deleted, so it is sealed once all its records lie below the start.
 void LogStart::sealIfDeleted() {
-  if (!log_.locks.admits(LogOp::append) || start_ < log_.appender.end()) return;
+  if (log_.locks.admits(LogOp::append) && start_ >= log_.appender.end()) seal();
+}
+
+bool LogStart::isStalled() const {
+  return stall_ && stall_->lasts && stall_->highWatermark == log_.offsets.highWatermark();
+}
+
+// Appends with acks=1 would keep the segment of the last committed records young.
+void LogStart::sealIfStalled() {
+  constexpr Duration kStalledAfter = 5s;
+  const Offset highWatermark = log_.offsets.highWatermark();
+  if (highWatermark >= log_.appender.end()) return stall_.reset();
+  const Instant now = log_.home->shard.now();
+  if (!stall_ || stall_->highWatermark != highWatermark) stall_ = Stall{highWatermark, now};
+  stall_->lasts = now - stall_->since >= kStalledAfter;
+  if (stall_->lasts && log_.segments.active().segment->base() < highWatermark) seal();
+}
+
+void LogStart::seal() {
   if (const Result<void> rolled = log_.appender.roll(); !rolled && !log_.unusable())
     log_.home->shard.log().warning("roll-failed", "{}: {}", log_.name, rolled.failure().message);
 }
@@ -239,8 +257,10 @@ RetentionRules LogStart::retentionRules() const {
 void LogStart::enforceRetention() {
   if (log_.unusable() || !log_.locks.admits(LogOp::append) || log_.segments.empty()) return;
   sealIfDeleted();
+  sealIfStalled();
   if (!log_.settings().cleanup.deletes) return;
-  const std::vector<SegmentInfo> segments = agedSegments(log_);
+  std::vector<SegmentInfo> segments = agedSegments(log_);
+  if (isStalled()) endSegmentAt(segments, log_.offsets.highWatermark());
   const RetentionRules rules = retentionRules();
   auto [start, rollActive] = decideRetention(segments, rules);
   if (start > start_ && rollActive && !log_.appender.roll()) {

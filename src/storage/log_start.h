@@ -33,6 +33,7 @@ class LogStart {
   void limitRetention(RetentionOwner owner, RetentionLimits limits) { limits_[static_cast<size_t>(owner)] = limits; }
   void enforceRetention();
   RetentionRules retentionRules() const;
+  bool isStalled() const;
 
   std::optional<Trimmable> trimmable() const;  // the oldest segment, if a full disk may delete it early
   kj::Promise<bool> trimTo(Offset start);      // its files are unlinked at once; false: it could not be
@@ -50,12 +51,20 @@ class LogStart {
   void storeStart(Answer answer);
   Co<void> storeStartNow(Offset start, Answer answer);
   void sealIfDeleted();
+  void sealIfStalled();
+  void seal();
   Offset keepFrom() const;
 
   LogParts& log_;
   Offset start_;
   Offset storedStart_;  // what a crash would find
   bool trimming_ = false;
+  struct Stall {
+    Offset highWatermark;
+    Instant since;
+    bool lasts = false;  // a later check has found it too
+  };
+  std::optional<Stall> stall_;
   std::array<RetentionLimits, 2> limits_;  // by RetentionOwner
 };
 

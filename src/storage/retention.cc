@@ -4,6 +4,14 @@
 
 namespace mq::storage {
 
+void endSegmentAt(std::span<SegmentInfo> segments, Offset offset) {
+  const auto holder = std::ranges::upper_bound(segments, offset, {}, &SegmentInfo::end);
+  if (holder == segments.end() || holder->base >= offset) return;
+  holder->end = offset;
+  holder->isActive = false;
+  holder->isPart = true;
+}
+
 RetentionDecision decideRetention(std::span<const SegmentInfo> segments, const RetentionRules& rules) {
   uint64_t left = 0;
   for (const SegmentInfo& segment : segments) left += segment.bytes;

@@ -16,6 +16,7 @@ struct SegmentInfo {
   WallMs firstAppend = kNoTimestamp;  // by this broker's clock
   bool isActive = false;
   WallMs lastAppend = kNoTimestamp;  // by this broker's clock
+  bool isPart = false;               // of endSegmentAt(); the size and the times are those of the whole segment
 };
 
 struct RetentionRules {
@@ -30,6 +31,9 @@ struct RetentionDecision {
   Offset start;              // never below RetentionRules::start
   bool rollsActive = false;  // the active segment has expired too, so the log needs a new one first
 };
+
+// Makes the segment that holds this offset count as one that was sealed there. For a log that is stalled.
+void endSegmentAt(std::span<SegmentInfo> segments, Offset offset);
 
 // `segments` are all segments of the log, oldest first.
 RetentionDecision decideRetention(std::span<const SegmentInfo> segments, const RetentionRules& rules);

@@ -164,8 +164,10 @@ void TieredPartition::applyRetention(storage::Log& log) {
   if (!hasManifest() && !problem_) return;
   const std::span<const ObjectEntry> tiered = hasManifest() ? objects() : std::span(&whole, 1);
   const Offset start = partition_->logStart();
+  std::vector<storage::SegmentInfo> segments = log.segments();
+  if (log.isStalled()) storage::endSegmentAt(segments, partition_->highWatermark());
   const storage::RetentionDecision decision =
-      decideTotalRetention(tiered, log.segments(), deletable(), settings(), context_.wall.now());
+      decideTotalRetention(tiered, segments, deletable(), settings(), context_.wall.now());
   if (decision.start <= start || (decision.rollsActive && !log.roll())) return;
   shard_.log().info("retention", "{}: log start moves from {} to {}", partition_->name(), start, decision.start);
   isMovingStart_ = true;
@@ -178,10 +180,14 @@ void TieredPartition::applyRetention(storage::Log& log) {
 
 // --- what there is to do
 
-Segments TieredPartition::dueSegments(Segments segments) const {
-  const Offset stable = std::min(partition_->lastStableOffset(), partition_->tieredLog()->durableEnd());
-  return dueForUpload(segments, {std::max(head().end, partition_->logStart()), stable}, settings(),
-                      context_.wall.now());
+std::vector<storage::SegmentInfo> TieredPartition::dueSegments() const {
+  const storage::Log& log = *partition_->tieredLog();
+  const Offset stable = std::min(partition_->lastStableOffset(), log.durableEnd());
+  std::vector<storage::SegmentInfo> segments = log.segments();
+  if (log.isStalled() && stable < log.sealedEnd()) storage::endSegmentAt(segments, stable);
+  const Segments due =
+      dueForUpload(segments, {std::max(head().end, partition_->logStart()), stable}, settings(), context_.wall.now());
+  return {due.begin(), due.end()};
 }
 
 bool TieredPartition::needsRecall() const {
@@ -197,7 +203,7 @@ bool TieredPartition::endsRecall() const {
 bool TieredPartition::needsUpload() const {
   if (!isLeading() || !settings().remoteStorage || settings().remoteCopyDisabled || settings().remoteRecall)
     return false;
-  return shard_.now() >= readableAt_ && !dueSegments(partition_->segments()).empty();
+  return shard_.now() >= readableAt_ && !dueSegments().empty();
 }
 
 // A restore takes the log start from the manifest, so every move of the start is written.
@@ -375,8 +381,7 @@ Co<Result<void>> TieredPartition::changeHead() {
   if (!changed) uploaded_.reset();  // the trim takes its sequence, so the sweep may free its objects
   if (changed && needsUpload()) changed = co_await context_.store.awaitPermit(&StoreAccess::write);
   if (changed && needsUpload())
-    co_await prepareToPin(*partition_->tieredLog(), dueSegments(partition_->segments()),
-                          std::max(head().end, partition_->logStart()));
+    co_await prepareToPin(*partition_->tieredLog(), dueSegments(), std::max(head().end, partition_->logStart()));
   if (changed && needsUpload() && hasManifest()) changed = co_await upload();
   co_return changed;
 }
@@ -427,9 +432,8 @@ Co<Result<void>> TieredPartition::upload() {
   if (!uploaded_ || uploaded_->manifest.attempt.sequence != head().sequence + 1) {
     uploaded_.reset();
     if (Result<void> admitted = admitAttempt(); !admitted) co_return admitted;
-    const std::vector<storage::SegmentInfo> segments = partition_->segments();
     Result<PinnedSegments> pinned =
-        pinSegments(*partition_->tieredLog(), dueSegments(segments), std::max(head().end, partition_->logStart()));
+        pinSegments(*partition_->tieredLog(), dueSegments(), std::max(head().end, partition_->logStart()));
     if (!pinned) co_return pinned.failure();
     const size_t count = pinned->segments.size();
     if (count == 0) {

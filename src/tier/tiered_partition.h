@@ -61,7 +61,7 @@ class TieredPartition {
   void watchPredecessors();
   Co<void> patrol();
 
-  Segments dueSegments(Segments segments) const;
+  std::vector<storage::SegmentInfo> dueSegments() const;
   bool needsRecall() const;
   bool endsRecall() const;
   bool needsUpload() const;

@@ -68,11 +68,11 @@ Co<CutSegment> cutIntoObjects(Shard& shard, PinnedSegments::Segment segment, Obj
 Result<std::optional<storage::LogSlice>> sliceOf(storage::Log& log, const storage::SegmentInfo& segment, Offset from) {
   if (segment.bytes == 0) return std::optional(storage::LogSlice{.base = from, .end = from});
   // Up to the log end, because only a batch of a later segment proves that compaction has removed the rest of this one.
-  Result<storage::LogSlice> slice = log.read(from, INT32_MAX, log.end(), true);
+  Result<storage::LogSlice> slice = log.read(from, INT32_MAX, segment.isPart ? segment.end : log.end(), true);
   if (!slice) return slice.failure();
-  if (!slice->file) return std::optional<storage::LogSlice>();
+  if (!slice->file || (segment.isPart && slice->end != segment.end)) return std::optional<storage::LogSlice>();
   if (slice->base >= segment.end) return std::optional(storage::LogSlice{.base = from, .end = from});
-  if (slice->position + slice->length != segment.bytes) {
+  if (!segment.isPart && slice->position + slice->length != segment.bytes) {
     return failure(Error::corruptMessage, "the local segment {} is damaged after offset {}; see: mq help recovery",
                    segment.base, slice->end);
   }

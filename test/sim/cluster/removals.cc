@@ -4,6 +4,7 @@
 
 #include "fleet.h"
 #include "keyed_writer.h"
+#include "record/builder.h"
 #include "record/records.h"
 #include "run_to_end.h"
 #include "sim_store.h"
@@ -21,6 +22,8 @@
 #include "wire/fetch_response.h"
 #include "wire/incremental_alter_configs_request.h"
 #include "wire/incremental_alter_configs_response.h"
+#include "wire/produce_request.h"
+#include "wire/produce_response.h"
 
 namespace mq::sim {
 namespace {
@@ -140,6 +143,29 @@ class RemovalRun {
       co_await insist(*shard_, *client_, request, 2);
       co_await world.sleep(200ms);
     }
+  }
+
+  Co<void> trim(int64_t offset) {
+    wire::DeleteRecordsRequest request{.timeoutMs = 20'000};
+    request.topics = {{.name = topic(), .partitions = {{.partitionIndex = 0, .offset = offset}}}};
+    co_await insist(*shard_, *client_, request, 2);
+  }
+
+  // One attempt, always with the same key. True: the record was acknowledged.
+  Co<bool> offer(int16_t acks, size_t bytes) {
+    const std::string value(bytes, 'x');
+    record::BatchBuilder builder({});
+    builder.add({.timestamp = shard_->wallNow(), .key = asBytes(topic()), .value = asBytes(value)});
+    record::Workspace workspace;
+    const Buffer batch = builder.build(workspace);
+    wire::ProduceRequest request{.acks = acks, .timeoutMs = 2000};
+    request.topicData = {{.name = topic(), .partitionData = {{.records = wire::Blob(batch)}}}};
+    bool isAcknowledged = false;
+    co_await attempted(client_->call(std::move(request), 9).then([&](const auto& reply) {
+      isAcknowledged = errorOf(reply.message) == Error::none;
+    }));
+    co_await world.sleep(200ms);
+    co_return isAcknowledged;
   }
 
   // Each pass needs new segments.
@@ -262,8 +288,7 @@ class RemovalRun {
     co_await world.sleep(60s);
     co_await checkFollower();
     const size_t led = (co_await offsetsOf(leader())).size(), copied = (co_await offsetsOf(follower())).size();
-    if (copied > led + 2 * kSegmentRecordsMax)
-      violated("removal-followed: the follower has {} records of {}", copied, led);
+    if (copied != led) violated("removal-followed: the follower has {} records of {}", copied, led);
     co_await set("retention.ms", "1");
     co_await expect("an expired partition without records in its files", [&] { return bytesOf(2) + bytesOf(3) == 0; });
   }
@@ -358,9 +383,7 @@ class RemovalRun {
     co_await fleet_.stop(broker(second));
     co_await writer_->transact("first");
     co_await writer_->pad(random_.between(1, 10));
-    wire::DeleteRecordsRequest request{.timeoutMs = 20'000};
-    request.topics = {{.name = topic(), .partitions = {{.partitionIndex = 0, .offset = writer_->end()}}}};
-    co_await insist(*shard_, *client_, request, 2);
+    co_await trim(writer_->end());
     co_await writer_->pad(random_.between(1, 30));
     co_await writer_->transact("second");
     co_await settle();
@@ -390,6 +413,79 @@ class RemovalRun {
     co_await checkValues("a late marker");
   }
 
+  Co<void> setCleanerRate(const char* bytesPerSecond) {
+    for (const char* node : {"2", "3"})
+      co_await alter(metadata::ResourceType::broker, node, "log.cleaner.io.max.bytes.per.second", bytesPerSecond);
+  }
+
+  // One pass takes much longer than the time between two disturbances.
+  Co<void> disturbCompaction() {
+    const bool movesLeader = seed_ % 2 == 0;
+    co_await setCleanerRate("1000");
+    for (int left = 60; left > 0; --left) co_await writer_->put("key");
+    const uint64_t before = bytesOf(2);
+    co_await set("cleanup.policy", "compact");
+    for (int round = 0; std::max(bytesOf(2), bytesOf(3)) > before / 3; ++round) {
+      if (round == 100) violated("compaction-ends: {} and {} of {} bytes are left", bytesOf(2), bytesOf(3), before);
+      co_await (movesLeader ? elect(follower()) : set("retention.bytes", std::to_string(1'000'000 + round)));
+      co_await world.sleep(2s);
+    }
+    co_await setCleanerRate("10000000");
+    co_await checkValues("a disturbed compaction");
+  }
+
+  struct Remedy {
+    bool isTiered;
+    std::string_view name, value;  // of a setting; empty: a trim
+  };
+  static constexpr Remedy kRemedies[] = {{false, "retention.ms", "3000"},
+                                         {false, "", ""},
+                                         {false, "cleanup.policy", "compact"},
+                                         {true, "local.retention.ms", "3000"},
+                                         {true, "retention.ms", "3000"}};
+
+  // The high watermark stops inside the only segment, and the leader goes on taking records with acks=1.
+  Co<void> fillFollowers() {
+    constexpr size_t kRecordBytes = 20'000;
+    const Remedy& remedy = kRemedies[seed_ % std::size(kRemedies)];
+    const bool compacts = remedy.name == "cleanup.policy";
+    const int32_t large = leader();
+    std::vector small{follower()};
+    if (random_.chance(2, 3)) {
+      small.push_back(4);
+      co_await reassign({large, follower(), 4});
+    }
+    co_await set("internal.segment.bytes", "50000000");
+    co_await set("min.insync.replicas", "2");
+    if (remedy.isTiered) co_await set("remote.storage.enable", "true");
+    if (remedy.isTiered && remedy.name == "retention.ms") co_await set("remote.log.copy.disable", "true");
+    co_await settle();
+    for (const int32_t node : small) {
+      SimDisk& disk = broker(node).node.disk();
+      disk.mount(std::make_shared<bool>(false), 0)->open("/other", OpenMode::create)->truncate(8'000'000);
+      disk.setCapacity(disk.used() + random_.between(1'400'000, 1'800'000));
+    }
+    while (co_await offer(-1, kRecordBytes) || bytesOf(large) < 500'000) continue;
+    // Compaction needs some space for its result.
+    for (uint64_t left = random_.between(1, compacts ? 3 : 20); left > 0; --left) co_await offer(1, kRecordBytes);
+    if (random_.chance(1, 2)) co_await world.sleep(45s);  // the last follower leaves the ISR
+    if (partition().isr.size() == 1 && random_.chance(2, 3)) {
+      ++marks["full-under-new-epoch"];
+      co_await fleet_.stop(broker(large));
+      co_await fleet_.ensureServing();
+    }
+    auto left = [&] { return std::max(bytesOf(small.front()), bytesOf(small.back())); };
+    const uint64_t full = left();
+    kj::Promise<void> freeing =
+        remedy.name.empty() ? trim(-1) : set(std::string(remedy.name), std::string(remedy.value));
+    for (const Instant limit = world.now() + 100s; left() > full / 2 || !co_await offer(-1, 100);) {
+      if (world.now() > limit) violated("writes-resume: a follower has {} of its {} bytes left", left(), full);
+      co_await offer(1, 10);
+    }
+    co_await freeing;
+    co_await settle();
+  }
+
   struct Episode {
     const char* name;
     Co<void> (RemovalRun::*play)();
@@ -401,7 +497,9 @@ class RemovalRun {
                                           {"unclean", &RemovalRun::electUncleanly},
                                           {"two-leaders", &RemovalRun::copyFromTwoLeaders},
                                           {"open-trimmed", &RemovalRun::trimOpenTransaction},
-                                          {"late-marker", &RemovalRun::delayMarker}};
+                                          {"late-marker", &RemovalRun::delayMarker},
+                                          {"disturbed", &RemovalRun::disturbCompaction}};
+  static constexpr Episode kLastEpisode = {"full-followers", &RemovalRun::fillFollowers};
 
   Co<void> live(Shard& shard) {
     ClusterClient client(shard, {{broker(1).node.host(), 9092}});
@@ -409,7 +507,7 @@ class RemovalRun {
     client_ = &client;
     co_await settle();
     co_await create("__transaction_state", {4}, "compact");
-    for (const Episode* episode : {&kEpisodes[seed_ % std::size(kEpisodes)], &kEpisodes[0]}) {
+    for (const Episode* episode : {&kEpisodes[seed_ % std::size(kEpisodes)], &kEpisodes[0], &kLastEpisode}) {
       KeyedWriter writer(shard, client, random_.fork(), fmt::format("{}-{}", episode->name, ++marks[episode->name]));
       writer_ = &writer;
       world.tell("episode {}", episode->name);

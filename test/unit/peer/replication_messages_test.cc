@@ -39,7 +39,8 @@ struct Samples {
             .leaderEpoch = epoch(),
             .highWatermark = Offset(offset()),
             .logStart = Offset(random.chance(1, 2) ? -1 : offset()),
-            .diverging = {epoch(), Offset(random.chance(1, 2) ? -1 : offset())}};
+            .diverging = {epoch(), Offset(random.chance(1, 2) ? -1 : offset())},
+            .segmentBase = Offset(random.chance(1, 2) ? -1 : offset())};
   }
 };
 
@@ -85,6 +86,7 @@ TEST_CASE("replication messages: every kind survives the way") {
       REQUIRE(arrived[p].logStart == sent[p].logStart);
       REQUIRE(arrived[p].diverging.epoch == sent[p].diverging.epoch);
       REQUIRE(arrived[p].diverging.end == sent[p].diverging.end);
+      REQUIRE(arrived[p].segmentBase == sent[p].segmentBase);
       REQUIRE(arrived[p].bytes.size() == (p % 2 == 0 ? p + 1 : 0));
       if (p % 2 == 0) REQUIRE(arrived[p].bytes[p] == static_cast<uint8_t>(p));
     }

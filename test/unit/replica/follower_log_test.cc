@@ -58,6 +58,57 @@ TEST_CASE("A follower that copies several segments at once leaves no hole, which
   }
 }
 
+static std::string segmentBases(ReplicaWorld& w, int id) {
+  std::string text;
+  for (const storage::SegmentInfo& segment : w.log(id).segments()) text += fmt::format("{} ", segment.base);
+  return text;
+}
+
+TEST_CASE("A follower rolls where its leader does, and not by its own clock") {
+  withReplicas(2, [](ReplicaWorld& w) -> Co<void> {
+    config::TopicSettings hasty = w.partition(2).settings();
+    hasty.segmentMs = 1;
+    w.log(2).setSettings(hasty);
+    for (int batch = 1; batch <= 6; ++batch) {
+      w.produce(1, 5);
+      co_await w.sleep(100ms);
+      if (batch % 2 == 0) REQUIRE(w.log(1).roll());
+    }
+    CHECK(segmentBases(w, 2) == "0 10 20 ");
+    CHECK((co_await w.partition(1).deleteRecords(Offset(30))).has_value());  // no records tell of the last roll
+    CHECK(co_await w.within(5s, [&] { return segmentBases(w, 2) == "30 "; }));
+  });
+}
+
+TEST_CASE("A follower whose segments differ from its new leader's rolls once, and then with it") {
+  withReplicas(2, [](ReplicaWorld& w) -> Co<void> {
+    for (int batch = 1; batch <= 6; ++batch) {
+      w.produce(batch <= 2 ? 1 : 2, 5);
+      co_await w.sleep(1s);
+      if (batch == 1 || batch == 5) REQUIRE(w.log(2).roll());
+      if (batch == 2) w.lead(2, {1, 2});
+    }
+    CHECK(segmentBases(w, 2) == "0 5 25 ");
+    CHECK(segmentBases(w, 1) == "0 10 25 ");
+  });
+}
+
+TEST_CASE("A follower compacts exactly as far as its leader, also inside one of its segments") {
+  withReplicas(2, [](ReplicaWorld& w) -> Co<void> {
+    for (int batch = 1; batch <= 4; ++batch) {
+      Buffer bytes = storage::makeBatch({});  // compaction removes records without a key
+      CHECK((co_await w.partition(1).append(bytes, Acks::all)).has_value());
+      if (batch == 2) REQUIRE(w.log(2).roll());
+    }
+    w.lead(2, {1, 2});
+    config::TopicSettings compacted = w.partition(2).settings();
+    compacted.cleanup = {.deletes = false, .compacts = true};
+    for (int id : {1, 2}) w.partition(id).setSettings(compacted);
+    co_await w.sleep(90s);
+    for (int id : {1, 2}) CHECK(w.content(id) == "1-1@1 2-2@1 3-3@1");
+  });
+}
+
 TEST_CASE("Logs that differ only in deleted records raise no alarm") {
   withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
     w.produce(1, 5);

@@ -58,7 +58,7 @@ class Bench {
 
   // The log becomes what the clean leaves of it.
   std::string clean(WallMs now = kNow, std::map<ProducerId, LastOfProducer> producers = {}, bool keepsLast = false) {
-    KeyPass mapping(keys_, aborted_, dirty_);
+    KeyPass mapping(keys_, aborted_, dirty_, limit);
     for (const Buffer& batch : log_) {
       auto added = mapping.add(BatchView(batch), workspace_);
       REQUIRE(added.has_value());
@@ -69,7 +69,7 @@ class Bench {
                       {.now = now,
                        .deleteRetentionMs = 1000,
                        .mapped = mapping.end(),
-                       .uncleanable = keepsLast ? next_ : Offset(INT64_MAX),
+                       .uncleanable = keepsLast ? next_ : limit,
                        .producers = std::move(producers)});
     std::vector<Buffer> left;
     for (const Buffer& batch : log_) {
@@ -114,6 +114,7 @@ class Bench {
   const std::vector<AbortedTransaction>& aborted() const { return aborted_; }
   const std::vector<Buffer>& log() const { return log_; }
   uint64_t keyless = 0;
+  Offset limit{INT64_MAX};  // of the next clean
 
  private:
   void add(Buffer batch) {
@@ -144,6 +145,17 @@ TEST_CASE("cleaner: a tombstone gets its horizon at the first clean and goes at 
   CHECK(bench.clean(kNow + 999) == "1..2[1:a=null 2:b=1]!1001000");
   bench.put({{"c", std::nullopt}});
   CHECK(bench.clean(kNow + 1000) == "1..2[2:b=1]!1001000 3..3[3:c=null]!1002000");
+}
+
+TEST_CASE("cleaner: records behind the limit supersede nothing and stay as they are") {
+  Bench bench;
+  bench.put({{"a", "1"}}).put({{"b", "1"}}).put({{"a", "2"}, {"b", "2"}}).put({{"a", std::nullopt}});
+  bench.data(7, {{"c", "1"}}).end(7, false, 5);
+  bench.limit = Offset(3);
+  CHECK(bench.clean() == "1..1[1:b=1] 2..3[2:a=2 3:b=2] 4..4[4:a=null] 5..5[5:c=1] 6..6*abort");
+  CHECK(bench.aborted().size() == 1);
+  bench.limit = Offset(INT64_MAX);
+  CHECK(bench.clean() == "2..3[3:b=2] 4..4[4:a=null]!1001000 6..6*abort");
 }
 
 TEST_CASE("cleaner: a delete.retention.ms without end does not overflow into one that is over") {
