@@ -28,6 +28,12 @@ bool isCleanedLocally(const config::TopicSettings& settings) {
   return !settings.remoteStorage || (settings.remoteCopyDisabled && !settings.remoteRecall);
 }
 
+// A follower that has no room to copy the log as far as its leader has compacted it.
+bool isStuckBelow(const LogParts& log, Offset limit) {
+  if (limit == CompactionLimit{}.end || limit <= log.appender.end()) return false;
+  return log.home->shortage != DiskShortage::none || log.copy == CopyState::paused;
+}
+
 }  // namespace
 
 LogCleaning::LogCleaning(LogParts& log, const RecoveredLog& recovered)
@@ -42,7 +48,8 @@ CompactionLimit LogCleaning::done() const {
 void LogCleaning::rollForCompaction() {
   if (log_.unusable() || !log_.settings().cleanup.compacts || log_.segments.empty()) return;
   int64_t ageMax = log_.settings().maxCompactionLagMs;
-  if (limit_.end <= log_.appender.end()) {  // a follower seals only what its leader has compacted
+  // A follower seals what its leader has compacted, whatever its age.
+  if (limit_.end <= log_.appender.end() || isStuckBelow(log_, limit_.end)) {
     if (limit_.end <= std::max(log_.segments.active().segment->base(), done().end)) return;
     ageMax = INT64_MIN;
   }
@@ -90,7 +97,7 @@ std::optional<CleanRange> LogCleaning::cleanRange() {
   if (range.dirtyBytes == 0 || range.uncleanable <= range.dirty) return std::nullopt;
   range.isLate = earliest.value() != INT64_MAX && now - earliest > log_.settings().maxCompactionLagMs;
   // A follower makes one pass for each of its leader's. Its own dirty ratio could let it skip one, and keep far more.
-  range.isLate |= range.uncleanable == limit_.end;
+  range.isLate |= range.uncleanable == limit_.end || isStuckBelow(log_, limit_.end);
   return range;
 }
 

@@ -161,7 +161,7 @@ class RemovalRun {
     wire::ProduceRequest request{.acks = acks, .timeoutMs = 2000};
     request.topicData = {{.name = topic(), .partitionData = {{.records = wire::Blob(batch)}}}};
     bool isAcknowledged = false;
-    co_await attempted(client_->call(std::move(request), 9).then([&](const auto& reply) {
+    co_await attempted(client_->call(std::move(request), 9).then([&](Answer<wire::ProduceResponse>&& reply) {
       isAcknowledged = errorOf(reply.message) == Error::none;
     }));
     co_await world.sleep(200ms);
@@ -468,10 +468,13 @@ class RemovalRun {
     while (co_await offer(-1, kRecordBytes) || bytesOf(large) < 500'000) continue;
     // Compaction needs some space for its result.
     for (uint64_t left = random_.between(1, compacts ? 3 : 20); left > 0; --left) co_await offer(1, kRecordBytes);
-    if (random_.chance(1, 2)) co_await world.sleep(45s);  // the last follower leaves the ISR
-    if (partition().isr.size() == 1 && random_.chance(2, 3)) {
-      ++marks["full-under-new-epoch"];
+    if (random_.chance(1, 3)) co_await world.sleep(45s);  // longer than a follower may lag
+    // In a new leader epoch, a follower needs the uncommitted records too before it is in sync again.
+    if (random_.chance(1, 2)) {
+      for (const int32_t node : small) co_await fleet_.stop(broker(node));
       co_await fleet_.stop(broker(large));
+      fleet_.start(broker(large));
+      co_await expect("a leader", [&] { return broker(large).isServing() && leader() == large; });
       co_await fleet_.ensureServing();
     }
     auto left = [&] { return std::max(bytesOf(small.front()), bytesOf(small.back())); };
