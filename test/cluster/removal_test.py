@@ -46,7 +46,7 @@ def test_a_tool_that_keeps_applying_the_same_settings_starves_no_compaction():
         assert eventually(lambda: configure(node, "cleanup.policy=compact", f"max.message.bytes={now_ms() % MIB + MIB}") or count(node) < 10, WITHIN)
 
 
-def test_a_follower_with_other_segments_keeps_at_most_one_more():
+def test_a_follower_with_a_larger_segment_size_keeps_no_more_than_its_leader():
     def prepare(number, node):
         node.arguments += settings(log_segment_bytes=(4 + number) * MIB // 4, log_retention_check_interval_ms=100, log_segment_delete_delay_ms=0)
 
@@ -57,7 +57,7 @@ def test_a_follower_with_other_segments_keeps_at_most_one_more():
             configure(cluster[1], setting)
             assert eventually(lambda kept=kept: stored_bytes(cluster[1]) < kept, WITHIN)
             for number in 2, 3:
-                assert eventually(lambda n=number: stored_bytes(cluster[n]) <= stored_bytes(cluster[1]) + (4 + n) * MIB // 4, WITHIN)
+                assert eventually(lambda n=number: stored_bytes(cluster[n]) == stored_bytes(cluster[1]), WITHIN)
             print(setting, [stored_bytes(node) for node in cluster.nodes.values()])
         configure(cluster[1], "cleanup.policy=delete", "retention.ms=1")
         assert eventually(lambda: not any(map(stored_bytes, cluster.nodes.values())), WITHIN)
