@@ -54,7 +54,7 @@ class RemovalRun {
           {"producer.id.expiration.ms", seed_ % 3 == 0 ? kDay : "5000"},
           {"producer.id.expiration.check.interval.ms", "1000"},
           {"log.journal.bytes", "65536"},
-          {"disk.reserve.bytes", "0"}};
+          {"disk.reserve.bytes", "65536"}};
       for (const auto& [name, value] : settings) broker.input.flags.push_back({name, value, "sim"});
     }
   }
@@ -414,7 +414,7 @@ class RemovalRun {
   }
 
   Co<void> setCleanerRate(const char* bytesPerSecond) {
-    for (const char* node : {"2", "3"})
+    for (const char* node : {"2", "3", "4"})
       co_await alter(metadata::ResourceType::broker, node, "log.cleaner.io.max.bytes.per.second", bytesPerSecond);
   }
 
@@ -455,6 +455,7 @@ class RemovalRun {
       small.push_back(4);
       co_await reassign({large, follower(), 4});
     }
+    co_await setCleanerRate("10000000");
     co_await set("internal.segment.bytes", "50000000");
     co_await set("min.insync.replicas", "2");
     if (remedy.isTiered) co_await set("remote.storage.enable", "true");
@@ -477,6 +478,8 @@ class RemovalRun {
       co_await expect("a leader", [&] { return broker(large).isServing() && leader() == large; });
       co_await fleet_.ensureServing();
     }
+    // Small records may still get through, and then the high watermark does not stand still.
+    if (compacts) co_await set("max.compaction.lag.ms", "30000");
     auto left = [&] { return std::max(bytesOf(small.front()), bytesOf(small.back())); };
     const uint64_t full = left();
     kj::Promise<void> freeing =
