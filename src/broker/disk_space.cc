@@ -27,9 +27,10 @@ Co<LocalLogs> measureLogs(NodeParts& node, std::vector<replica::CopyRequest> ask
   for (const auto& entry : byShard) {
     auto measure = [partitions = node.partitions[entry.first], own = entry.second] {
       LocalLogs found;
-      for (const auto& [id, from] : own)
-        if (replica::Partition* partition = partitions->find(id); partition != nullptr && !partition->offlineReason())
-          found[id] = {partition->logEnd(), partition->sizeBytes(), partition->bytesFrom(from)};
+      for (const replica::CopyRequest& log : own)
+        if (replica::Partition* partition = partitions->find(log.id);
+            partition != nullptr && !partition->offlineReason())
+          found[log.id] = {partition->logEnd(), partition->sizeBytes(), partition->bytesFrom(log.from)};
       return found;
     };
     LocalLogs found = co_await node.first.call(entry.first, std::move(measure));

@@ -86,4 +86,5 @@ struct CopyRequest {
   topicLow @1 :UInt64;
   partition @2 :Int32;
   from @3 :Int64;
+  includesUncommitted @4 :Bool;
 }

@@ -164,10 +164,11 @@ std::vector<replica::DurableReport> read(capnp::List<schema::DurableReport>::Rea
 void write(schema::CopyRequest::Builder into, const replica::CopyRequest& request) {
   writeId(into, request.id);
   into.setFrom(request.from.value());
+  into.setIncludesUncommitted(request.includesUncommitted);
 }
 
 replica::CopyRequest read(schema::CopyRequest::Reader request) {
-  return {readId(request), offsetAtLeast(0, request.getFrom())};
+  return {readId(request), offsetAtLeast(0, request.getFrom()), request.getIncludesUncommitted()};
 }
 
 }  // namespace mq::peer

@@ -99,9 +99,9 @@ Co<void> Healer::mend(Case& ailing) {
   bool isLost = false, isStuck = false;
   Buffer copy;  // the last one, which may cover the next damage too
   for (OffsetRange damage : partition.damage()) {
-    if (damage.first >= partition.highWatermark()) {
+    if (damage.first >= partition.highWatermark() && !partition.isLeader()) {
       // A follower soon truncates or commits these offsets, unless the damage makes its truncation fail.
-      isStuck = partition.isLeader() || partition.hasFailedToTruncate();
+      isStuck = partition.hasFailedToTruncate();
       break;
     }
     copy = batchesFrom(copy, damage.first);
@@ -119,10 +119,11 @@ Co<void> Healer::mend(Case& ailing) {
       damaged += outcome.errorCode() == Error::corruptMessage;
     }
     if (outcome && *outcome == Mended::done) continue;
-    ailing.needsRefill |= unfit > 0;
+    // A follower's uncommitted batches may differ from the leader's, and another follower may yet respond.
+    const bool isUncommitted = damage.end > partition.highWatermark();
+    ailing.needsRefill |= unfit > 0 && !isUncommitted;
     isLost |= damaged == others;
-    // A leader is not refilled here, because the election could choose a follower that lacks another one's records.
-    isStuck |= !partition.isLeader() && partition.hasFailedToTruncate() && damage.end > partition.highWatermark();
+    isStuck |= isUncommitted && (partition.isLeader() || partition.hasFailedToTruncate());
   }
   if (isStuck && ++ailing.uncommittedRounds > kUncommittedRoundsMax) ailing.needsRefill = true;
   partition.setBeyondRepair(isLost);
@@ -134,7 +135,7 @@ Co<Result<Mended>> Healer::mendFrom(NodeId node, Partition& partition, OffsetRan
   // The log may start within the batch.
   for (Offset from = std::max(damage.first, partition.localStart());
        from < damage.end && copy.size() < kPatchBytesMax;) {
-    Result<Buffer> more = co_await copy_(node, {partition.id(), from});
+    Result<Buffer> more = co_await copy_(node, {partition.id(), from, damage.end > partition.highWatermark()});
     if (!more) co_return more.failure();
     const Offset end = endOf(*more);
     if (end <= from) co_return Mended::later;

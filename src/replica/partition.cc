@@ -15,6 +15,11 @@ namespace {
 constexpr Duration kCutAgainAfter = 1s;
 
 Failure storageFailure(std::string reason) { return Failure(Error::kafkaStorageError, std::move(reason)); }
+// Readers try again while another replica may repair the damage.
+Error errorForReader(Error error, const std::vector<NodeId>& replicas, const RepairState& repair) {
+  const bool isBeingMended = error == Error::corruptMessage && replicas.size() > 1 && !repair.isBeyondRepair();
+  return isBeingMended ? Error::kafkaStorageError : error;
+}
 // Such a leader counts as damaged. It serves nothing until its tiered records are put back or trimmed.
 bool hasLostTierSeed(Partition& partition, RemoteReader* remote) {
   return partition.needsTierSeed() && partition.isLeader() && remote != nullptr && !remote->epochs(partition);
@@ -71,6 +76,7 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
   if (wasLeader) leaderCompacted_ = storage::kNothingCompacted;
   setPolicyKeepFrom(isNews ? Offset(0) : policyKeepFrom_);
   isDiverged_ = std::ranges::count(assignment.diverged, self_) > 0;
+  if (!isFollower()) log_->limitLastEpoch(leaderEpoch_);  // a follower compares that batch with its leader's
   callHealer();
   if (isLeader()) {
     asLeader_.lead(assignment, isNews);
@@ -385,9 +391,7 @@ Fetched Partition::fetch(const Fetch& request) {
   Result<storage::LogSlice> slice =
       log_->read(std::max(request.from, localStart()), request.bytesMax, upTo, request.firstBatchWhole, disk);
   if (!slice) {
-    const bool isBeingMended =
-        slice.errorCode() == Error::corruptMessage && replicas_.size() > 1 && !repair_.isBeyondRepair();
-    fetched.error = isBeingMended ? Error::kafkaStorageError : slice.errorCode();
+    fetched.error = errorForReader(slice.errorCode(), replicas_, repair_);
     return fetched;
   }
   if (request.isolation == Isolation::readCommitted && slice->file) {
@@ -397,7 +401,6 @@ Fetched Partition::fetch(const Fetch& request) {
     fetched.aborted = std::move(*aborted);
   }
   if (takePending(request, *slice, fetched)) return fetched;
-  if (repair_.isRepeatedRead(request.from)) suspect(request.from);
   if (request.isCounted) countBytesOut(slice->length);
   fetched.file = std::move(slice->file);
   fetched.position = slice->position;
@@ -498,7 +501,8 @@ kj::Promise<Result<FoundOffset>> Partition::findOffset(int64_t timestamp, Isolat
   auto run = [](std::shared_ptr<Partition> self, int64_t timestamp, Isolation isolation) -> Co<Result<FoundOffset>> {
     Result<storage::TimestampedOffset> found = co_await self->offsetForTime(timestamp);
     if (self->stopped_) co_return *self->stopped_;
-    if (!found) co_return found.failure();
+    if (!found)
+      co_return Failure(errorForReader(found.errorCode(), self->replicas_, self->repair_), found.failure().message);
     // Nobody may learn of records that nobody may read yet.
     bool special = timestamp == static_cast<int64_t>(Position::earliest) ||
                    timestamp == static_cast<int64_t>(Position::earliestLocal) ||

@@ -75,7 +75,7 @@ struct AbortedTransaction {
 // again.
 enum class Pending : uint8_t {
   no,
-  disk,      // a load, an index check, a compaction's swap of segments, or a move to another disk
+  disk,      // a load, a check, a compaction's swap of segments, or a move to another disk
   download,  // from tiered storage
 };
 
@@ -151,7 +151,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
     virtual ~Watcher() = default;
     virtual void readable(Partition& partition, uint64_t bytes) = 0;  // about so many more
     virtual void changed(Partition& partition) = 0;                   // deleted, offline, another leader or epoch
-    virtual void loaded(Partition& partition) = 0;                    // only for consumers whose records are pending
+    virtual void loaded(Partition& partition) = 0;                    // only for readers whose records are pending
     virtual void startMoved(Partition& partition) = 0;                // followers are to follow
     virtual void ails(Partition& partition) = 0;                      // see ails()
     virtual void active(Partition& partition) = 0;                    // see isStillActive()
@@ -285,7 +285,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   std::optional<Offset> unreadableSegment() const { return log_ ? log_->unreadableSegment() : std::nullopt; }
   bool isDamaged() const { return !offlineReason() && (isUnreadable() || !damage().empty()); }
   kj::Promise<storage::Mended> mend(Offset first, Buffer copy);
-  kj::Promise<Result<Buffer>> copy(Offset from);  // see CopyRequest
+  kj::Promise<Result<Buffer>> copy(const CopyRequest& request);
   // Until then readers that meet damage are told to try again (KAFKA_STORAGE_ERROR), from then on CORRUPT_MESSAGE.
   void setBeyondRepair(bool is) { repair_.setBeyondRepair(is); }
   // While it is held back it names no place: nobody may come to count on a log that is about to be given up.
@@ -346,6 +346,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
 
   void written(Offset end) override { asLeader_.written(end); }
   void readable() override;
+  void checked() override { noteLoaded(); }
   void durable(Offset end) override;
   void notDurable(Offset from, const kj::Exception& reason) override { appends_.notDurable(from, reason); }
   void startMoved(Offset) override { watcher_.startMoved(*this); }
@@ -355,7 +356,7 @@ class Partition final : private storage::LogObserver, public std::enable_shared_
   void noteActive();
   void noteReady();
   void noteLoaded();
-  kj::Promise<Result<Buffer>> readCopy(Offset from);
+  kj::Promise<Result<Buffer>> readCopy(const CopyRequest& request);
   bool takePending(const Fetch& request, storage::LogSlice& slice, Fetched& fetched);
 
   // none, or why a client cannot be served with its idea of the leader epoch (-1: it has none).

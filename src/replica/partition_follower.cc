@@ -32,11 +32,13 @@ bool FollowerRole::mayCopy() const { return replica_.isFollower() && !replica_.i
 
 std::optional<FollowPlace> FollowerRole::followPlace() const {
   if (!mayCopy() || replica_.repair_.isHeldBack() || log().offlineReason()) return std::nullopt;
+  const auto unconfirmed = log().unconfirmedBatch();
+  const Offset from = unconfirmed ? unconfirmed->offsets.first : log().end();
   return FollowPlace{.id = replica_.id_,
                      .leaderEpoch = replica_.leaderEpoch_,
-                     .from = log().end(),
-                     .lastEpoch = log().lastEpoch(),
-                     .durable = log().durableEnd(),
+                     .from = from,
+                     .lastEpoch = unconfirmed ? storage::epochAt(log().epochs(), from - 1) : log().lastEpoch(),
+                     .durable = std::min(log().durableEnd(), from),
                      .logStart = std::min(replica_.durableStart_, log().start()),
                      .compacted = log().compactedEnd(),
                      .isRecalled = replica_.isRecalled(),
@@ -63,6 +65,9 @@ std::optional<FollowerRole::Next> FollowerRole::replicate(const Followed& news,
     default: return Next::later;
   }
   if (news.leaderEpoch != replica_.leaderEpoch_) return Next::stay;
+  if (const auto last = log().unconfirmedBatch();
+      last && (news.diverging.end.value() < 0 || last->offsets.end <= replica_.highWatermark_))
+    return compareLastBatch(*last, news);
   if (news.error == Error::offsetOutOfRange) {
     leaderStart_ = news.logStart;
     const bool missedRecall =
@@ -159,6 +164,24 @@ std::optional<FollowerRole::Next> FollowerRole::replicate(const Followed& news,
                     .rollsAt = rollsAt};
   log().submit(std::move(entry));
   return std::nullopt;
+}
+
+// After a crash the follower fetches its last batch again. If that batch had a damaged epoch, the leader could take a
+// diverged log for its own. Wherever the epoch cannot mislead, the next fetch compares the logs as usual.
+FollowerRole::Next FollowerRole::compareLastBatch(const storage::LastBatch& own, const Followed& news) {
+  const record::NextBatch first = record::nextBatch(news.bytes);
+  const auto theirs =
+      first.kind == record::NextBatch::Kind::whole ? std::optional(record::BatchView(first.batch)) : std::nullopt;
+  const bool hasSameRecords = theirs && theirs->baseOffset() == own.offsets.first && theirs->crc() == own.crc;
+  const bool isCommitted = own.offsets.end <= replica_.highWatermark_;
+  const bool differs = hasSameRecords ? theirs->leaderEpoch() != own.epoch : !isCommitted;
+  if (news.error != Error::none || !differs) {
+    log().confirmLastBatch();
+    return Next::ask;
+  }
+  leaderStart_ = news.logStart;
+  cutTo(own.offsets.first, hasSameRecords);
+  return Next::stay;
 }
 
 FollowerRole::Next FollowerRole::copied(LeaderEpoch epoch, const Result<storage::Appended>& appended) {

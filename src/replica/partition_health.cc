@@ -78,17 +78,19 @@ bool Partition::judgeContact(bool isQuorumSilent, bool reachesLeader) {
   return isCutOff && isLeader();
 }
 
-kj::Promise<Result<Buffer>> Partition::copy(Offset from) {
+kj::Promise<Result<Buffer>> Partition::copy(const CopyRequest& request) {
   if (stopped_ || isCutting_) return Result<Buffer>(Error::notLeaderOrFollower);
-  return log_->prepareRead({from, highWatermark_}, kCopyBytes).then([self = shared_from_this(), from] {
-    return self->readCopy(from);
+  const Offset end = request.includesUncommitted ? log_->end() : highWatermark_;
+  return log_->prepareRead({request.from, end}, kCopyBytes).then([self = shared_from_this(), request] {
+    return self->readCopy(request);
   });
 }
 
-kj::Promise<Result<Buffer>> Partition::readCopy(Offset from) {
+kj::Promise<Result<Buffer>> Partition::readCopy(const CopyRequest& request) {
   if (stopped_ || isCutting_) return Result<Buffer>(Error::notLeaderOrFollower);
-  if (from > log_->end()) return Result<Buffer>(Buffer());  // not yet
-  Result<storage::LogSlice> slice = log_->read(from, kCopyBytes, highWatermark_, true);
+  if (request.from > log_->end()) return Result<Buffer>(Buffer());  // not yet
+  const Offset end = request.includesUncommitted ? log_->end() : highWatermark_;
+  Result<storage::LogSlice> slice = log_->read(request.from, kCopyBytes, end, true);
   if (!slice) return Result<Buffer>(slice.failure());
   if (!slice->file) return Result<Buffer>(Buffer());
   auto read = [slice = *slice] {
@@ -98,7 +100,7 @@ kj::Promise<Result<Buffer>> Partition::readCopy(Offset from) {
     return bytes;
   };
   return shard_.within(kCopyReadWithin, shard_.run(Pool::read, read, slice->file->disk()))
-      .then([self = shared_from_this(), from](Buffer&& bytes) -> Result<Buffer> {
+      .then([self = shared_from_this(), from = request.from](Buffer&& bytes) -> Result<Buffer> {
         if (!bytes.empty()) return std::move(bytes);
         self->suspect(from);
         return Error::corruptMessage;

@@ -385,7 +385,7 @@ void Partitions::refill(const TopicIdPartition& id) {
 kj::Promise<Result<Buffer>> Partitions::copy(const CopyRequest& request) {
   Partition* partition = find(request.id);
   if (!partition) return Result<Buffer>(whyMissing(request.id));
-  return partition->copy(request.from);
+  return partition->copy(request);
 }
 
 kj::Promise<void> Partitions::whenOpened() {
@@ -543,7 +543,10 @@ void Partitions::changed(Partition& partition) {
   tellFollowers(partition.id(), true);
 }
 
-void Partitions::loaded(Partition& partition) { tell(partition, Subscribers::Change::loaded); }
+void Partitions::loaded(Partition& partition) {
+  tell(partition, Subscribers::Change::loaded);
+  tellFollowers(partition.id(), true);
+}
 
 void Partitions::startMoved(Partition& partition) {
   tell(partition, Subscribers::Change::quiet);

@@ -1,4 +1,4 @@
-// RepairState: the signs of damage and of a full disk that one replica has seen, and what the Healer has decided. Pure.
+// RepairState: the signs of a full disk that one replica has seen, and what the Healer has decided. Pure.
 #pragma once
 #include <utility>
 
@@ -8,12 +8,6 @@ namespace mq::replica {
 
 class RepairState {
  public:
-  // Bytes are sent unread, and a consumer cannot report a bad checksum. It fetches the same offset again instead.
-  bool isRepeatedRead(Offset from) {
-    repeatedReads_ = from == std::exchange(lastRead_, from) ? repeatedReads_ + 1 : 0;
-    return repeatedReads_ >= kRepeatsSuspect;
-  }
-
   // False: it is too soon to act on it again.
   bool noteLackOfSpace(bool isLeader, Instant now) {
     if (isLeader && now < handOverAfter_) return false;
@@ -43,15 +37,12 @@ class RepairState {
   bool isBeyondRepair() const { return isBeyondRepair_; }
 
  private:
-  static constexpr uint32_t kRepeatsSuspect = 2;
   static constexpr Duration kHandOverEvery = 30s;  // if all disks are full, the leadership must not keep moving
 
   bool isHeldBack_ = false;
   bool isBeyondRepair_ = false;
   bool lacksSpace_ = false;
   bool mustStay_ = false;
-  uint32_t repeatedReads_ = 0;
-  Offset lastRead_{-1};
   Instant handOverAfter_;
 };
 

@@ -96,6 +96,7 @@ struct FollowResponse {
 struct CopyRequest {
   TopicIdPartition id;
   Offset from;
+  bool includesUncommitted = false;  // also the batches above the high watermark; the sender compares their epochs
 };
 
 // The follower's way to one shard of its leader: implemented by peer/. Belongs to its shard. What is called arrives in

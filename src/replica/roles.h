@@ -112,6 +112,7 @@ class FollowerRole {
 
  private:
   bool mayCopy() const;
+  Next compareLastBatch(const storage::LastBatch& own, const Followed& news);
   void followHighWatermark();
   storage::Removed fateOf(Offset from);
   storage::DiskShortage toleratedShortage(Bytes batches);

@@ -6,6 +6,7 @@
 #include <ranges>
 #include <set>
 
+#include "base/crc32c.h"
 #include "record/builder.h"
 #include "storage/checksums.h"
 #include "storage/clean_job.h"
@@ -70,8 +71,18 @@ class DamagedLog {
     return files_.exists(path) ? files_.readFile(path, 1024_MiB) : "";
   }
 
-  CheckedPiece checkWhole(const File& log, const SegmentFacts& facts, bool isDense) const try {
-    return checkPiece(files_, directory_, log, facts, {0, facts.base}, facts.size, isDense);
+  // The checkpoint may be older than the batches, unless the node has found damage in this segment and has sealed it.
+  std::vector<EpochStart> epochsToCheck(const SegmentFacts& facts, bool isSealed) const {
+    const std::string text = readIfThere(fmt::format("{}/{}", directory_, kLeaderEpochFile));
+    const Result<LeaderEpochs> epochs = LeaderEpochs::decode(text);
+    const auto isInside = [&](Offset at) { return at >= facts.base && at < facts.end; };
+    const bool isCurrent = isSealed && std::ranges::any_of(checksums_.damaged, isInside) && !checksums_.epochsFall &&
+                           checksums_.epochs == crc32c(asBytes(text));
+    return epochs && isCurrent ? epochs->entries() : std::vector<EpochStart>();
+  }
+
+  CheckedPiece checkWhole(const File& log, const SegmentFacts& facts, const BatchRules& rules) const try {
+    return checkPiece(files_, directory_, log, facts, {0, facts.base}, facts.size, rules);
   } catch (const kj::Exception& reason) {
     refuse(describe(reason) + ". For bad sectors, a copy of the file by ddrescue will do");
   }
@@ -87,12 +98,14 @@ class DamagedLog {
     if (const SegmentSummary* known = notedIfDamaged(files_, directory_, checksums_, base, facts.size);
         known != nullptr && !isDense)
       facts.end = std::min(facts.end, known->facts.end);
-    auto [end, damaged] = checkWhole(*log, facts, isDense);
+    CheckedPiece checked = checkWhole(*log, facts, {isDense, epochsToCheck(facts, next.has_value())});
+    const SegmentPlace end = checked.next;
+    std::vector<Damage>& damaged = checked.damage;
     if (isDense && next && end.offset < *next) damaged.push_back({facts.size, {end.offset, *next}, "", facts.size});
 
     SegmentPlace at{0, base};
     const auto walkTo = [&](uint64_t position) {
-      scanSegment(*log, base, {.from = at.position, .nextOffset = at.offset, .sizeMax = position, .checkCrc = false},
+      scanSegment(*log, base, {.from = at.position, .nextOffset = at.offset, .sizeMax = position, .withRecords = false},
                   [this](const record::BatchView& batch, uint64_t) { transactions_.addBatch(batch); });
     };
     for (const Damage& damage : damaged) {

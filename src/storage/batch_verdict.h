@@ -4,7 +4,7 @@
 #include <string>
 
 #include "record/batch.h"
-#include "storage/segment_scan.h"
+#include "storage/batch_reader.h"
 
 namespace mq::storage {
 

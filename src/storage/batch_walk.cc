@@ -30,6 +30,11 @@ Bytes FileWindow::at(uint64_t position, size_t count, size_t ahead) {
   return memory().subspan(at, std::min(count, filled_ - at));
 }
 
+Bytes FileWindow::upTo(uint64_t position, uint64_t count, size_t ahead) {
+  const Bytes first = at(position, 1, ahead);
+  return first.empty() ? first : Bytes(first.data(), std::min(count, start_ + filled_ - position));
+}
+
 std::optional<BatchView> HeaderWalk::current() {
   if (atEnd()) return std::nullopt;
   Bytes bytes = window_.at(position_, std::min<uint64_t>(Layout::kHeaderBytes, end_ - position_), ahead_);

@@ -1,7 +1,7 @@
 // FileWindow and HeaderWalk: reading batch headers one after the other out of a file with few reads. Internal to
 // storage/.
 //
-// A header walk trusts batch lengths, as it must: whoever needs certainty has the checksums taken (scanSegment).
+// A header walk trusts batch lengths, as it must: it only finds batches, and BatchReader checks them.
 // Any thread.
 #pragma once
 #include <array>
@@ -23,6 +23,8 @@ class FileWindow {
   // Bytes [position, position + count), fewer only where the file ends. `count` is at most the capacity; up to
   // `ahead` bytes are read when they have to be read at all.
   Bytes at(uint64_t position, size_t count, size_t ahead);
+  // At least one byte from `position` on, unless the file ends there, and at most `count`.
+  Bytes upTo(uint64_t position, uint64_t count, size_t ahead);
   size_t capacity() const { return capacity_; }
 
  private:

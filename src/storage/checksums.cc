@@ -50,6 +50,7 @@ const SegmentSummary* Checksums::find(Offset base, uint64_t size) const {
 std::string Checksums::encode() const {
   std::string text = fmt::format("gaps {}\n", gapsEnd == Offset(INT64_MAX) ? Offset(0) : gapsEnd);
   if (epochs) text += fmt::format("epochs {}\n", *epochs);
+  if (epochsFall) text += "epochs-fall\n";
   if (scrub.number > 0) text += fmt::format("scrub {} {}\n", scrub.number, scrub.after);
   for (const Offset offset : damaged) text += fmt::format("damaged {}\n", offset);
   for (const auto& [base, segment] : segments) text += fmt::format("segment {}\n", encodeSummary(segment));
@@ -65,6 +66,8 @@ Checksums Checksums::decode(std::string_view text) {
       found.gapsEnd = takeNumber<Offset>(line);
     } else if (kind == "epochs") {
       found.epochs = takeNumber<uint32_t>(line);
+    } else if (kind == "epochs-fall") {
+      found.epochsFall = true;
     } else if (kind == "scrub") {
       found.scrub = {takeNumber(line), takeNumber<Offset>(line)};
     } else if (kind == "damaged") {

@@ -3,6 +3,7 @@
 //
 //   gaps OFFSET            what the file `compacted` says
 //   epochs CRC             of leader-epoch-checkpoint
+//   epochs-fall            a batch was stored with a lower leader epoch than an earlier one, so epochs are not checked
 //   scrub NUMBER OFFSET    where the scrubber was; on a shard, the log with the highest number tells
 //   damaged OFFSET         of known damage; a start checks that whole segment
 //   segment SUMMARY
@@ -35,6 +36,7 @@ struct Checksums {
   };
   Offset gapsEnd{0};
   std::optional<uint32_t> epochs;
+  bool epochsFall = false;
   ScrubPosition scrub = {};
   std::vector<Offset> damaged = {};
   std::vector<OfSnapshot> snapshots = {};          // the newest last

@@ -7,7 +7,6 @@
 #include "runtime/coro.h"
 #include "runtime/shortage.h"
 #include "runtime/tasks.h"
-#include "storage/batch_walk.h"
 #include "storage/directory_files.h"
 #include "storage/file_names.h"
 #include "storage/text_lines.h"
@@ -15,7 +14,6 @@
 namespace mq::storage {
 
 using record::BatchView;
-using record::Layout;
 
 namespace {
 
@@ -36,73 +34,45 @@ size_t placesFor(const CleanPlan& plan) {
 
 }  // namespace
 
-// --- reading: the batches of one segment, each with its checksum taken
+// --- reading: the batches of one segment, each checked
 
 class CleanJob::Source {
  public:
   Source(FileSystem& files, const CleanPlan& plan, const SegmentFacts& facts)
-      : facts_(facts),
-        logStart_(plan.start),
+      : end_(facts.end),
+        size_(facts.size),
         log_(files.open(filePath(plan.directory, facts.base, kLogSuffix), OpenMode::read)),
-        window_(*log_, std::clamp(plan.ioBytes, kIoBytesMin, kIoBytesMax)) {
-    if (facts.base == plan.startSegment) position_ = plan.startPosition;
-  }
+        reader_(*log_, facts.base, optionsFor(plan, facts), std::clamp(plan.ioBytes, kIoBytesMin, kIoBytesMax)) {}
 
-  uint64_t position() const { return position_; }
-  void moveTo(uint64_t position) {
-    position_ = position;
-    next_ = facts_.base;
-  }
+  uint64_t position() const { return reader_.result().validEnd; }
 
   // The batch at position(), which moves behind it. nullopt: the end. Those that end below `from` are passed over.
   Result<std::optional<BatchView>> next(Offset from) {
-    while (position_ < facts_.size) {
-      const uint64_t left = facts_.size - position_;
-      Bytes bytes = window_.at(position_, std::min<uint64_t>(Layout::kHeaderBytes, left), window_.capacity());
-      auto header = record::peekBatch(bytes);
-      if (header.kind != record::NextBatch::Kind::whole || header.sizeBytes > left)
-        return damaged("invalid batch header");
-      const size_t size = header.sizeBytes;
-      const Offset last = BatchView(bytes).lastOffset();
-      const bool isSound = last >= from && load(size, bytes);
-      if (!isSound && last >= std::max(from, logStart_)) return damaged("the checksum is wrong");
-      if (!isSound) {
-        position_ += size;
-        continue;
-      }
-      BatchView batch(bytes.first(size));
-      if (batch.lastOffsetDelta() < 0 || batch.recordCount() < 0) return damaged("invalid batch header");
-      // The checksum does not cover the base offset.
-      if (batch.baseOffset() < std::exchange(next_, batch.nextOffset()) || next_ > facts_.end)
-        return damaged("the offsets are out of order");
-      position_ += size;
-      return batch;
+    while (const auto batch = reader_.next()) {
+      if (batch->nextOffset() > end_) return damaged("a batch reaches beyond its segment");
+      if (batch->lastOffset() >= from) return batch;
     }
+    if (reader_.result().stop != ScanStop::end) return damaged(reader_.result().problem);
+    if (position() < size_) return damaged("the file has become shorter");
     return std::nullopt;
   }
 
  private:
-  bool load(size_t size, Bytes& bytes) {
-    if (size <= window_.capacity()) {
-      bytes = window_.at(position_, size, window_.capacity());
-      return bytes.size() >= size && BatchView(bytes).crcOk();
-    }
-    const bool isSound = loadBatch(*log_, position_, size, large_);
-    bytes = large_;
-    return isSound;
+  ScanOptions optionsFor(const CleanPlan& plan, const SegmentFacts& facts) const {
+    const SegmentPlace first = placeAt(*log_, facts.base, facts.base == plan.startSegment ? plan.startPosition : 0);
+    return {.from = first.position,
+            .nextOffset = first.offset,
+            .sizeMax = facts.size,
+            .dense = facts.base >= plan.gapsEnd,
+            .epochs = plan.epochs};
   }
 
-  Failure damaged(std::string_view what) const {
-    return failure(Error::corruptMessage, "{}: at byte {}: {}", log_->path(), position_, what);
-  }
+  Failure damaged(std::string_view what) const { return failure(Error::corruptMessage, "{}: {}", log_->path(), what); }
 
-  SegmentFacts facts_;
-  Offset logStart_;
-  Offset next_ = facts_.base;
+  Offset end_;
+  uint64_t size_;
   FileRef log_;
-  FileWindow window_;
-  Buffer large_;
-  uint64_t position_ = 0;
+  BatchReader reader_;
 };
 
 // --- writing: one *.cleaned segment
@@ -429,7 +399,12 @@ Result<void> CleanJob::filter(uint64_t bytes) {
 Offset gapsBelow(FileSystem& files, const std::string& directory) {
   std::string path = directory + "/" + std::string(kCompactedFile);
   if (!files.exists(path)) return Offset(0);
-  std::string text = files.readFile(path, 64_KiB);
+  std::string text;
+  try {
+    text = files.readFile(path, 64_KiB);
+  } catch (const kj::Exception& reason) {
+    if (isShortage(reason)) throw;
+  }
   auto offset =
       text.ends_with('\n') ? parseNumber(std::string_view(text).substr(0, text.size() - 1), INT64_MAX) : std::nullopt;
   return Offset(offset.value_or(INT64_MAX));

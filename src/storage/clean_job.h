@@ -29,13 +29,14 @@ struct CleanPlan {
     std::optional<uint32_t> sum = {};
   };
   std::string directory;
-  std::vector<SegmentFacts> segments;  // sealed, in order: from the log start, all with a base below `uncleanable`
-  std::vector<Aborted> aborted;        // of these and all later ones that have any
-  Offset start{0};                     // of the log; a wrong checksum below it is passed over
-  Offset startSegment{0};              // the base of the segment that holds `start`
-  uint64_t startPosition = 0;          // in that segment; the headers before it may be damaged
-  Offset dirty;                        // records from here on have never been cleaned
-  Offset uncleanable;                  // records from here on stay as they are; it can lie in the last segment
+  std::vector<SegmentFacts> segments;   // sealed, in order: from the log start, all with a base below `uncleanable`
+  std::vector<Aborted> aborted;         // of these and all later ones that have any
+  Offset startSegment{0};               // the base of the segment that holds the log start
+  uint64_t startPosition = 0;           // in that segment; the batches before it may be damaged
+  Offset gapsEnd{INT64_MAX};            // as in SegmentList
+  std::vector<EpochStart> epochs = {};  // as in BatchRules
+  Offset dirty;                         // records from here on have never been cleaned
+  Offset uncleanable;                   // records from here on stay as they are; it can lie in the last segment
   std::map<ProducerId, LastOfProducer> producers;
   WallMs now;
   int64_t deleteRetentionMs = 0;
@@ -119,7 +120,7 @@ class CleanJob {
 };
 
 // Below it compaction may have left gaps between offsets; above it a gap is loss. 0: never compacted. Of a damaged
-// note: everywhere.
+// or unreadable note: everywhere.
 Offset gapsBelow(FileSystem& files, const std::string& directory);
 
 // How a group takes the place of what it replaces; a crash between two steps is finished or undone by recovery.

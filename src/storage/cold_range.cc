@@ -57,7 +57,7 @@ kj::Promise<void> startLoad(Shard& shard, ColdRange range, uint64_t bytesMax) {
   if (range.length == 0) return kj::READY_NOW;
   DiskScheduler& scheduler = shard.scheduler(range.file->disk());
   const uint64_t share = std::min(bytesMax, kReadAheadBytesMax / (scheduler.waiting(DiskWork::coldRead) + 1));
-  const uint64_t ahead = std::min({range.following, 4 * scheduler.stepBytes(), 8 * range.length});
+  const uint64_t ahead = std::min({range.following, 4 * scheduler.stepBytes(), kReadAheadFactorMax * range.length});
   const uint64_t bytes = std::clamp(share, range.length, range.length + ahead);
   auto paf = kj::newPromiseAndFulfiller<kj::Promise<void>>();
   shard.spawn(loadInSteps(DiskScheduler::lasting(shard), std::move(range), bytes, kj::mv(paf.fulfiller)));

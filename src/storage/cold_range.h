@@ -30,6 +30,7 @@ struct ColdRange {  // may cross shards
 
 // One reader has at most so much read ahead, over all its partitions. So have all loads that wait for one disk.
 inline constexpr uint64_t kReadAheadBytesMax = 64_MiB;
+inline constexpr uint64_t kReadAheadFactorMax = 8;  // times the length of a load
 
 // Into the page cache, in the steps of each disk's scheduler. False: that failed; a read with Disk::await meets the
 // error and tells it. Loads end in the order of their calls, but a small one passes the others.

@@ -20,25 +20,6 @@ std::optional<Offset> goodBatchAt(const File& log, const SegmentFacts& facts, ui
   return header->baseOffset();
 }
 
-// Any field of a bad batch may be wrong: its length counts only if it leads to a good batch, and that tells the offset.
-SegmentPlace behindDamage(FileSystem& files, const std::string& directory, const File& log, const SegmentFacts& facts,
-                          SegmentPlace bad) {
-  HeaderWalk walk(log, bad.position, facts.size);
-  while (auto header = walk.current()) {
-    walk.next(*header);
-    auto base = goodBatchAt(log, facts, walk.position());
-    if (base && *base > bad.offset && *base < facts.end) return {walk.position(), *base};
-  }
-  const std::string path = filePath(directory, facts.base, kOffsetIndexSuffix);
-  const std::string index = files.exists(path) ? files.readFile(path, 1024_MiB) : "";
-  for (const OffsetIndexEntry& entry : decodeOffsetIndex(asBytes(index), facts.base, facts.end, facts.size).entries) {
-    const uint64_t position = entry.position;
-    const auto base = position > bad.position ? goodBatchAt(log, facts, position) : std::nullopt;
-    if (base && *base > bad.offset && *base < facts.end) return {position, *base};
-  }
-  return {facts.size, facts.end};
-}
-
 // What the batch before that position may reach: the base offset of a good batch there, or the segment's end.
 Offset limitAt(const File& log, const SegmentFacts& facts, uint64_t position) {
   return std::min(goodBatchAt(log, facts, position).value_or(facts.end), facts.end);
@@ -68,23 +49,57 @@ bool nextMayLieTooLow(const File& log, const SegmentFacts& facts, const Accepted
                      limitAt(log, facts, last.end.position + next->sizeBytes());
 }
 
+bool beginsFallenEpochs(const File& log, const SegmentFacts& facts, uint64_t position,
+                        std::span<const EpochStart> epochs) {
+  HeaderWalk walk(log, position, facts.size);
+  for (int count = 0; count < 2; ++count) {
+    const auto header = walk.current();
+    if (!header || header->leaderEpoch() >= expectedEpoch(*header, epochs)) return false;
+    walk.next(*header);
+  }
+  return true;
+}
+
 }  // namespace
 
+// Any field of a bad batch may be wrong: its length counts only if it leads to a good batch, and that tells the offset.
+SegmentPlace behindDamage(FileSystem& files, const std::string& directory, const File& log, const SegmentFacts& facts,
+                          SegmentPlace bad) {
+  HeaderWalk walk(log, bad.position, facts.size);
+  while (auto header = walk.current()) {
+    walk.next(*header);
+    auto base = goodBatchAt(log, facts, walk.position());
+    if (base && *base > bad.offset && *base < facts.end) return {walk.position(), *base};
+  }
+  const std::string path = filePath(directory, facts.base, kOffsetIndexSuffix);
+  const std::string index = files.exists(path) ? files.readFile(path, 1024_MiB) : "";
+  for (const OffsetIndexEntry& entry : decodeOffsetIndex(asBytes(index), facts.base, facts.end, facts.size).entries) {
+    const uint64_t position = entry.position;
+    const auto base = position > bad.position ? goodBatchAt(log, facts, position) : std::nullopt;
+    if (base && *base > bad.offset && *base < facts.end) return {position, *base};
+  }
+  return {facts.size, facts.end};
+}
+
 CheckedPiece checkPiece(FileSystem& files, const std::string& directory, const File& log, const SegmentFacts& facts,
-                        SegmentPlace from, uint64_t bytes, bool dense) {
+                        SegmentPlace from, uint64_t bytes, const BatchRules& rules, const BatchVisitor& visit) {
   CheckedPiece piece{.next = from};
   const uint64_t stop = std::min(facts.size, from.position + bytes);
   while (piece.next.position < stop) {
     Accepted last{.place = piece.next, .end = piece.next};
     const auto accept = [&](const record::BatchView& batch, uint64_t position) {
       last = {last.end, batch.nextOffset() - batch.baseOffset(), {position + batch.sizeBytes(), batch.nextOffset()}};
+      if (visit) visit(batch, position);
     };
+    const auto epochs = piece.epochsFall ? std::span<const EpochStart>() : std::span(rules.epochs);
     ScanResult scan = scanSegment(log, facts.base,
                                   {.from = piece.next.position,
                                    .nextOffset = piece.next.offset,
                                    .sizeMax = facts.size,
-                                   .dense = dense,
-                                   .until = stop},
+                                   .withRecords = false,
+                                   .dense = rules.dense,
+                                   .until = stop,
+                                   .epochs = epochs},
                                   accept);
     SegmentPlace bad = piece.next = {scan.validEnd, scan.nextOffset};
     if (mayLieTooHigh(log, facts, last)) {
@@ -93,6 +108,9 @@ CheckedPiece checkPiece(FileSystem& files, const std::string& directory, const F
       scan.problem = "the batch overlaps the offsets that follow it";
     } else if (scan.validEnd >= stop) {
       break;
+    } else if (scan.stop == ScanStop::badEpoch && beginsFallenEpochs(log, facts, scan.validEnd, epochs)) {
+      piece.epochsFall = true;
+      continue;
     } else if (scan.stop == ScanStop::end) {
       scan.problem = fmt::format("the file has {} of {} bytes", scan.fileSize, facts.size);
     }
@@ -105,14 +123,15 @@ CheckedPiece checkPiece(FileSystem& files, const std::string& directory, const F
   return piece;
 }
 
-std::optional<Patch> fitPatch(const File& log, const SegmentFacts& facts, const Damage& damage, Bytes copy) {
+std::optional<Patch> fitPatch(const File& log, const SegmentFacts& facts, const Damage& damage, Bytes copy,
+                              std::span<const EpochStart> epochs) {
   Patch patch{.end = damage.offsets.first};
   for (;;) {
     record::NextBatch next = record::nextBatch(copy.subspan(patch.bytes));
     if (next.kind != record::NextBatch::Kind::whole) return std::nullopt;
     record::BatchView batch(next.batch);
     // The checksum does not cover the base offset: only one that follows from ours is believed.
-    if (!batch.crcOk() || batch.baseOffset() != patch.end) return std::nullopt;
+    if (!batch.crcOk() || batch.baseOffset() != patch.end || !hasExpectedEpoch(batch, epochs)) return std::nullopt;
     patch = {patch.bytes + next.sizeBytes, batch.nextOffset()};
     const uint64_t behind = damage.position + patch.bytes;
     if (behind > facts.size) return std::nullopt;

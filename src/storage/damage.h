@@ -10,29 +10,28 @@
 
 namespace mq::storage {
 
-// Where a batch begins in its segment, and the least base offset that it may have.
-struct SegmentPlace {
-  uint64_t position = 0;
-  Offset offset;
-};
-
 struct Damage {
   uint64_t position = 0;  // of the first bad batch
   OffsetRange offsets;    // up to the next batch or, where that cannot be found, to the end of the segment
   std::string problem;
   uint64_t endPosition = 0;  // of the next good batch, or the segment's size
-  bool isPresumed = false;   // the segment had damage from here on, and could not be read since the start
 };
 
 struct CheckedPiece {
   SegmentPlace next;
   std::vector<Damage> damage;
+  // Two batches in a row have lower epochs than earlier ones. One fault cannot cause that, so they were stored like
+  // this.
+  bool epochsFall = false;
 };
 
-// Checks whole batches from `from` on, about `bytes` of them. `dense`: a gap between offsets is damage.
-// After a damaged header, the check goes on at the next batch that the offset index in `directory` names.
+// Checks whole batches from `from` on, about `bytes` of them. `visit` gets the good ones, without their records.
 CheckedPiece checkPiece(FileSystem& files, const std::string& directory, const File& log, const SegmentFacts& facts,
-                        SegmentPlace from, uint64_t bytes, bool dense);
+                        SegmentPlace from, uint64_t bytes, const BatchRules& rules, const BatchVisitor& visit = {});
+
+// The next good batch. After a damaged header, that is the next one that the offset index in `directory` names.
+SegmentPlace behindDamage(FileSystem& files, const std::string& directory, const File& log, const SegmentFacts& facts,
+                          SegmentPlace bad);
 
 // The batches at the beginning of `copy` that fill the damage exactly: behind them the segment goes on with a good
 // batch at the next offset, or ends. Replicas hold the same bytes unless compaction has treated them differently.
@@ -40,6 +39,7 @@ struct Patch {
   size_t bytes = 0;
   Offset end;
 };
-std::optional<Patch> fitPatch(const File& log, const SegmentFacts& facts, const Damage& damage, Bytes copy);
+std::optional<Patch> fitPatch(const File& log, const SegmentFacts& facts, const Damage& damage, Bytes copy,
+                              std::span<const EpochStart> epochs);
 
 }  // namespace mq::storage

@@ -144,8 +144,11 @@ Co<void> DerivedFiles::work(LogLock lock) {
     if (epochsDirty_) epochsSum_ = crc32c(asBytes(epochs));
     epochsDirty_ = checksumsDirty_ = false;
     const std::vector<Offset> old = takeOldSnapshots();
-    Checksums checksums{
-        .epochs = epochsSum_, .scrub = scrub_, .damaged = log_.repair.toRemember(), .snapshots = recent_};
+    Checksums checksums{.epochs = epochsSum_,
+                        .epochsFall = log_.repair.epochsFall(),
+                        .scrub = scrub_,
+                        .damaged = log_.repair.toRemember(),
+                        .snapshots = recent_};
     for (const auto& [base, held] : log_.segments) checksums.add(held.segment->summary());
     // A snapshot that found no space is tried again, unless its segment is deleted by now.
     std::erase_if(snapshots_, [&](const auto& snapshot) {

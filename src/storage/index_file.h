@@ -207,6 +207,19 @@ class IndexFile {
     }
   }
 
+  // Of all entries, as the file has them now. nullopt: it is too short.
+  std::optional<uint32_t> sum(const File& file) const {
+    constexpr size_t kPieceEntries = 256;
+    uint32_t sum = sumOfEntries(pending_, base_);
+    std::array<uint8_t, kPieceEntries * Entry::kBytes> piece;
+    for (size_t first = 0; first < written_; first += kPieceEntries) {
+      const size_t bytes = std::min(kPieceEntries, written_ - first) * Entry::kBytes;
+      if (file.read(first * Entry::kBytes, MutableBytes(piece.data(), bytes)) < bytes) return std::nullopt;
+      for (size_t at = 0; at < bytes; at += Entry::kBytes) sum += crc32c(Bytes(piece.data() + at, Entry::kBytes));
+    }
+    return sum;
+  }
+
   std::optional<Entry> last(const File* file) const {
     if (!pending_.empty()) return pending_.back();
     if (written_ == 0) return std::nullopt;

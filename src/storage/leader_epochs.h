@@ -26,6 +26,13 @@ struct EpochBoundary {
   friend bool operator==(const EpochBoundary&, const EpochBoundary&) = default;
 };
 
+// What tells the last batch of a log from another replica's batch at that offset.
+struct LastBatch {
+  OffsetRange offsets;
+  LeaderEpoch epoch;
+  uint32_t crc = 0;
+};
+
 // The epoch that wrote the offset; -1 if it lies below the first entry.
 LeaderEpoch epochAt(const std::vector<EpochStart>& entries, Offset offset);
 

@@ -97,6 +97,9 @@ Result<void> Log::mayEnd(const ProducerMarker& marker, bool strict) const {
 Result<LogSlice> Log::read(Offset from, uint32_t bytesMax, Offset upTo, bool atLeastOne, Disk disk) {
   return parts_->reads.read(from, bytesMax, upTo, atLeastOne, disk);
 }
+Result<LogSlice> Log::findUnchecked(Offset from, Offset upTo) {
+  return parts_->reads.read(from, INT32_MAX, upTo, true, Disk::await, false);
+}
 Result<std::vector<AbortedTransaction>> Log::abortedTransactions(Offset first, Offset end, LogSlice* missing) {
   return parts_->reads.abortedTransactions(first, end, missing);
 }
@@ -131,7 +134,11 @@ kj::Promise<Result<void>> Log::prepend(OlderSegment segment) {
 }
 const std::string& Log::directory() const { return parts_->directory; }
 
-void Log::suspect(Offset offset) { parts_->home->suspect(name(), offset); }
+void Log::suspect(Offset offset) { parts_->reads.checkAgain(offset); }
+std::optional<LastBatch> Log::unconfirmedBatch() const { return parts_->repair.unconfirmedBatch(); }
+void Log::confirmLastBatch() { parts_->repair.confirmLastBatch(); }
+void Log::limitLastEpoch(LeaderEpoch current) { parts_->repair.limitLastEpoch(current); }
+std::vector<EpochStart> Log::epochsToCheck() const { return parts_->repair.epochsOf({Offset(0), end()}); }
 std::vector<OffsetRange> Log::damage() const { return parts_->repair.damage(); }
 bool Log::isUnreadable() const { return parts_->repair.isUnreadable(); }
 kj::Promise<Mended> Log::mend(Offset first, Buffer copy) {

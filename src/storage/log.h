@@ -116,7 +116,7 @@ struct LogSlice {
   Offset base;             // of the first batch: may be below the offset asked for
   Offset end;              // behind the last record of the slice
   ColdRange cold;          // with Disk::avoid, instead of bytes
-  bool isPending = false;  // instead of bytes: the segment is not ready, and LogObserver::readable() follows
+  bool isPending = false;  // instead of bytes: the segment is not ready, and the LogObserver hears when it is
 
   bool isReady() const { return !isPending && cold.file == nullptr; }
 };
@@ -147,7 +147,7 @@ struct ProducerView {  // as DescribeProducers lists it
 enum class Mended : uint8_t {
   done,
   unfit,  // the copy is too short, or other bytes than were here
-  later,  // the log is busy, or the damage is not below the high watermark
+  later,  // the log is busy
 };
 
 // What the replica above wants to know. Called in a turn of the log's shard, never from inside a call into the log.
@@ -160,6 +160,7 @@ class LogObserver {
   virtual void startMoved(Offset start) = 0;                // by retention or deleteRecordsTo
   virtual void wentOffline(const std::string& reason) = 0;  // every call answers KAFKA_STORAGE_ERROR from now on
   virtual void foundDamage(OffsetRange batch) = 0;          // by scrubbing: the batch is not served any more
+  virtual void checked() {}                                 // a check that a read() had to wait for has ended
   virtual void compacted() {}                               // compactionDone() has changed
   virtual void sealed(Offset /*end*/) {}                    // the log has rolled at this offset
   // The waits of whenDurable() for an end above `from` have failed. This one may come inside a call into the log.
@@ -282,9 +283,12 @@ class Log final {
 
   // The records of [from, upTo), as whole batches of one segment, at most bytesMax of them; with atLeastOne the first
   // batch even if it is larger. No bytes when from == min(upTo, end()), and, with Disk::avoid, when the segment's
-  // indexes must be looked at or rebuilt first, after which observer.readable() is called. OFFSET_OUT_OF_RANGE below
-  // start() and above end(); CORRUPT_MESSAGE when `from` is in a batch that scrubbing found damaged.
+  // indexes or the batches must be checked first, of which the observer hears. OFFSET_OUT_OF_RANGE below
+  // start() and above end(); KAFKA_STORAGE_ERROR when a check fails, and CORRUPT_MESSAGE once the scrubber has found
+  // the batch that holds `from` damaged.
   Result<LogSlice> read(Offset from, uint32_t bytesMax, Offset upTo, bool atLeastOne, Disk disk = Disk::await);
+  // As read() without a limit of bytes, for a caller that passes the slice through a BatchReader itself.
+  Result<LogSlice> findUnchecked(Offset from, Offset upTo);
   // Every aborted transaction that overlaps [first, end). With `missing` it avoids the disk: if that becomes cold or
   // pending, the list is not complete.
   Result<std::vector<AbortedTransaction>> abortedTransactions(Offset first, Offset end, LogSlice* missing = nullptr);
@@ -338,12 +342,17 @@ class Log final {
   void enforceRetention();
   RetentionRules retentionRules() const;  // those that enforceRetention() would apply now
 
-  // A reader could not use what lies at this offset: the scrubber looks there first. Cheap, and may be wrong.
+  // A reader could not use what lies at this offset, so it is checked again. Cheap, and may be wrong.
   void suspect(Offset offset);
+  // After a crash, only another replica can tell whether the leader epoch of the last batch is damaged.
+  std::optional<LastBatch> unconfirmedBatch() const;
+  void confirmLastBatch();
+  void limitLastEpoch(LeaderEpoch current);         // an unconfirmed batch with a later epoch is damaged
+  std::vector<EpochStart> epochsToCheck() const;    // for ScanOptions
   std::vector<OffsetRange> damage() const;          // found and not mended, ascending
   std::optional<Offset> unreadableSegment() const;  // its base
   bool isUnreadable() const;                        // the disk keeps refusing bytes of a segment; the rest is served
-  // Writes another replica's committed batches, from `first` on, over the damage that begins there.
+  // Writes another replica's batches, from `first` on, over the damage that begins there.
   kj::Promise<Mended> mend(Offset first, Buffer copy);
 
   // What happened to it since it was opened; the gauges are as of the last refreshMetrics().

@@ -111,6 +111,7 @@ bool LogAppender::isEndLoaded() {
     return true;  // the append meets the error too, and reports it
   }
   if (cold.empty()) return true;
+  active.segment->forgetReaders();
   isLoadingEnd_ = true;
   log_.tasks.add(load(log_.home->shard, std::move(cold)).then([this](bool) {
     isLoadingEnd_ = false;
@@ -252,6 +253,7 @@ LogAppender::Obstacle LogAppender::queueBatch(Pending& pending, MutableBytes byt
 
   HeldSegment& active = log_.segments.active();
   if (active.firstAppend == kNoTimestamp) active.firstAppend = appended;
+  if (batch.leaderEpoch() != kNoLeaderEpoch && batch.leaderEpoch() < epochs_.latest()) log_.repair.noteFallenEpoch();
   if (epochs_.assign(batch.leaderEpoch(), std::max(base, log_.start.offset()))) log_.derived.noteEpochsChanged();
   if (batch.hasProducerId()) guards_.erase(batch.producerId());
   const size_t knownProducers = producers_.size();
@@ -622,6 +624,7 @@ void LogAppender::flush() {
     if (!pieces.empty()) {
       log_.tail.prepare(*active->segment, mayDefer, bytes);
       active->segment->append(pieces, marks);
+      log_.checks.appended(*active->segment, size);
     }
   } catch (...) {
     return takeBack(writes, end, size, caughtException());

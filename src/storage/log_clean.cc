@@ -138,9 +138,10 @@ std::optional<CleanPlan> LogCleaning::planClean(CleanRange range) {
   if (log_.offsets.limitsExpiry()) plan.expiresBelow = log_.offsets.compactedEverywhere();
   plan.expiresBelow = std::min(plan.expiresBelow, limit_.tombstonesFrom);
   plan.longKept = limit_.longKept;
-  plan.start = log_.start.offset();
-  plan.startSegment = log_.segments.holding(plan.start)->first;
-  plan.startPosition = log_.repair.behindDamage(plan.startSegment, plan.start);
+  plan.startSegment = log_.segments.holding(log_.start.offset())->first;
+  plan.startPosition = log_.repair.behindDamage(plan.startSegment, log_.start.offset());
+  plan.gapsEnd = log_.segments.gapsEnd();
+  plan.epochs = log_.repair.epochsOf({Offset(0), log_.appender.end()});
   plan.keepsMarkers = log_.offsets.keepsMarkers();
   plan.deleteRetentionMs = log_.home->wall.extended(log_.settings().deleteRetentionMs);
   plan.segmentBytesMax = static_cast<uint64_t>(log_.settings().segmentBytes);

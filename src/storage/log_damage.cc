@@ -15,20 +15,61 @@ std::optional<ScrubTarget> LogRepair::scrubTarget(Offset offset) {
                      .path = segment.path(),
                      .directory = log_.directory,
                      .facts = segment.facts(),
+                     .rules = rulesOf(segment.facts()),
                      .tail = segment.tail()};
 }
 
+BatchRules LogRepair::rulesOf(const SegmentFacts& segment) {
+  return {segment.base >= log_.segments.gapsEnd(), epochsOf({segment.base, segment.end})};
+}
+
+std::vector<EpochStart> LogRepair::epochsOf(OffsetRange offsets) const {
+  if (epochsFall_) return {};
+  const std::vector<EpochStart>& all = log_.appender.epochs().entries();
+  const auto above = std::ranges::upper_bound(all, offsets.first, {}, &EpochStart::start);
+  const auto first = above == all.begin() ? above : std::prev(above);
+  return {first, std::ranges::lower_bound(first, all.end(), offsets.end, {}, &EpochStart::start)};
+}
+
+void LogRepair::noteFallenEpoch() {
+  if (!std::exchange(epochsFall_, true)) log_.derived.storeChecksums();
+}
+
+std::optional<LastBatch> LogRepair::unconfirmedBatch() const {
+  const bool isLast = unconfirmed_ && unconfirmed_->offsets.end == log_.appender.end() &&
+                      unconfirmed_->offsets.first >= log_.start.offset();
+  return isLast ? unconfirmed_ : std::nullopt;
+}
+
+// The batch then counts for the epoch before it, and fails its next check.
+void LogRepair::limitLastEpoch(LeaderEpoch current) {
+  const auto last = unconfirmedBatch();
+  LeaderEpochs& epochs = log_.appender.epochs();
+  if (!last || epochs.latest() <= current || !epochs.truncateFromEnd(last->offsets.first)) return;
+  if (!epochs.latest()) epochs.assign(LeaderEpoch(0), last->offsets.first);
+  log_.derived.noteEpochsChanged();
+  log_.reads.checkAgain(last->offsets.first);
+}
+
 bool LogRepair::isUnchanged(const ScrubTarget& target) {
-  auto now = scrubTarget(target.facts.base);
-  return now && now->facts.base == target.facts.base && now->replacement == target.replacement;
+  const auto now = log_.segments.find(target.facts.base);
+  return !log_.unusable() && now != log_.segments.end() && now->second.replacement == target.replacement &&
+         log_.locks.admits(LogOp::scan, oneSegment(target.facts.base));
 }
 
 void LogRepair::adopt(const RecoveredLog& recovered) {
+  epochsFall_ = recovered.epochsFall;
+  // A committed batch that continues an epoch is the same at every replica.
+  const std::vector<EpochStart>& epochs = log_.appender.epochs().entries();
+  if (const auto& last = recovered.lastBatch;
+      last && !epochs.empty() && !epochsFall_ &&
+      (last->offsets.end > recovered.stored.highWatermark || epochs.back().start >= last->offsets.first))
+    unconfirmed_ = last;
   for (const Damage& damage : recovered.damagedBatches) {
     damaged_.emplace(damage.offsets.first, damage);
     if (damage.offsets.end <= log_.start.offset()) continue;
-    log_.home->shard.log().error("batch-damaged", "{}: offsets [{}, {}) are still damaged, and are not served",
-                                 log_.name, damage.offsets.first, damage.offsets.end);
+    log_.home->shard.log().error("batch-damaged", "{}: offsets [{}, {}) are damaged, and are not served", log_.name,
+                                 damage.offsets.first, damage.offsets.end);
   }
   if (recovered.unreadable) unreadableFound(recovered.unreadable->first, recovered.unreadable->second);
 }
@@ -41,15 +82,6 @@ std::vector<Offset> LogRepair::toRemember() const {
 }
 
 void LogRepair::damageFound(const Damage& damage) {
-  // The scrubber has read the segment up to here, so only the rest is still presumed to be damaged.
-  const auto presumed = std::ranges::find_if(damaged_, [&](const auto& row) {
-    return row.second.isPresumed && row.first < damage.offsets.end && row.second.offsets.end > damage.offsets.first;
-  });
-  if (presumed != damaged_.end()) {
-    Damage rest = damaged_.extract(presumed).mapped();
-    rest.offsets.first = damage.offsets.end;
-    if (rest.offsets.first < rest.offsets.end) damaged_.emplace(rest.offsets.first, rest);
-  }
   if (!damaged_.emplace(damage.offsets.first, damage).second) return;
   ++log_.home->figures.damagedBatches;
   log_.cleaning.cancel();
@@ -86,13 +118,28 @@ void LogRepair::unreadableFound(Offset segment, const std::string& why) {
 }
 
 void LogRepair::wasRead(Offset segment) {
-  const auto isDisproved = [&](const auto& row) {
-    return row.second.isPresumed && log_.segments.holding(row.first)->first == segment;
-  };
-  if (std::erase_if(damaged_, isDisproved) == 0 && unreadable_ != segment) return;
-  if (unreadable_ == segment) unreadable_.reset();
+  if (unreadable_ != segment) return;
+  unreadable_.reset();
   log_.cleaning.resume();
   log_.derived.storeChecksums();
+}
+
+// Known damage explains the failure, and its repair may end it.
+void LogRepair::readFailed(Offset segment, const kj::Exception& reason) {
+  constexpr Duration kLastingWithin = 60s;
+  if (isNoSpace(reason) || log_.unusable()) return;
+  const Instant now = log_.home->shard.now();
+  const auto before = std::exchange(lastFailure_, {{segment, now}});
+  if (!before || before->first != segment || now - before->second > kLastingWithin || damageFrom(Offset(0)))
+    return log_.home->suspectSegment(log_.name, segment);
+  log_.tasks.add(kj::Promise<void>(log_.home->checkDisk()).then([this, segment, why = describe(reason)] {
+    if (!log_.unusable() && log_.segments.contains(segment)) unreadableFound(segment, why);
+  }));
+}
+
+Failure LogRepair::stateUnknown(Offset damaged) {
+  log_.home->suspect(log_.name, damaged);
+  return failure(Error::kafkaStorageError, "the batch at offset {} of {} is damaged", damaged, log_.name);
 }
 
 bool LogRepair::isUnreadable() const { return unreadable_ && log_.segments.contains(*unreadable_); }
@@ -122,20 +169,10 @@ uint64_t LogRepair::behindDamage(Offset base, Offset offset) const {
 
 std::optional<SegmentPlace> LogRepair::nextDamage(const SegmentFacts& segment, Offset offset) const {
   const auto next = damaged_.upper_bound(offset);
-  if (next == damaged_.end() || next->second.isPresumed) return std::nullopt;
+  if (next == damaged_.end()) return std::nullopt;
   const auto [first, end] = next->second.offsets;
   if (first < segment.base || first >= std::min(end, segment.end)) return std::nullopt;
   return SegmentPlace{next->second.position, first};
-}
-
-std::vector<uint64_t> LogRepair::damagedPositions(const SegmentFacts& segment) const {
-  std::vector<uint64_t> positions;
-  for (auto at = damaged_.lower_bound(segment.base); at != damaged_.end() && at->first < segment.end; ++at) {
-    const Damage& damage = at->second;
-    if (!damage.isPresumed && damage.offsets.end > std::max(at->first, log_.start.offset()))
-      positions.push_back(damage.position);
-  }
-  return positions;
 }
 
 void LogRepair::forgetBelow(Offset end) {
@@ -143,6 +180,7 @@ void LogRepair::forgetBelow(Offset end) {
 }
 
 void LogRepair::forgetFrom(Offset end) {
+  unconfirmed_.reset();
   damaged_.erase(damaged_.lower_bound(end), damaged_.end());
   for (auto& [first, damage] : damaged_) {
     if (damage.offsets.end <= end) continue;
@@ -173,11 +211,13 @@ Co<Mended> LogRepair::mendNow(Offset first, std::shared_ptr<const Buffer> copy) 
   try {
     log_.segments.at(target->facts.base).segment->endTail();
     FileRef file = log_.home->shard.files().open(target->path, OpenMode::readWrite);
-    const auto patch = co_await log_.home->shard.run(
-        Pool::read, [file, facts = target->facts, damage, copy] { return fitPatch(*file, facts, damage, *copy); });
+    const auto patch = co_await log_.home->shard.run(Pool::read, [file, target = *target, damage, copy] {
+      return fitPatch(*file, target.facts, damage, *copy, target.rules.epochs);
+    });
     if (lock.isCancelled() || !isUnchanged(*target)) co_return Mended::later;
     if (!patch) co_return Mended::unfit;
-    if (patch->end > log_.offsets.highWatermark()) co_return Mended::later;  // above it replicas may differ
+    // Above the high watermark, only its leader epoch shows that another replica's batch is the same.
+    if (patch->end > log_.offsets.highWatermark() && target->rules.epochs.empty()) co_return Mended::later;
     file->write(damage.position, Bytes(*copy).first(patch->bytes));
     HeldSegment& held = log_.segments.at(target->facts.base);
     held.replacement = log_.segments.nextReplacement();

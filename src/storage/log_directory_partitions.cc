@@ -82,10 +82,8 @@ void LogDirectory::State::release(const TopicPartition& name) {
 
 // What partition.metadata in it says; nullopt: nothing that can be read.
 kj::Promise<std::optional<TopicId>> LogDirectory::State::topicOf(const std::string& directory) {
-  const std::string metadata = path(directory) + "/" + std::string(kPartitionMetadataFile);
-  return runRetrying(Pool::read, [&files = shard.files(), metadata]() -> std::optional<TopicId> {
-    if (!files.exists(metadata)) return std::nullopt;
-    auto id = decodePartitionMetadata(files.readFile(metadata, 64_KiB));
+  return runRetrying(Pool::read, [&files = shard.files(), directory = path(directory)]() -> std::optional<TopicId> {
+    auto id = decodePartitionMetadata(readPartitionMetadata(files, directory));
     return id ? std::optional(*id) : std::nullopt;
   });
 }

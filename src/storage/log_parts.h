@@ -12,6 +12,7 @@
 #include "storage/last_runs.h"
 #include "storage/log.h"
 #include "storage/log_append.h"
+#include "storage/log_check.h"
 #include "storage/log_clean.h"
 #include "storage/log_damage.h"
 #include "storage/log_durability.h"
@@ -79,6 +80,7 @@ class LogParts {
   DerivedFiles derived;
   LogStart start;
   LogReads reads;
+  LogChecks checks{*this};
   LogCleaning cleaning;
   LogRepair repair;
   LogTruncation truncation;

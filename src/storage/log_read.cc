@@ -33,6 +33,7 @@ SegmentCheck LogReads::planCheck(Segment& segment) {
                      .indexIntervalBytes = log_.segments.context().indexIntervalBytes,
                      .hasBadIndex = segment.badIndex(),
                      .checksAborted = !segment.isVerified() && segment.abortedCount() > 0,
+                     .start = log_.start.offset(),
                      .now = log_.home->wall.now()};
   if (!check.checksAborted) return check;
   for (auto at = log_.segments.begin(); at->first < segment.base(); ++at)
@@ -91,11 +92,14 @@ bool LogReads::isChecked(Segment& segment, Disk disk) {
   return false;
 }
 
+void LogReads::verifyAgain(Segment& segment) {
+  if (&segment != log_.segments.active().segment.get() && !log_.derived.isPending(segment.base()) &&
+      !segment.hasUnwrittenAborted())
+    segment.setVerified(false);
+}
+
 void LogReads::suspectAborted() {
-  for (const Offset base : log_.segments.withAborted()) {
-    Segment& segment = *log_.segments.at(base).segment;
-    if (&segment != log_.segments.active().segment.get() && !log_.derived.isPending(base)) segment.setVerified(false);
-  }
+  for (const Offset base : log_.segments.withAborted()) verifyAgain(*log_.segments.at(base).segment);
 }
 
 // Appends go on meanwhile, and get no index entries.
@@ -119,7 +123,7 @@ void LogReads::startCheck(Segment& segment) {
         KJ_DEFER(lock = nullptr);
         if (const auto* findings = std::get_if<SegmentFindings>(&found)) return adopt(segment, *findings);
         forget(segment.base());
-        if (!isNoSpace(std::get<kj::Exception>(found))) log_.home->suspectSegment(log_.name, segment.base());
+        log_.repair.readFailed(segment.base(), std::get<kj::Exception>(found));
         checkFailed_.emplace(segment.base(), FailedCheck{std::get<kj::Exception>(found), log_.home->shard.now()});
       }));
 }
@@ -133,10 +137,13 @@ Co<void> LogReads::prepareTruncation(Offset offset) {
     Segment& segment = *log_.segments.at(base).segment;
     Shard& shard = log_.home->shard;
     try {
-      if (needsCheck(segment)) {
-        auto job = [&system = shard.files(), check = planCheck(segment)] { return checkSegment(system, check); };
-        adopt(segment, co_await shard.run(Pool::read, std::move(job)));
-      }
+      // The segment's largest timestamp and aborted transactions will come from what is left of its indexes.
+      segment.flushIndexes();
+      const bool wasVerified = segment.isVerified();
+      segment.setVerified(false);
+      auto job = [&system = shard.files(), check = planCheck(segment)] { return checkSegment(system, check); };
+      segment.setVerified(wasVerified);
+      adopt(segment, co_await shard.run(Pool::read, std::move(job)));
       auto load = [view = segment.view(), offset]() mutable { view.loadForTruncation(offset); };
       co_await shard.run(Pool::read, std::move(load));
     } catch (const kj::Exception& reason) {
@@ -155,12 +162,32 @@ Co<void> LogReads::prepareRead(OffsetRange offsets, uint32_t bytesMax) {
     }
     if (!slice || slice->isReady()) break;
     if (slice->isPending) {
-      co_await log_.locks.changed();
+      co_await log_.locks.changed().exclusiveJoin(log_.checks.whenOneEnds());
     } else {
       std::vector<ColdRange> cold(1, std::move(slice->cold));
-      loads += co_await load(log_.home->shard, std::move(cold)) ? 1 : kLoadsMax;
+      if (!co_await load(log_.home->shard, std::move(cold))) co_return log_.home->suspect(log_.name, offsets.first);
+      ++loads;
     }
   }
+}
+
+void LogReads::checkAgain(Offset offset) {
+  if (log_.unusable() || log_.segments.empty()) return;
+  // A reader in a gap at the end of a compacted segment gets the batches of a later one.
+  auto held = log_.segments.holding(offset);
+  while (held->second.segment->end() <= std::max(offset, held->first) && std::next(held) != log_.segments.end()) ++held;
+  held->second.segment->forgetReaders();
+  if (!std::exchange(isReadingAgain_, true)) log_.tasks.add(readAgain(offset));
+}
+
+// A read that fails tells the scrubber.
+Co<void> LogReads::readAgain(Offset offset) {
+  constexpr uint32_t kBytes = 1_MiB;
+  co_await log_.home->shard.after(100ms);  // a reader may fail again and again
+  isReadingAgain_ = false;
+  offset = std::max(offset, log_.start.offset());
+  const Offset end = log_.appender.end();
+  co_await prepareRead({offset, end}, kBytes);
 }
 
 uint64_t LogReads::bytesFrom(Offset from) {
@@ -169,7 +196,7 @@ uint64_t LogReads::bytesFrom(Offset from) {
   auto at = log_.segments.holding(from);
   uint64_t bytes = 0;
   if (const Segment& first = *at->second.segment; first.base() < from) {
-    const Result<LogSlice> slice = read(from, 1, first.end(), true, Disk::avoid);
+    const Result<LogSlice> slice = read(from, 1, first.end(), true, Disk::avoid, false);
     if (slice && slice->file) bytes = first.size() - std::min(first.size(), slice->position);
     ++at;
   }
@@ -177,7 +204,29 @@ uint64_t LogReads::bytesFrom(Offset from) {
   return bytes;
 }
 
-Result<LogSlice> LogReads::read(Offset from, uint32_t bytesMax, Offset upTo, bool atLeastOne, Disk disk) {
+static LogSlice asLogSlice(Slice slice) {
+  return {.file = std::move(slice.file),
+          .position = slice.position,
+          .length = static_cast<uint32_t>(slice.length),
+          .base = slice.base,
+          .end = slice.end};
+}
+
+Result<LogSlice> LogReads::serve(Segment& segment, const ReadWish& wish, Slice slice, Disk disk) try {
+  SegmentFacts sound = segment.facts();
+  if (wish.damage) std::tie(sound.size, sound.end) = std::tie(wish.damage->position, wish.damage->offset);
+  const Result<bool> passes = log_.checks.passes(segment, sound, slice, disk);
+  if (!passes) return passes.failure();
+  if (!*passes) return LogSlice{.base = wish.offset, .end = wish.offset, .isPending = true};
+  segment.noteServed(slice);
+  return asLogSlice(std::move(slice));
+} catch (ColdRange& cold) {
+  log_.checks.evicted(segment, cold);
+  return LogSlice{.base = wish.offset, .end = wish.offset, .cold = std::move(cold)};
+}
+
+Result<LogSlice> LogReads::read(Offset from, uint32_t bytesMax, Offset upTo, bool atLeastOne, Disk disk,
+                                bool isServed) {
   if (auto failure = log_.unusable(); failure && !log_.isClosing()) return std::move(*failure);
   if (from < log_.start.offset() || from > log_.appender.end()) {
     return failure(Error::offsetOutOfRange, "offset {} is not in [{}, {}] of {}", from, log_.start.offset(),
@@ -192,46 +241,48 @@ Result<LogSlice> LogReads::read(Offset from, uint32_t bytesMax, Offset upTo, boo
     upper = bad->first;
   }
   if (from >= upper || log_.segments.empty()) return LogSlice{.file = nullptr, .base = from, .end = from};
+  Offset place = from;  // in the segment that is being read
   try {
     for (auto at = log_.segments.holding(from); at != log_.segments.end(); ++at) {
       Segment& segment = *at->second.segment;
       if (segment.base() >= upper) break;
       if (segment.size() == 0) continue;
+      place = std::max(from, segment.base());
       if (!segment.indexesChecked() && !isChecked(segment, disk))
         return LogSlice{.base = from, .end = from, .isPending = true};
-      auto found = segment.read({.offset = from,
-                                 .upper = std::min(upper, segment.end()),
-                                 .bytesMax = bytesMax,
-                                 .atLeastOneBatch = atLeastOne,
-                                 .positionMin = log_.repair.behindDamage(segment.base(), from),
-                                 .damage = log_.repair.nextDamage(segment.facts(), from)},
-                                disk);
-      if (!found) {
-        log_.home->suspect(log_.name, from);
-        return found.failure();
-      }
+      const ReadWish wish{.offset = from,
+                          .upper = std::min(upper, segment.end()),
+                          .bytesMax = bytesMax,
+                          .atLeastOneBatch = atLeastOne,
+                          .positionMin = log_.repair.behindDamage(segment.base(), from),
+                          .damage = log_.repair.nextDamage(segment.facts(), from)};
+      auto found = segment.read(wish, disk);
+      // Until the scrubber has found the bad batch, the reader may have failed before it.
+      const auto refuse = [&](std::string why) {
+        log_.home->suspect(log_.name, place);
+        return Failure(Error::kafkaStorageError, std::move(why));
+      };
+      if (!found) return refuse(found.failure().message);
       Slice& slice = *found;
-      if (slice.cold.file) return LogSlice{.base = from, .end = from, .cold = std::move(slice.cold)};
-      // Nobody would see the checksum of a header that makes its reader skip it, or wait for it without end.
+      if (slice.cold.file) {
+        log_.checks.evicted(segment, slice.cold);
+        return LogSlice{.base = from, .end = from, .cold = std::move(slice.cold)};
+      }
+      // No check would see a header that makes its reader skip it, or wait for it without end.
       const bool skips =
           (slice.firstBatchBytes > 0 ? slice.base : segment.end()) > from && from >= log_.segments.gapsEnd();
       const bool overhangs = slice.firstBatchBytes > 0 && slice.length == 0 && atLeastOne && upper >= segment.end();
-      if (skips || overhangs) {
-        log_.home->suspect(log_.name, from);
-        return failure(Error::corruptMessage, "{}: a batch at offset {} has a damaged header", segment.path(), from);
-      }
-      if (slice.length == 0 && slice.firstBatchBytes == 0) continue;
-      return LogSlice{.file = slice.length > 0 ? std::move(slice.file) : nullptr,
-                      .position = slice.position,
-                      .length = static_cast<uint32_t>(slice.length),
-                      .base = slice.length > 0 ? slice.base : from,
-                      .end = slice.length > 0 ? slice.end : from};
+      if (skips || overhangs)
+        return refuse(fmt::format("{}: a batch at offset {} has a damaged header", segment.path(), from));
+      if (slice.firstBatchBytes == 0) continue;
+      if (slice.length == 0) return LogSlice{.position = slice.position, .base = from, .end = from};
+      return isServed ? serve(segment, wish, std::move(slice), disk) : asLogSlice(std::move(slice));
     }
   } catch (...) {
     kj::Exception reason = caughtException();
     if (isShortage(reason)) return log_.ioFailed("reading " + log_.directory, reason);
     log_.home->shard.log().error("read-failed", "{} at offset {}: {}", log_.name, from, describe(reason));
-    log_.home->suspect(log_.name, from);
+    log_.home->suspect(log_.name, place);
     return Failure(Error::kafkaStorageError, describe(reason));
   }
   if (damaged) return std::move(*damaged);
@@ -244,8 +295,9 @@ Result<std::vector<AbortedTransaction>> LogReads::abortedTransactions(Offset fir
   const std::set<Offset>& bases = log_.segments.withAborted();
   std::vector<AbortedTransaction> found;
   if (bases.empty()) return found;
+  auto base = bases.lower_bound(log_.segments.holding(first)->first);
   try {
-    for (auto base = bases.lower_bound(log_.segments.holding(first)->first); base != bases.end(); ++base) {
+    for (; base != bases.end(); ++base) {
       Segment& segment = *log_.segments.at(*base).segment;
       if (!segment.isVerified() && !(isChecked(segment, disk) && segment.isVerified())) {
         if (missing == nullptr)
@@ -253,7 +305,7 @@ Result<std::vector<AbortedTransaction>> LogReads::abortedTransactions(Offset fir
         missing->isPending = true;
         break;
       }
-      if (segment.collectAborted(first, end, found, disk)) break;
+      if (segment.collectAborted(first, end, found, disk, log_.home->shard.now())) break;
     }
     return found;
   } catch (ColdRange& cold) {
@@ -264,6 +316,11 @@ Result<std::vector<AbortedTransaction>> LogReads::abortedTransactions(Offset fir
     if (isShortage(reason)) return log_.ioFailed("reading " + log_.directory, reason);
     log_.home->shard.log().error("read-failed", "transaction index of {}: {}", log_.name, describe(reason));
     suspectAborted();
+    // Only the index of a sealed segment can be rebuilt. The log reports a failure.
+    log_.tasks.add(kj::evalLater([this, failed = *base] {
+      if (!log_.segments.empty() && log_.segments.active().segment->base() == failed)
+        std::ignore = log_.appender.roll();
+    }));
     return Failure(Error::kafkaStorageError, describe(reason));
   }
 }
@@ -338,9 +395,11 @@ Co<std::optional<Result<TimestampedOffset>>> LogReads::tryTimeLookUp(int64_t tim
       co_await log_.locks.changed();
       co_return std::nullopt;
     }
-    auto search = [view = segment.view(log_.repair.damagedPositions(segment.facts())), time = WallMs(timestamp),
-                   wantMax, from, upper, position = log_.repair.behindDamage(candidate.base, from)]() mutable {
-      return wantMax ? view.findMaxTimestamp(from, upper, position) : view.findTimestamp(time, from, upper, position);
+    const auto view = std::make_shared<SegmentView>(segment.view(log_.repair.rulesOf(segment.facts())));
+    const uint64_t version = segment.version();
+    auto search = [view, time = WallMs(timestamp), wantMax, from, upper,
+                   position = log_.repair.behindDamage(candidate.base, from)] {
+      return wantMax ? view->findMaxTimestamp(from, upper, position) : view->findTimestamp(time, from, upper, position);
     };
     Result<std::optional<TimestampOffset>> answer;
     try {
@@ -349,6 +408,10 @@ Co<std::optional<Result<TimestampedOffset>>> LogReads::tryTimeLookUp(int64_t tim
       log_.home->suspectSegment(log_.name, candidate.base);
       throw;
     }
+    at = log_.segments.find(candidate.base);
+    if (view->badIndex() && at != log_.segments.end() && at->second.segment->version() == version &&
+        log_.locks.admits(LogOp::checkIndexes, oneSegment(candidate.base)))
+      at->second.segment->forgetIndexes();
     if (!answer) {
       log_.home->suspectSegment(log_.name, candidate.base);
       co_return Answer(answer.failure());
@@ -377,9 +440,16 @@ kj::Promise<Result<Buffer>> LogReads::producerSnapshotAt(Offset end) {
           .run(Pool::background,
                [&system = log_.home->shard.files(), directory = log_.directory, facts = log_.segments.facts(), end,
                 now = log_.home->wall.now()] {
-                 return Answer(rebuildProducers(system, directory, facts, end, now).encodeSnapshot());
+                 LastDamaged damaged;
+                 Buffer snapshot = rebuildProducers(system, directory, facts, end, now, damaged).encodeSnapshot();
+                 return std::pair(std::move(snapshot), damaged);
                })
-          .catch_([](kj::Exception&& reason) { return Answer(Failure(Error::kafkaStorageError, describe(reason))); })
+          .then(
+              [this](std::pair<Buffer, LastDamaged>&& rebuilt) {
+                if (rebuilt.second < log_.start.offset()) return Answer(std::move(rebuilt.first));
+                return Answer(log_.repair.stateUnknown(*rebuilt.second));
+              },
+              [](kj::Exception&& reason) { return Answer(Failure(Error::kafkaStorageError, describe(reason))); })
           .then([this, changed, first, lock = log_.locks.begin(LogOp::scan),
                  answer = kj::mv(paf.fulfiller)](Answer&& snapshot) mutable {
             const bool isSame = !log_.unusable() && !lock.isCancelled() &&

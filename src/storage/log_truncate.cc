@@ -128,33 +128,62 @@ Co<void> LogTruncation::removeSegmentsFrom(Offset base, std::string aside) {
   });
 }
 
+// The batch that holds the offset may begin below it: it goes as a whole. The batches that stay are checked from the
+// last index entry and from the last producer snapshot on, because the log's state will come from them.
+Co<Result<LogTruncation::Cut>> LogTruncation::planCut(Offset offset) {
+  if (log_.segments.empty()) co_return Cut{.end = offset};
+  const Offset base = log_.segments.holding(offset - 1)->first;
+  try {
+    co_await log_.reads.prepareTruncation(offset);
+    const SegmentFacts last = log_.segments.at(base).segment->facts();
+    auto plan = [&system = log_.home->shard.files(), directory = log_.directory, facts = log_.segments.facts(), last,
+                 offset, rules = log_.repair.rulesOf(last), now = log_.home->wall.now(),
+                 positionMin = log_.repair.behindDamage(base, std::min(offset, log_.start.offset()))] {
+      const FileRef log = system.open(filePath(directory, last.base, kLogSuffix), OpenMode::read);
+      const SegmentPlace first =
+          placeAt(*log, last.base, std::max(positionMin, positionBefore(system, directory, *log, last, offset - 1)));
+      Cut cut{.end = offset, .position = first.position};
+      const ScanResult scan = scanSegment(*log, last.base,
+                                          {.from = first.position,
+                                           .nextOffset = first.offset,
+                                           .sizeMax = last.size,
+                                           .withRecords = false,
+                                           .dense = rules.dense,
+                                           .untilOffset = offset},
+                                          [&](const record::BatchView& batch, uint64_t position) {
+                                            if (batch.nextOffset() > offset)
+                                              cut.end = std::min(offset, batch.baseOffset());
+                                            else
+                                              cut.position = position + batch.sizeBytes();
+                                          });
+      if (scan.stop != ScanStop::end)
+        cut.damaged = scan.nextOffset;
+      else
+        cut.producers = rebuildProducers(system, directory, facts, cut.end, now, cut.damaged);
+      return std::pair(std::move(cut), scan.stop);
+    };
+    auto [cut, stop] = co_await log_.home->runRetrying(Pool::read, std::move(plan));
+    if (stop != ScanStop::end || cut.damaged >= log_.start.offset()) co_return log_.repair.stateUnknown(*cut.damaged);
+    co_return std::move(cut);
+  } catch (...) {
+    const kj::Exception reason = caughtException();
+    log_.repair.readFailed(base, reason);
+    co_return Failure(Error::kafkaStorageError, describe(reason));
+  }
+}
+
 Co<void> LogTruncation::truncateNow(Offset offset, Removed removed, Answer answer) {
   std::optional<Failure> failed = co_await awaitLock();
   if (failed) co_return finishCut(std::move(failed), *answer);
-  // The batch that holds the offset may begin below it: it goes as a whole.
-  try {
-    co_await log_.reads.prepareTruncation(offset);
-    Segment& holder = *log_.segments.holding(offset)->second.segment;
-    if (holder.end() > offset && holder.base() < offset) {
-      auto batch = holder.read({.offset = offset, .upper = holder.end(), .bytesMax = 1, .atLeastOneBatch = true});
-      if (batch && batch->length > 0 && batch->base < holder.base())
-        batch = failure(Error::corruptMessage, "{}: a batch at offset {} has a damaged header", holder.path(), offset);
-      if (!batch) {
-        log_.home->suspect(log_.name, offset);
-        failed = batch.failure();
-      } else if (batch->length > 0) {
-        offset = std::min(offset, batch->base);
-      }
-    }
-  } catch (...) {
-    failed = Failure(Error::kafkaStorageError, describe(caughtException()));
-  }
+  Result<Cut> cut = co_await planCut(offset);
+  if (!cut) co_return finishCut(cut.failure(), *answer);
+  offset = cut->end;
   // The start may lie inside that batch, and does not go back: nothing is left above it.
-  if (!failed && offset < log_.start.offset()) {
+  if (offset < log_.start.offset()) {
     co_await restartNow(log_.start.offset(), {}, removed, kj::mv(answer));
     co_return;
   }
-  if (!failed) failed = co_await lowerMark(offset);
+  failed = co_await lowerMark(offset);
   if (failed) co_return finishCut(std::move(failed), *answer);
   // The first segment always stays, if only as an empty one.
   const Offset removeFrom =
@@ -178,7 +207,7 @@ Co<void> LogTruncation::truncateNow(Offset offset, Removed removed, Answer answe
     if (!log_.segments.empty()) {
       for (bool isDone = false; !isDone;) {
         try {
-          truncateLastSegment();
+          truncateLastSegment(cut->position);
           isDone = true;
         } catch (const kj::Exception& reason) {
           if (!log_.home->mayRetry(reason)) throw;
@@ -186,21 +215,17 @@ Co<void> LogTruncation::truncateNow(Offset offset, Removed removed, Answer answe
         if (!isDone) co_await log_.home->shard.after(kShortagePause);
       }
       Segment& last = *log_.segments.active().segment;
-      const std::vector<SegmentFacts> facts = log_.segments.facts();
       std::vector<FileRef> files = log_.durability.unsyncedFiles();
-      log_.appender.producers() = co_await log_.home->runRetrying(
-          Pool::sync, [&system = log_.home->shard.files(), directory = log_.directory, files = std::move(files), facts,
-                       end = log_.appender.end(), now = log_.home->wall.now(), path = last.path()] {
+      co_await log_.home->runRetrying(
+          Pool::sync, [&system = log_.home->shard.files(), files = std::move(files), path = last.path(),
+                       aborted = filePath(log_.directory, last.base(), kTransactionIndexSuffix)] {
             for (const FileRef& file : files) file->sync();
             system.open(path, OpenMode::readWrite)->sync();  // its cut, also where nothing had been appended
             // A clean stop does not sync an empty transaction index, and the next start would trust its old entries.
-            const std::string aborted = filePath(directory, facts.back().base, kTransactionIndexSuffix);
             if (system.exists(aborted)) system.open(aborted, OpenMode::readWrite)->sync();
-            return rebuildProducers(system, directory, facts, end, now);
           });
-    } else {
-      log_.appender.producers().clear();
     }
+    log_.appender.producers() = std::move(cut->producers);
     log_.appender.countProducers();
     log_.appender.producers().onHighWatermark(log_.offsets.highWatermark());
     if (log_.appender.epochs().truncateFromEnd(log_.appender.end())) log_.derived.noteEpochsChanged();
@@ -215,15 +240,10 @@ Co<void> LogTruncation::truncateNow(Offset offset, Removed removed, Answer answe
   finishCut(std::move(failed), *answer);
 }
 
-void LogTruncation::truncateLastSegment() {
+void LogTruncation::truncateLastSegment(uint64_t position) {
   Segment& last = *log_.segments.active().segment;
   log_.reads.checkNow(last);
-  if (last.end() <= log_.appender.end()) return;
-  auto position = last.positionOf(log_.appender.end());
-  if (!position) {
-    throw kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__, kj::str(position.failure().message.c_str()));
-  }
-  log_.segments.truncateActive(*position, log_.appender.end(), lock_);
+  if (last.end() > log_.appender.end()) log_.segments.truncateActive(position, log_.appender.end(), lock_);
 }
 
 // After a truncation and before the next append: other records will get these offsets, and a stored high watermark

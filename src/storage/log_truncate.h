@@ -29,12 +29,19 @@ class LogTruncation {
 
   void requestLock();
   Co<std::optional<Failure>> awaitLock();
+  struct Cut {
+    Offset end;
+    uint64_t position = 0;    // in the segment that holds the offset before it
+    ProducerState producers;  // at that end
+    std::optional<Offset> damaged;
+  };
+  Co<Result<Cut>> planCut(Offset offset);
   Co<void> truncateNow(Offset offset, Removed removed, Answer answer);
   Co<void> restartNow(Offset offset, RestartState state, Removed removed, Answer answer);
   Co<std::optional<Failure>> storeRestartState(Offset offset, Buffer producerSnapshot);
   Co<Result<std::string>> prepareSetAside(Offset from, std::optional<Offset> partOf);
   Co<void> removeSegmentsFrom(Offset base, std::string aside);
-  void truncateLastSegment();
+  void truncateLastSegment(uint64_t position);
   Co<std::optional<Failure>> storeLoweredOffsets();
   Co<std::optional<Failure>> lowerMark(Offset mark);
   Co<void> prependNow(OlderSegment older, Answer answer);

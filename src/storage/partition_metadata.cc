@@ -1,5 +1,8 @@
 #include "storage/partition_metadata.h"
 
+#include "runtime/shortage.h"
+#include "storage/file_names.h"
+
 namespace mq::storage {
 namespace {
 constexpr std::string_view kBegin = "version: 0\ntopic_id: ";
@@ -24,6 +27,17 @@ bool namesOtherTopic(std::string_view text, TopicId expected) {
   size_t differences = 0;
   for (size_t i = 0; i < own.size(); ++i) differences += i >= text.size() || text[i] != own[i];
   return differences > 1;
+}
+
+std::string readPartitionMetadata(FileSystem& files, const std::string& directory) {
+  const std::string path = directory + "/" + std::string(kPartitionMetadataFile);
+  if (!files.exists(path)) return {};
+  try {
+    return files.readFile(path, 64_KiB);
+  } catch (const kj::Exception& reason) {
+    if (isShortage(reason)) throw;
+    return {};
+  }
 }
 
 }  // namespace mq::storage

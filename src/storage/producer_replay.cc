@@ -3,6 +3,8 @@
 #include <map>
 
 #include "storage/append_time.h"
+#include "storage/clean_job.h"
+#include "storage/damage.h"
 #include "storage/file_names.h"
 #include "storage/producer_memory.h"
 #include "storage/resumed_scan.h"
@@ -11,8 +13,30 @@ namespace mq::storage {
 
 using record::BatchView;
 
-std::optional<AbortedTransaction> ProducerReplay::add(const BatchView& batch, uint64_t position) {
-  constexpr size_t kControlBatchBytesMax = 64_KiB;
+namespace {
+
+// Visits the good batches that begin within `offsets`.
+void replayRange(FileSystem& files, const std::string& directory, const SegmentFacts& segment, OffsetRange offsets,
+                 LastDamaged& damaged, const std::function<void(const BatchView&)>& visit) {
+  const FileRef log = files.open(filePath(directory, segment.base, kLogSuffix), OpenMode::read);
+  const BatchRules rules{.dense = segment.base >= gapsBelow(files, directory)};
+  const auto visitWithin = [&](const BatchView& batch, uint64_t) {
+    if (batch.baseOffset() >= offsets.first && batch.baseOffset() < offsets.end) visit(batch);
+  };
+  SegmentPlace at = placeAt(*log, segment.base, positionBefore(files, directory, *log, segment, offsets.first));
+  while (at.position < segment.size && at.offset < offsets.end) {
+    const CheckedPiece piece = checkPiece(files, directory, *log, segment, at, 4_MiB, rules, visitWithin);
+    for (const Damage& damage : piece.damage) {
+      const Offset last = std::max(damage.offsets.first, damage.offsets.end - 1);
+      if (damage.offsets.first < offsets.end && last >= offsets.first) damaged = std::min(last, offsets.end - 1);
+    }
+    at = piece.next;
+  }
+}
+
+}  // namespace
+
+std::optional<AbortedTransaction> ProducerReplay::add(const BatchView& batch) {
   if (!batch.hasProducerId()) return std::nullopt;
   // Not the batch's timestamp: an early one would let the producer expire, and its retry pass for a new batch.
   const WallMs appended = modified_;
@@ -22,11 +46,7 @@ std::optional<AbortedTransaction> ProducerReplay::add(const BatchView& batch, ui
     producers_.apply(*data);
     return std::nullopt;
   }
-  if (batch.sizeBytes() > kControlBatchBytesMax) return std::nullopt;
-  Buffer whole(batch.sizeBytes());
-  if (log_.read(position, whole) < whole.size()) return std::nullopt;
-  if (damaged_ != nullptr && !BatchView(whole).crcOk()) *damaged_ = batch.baseOffset();
-  auto marker = markerOf(BatchView(whole), workspace_);
+  auto marker = batch.isWhole() ? markerOf(batch, workspace_) : std::nullopt;
   if (!marker) return std::nullopt;
   marker->timestamp = appended;
   std::optional<AbortedTransaction> aborted;
@@ -51,21 +71,19 @@ std::string readSnapshotFile(FileSystem& files, const std::string& path) {
 
 std::vector<AbortedTransaction> findAborted(FileSystem& files, const std::string& directory,
                                             const std::vector<SegmentFacts>& earlier, const SegmentFacts& segment,
-                                            WallMs now, DamagedMarker& damaged) {
-  ProducerState producers = rebuildProducers(files, directory, earlier, segment.base, now, &damaged);
+                                            WallMs now, LastDamaged& damaged) {
+  ProducerState producers = rebuildProducers(files, directory, earlier, segment.base, now, damaged);
   std::vector<AbortedTransaction> aborted;
-  const FileRef log = files.open(filePath(directory, segment.base, kLogSuffix), OpenMode::read);
-  ProducerReplay replay(producers, *log, now, &damaged);
-  scanSegment(*log, segment.base, {.nextOffset = segment.base, .sizeMax = segment.size, .checkCrc = false},
-              [&](const BatchView& batch, uint64_t position) {
-                if (auto entry = replay.add(batch, position)) aborted.push_back(*entry);
-              });
+  ProducerReplay replay(producers, now);
+  replayRange(files, directory, segment, {segment.base, segment.end}, damaged, [&](const BatchView& batch) {
+    if (auto entry = replay.add(batch)) aborted.push_back(*entry);
+  });
   return aborted;
 }
 
 ProducerState rebuildProducers(FileSystem& files, const std::string& directory,
                                const std::vector<SegmentFacts>& segments, Offset end, WallMs now,
-                               DamagedMarker* damaged) {
+                               LastDamaged& damaged) {
   ProducerState producers;
   if (segments.empty() && end.value() == 0) return producers;
   std::vector<Offset> snapshots;
@@ -86,14 +104,8 @@ ProducerState rebuildProducers(FileSystem& files, const std::string& directory,
   }
   for (const SegmentFacts& segment : segments) {
     if (segment.end <= from || segment.size == 0 || segment.base >= end) continue;
-    FileRef log = files.open(filePath(directory, segment.base, kLogSuffix), OpenMode::read);
-    ProducerReplay replay(producers, *log, modified.contains(segment.base) ? modified.at(segment.base) : now, damaged);
-    const uint64_t position = positionBefore(files, directory, *log, segment, from);
-    scanSegment(*log, segment.base,
-                {.from = position, .nextOffset = segment.base, .sizeMax = segment.size, .checkCrc = false},
-                [&](const BatchView& batch, uint64_t position) {
-                  if (batch.baseOffset() >= from && batch.baseOffset() < end) replay.add(batch, position);
-                });
+    ProducerReplay replay(producers, modified.contains(segment.base) ? modified.at(segment.base) : now);
+    replayRange(files, directory, segment, {from, end}, damaged, [&](const BatchView& batch) { replay.add(batch); });
   }
   return producers;
 }

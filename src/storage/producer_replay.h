@@ -11,22 +11,20 @@
 
 namespace mq::storage {
 
-// The offset of the last marker with a wrong checksum that a replay has met. The outcome of its transaction is unknown.
-using DamagedMarker = std::optional<Offset>;
+// The last offset of the last damage that a replay has met. Unless that lies below the log start, its result is
+// unknown.
+using LastDamaged = std::optional<Offset>;
 
-// Replays the batches of one segment, which may have been read as headers alone: a control batch is fetched whole.
+// Replays the checked batches of one segment. Of any but a control batch it needs only the header.
 class ProducerReplay {
  public:
-  ProducerReplay(ProducerState& producers, const File& log, WallMs modified, DamagedMarker* damaged)
-      : producers_(producers), log_(log), modified_(modified), damaged_(damaged) {}
+  ProducerReplay(ProducerState& producers, WallMs modified) : producers_(producers), modified_(modified) {}
 
-  std::optional<AbortedTransaction> add(const record::BatchView& batch, uint64_t position);
+  std::optional<AbortedTransaction> add(const record::BatchView& batch);
 
  private:
   ProducerState& producers_;
-  const File& log_;
   const WallMs modified_;
-  DamagedMarker* damaged_;
   record::Workspace workspace_;
 };
 
@@ -38,11 +36,10 @@ std::string readSnapshotFile(FileSystem& files, const std::string& path);
 // The transactions whose abort markers are in the segment.
 std::vector<AbortedTransaction> findAborted(FileSystem& files, const std::string& directory,
                                             const std::vector<SegmentFacts>& earlier, const SegmentFacts& segment,
-                                            WallMs now, DamagedMarker& damaged);
+                                            WallMs now, LastDamaged& damaged);
 
-// Producer state at `end`, from the newest snapshot at or below it that is sound and the headers behind that.
+// Producer state at `end`, from the newest snapshot at or below it that is sound and the batches behind that.
 ProducerState rebuildProducers(FileSystem& files, const std::string& directory,
-                               const std::vector<SegmentFacts>& segments, Offset end, WallMs now,
-                               DamagedMarker* damaged = nullptr);
+                               const std::vector<SegmentFacts>& segments, Offset end, WallMs now, LastDamaged& damaged);
 
 }  // namespace mq::storage

@@ -57,6 +57,7 @@ class Recovery {
     loadGaps();
     log_.gapsEnd = gapsBelow_;
     log_.scrub = checksums_.scrub;
+    log_.epochsFall = checksums_.epochsFall;
     std::vector<DirectoryEntry> entries = files_.list(directory_);
     changedNames_ |= finishReplacements(files_, directory_, entries, log_.notes);
     if (changedNames_) entries = files_.list(directory_);
@@ -75,10 +76,12 @@ class Recovery {
     size_t trusted = clean ? found.bases.size() - 1 : first;
     loadEpochs(std::span(found.bases).first(clean ? found.bases.size() : first));
     for (size_t i = 0; i < trusted && !log_.damage; ++i) inspect(found.bases[i], found.bases[i + 1]);
+    assignEpochs();
     if (!log_.damage && !found.bases.empty() && !(clean && resumeClean(found.bases.back()))) {
       log_.segments.resize(std::min(first, log_.segments.size()));
       log_.end = log_.segments.empty() ? settings_.start : log_.segments.back().facts.end;
       scanFrom(found.bases, first);
+      assignEpochs();
     }
     if (!log_.damage) settleEnd();
     if (log_.damage) return std::move(log_);
@@ -90,7 +93,8 @@ class Recovery {
     for (const RecoveredSegment& segment : log_.segments) checkKnownDamage(segment.facts);
     if (log_.wasClean) noteFinalSnapshot();
     // A log that began anew may have been given the producers of the records before its start.
-    if (found.bases.empty()) log_.producers = rebuildProducers(files_, directory_, {}, log_.end, settings_.now);
+    if (found.bases.empty())
+      log_.producers = rebuildProducers(files_, directory_, {}, log_.end, settings_.now, lastDamaged_);
     removeUselessSnapshots(found);
     dateActiveSegment();
     finishEpochs();
@@ -281,16 +285,27 @@ class Recovery {
   }
 
   // The largest timestamp comes from the time index, and retention deletes by it.
-  SegmentFacts factsOf(Offset base, std::string* problem) {
+  SegmentFacts factsOf(Offset base, std::string* problem, ScanStop* stop = nullptr) {
     if (const SegmentSummary* noted = unchanged(base)) return noted->facts;
-    SegmentFacts facts = inspectSegment(files_, directory_, base, problem);
+    SegmentFacts facts = inspectSegment(files_, directory_, base, problem, stop);
     const SegmentSummary* noted = checksums_.find(base, facts.size);
     if (noted == nullptr || noted->facts.maxTimestamp == facts.maxTimestamp) return facts;
     const std::string index = pathOf(base, kTimeIndexSuffix);
     if (!files_.exists(index)) return facts;
     note("{} does not match its checksum, and is rebuilt", index);
     removeFile(fileName(base, kTimeIndexSuffix));
-    return inspectSegment(files_, directory_, base, problem);
+    return inspectSegment(files_, directory_, base, problem, stop);
+  }
+
+  // A sealed segment whose last batches fail their checksum can be repaired, and its other batches served. Without a
+  // note in `checksums`, its end and its largest timestamp are taken to be as high as they can be.
+  SegmentFacts factsDespiteDamage(SegmentFacts good, Offset next) {
+    checksums_.damaged.push_back(good.base);
+    if (const SegmentSummary* noted = unchanged(good.base)) return noted->facts;
+    good.end = next;
+    good.size = entryOf(good.base, kLogSuffix)->size;
+    good.maxTimestamp = std::max(good.maxTimestamp, modified_.at(good.base));
+    return good;
   }
 
   // Among the gaps of compaction, the next segment does not show that. A compaction would have rewritten the indexes.
@@ -310,11 +325,14 @@ class Recovery {
         pathOf(next, kLogSuffix), end);
   }
 
-  // A sealed segment below the mark: its headers have to lead to its end, and its end to the next segment.
+  // A sealed segment below the mark: its batches have to lead to its end, and its end to the next segment.
   void inspect(Offset base, Offset next) {
     std::string problem;
-    SegmentFacts facts = factsOf(base, &problem);
-    if (!problem.empty()) {
+    ScanStop stop = ScanStop::end;
+    SegmentFacts facts = factsOf(base, &problem, &stop);
+    if (stop == ScanStop::badCrc) {
+      facts = factsDespiteDamage(facts, next);
+    } else if (!problem.empty()) {
       return damage("{} is damaged below the recovery point {}, after offset {}: {}", pathOf(base, kLogSuffix),
                     settings_.mark, facts.end, problem);
     }
@@ -326,9 +344,10 @@ class Recovery {
     if (facts.end < next && hasLostItsEnd(facts)) return;
     if (epochsLost_) {
       FileRef log = files_.open(pathOf(base, kLogSuffix), OpenMode::read);
-      scanSegment(
-          *log, base, {.nextOffset = base, .sizeMax = facts.size, .checkCrc = false},
-          [&](const BatchView& batch, uint64_t) { log_.epochs.assign(batch.leaderEpoch(), batch.baseOffset()); });
+      const auto take = [&](const BatchView& batch, uint64_t) { scannedEpochs_.add(batch, batch.baseOffset()); };
+      if (!checkPiece(files_, directory_, *log, facts, {0, base}, facts.size, {base >= gapsBelow_}, take)
+               .damage.empty())
+        checksums_.damaged.push_back(base);
     }
     add(facts);
     adoptNoted(log_.segments.back());
@@ -342,7 +361,7 @@ class Recovery {
     return facts;
   }
 
-  // After a clean stop: the active segment's headers from its last index entry on, the checksum of its last batch, the
+  // After a clean stop: the active segment's batches from its last index entry on, and the
   // snapshot at its end. False: something is not as a clean stop leaves it, and the segment is scanned.
   bool resumeClean(Offset base) {
     if (epochsLost_ && settings_.mark > settings_.start) return false;
@@ -417,14 +436,14 @@ class Recovery {
     return scan.stop == ScanStop::end && scan.nextOffset == facts.end;
   }
 
-  // From the segment that holds the mark on: headers below the mark, whole batches from it on.
+  // From the segment that holds the mark on.
   void scanFrom(const std::vector<Offset>& bases, size_t first) {
     if (bases.empty()) return;
     std::optional<ResumedScan> resumed = resumeIn(bases[first]);
     if (resumed) log_.snapshots.push_back(resumed->snapshot);
     log_.producers = resumed ? std::move(resumed->producers)
                              : rebuildProducers(files_, directory_, factsBelow(bases[first]), bases[first],
-                                                settings_.now, &damagedMarker_);
+                                                settings_.now, lastDamaged_);
     log_.epochs.truncateFromEnd(resumed ? resumed->snapshot.segment.facts.end : bases[first]);
     for (size_t i = first; i < bases.size(); ++i) {
       Offset base = bases[i];
@@ -462,21 +481,44 @@ class Recovery {
     changedNames_ = true;
   }
 
-  // Compaction may have removed an epoch, or its first batches, from the gap before this batch. The checkpoint may be
-  // older than a truncation; but if it has this batch in the right epoch, it is right about all earlier records.
-  void noteEpoch(const BatchView& batch, Offset gapFrom) {
-    if (gapFrom < batch.baseOffset() && epochAt(epochsOnDisk_, batch.baseOffset()) == batch.leaderEpoch()) {
-      for (const EpochStart& entry : epochsOnDisk_)
-        if (entry.start >= gapFrom && entry.start <= batch.baseOffset()) log_.epochs.assign(entry.epoch, entry.start);
-    }
-    log_.epochs.assign(batch.leaderEpoch(), batch.baseOffset());
+  void assignEpochs() {
+    const ScannedEpochs::Checkpoint checkpoint{epochsOnDisk_, log_.epochsSum && log_.epochsSum == checksums_.epochs};
+    std::ranges::copy(scannedEpochs_.assignTo(log_.epochs, checkpoint, log_.epochsFall),
+                      std::back_inserter(checksums_.damaged));
   }
 
-  // No index may be written from such a marker, or readers would take aborted records for committed ones.
-  bool hasMetDamagedMarker() {
-    if (damagedMarker_ < log_.start) return false;
-    damage("the transaction marker at offset {} of {} is damaged", *damagedMarker_, directory_);
+  // No state may come from such a batch, or readers could take aborted records for committed ones.
+  bool hasReplayedDamage() {
+    if (lastDamaged_ < log_.start) return false;
+    damage("the batch at offset {} of {} is damaged, so the state of its producers and transactions is unknown",
+           *lastDamaged_, directory_);
     return true;
+  }
+
+  // Damage among the trimmed records is passed over.
+  void scanToMark(const File& log, SegmentFacts& facts, const BatchVisitor& take) {
+    const auto takeBelowMark = [&](const BatchView& batch, uint64_t position) {
+      if (batch.nextOffset() <= settings_.mark) take(batch, position);
+    };
+    while (facts.end < settings_.mark) {
+      const ScanResult scan = scanSegment(log, facts.base,
+                                          {.from = facts.size,
+                                           .nextOffset = facts.end,
+                                           .withRecords = false,
+                                           .dense = facts.base >= gapsBelow_,
+                                           .untilOffset = settings_.mark},
+                                          takeBelowMark);
+      if (facts.end >= settings_.mark || scan.stop == ScanStop::end) return;
+      const SegmentFacts whole{.base = facts.base, .end = Offset(INT64_MAX), .size = scan.fileSize};
+      const SegmentPlace next = behindDamage(files_, directory_, log, whole, {scan.validEnd, scan.nextOffset});
+      if (next.offset > settings_.start) {
+        return damage("{} is damaged below the recovery point {}, at byte {}, after offset {}: {}",
+                      pathOf(facts.base, kLogSuffix), settings_.mark, scan.validEnd, facts.end, scan.problem);
+      }
+      checksums_.damaged.push_back(facts.end);
+      facts.size = next.position;
+      facts.end = next.offset;
+    }
   }
 
   // False: the log ends in this segment, whatever follows.
@@ -484,12 +526,13 @@ class Recovery {
     FileRef log = files_.open(pathOf(base, kLogSuffix), OpenMode::readWrite);
     SegmentFacts facts = resumed ? resumed->snapshot.segment.facts : SegmentFacts{.base = base, .end = base};
     const uint64_t from = facts.size;
-    ProducerReplay replay(log_.producers, *log, modified_.at(base), &damagedMarker_);
+    ProducerReplay replay(log_.producers, modified_.at(base));
     std::vector<AbortedTransaction> aborted;
     if (resumed) aborted = resumed->aborted;
     auto take = [&](const BatchView& batch, uint64_t position) {
-      if (auto entry = replay.add(batch, position)) aborted.push_back(*entry);
-      noteEpoch(batch, facts.size > 0 ? facts.end : log_.end);
+      if (auto entry = replay.add(batch)) aborted.push_back(*entry);
+      scannedEpochs_.add(batch, facts.size > 0 ? facts.end : log_.end);
+      log_.lastBatch = {{batch.baseOffset(), batch.nextOffset()}, batch.leaderEpoch(), batch.crc()};
       facts.end = batch.nextOffset();
       facts.size = position + batch.sizeBytes();
       if (batch.maxTimestamp() > facts.maxTimestamp) {
@@ -498,25 +541,8 @@ class Recovery {
       }
     };
     const bool dense = base >= gapsBelow_;
-    ScanResult scan{.validEnd = 0, .nextOffset = base};
-    if (facts.end < settings_.mark) {
-      ScanResult headers = scanSegment(*log, base,
-                                       {.from = from,
-                                        .nextOffset = facts.end,
-                                        .checkCrc = settings_.clean,
-                                        .dense = dense,
-                                        .untilOffset = settings_.mark},
-                                       [&](const BatchView& batch, uint64_t position) {
-                                         if (batch.nextOffset() <= settings_.mark) take(batch, position);
-                                       });
-      if (facts.end < settings_.mark && headers.stop != ScanStop::end) {
-        damage("{} is damaged below the recovery point {}, at byte {}, after offset {}: {}", pathOf(base, kLogSuffix),
-               settings_.mark, headers.validEnd, facts.end, headers.problem);
-        add(facts);
-        return false;
-      }
-    }
-    if (hasMetDamagedMarker()) {
+    scanToMark(*log, facts, take);
+    if (log_.damage || hasReplayedDamage()) {
       add(facts);
       return false;
     }
@@ -527,8 +553,8 @@ class Recovery {
       const uint64_t until = base == replayed.segment ? replayed.position : size;
       if (settings_.readsDisk && facts.size < until) log->evict(facts.size - facts.size % kLargestPageBytes, until);
     }
-    scan =
-        scanSegment(*log, base, {.from = facts.size, .nextOffset = facts.end, .checkCrc = true, .dense = dense}, take);
+    const ScanResult scan = scanSegment(
+        *log, base, {.from = facts.size, .nextOffset = facts.end, .withRecords = false, .dense = dense}, take);
     log_.scannedBytes += scan.validEnd - from;
     if (progress_ != nullptr) *progress_ += scan.fileSize;
 
@@ -611,8 +637,8 @@ class Recovery {
         if (segment.aborted && (noted == nullptr || noted->abortedSum == segment.abortedSum)) continue;
       }
       std::vector<AbortedTransaction> aborted =
-          findAborted(files_, directory_, factsBelow(base), segment.facts, settings_.now, damagedMarker_);
-      if (hasMetDamagedMarker()) return;
+          findAborted(files_, directory_, factsBelow(base), segment.facts, settings_.now, lastDamaged_);
+      if (hasReplayedDamage()) return;
       bool missing = index == nullptr;
       if (!missing || !aborted.empty()) {
         note("{} {} and was rebuilt: {} aborted transactions", pathOf(base, kTransactionIndexSuffix),
@@ -624,20 +650,19 @@ class Recovery {
 
   // The operator may have put a sound copy of the segment back.
   void checkKnownDamage(const SegmentFacts& facts) {
-    const auto known =
-        std::ranges::find_if(checksums_.damaged, [&](Offset at) { return at >= facts.base && at < facts.end; });
-    if (known == checksums_.damaged.end()) return;
+    if (std::ranges::none_of(checksums_.damaged, [&](Offset at) { return at >= facts.base && at < facts.end; })) return;
     try {
       const FileRef file = files_.open(pathOf(facts.base, kLogSuffix), OpenMode::read);
-      const CheckedPiece checked = checkPiece(files_, directory_, UncachedFile(file, 0), facts, {0, facts.base},
-                                              facts.size, facts.base >= gapsBelow_);
+      const BatchRules rules{facts.base >= gapsBelow_,
+                             log_.epochsFall ? std::vector<EpochStart>() : log_.epochs.entries()};
+      const CheckedPiece checked =
+          checkPiece(files_, directory_, UncachedFile(file, 0), facts, {0, facts.base}, facts.size, rules);
       std::ranges::copy(checked.damage, std::back_inserter(log_.damagedBatches));
+      log_.epochsFall |= checked.epochsFall;
       if (progress_ != nullptr) *progress_ += facts.size;
     } catch (const kj::Exception& reason) {
       if (isShortage(reason)) throw;
       log_.unreadable = {facts.base, describe(reason)};
-      log_.damagedBatches.push_back(
-          {.position = facts.size, .offsets = {*known, facts.end}, .problem = "", .isPresumed = true});
     }
   }
 
@@ -702,7 +727,11 @@ class Recovery {
 
   // A log without sealed segments gets the file at its next clean stop.
   void finishChecksums() {
-    Checksums now{.gapsEnd = gapsBelow_, .epochs = log_.epochsSum, .scrub = log_.scrub, .snapshots = log_.snapshots};
+    Checksums now{.gapsEnd = gapsBelow_,
+                  .epochs = log_.epochsSum,
+                  .epochsFall = log_.epochsFall,
+                  .scrub = log_.scrub,
+                  .snapshots = log_.snapshots};
     for (const Damage& found : log_.damagedBatches) now.damaged.push_back(found.offsets.first);
     if (log_.unreadable) now.damaged.push_back(log_.unreadable->first);
     for (const RecoveredSegment& segment : log_.segments)
@@ -722,7 +751,8 @@ class Recovery {
   std::vector<DirectoryEntry> entries_;
   std::vector<Offset> lostBases_;  // of .txnindex files without a log
   uint32_t finalSnapshotSum_ = 0;
-  DamagedMarker damagedMarker_;
+  LastDamaged lastDamaged_;
+  ScannedEpochs scannedEpochs_;
   std::vector<EpochStart> epochsOnDisk_;
   bool epochsLost_ = false;
   bool changedNames_ = false;

@@ -2,7 +2,7 @@
 // Pool::background before the log is used; they touch that partition's directory and their arguments, nothing else.
 //
 // The durable mark (a log end that was synced) divides the log:
-//   below it    everything was safe once, so a missing file, a hole or a batch that does not parse is corruption:
+//   below it    everything was safe once, so a missing file, a hole or a batch that fails its check is corruption:
 //               nothing is cut, `damage` says what is wrong in which file at which offset, and the log stays offline;
 //   from it on  pages were written back in any order, so the first bad batch ends the log, whatever follows: the rest
 //               of its file is kept beside it as <offset>.cut, later segments as <base>.log.cut, reported, and cut.
@@ -11,8 +11,8 @@
 // writes (Rebello et al., "Can Applications Recover from fsync Failures?", ATC 2020). Hence `readsDisk`.
 //
 // A sealed segment is not read if its file has the size and time that `checksums` notes, and no known damage.
-// After a clean stop the mark is the log end, so no batch is read but the headers behind the last index entry.
-// Otherwise the headers from the newest usable producer snapshot on are read, and from the mark on the batches whole.
+// After a clean stop the mark is the log end, so no batch is read but those behind the last index entry.
+// Otherwise the batches from the newest usable producer snapshot on are read and checked.
 // Derived files (indexes, snapshots, epoch checkpoint, partition.metadata) that are missing or wrong are rebuilt
 // (checksums.h); but a partition.metadata that names another topic is damage: somebody moved directories. `.deleted`
 // and `.cleaned` files are removed, complete `.swap` ones put in place.
@@ -90,8 +90,11 @@ struct RecoveredLog {
   bool epochsChanged = false;         // the file must be written
   std::optional<uint32_t> epochsSum;  // of the file, if it is sound
   ProducerState producers;
-  std::optional<std::string> damage;  // it keeps the log offline
-  // What is left of the damage that was known before this start. The log serves its other batches.
+  std::optional<std::string> damage;   // it keeps the log offline
+  bool epochsFall = false;             // as in Checksums
+  std::optional<LastBatch> lastBatch;  // if its epoch was taken from its header
+  // What is left of the damage that was known before this start, and damage that no state depends on. The log serves
+  // its other batches.
   std::vector<Damage> damagedBatches;
   std::optional<std::pair<Offset, std::string>> unreadable;  // the base of a segment, and the error
   bool wasClean = false;                                     // nothing had to be looked at

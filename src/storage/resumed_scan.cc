@@ -11,11 +11,15 @@ namespace {
 // Two logs that have one offset in the same leader epoch are equal up to there.
 bool endsAsNoted(const File& log, const SegmentFacts& facts, uint64_t from, const std::vector<EpochStart>& epochs) {
   LeaderEpoch last = kNoLeaderEpoch;
-  const ScanResult scan =
-      scanSegment(log, facts.base, {.from = from, .nextOffset = facts.base, .sizeMax = facts.size, .checkCrc = false},
-                  [&](const record::BatchView& batch, uint64_t) { last = batch.leaderEpoch(); });
+  Offset end = facts.base;
+  HeaderWalk walk(log, from, facts.size);
+  for (; const auto header = walk.current(); walk.next(*header)) {
+    if (header->baseOffset() < end || header->maxTimestamp() > facts.maxTimestamp) return false;
+    last = header->leaderEpoch();
+    end = header->nextOffset();
+  }
   const bool isDeleted = !epochs.empty() && epochs.front().start >= facts.end;
-  return scan.validEnd == facts.size && scan.nextOffset == facts.end && scan.maxTimestamp <= facts.maxTimestamp &&
+  return walk.position() == facts.size && log.size() >= facts.size && end == facts.end &&
          (isDeleted || last == epochAt(epochs, facts.end - 1));
 }
 

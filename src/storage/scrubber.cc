@@ -18,13 +18,14 @@ constexpr Duration kStorePositionEvery = 1s;
 constexpr int kPausesPerStep = 9;  // while the disk is at its limit
 constexpr int kReadAttempts = 3;
 
-// An error: the disk has refused it several times.
-Result<CheckedPiece> checkPatiently(FileSystem& files, const ScrubTarget& target, const File& log, SegmentPlace at,
-                                    uint64_t bytes, bool dense) {
+// An error: the file is missing, or the disk has refused it several times.
+Result<CheckedPiece> checkPatiently(FileSystem& files, const ScrubTarget& target, SegmentPlace at, uint64_t bytes) {
   for (int attempt = 1;; ++attempt) {
     try {
-      return checkPiece(files, target.directory, log, target.facts, at, bytes, dense);
+      const UncachedFile log(target.tail ? target.tail : files.open(target.path, OpenMode::read), at.position + bytes);
+      return checkPiece(files, target.directory, log, target.facts, at, bytes, target.rules);
     } catch (const kj::Exception& reason) {
+      if (isShortage(reason)) throw;
       if (attempt == kReadAttempts) return Failure(Error::kafkaStorageError, describe(reason));
     }
   }
@@ -107,7 +108,6 @@ Co<void> Scrubber::pass(Place from, Instant activeAt) {
         } else if (Log* log = find(name);
                    log && log->parts().segments.after(*base - 1, true) == base) {  // not deleted meanwhile
           logs_.shard.log().warning("scrub-failed", "{} at {}: {}", name, *base, describe(reason));
-          suspect(name, *base, false);
         }
       }
       if (++scrubbed > kSegmentsUnpaced && logs_.shard.now() < due) co_await logs_.shard.after(due - logs_.shard.now());
@@ -129,7 +129,11 @@ Co<void> Scrubber::scrub(TopicPartition name, Offset offset, Pace pace) {
   Log* log = find(name);
   auto target = log ? log->parts().repair.scrubTarget(offset) : std::nullopt;
   if (!target) co_return;
-  if (pace == Pace::bounded) log->parts().reads.startCheck(*log->parts().segments.at(target->facts.base).segment);
+  if (pace == Pace::bounded) {
+    Segment& segment = *log->parts().segments.at(target->facts.base).segment;
+    log->parts().reads.verifyAgain(segment);
+    log->parts().reads.startCheck(segment);
+  }
   LogLock lock = log->parts().locks.begin(LogOp::scan, oneSegment(target->facts.base));
   auto isUnchanged = [&] {
     return !lock.isCancelled() && (log = find(name)) != nullptr && log->parts().repair.isUnchanged(*target);
@@ -142,15 +146,17 @@ Co<void> Scrubber::scrub(TopicPartition name, Offset offset, Pace pace) {
     DiskTurnRef turn = co_await logs_.scheduler.turn(logs_.shard, DiskWork::scrub, wanted);
     if (!isUnchanged() || !lock.resume()) co_return;
     auto check = [&system = logs_.shard.files(), target = *target, at, bytes = turn->bytes()] {
-      const bool dense = target.facts.base >= gapsBelow(system, target.directory);
-      const FileRef file = target.tail ? target.tail : system.open(target.path, OpenMode::read);
-      return checkPatiently(system, target, UncachedFile(file, at.position + bytes), at, bytes, dense);
+      return checkPatiently(system, target, at, bytes);
     };
     auto piece = co_await runStep(logs_.shard, Pool::background, std::move(turn), std::move(check));
     lock.pause();
     if (!piece) co_await logs_.checkDisk();
     if (!isUnchanged()) co_return;
     if (!piece) co_return log->parts().repair.unreadableFound(target->facts.base, piece.failure().message);
+    if (piece->epochsFall) {
+      log->parts().repair.noteFallenEpoch();
+      target->rules.epochs.clear();
+    }
     for (const Damage& damage : piece->damage) log->parts().repair.damageFound(damage);
     const uint64_t bytes = piece->next.position - at.position;
     logs_.figures.scrubbedBytes += bytes;
@@ -171,71 +177,29 @@ Co<void> Scrubber::scrub(TopicPartition name, Offset offset, Pace pace) {
 
 // --- suspects
 
+// A reader that keeps failing at known damage must not have its segment read again and again.
 void Scrubber::suspect(const TopicPartition& name, Offset offset, bool isAnywhere) {
   Log* log = find(name);
   if (log == nullptr || log->parts().segments.empty()) return;
-  const auto [at, isNew] = suspects_.try_emplace({name, log->parts().segments.holding(offset)->first}, offset);
-  at->second = {std::min(at->second.offset, offset), at->second.isAnywhere || isAnywhere};
-  if (isNew && suspects_.size() == 1) looks_.add(lookAtSuspects());
+  Segment& holder = *log->parts().segments.holding(offset)->second.segment;
+  if (isAnywhere) holder.forgetReaders();  // that reader may have loaded evicted pages
+  const SegmentFacts& segment = holder.facts();
+  const auto known = log->parts().repair.damageFrom(isAnywhere ? segment.base : offset);
+  const bool isExplained = known && (isAnywhere ? known->first < segment.end : known->first <= offset);
+  if (log->isUnreadable() ? !isAnywhere : isExplained) return;
+  if (suspects_.emplace(name, segment.base).second && suspects_.size() == 1) looks_.add(lookAtSuspects());
 }
 
 Co<void> Scrubber::lookAtSuspects() {
   for (auto at = suspects_.begin(); !suspects_.empty(); at = suspects_.erase(at)) {
     co_await logs_.shard.after(kSuspectEvery);
     if (at == suspects_.end()) at = suspects_.begin();
-    const TopicPartition name = at->first.first;
-    const Offset offset = behindGap(name, at->second.offset);
     try {
-      // Only a walk from the beginning of the segment knows which batch is the bad one.
-      const bool looksBad = !at->second.isAnywhere && !co_await looksGood(name, offset);
-      // That read may have made the whole segment suspect.
-      if (looksBad || (at->second.isAnywhere && !hasKnownDamage(name, offset)))
-        co_await scrub(name, offset, Pace::atOnce);
+      co_await scrub(at->first, at->second, Pace::atOnce);
     } catch (...) {
-      logs_.shard.log().warning("scrub-failed", "{} at {}: {}", name, offset, describe(caughtException()));
+      logs_.shard.log().warning("scrub-failed", "{} at {}: {}", at->first, at->second, describe(caughtException()));
     }
   }
-}
-
-// Who reads in a gap at the end of a compacted segment gets the first batch of a later one.
-Offset Scrubber::behindGap(const TopicPartition& name, Offset offset) {
-  Log* log = find(name);
-  while (log != nullptr) {
-    const auto target = log->parts().repair.scrubTarget(offset);
-    const auto next = log->parts().segments.after(offset, true);
-    if (!target || !next || (offset < target->facts.end && target->facts.size > 0)) break;
-    offset = *next;
-  }
-  return offset;
-}
-
-// In the segment that holds the offset. A reader that keeps failing there must not have it read again and again.
-bool Scrubber::hasKnownDamage(const TopicPartition& name, Offset offset) {
-  Log* log = find(name);
-  const auto target = log ? log->parts().repair.scrubTarget(offset) : std::nullopt;
-  const auto known = target && !log->isUnreadable() ? log->parts().repair.damageFrom(target->facts.base) : std::nullopt;
-  return known && known->first < target->facts.end;
-}
-
-// What a reader gets there. Damage that is known already is no news.
-Co<bool> Scrubber::looksGood(TopicPartition name, Offset offset) {
-  if (Log* log = find(name)) co_await log->prepareRead({offset, log->end()}, kPieceBytes);
-  Log* log = find(name);
-  auto holdsIt = [&](OffsetRange known) { return known.first <= offset && offset < known.end; };
-  if (!log || !log->parts().repair.scrubTarget(offset) || log->isUnreadable() ||
-      std::ranges::any_of(log->damage(), holdsIt))
-    co_return true;
-  auto slice = log->read(offset, kPieceBytes, log->end(), true);
-  if (!slice || !slice->file) co_return slice || slice.errorCode() == Error::offsetOutOfRange;
-  co_return co_await logs_.shard
-      .run(Pool::background,
-           [slice = *slice] {
-             const uint64_t end = slice.position + slice.length;
-             return scanSegment(*slice.file, slice.base,
-                                {.from = slice.position, .nextOffset = slice.base, .sizeMax = end})
-                        .validEnd == end;
-           })
-      .catch_([](kj::Exception&&) { return false; });
 }
 
 }  // namespace mq::storage

@@ -1,17 +1,17 @@
 // Scrubber: reads the segments of one shard's logs over and over, at a bounded rate, and takes the checksum of every
-// batch, so that a bit that flips on the disk is found here and not by a consumer.
+// batch, so that a bit that flips on the disk is repaired while the other replicas are sound.
 //
 // A batch that fails is not served from then on (Log::read answers CORRUPT_MESSAGE for it, what lies around stays
 // readable), named in the log with file and offset, counted, and told to the log's observer, who may fetch it from a
-// replica. On its way the indexes of segments that nobody has used yet are checked.
+// replica. On its way it checks the indexes of the sealed segments.
 //
 // One pass takes as long as Tuning::scrubBytesPerSecond says; passes begin at least Options::scrubPassMin apart, and
 // take the active segments along every Options::scrubActiveEvery. Suspects are looked at beside the passes, also when
 // there are none. After a restart the pass goes on where it was. Reading happens on Pool::background. Belongs to its
 // shard.
 #pragma once
-#include <map>
 #include <optional>
+#include <set>
 
 #include "runtime/shard.h"
 #include "runtime/tasks.h"
@@ -27,7 +27,7 @@ class Scrubber {
   explicit Scrubber(ShardLogs& logs);
   void restart();  // the rate is another
   void stop();
-  // As Log::suspect; of one segment the lowest offset is kept. `isAnywhere`: in the segment that holds the offset.
+  // A reader has failed at the offset or, with `isAnywhere`, in the segment that holds it.
   void suspect(const TopicPartition& name, Offset offset, bool isAnywhere);
 
  private:
@@ -43,17 +43,10 @@ class Scrubber {
   Co<void> pass(Place from, Instant activeAt);
   Co<void> scrub(TopicPartition name, Offset offset, Pace pace);
   Co<void> lookAtSuspects();
-  Offset behindGap(const TopicPartition& name, Offset offset);
-  bool hasKnownDamage(const TopicPartition& name, Offset offset);
-  Co<bool> looksGood(TopicPartition name, Offset offset);
 
   ShardLogs& logs_;
-  int64_t lastNumber_ = 0;  // of a stored position
-  struct Suspect {
-    Offset offset;
-    bool isAnywhere = false;
-  };
-  std::map<std::pair<TopicPartition, Offset>, Suspect> suspects_;  // by segment; the one that is being looked at, too
+  int64_t lastNumber_ = 0;                                // of a stored position
+  std::set<std::pair<TopicPartition, Offset>> suspects_;  // segments; the one that is being looked at, too
   Tasks passes_, looks_;
 };
 

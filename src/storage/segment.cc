@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "record/records.h"
 #include "storage/batch_walk.h"
+#include "storage/checked_bytes.h"
 #include "storage/file_names.h"
 
 namespace mq::storage {
@@ -45,24 +46,18 @@ bool startAt(HeaderWalk& walk, const std::optional<OffsetIndexEntry>& entry) {
   return false;
 }
 
-struct Found {
-  Slice slice;
-  Offset endFrom{
-      -1};  // the batch behind the slice is the first to reach any offset from here to slice.end; -1: unknown
-};
-
 // The one read algorithm, over any source of index entries: floorOffset(offset) is the last entry at or below an
 // offset, floorPosition(position) the last at or below a position.
 template <class FloorOffset, class FloorPosition>
-Result<Found> readSlice(const File& log, const SegmentFacts& facts, const ReadWish& wish, std::optional<uint64_t> hint,
-                        FloorOffset floorOffset, FloorPosition floorPosition, bool* badIndex) {
-  Found found;
-  Slice& slice = found.slice;
+Result<Slice> readSlice(const File& log, const SegmentFacts& facts, const ReadWish& wish,
+                        std::optional<SegmentPlace> hint, FloorOffset floorOffset, FloorPosition floorPosition,
+                        bool* badIndex) {
+  Slice slice;
   slice.end = facts.end;
   Offset upper = std::min(wish.upper, facts.end);
   HeaderWalk walk(log, 0, facts.size);
   if (hint)
-    walk.moveTo(*hint);
+    walk.moveTo(hint->position);
   else if (const auto entry = floorOffset(wish.offset);
            entry && entry->position >= wish.positionMin && !startAt(walk, entry))
     *badIndex = true;
@@ -71,6 +66,10 @@ Result<Found> readSlice(const File& log, const SegmentFacts& facts, const ReadWi
   auto header = walk.current();
   uint64_t passedBytes = 0;
   Offset passedEnd = facts.base;
+  if (hint && hint->position == walk.position())
+    passedEnd = hint->offset;
+  else if (header && walk.position() > 0)
+    passedEnd = std::max(header->baseOffset(), facts.base);
   bool hasOverlapped = false;
   while (header && header->lastOffset() < wish.offset) {
     hasOverlapped = header->baseOffset() < passedEnd;
@@ -88,31 +87,26 @@ Result<Found> readSlice(const File& log, const SegmentFacts& facts, const ReadWi
   }
   if (!header) {
     if (walk.broken()) return brokenAt(log, walk.position());
-    return found;  // compaction took what there was
+    return slice;  // compaction took what there was
   }
   if (header->baseOffset() < passedEnd) return damagedAt(log, walk.position(), "its offsets overlap earlier ones");
   slice.position = walk.position();
   slice.base = header->baseOffset();
+  slice.endBefore = passedEnd;
   slice.firstBatchBytes = header->sizeBytes();
   slice.end = header->baseOffset();
-  if (header->lastOffset() >= upper) return found;
-  // No checksum covers the base offset. One that is too high looks like a gap, until the next batch overlaps.
-  if (slice.base > std::max(wish.offset, facts.base)) {
-    HeaderWalk behind(log, slice.position + slice.firstBatchBytes, facts.size);
-    if (const auto next = behind.current(); next && next->baseOffset() < header->nextOffset())
-      return damagedAt(log, slice.position, "its offsets overlap those of the next batch");
-  }
+  if (header->lastOffset() >= upper) return slice;
 
   uint64_t bytesLeft = facts.size - slice.position;
   if (upper == facts.end && bytesLeft <= wish.bytesMax) {
     slice.length = bytesLeft;
-    slice.end = found.endFrom = facts.end;
-    return found;
+    slice.end = slice.endOfLast = facts.end;
+    return slice;
   }
   if (slice.firstBatchBytes > wish.bytesMax) {
-    if (!wish.atLeastOneBatch) return found;
+    if (!wish.atLeastOneBatch) return slice;
     slice.length = slice.firstBatchBytes;
-    found.endFrom = header->nextOffset();
+    slice.endOfLast = header->nextOffset();
     walk.next(*header);
   } else {
     // On to the last batch boundary that is neither too far nor behind `upper`: by the index first, then by headers.
@@ -128,7 +122,7 @@ Result<Found> readSlice(const File& log, const SegmentFacts& facts, const ReadWi
     }
     while ((header = walk.current())) {
       if (header->lastOffset() >= upper || walk.position() + header->sizeBytes() > positionMax) break;
-      found.endFrom = header->nextOffset();
+      slice.endOfLast = header->nextOffset();
       walk.next(*header);
     }
     slice.length = walk.position() - slice.position;
@@ -136,27 +130,39 @@ Result<Found> readSlice(const File& log, const SegmentFacts& facts, const ReadWi
   if (slice.length == 0) return brokenAt(log, walk.position());
   header = walk.current();
   // Behind a damaged header nothing is known; what comes before it may be read.
-  slice.end = header ? header->baseOffset() : walk.broken() ? found.endFrom : facts.end;
-  if (found.endFrom.value() < 0) found.endFrom = slice.end;
-  return found;
+  slice.end = header ? std::max(header->baseOffset(), slice.endOfLast) : walk.broken() ? slice.endOfLast : facts.end;
+  if (slice.endOfLast.value() < 0) slice.endOfLast = slice.end;
+  return slice;
 }
 
 }  // namespace
 
 // --- SegmentView
 
+// An index that the disk refuses is passed over, like a wrong one.
+template <class Entry, class Before>
+std::optional<Entry> SegmentView::lastWhere(const FileRef& index, size_t count, Before before) try {
+  return FileEntries<Entry>(index.get(), count, facts_.base).lastWhere(before);
+} catch (const kj::Exception&) {
+  badIndex_ = true;
+  return std::nullopt;
+}
+
+std::optional<OffsetIndexEntry> SegmentView::floorOffset(Offset offset) {
+  return lastWhere<OffsetIndexEntry>(offsetIndex_, offsetEntries_,
+                                     [&](const auto& entry) { return entry.offset <= offset; });
+}
+
 Result<Slice> SegmentView::read(const ReadWish& wish) {
-  FileEntries<OffsetIndexEntry> entries(offsetIndex_.get(), offsetEntries_, facts_.base);
-  auto found = readSlice(
-      *log_, facts_, wish, std::nullopt,
-      [&](Offset offset) { return entries.lastWhere([&](const auto& entry) { return entry.offset <= offset; }); },
+  auto slice = readSlice(
+      *log_, facts_, wish, std::nullopt, [&](Offset offset) { return floorOffset(offset); },
       [&](uint64_t position) {
-        return entries.lastWhere([&](const auto& entry) { return entry.position <= position; });
+        return lastWhere<OffsetIndexEntry>(offsetIndex_, offsetEntries_,
+                                           [&](const auto& entry) { return entry.position <= position; });
       },
       &badIndex_);
-  if (!found) return found.failure();
-  if (found->slice.firstBatchBytes > 0) found->slice.file = log_;
-  return found->slice;
+  if (slice && slice->firstBatchBytes > 0) slice->file = log_;
+  return slice;
 }
 
 void SegmentView::loadForTruncation(Offset offset) {
@@ -171,10 +177,9 @@ namespace {
 
 // Opens the batch at `position` and calls take(record) for its records until that answers false.
 template <class Take>
-Result<void> forEachRecord(const File& log, uint64_t position, const BatchView& header, Buffer& buffer,
-                           record::Workspace& workspace, Take take) {
-  if (!loadBatch(log, position, header.sizeBytes(), buffer)) return damagedAt(log, position, "the checksum is wrong");
-  auto records = record::openRecords(BatchView(buffer), workspace);
+Result<void> forEachRecord(const File& log, uint64_t position, const BatchView& batch, record::Workspace& workspace,
+                           Take take) {
+  auto records = record::openRecords(batch, workspace);
   if (!records) return damagedAt(log, position, records.failure().message);
   record::RecordView record;
   while (records->next(record)) {
@@ -186,20 +191,30 @@ Result<void> forEachRecord(const File& log, uint64_t position, const BatchView& 
 
 }  // namespace
 
-Result<void> SegmentView::refuseDamage(uint64_t position, const BatchView& header) const {
-  if (header.lastOffset() < facts_.end && std::ranges::count(damaged_, position) == 0) return {};
-  return damagedAt(*log_, position, "its offsets and timestamps are not known");
+BatchReader SegmentView::readerAt(uint64_t position, Offset upper) const {
+  return BatchReader(*log_, facts_.base,
+                     {.from = position,
+                      .nextOffset = placeAt(*log_, facts_.base, position).offset,
+                      .sizeMax = facts_.size,
+                      .dense = rules_.dense,
+                      .untilOffset = upper,
+                      .epochs = rules_.epochs});
+}
+
+Result<std::optional<TimestampOffset>> SegmentView::unlessDamaged(const BatchReader& reader,
+                                                                  std::optional<TimestampOffset> found) const {
+  const ScanResult& scan = reader.result();
+  if (scan.stop != ScanStop::end) return damagedAt(*log_, scan.validEnd, scan.problem);
+  if (scan.fileSize < facts_.size && scan.validEnd >= scan.fileSize) return brokenAt(*log_, scan.validEnd);
+  if (reader.overlapsNext(facts_.end)) return damagedAt(*log_, reader.position(), "its offsets overlap later ones");
+  return found;
 }
 
 Result<std::optional<TimestampOffset>> SegmentView::findTimestamp(WallMs time, Offset from, Offset upper,
                                                                   uint64_t positionMin) {
-  FileEntries<OffsetIndexEntry> offsets(offsetIndex_.get(), offsetEntries_, facts_.base);
-  FileEntries<TimeIndexEntry> times(timeIndex_.get(), timeEntries_, facts_.base);
-  auto floorOffset = [&](Offset offset) {
-    return offsets.lastWhere([&](const auto& entry) { return entry.offset <= offset; });
-  };
   // No record before the entry's batch is as late as its timestamp, which is before `time`.
-  auto before = times.lastWhere([&](const auto& entry) { return entry.timestamp < time; });
+  auto before =
+      lastWhere<TimeIndexEntry>(timeIndex_, timeEntries_, [&](const auto& entry) { return entry.timestamp < time; });
   HeaderWalk walk(*log_, 0, facts_.size);
   if (!startAt(walk, floorOffset(before ? before->offset : facts_.base))) badIndex_ = true;
   if (before) {
@@ -223,71 +238,50 @@ Result<std::optional<TimestampOffset>> SegmentView::findTimestamp(WallMs time, O
       }
     }
   }
-  if (walk.position() < positionMin) walk.moveTo(positionMin);
 
-  Buffer buffer;
+  BatchReader reader = readerAt(std::max(walk.position(), positionMin), upper);
   record::Workspace workspace;
   std::optional<TimestampOffset> found;
-  while (auto header = walk.current()) {
-    if (auto sound = refuseDamage(walk.position(), *header); !sound) return sound.failure();
-    if (header->baseOffset() >= upper) return found;
-    if (header->lastOffset() >= from && header->maxTimestamp() >= time) {
-      auto read =
-          forEachRecord(*log_, walk.position(), *header, buffer, workspace, [&](const record::RecordView& record) {
-            if (record.timestamp < time || record.offset < from || record.offset >= upper) return true;
-            found = TimestampOffset{record.timestamp, record.offset, header->leaderEpoch()};
-            return false;
-          });
-      if (!read) return read.failure();
-      if (found) return found;
-    }
-    walk.next(*header);
+  while (!found) {
+    const auto batch = reader.next();
+    if (!batch) break;
+    if (batch->lastOffset() < from || batch->maxTimestamp() < time) continue;
+    auto read = forEachRecord(*log_, reader.position(), *batch, workspace, [&](const record::RecordView& record) {
+      if (record.timestamp < time || record.offset < from || record.offset >= upper) return true;
+      found = TimestampOffset{record.timestamp, record.offset, batch->leaderEpoch()};
+      return false;
+    });
+    if (!read) return read.failure();
   }
-  if (walk.broken()) return brokenAt(*log_, walk.position());
-  return found;
+  return unlessDamaged(reader, found);
 }
 
 Result<std::optional<TimestampOffset>> SegmentView::findMaxTimestamp(Offset from, Offset upper, uint64_t positionMin) {
-  HeaderWalk walk(*log_, positionMin, facts_.size);
-  Buffer buffer;
   record::Workspace workspace;
-  std::optional<TimestampOffset> best;
-  auto consider = [&](uint64_t position, const BatchView& header) {
-    return forEachRecord(*log_, position, header, buffer, workspace, [&](const record::RecordView& record) {
-      if (record.offset >= from && record.offset < upper && (!best || record.timestamp > best->timestamp))
-        best = TimestampOffset{record.timestamp, record.offset, header.leaderEpoch()};
-      return true;
-    });
+  const auto search = [&](uint64_t position, Offset until) -> Result<std::optional<TimestampOffset>> {
+    BatchReader reader = readerAt(position, until);
+    std::optional<TimestampOffset> best;
+    while (const auto batch = reader.next()) {
+      // A batch's largest timestamp may be that of a record that compaction removed, so each promising one is opened.
+      const bool promising = batch->recordCount() > 0 && (!best || batch->maxTimestamp() > best->timestamp);
+      if (batch->lastOffset() < from || !promising) continue;
+      auto read = forEachRecord(*log_, reader.position(), *batch, workspace, [&](const record::RecordView& record) {
+        if (record.offset >= from && record.offset < upper && (!best || record.timestamp > best->timestamp))
+          best = TimestampOffset{record.timestamp, record.offset, batch->leaderEpoch()};
+        return true;
+      });
+      if (!read) return read.failure();
+    }
+    return unlessDamaged(reader, best);
   };
 
   if (from <= facts_.base && upper >= facts_.end && facts_.maxTimestamp != kNoTimestamp) {
-    FileEntries<OffsetIndexEntry> offsets(offsetIndex_.get(), offsetEntries_, facts_.base);
-    auto entry = offsets.lastWhere([&](const auto& e) { return e.offset <= facts_.maxTimestampOffset; });
-    if (!startAt(walk, entry)) badIndex_ = true;
-    auto header = walk.current();
-    while (header && header->lastOffset() < facts_.maxTimestampOffset) {
-      walk.next(*header);
-      header = walk.current();
-    }
-    if (header && header->lastOffset() == facts_.maxTimestampOffset && header->maxTimestamp() == facts_.maxTimestamp) {
-      if (auto sound = refuseDamage(walk.position(), *header); !sound) return sound.failure();
-      if (auto read = consider(walk.position(), *header); !read) return read.failure();
-      if (best && best->timestamp == facts_.maxTimestamp) return best;
-    }
-    walk.moveTo(0);
+    HeaderWalk walk(*log_, 0, facts_.size);
+    if (!startAt(walk, floorOffset(facts_.maxTimestampOffset))) badIndex_ = true;
+    const auto best = search(walk.position(), facts_.maxTimestampOffset + 1);
+    if (!best || (*best && (*best)->timestamp == facts_.maxTimestamp)) return best;
   }
-  while (auto header = walk.current()) {
-    if (auto sound = refuseDamage(walk.position(), *header); !sound) return sound.failure();
-    if (header->baseOffset() >= upper) return best;
-    // A batch's largest timestamp may be that of a record that compaction removed, so each promising one is opened.
-    bool promising = header->recordCount() > 0 && (!best || header->maxTimestamp() > best->timestamp);
-    if (header->lastOffset() >= from && promising) {
-      if (auto read = consider(walk.position(), *header); !read) return read.failure();
-    }
-    walk.next(*header);
-  }
-  if (walk.broken()) return brokenAt(*log_, walk.position());
-  return best;
+  return search(positionMin, upper);
 }
 
 // --- Segment
@@ -330,11 +324,15 @@ void Segment::resumeIndexes() {
   MQ_CHECK(indexesChecked_, facts_.base);
   FileRef times = indexFile(timeSlot_, kTimeIndexSuffix, timeIndex_.written());
   FileRef offsets = indexFile(offsetSlot_, kOffsetIndexSuffix, offsetIndex_.written());
-  auto lastTime = timeIndex_.last(times.get());
-  auto lastOffset = offsetIndex_.last(offsets.get());
-  builder_.resume(facts_.maxTimestamp, facts_.maxTimestampOffset, lastTime ? lastTime->timestamp : kNoTimestamp,
-                  facts_.size - (lastOffset ? lastOffset->position : 0));
-  resumed_ = true;
+  try {
+    auto lastTime = timeIndex_.last(times.get());
+    auto lastOffset = offsetIndex_.last(offsets.get());
+    builder_.resume(facts_.maxTimestamp, facts_.maxTimestampOffset, lastTime ? lastTime->timestamp : kNoTimestamp,
+                    facts_.size - (lastOffset ? lastOffset->position : 0));
+    resumed_ = true;
+  } catch (const kj::Exception&) {
+    forgetIndexes();  // their check meets the error too, and reports it
+  }
 }
 
 template <class Entry>
@@ -458,10 +456,8 @@ void Segment::flushIndexes() {
 
 void Segment::seal() {
   endTail();
-  if (indexesChecked_) {
-    resumeIndexes();
-    if (builder_.close()) addEntry(timeIndex_, builder_.timeEntry());
-  }
+  if (indexesChecked_) resumeIndexes();
+  if (indexesChecked_ && builder_.close()) addEntry(timeIndex_, builder_.timeEntry());
   flushIndexes();
   // There also without entries: Kafka's tools open both indexes of a segment together, and a missing transaction index
   // means that somebody took it away.
@@ -490,7 +486,7 @@ void Segment::truncate(uint64_t position, Offset end) {
   facts_.size = position;
   facts_.end = end;
   facts_.modified = kNoTimestamp;
-  hints_ = {};
+  forgetReaders();
   if (transactionsChecked_) {
     const auto stays = [&](const AbortedTransaction& entry) { return entry.last < end; };
     abortedSum_ -= transactionIndex_.truncate(transactions.get(), stays);
@@ -535,10 +531,10 @@ Result<Slice> Segment::read(const ReadWish& wish, Disk disk) {
 }
 
 Result<Slice> Segment::find(const ReadWish& wish, Disk disk) {
-  std::optional<uint64_t> hint;
-  if (wish.offset <= facts_.base) hint = 0;
+  std::optional<SegmentPlace> hint;
+  if (wish.offset <= facts_.base) hint = {0, facts_.base};
   for (const Hint& known : hints_) {
-    if (wish.offset >= known.first && wish.offset <= known.last) hint = known.position;
+    if (wish.offset >= known.first && wish.offset <= known.last) hint = {known.position, known.first};
   }
   FileRef log = logFile();
   const CachedFile cached(log, facts_.size, 0, std::min(wish.bytesMax, kLoadBytesMax) + kWalkBytes);
@@ -547,16 +543,24 @@ Result<Slice> Segment::find(const ReadWish& wish, Disk disk) {
     sound.size = wish.damage->position;
     sound.end = wish.damage->offset;
   }
+  bool badIndex = false;
+  KJ_DEFER(if (badIndex) forgetIndexes());
   FileRef index;  // opened when a look-up needs it
-  auto lastWhere = [&](auto isWanted) {
+  auto lastWhere = [&](auto isWanted) -> std::optional<OffsetIndexEntry> {
     const auto before = [&](const OffsetIndexEntry& entry) {
       return (!wish.damage || entry.position < sound.size) && isWanted(entry);
     };
-    if (index == nullptr) index = indexFile(offsetSlot_, kOffsetIndexSuffix, offsetIndex_.written());
-    if (index == nullptr || disk == Disk::await) return offsetIndex_.lastWhere(index.get(), before);
-    const uint64_t bytes = offsetIndex_.written() * OffsetIndexEntry::kBytes;
-    const CachedFile cachedIndex(index, bytes, bytes, bytes);
-    return offsetIndex_.lastWhere(&cachedIndex, before);
+    try {
+      if (index == nullptr) index = indexFile(offsetSlot_, kOffsetIndexSuffix, offsetIndex_.written());
+      if (index == nullptr || disk == Disk::await) return offsetIndex_.lastWhere(index.get(), before);
+      const uint64_t bytes = offsetIndex_.written() * OffsetIndexEntry::kBytes;
+      const CachedFile cachedIndex(index, bytes, bytes, bytes);
+      return offsetIndex_.lastWhere(&cachedIndex, before);
+    } catch (const kj::Exception& reason) {
+      if (isNoSpace(reason)) throw;
+      badIndex = true;  // its check meets the error too, and reports it
+      return std::nullopt;
+    }
   };
   // The batches up to there are read anyway, so their headers cost less than the load of an index.
   auto floorPosition = [&](uint64_t position) -> std::optional<OffsetIndexEntry> {
@@ -567,23 +571,26 @@ Result<Slice> Segment::find(const ReadWish& wish, Disk disk) {
       return std::nullopt;
     }
   };
-  bool badIndex = false;
-  KJ_DEFER(if (badIndex) forgetIndexes());
-  auto found = readSlice(
+  auto slice = readSlice(
       disk == Disk::avoid ? cached : std::as_const(*log), sound, wish, hint,
       [&](Offset offset) { return lastWhere([&](const auto& entry) { return entry.offset <= offset; }); },
       floorPosition, &badIndex);
-  if (!found) return found.failure();
-  if (disk == Disk::avoid) cached.probe(found->slice.position, found->slice.length);
+  if (!slice) return slice;
+  if (disk == Disk::avoid) cached.probe(slice->position, slice->length);
   // A slow reader of older bytes must not hold the tail's memory.
-  if (tail_ && tail_->frontOf(found->slice.position, found->slice.length).onDisk == found->slice.length)
-    log = tail_->file();
-  if (found->slice.firstBatchBytes > 0) found->slice.file = std::move(log);
-  if (found->slice.length > 0) {
-    hints_[nextHint_] = {found->endFrom, found->slice.end, found->slice.position + found->slice.length};
-    nextHint_ = (nextHint_ + 1) % hints_.size();
-  }
-  return found->slice;
+  if (tail_ && tail_->frontOf(slice->position, slice->length).onDisk == slice->length) log = tail_->file();
+  if (slice->firstBatchBytes > 0) slice->file = std::move(log);
+  return slice;
+}
+
+void Segment::noteServed(const Slice& checked) {
+  hints_[nextHint_] = {checked.endOfLast, checked.end, checked.position + checked.length};
+  nextHint_ = (nextHint_ + 1) % hints_.size();
+}
+
+void Segment::forgetReaders() {
+  hints_ = {};
+  version_ = ++context_.lastVersion;
 }
 
 Result<uint64_t> Segment::positionOf(Offset offset) {
@@ -593,10 +600,10 @@ Result<uint64_t> Segment::positionOf(Offset offset) {
   return slice->firstBatchBytes > 0 ? slice->position : facts_.size;
 }
 
-SegmentView Segment::view(std::vector<uint64_t> damaged) {
+SegmentView Segment::view(BatchRules rules) {
   flushIndexes();
   SegmentView view;
-  view.damaged_ = std::move(damaged);
+  view.rules_ = std::move(rules);
   view.facts_ = facts_;
   view.log_ = logFile();
   if (!indexesChecked_) {
@@ -610,25 +617,29 @@ SegmentView Segment::view(std::vector<uint64_t> damaged) {
   return view;
 }
 
-bool Segment::collectAborted(Offset first, Offset end, std::vector<AbortedTransaction>& into, Disk disk) {
+bool Segment::collectAborted(Offset first, Offset end, std::vector<AbortedTransaction>& into, Disk disk, Instant now) {
   MQ_CHECK(transactionsChecked_, facts_.base);
   bool complete = false;
   if (transactionIndex_.count() == 0) return false;
   FileRef file = indexFile(transactionSlot_, kTransactionIndexSuffix, transactionIndex_.written());
   const uint64_t bytes = transactionIndex_.written() * AbortedTransaction::kBytes;
-  if (file && file->size() < bytes)
-    throw KJ_EXCEPTION(FAILED,
-                       kj::str(file->path().c_str(),
-                               " was truncated or removed. If this error persists, restart the node to rebuild it"));
   const CachedFile cached(file, bytes, bytes, bytes);
+  const File* source = disk == Disk::avoid ? static_cast<const File*>(&cached) : file.get();
+  // Only a large file is believed for a while. If a read below finds it evicted, that ends here.
+  Instant checkedUntil = std::exchange(abortedCheckedUntil_, Instant());
+  if (file && (bytes <= kDirectAlignment || disk == Disk::await || now >= checkedUntil || file->size() < bytes)) {
+    if (transactionIndex_.sum(*source) != abortedSum_)
+      throw KJ_EXCEPTION(FAILED, kj::str(file->path().c_str(), " does not match its checksum, and is rebuilt"));
+    checkedUntil = now + CheckedBytes::kBelievedFor;
+  }
   transactionIndex_.visitAfter(
-      disk == Disk::avoid ? static_cast<const File*>(&cached) : file.get(),
-      [&](const AbortedTransaction& entry) { return entry.last < first; },
+      source, [&](const AbortedTransaction& entry) { return entry.last < first; },
       [&](const AbortedTransaction& entry) {
         if (entry.overlaps(first, end)) into.push_back(entry);
         complete = entry.lastStable >= end;
         return !complete;
       });
+  abortedCheckedUntil_ = checkedUntil;
   return complete;
 }
 
@@ -683,6 +694,7 @@ void Segment::close() {
 
 void Segment::dropFiles() {
   close();
+  forgetReaders();
   unsynced_ = tail_ = nullptr;
   reserved_ = 0;
 }

@@ -39,6 +39,7 @@ struct SegmentContext {  // of one Log, shared by its segments
   std::string directory;               // of the partition; changed by the Log when it renames it (close() all first)
   uint32_t indexIntervalBytes = 4096;  // may change at any time
   bool reservesAhead = true;
+  uint64_t lastVersion = 0;  // see Segment::version()
 };
 
 struct BatchMark {  // what the indexes need to know of a batch that is appended
@@ -47,7 +48,7 @@ struct BatchMark {  // what the indexes need to know of a batch that is appended
   uint32_t size = 0;
 };
 
-// Whole batches in a file, ready to be sent. Holding it keeps the file open.
+// Whole batches in a file, as their unchecked headers tell. Holding it keeps the file open.
 struct Slice {
   FileRef file;
   uint64_t position = 0;
@@ -55,7 +56,9 @@ struct Slice {
   Offset base;                   // of the first batch: at or below the offset asked for, unless compaction left a gap
   Offset end;                    // every record in the slice is below, every one behind it in this segment at or above
   uint64_t firstBatchBytes = 0;  // size of the batch that holds the offset asked for, or the next one; 0: none in here
-  ColdRange cold;                // instead of all that
+  Offset endBefore;              // of the batch before the first; `base` if an index entry has confirmed that
+  Offset endOfLast{-1};  // of the last batch: the one behind the slice is the first to reach any offset up to `end`
+  ColdRange cold;        // instead of all that
 };
 
 struct ReadWish {
@@ -86,7 +89,7 @@ class SegmentView {
   // corruptMessage, with the position, when a damaged header bars the way to the offset.
   Result<Slice> read(const ReadWish& wish);
   // The first record, in offset order, at or above `from` and below `upper` whose own timestamp is at or above `time`.
-  // Compressed batches are opened. nullopt: none in this segment. A batch that cannot be decoded is an
+  // Compressed batches are opened. nullopt: none in this segment. A batch that fails its check is an
   // Error::corruptMessage that names its position.
   Result<std::optional<TimestampOffset>> findTimestamp(WallMs time, Offset from, Offset upper,
                                                        uint64_t positionMin = 0);
@@ -95,10 +98,15 @@ class SegmentView {
 
  private:
   friend class Segment;
-  Result<void> refuseDamage(uint64_t position, const record::BatchView& header) const;
+  template <class Entry, class Before>
+  std::optional<Entry> lastWhere(const FileRef& index, size_t count, Before before);
+  std::optional<OffsetIndexEntry> floorOffset(Offset offset);
+  BatchReader readerAt(uint64_t position, Offset upper) const;
+  Result<std::optional<TimestampOffset>> unlessDamaged(const BatchReader& reader,
+                                                       std::optional<TimestampOffset> found) const;
 
   SegmentFacts facts_;
-  std::vector<uint64_t> damaged_;
+  BatchRules rules_;
   FileRef log_, offsetIndex_, timeIndex_;  // indexes null: no entries
   size_t offsetEntries_ = 0, timeEntries_ = 0;
   bool badIndex_ = false;
@@ -138,6 +146,7 @@ class Segment {
   void noteAborted(const AbortedTransaction& aborted);  // in marker order; written by flushIndexes()
   // Writes index entries that wait in memory. The indexes are derived: not synced, and a crash may lose or tear them.
   void flushIndexes();
+  bool hasUnwrittenAborted() const { return transactionIndex_.pending() > 0; }
   // No more appends: closing time index entry, indexes flushed and trimmed, files closed. For rolls and clean stops;
   // an append after it (a reopened active segment) is fine and goes on where it stopped.
   void seal();
@@ -157,14 +166,18 @@ class Segment {
   Result<Slice> read(const ReadWish& wish, Disk disk = Disk::await);
   // Position of the first batch that reaches `offset` (holds it, or is the next one); size() if there is none.
   Result<uint64_t> positionOf(Offset offset);
-  void forgetReaders() { hints_ = {}; }  // where they stopped may have been learned from damaged headers
-  // Flushes index entries first. A search by time fails where it reaches one of the `damaged` positions.
-  SegmentView view(std::vector<uint64_t> damaged = {});
+  void noteServed(const Slice& checked);  // its reader will need no index for the next slice
+  // What was learned of the file's bytes no longer holds: where readers stopped, and what was checked.
+  void forgetReaders();
+  uint64_t version() const { return version_; }  // no other segment of the log has it; forgetReaders() changes it
+  SegmentView view(BatchRules rules = {});       // flushes index entries first
   // Aborted transactions of this segment that overlap [first, end), appended in marker order. True: later segments need
   // not be asked. The entries must be there: see transactionsChecked(). With Disk::avoid it may throw a ColdRange.
-  bool collectAborted(Offset first, Offset end, std::vector<AbortedTransaction>& into, Disk disk = Disk::await);
+  // It throws if the file does not match its checksum.
+  bool collectAborted(Offset first, Offset end, std::vector<AbortedTransaction>& into, Disk disk = Disk::await,
+                      Instant now = {});
 
-  // --- derived files: checked once per life, off the loop
+  // --- derived files: checked off the loop
 
   SegmentSummary summary() const;  // of the files after flushIndexes()
   // False: the counts of index entries come from the file `checksums`, and the entries have not been compared with it.
@@ -225,6 +238,8 @@ class Segment {
   std::shared_ptr<TailFile> tail_;
   std::array<Hint, 4> hints_{};  // where the last readers stopped: sequential readers need no index
   uint32_t nextHint_ = 0;
+  uint64_t version_ = ++context_.lastVersion;
+  Instant abortedCheckedUntil_;
 };
 
 }  // namespace mq::storage

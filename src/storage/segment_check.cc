@@ -4,6 +4,9 @@
 
 #include <kj/debug.h>
 
+#include "runtime/shortage.h"
+#include "runtime/tasks.h"
+#include "storage/cold_range.h"
 #include "storage/file_names.h"
 #include "storage/producer_replay.h"
 
@@ -15,11 +18,46 @@ IndexCounts checkOrRebuildIndexes(FileSystem& files, const SegmentCheck& check) 
   const std::optional<IndexCounts>& known = check.segment.indexes;
   if (known && matchIndexes(files, check.directory, facts.base, *known)) return *known;
   // A rebuilt index would end at a damaged header, and the batches behind it could not be read.
-  if (!(known || check.hasBadIndex) || !isWhole(files, check.directory, facts, false))
+  if (!(known || check.hasBadIndex) || !isWhole(files, check.directory, facts))
     return checkIndexes(files, check.directory, facts, check.indexIntervalBytes);
   IndexCounts counts = rebuildIndexes(files, check.directory, facts, check.indexIntervalBytes);
   counts.mended = known ? "they do not match their checksum" : "an entry does not match its batch";
   return counts;
+}
+
+SegmentFindings checkOrRebuild(FileSystem& files, const SegmentCheck& check) {
+  const SegmentSummary& segment = check.segment;
+  SegmentFindings found{checkOrRebuildIndexes(files, check), std::nullopt};
+  if (!check.checksAborted) return found;
+  uint32_t sum = 0;
+  if (checkTransactionIndex(files, check.directory, segment.facts, &sum) == segment.aborted &&
+      sum == segment.abortedSum)
+    return found;
+  // It rightly has fewer entries once compaction has removed the records of an aborted transaction.
+  LastDamaged damaged;
+  found.rebuiltAborted = findAborted(files, check.directory, check.earlier, segment.facts, check.now, damaged);
+  const std::string path = filePath(check.directory, segment.facts.base, kTransactionIndexSuffix);
+  KJ_REQUIRE(damaged < check.start, "this index cannot be rebuilt, because a segment is damaged too", path.c_str());
+  files.replaceFile(path, asText(encodeIndex(*found.rebuiltAborted)));
+  return found;
+}
+
+// A new file gets other sectors. False: the disk reads all the indexes.
+bool removeUnreadableIndexes(FileSystem& files, const SegmentCheck& check) {
+  bool hasRemoved = false;
+  for (const std::string_view suffix : {kOffsetIndexSuffix, kTimeIndexSuffix, kTransactionIndexSuffix}) {
+    const std::string path = filePath(check.directory, check.segment.facts.base, suffix);
+    if ((suffix == kTransactionIndexSuffix && !check.checksAborted) || !files.exists(path)) continue;
+    try {
+      const FileRef file = files.open(path, OpenMode::read);
+      loadNow({file, 0, file->size()});
+    } catch (const kj::Exception& reason) {
+      if (isShortage(reason)) throw;
+      files.remove(path);
+      hasRemoved = true;
+    }
+  }
+  return hasRemoved;
 }
 
 }  // namespace
@@ -45,26 +83,12 @@ const SegmentSummary* notedIfDamaged(FileSystem& files, const std::string& direc
   return isDamaged && matchIndexes(files, directory, base, *noted->indexes) ? noted : nullptr;
 }
 
-SegmentFindings checkSegment(FileSystem& files, const SegmentCheck& check) {
-  const SegmentSummary& segment = check.segment;
-  SegmentFindings found{checkOrRebuildIndexes(files, check), std::nullopt};
-  if (!check.checksAborted) return found;
-  uint32_t sum = 0;
-  if (checkTransactionIndex(files, check.directory, segment.facts, &sum) == segment.aborted &&
-      sum == segment.abortedSum)
-    return found;
-  DamagedMarker damaged;
-  found.rebuiltAborted = findAborted(files, check.directory, check.earlier, segment.facts, check.now, damaged);
-  const std::string path = filePath(check.directory, segment.facts.base, kTransactionIndexSuffix);
-  // It rightly has fewer entries once compaction has removed the records of an aborted transaction. But so it has if
-  // damage has hidden a marker, or has ended the walk through an earlier segment.
-  const auto isSound = [&](const SegmentFacts& facts) {
-    return isWhole(files, check.directory, facts, facts.base == segment.facts.base);
-  };
-  KJ_REQUIRE(!damaged && (found.rebuiltAborted->size() >= segment.aborted ||
-                          (isSound(segment.facts) && std::ranges::all_of(check.earlier, isSound))),
-             "this index cannot be rebuilt, because a segment is damaged too", path.c_str());
-  files.replaceFile(path, asText(encodeIndex(*found.rebuiltAborted)));
+SegmentFindings checkSegment(FileSystem& files, const SegmentCheck& check) try {
+  return checkOrRebuild(files, check);
+} catch (const kj::Exception& reason) {
+  if (isNoSpace(reason) || !removeUnreadableIndexes(files, check)) throw;
+  SegmentFindings found = checkOrRebuild(files, check);
+  found.indexes.mended = describe(reason);
   return found;
 }
 

@@ -1,4 +1,5 @@
-// Checks the indexes of a segment against their checksums, and rebuilds those that are wrong. Blocking; for a pool.
+// Checks the indexes of a segment against their checksums, and rebuilds those that are wrong or unreadable. Blocking;
+// for a pool.
 #pragma once
 #include "storage/checksums.h"
 #include "storage/segment_scan.h"
@@ -12,6 +13,7 @@ struct SegmentCheck {
   bool hasBadIndex = false;                // a look-up has found a wrong entry
   bool checksAborted = false;              // the transaction index too
   std::vector<SegmentFacts> earlier = {};  // for that
+  Offset start{0};                         // of the log
   WallMs now = kNoTimestamp;
 };
 

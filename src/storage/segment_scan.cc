@@ -7,16 +7,13 @@
 
 #include "base/check.h"
 #include "base/crc32c.h"
-#include "base/wording.h"
 #include "record/records.h"
-#include "storage/batch_verdict.h"
 #include "storage/batch_walk.h"
 #include "storage/file_names.h"
 
 namespace mq::storage {
 
 using record::BatchView;
-using record::Layout;
 
 namespace {
 
@@ -24,14 +21,6 @@ constexpr size_t kScanPiece = 256 << 10;
 constexpr size_t kIndexFileBytesMax = 64 << 20;  // more than a segment of 2 GiB can need, Kafka's padding included
 constexpr size_t kTransactionIndexBytesMax = 64 << 20;
 constexpr size_t kZerosKept = 4096;
-
-constexpr std::array<std::string_view, 10> kStopNames = {
-    "end",        "torn-tail",         "zeros",      "bad-length",         "bad-magic", "bad-crc",
-    "bad-header", "offsets-backwards", "offset-gap", "offset-out-of-range"};
-
-bool allZero(Bytes bytes) {
-  return std::ranges::all_of(bytes, [](uint8_t byte) { return byte == 0; });
-}
 
 FileRef openIfThere(FileSystem& system, const std::string& path) {
   return system.exists(path) ? system.open(path, OpenMode::read) : nullptr;
@@ -162,113 +151,19 @@ IndexCounts complete(FileSystem& system, const std::string& directory, const Seg
 
 }  // namespace
 
-Verdict judgeStart(Bytes header, uint64_t left) {
-  if (allZero(header))
-    return {ScanStop::zeros, fmt::format("zeros instead of a batch, {} to the end", counted(left, "byte"))};
-  auto next = record::peekBatch(header);
-  switch (next.kind) {
-    case record::NextBatch::Kind::whole:
-      if (next.sizeBytes <= left) return {};
-      return {ScanStop::tornTail,
-              fmt::format("a batch of {} bytes, of which only {} are present", next.sizeBytes, left)};
-    case record::NextBatch::Kind::torn:
-    case record::NextBatch::Kind::end:
-      return {ScanStop::tornTail, fmt::format("{} less than a batch header", counted(left, "byte is", "bytes are"))};
-    case record::NextBatch::Kind::bad: break;
-  }
-  bool badMagic = header.size() > Layout::kMagic && static_cast<int8_t>(header[Layout::kMagic]) != record::kMagic;
-  return {badMagic ? ScanStop::badMagic : ScanStop::badLength, std::string(next.reason)};
-}
-
-Verdict judgeHeader(const BatchView& batch, Offset base, Offset nextOffset, bool dense) {
-  int32_t delta = batch.lastOffsetDelta();
-  int32_t count = batch.recordCount();
-  if (delta < 0 || count < 0 || count > int64_t{delta} + 1) {
-    return {ScanStop::badHeader,
-            fmt::format("{} records in offsets {} to {}", count, batch.baseOffset(), batch.lastOffset())};
-  }
-  if (!isKnown(batch.codec()))
-    return {ScanStop::badHeader, fmt::format("unknown codec {}", static_cast<int>(batch.codec()))};
-  if (batch.baseOffset().value() < 0 || batch.lastOffset() < batch.baseOffset()) {
-    return {ScanStop::offsetOutOfRange, fmt::format("offsets {} to {}", batch.baseOffset(), batch.lastOffset())};
-  }
-  if (batch.baseOffset() < nextOffset) {
-    return {ScanStop::offsetsBackwards, fmt::format("found offset {}, expected {}", batch.baseOffset(), nextOffset)};
-  }
-  if (batch.lastOffset() - base > INT32_MAX) {
-    return {ScanStop::offsetOutOfRange, fmt::format("offset {} in the segment of {}", batch.lastOffset(), base)};
-  }
-  if (dense && batch.baseOffset() != nextOffset)
-    return {ScanStop::offsetGap, fmt::format("found offset {}, expected {}", batch.baseOffset(), nextOffset)};
-  return {};
-}
-
-std::string_view nameOf(ScanStop stop) { return kStopNames[static_cast<size_t>(stop)]; }
-
-ScanResult scanSegment(const File& log, Offset base, const ScanOptions& options, const BatchVisitor& visit) {
-  ScanResult result;
-  result.fileSize = log.size();
-  result.validEnd = options.from;
-  result.nextOffset = options.nextOffset;
-  uint64_t end = std::min(result.fileSize, options.sizeMax);
-  FileWindow window(log, kScanPiece, std::min(end, options.until));
-  size_t ahead = std::clamp<uint64_t>(options.checkCrc ? options.until - options.from : 0, 16 << 10, kScanPiece);
-  Buffer large;
-
-  while (result.validEnd < std::min(end, options.until) && result.nextOffset < options.untilOffset) {
-    uint64_t position = result.validEnd;
-    uint64_t left = end - position;
-    ahead = std::min<uint64_t>(ahead, options.until - position);
-    Bytes bytes = window.at(position, std::min<uint64_t>(Layout::kHeaderBytes, left), ahead);
-    Verdict verdict = judgeStart(bytes, left);
-    size_t size = 0;
-    if (verdict.stop == ScanStop::end) {
-      size = BatchView(bytes).sizeBytes();
-      if (options.checkCrc) {
-        if (size <= window.capacity()) {
-          bytes = window.at(position, size, ahead);
-          if (bytes.size() < size || !BatchView(bytes).crcOk()) verdict.stop = ScanStop::badCrc;
-        } else {
-          if (!loadBatch(log, position, size, large))
-            verdict.stop = ScanStop::badCrc;
-          else
-            bytes = large;
-        }
-        if (verdict.stop == ScanStop::badCrc) verdict.problem = "the checksum is wrong";
-      }
-    }
-    if (verdict.stop == ScanStop::end) verdict = judgeHeader(BatchView(bytes), base, result.nextOffset, options.dense);
-    if (verdict.stop != ScanStop::end) {
-      result.stop = verdict.stop;
-      result.problem = fmt::format("at {}: {}", position, verdict.problem);
-      break;
-    }
-    BatchView batch(bytes);
-    if (visit) visit(batch, position);
-    ++result.batches;
-    if (batch.maxTimestamp() > result.maxTimestamp) {
-      result.maxTimestamp = batch.maxTimestamp();
-      result.maxTimestampOffset = batch.lastOffset();
-    }
-    result.nextOffset = batch.nextOffset();
-    result.validEnd = position + size;
-    if (!options.checkCrc) ahead = size > (16 << 10) ? 512 : 16 << 10;
-  }
-  return result;
-}
-
-bool isWhole(FileSystem& system, const std::string& directory, const SegmentFacts& facts, bool checkCrc) {
+bool isWhole(FileSystem& system, const std::string& directory, const SegmentFacts& facts) {
   const FileRef log = system.open(filePath(directory, facts.base, kLogSuffix), OpenMode::read);
   const ScanResult scan =
-      scanSegment(*log, facts.base, {.nextOffset = facts.base, .sizeMax = facts.size, .checkCrc = checkCrc});
+      scanSegment(*log, facts.base, {.nextOffset = facts.base, .sizeMax = facts.size, .withRecords = false});
   return scan.validEnd == facts.size && scan.nextOffset <= facts.end;
 }
 
-SegmentFacts inspectSegment(FileSystem& system, const std::string& directory, Offset base, std::string* problem) {
+SegmentFacts inspectSegment(FileSystem& system, const std::string& directory, Offset base, std::string* problem,
+                            ScanStop* stop) {
   FileRef log = system.open(filePath(directory, base, kLogSuffix), OpenMode::read);
   uint64_t size = log->size();
   SegmentFacts facts{base, base, 0, kNoTimestamp, base, log->modified()};
-  ScanOptions options{.from = 0, .nextOffset = base, .checkCrc = false};
+  ScanOptions options{.from = 0, .nextOffset = base, .withRecords = false};
 
   // Only the last entries are looked at: opening thousands of partitions reads a few blocks of each.
   auto lastOffset = lastEntryOf<OffsetIndexEntry>(system, directory, base, kOffsetIndexSuffix);
@@ -280,8 +175,7 @@ SegmentFacts inspectSegment(FileSystem& system, const std::string& directory, Of
                      .lastWhere([&](const OffsetIndexEntry& entry) { return entry.offset <= lastTime->offset; });
     if (agrees(*log, *lastTime, floor ? floor->position : 0, size)) {
       options.from = lastOffset->position;
-      HeaderWalk walk(*log, options.from, size);
-      if (auto header = walk.current()) options.nextOffset = header->baseOffset();
+      options.nextOffset = placeAt(*log, base, options.from).offset;
       facts.maxTimestamp = lastTime->timestamp;
       facts.maxTimestampOffset = lastTime->offset;
     }
@@ -294,6 +188,7 @@ SegmentFacts inspectSegment(FileSystem& system, const std::string& directory, Of
     facts.maxTimestampOffset = scan.maxTimestampOffset;
   }
   *problem = std::move(scan.problem);
+  if (stop != nullptr) *stop = scan.stop;
   return facts;
 }
 
@@ -367,7 +262,7 @@ IndexCounts checkIndexes(FileSystem& system, const std::string& directory, const
     return agrees(*log, entry, floorPosition(kept.offsets, entry.offset), facts.size);
   });
   // One wrong entry discredits both files, unless a header is damaged: only the entries lead to the batches behind it.
-  if (!(offsetsAgree && timesAgree) && isWhole(system, directory, facts, false)) {
+  if (!(offsetsAgree && timesAgree) && isWhole(system, directory, facts)) {
     problem = fmt::format("{} index: entries do not match their batches", offsetsAgree ? "time" : "offset");
     kept = {};
   }

@@ -1,8 +1,5 @@
 // Blocking walks over one `.log` file and the files beside it: for recovery, scrubbing, index checks and offline tools.
 // Everything here works on FileSystem and FileRef alone, touches no Segment and may run in an Offload job.
-//
-// Reads are pieces of at most 256 KiB; a batch that is larger than that has its checksum taken piece by piece, and is
-// loaded whole only once it proved good. So memory is bounded by the largest good batch, whatever a length field says.
 #pragma once
 #include <functional>
 #include <string>
@@ -11,53 +8,13 @@
 #include "record/batch.h"
 #include "record/compression.h"
 #include "runtime/file.h"
+#include "storage/batch_reader.h"
 #include "storage/offset_index.h"
 #include "storage/producer_state.h"
 #include "storage/time_index.h"
 #include "storage/transaction_index.h"
 
 namespace mq::storage {
-
-enum class ScanStop {
-  end,        // every byte up to the end belongs to a good batch
-  tornTail,   // the last batch is longer than the file: its length field claims bytes that are not there
-  zeros,      // the header's place holds zeros: preallocated or never written
-  badLength,  // a length below that of an empty batch
-  badMagic,   // not a version 2 batch
-  badCrc,
-  badHeader,         // counts, deltas or attributes contradict each other
-  offsetsBackwards,  // the base offset is below the end of the batch before it
-  offsetGap,         // `dense` was asked and the base offset is above the end of the batch before it
-  offsetOutOfRange,  // the offset does not fit into a segment of this base
-};
-std::string_view nameOf(ScanStop stop);  // "torn-tail"
-
-struct ScanOptions {
-  uint64_t from = 0;  // position of the first batch
-  Offset nextOffset;  // least base offset it may have: the segment's base, or the end of what lies before `from`
-  uint64_t sizeMax = UINT64_MAX;  // nothing behind this position is looked at
-  bool checkCrc = true;           // false: headers only; the records are not read
-  bool dense = false;             // no gaps between batches: true for a log that was never compacted
-  uint64_t until = UINT64_MAX;    // no batch is begun at or behind this position
-  Offset untilOffset{INT64_MAX};  // nor once this offset is reached
-};
-
-struct ScanResult {
-  uint64_t validEnd = 0;  // position behind the last good batch: the first bad one if stop != end
-  Offset nextOffset;      // behind the last good batch
-  ScanStop stop = ScanStop::end;
-  std::string problem;                 // for people: what is wrong at validEnd, with numbers; empty at the end
-  uint64_t batches = 0;                // good ones seen
-  uint64_t fileSize = 0;               // as it was when the scan ended
-  WallMs maxTimestamp = kNoTimestamp;  // over the batches seen, and the last offset of the first batch that has it
-  Offset maxTimestampOffset;
-};
-
-// Called with each good batch and its position, in order. With checkCrc the view is of the whole batch; without, of its
-// header alone (61 bytes: no records). The view dies when the call returns.
-using BatchVisitor = std::function<void(const record::BatchView& batch, uint64_t position)>;
-
-ScanResult scanSegment(const File& log, Offset base, const ScanOptions& options, const BatchVisitor& visit = {});
 
 // What is known of a segment besides its bytes.
 struct SegmentFacts {
@@ -70,12 +27,13 @@ struct SegmentFacts {
 };
 
 // Whether good batches fill the segment's size and stay within its offsets.
-bool isWhole(FileSystem& system, const std::string& directory, const SegmentFacts& facts, bool checkCrc);
+bool isWhole(FileSystem& system, const std::string& directory, const SegmentFacts& facts);
 
-// Finds the end of a segment that was stopped cleanly: from its last index entry on, headers only; a bad index is
-// passed over. `problem` is set (and the facts are those of the good prefix) if the headers do not lead exactly to the
+// Finds the end of a segment that was stopped cleanly: from its last index entry on; a bad index is passed over.
+// `problem` and `stop` are set (and the facts are those of the good prefix) if the batches do not lead exactly to the
 // end.
-SegmentFacts inspectSegment(FileSystem& system, const std::string& directory, Offset base, std::string* problem);
+SegmentFacts inspectSegment(FileSystem& system, const std::string& directory, Offset base, std::string* problem,
+                            ScanStop* stop = nullptr);
 // Whether the last entry of one of its indexes names an offset behind the segment's end.
 bool indexesReachFurther(FileSystem& system, const std::string& directory, const SegmentFacts& facts);
 

@@ -40,10 +40,17 @@ bool cutNextPiece(CutSegment& cut, const PinnedSegments::Segment& segment, Objec
     }
     cut.objects.back().meta.addBatch(batch.whole(), sizes.chunk);
   };
-  const storage::ScanResult scan = storage::scanSegment(
-      *slice.file, slice.base, {.from = cut.position, .nextOffset = cut.validEnd, .sizeMax = end, .until = until}, add);
+  const storage::ScanResult scan = storage::scanSegment(*slice.file, slice.base,
+                                                        {.from = cut.position,
+                                                         .nextOffset = cut.validEnd,
+                                                         .sizeMax = end,
+                                                         .dense = segment.rules.dense,
+                                                         .until = until,
+                                                         .epochs = segment.rules.epochs},
+                                                        add);
   cut.validEnd = scan.nextOffset;
   cut.problem = scan.nextOffset > segment.offsets.end ? "a batch reaches beyond its segment" : scan.problem;
+  if (cut.problem.empty() && scan.validEnd < until) cut.problem = "the file has become shorter";
   cut.position = scan.validEnd;
   return cut.problem.empty() && cut.position >= until && cut.position < end;
 }
@@ -68,7 +75,7 @@ Co<CutSegment> cutIntoObjects(Shard& shard, PinnedSegments::Segment segment, Obj
 Result<std::optional<storage::LogSlice>> sliceOf(storage::Log& log, const storage::SegmentInfo& segment, Offset from) {
   if (segment.bytes == 0) return std::optional(storage::LogSlice{.base = from, .end = from});
   // Up to the log end, because only a batch of a later segment proves that compaction has removed the rest of this one.
-  Result<storage::LogSlice> slice = log.read(from, INT32_MAX, segment.isPart ? segment.end : log.end(), true);
+  Result<storage::LogSlice> slice = log.findUnchecked(from, segment.isPart ? segment.end : log.end());
   if (!slice) return slice.failure();
   if (!slice->file || (segment.isPart && slice->end != segment.end)) return std::optional<storage::LogSlice>();
   if (slice->base >= segment.end) return std::optional(storage::LogSlice{.base = from, .end = from});
@@ -120,7 +127,8 @@ Result<PinnedSegments> pinSegments(storage::Log& log, Segments segments, Offset 
     if (!slice || !*slice) break;
     // DeleteRecords may have put the log start inside a batch. A base below the segment's is damage: the scan finds it.
     const OffsetRange offsets{std::clamp((*slice)->base, segment.base, first), segment.end};
-    pinned.segments.push_back({offsets, segment.ageFrom, std::move(**slice)});
+    pinned.segments.push_back(
+        {offsets, segment.ageFrom, std::move(**slice), {!log.mayBeCompactedAbove(segment.base), log.epochsToCheck()}});
   }
   if (pinned.segments.empty()) return pinned;
   const Offset end = pinned.segments.back().offsets.end;

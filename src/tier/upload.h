@@ -1,6 +1,7 @@
 // The upload of sealed segments: validates their batches, cuts them into objects, and writes those to the store.
 #pragma once
 #include "replica/partition.h"
+#include "storage/batch_reader.h"
 #include "tier/objects.h"
 #include "tier/plans.h"
 
@@ -16,7 +17,8 @@ struct PinnedSegments {
   struct Segment {
     OffsetRange offsets;  // the part to upload
     WallMs ageFrom;
-    storage::LogSlice slice;
+    storage::LogSlice slice;  // not checked yet
+    storage::BatchRules rules;
   };
   std::vector<Segment> segments;
   std::vector<storage::AbortedTransaction> aborted;

@@ -7,6 +7,7 @@ import time
 
 from support.api import with_api
 from support.compacted import put
+from support.cold_reads import damage_on_disk
 from support.disks import disk_node
 from support.health import assert_reported, by_name, health, with_http
 from support.node import Node
@@ -38,9 +39,7 @@ def holding(directory, text):
 
 def damage(directory):
     [path] = eventually(lambda: holding(directory, GOOD), WITHIN)
-    with path.open("r+b") as file:
-        file.seek(path.read_bytes().index(GOOD))
-        file.write(BAD)
+    damage_on_disk(path, path.read_bytes().index(GOOD), BAD)
 
 
 def fetched(node, topic, offset=0):
@@ -54,6 +53,10 @@ def has_found(node, topic):
 
 def damaged_partitions(node):
     return by_name(health(node)["conditions"]).get("records-damaged", [])
+
+
+def fetch_once(node, topic):
+    assert BAD not in fetched(node, topic, 2)
 
 
 def search_by_time(node, topic):
@@ -79,7 +82,7 @@ def scrub(node, _):
 
 # The topic, and what makes a reader meet its damage. The scrubber comes last, since it would find the damage of the others.
 READERS = {
-    "fetch": lambda node, topic: [fetched(node, topic, 2) for _ in range(10)],
+    "fetch": fetch_once,
     "time": search_by_time,
     "search": lambda node, topic: node.api.request("GET", f"/topics/{topic}/search", grep="amount"),
     "compaction": lambda node, topic: node.mq("config", "set", "-t", topic, "cleanup.policy=compact", "--yes"),

@@ -41,10 +41,10 @@ constexpr Offset kBase{500};
 
 void fuzzOne(Bytes input) {
   record::Workspace workspace;
-  for (bool checkCrc : {true, false}) {
+  for (bool withRecords : {true, false}) {
     MemoryFile log(input);
     ProducerState producers;
-    ScanOptions options{.nextOffset = kBase, .checkCrc = checkCrc};
+    ScanOptions options{.nextOffset = kBase, .withRecords = withRecords};
     Offset next = kBase;
     uint64_t position = 0;
     ScanResult result = scanSegment(log, kBase, options, [&](const record::BatchView& batch, uint64_t at) {
@@ -52,7 +52,7 @@ void fuzzOne(Bytes input) {
       MQ_CHECK(batch.baseOffset() >= next, batch.baseOffset(), next);
       position += batch.sizeBytes();
       next = batch.nextOffset();
-      if (checkCrc) replay(producers, batch, workspace);
+      if (withRecords) replay(producers, batch, workspace);
     });
     MQ_CHECK(result.validEnd == position, result.validEnd, position);
     MQ_CHECK(result.nextOffset == next, result.nextOffset, next);

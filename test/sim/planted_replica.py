@@ -53,7 +53,7 @@ FAULTS = {
     "order: a new leader judges a gap at once": ("src/replica/leader_appends.cc", ".hadOtherLeader = ", ".hadOtherLeader = false && "),
     "order: a gap behind a refused batch breaks the sequence": ("src/storage/log_append.cc", "(isUnknown || leavesGap)", "isUnknown"),
     "healing: records that the others have deleted are waited for": (HEALER, "outcome.errorCode() == Error::offsetOutOfRange", "false"),
-    "healing: a suspicion in a gap stays in its segment": ("src/storage/scrubber.cc", "    offset = *next;\n", "    break;\n"),
+    "healing: a suspicion in a gap stays in its segment": ("src/storage/log_read.cc", "place = std::max(from, segment.base());", "place = from;"),
     "start: a replica that was moved away is kept": ("src/broker/module_storage.cc", "id, guard_->isContinued(), isListed)", "id, false, isListed)"),
     "peers: a greeting tells no address": ("src/peer/server.cc", "if (handlers_.greeted)", "if (false)"),
     "peers: nobody tells where the voters are": ("src/controller/controller.cc", "addresses_.heard(id, address);", "std::ignore = address;"),

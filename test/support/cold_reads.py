@@ -26,3 +26,11 @@ def read_cold(node: Node) -> tuple[dict[str, int], dict[str, int]]:
     assert node.mq("consume", "cold", "-e", "--raw", text=False).stdout == data
     process, shard = ({name: count - then[name] for name, count in counters(folder).items()} for folder, then in before.items())
     return process, shard
+
+
+def damage_on_disk(path, position, data):
+    """As a disk does it: the new bytes show once the file's pages have left the page cache."""
+    with path.open("r+b", buffering=0) as file:
+        os.pwrite(file.fileno(), data, position)
+        os.fsync(file.fileno())
+        os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)

@@ -213,7 +213,7 @@ Co<void> LogMove::copyPiece(Offset base) {
     if (file == nullptr) return Piece();
     CheckedPiece checked = from.position < damageEnd.position
                                ? CheckedPiece{.next = damageEnd}
-                               : checkPiece(files, directory, *file, facts, from, bytes, isDense);
+                               : checkPiece(files, directory, *file, facts, from, bytes, {isDense});
     // Damage may reach to the end of the segment, which is too much for one piece.
     const bool isGood = checked.damage.empty() && from.position >= damageEnd.position;
     const uint64_t length = checked.next.position - from.position;

@@ -50,9 +50,8 @@ class JournalReplay {
       const size_t dash = entry.name.rfind('-');
       if (!entry.isDirectory || dash == std::string::npos) continue;
       const auto partition = parseNumber(std::string_view(entry.name).substr(dash + 1), INT32_MAX);
-      const std::string metadata = fmt::format("{}/{}/{}", directory_, entry.name, kPartitionMetadataFile);
-      if (!partition || !files_.exists(metadata)) continue;
-      if (const auto topic = decodePartitionMetadata(files_.readFile(metadata, 64_KiB)))
+      if (!partition) continue;
+      if (const auto topic = decodePartitionMetadata(readPartitionMetadata(files_, directory_ + "/" + entry.name)))
         names.try_emplace({*topic, static_cast<int32_t>(*partition)}, entry.name.substr(0, dash));
     }
     return names;
@@ -80,17 +79,14 @@ class JournalReplay {
   // Whether the directory is this log's. Only the first write of a log may make it: a directory that has gone missing
   // later must be reported as missing, which the opening of the log does.
   bool claimDirectory(const std::string& path, const TopicId& topic, bool isFirstWrite) {
-    const std::string metadata = fmt::format("{}/{}", path, kPartitionMetadataFile);
-    if (files_.exists(metadata)) {
-      if (const std::string text = files_.readFile(metadata, 64_KiB); namesOtherTopic(text, topic)) {
-        log_.warning("journal-skipped", "{} belongs to topic id {}: journal entries of topic id {} are not replayed",
-                     path, *decodePartitionMetadata(text), topic);
-        return false;
-      }
+    if (const std::string text = readPartitionMetadata(files_, path); namesOtherTopic(text, topic)) {
+      log_.warning("journal-skipped", "{} belongs to topic id {}: journal entries of topic id {} are not replayed",
+                   path, *decodePartitionMetadata(text), topic);
+      return false;
     }
     if (!isFirstWrite) return files_.exists(path);
     files_.makeDirectory(path);
-    FileRef file = files_.open(metadata, OpenMode::create);
+    FileRef file = files_.open(fmt::format("{}/{}", path, kPartitionMetadataFile), OpenMode::create);
     file->write(0, asBytes(encodePartitionMetadata(topic)));
     syncLater(std::move(file));
     return true;

@@ -15,11 +15,22 @@ bool isInQuarantine(ReplicaWorld& w, int node) {
 }
 size_t batchBytes() { return storage::makeBatch({.records = 5, .valueBytes = 20}).size(); }
 
+// As a disk does it: the bytes change once they have left the page cache.
+void overwrite(ReplicaWorld& w, const std::string& path, size_t at, Bytes bytes) {
+  const FileRef file = w.shard.files().open(path, OpenMode::readWrite);
+  file->write(at, bytes);
+  file->sync();
+  file->evict(0, 1_GiB);
+}
+
 void flip(ReplicaWorld& w, int node, size_t batch, size_t byte = 70, int bit = 4) {
   const size_t at = batch * batchBytes() + byte;
   const uint8_t flipped = bytesOf(w, node).at(at) ^ static_cast<uint8_t>(1 << bit);
-  w.shard.files().open(segmentOf(node), OpenMode::readWrite)->write(at, Bytes(&flipped, 1));
+  overwrite(w, segmentOf(node), at, Bytes(&flipped, 1));
 }
+
+// What was appended or checked is no longer believed afterwards.
+kj::Promise<void> age(ReplicaWorld& w) { return w.sleep(storage::CheckedBytes::kBelievedFor); }
 
 Co<void> fill(ReplicaWorld& w) {
   for (int i = 0; i < kBatches; ++i) w.produce(1, 5);
@@ -58,7 +69,6 @@ TEST_CASE("Healer: a flipped bit in any field is mended in place, at leader and 
     for (int node : {1, 2}) w.node(node).disks->home().tune({.freeBytesMin = 0});
     const std::string good = bytesOf(w, 3);
     for (size_t byte = 0; byte < 70; ++byte) {
-      if (byte >= 12 && byte < 16) continue;  // the leader epoch, of which only another replica knows better
       flip(w, 1, byte % kBatches, byte);
       flip(w, 2, (byte + 3) % kBatches, byte);
       co_await w.sleep(12s);
@@ -82,28 +92,10 @@ TEST_CASE("Healer: damage in records that the others have deleted does not hold 
   });
 }
 
-TEST_CASE("LogRepair: a segment that a start could not read is served only as far as the scrubber has read it") {
+TEST_CASE("LogRepair: damage that a truncation has shortened names no position behind it") {
   withReplicas(1, [](ReplicaWorld& w) -> Co<void> {
     co_await fill(w);
     storage::LogRepair& repair = w.log(1).parts().repair;
-    const auto damageOf = [](int64_t first, int64_t end, bool isPresumed) {
-      return storage::Damage{.position = static_cast<uint64_t>(first / 5) * batchBytes(),
-                             .offsets = {Offset(first), Offset(end)},
-                             .problem = "",
-                             .isPresumed = isPresumed};
-    };
-    storage::RecoveredLog recovered;
-    recovered.damagedBatches = {damageOf(5, 30, true)};
-    repair.adopt(recovered);
-    for (const int64_t first : {5, 15}) {
-      repair.damageFound(damageOf(first, first + 5, false));
-      CHECK(read(w, 1, 25) != Error::none);
-    }
-    CHECK(read(w, 1, 10) == Error::none);
-    repair.wasRead(Offset(0));
-    CHECK(read(w, 1, 25) == Error::none);
-    CHECK(repair.damage().size() == 2);
-
     repair.damageFound({.offsets = {Offset(20), Offset(30)}, .problem = "", .endPosition = 6 * batchBytes()});
     CHECK(repair.behindDamage(Offset(0), Offset(30)) == 6 * batchBytes());
     repair.forgetFrom(Offset(25));
@@ -111,29 +103,88 @@ TEST_CASE("LogRepair: a segment that a start could not read is served only as fa
   });
 }
 
-TEST_CASE("Healer: a header that tells wrong offsets makes no reader skip records or wait for good") {
+TEST_CASE("Healer: a header with wrong offsets or a wrong epoch is never served, and makes no reader skip or wait") {
   withReplicas(2, [](ReplicaWorld& w) -> Co<void> {
     co_await fill(w);
     const std::string good = bytesOf(w, 2);
-    for (size_t byte : {0, 4, 7, 23, 25, 26}) {  // of the base offset and the last offset delta
+    for (size_t byte : {0, 4, 7, 12, 15, 23, 25, 26}) {  // of the base offset, the epoch and the last offset delta
       for (int bit = 0; bit < 8; ++bit) {
         for (size_t batch : {2, kBatches - 1}) {
           flip(w, 1, batch, byte, bit);
-          const Offset from(static_cast<int64_t>(5 * batch + 3));
-          bool isServed = false;
-          for (int i = 0; i < 3; ++i) {
-            const Fetched got = w.partition(1).fetch({.from = from, .bytesMax = 1_MiB, .firstBatchWhole = true});
-            isServed = got.length > 0;
-            if (isServed) CHECK_MESSAGE(got.position == batch * batchBytes(), byte, " ", bit);
-          }
-          // A small change of the base offset, which has no checksum, is left to the scrubber's pass.
-          if (isServed && byte == 7) flip(w, 1, batch, byte, bit);
+          const Fetch request{.from = Offset(static_cast<int64_t>(5 * batch + 3)),
+                              .bytesMax = bit % 2 == 0 ? 1U : 1U << 20,
+                              .firstBatchWhole = true,
+                              .disk = storage::Disk::avoid};
+          const Fetched got = co_await w.partition(1).fetchWhenReady(request, w.shard.now() + 1s);
+          CHECK_MESSAGE(got.error == Error::kafkaStorageError, byte, " ", bit, " ", batch);
           co_await w.sleep(2s);
           REQUIRE_MESSAGE((bytesOf(w, 1) == good), byte, " ", bit, " ", batch);
         }
       }
     }
   });
+}
+
+TEST_CASE("Partition: a large check runs on a pool, once for all readers, and not for what was just appended") {
+  withReplicas(1, [](ReplicaWorld& w) -> Co<void> {
+    for (int i = 0; i < 10; ++i) w.produce(1, 1000);
+    co_await w.sleep(1s);
+    const Fetch all{.from = Offset(0), .bytesMax = 1_MiB, .disk = storage::Disk::avoid};
+    const auto isServedAtOnce = [&] { return w.partition(1).fetch(all).length == w.log(1).sizeBytes(); };
+    CHECK(isServedAtOnce());
+    co_await age(w);
+    CHECK(w.partition(1).fetch(all).isPending());
+    co_await w.sleep(100ms);
+    CHECK((isServedAtOnce() && isServedAtOnce()));
+
+    flip(w, 1, 0, 100'000);
+    CHECK((co_await w.partition(1).fetchWhenReady(all, w.shard.now() + 1s)).error == Error::kafkaStorageError);
+    co_await w.sleep(1s);
+    REQUIRE(w.log(1).damage().size() == 1);
+    const Fetched before = co_await w.partition(1).fetchWhenReady(all, w.shard.now() + 1s);
+    CHECK((before.length > 0 && before.length <= 100'000));
+    CHECK(read(w, 1, w.log(1).damage().front().first.value()) == Error::corruptMessage);
+  });
+}
+
+TEST_CASE("Log: epochs that fall were stored like that, and are no damage") {
+  withReplicas(1, [](ReplicaWorld& w) -> Co<void> {
+    for (const int32_t epoch : {1, 1, 0, 0, 1}) {
+      Buffer batch = storage::makeBatch({.records = 5, .valueBytes = 20});
+      record::setBaseOffset(batch, w.log(1).end());
+      record::setLeaderEpoch(batch, LeaderEpoch(epoch));
+      REQUIRE((co_await w.log(1).append({.bytes = batch, .origin = storage::Origin::replica})).has_value());
+    }
+    for (const bool isOfOlderRelease : {false, true}) {
+      co_await w.stop(1);
+      if (isOfOlderRelease) w.shard.files().remove("/n1/t-0/checksums");
+      w.start(1);
+      co_await w.opened();
+      if (isOfOlderRelease) CHECK(read(w, 1, 0) == Error::kafkaStorageError);
+      co_await w.sleep(2s);
+      CHECK(read(w, 1, 0) == Error::none);
+      CHECK(w.log(1).damage().empty());
+    }
+  });
+}
+
+TEST_CASE("FollowerRole: after a crash, a damaged epoch in the last batch hides no divergence") {
+  for (const int bit : {0, 1, 7}) {
+    withReplicas(3, [&](ReplicaWorld& w) -> Co<void> {
+      co_await fillAndWriteUncommitted(w, 1);
+      co_await w.sleep(70s);  // the journal has nothing left to replay
+      w.kill(1);
+      w.lead(2, {2, 3});
+      w.lead(2, {2, 3});
+      w.produce(2, 7);
+      co_await w.sleep(1s);
+      flip(w, 1, kBatches, record::Layout::kLeaderEpoch + 3, bit);
+      w.heal();
+      w.start(1);
+      CHECK(co_await w.within(20s, [&] { return w.isr() == "2 3 1"; }));
+      CHECK(bytesOf(w, 1) == bytesOf(w, 2));
+    });
+  }
 }
 
 TEST_CASE("Healer: a reader in a gap at the end of a segment points to the damage in the next one") {
@@ -152,8 +203,9 @@ TEST_CASE("Healer: a reader in a gap at the end of a segment points to the damag
       co_await w.sleep(2s);
       const std::string next = "/n1/t-0/00000000000000000030.log", good = files.readFile(next, 1_MiB);
       const uint8_t flipped = good.at(70) ^ 1;
-      files.open(next, OpenMode::readWrite)->write(70, Bytes(&flipped, 1));
-      for (int i = 0; i < 3; ++i) CHECK(read(w, 1, 15) == Error::none);
+      overwrite(w, next, 70, Bytes(&flipped, 1));
+      co_await age(w);
+      CHECK(read(w, 1, 15) == Error::kafkaStorageError);
       co_await w.sleep(3s);
       CHECK(files.readFile(next, 1_MiB) == good);
     });
@@ -226,8 +278,8 @@ TEST_CASE("Healer: two replicas that are damaged in different places mend each o
     const std::string good = bytesOf(w, 1);
     w.shard.files().open(segmentOf(1), OpenMode::readWrite)->write(100, Buffer(2 * batchBytes(), 0));
     flip(w, 2, 4);
-    for (int node : {1, 2})
-      for (int i = 0; i < 3; ++i) read(w, node, 0);  // as a consumer that meets a bad checksum
+    co_await age(w);
+    for (int node : {1, 2}) CHECK(read(w, node, 0) == Error::kafkaStorageError);
     co_await w.sleep(4s);
     CHECK((bytesOf(w, 1) == good && bytesOf(w, 2) == good));
     CHECK(w.state.partitionEpoch == 1);
@@ -280,7 +332,7 @@ TEST_CASE("Healer: a leader with a bad batch that nobody else has got hands over
   });
 }
 
-TEST_CASE("Healer: a former leader whose damage hides the position of its truncation is refilled") {
+TEST_CASE("Healer: a former leader truncates a damaged batch without reading it") {
   withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
     co_await fillAndWriteUncommitted(w, 3);
     w.lead(2, {2, 3});
@@ -289,23 +341,46 @@ TEST_CASE("Healer: a former leader whose damage hides the position of its trunca
     flip(w, 1, kBatches, record::Layout::kMagic);
     w.heal();
     CHECK(co_await w.within(20s, [&] { return w.isr() == "2 3 1"; }));
-    CHECK(isInQuarantine(w, 1));
+    CHECK(!isInQuarantine(w, 1));
     CHECK(bytesOf(w, 1) == bytesOf(w, 2));
   });
 }
 
-TEST_CASE("Healer: with damage from committed to uncommitted batches, a leader stays and a follower is refilled") {
+TEST_CASE("Healer: a leader hands over if its damage crosses the high watermark and no follower has those batches") {
   withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
     co_await fillAndWriteUncommitted(w, 4);
-    const Buffer zeros(3 * batchBytes(), 0);
-    w.shard.files().open(segmentOf(1), OpenMode::readWrite)->write((kBatches - 1) * batchBytes(), zeros);
+    overwrite(w, segmentOf(1), (kBatches - 1) * batchBytes(), Buffer(3 * batchBytes(), 0));
     w.heal();
-    co_await w.sleep(8s);
-    REQUIRE(!w.log(1).damage().empty());
-    CHECK((w.state.leader == NodeId(1) && !isInQuarantine(w, 1)));
+    CHECK(co_await w.within(20s, [&] { return isInQuarantine(w, 1) && w.state.isr.size() == 3; }));
+    CHECK(w.state.leader != NodeId(1));
+    CHECK(w.log(1).end() >= Offset(5 * kBatches));
+    CHECK(bytesOf(w, 1) == bytesOf(w, 2));
+  });
+}
 
+TEST_CASE("Healer: a leader gets uncommitted batches back from the follower that has them") {
+  withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
+    co_await fill(w);
+    w.answers = ReplicaWorld::Answers::refuse;  // the ISR stays
+    w.isolate(3);
+    for (int i = 0; i < 3; ++i) w.produce(1, 5);
+    co_await w.sleep(100ms);
+    overwrite(w, segmentOf(1), (kBatches - 1) * batchBytes(), Buffer(3 * batchBytes(), 0));
+    w.partition(1).suspect(Offset(25));
+    co_await w.sleep(3s);
+    CHECK(w.partition(1).highWatermark() == Offset(5 * kBatches));
+    CHECK(bytesOf(w, 1) == bytesOf(w, 2));
+    CHECK((w.state.leader == NodeId(1) && !isInQuarantine(w, 1)));
+  });
+}
+
+TEST_CASE("Healer: a follower whose damage crosses the position of its truncation is refilled") {
+  withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
+    co_await fillAndWriteUncommitted(w, 4);
     w.lead(2, {2, 3});
     w.produce(2, 7);
+    overwrite(w, segmentOf(1), (kBatches - 1) * batchBytes(), Buffer(3 * batchBytes(), 0));
+    w.heal();
     CHECK(co_await w.within(20s, [&] { return isInQuarantine(w, 1) && w.isr() == "2 3 1"; }));
     CHECK(bytesOf(w, 1) == bytesOf(w, 2));
   });
@@ -465,6 +540,21 @@ TEST_CASE("Healer: without space to keep a torn tail, only its log stays offline
     co_await w.opened();
     CHECK_FALSE(w.partition(1).offlineReason());
     CHECK(bytesOf(w, 1) == whole);
+  });
+}
+
+TEST_CASE("Healer: one unreadable file of a partition stops no start, and its replica is refilled") {
+  withReplicas(2, [](ReplicaWorld& w) -> Co<void> {
+    co_await fill(w);
+    w.kill(2);
+    w.machine->disk().setFault([isBad = true](sim::DiskOperation operation, const std::string& path) mutable {
+      isBad &= operation != sim::DiskOperation::rename || path != "/n2/t-0";
+      return isBad && operation == sim::DiskOperation::read && path == "/n2/t-0/partition.metadata" ? EIO : 0;
+    });
+    w.start(2);
+    CHECK(co_await w.within(20s, [&] { return isInQuarantine(w, 2) && w.isr() == "1 2"; }));
+    CHECK(bytesOf(w, 1) == bytesOf(w, 2));
+    w.machine->disk().setFault(nullptr);
   });
 }
 

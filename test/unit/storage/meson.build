@@ -1,5 +1,6 @@
 storage_test = executable('storage_test',
   custom_target(kwargs: joined_many, input: files(
+    'checked_bytes_test.cc',
     'checkpoint_test.cc',
     'cleaner_test.cc',
     'cold_disk_test.cc',

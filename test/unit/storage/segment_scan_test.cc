@@ -56,7 +56,7 @@ TEST_CASE("a whole log is good to its end, small and large batches alike") {
   d.add(1, 2'000'000);  // larger than is loaded unproved
   d.add(2);
   CHECK(d.summary() == "4 good, next 107, end at end");
-  CHECK(d.summary({.checkCrc = false}) == "4 good, next 107, end at end");
+  CHECK(d.summary({.withRecords = false}) == "4 good, next 107, end at end");
   CHECK(d.summary({.dense = true}) == "4 good, next 107, end at end");
   size_t seen = 0;
   uint64_t bytes = 0;
@@ -100,7 +100,7 @@ TEST_CASE("each kind of damage is named, and the log is good up to it") {
   SUBCASE("a flipped bit in the records") {
     d.log[at + 80] ^= 4;
     CHECK(d.summary() == "1 good, next 103, bad-crc at 1");
-    CHECK(d.summary({.checkCrc = false}) == "3 good, next 106, end at end");
+    CHECK(d.summary({.withRecords = false}) == d.summary());
   }
   SUBCASE("a flipped bit in the checksum") {
     d.log[at + 18] ^= 4;
