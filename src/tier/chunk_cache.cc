@@ -2,7 +2,9 @@
 
 #include <charconv>
 
+#include "base/crc32c.h"
 #include "runtime/shortage.h"
+#include "storage/checked_bytes.h"
 
 namespace mq::tier {
 namespace {
@@ -103,8 +105,14 @@ Result<std::optional<ChunkFile>> ChunkCache::find(const ObjectEntry& object, con
     evict(entry);
     return find(object, chunk, waiter);
   }
-  store_.metrics().tierCacheHits.add();
   noteUse(entry);
+  if (now >= entry.checkedUntil) {
+    entry.heldUntil = now + kHeldUnread;
+    entry.waiters.add(waiter);
+    if (!entry.isBeingChecked) tasks_.add(check(entry, std::move(file)));
+    return std::nullopt;
+  }
+  store_.metrics().tierCacheHits.add();
   entry.firstRead = entry.firstRead.value_or(now);
   entry.heldUntil = std::min(now + kHeldBetweenReads, *entry.firstRead + kHeldWhileRead);
   return ChunkFile{std::move(file), entry.index};
@@ -131,6 +139,36 @@ bool ChunkCache::prefetch(const ObjectEntry& object, const Chunk& chunk) {
 void ChunkCache::release(const ObjectEntry& object, const Chunk& chunk) {
   if (Entry* entry = readyEntry(object, chunk)) entry->heldUntil = Instant();
   serveQueue();
+}
+
+void ChunkCache::evicted(const ObjectEntry& object, const Chunk& chunk) {
+  if (Entry* entry = readyEntry(object, chunk)) entry->checkedUntil = Instant();
+}
+
+Co<void> ChunkCache::check(Entry& entry, FileRef file) {
+  entry.isBeingChecked = true;
+  const ChunkId id = entry.id;
+  const std::string path = entry.path;
+  auto matches = [file = std::move(file), chunk = entry.chunk] {
+    storage::FileWindow window(*file, 64_KiB, chunk.bytes);
+    uint32_t crc = 0;
+    for (uint64_t at = 0; at < chunk.bytes;) {
+      const Bytes piece = window.upTo(at, chunk.bytes - at, window.capacity());
+      if (piece.empty()) return false;
+      crc = crc32c(piece, crc);
+      at += piece.size();
+    }
+    return crc == chunk.crc;
+  };
+  const bool isGood = co_await shard_.run(Pool::read, std::move(matches)).catch_([](kj::Exception&&) { return false; });
+  const auto found = entries_.find(id);
+  if (found == entries_.end() || found->second.path != path) co_return;  // evict() has woken the readers
+  Entry& checked = found->second;
+  checked.isBeingChecked = false;
+  checked.checkedUntil = shard_.now() + storage::CheckedBytes::kBelievedFor;
+  if (isGood) co_return checked.waiters.wakeAll();
+  shard_.log().warning("tier-cache-failed", "{} is damaged or cannot be read; it is downloaded again", path);
+  evict(checked);
 }
 
 void ChunkCache::discard(const ObjectEntry& object, const Chunk& chunk) {
@@ -243,6 +281,7 @@ Co<void> ChunkCache::download(Entry& entry, Loan slot) {
     entry.use = uses_.insert(uses_.end(), &entry);
     noteUse(entry);
     entry.heldUntil = shard_.now() + kHeldUnread;
+    entry.checkedUntil = shard_.now() + storage::CheckedBytes::kBelievedFor;
   } else {
     entry.state = State::failed;
     entry.failure = index.failure();
@@ -285,6 +324,7 @@ void ChunkCache::endAhead(Entry& entry) {
 }
 
 void ChunkCache::evict(Entry& entry) {
+  entry.waiters.wakeAll();
   endAhead(entry);
   charge(-static_cast<int64_t>(chargeOfChunk(entry.chunk)));
   removeFile(std::move(entry.path));

@@ -10,6 +10,8 @@
 // The budget is the node's. A shard drops only its own chunks, so near the limit it asks the shard with the least
 // recently used ones to do that.
 //
+// A file is compared with its chunk's checksum before it is read after a minute, or after it was found evicted.
+//
 // The cache is empty after a start, and drops a chunk within a day of its last use. It keeps no file open.
 //
 // All consumers share the chunks. The cache reads ahead of a consumer that reads in order. The memory for downloads and
@@ -35,6 +37,7 @@ class ChunkCache {
   // Starts a download if the chunk is missing. False: there is no spare room.
   bool prefetch(const ObjectEntry& object, const Chunk& chunk);
   void release(const ObjectEntry& object, const Chunk& chunk);  // a reader has reached its end
+  void evicted(const ObjectEntry& object, const Chunk& chunk);  // from the page cache
   void discard(const ObjectEntry& object, const Chunk& chunk);  // its file is unusable
 
  private:
@@ -56,6 +59,8 @@ class ChunkCache {
     std::list<Entry*>::iterator use;
     Instant lastUse, heldUntil;
     std::optional<Instant> firstRead;
+    Instant checkedUntil;
+    bool isBeingChecked = false;
   };
   enum class Need : uint8_t { reader, readAhead };
 
@@ -73,6 +78,7 @@ class ChunkCache {
   bool makeRoom(uint64_t bytes, Need need);
   Co<void> download(Entry& entry, Loan slot);
   Co<Result<ChunkIndex>> downloadFile(const Entry& entry);
+  Co<void> check(Entry& entry, FileRef file);
   void endAhead(Entry& entry);
   void evict(Entry& entry);
   void removeFile(std::string path);

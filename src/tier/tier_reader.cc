@@ -236,6 +236,7 @@ Result<std::optional<replica::RemoteSlice>> TierReader::readObjects(const ViewRe
       chunks_.discard(*object, *chunk);
       return Failure(Error::kafkaStorageError, describe(exception));
     }
+    if (found.slice.cold.file) chunks_.evicted(*object, *chunk);
     if (found.slice.length == 0) return found;
     for (const storage::AbortedTransaction& transaction : (*meta)->aborted) {
       if (transaction.overlaps(found.slice.base, found.slice.end)) found.aborted.push_back(transaction);

@@ -4,6 +4,7 @@ import contextlib
 import random
 import shutil
 
+from support.cold_reads import damage_on_disk
 from support.node import Node, free_port
 from support.records import batch
 from support.tiered import (LOCAL, NOT_LEADER, OUT_OF_RANGE, STORAGE_ERROR, TIERED, TIMED_OUT, WITHIN, DirectoryStore, Reader, create,
@@ -134,6 +135,19 @@ def test_readers_share_downloads_and_take_turns_in_a_small_cache():
         for path in cache.iterdir():
             path.unlink(missing_ok=True)
         read_from(0)
+
+
+def test_a_cached_chunk_that_the_disk_has_damaged_is_downloaded_again():
+    with DirectoryStore() as store, Node(*store.arguments) as node:
+        create(node, "t", **TIERED)
+        fill(node, "t", 0, 200)
+        wait_tiered(node, "t")
+        with Reader(node) as reader:
+            assert reader.values("t", 0, 200) == expected(0, 200)
+            for path in (node.data / "tier-cache").iterdir():
+                damage_on_disk(path, path.stat().st_size - 5, b"#")
+            assert reader.values("t", 0, 200) == expected(0, 200)
+        assert "is damaged or cannot be read" in node.log_path.read_text()
 
 
 def test_a_broken_object_is_never_served_and_resets_no_reader():
