@@ -3,7 +3,6 @@
 
     test/sim/planted_racks.py [--list] [--seeds 40] [--build build] [NAME...]        in a tree without changes
 """
-import pathlib
 import sys
 
 import planting
@@ -20,8 +19,7 @@ TARGETS = ["test/sim/cluster/mq_sim"]
 
 
 def hunt(directory, seeds):
-    ran = planting.run([pathlib.Path(directory).resolve() / TARGETS[0], "--racks", "--runs", str(seeds)], timeout=3600)
-    return [(ran.stdout or ran.stderr).partition("\n")[0][:120]] if ran.returncode != 0 else []
+    return planting.broken_seeds(directory, "--racks", seeds)
 
 
 if __name__ == "__main__":

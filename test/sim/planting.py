@@ -49,6 +49,11 @@ def in_time(command, seconds):
         return None
 
 
+def broken_seeds(directory, flag, seeds):
+    ran = run([pathlib.Path(directory).resolve() / "test/sim/cluster/mq_sim", flag, "--runs", str(seeds)], timeout=3600)
+    return [(ran.stdout or ran.stderr).partition("\n")[0][:120]] if ran.returncode != 0 else []
+
+
 def broken_scenarios(directory, folder):
     program = str(pathlib.Path(directory).resolve() / f"test/scenario/{folder}_scenario")
     names = []

@@ -475,14 +475,13 @@ class Cluster {
     world_.tell("{} {}", path, isLost ? "is lost" : "gets a flipped bit");
     ++marks[isLost ? "segment-lost" : "bit-flipped"];
     if (isLost) return files->remove(path);
-    // Under a checksum: a client cannot tell a flipped offset or epoch, which the unit tests of the Healer have.
-    constexpr size_t kChecksumAt = 17;
     const std::string bytes = files->readFile(path, 1_GiB);
     const size_t somewhere = random_.below(bytes.size());
     size_t batch = 0;
     for (size_t at = 0; at <= somewhere; at += record::nextBatch(asBytes(bytes).subspan(at)).sizeBytes) batch = at;
-    workload_->isDamaged = true;
-    disk.flipBit(path, std::max(somewhere, batch + kChecksumAt), static_cast<unsigned>(random_.below(8)));
+    // A base offset that moves within a gap of compaction cannot be detected.
+    const bool hasGaps = files->exists(path.substr(0, path.rfind('/')) + "/compacted");
+    disk.flipBit(path, std::max(somewhere, batch + (hasGaps ? 8 : 0)), static_cast<unsigned>(random_.below(8)));
   }
 
   // --- the whole

@@ -140,7 +140,6 @@ Co<int64_t> Table::read(KafkaClient& broker, int64_t from, std::set<std::string>
     if (batch.kind != record::NextBatch::Kind::whole) co_return from;
     left = left.subspan(batch.sizeBytes);
     const record::BatchView view(batch.batch);
-    if (!view.crcOk() && w_.isDamaged) co_return from;
     auto records = record::openRecords(view, workspace);
     const int64_t end = view.nextOffset().value() - base_;
     if (!view.crcOk() || !records || end > std::ssize(keys_))

@@ -205,8 +205,7 @@ class Producer {
 };
 
 // The records at or above `from`, checked batch by batch; the offset behind them.
-int64_t takeRecords(const Workload& w, Bytes left, const TopicPartition& partition, int64_t from,
-                    std::vector<StoredRecord>& into) {
+int64_t takeRecords(Bytes left, const TopicPartition& partition, int64_t from, std::vector<StoredRecord>& into) {
   record::Workspace workspace;
   int64_t next = from;
   for (;;) {
@@ -219,7 +218,6 @@ int64_t takeRecords(const Workload& w, Bytes left, const TopicPartition& partiti
                                                                        partition, view.baseOffset(), next)
                                                                .c_str())));
     };
-    if (w.isDamaged && !view.crcOk()) return next;
     if (!view.crcOk()) complain("a batch with a wrong checksum in");
     if (view.nextOffset().value() <= next) continue;
     if (view.baseOffset().value() > next) complain("a hole in");
@@ -287,7 +285,7 @@ Co<Fetched> fetch(const Workload& w, Client& client, TopicPartition partition, i
   fetched.isEmpty =
       part.errorCode == Error::none && fetched.readFrom < 0 && (!part.records || part.records->size() == 0);
   if (part.errorCode == Error::none && part.records) {
-    fetched.next = takeRecords(w, part.records->view(), partition, from, fetched.records);
+    fetched.next = takeRecords(part.records->view(), partition, from, fetched.records);
     // A new leader may not know yet how far the one before was; but then it says nothing.
     if (!fetched.records.empty() && fetched.next > fetched.highWatermark) {
       kj::throwFatalException(KJ_EXCEPTION(FAILED, "stable: records above the high watermark", partition.topic.c_str(),
@@ -512,8 +510,7 @@ Co<std::map<TopicPartition, FinalPartition>> readAll(Workload& w) {
       for (int64_t next = start;;) {
         Fetched fetched = co_await patiently<Fetched>(w.shard, "Fetch", [&]() -> Co<std::optional<Fetched>> {
           Fetched got = co_await fetch(w, client, name, next, 0, 1 << 20);
-          if (isPassing(got.error) || (w.isDamaged && got.next < got.highWatermark && got.records.empty()))
-            co_return std::nullopt;
+          if (isPassing(got.error)) co_return std::nullopt;
           co_return got;
         });
         // Another leader, with a deletion that was not acknowledged.

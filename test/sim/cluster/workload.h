@@ -30,7 +30,6 @@ struct Workload {
   int16_t replicas = 1;       // of each partition
   bool singles = false;       // some topics have one replica nevertheless
   uint64_t replicasMin = 3;   // that a reassignment leaves
-  bool isDamaged = false;     // a bit was flipped: readers may meet a bad checksum, and ask again
   bool isNearLimits = false;  // idempotent producers start with the last epoch and just below the last sequence
   bool hasExpiry = false;     // compaction removes tombstones and transaction markers within a second
   bool isTiered = false;      // the cluster has a segment store, and most topics use it
