@@ -304,8 +304,9 @@ constexpr Setting kLog[] = {
      .doc = "Highest rate at which closed segments are reread and checked for corruption. 0: scrubbing is off."},
     {.name = "io.uring.enable",
      .field = &kField<&B::ioUring>,
-     .doc = "Whether small writes of the journal use io_uring, which takes less CPU time than a thread. Where the "
-            "system refuses io_uring, as most containers do, mq uses the thread."},
+     .doc = "Whether small writes of the journal use io_uring, which takes less CPU time than a thread. mq uses "
+            "the thread on file systems other than ext4 and XFS, and where the system refuses io_uring, as most "
+            "containers do."},
     {.name = "producer.id.expiration.ms",
      .field = &kField<&B::producerIdExpirationMs>,
      .min = 1,

@@ -10,6 +10,7 @@
 #include <condition_variable>
 #include <deque>
 #include <mutex>
+#include <system_error>
 #include <thread>
 #include <utility>
 
@@ -60,11 +61,33 @@ struct LogOutput::State {
           (!line.journalText.empty() && systemd::writeJournal(line.level, line.event, line.journalText)) ||
           writeToStderr(line.text);
       lock.lock();
-      if (!isWritten) drop(line);
-      queuedBytes -= bytesOf(line);
-      queue.pop_front();
-      if (isWritten && queue.empty() && untold > 0) enqueue(takeReport());
+      finishFirst(isWritten);
     }
+  }
+
+  // Needs the mutex. If the system refuses the thread, this one writes what stderr has room for, and the rest waits
+  // for the next attempt.
+  static void startThread(const std::shared_ptr<State>& state) {
+    if (state->hasThread) return;
+    sigset_t all, before;
+    ::sigfillset(&all);
+    ::sigdelset(&all, SIGTTOU);
+    ::pthread_sigmask(SIG_SETMASK, &all, &before);  // the thread inherits the mask
+    try {
+      std::thread([state] { state->run(); }).detach();
+      state->hasThread = true;
+    } catch (const std::system_error&) {
+      while (!state->queue.empty() && state->queue.front().text.size() <= PIPE_BUF && takesBytes(0))
+        state->finishFirst(writeToStderr(state->queue.front().text));
+    }
+    ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
+  }
+
+  void finishFirst(bool isWritten) {
+    if (!isWritten) drop(queue.front());
+    queuedBytes -= bytesOf(queue.front());
+    queue.pop_front();
+    if (isWritten && queue.empty() && untold > 0) enqueue(takeReport());
   }
 
   void drop(const Line& line) {
@@ -100,6 +123,7 @@ LogOutput::LogOutput(Report report) : state_(new State{.report = std::move(repor
 
 LogOutput::~LogOutput() {
   std::unique_lock lock(state_->mutex);
+  if (!state_->queue.empty()) State::startThread(state_);
   if (!state_->changed.wait_for(lock, kLastLinesWithin, [this] { return state_->queue.empty(); })) {
     if (const int nowhere = ::open("/dev/null", O_WRONLY | O_CLOEXEC); nowhere >= 0) {
       ::dup2(nowhere, STDERR_FILENO);
@@ -118,16 +142,12 @@ void LogOutput::write(Line line) {
     if (state.untold == 0) return;
     line = state.takeReport();
   }
-  if (state.queuedBytes >= (line.isAudit ? kQueuedAuditBytesMax : kQueuedBytesMax)) return state.drop(line);
-  state.enqueue(std::move(line));
+  if (state.queuedBytes >= (line.isAudit ? kQueuedAuditBytesMax : kQueuedBytesMax))
+    state.drop(line);
+  else
+    state.enqueue(std::move(line));
   state.changed.notify_all();
-  if (std::exchange(state.hasThread, true)) return;
-  sigset_t all, before;
-  ::sigfillset(&all);
-  ::sigdelset(&all, SIGTTOU);
-  ::pthread_sigmask(SIG_SETMASK, &all, &before);  // the thread inherits the mask
-  std::thread([kept = state_] { kept->run(); }).detach();
-  ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
+  State::startThread(state_);
 }
 
 uint64_t LogOutput::dropped() const {

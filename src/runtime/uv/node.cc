@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <future>
 #include <optional>
 #include <thread>
 
@@ -143,8 +144,23 @@ DiskScheduler& UvNode::schedulerOf(DiskIndex disk) {
 UvNode::~UvNode() = default;
 
 void UvNode::run(Body body) {
+  // A shard can end only together with all others, so none begins until each has its thread.
+  std::promise<bool> haveAllStarted;
   std::vector<std::thread> threads;
-  for (uint32_t i = 1; i < shards_.size(); ++i) threads.emplace_back([this, i] { serve(i); });
+  try {
+    const std::shared_future<bool> mayBegin = haveAllStarted.get_future();
+    for (uint32_t i = 1; i < shards_.size(); ++i) {
+      threads.emplace_back([this, i, mayBegin] {
+        if (mayBegin.get()) serve(i);
+      });
+    }
+  } catch (const std::system_error& error) {
+    haveAllStarted.set_value(false);
+    for (auto& thread : threads) thread.join();
+    throw kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__,
+                        kj::str(threadRefusal("mq-shard", error).c_str()));
+  }
+  haveAllStarted.set_value(true);
 
   std::optional<kj::Exception> failure;
   {

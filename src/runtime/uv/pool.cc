@@ -5,6 +5,9 @@
 
 #include <ctime>
 #include <tuple>
+#include <utility>
+
+#include <fmt/format.h>
 
 #include "runtime/uv/allocator.h"
 
@@ -24,6 +27,11 @@ void waitForJob(sem_t& wake, timespec& releaseAt) {
 
 }  // namespace
 
+std::string threadRefusal(std::string_view name, const std::system_error& error) {
+  return fmt::format("cannot start a thread {}: {}; check the limit of tasks (TasksMax, pids.max, ulimit -u)", name,
+                     error.code().message());
+}
+
 void WorkerPool::submit(Home& home, Task job, Task done) {
   std::unique_lock lock(mutex_);
   queue_.push_back({&home, std::move(job), std::move(done)});
@@ -32,9 +40,27 @@ void WorkerPool::submit(Home& home, Task job, Task done) {
     --idle_;
     lock.unlock();  // else who is woken goes to sleep on it
     ::sem_post(&wake_);
-  } else if (threads_.size() < threadsMax_) {
-    threads_.emplace_back([this] { serve(); });
+  } else {
+    grow(home, 1);
   }
+}
+
+void WorkerPool::retry(Home& home) {
+  const std::scoped_lock lock(mutex_);
+  isRetryDue_ = false;
+  if (!stopping_) grow(home, queue_.size());
+}
+
+void WorkerPool::grow(Home& home, size_t threads) try {
+  for (; threads > 0 && threads_.size() < threadsMax_; --threads) {
+    threads_.emplace_back([this] { serve(); });
+    isRefused_ = false;
+  }
+} catch (const std::system_error& error) {
+  // Also a pool that has threads tries again, because their jobs may hang.
+  if (std::exchange(isRetryDue_, true)) return;
+  const bool isKnown = std::exchange(isRefused_, true);
+  home.retryLater(*this, isKnown ? "" : threadRefusal(name_, error));
 }
 
 void WorkerPool::serve() {

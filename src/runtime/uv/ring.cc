@@ -3,6 +3,8 @@
 #include <dlfcn.h>
 #include <gnu/lib-names.h>
 #include <liburing.h>
+#include <linux/magic.h>
+#include <sys/statfs.h>
 
 #include <cerrno>
 #include <cstring>
@@ -22,6 +24,13 @@ bool areSyncsIntercepted() {
   KJ_DEFER(::dlclose(libc));
   const auto isReplaced = [libc](const char* name) { return ::dlsym(libc, name) != ::dlsym(RTLD_DEFAULT, name); };
   return isReplaced("fdatasync") || isReplaced("pwritev") || isReplaced("pwritev64");
+}
+
+// Elsewhere RWF_DSYNC may be dropped: FUSE and virtiofs send no sync for an asynchronous direct write.
+bool isOnExt4OrXfs(const File& file) {
+  struct statfs system{};
+  return ::fstatfs(file.descriptor(), &system) == 0 &&
+         (system.f_type == EXT4_SUPER_MAGIC || system.f_type == XFS_SUPER_MAGIC);
 }
 
 class Ring final : public SyncedWriter {
@@ -56,6 +65,10 @@ class Ring final : public SyncedWriter {
     file_ = std::move(file);
     length_ = bytes.size();
     done_ = std::move(done);
+    if (checked_.lock() != file_) {
+      if (!isOnExt4OrXfs(*file_)) return finish(notWritten("the file system is neither ext4 nor XFS"));
+      checked_ = file_;
+    }
     // After a failed submission the entry stays in the queue, so the ring must never be entered again.
     if (!isBroken_) {
       io_uring_sqe* entry = ::io_uring_get_sqe(&ring_);
@@ -63,7 +76,7 @@ class Ring final : public SyncedWriter {
       entry->rw_flags = RWF_DSYNC;
       isBroken_ = ::io_uring_submit(&ring_) != 1;
     }
-    if (isBroken_) finish(-EOPNOTSUPP);
+    if (isBroken_) finish(failureOf(-EOPNOTSUPP));
   }
 
  private:
@@ -73,7 +86,7 @@ class Ring final : public SyncedWriter {
     if (isBroken_ || ::io_uring_peek_cqe(&ring_, &completion) != 0) return;
     const int result = completion->res;
     ::io_uring_cqe_seen(&ring_, completion);
-    finish(result);
+    finish(failureOf(result));
   }
 
   std::optional<kj::Exception> failureOf(int result) const {
@@ -81,13 +94,16 @@ class Ring final : public SyncedWriter {
     const bool wasNotDone = result >= 0 || result == -EOPNOTSUPP || result == -EINVAL || result == -EAGAIN ||
                             result == -EINTR || result == -ECANCELED;
     if (!wasNotDone) return ioError("write and sync", file_->path(), -result);
-    return kj::Exception(kj::Exception::Type::UNIMPLEMENTED, __FILE__, __LINE__,
-                         kj::str("io_uring did not write ", file_->path().c_str(), ": ",
-                                 result >= 0 ? "the write was short" : std::strerror(-result)));
+    return notWritten(result >= 0 ? "the write was short" : std::strerror(-result));
   }
 
-  void finish(int result) {
-    shard_.post(shard_.index(), [done = std::exchange(done_, nullptr), failure = failureOf(result)]() mutable {
+  kj::Exception notWritten(const char* reason) const {
+    return kj::Exception(kj::Exception::Type::UNIMPLEMENTED, __FILE__, __LINE__,
+                         kj::str("io_uring did not write ", file_->path().c_str(), ": ", reason));
+  }
+
+  void finish(std::optional<kj::Exception> failure) {
+    shard_.post(shard_.index(), [done = std::exchange(done_, nullptr), failure = std::move(failure)]() mutable {
       done(std::move(failure));
     });
     file_ = nullptr;
@@ -97,7 +113,8 @@ class Ring final : public SyncedWriter {
   io_uring ring_{};
   uv_poll_t* poll_ = nullptr;  // null until the ring is open
   bool isBroken_ = false;
-  FileRef file_;  // these three belong to the write in flight
+  std::weak_ptr<File> checked_;  // the last file that was found on ext4 or XFS
+  FileRef file_;                 // these three belong to the write in flight
   size_t length_ = 0;
   Done done_;
 };

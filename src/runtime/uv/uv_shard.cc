@@ -80,6 +80,14 @@ void UvShard::deliver(Task task) {
   [[maybe_unused]] ssize_t wrote = ::write(wakeUp_, &one, sizeof one);  // fails only when it is set already
 }
 
+void UvShard::retryLater(WorkerPool& pool, std::string problem) {
+  static constexpr Duration kPause = 100ms;
+  deliver([this, &pool, problem = std::move(problem)] {
+    if (!problem.empty()) log().warning("thread-refused", "{}. Its work waits", problem);
+    spawn(after(kPause).then([this, &pool] { pool.retry(*this); }));
+  });
+}
+
 bool UvShard::maySleep() {
   std::lock_guard lock(mutex_);
   asleep_ = mailbox_.empty();
@@ -120,7 +128,7 @@ void UvShard::offloadTo(DiskIndex disk, Pool pool, Task job, Task done) {
 
 void UvShard::limitThreads(Pool pool, uint32_t threads) { node_.limitThreads(pool, threads); }
 
-kj::Own<void> UvShard::startWatchdog(Duration interval, std::function<bool()> check) {
+kj::Own<void> UvShard::startWatchdog(Duration interval, std::function<bool()> check) try {
   return kj::heap<std::jthread>([interval, check = std::move(check)](const std::stop_token& stop) {
     pthread_setname_np(pthread_self(), "mq-watchdog");
     std::mutex mutex;
@@ -128,6 +136,9 @@ kj::Own<void> UvShard::startWatchdog(Duration interval, std::function<bool()> ch
     for (std::condition_variable_any wait; !wait.wait_for(lock, stop, interval, [&] { return stop.stop_requested(); });)
       if (!check()) ::_exit(1);
   });
+} catch (const std::system_error& error) {
+  throw kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__,
+                      kj::str(threadRefusal("mq-watchdog", error).c_str()));
 }
 
 void UvShard::resolve(Task job, Task done) { node_.resolver_->submit(*this, std::move(job), std::move(done)); }

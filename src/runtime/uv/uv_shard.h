@@ -74,6 +74,7 @@ class UvShard final : public Shard, private WorkerPool::Home, private EventPort:
   };
 
   void deliver(Task task) override;  // from other threads
+  void retryLater(WorkerPool& pool, std::string problem) override;
   bool maySleep() override;
   void awake() override;
   void drain();

@@ -9,6 +9,8 @@
 #include <vector>
 
 #include "../test_directory.h"
+#include "no_threads.h"
+#include "runtime/uv/log_output.h"
 
 using namespace mq;
 
@@ -61,6 +63,18 @@ TEST_CASE("stderrLogger: lines of JSON when it is no terminal, with all that wou
   CHECK(lines[0].starts_with("{\"time\":\"20"));
   CHECK(lines[0].ends_with("\"level\":\"info\",\"event\":\"listening\",\"text\":\"on [::1]:9092\"}"));
   CHECK(lines[1].ends_with(R"("event":"odd","text":"a\"b\\c\nd\u0001 \ufffd \u00e9"})"));
+}
+
+TEST_CASE("LogOutput: lines that need its thread are written although none can start") {
+  const auto lines = linesOnStderr([] {
+    const NoThreads shortage;
+    LogOutput output([](uint64_t, uint64_t) { return LogOutput::Line(); });
+    LogOutput::Line line;
+    line.text = line.journalText = "text\n";
+    output.write(line);
+    output.write(line);
+  });
+  CHECK(lines == std::vector<std::string>{"text", "text"});
 }
 
 TEST_CASE("stderrLogger: text for people on request") {

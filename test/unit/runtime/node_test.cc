@@ -8,11 +8,15 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <optional>
+#include <semaphore>
 #include <string>
 #include <thread>
 #include <vector>
 
+#include "no_threads.h"
 #include "runtime/overload.h"
+#include "runtime/synced_writer.h"
 #include "test_log.h"
 
 using namespace mq;
@@ -315,6 +319,56 @@ TEST_CASE("Shard: jobs run beside each other up to the bound of their pool, and 
       caught = std::string(e.getDescription().cStr()) == "cannot sync f: Input/output error";
     }
     CHECK(caught);
+  });
+}
+
+TEST_CASE("Shard: a job whose thread cannot start runs later, and once, also behind a job that waits for it") {
+  TestLog log;
+  UvNode node({.shards = 1, .seed = 1}, log);
+  std::binary_semaphore hasRun(0);
+  std::atomic<int> runs = 0;
+  node.run([&](Shard& first) -> Co<void> {
+    auto waiting = first.run(Pool::read, [&] { return hasRun.try_acquire_for(60s); });
+    std::optional<NoThreads> shortage(std::in_place);
+    auto inBusyPool = first.run(Pool::read, [&] { hasRun.release(); });
+    auto inEmptyPool = first.run(Pool::sync, [&] { ++runs; });
+    co_await first.after(250ms);
+    CHECK(runs == 0);
+    shortage.reset();
+    co_await kj::mv(inEmptyPool);
+    co_await kj::mv(inBusyPool);
+    const bool wasReleased = co_await kj::mv(waiting);
+    CHECK(wasReleased);
+  });
+  CHECK(runs == 1);
+  CHECK(log.has("thread-refused", "mq-sync"));
+}
+
+TEST_CASE("UvNode: a shard without a thread fails the start with the reason") {
+  const NoThreads shortage;
+  std::string reason;
+  try {
+    onNode(3, [](Shard&) { return kj::READY_NOW; });
+  } catch (const kj::Exception& failure) {
+    reason = failure.getDescription().cStr();
+  }
+  CHECK(reason.contains("limit of tasks"));
+}
+
+TEST_CASE("SyncedWriter: it leaves a file to the caller if the file system is neither ext4 nor XFS") {
+  onNode(1, [](Shard& first) -> Co<void> {
+    SyncedWriter* writer = first.syncedWriter();
+    if (writer == nullptr) co_return;  // this system has no io_uring
+    const std::string path = fmt::format("/dev/shm/mq-test-{}", ::getpid());
+    const FileRef file = first.files().open(path, OpenMode::createNew);
+    first.files().remove(path);
+    auto refused = kj::newPromiseAndFulfiller<bool>();
+    writer->write(file, 0, asBytes("frame"), [&](const std::optional<kj::Exception>& failure) {
+      refused.fulfiller->fulfill(failure && failure->getType() == kj::Exception::Type::UNIMPLEMENTED);
+    });
+    const bool isRefused = co_await kj::mv(refused.promise);
+    CHECK(isRefused);
+    CHECK(file->size() == 0);
   });
 }
 
