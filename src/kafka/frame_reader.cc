@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/check.h"
+#include "runtime/proxy_header.h"
 #include "wire/api.h"
 
 namespace mq::kafka {
@@ -25,6 +26,7 @@ std::string_view foreignProtocol(const uint8_t* bytes) {
   if (bytes[0] == 0x16 && bytes[1] == 0x03 && bytes[2] <= 0x04)
     return "a TLS handshake, but this listener is plaintext";
   if (start == "SSH-") return "an SSH greeting";
+  if (startsLikeProxyHeader(start)) return kProxyHeader;
   return {};
 }
 

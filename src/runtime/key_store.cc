@@ -57,9 +57,11 @@ class Pkcs12Reader {
 
   Result<StoreContent> read(PKCS12& store) && {
     const bool hasMac = PKCS12_mac_present(&store) == 1;
+    ERR_clear_error();
     bool isVerified = hasMac && PKCS12_verify_mac(&store, password_, -1) == 1;
     if (hasMac && !isVerified) {
-      if (*password_ != '\0') return wrongPassword();
+      const bool hasNoVerdict = ERR_GET_REASON(ERR_peek_last_error()) == PKCS12_R_MAC_GENERATION_ERROR;
+      if (*password_ != '\0') return hasNoVerdict ? uncheckedPassword() : wrongPassword();
       password_ = nullptr;  // PKCS12 has two encodings of the empty password
       isVerified = PKCS12_verify_mac(&store, nullptr, 0) == 1;
     }
@@ -82,6 +84,12 @@ class Pkcs12Reader {
   }
 
  private:
+  static Failure uncheckedPassword() {
+    return failure(Error::invalidConfig,
+                   "is a PKCS12 store whose password cannot be checked, because this OpenSSL lacks the algorithm of "
+                   "its MAC, as it does in FIPS mode; convert the store to PEM");
+  }
+
   Failure wrongPassword() const {
     return failure(Error::invalidConfig, "is a PKCS12 store, and ssl.{}store.password is missing or wrong",
                    part_ == StorePart::authorities ? "trust" : "key");

@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "base/escape.h"
 #include "runtime/certificates.h"
+#include "runtime/proxy_header.h"
 
 namespace mq {
 namespace {
@@ -23,7 +24,7 @@ constexpr size_t kBytesWithoutDataMax = 4 * kInputBytesMax;
 constexpr size_t kUnrequestedOutputBytesMax = 4 << 10;
 
 // Why the first bytes of a connection cannot be a TLS handshake that fits the bounds; empty: they can.
-std::string_view notTls(Bytes first) {
+std::string notTls(Bytes first) {
   const std::string_view text(reinterpret_cast<const char*>(first.data()), first.size());
   if (first[0] == kTlsFirstByte) {
     constexpr size_t kLengthAt = 5;  // of the first message, after its type in the top byte
@@ -34,6 +35,7 @@ std::string_view notTls(Bytes first) {
   for (std::string_view method : {"GET ", "POST", "PUT ", "HEAD", "DELE", "OPTI", "PRI "}) {
     if (text.starts_with(method)) return "the other side sent a plaintext HTTP request, but this port requires TLS";
   }
+  if (startsLikeProxyHeader(text)) return fmt::format("the other side sent {}", kProxyHeader);
   return "the other side sent plaintext, but this port requires TLS";
 }
 
@@ -206,7 +208,7 @@ Result<bool> TlsSession::handshake() {
   if (ssl_ == nullptr) {
     if (options_.role == Role::server) {
       if (input_.empty()) return false;
-      if (std::string_view why = notTls(input_); !why.empty()) return fail(std::string(why));
+      if (std::string why = notTls(input_); !why.empty()) return fail(std::move(why));
     }
     if (Result<void> begun = begin(); !begun) return begun.failure();
   }

@@ -11,7 +11,7 @@ import time
 
 import pytest
 
-from support.certificates import Authority, openssl, self_signed
+from support.certificates import Authority, openssl, pkcs12, self_signed
 from support.node import Node
 from support.quorum import Quorum
 from support.shell import Shell
@@ -155,7 +155,7 @@ def test_plaintext_and_tls_on_the_wrong_port():
         site.start({"connection.authentication.timeout.ms": 1500})
         huge_hello = b"\x16\x03\x01\x40\x00\x01\x01\xff\xff"
         for data, reason in [(VERSIONS, "sent plaintext"), (b"GET / HTTP/1.1\r\n\r\n", "plaintext HTTP"), (huge_hello, "too large"),
-                             (b"\x16" + bytes(600), "TLS error"), (b"\x16\x03", "took more than 1500 ms")]:
+                             (b"PROXY UNKNOWN\r\n", "PROXY protocol"), (b"\x16" + bytes(600), "TLS error"), (b"\x16\x03", "took more than 1500 ms")]:
             with Raw(site.node.port) as raw:
                 raw.send(data)
                 assert raw.closed()
@@ -303,3 +303,10 @@ def test_librdkafka_checks_the_certificate_of_an_ipv6_address():
         site.node.stop()
         site.start({"ssl.keystore.location": site.authority.issue(hosts="IP:::2")})
         assert "certificate verify failed" in site.sh.run(f"mq kcat -L -m 2 {connection}", 1)[1]
+
+
+def test_a_pkcs12_store_whose_mac_cannot_be_computed_blames_no_password():
+    with Shell() as sh:
+        store = pkcs12(Authority(sh.home).issue(), "-macalg", "md4", "-provider", "legacy", "-provider", "default")
+        sh.refuses("mq serve --check-config --set listener.security.protocol.map=PLAINTEXT:SSL "
+                   f"--set ssl.keystore.location={store} --set ssl.keystore.password=hunter2", 2, "password cannot be checked")

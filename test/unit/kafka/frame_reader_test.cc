@@ -176,6 +176,8 @@ TEST_CASE("FrameReader: it is said what the wrong protocol looks like") {
   CHECK(mistakeOf(std::string_view("\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03", 10)).find("TLS handshake") !=
         std::string::npos);
   CHECK(mistakeOf("SSH-2.0-OpenSSH_9.2\r\n") == "sent an SSH greeting");
+  CHECK(mistakeOf("PROXY TCP4 127.0.0.1 127.0.0.1 40000 9092\r\n").contains("PROXY protocol"));
+  CHECK(mistakeOf(std::string_view("\r\n\r\n\0\r\nQUIT\n", 12)).contains("PROXY protocol"));
 }
 
 bool only3And18(int16_t key, int16_t version) { return (key == 3 || key == 18) && version <= 13; }
