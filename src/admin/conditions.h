@@ -31,6 +31,7 @@ enum class ConditionId : uint8_t {
   brokerFenced,
   addressShared,
   certificateExpired,
+  jwksMissing,
   tierUnreadable,
   tierFailing,
   linkLateWrites,

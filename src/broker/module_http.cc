@@ -3,6 +3,7 @@
 #include "broker/in_sync.h"
 #include "broker/module.h"
 #include "http/server.h"
+#include "security/login/credential_checker.h"
 #include "security/tls_ports.h"
 
 namespace mq::broker {
@@ -59,6 +60,8 @@ class HttpModule final : public Module {
       case Phase::serving:
         reason = node_.isRelieved ? "stalled: other brokers have taken over" : node_.watchdog.stuckShard();
         if (node_.isIsolated) reason = "cut off from the controllers and from its followers";
+        if (reason.empty() && node_.credentials != nullptr && node_.credentials->awaitsFirstKeys())
+          reason = "waiting for the keys of sasl.oauthbearer.jwks.endpoint.url";
         break;
       case Phase::stopping: reason = "stopping"; break;
     }

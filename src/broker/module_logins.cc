@@ -34,6 +34,10 @@ class LoginsModule final : public Module {
     for (const config::ListenerSecurity& listener : listeners_) checker->prepare(listener.sasl);
     node_.credentials = checker.get();
     node_.quotas = &quotas_;
+    node_.shards[0]->conditions.add([&checker = *checker](ConditionReport& report) {
+      for (std::string& reason : checker.missingKeys())
+        report.add(ConditionId::jwksMissing, ConditionItem{std::move(reason)});
+    });
     node_.first.atEnd([checker = std::move(checker)] {});
     co_return;
   }

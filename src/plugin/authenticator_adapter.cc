@@ -21,9 +21,16 @@ Identity checkWithPlugin(const std::shared_ptr<Instance>& instance, const Call& 
                          .secret = login.secret.c_str(),
                          .client_address = login.clientAddress.c_str(),
                          .listener = login.listener.c_str()};
-    const mq_status status =
-        checkFunctionOf(*instance, login.credential)(instance->state(), &running, &given, identity.get());
-    if (status != MQ_OK) return status;
+    // Only the plugin's own MQ_REFUSED is a verdict, since clients give up after one.
+    mq_status status = MQ_TRY_AGAIN;
+    try {
+      status = checkFunctionOf(*instance, login.credential)(instance->state(), &running, &given, identity.get());
+    } catch (...) {
+      return running.reject(MQ_TRY_AGAIN, thrownByPlugin());
+    }
+    if (status == MQ_REFUSED || status == MQ_NOT_FOUND || status == MQ_TRY_AGAIN) return status;
+    if (status != MQ_OK)
+      return running.reject(MQ_TRY_AGAIN, fmt::format("the plugin returned {}, which is not an mq_status", status));
     if (std::memchr(identity->user, 0, sizeof identity->user) == nullptr)
       return running.reject(MQ_TRY_AGAIN, "the plugin returned a user name without a terminating zero");
     if (identity->user[0] == 0 && login.credential == Credential::token)

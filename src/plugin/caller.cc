@@ -42,6 +42,8 @@ std::string lineFromPlugin(const char* text) {
   return text == nullptr ? "" : escapeText({text, ::strnlen(text, kBytesMax)});
 }
 
+std::string thrownByPlugin() { return "the plugin threw an exception: " + currentExceptionText(); }
+
 Invocation::Invocation(Operation operation, const Call& call)
     : mq_call{.size = sizeof(mq_call)}, operation_(std::move(operation)), call_(call) {
   restartDeadline();
@@ -91,7 +93,7 @@ std::optional<std::string> Caller::start(const std::shared_ptr<Invocation>& invo
                            operation.isAtStart ? CrashNote::Then::exit : CrashNote::Then::die);
       result = body(*invocation);
     } catch (...) {
-      invocation->reject(MQ_REFUSED, "the plugin threw an exception: " + currentExceptionText());
+      invocation->reject(MQ_REFUSED, thrownByPlugin());
     }
     body = nullptr;  // it may hold the last reference to a store, whose close is another call
     const std::lock_guard lock(self->mutex_);

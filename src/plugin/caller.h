@@ -119,5 +119,6 @@ class Caller : public std::enable_shared_from_this<Caller> {
 
 // Text from a plugin as one line of bounded length. Null gives an empty string.
 std::string lineFromPlugin(const char* text);
+std::string thrownByPlugin();  // the message for the exception that is being handled
 
 }  // namespace mq::plugin

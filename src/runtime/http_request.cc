@@ -1,5 +1,7 @@
 #include "runtime/http_request.h"
 
+#include <chrono>
+
 #include <kj/common.h>
 
 #include "runtime/libcurl.h"
@@ -8,10 +10,14 @@ namespace mq {
 
 namespace {
 
+constexpr Duration kLookUpWithin = 30s;  // the resolver waits 5 s for each dead server, in each search domain
+
 struct Transfer {
   const HttpRequest& request;
+  CURL* handle;
   std::string body;
-  bool isTooLarge = false;
+  bool isTooLarge = false, isLate = false;
+  std::chrono::steady_clock::time_point began = std::chrono::steady_clock::now();
 };
 
 size_t appendToBody(char* bytes, size_t, size_t count, void* state) {
@@ -22,9 +28,15 @@ size_t appendToBody(char* bytes, size_t, size_t count, void* state) {
   return count;
 }
 
-int isCancelled(void* state, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
-  const auto& cancel = static_cast<Transfer*>(state)->request.cancel;
-  return cancel && cancel->load() ? 1 : 0;
+// libcurl calls it at least once a second. Its own time limits include the look-up.
+int mustEnd(void* state, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
+  auto& transfer = *static_cast<Transfer*>(state);
+  curl_off_t lookUpUs = 0;  // 0: it has not ended
+  libcurl().easy_getinfo(transfer.handle, CURLINFO_NAMELOOKUP_TIME_T, &lookUpUs);
+  const Duration spent = std::chrono::steady_clock::now() - transfer.began;
+  transfer.isLate = lookUpUs > 0 && spent - std::chrono::microseconds(lookUpUs) > transfer.request.timeout;
+  const auto& cancel = transfer.request.cancel;
+  return transfer.isLate || (cancel && cancel->load()) ? 1 : 0;
 }
 
 }  // namespace
@@ -33,7 +45,7 @@ Result<std::string> perform(const HttpRequest& request) {
   const Libcurl& curl = libcurl();
   CURL* handle = curl.isUsable ? curl.easy_init() : nullptr;
   if (handle == nullptr) return Failure(Error::networkException, kNoLibcurl);
-  Transfer transfer{request};
+  Transfer transfer{request, handle};
   char reason[CURL_ERROR_SIZE] = "the request failed";
   KJ_DEFER(curl.easy_cleanup(handle));
 
@@ -46,11 +58,12 @@ Result<std::string> perform(const HttpRequest& request) {
   curl.easy_setopt(handle, CURLOPT_NOSIGNAL, 1L);
   curl.easy_setopt(handle, CURLOPT_TCP_KEEPALIVE, 1L);
   curl.easy_setopt(handle, CURLOPT_TCP_KEEPIDLE, 120L);
-  curl.easy_setopt(handle, CURLOPT_TIMEOUT_MS, static_cast<long>(request.timeout / 1ms));
+  const Duration limit = request.isProbe ? request.timeout : request.timeout + kLookUpWithin;
+  curl.easy_setopt(handle, CURLOPT_TIMEOUT_MS, static_cast<long>(limit / 1ms));
   curl.easy_setopt(handle, CURLOPT_ERRORBUFFER, reason);
   curl.easy_setopt(handle, CURLOPT_WRITEFUNCTION, appendToBody);
   curl.easy_setopt(handle, CURLOPT_WRITEDATA, &transfer);
-  curl.easy_setopt(handle, CURLOPT_XFERINFOFUNCTION, isCancelled);
+  curl.easy_setopt(handle, CURLOPT_XFERINFOFUNCTION, mustEnd);
   curl.easy_setopt(handle, CURLOPT_XFERINFODATA, &transfer);
   curl.easy_setopt(handle, CURLOPT_NOPROGRESS, 0L);
   if (request.isProbe) curl.easy_setopt(handle, CURLOPT_PROXY, "");
@@ -69,6 +82,8 @@ Result<std::string> perform(const HttpRequest& request) {
   if (transfer.isTooLarge) {
     return failure(Error::networkException, "the response is larger than {} bytes", request.responseBytesMax);
   }
+  if (code != CURLE_OK && transfer.isLate)
+    return failure(Error::networkException, "the request timed out after {} ms", request.timeout / 1ms);
   if (code != CURLE_OK) return Failure(Error::networkException, reason);
   long status = 0;
   curl.easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status);

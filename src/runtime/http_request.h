@@ -16,8 +16,8 @@ struct HttpRequest {
   std::string form;    // if not empty, the body of a POST
   std::string user;    // if not empty, sent with the password by Basic authentication
   std::string password;
-  bool isProbe = false;  // uses no proxy, and returns the body of status 503 too
-  Duration timeout = 10s;
+  bool isProbe = false;    // uses no proxy, and returns the body of status 503 too
+  Duration timeout = 10s;  // except in a probe, the look-up of the name has its own limit
   size_t responseBytesMax = 1 << 20;
   std::shared_ptr<std::atomic<bool>> cancel;  // may be null; setting it ends the request within a second
 };

@@ -1,8 +1,13 @@
 """Logins with OAUTHBEARER tokens, verified against a JWKS."""
+import concurrent.futures
+import contextlib
 import hmac
+import http.client
 import time
 
+from support.health import by_name, health, with_http
 from support.logins import ADMIN, SASL_AUTHENTICATION_FAILED, Issuer, SaslNode, encoded, openssl, property_flags
+from support.plugins import compiled
 from support.wire import eventually
 
 
@@ -86,22 +91,61 @@ def test_the_connection_of_an_expired_token_closes_at_its_next_request():
         assert renews.bearer(issuer.token(sub="bob")) == SASL_AUTHENTICATION_FAILED and not renews.is_served()
 
 
-def test_a_node_starts_while_the_jwks_host_is_down():
-    with Issuer(start=False) as issuer, SaslNode(issuer.settings()) as node:
-        assert "JWKS" in refusal(node, issuer.token()) and f"cannot fetch the JWKS from {issuer.url}" in node.whole_log()
+def test_a_node_without_keys_gives_no_verdict_and_is_not_ready():
+    with Issuer(start=False) as issuer, with_http(1, SaslNode(issuer.settings(), start=False)).start() as node:
+        def status(path):
+            with contextlib.closing(http.client.HTTPConnection(node.http, timeout=30)) as connection:
+                connection.request("GET", path, headers={"Authorization": "Bearer " + issuer.token()})
+                return connection.getresponse().status
+
+        with node.client() as client:
+            assert client.bearer(issuer.token()) is None
+        assert f"cannot fetch the JWKS from {issuer.url}" in node.whole_log()
+        assert (status("/readyz"), status("/session")) == (503, 503)
+        assert issuer.url in by_name(health(node)["conditions"])["jwks-missing"][0]
         issuer.start()
-        assert eventually(lambda: not refusal(node, issuer.token()), 30, 0.2)
+        assert eventually(lambda: status("/readyz") == 200, 30, 0.2)
+        assert not refusal(node, issuer.token()) and health(node)["healthy"]
 
 
-def test_an_unknown_key_id_fetches_the_jwks_again_but_not_every_time():
+def test_an_unknown_key_is_refused_only_by_a_later_fetch_which_logins_share():
     with Issuer() as issuer, SaslNode(issuer.settings()) as node:
         assert not refusal(node, issuer.token()) and issuer.fetches == 1
-        issuer.add_key("new", "ES256")
         began = time.monotonic()
-        assert not refusal(node, issuer.token("new"))
-        for number in range(30):
-            assert "no ES256 key" in refusal(node, issuer.token("ec", headers={"kid": str(number)}))
+        for name in "new", "newer":
+            issuer.add_key(name, "ES256")
+            assert not refusal(node, issuer.token(name))
+        unknown = [issuer.token("ec", headers={"kid": str(number)}) for number in range(10)]
+        with concurrent.futures.ThreadPoolExecutor(len(unknown)) as pool:
+            assert all("no ES256 key" in message for message in pool.map(lambda token: refusal(node, token), unknown))
         assert issuer.fetches <= 2 + (time.monotonic() - began) // 5
+
+
+# A look-up takes as long as with two dead name servers.
+SLOW_RESOLVER = r"""
+#define _GNU_SOURCE
+#include <dlfcn.h>
+#include <netdb.h>
+#include <string.h>
+#include <unistd.h>
+int getaddrinfo(const char* host, const char* port, const struct addrinfo* hints, struct addrinfo** list) {
+  __typeof__(&getaddrinfo) next = dlsym(RTLD_NEXT, "getaddrinfo");
+  if (host == NULL || strcmp(host, "issuer.invalid") != 0) return next(host, port, hints, list);
+  sleep(11);
+  return next("127.0.0.1", port, hints, list);
+}
+"""
+
+
+def test_keys_and_tokens_arrive_behind_a_slow_resolver():
+    with Issuer() as issuer, SaslNode(start=False) as node:
+        url = f"http://issuer.invalid:{issuer.port}"
+        node.settings.update(issuer.settings(**{"jwks.endpoint.url": url + "/jwks"}))
+        node.environment |= {"LD_PRELOAD": str(compiled(SLOW_RESOLVER)), "no_proxy": "*"}
+        login = {"security.protocol": "sasl_plaintext", "sasl.mechanism": "OAUTHBEARER", "sasl.oauthbearer.client.id": "app",
+                 "sasl.oauthbearer.client.secret": "app-secret", "sasl.oauthbearer.token.endpoint.url": url + "/token"}
+        node.start().mq("topic", "list", login=property_flags(login))
+        assert "jwks-failed" not in node.whole_log()
 
 
 def test_a_jwks_file_is_read_again_and_garbage_keeps_the_old_keys():

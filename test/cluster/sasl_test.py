@@ -209,6 +209,8 @@ DIRECTORY_PLUGIN = r"""
 static mq_status check(void* state, mq_call* call, const mq_login* login, mq_identity* identity) {
   if (!strcmp(login->user, "admin")) return MQ_NOT_FOUND;
   if (!strcmp(login->secret, "hang")) sleep(5);
+  if (!strcmp(login->secret, "outage")) return MQ_TRY_AGAIN;
+  if (!strcmp(login->secret, "odd")) return 99;
   if (strcmp(login->secret, "right") || strcmp(login->client_address, "127.0.0.1")) return MQ_REFUSED;
   strcpy(identity->user, "carol");
   return MQ_OK;
@@ -226,8 +228,10 @@ def test_a_plugin_checks_passwords_and_tokens_and_names_the_user():
         assert "principal=User:carol" in node.whole_log()
         for login, expected in [(lambda client: client.bearer("right"), ACCEPTED), (lambda client: client.bearer("wrong"), REFUSED),
                                 (lambda client: client.plain("c.smith", "wrong"), REFUSED), (lambda client: client.plain(*ADMIN), ACCEPTED),
-                                (lambda client: client.plain("admin", "right"), REFUSED), (lambda client: client.plain("x", "hang"), REFUSED)]:
+                                (lambda client: client.plain("admin", "right"), REFUSED)]:
             assert outcome(node, login) == expected
+        for secret in "outage", "odd", "hang":  # the connection closes without a verdict
+            assert outcome(node, lambda client, secret=secret: client.plain("x", secret)) == (None, False), secret
 
 
 def test_mq_user():

@@ -17,7 +17,7 @@ Verdict refusedLogin(std::string reason, std::string detail = {}) {
   return std::unexpected(Refusal{std::move(reason), std::move(detail)});
 }
 
-Verdict overloadedLogin(std::string detail) {
+Verdict uncheckedLogin(std::string detail) {
   return std::unexpected(Refusal{"the broker cannot check the login now; try again", std::move(detail), true});
 }
 
@@ -38,6 +38,17 @@ void CredentialChecker::prepare(const config::SaslSettings& settings) {
 
 void CredentialChecker::stop() {
   for (const auto& [source, cache] : jwks_) cache->stop();
+}
+
+std::vector<std::string> CredentialChecker::missingKeys() const {
+  std::vector<std::string> reasons;
+  for (const auto& [source, cache] : jwks_)
+    if (std::string why = cache->whyNoKeys(); !why.empty()) reasons.push_back(std::move(why));
+  return reasons;
+}
+
+bool CredentialChecker::awaitsFirstKeys() const {
+  return std::ranges::any_of(jwks_, [](const auto& entry) { return !entry.second->hasHadKeys(); });
 }
 
 bool CredentialChecker::isRevoked(const Identity& identity) {
@@ -94,10 +105,10 @@ kj::Promise<Verdict> CredentialChecker::submit(Shard& here, LoginOrigin origin, 
 
 Co<Verdict> CredentialChecker::run(Check check) {
   const size_t bytes = std::max(check.login.user.size() + check.login.secret.size(), kCheckBytesMin);
-  if (waitingBytes_ + bytes > options_.waitingBytesMax) co_return overloadedLogin("too many logins are waiting");
+  if (waitingBytes_ + bytes > options_.waitingBytesMax) co_return uncheckedLogin("too many logins are waiting");
   if (const auto own = turns_.find({check.settings.plugin, check.login.user});
       own != turns_.end() && own->second.use_count() > kChecksPerUserMax)
-    co_return overloadedLogin("too many logins of this user are waiting");
+    co_return uncheckedLogin("too many logins of this user are waiting");
   waitingBytes_ += bytes;
   metrics_.loginsWaiting.add();
   KJ_DEFER({
@@ -131,7 +142,7 @@ std::optional<bool> CredentialChecker::knownOutcome(const std::string& user, con
 Co<std::optional<Verdict>> CredentialChecker::askPlugin(const Check& check) {
   const std::string& name = check.settings.plugin;
   const auto authenticator = options_.plugins->authenticator(name);
-  if (!authenticator) co_return refusedLogin("the login cannot be checked", "plugin " + name + " is not loaded");
+  if (!authenticator) co_return uncheckedLogin("plugin " + name + " is not loaded");
   if (!authenticator->checks(check.login.credential)) co_return std::nullopt;
 
   const kj::Own<Slots::Slot> turn = co_await takeTurn(name, check.login.user, kLoginsPerPlugin);
@@ -141,9 +152,7 @@ Co<std::optional<Verdict>> CredentialChecker::askPlugin(const Check& check) {
       Pool::plugin, [authenticator, call, login = check.login] { return authenticator->check(call, login); });
   if (identity.status == plugin::Status::notFound) co_return std::nullopt;
   std::string detail = fmt::format("plugin {}: {}", name, identity.message);
-  if (identity.status == plugin::Status::tryAgain) {
-    co_return refusedLogin("the broker's authentication plugin failed", std::move(detail));
-  }
+  if (identity.status == plugin::Status::tryAgain) co_return uncheckedLogin(std::move(detail));
   if (!identity.ok()) {
     const bool isToken = check.login.credential == plugin::Credential::token;
     co_return refusedLogin(isToken ? "the token was rejected" : kInvalidCredentials, std::move(detail));
@@ -173,7 +182,7 @@ Co<Verdict> CredentialChecker::verifyPassword(const Check& check) {
           if (isWithdrawn->load()) return std::nullopt;
           return matchesPassword(stored.mechanism.digest, stored.credential, password);
         });
-    if (!matches.has_value()) co_return overloadedLogin("the client has gone");
+    if (!matches.has_value()) co_return uncheckedLogin("the client has gone");
     if (accepted_.size() >= kKnownPasswordsMax) accepted_.clear();
     if (refused_.size() >= kKnownPasswordsMax) refused_.clear();
     if (*matches && given == nullptr)
@@ -195,10 +204,11 @@ Co<Verdict> CredentialChecker::verifyToken(const Check& check) {
   const auto header = parseTokenHeader(check.login.secret);
   if (!header) co_return refusedLogin(header.failure().message);
   JwksCache& jwks = jwksOf(settings);
+  // Anyone can name an unknown key, so the logins that wait for one leave most of the room to others.
+  if (!jwks.hasKeyFor(*header) && waitingBytes_ > options_.waitingBytesMax / 4)
+    co_return uncheckedLogin("too many logins are waiting");
   const std::shared_ptr<const KeySet> keys = co_await jwks.keysFor(*header);
-  if (!keys || (!keys->hasKeyFor(*header) && !jwks.lastError().empty())) {
-    co_return refusedLogin("the broker cannot fetch the token's key from its JWKS endpoint", jwks.lastError());
-  }
+  if (!keys) co_return uncheckedLogin(jwks.lastError().empty() ? "the JWKS has not arrived in time" : jwks.lastError());
   const TokenRules rules{settings.expectedIssuer, settings.expectedAudience.items,
                          settings.subjectClaim,   std::chrono::seconds(settings.clockSkewSeconds),
                          settings.checksIssuer(), settings.checksAudience()};

@@ -9,6 +9,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "config/security_settings.h"
 #include "metadata/image.h"
@@ -45,10 +46,12 @@ class CredentialChecker {
   ~CredentialChecker() noexcept(false);
   KJ_DISALLOW_COPY(CredentialChecker);
 
-  // These three run on the checker's shard. prepare() begins to fetch the keys that tokens will need.
+  // These five run on the checker's shard. prepare() begins to fetch the keys that tokens will need.
   void prepare(const config::SaslSettings& settings);
   void stop();
-  bool isRevoked(const Identity& identity);  // since the login, its user was deleted or got another password
+  std::vector<std::string> missingKeys() const;  // for each JWKS endpoint without a usable key, the reason
+  bool awaitsFirstKeys() const;                  // of any endpoint
+  bool isRevoked(const Identity& identity);      // since the login, its user was deleted or got another password
 
   // A plugin that the origin names is asked first. mq checks what the plugin does not know: a password against the
   // given one or else the user's SCRAM credential, and a token against the JWKS.

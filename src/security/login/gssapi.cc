@@ -15,6 +15,9 @@ Result<KerberosContext> serverContextOf(const config::SaslSettings& settings) {
 
 SaslStep refusedTicket(Refusal refusal) { return {.verdict = std::unexpected(std::move(refusal))}; }
 
+// A system call has failed, as without descriptors or memory.
+bool isSystemError(const Failure& cause) { return cause.error == Error::kafkaStorageError; }
+
 }  // namespace
 
 Result<void> checkGssapi(const config::SaslSettings& settings) {
@@ -32,12 +35,13 @@ SaslStep GssapiServer::step(std::string_view message) {
   }
   if (hasOfferedLayers_) {
     Result<std::string> user = userOf(*context_, message);
-    if (!user) return refusedTicket({user.failure().message});
+    if (!user) return refusedTicket({user.failure().message, "", isSystemError(user.failure())});
     return {.verdict = Identity{std::move(*user)}};
   }
   Result<std::string> reply = challenge(*context_, message);
   if (!reply)
-    return refusedTicket({"the Kerberos ticket was rejected; the broker's log has the cause", reply.failure().message});
+    return refusedTicket({"the Kerberos ticket was rejected; the broker's log has the cause", reply.failure().message,
+                          isSystemError(reply.failure())});
   return {.reply = std::move(*reply)};
 }
 
@@ -62,8 +66,10 @@ Result<std::string> GssapiServer::userOf(KerberosContext& context, std::string_v
     return failure(Error::saslAuthenticationFailed, "the ticket is anonymous");
   const Result<KerberosRules> rules = KerberosRules::parse(settings_.kerberosRules.items);
   if (!rules) return rules.failure();
+  const std::string realm = context.defaultRealm();
+  if (realm.empty()) return failure(Error::kafkaStorageError, "MIT Kerberos cannot read its configuration");
   // The authorization id that follows the choice is ignored, as in Kafka. Some clients put the broker's name there.
-  return rules->userOf(context.clientPrincipal(), context.defaultRealm());
+  return rules->userOf(context.clientPrincipal(), realm);
 }
 
 }  // namespace mq::security

@@ -14,7 +14,8 @@ namespace mq::security {
 
 namespace {
 
-constexpr Duration kJwksFetchWithin = 5s;  // a login that waits for it must still finish in time
+constexpr Duration kJwksFetchWithin = 30s;
+constexpr Duration kJwksLoginWaitMax = 8s;  // by default a login has 10 s in all
 constexpr Duration kJwksDemandEvery = 5s;
 constexpr Duration kJwksRetryMin = 1s;
 constexpr Duration kJwksRetryMax = 10s;
@@ -44,14 +45,36 @@ JwksCache::JwksCache(Shard& shard, const config::SaslSettings& settings, metrics
   tasks_.add(refreshPeriodically());
 }
 
-Co<std::shared_ptr<const KeySet>> JwksCache::keysFor(TokenHeader header) {
-  if (keys_ && keys_->hasKeyFor(header)) co_return keys_;
-  if (!isFetching_) {
-    if (lastDemand_ && shard_.now() - *lastDemand_ < kJwksDemandEvery) co_return keys_;
-    lastDemand_ = shard_.now();
+kj::Promise<std::shared_ptr<const KeySet>> JwksCache::keysFor(const TokenHeader& header) {
+  if (hasKeyFor(header)) return keys_;
+  return awaitKeys(header).exclusiveJoin(
+      shard_.after(kJwksLoginWaitMax).then([] { return std::shared_ptr<const KeySet>(); }));
+}
+
+// The provider may have added the key just after the last fetch, so only a later one can show that it is unknown.
+Co<std::shared_ptr<const KeySet>> JwksCache::awaitKeys(TokenHeader header) {
+  for (const uint64_t earlier = fetchesBegun_; !hasKeyFor(header);) {
+    const Instant now = shard_.now();
+    if (isStopped_->load()) co_return nullptr;
+    if (isFetching_) {
+      co_await refresh();
+    } else if (fetchesBegun_ == earlier && now >= nextDemand_) {
+      nextDemand_ = now + kJwksDemandEvery;
+      co_await refresh();
+    } else if (!lastError_.empty()) {
+      co_return nullptr;
+    } else if (fetchesBegun_ == earlier) {
+      co_await shard_.after(nextDemand_ - now);
+    } else {
+      break;
+    }
   }
-  co_await refresh();
   co_return keys_;
+}
+
+std::string JwksCache::whyNoKeys() const {
+  if (keys_ && keys_->size() > 0) return "";
+  return lastError_.empty() ? fmt::format("the JWKS from {} has not arrived yet", maskedUrl(url_)) : lastError_;
 }
 
 Co<void> JwksCache::refreshPeriodically() {
@@ -68,6 +91,7 @@ kj::Promise<void> JwksCache::refresh() {
 }
 
 Co<void> JwksCache::fetch() {
+  ++fetchesBegun_;
   const HttpRequest request{.url = url_, .caFile = caFile_, .timeout = kJwksFetchWithin, .cancel = isStopped_};
   auto keys = co_await shard_.run(Pool::plugin, [&files = shard_.files(), request]() -> Result<KeySet> {
     const auto json = readJwks(files, request);
@@ -91,12 +115,14 @@ Co<void> JwksCache::fetch() {
                            fmt::to_string(fmt::join(keys->skipped(), "; ")));
     }
     keys_ = std::make_shared<const KeySet>(std::move(*keys));
+    hasHadKeys_ |= keys_->size() > 0;
   }
   if (!error.empty()) {
     metrics_.jwksFailures.add();
     if (lastError_.empty()) {
-      shard_.log().warning("jwks-failed", "{}; {}", error,
-                           keys_ && !keys ? "the previous keys stay in use" : "tokens are refused until keys arrive");
+      shard_.log().warning(
+          "jwks-failed", "{}; {}", error,
+          keys_ && !keys ? "the previous keys stay in use" : "no token can be checked until keys arrive");
     }
   }
   lastError_ = std::move(error);

@@ -5,7 +5,6 @@
 #pragma once
 #include <atomic>
 #include <memory>
-#include <optional>
 
 #include "config/security_settings.h"
 #include "metrics/sets.h"
@@ -20,13 +19,18 @@ class JwksCache {
   JwksCache(Shard& shard, const config::SaslSettings& settings, metrics::ShardMetrics& metrics);
   KJ_DISALLOW_COPY(JwksCache);
 
-  // Null if no fetch has succeeded yet. The set may lack the token's key.
-  Co<std::shared_ptr<const KeySet>> keysFor(TokenHeader header);
+  bool hasKeyFor(const TokenHeader& header) const { return keys_ && keys_->hasKeyFor(header); }
+  // A set that has the token's key, or else one whose fetch began after this call. Null: there is neither, in the time
+  // that a login can wait.
+  kj::Promise<std::shared_ptr<const KeySet>> keysFor(const TokenHeader& header);
+  std::string whyNoKeys() const;  // empty if it has a usable key
+  bool hasHadKeys() const { return hasHadKeys_; }
   const std::string& lastError() const { return lastError_; }  // empty if the last fetch succeeded
 
   void stop() { isStopped_->store(true); }  // ends a running fetch, so that its pool can end
 
  private:
+  Co<std::shared_ptr<const KeySet>> awaitKeys(TokenHeader header);
   Co<void> refreshPeriodically();
   kj::Promise<void> refresh();  // joins the running fetch if there is one
   Co<void> fetch();
@@ -38,8 +42,9 @@ class JwksCache {
   const std::shared_ptr<std::atomic<bool>> isStopped_ = std::make_shared<std::atomic<bool>>(false);
   std::shared_ptr<const KeySet> keys_;
   std::string lastError_;
-  std::optional<Instant> lastDemand_;  // when an unknown key last caused a fetch
-  bool isFetching_ = false;
+  Instant nextDemand_ = Instant::min();  // from when an unknown key may cause a fetch
+  uint64_t fetchesBegun_ = 0;
+  bool isFetching_ = false, hasHadKeys_ = false;
   kj::ForkedPromise<void> fetched_ = nullptr;
   Tasks tasks_;
 };
