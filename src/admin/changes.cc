@@ -67,11 +67,13 @@ std::string restoreCommand(std::string_view group, WallMs event, std::string_vie
                      finalOperands(std::array{std::string(group)}));
 }
 
-void recordOffsets(Context& context, const Principal& principal, const std::string& group, const GroupPositions& before,
+bool recordOffsets(Context& context, const Principal& principal, const std::string& group, const GroupPositions& before,
                    const NewOffsets& after) {
   const WallMs now = context.shard().wallNow();
   controller::Changes changes = changesOfOffsets(group, before, after, now);
-  if (!changes.empty()) recordChanges(context, principal, kOffsetsChanged, now, std::move(changes));
+  if (changes.empty()) return false;
+  recordChanges(context, principal, kOffsetsChanged, now, std::move(changes));
+  return true;
 }
 
 void recordGroupDeletion(Context& context, const Principal& principal, const std::string& group,

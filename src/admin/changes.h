@@ -20,8 +20,8 @@ struct GroupPositions {
 using NewOffsets = std::map<TopicPartition, std::optional<int64_t>>;  // nullopt: deleted
 
 // A value of these events is named TOPIC:N. Its detail is "share", or the leader epoch, a blank and the metadata.
-// Nothing is recorded if no offset differs.
-void recordOffsets(Context& context, const Principal& principal, const std::string& group, const GroupPositions& before,
+// Records nothing, and returns false, if no offset differs.
+bool recordOffsets(Context& context, const Principal& principal, const std::string& group, const GroupPositions& before,
                    const NewOffsets& after);
 void recordGroupDeletion(Context& context, const Principal& principal, const std::string& group,
                          const GroupPositions& before);

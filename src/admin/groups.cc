@@ -223,20 +223,25 @@ Co<wire::OffsetCommitResponse> commitOffsets(Context& context, const Principal& 
     groups.commit(std::move(accepted), options.version, now, std::move(answer), effects);
   };
   auto committed = co_await atCoordinator<Committed>(context, group, std::move(commit));
+  bool isRecorded = false;
   if (committed && reset && !reset->after.empty()) {
     for (const auto& topic : committed->topics)
       for (const auto& partition : topic.partitions)
         if (partition.errorCode != Error::none) reset->after.erase({topic.name, partition.partitionIndex});
-    recordOffsets(context, principal, group, reset->before, reset->after);
+    isRecorded = recordOffsets(context, principal, group, reset->before, reset->after);
+  }
+  const auto audit = [&](Error outcome, const std::string& topics) {
+    context.audit().changed(principal, "OffsetCommit", security::Resource::group(group).toString(), outcome, topics);
+  };
+  if (isRecorded) audit(Error::none, topicNamesOf(*committed));
+  if (options.isReset) {
+    const Error outcome = committed ? firstPartitionError(*committed) : committed.errorCode();
+    if (!isRecorded || outcome != Error::none) audit(outcome, detail);
   }
   if (committed)
     parts.take(*committed);
   else
     parts.refuse(committed.failure().error);
-  if (options.isReset) {
-    context.audit().changed(principal, "OffsetCommit", security::Resource::group(group).toString(),
-                            committed ? firstPartitionError(*committed) : committed.errorCode(), detail);
-  }
   co_return std::move(parts.response);
 }
 

@@ -1,4 +1,4 @@
-"""Every administrative change is an event. The tests go through the broker's own tables of requests and routes.
+"""Every administrative change is an event and an audit line. The tests go through the broker's own tables of requests and routes.
 
 A new request or route fails the last test until a test here stages it, or one of the tables below says why none does.
 """
@@ -61,11 +61,14 @@ class Stage:
             return [event for event in self.reader.get("/events", kind=kind, limit=1000)["items"] if event["changes"]]
         def key(event):
             return event["entry"] or event["time_ms"]
-        known = set(map(key, listed()))
+        def audit_lines():
+            return self.node.log_path.read_text().count("audit-change")
+        known, audited = set(map(key, listed())), audit_lines()
         change()
         new = eventually(lambda: [event for event in listed() if key(event) not in known], 30)
         assert new, f"{name} made no event {kind}"
         assert new[0]["principal"] and (new[0]["undo"] or new[0]["undo_note"]), new[0]
+        assert eventually(lambda: audit_lines() > audited, 30), f"{name} has no audit line"
         staged.add(name)
         return new[0]
 
@@ -186,7 +189,7 @@ def test_groups_and_transactions():
         with Outsider(node, "own", "t") as client:
             client.commit({0: 1}).commit({0: 5})
             assert values_of(stage.event_of("OffsetCommit", "offsets-changed", lambda: client.commit({0: 2}))) == {"t:0": ("5", "2")}
-            assert len(node.api.items("/events", subject="group:own")) == 1
+            assert len(node.api.items("/events", subject="group:own")) == node.log_path.read_text().count("Group:own") == 1
         with ClassicMember(node, "g", "t").join() as member:
             stage.request("LeaveGroup", "member-removed", f"mq group kick g {member.id} --yes")
         with ClassicMember(node, "g", "t").join() as member:
