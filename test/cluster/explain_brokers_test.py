@@ -149,7 +149,7 @@ def test_why_the_isr_shrank_and_who_leads():
         expect(two, "broker/3", "broker-out-of-sync")
 
         three.kill()
-        expect(two, "broker/3", "broker-dead", "its process has ended")
+        expect(two, "broker/3", "broker-dead", "its process has ended", "mq broker decommission 3")
         expect(two, "topic/t", "follower-dead", "Broker 3", "t:0, t:1")
         expect(two, "partition/t/1", "leader-failover", "the process of broker 3 ended")
 

@@ -9,6 +9,7 @@ from support.health import assert_reported, by_name, doctor, frozen, health, met
 from support.node import Node
 from support.proxy import Proxy, Session, with_versions
 from support.quorum import Quorum
+from support.traffic import place
 from support.wire import eventually
 
 PATIENT = ("--set", "broker.session.timeout.ms=120000", "--set", "replica.lag.time.max.ms=120000")
@@ -48,6 +49,20 @@ def test_writes_refused_on_another_broker():
         assert assert_reported(full, "writes-refused", "mq_log_directory_full") == [f"log directory {full.data} (node 2)"]
         assert "writes-refused" in by_name(health(cluster[1])["conditions"])
         assert metric(cluster[1], "mq_health_problems") == 0
+        assert [json.loads(row)["state"] for row in cluster[1].mq("broker", "disks", "-J").stdout.splitlines()] == ["online", "full"]
+
+
+def test_partitions_that_reject_writes_come_first():
+    with Quorum(1) as cluster:
+        second = cluster.add(2)
+        for topic, needed in ("loose", 1), ("strict", 2):
+            place(cluster[1], topic, [1, 2], min_insync_replicas=needed)
+            cluster.wait_in_sync(topic, replicas=2)
+        second.stop()
+        assert eventually(lambda: health(cluster[1])["underReplicatedPartitions"] == ["strict-0", "loose-0"], 30), health(cluster[1])
+        assert health(cluster[1])["underMinIsrPartitions"] == ["strict-0"]
+        assert ("1 partition is below min.insync.replicas, so writes with acks=all fail\n  strict-0: replicas 1,2, in sync 1\n"
+                "1 partition is under-replicated\n  loose-0") in cluster[1].mq("cluster", "health", check=False).stdout
 
 
 def test_a_coordinator_that_cannot_load():

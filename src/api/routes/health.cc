@@ -19,7 +19,7 @@ void addShortList(const std::vector<std::string>& items, Json& row) {
   row["total"] = items.size();
 }
 
-Json unhealthyRows(const std::vector<monitor::UnhealthyPartition>& partitions) {
+Json unhealthyRows(std::span<const monitor::UnhealthyPartition> partitions) {
   Json rows = Json::array();
   for (size_t i = 0; i < std::min(partitions.size(), kHealthItemsMax); ++i) {
     Json& row = rows.emplace_back(Json::object());
@@ -36,7 +36,9 @@ Json healthVerdict(const admin::Facts& facts) {
   result["brokers_down"] = health.brokersDown;
   result["offline"] = health.offline.size();
   result["under_replicated"] = health.underReplicated.size();
+  result["under_min_isr"] = health.underMinInSync;
   result["offline_partitions"] = unhealthyRows(health.offline);
+  result["under_min_isr_partitions"] = unhealthyRows(health.rejectingWrites());
   result["under_replicated_partitions"] = unhealthyRows(health.underReplicated);
   Json& rows = result["conditions"] = Json::array();
   const auto conditions = health.conditions();
@@ -112,8 +114,11 @@ constexpr Field kHealthResult[] = {
     field("brokers_down", listOf(integer()), "The brokers that hold replicas and are down."),
     field("offline", integer(0), "The number of partitions without a leader."),
     field("under_replicated", integer(0), "The number of other partitions with a replica out of sync."),
+    field("under_min_isr", integer(0), "Those of them that reject acks=all."),
     field("offline_partitions", kUnhealthyPartitions, "The first 100 offline partitions; internal topics come last."),
-    field("under_replicated_partitions", kUnhealthyPartitions, "The first 100 under-replicated partitions."),
+    field("under_min_isr_partitions", kUnhealthyPartitions, "The first 100 partitions that reject acks=all."),
+    field("under_replicated_partitions", kUnhealthyPartitions,
+          "The first 100 under-replicated partitions; those that reject acks=all come first."),
     field("conditions", listOf(object("Condition", kConditionRow)), "What the brokers know to be wrong."),
     kUnavailableResult,
 };

@@ -7,6 +7,7 @@
 
 #include "admin/topic_order.h"
 #include "base/address.h"
+#include "cli/admin/route_client.h"
 #include "cli/admin/survey.h"
 #include "cli/admin/third_voter.h"
 #include "cli/client/cluster_admin.h"
@@ -93,6 +94,17 @@ Held heldIn(const LogDirectory& directory) {
   return held;
 }
 
+// By broker and path. DescribeLogDirs does not say which directories refuse writes, so Apache Kafka has none here.
+std::set<std::pair<int32_t, std::string>> fullDirectories(Client& client, const std::set<int32_t>& ids) {
+  std::set<std::pair<int32_t, std::string>> full;
+  const Result<OutputJson> listed =
+      tryRoute(client, "disks.list", ids.size() == 1 ? OutputJson{{"broker", *ids.begin()}} : OutputJson::object());
+  if (!listed) return full;
+  for (const OutputJson& disk : listed->at("items"))
+    if (disk.at("full") == true) full.emplace(disk.at("broker").get<int32_t>(), textIn(disk, "path"));
+  return full;
+}
+
 int runDisks(const Arguments& arguments) {
   Client client(clientOptions(arguments));
   std::set<int32_t> ids;
@@ -105,10 +117,12 @@ int runDisks(const Arguments& arguments) {
               {true, false, false, true, true, true, true});
   std::map<int32_t, std::vector<LogDirectory>> directories;
   client.forEach(ids, [&](int32_t id) { directories[id] = logDirectories(client, id); });
+  const auto full = fullDirectories(client, ids);
   for (int32_t id : ids) {
     for (const LogDirectory& directory : directories[id]) {
       const Held held = heldIn(directory);
-      table.row({std::to_string(id), directory.logDir, directory.errorCode == Error::none ? "online" : "offline",
+      const char* const state = full.contains({id, directory.logDir}) ? "full" : "online";
+      table.row({std::to_string(id), directory.logDir, directory.errorCode == Error::none ? state : "offline",
                  std::to_string(held.replicas), size(held.bytes), size(directory.usableBytes),
                  size(directory.totalBytes)});
     }
@@ -351,7 +365,7 @@ std::vector<Command> brokerCommands() {
        .positionals = {{.name = "ID", .help = "a node id (default: all online brokers)", .required = false}},
        .flags = withBrokerFlags(withTableFlags({})),
        .examples = {{"mq broker disks", "compare the free space of all brokers"}},
-       .run = runDisks},
+       .run = withRouteResponses<runDisks>},
       {.path = "broker log-level",
        .summary = "Show or change the log level of a running broker",
        .details = "A change lasts until the broker restarts.",

@@ -17,9 +17,10 @@ namespace {
 constexpr std::chrono::milliseconds kHealthPollInterval{200};
 
 using monitor::Diagnosis, monitor::UnhealthyPartition;
+using Partitions = std::span<const UnhealthyPartition>;
 
 std::string healthJson(const Diagnosis& health) {
-  auto names = [](const std::vector<UnhealthyPartition>& partitions) {
+  auto names = [](Partitions partitions) {
     std::vector<std::string> list(partitions.size());
     std::ranges::transform(partitions, list.begin(), &UnhealthyPartition::name);
     return list;
@@ -35,8 +36,10 @@ std::string healthJson(const Diagnosis& health) {
                    {"reachable", true},
                    {"brokersAway", health.brokersDown},
                    {"offline", health.offline.size()},
+                   {"underMinIsr", health.underMinInSync},
                    {"lacking", health.underReplicated.size()},
                    {"offlinePartitions", names(health.offline)},
+                   {"underMinIsrPartitions", names(health.rejectingWrites())},
                    {"underReplicatedPartitions", names(health.underReplicated)},
                    {"conditions", conditions}});
 }
@@ -52,7 +55,7 @@ std::string healthText(const Diagnosis& health) {
   }
   if (!health.brokersDown.empty())
     text += fmt::format("brokers that are down: {}\n", fmt::join(health.brokersDown, ", "));
-  auto list = [&](std::string_view state, const std::vector<UnhealthyPartition>& partitions) {
+  auto list = [&](std::string_view state, Partitions partitions) {
     if (partitions.empty()) return;
     std::vector<std::string> lines;
     lines.reserve(partitions.size());
@@ -61,7 +64,8 @@ std::string healthText(const Diagnosis& health) {
         fmt::format("{} {}\n{}", counted(lines.size(), "partition is", "partitions are"), state, shortList(lines, 2));
   };
   list("offline", health.offline);
-  list("under-replicated", health.underReplicated);
+  list("below min.insync.replicas, so writes with acks=all fail", health.rejectingWrites());
+  list("under-replicated", Partitions(health.underReplicated).subspan(health.underMinInSync));
   return text;
 }
 

@@ -131,6 +131,9 @@ Finding explainBrokerState(const metadata::Image& image, NodeId broker, bool has
   if (events.empty() && !registered->whyFenced.empty())
     state.evidence.push_back(fmt::format("The controller fenced it: {}.", registered->whyFenced));
   for (const Event& event : events) state.evidence.push_back(datedSentenceOf(event, now));
+  if (const Outage outage = controller::outageOf(*registered); outage == Outage::died || outage == Outage::silent)
+    state.evidence.push_back(fmt::format(
+        "{}bring it back; if it is lost for good, remove it: mq broker decommission {}", kAdviceLabel, broker));
   return state;
 }
 

@@ -69,12 +69,13 @@ std::vector<metrics::Condition> mergedConditions(const Facts& facts) {
   return merged;
 }
 
-std::map<TopicPartition, std::string> leaderlessReasons(const Facts& facts) {
+// The partitions for which a broker reports the condition.
+std::map<TopicPartition, std::string> reportedReasons(const Facts& facts, ConditionId id) {
   std::map<TopicPartition, std::string> reasons;
   for (const NodeFacts& node : facts.nodes) {
-    auto offline = std::ranges::find(node.conditions, ConditionId::partitionsOffline, conditionIdOf);
-    if (offline == node.conditions.end()) continue;
-    for (const std::string& text : offline->items)
+    const auto reported = std::ranges::find(node.conditions, id, conditionIdOf);
+    if (reported == node.conditions.end()) continue;
+    for (const std::string& text : reported->items)
       if (const admin::ConditionItem item = admin::parseConditionItem(text); item.partition)
         reasons.emplace(TopicPartition{item.topic, *item.partition}, item.reason);
   }
@@ -95,7 +96,7 @@ class Doctor {
     for (const TopicFacts& topic : facts.topics)
       for (const PartitionFacts& partition : topic.partitions)
         for (const int32_t id : partition.replicas) {
-          if (!has(partition.removing, id)) keepingReplicas_.insert(id);
+          (has(partition.removing, id) ? losingReplicas_ : keepingReplicas_).insert(id);
           if (!live_.contains(id)) result_.brokersDown.insert(id);
         }
   }
@@ -104,6 +105,7 @@ class Doctor {
     quorum();
     conditions();
     nodes();
+    emptyBrokers();
     unreachable();
     controllers();
     versions();
@@ -288,6 +290,8 @@ class Doctor {
                        ? "start the broker, or check its log"
                        : "check its log for the events peer-unreachable and not-registered-yet"}));
         findings_.back().failsHealth = result_.brokersDown.contains(node.id);
+        if (!node.isShutDown && node.unreachable && !isLeaving(node))
+          findings_.back().advice += "; if it is lost for good, see: mq help broker decommission";
       }
       if (node.isDrained)
         about(add(
@@ -301,6 +305,24 @@ class Doctor {
           {"start the broker; if it runs, give it a listener with the same name as on the other brokers"});
       findings_.back().failsHealth = true;
       findings_.back().next = Subject::broker(NodeId(id)).explainCommand();
+    }
+  }
+
+  // A cluster with few replicas may well have none for some broker.
+  void emptyBrokers() {
+    size_t replicas = 0;
+    for (const TopicFacts& topic : facts_.topics)
+      for (const PartitionFacts& partition : topic.partitions) replicas += partition.replicas.size();
+    if (replicas < 2 * facts_.nodes.size()) return;
+    for (const NodeFacts& node : facts_.nodes) {
+      if (!live_.contains(node.id) || node.unreachable || node.isDrained || node.isCordoned ||
+          keepingReplicas_.contains(node.id) || losingReplicas_.contains(node.id))
+        continue;
+      Finding& finding =
+          add("broker-empty", fmt::format("broker {} has no replicas, and the others have {}", node.id, replicas), {},
+              {"existing partitions do not move to a broker by themselves; see: mq help cluster balance"});
+      finding.involves = brokerSubjects({node.id});
+      finding.next = "mq broker list";
     }
   }
 
@@ -462,17 +484,24 @@ class Doctor {
     std::set<int32_t> outOfSync, missed, notLeading;
     std::string anyOffline;
     bool isReplicaDown = false, canBalance = false, isOnlyCopying = true;
-    const auto reasons = leaderlessReasons(facts_);
+    const auto reasons = reportedReasons(facts_, ConditionId::partitionsOffline);
+    const auto reportedShort = reportedReasons(facts_, ConditionId::underMinInSync);
+    std::vector<UnhealthyPartition> rejecting;
     for (const TopicFacts& topic : facts_.topics) {
       for (const PartitionFacts& partition : topic.partitions) {
         std::string name = fmt::format("{}-{}", topic.name, partition.index);
         const size_t replicas = partition.replicas.size(), inSync = partition.inSync.size();
         const auto reason = reasons.find({topic.name, partition.index});
+        const size_t least = topic.inSyncNeeded(replicas - partition.adding.size());
         if (partition.leader < 0 || inSync < replicas) {
           std::string detail = fmt::format("replicas {}, in sync {}", list(partition.replicas),
                                            inSync == 0 ? "none" : list(partition.inSync));
           if (reason != reasons.end()) detail += "; " + reason->second;
-          (partition.leader < 0 ? result_.offline : result_.underReplicated).push_back({name, std::move(detail)});
+          // `mq cluster health` does not read the topics' settings, and relies on the leaders.
+          const bool rejects =
+              reportedShort.contains({topic.name, partition.index}) || (topic.minInSync > 0 && inSync < least);
+          auto& into = rejects ? rejecting : result_.underReplicated;
+          (partition.leader < 0 ? result_.offline : into).push_back({name, std::move(detail)});
         }
         if (partition.leader < 0) {
           std::vector<int32_t> able = partition.inSync;
@@ -491,7 +520,6 @@ class Doctor {
         if (replicas == 0) continue;
         std::vector<int32_t> out = partition.replicas;
         std::erase_if(out, [&](int32_t node) { return has(partition.inSync, node); });
-        const size_t least = topic.inSyncNeeded(replicas - partition.adding.size());
         for (const int32_t node : out) {
           if (has(partition.removing, node) && inSync >= least) continue;  // nothing waits for it
           isReplicaDown |= !live_.contains(node);
@@ -518,6 +546,8 @@ class Doctor {
         away.push_back(fmt::format("{}: led by {} instead of {}", name, partition.leader, preferred));
       }
     }
+    result_.underMinInSync = rejecting.size();
+    result_.underReplicated.insert(result_.underReplicated.begin(), rejecting.begin(), rejecting.end());
     if (!offline.empty())
       addPartitions("partitions-offline",
                     fmt::format("{} no leader and cannot be read or written",
@@ -637,7 +667,7 @@ class Doctor {
 
   const Facts& facts_;
   std::vector<metrics::Condition> conditions_;
-  std::set<int32_t> live_, drained_, keepingReplicas_;
+  std::set<int32_t> live_, drained_, keepingReplicas_, losingReplicas_;
   Diagnosis result_;
   std::vector<Finding>& findings_ = result_.findings;
 };

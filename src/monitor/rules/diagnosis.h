@@ -1,6 +1,7 @@
 // Judges the facts that any Kafka client can gather. Health, `mq doctor` and the sweep are views of the result. Pure.
 #pragma once
 #include <set>
+#include <span>
 
 #include "admin/conditions.h"
 #include "admin/diagnosis.h"
@@ -16,8 +17,12 @@ struct Diagnosis {
   std::vector<Finding> findings;  // problems first
   // What the findings are about.
   std::vector<UnhealthyPartition> offline, underReplicated;
+  size_t underMinInSync = 0;      // so many at the start of `underReplicated` are known to reject acks=all
   std::set<int32_t> brokersDown;  // that hold replicas
 
+  std::span<const UnhealthyPartition> rejectingWrites() const {
+    return std::span(underReplicated).first(underMinInSync);
+  }
   bool isHealthy() const;
   std::vector<metrics::Condition> conditions() const;
 };

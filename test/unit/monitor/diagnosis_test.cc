@@ -75,6 +75,7 @@ TEST_CASE("diagnosis: a dead broker and what it takes with it") {
   facts.topics[1].partitions[0] = {.leader = 1, .replicas = {3, 1, 2}, .inSync = {1, 2}};
   CHECK(checks(facts) ==
         Names{"!voters-away", "!broker-fenced", "partitions-under-replicated", "leaders-not-preferred"});
+  CHECK(has(findingsOf(facts)[1].todo(), "broker decommission"));
   CHECK(has(findingsOf(facts)[2].evidence[0], "t-0: out of sync: 3 (down)"));
   CHECK(findingsOf(facts)[2].next == "mq explain topic t");
   CHECK_FALSE(has(findingsOf(facts)[3].todo(), "by itself"));
@@ -82,6 +83,32 @@ TEST_CASE("diagnosis: a dead broker and what it takes with it") {
   facts.topics[0].minInSync = 3;
   CHECK(checks(facts) == Names{"!voters-away", "!broker-fenced", "!partitions-under-min-isr",
                                "partitions-under-replicated", "leaders-not-preferred", "min-isr-is-all"});
+}
+
+TEST_CASE("diagnosis: partitions that reject writes come first, and only if that is known") {
+  Facts facts = healthy();
+  facts.topics[0].partitions[0].inSync = {1};  // min.insync.replicas may be 1
+  facts.topics[0].partitions[1].inSync = {1, 2};
+  CHECK(diagnose(facts).rejectingWrites().empty());
+  facts.nodes[1].conditions = {conditionText(ConditionId::underMinInSync, {{"2 in sync, 3 needed", "t", 1}})};
+  const monitor::Diagnosis health = diagnose(facts);
+  REQUIRE(health.underReplicated.size() == 2);
+  CHECK(health.underMinInSync == 1);
+  CHECK(health.underReplicated[0].name == "t-1");
+  facts.topics[0].minInSync = 3;
+  CHECK(diagnose(facts).underMinInSync == 2);
+}
+
+TEST_CASE("diagnosis: a broker without replicas is a warning, unless that is meant or there are few") {
+  Facts facts = healthy();
+  facts.nodes.push_back(node(4));
+  CHECK(checks(facts) == Names{"broker-empty"});
+  CHECK(diagnose(facts).isHealthy());
+  facts.nodes[3].isCordoned = true;
+  CHECK(checks(facts).empty());
+  facts.nodes[3].isCordoned = false;
+  facts.topics.pop_back();
+  CHECK(checks(facts).empty());
 }
 
 TEST_CASE("diagnosis: the advice fits brokers that run") {
