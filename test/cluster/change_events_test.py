@@ -189,7 +189,7 @@ def test_groups_and_transactions():
         with Outsider(node, "own", "t") as client:
             client.commit({0: 1}).commit({0: 5})
             assert values_of(stage.event_of("OffsetCommit", "offsets-changed", lambda: client.commit({0: 2}))) == {"t:0": ("5", "2")}
-            assert len(node.api.items("/events", subject="group:own")) == node.log_path.read_text().count("Group:own") == 1
+            assert len(node.api.items("/events", subject="group:own")) == node.log_path.read_text().count("resource=Group:own") == 1
         with ClassicMember(node, "g", "t").join() as member:
             stage.request("LeaveGroup", "member-removed", f"mq group kick g {member.id} --yes")
         with ClassicMember(node, "g", "t").join() as member:

@@ -92,7 +92,7 @@ def test_the_connection_of_an_expired_token_closes_at_its_next_request():
 
 
 def test_a_node_without_keys_gives_no_verdict_and_is_not_ready():
-    with Issuer(start=False) as issuer, with_http(1, SaslNode(issuer.settings(), start=False)).start() as node:
+    with Issuer(start=False) as issuer, with_http(1, SaslNode({**issuer.settings(), "http.api.enable": "true"}, start=False)).start() as node:
         def status(path):
             with contextlib.closing(http.client.HTTPConnection(node.http, timeout=30)) as connection:
                 connection.request("GET", path, headers={"Authorization": "Bearer " + issuer.token()})
@@ -138,7 +138,7 @@ int getaddrinfo(const char* host, const char* port, const struct addrinfo* hints
 
 
 def test_keys_and_tokens_arrive_behind_a_slow_resolver():
-    with Issuer() as issuer, SaslNode(start=False) as node:
+    with Issuer() as issuer, SaslNode({"connection.authentication.timeout.ms": 60_000}, start=False) as node:
         url = f"http://issuer.invalid:{issuer.port}"
         node.settings.update(issuer.settings(**{"jwks.endpoint.url": url + "/jwks"}))
         node.environment |= {"LD_PRELOAD": str(compiled(SLOW_RESOLVER)), "no_proxy": "*"}
