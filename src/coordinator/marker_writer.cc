@@ -12,7 +12,8 @@ namespace {
 constexpr Duration kFirstPause = 20ms;
 constexpr Duration kLongestPause = 1s;
 constexpr Duration kTellAfter = 10s;
-constexpr Duration kRemoteWithin = 30s;  // one attempt
+constexpr Duration kRemoteWithin = 30s;   // one attempt
+constexpr Duration kTogetherWithin = 2s;  // after that, no partition waits for the others of its leader
 
 kj::Promise<Result<void>> append(Shard& shard, replica::Partition& partition, const TransactionMarker& marker) {
   auto type = marker.commits ? record::ControlType::commit : record::ControlType::abort;
@@ -117,23 +118,31 @@ Co<void> MarkerWriter::run(EndedTransaction ended) {
 }
 
 Co<void> MarkerWriter::writeShare(const EndedTransaction& ended, NodeId leader, Share share) {
-  Result<std::vector<Error>> errors = Error::leaderNotAvailable;
+  std::vector<Error> errors;
+  kj::Promise<void> together = kj::READY_NOW;
   if (leader != kNoNode && share.requests.size() > 1) {
-    auto send = [others = node_.others, leader, requests = share.requests] {
-      return others->writeMarkers(leader, requests, kRemoteWithin);
-    };
-    if (leader == node_.id || node_.others == nullptr)
-      errors = co_await writeMarkersHere(shard_, node_.shards, std::move(share.requests));
-    else
-      errors = co_await shard_.call(0, std::move(send)).catch_([](kj::Exception&&) {
-        return Result<std::vector<Error>>(Error::networkException);
-      });
+    auto call = tryTogether(leader, std::move(share.requests)).then([&errors](Result<std::vector<Error>>&& result) {
+      if (result) errors = std::move(*result);
+    });
+    auto forked = call.fork();
+    together = forked.addBranch();
+    co_await forked.addBranch().exclusiveJoin(shard_.after(kTogetherWithin));
   }
   std::vector<kj::Promise<void>> left;
   for (size_t i = 0; i < share.partitions.size(); ++i)
-    if (!errors || i >= errors->size() || (*errors)[i] != Error::none)
-      left.push_back(writeUntilDone(ended, *share.partitions[i]));
+    if (i >= errors.size() || errors[i] != Error::none) left.push_back(writeUntilDone(ended, *share.partitions[i]));
   for (auto& partition : left) co_await partition;
+  co_await together;  // a marker that is still on its way could end the producer's next transaction
+}
+
+kj::Promise<Result<std::vector<Error>>> MarkerWriter::tryTogether(NodeId leader, MarkerRequests requests) {
+  if (leader == node_.id || node_.others == nullptr) return writeMarkersHere(shard_, node_.shards, std::move(requests));
+  auto send = [others = node_.others, leader, requests = std::move(requests)] {
+    return others->writeMarkers(leader, requests, kRemoteWithin);
+  };
+  return shard_.call(0, std::move(send)).catch_([](kj::Exception&&) {
+    return Result<std::vector<Error>>(Error::networkException);
+  });
 }
 
 Co<void> MarkerWriter::writeUntilDone(const EndedTransaction& ended, const TopicPartition& partition) {

@@ -45,6 +45,7 @@ class MarkerWriter final : public MarkerOutbox {
     MarkerRequests requests;
   };
   Co<void> writeShare(const EndedTransaction& ended, NodeId leader, Share share);
+  kj::Promise<Result<std::vector<Error>>> tryTogether(NodeId leader, MarkerRequests requests);
   Co<void> writeUntilDone(const EndedTransaction& ended, const TopicPartition& partition);
   kj::Promise<Result<void>> tryOnce(const EndedTransaction& ended, const TopicPartition& partition);
 

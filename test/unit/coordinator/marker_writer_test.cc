@@ -87,6 +87,27 @@ TEST_CASE("MarkerWriter: a marker that is refused for its coordinator epoch does
   });
 }
 
+TEST_CASE("MarkerWriter: a refused marker is repeated while another partition of its leader cannot commit") {
+  sim::SimWorld world({.seed = 2});
+  live(world, [](Site& site) -> Co<void> {
+    site.topic("silent", {{.replicas = {1, 2}}});
+    site.topic("short", {{.replicas = {1, 3}, .isr = {1}}});
+    site.configure("short", "min.insync.replicas", "2");
+    const replica::Partition* recovered = co_await site.open("short", 0);
+    bool done = false;
+    MarkerWriter writer(site.shard, site.feed, site.node, LeaderEpoch(7),
+                        [&](const std::string&, const ProducerEpoch&) { done = true; });
+    writer.write({.transactionalId = "txn", .producer = kProducer, .partitions = {{"silent", 0}, {"short", 0}}});
+    co_await site.shard.after(100ms);
+    CHECK(recovered->logEnd() == Offset(0));
+    site.configure("short", "min.insync.replicas", "1");
+    co_await site.until([&] { return recovered->lastStableOffset() == Offset(1); });
+    CHECK_FALSE(done);
+    site.move("silent", 0, {.replicas = {1, 2}, .isr = {1}});
+    co_await site.until([&] { return done; });
+  });
+}
+
 TEST_CASE("writeMarkerHere: a transaction that is open in the last producer epoch is ended by a marker of that epoch") {
   sim::SimWorld world({.seed = 3});
   live(world, [](Site& site) -> Co<void> {
