@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <queue>
+#include <ranges>
+#include <utility>
 
 namespace mq::coordinator {
 namespace {
@@ -115,10 +117,74 @@ struct SharedTopic {
   }
 };
 
-// Subscriptions differ: topic by topic, those with the fewest readers first. Subscriptions that form a long chain would
-// need many rounds, so the rounds end after a fixed amount of work, as in Kafka.
+constexpr size_t kBalanceStepsMax = 1 << 22;
+
+// The member with least takes one partition at a time, from the member with most that has one for it. That moves few
+// partitions, but the search is long where most members share no topic. Returns false if it has given up.
+bool balanceByMember(std::vector<SharedTopic>& topics, std::vector<size_t>& loads) {
+  using Ranked = std::pair<size_t, size_t>;  // load, member
+  std::set<Ranked> ranked;
+  for (size_t member = 0; member < loads.size(); ++member) ranked.emplace(loads[member], member);
+  std::vector<std::vector<SharedTopic*>> topicsHeld(loads.size());  // the last that a member got comes last
+  for (SharedTopic& topic : topics)
+    for (const auto& [member, partitions] : topic.held) topicsHeld[member].push_back(&topic);
+  const auto setLoad = [&](size_t member, size_t load) {
+    ranked.erase({loads[member], member});
+    ranked.emplace(loads[member] = load, member);
+  };
+  size_t steps = 0;
+  const auto takeOne = [&](size_t taker) {
+    for (const auto [load, giver] : std::views::reverse(ranked)) {
+      if (load < loads[taker] + 2) break;
+      for (SharedTopic* topic : std::views::reverse(topicsHeld[giver])) {
+        ++steps;
+        if (!std::ranges::binary_search(topic->readers, taker)) continue;
+        std::vector<int32_t>&from = topic->held[giver], &to = topic->held[taker];
+        if (to.empty()) topicsHeld[taker].push_back(topic);
+        to.push_back(from.back());
+        from.pop_back();
+        if (from.empty()) std::erase(topicsHeld[giver], topic);
+        setLoad(giver, load - 1);
+        setLoad(taker, loads[taker] + 1);
+        return true;
+      }
+    }
+    return false;
+  };
+  for (bool hasMoved = true; std::exchange(hasMoved, false);) {
+    std::priority_queue takers(std::greater(), std::vector(ranked.begin(), ranked.end()));
+    while (!takers.empty()) {
+      if (++steps > kBalanceStepsMax) return false;
+      const size_t taker = takers.top().second;
+      takers.pop();
+      if (!takeOne(taker)) continue;
+      takers.emplace(loads[taker], taker);
+      hasMoved = true;
+    }
+  }
+  return true;
+}
+
+// Subscriptions that form a long chain would need many rounds, so the rounds end after a fixed amount of work, as in
+// Kafka.
+void balanceByTopic(std::vector<SharedTopic>& topics, std::vector<size_t>& loads) {
+  // The gap narrows slowly, or a member would give away too much of one topic, and then take others from its peers.
+  for (size_t steps = 0, gap = std::max<size_t>(2, std::ranges::max(loads));;) {
+    bool hasMoved = false;
+    for (SharedTopic& topic : topics) {
+      hasMoved |= topic.balance(loads, gap);
+      steps += topic.readers.size();
+    }
+    if (gap == 2 && (!hasMoved || steps >= kBalanceStepsMax)) break;
+    if (steps >= kBalanceStepsMax / 2)
+      gap = 2;
+    else if (!hasMoved)
+      gap = std::max<size_t>(2, gap * 3 / 4);
+  }
+}
+
+// Subscriptions differ. Free partitions are given out topic by topic, those with the fewest readers first.
 void balanceGeneral(Start& start) {
-  constexpr size_t kStepsMax = 1 << 22;
   std::map<TopicId, SharedTopic> byId;
   std::vector<size_t> loads;
   for (Load& load : start.loads) {
@@ -131,19 +197,7 @@ void balanceGeneral(Start& start) {
   for (auto& [id, topic] : byId) topics.emplace_back(std::move(topic)).id = id;
   std::ranges::sort(topics, {}, [](const SharedTopic& topic) { return std::pair(topic.readers.size(), topic.id); });
   for (SharedTopic& topic : topics) topic.balance(loads, INT32_MAX);
-  // The gap narrows slowly, or a member would give away too much of one topic, and then take others from its peers.
-  for (size_t steps = 0, gap = std::max<size_t>(2, std::ranges::max(loads));;) {
-    bool hasMoved = false;
-    for (SharedTopic& topic : topics) {
-      hasMoved |= topic.balance(loads, gap);
-      steps += topic.readers.size();
-    }
-    if (gap == 2 && (!hasMoved || steps >= kStepsMax)) break;
-    if (steps >= kStepsMax / 2)
-      gap = 2;
-    else if (!hasMoved)
-      gap = std::max<size_t>(2, gap * 3 / 4);
-  }
+  if (!balanceByMember(topics, loads)) balanceByTopic(topics, loads);
   for (const SharedTopic& topic : topics)
     for (const auto& [member, partitions] : topic.held)
       for (const int32_t partition : partitions) start.loads[member].has.emplace_back(topic.id, partition);

@@ -1,6 +1,7 @@
 // The server side assignors of KIP-848: who of a group's members reads which partitions. Pure.
 //
-//   uniform  as even as the subscriptions allow; keeps what members have, so that a change moves only what must move
+//   uniform  as even as the subscriptions allow; keeps what members have. With equal subscriptions a change moves
+//            only what must move, and otherwise little more
 //   range    of each topic a contiguous range per member in the order of their ids, so that members with equal
 //            subscriptions get the same partitions of equally large topics
 #pragma once
@@ -43,6 +44,7 @@ class TopicSet {
   explicit TopicSet(std::set<TopicId> topics) : topics_(std::make_shared<const std::set<TopicId>>(std::move(topics))) {}
 
   bool contains(const TopicId& topic) const { return topics_->contains(topic); }
+  size_t size() const { return topics_->size(); }
   auto begin() const { return topics_->begin(); }
   auto end() const { return topics_->end(); }
   friend bool operator==(const TopicSet& a, const TopicSet& b) {

@@ -108,6 +108,39 @@ TEST_CASE("uniform: complete, balanced, and keeps what it can, whatever changes"
   }
 }
 
+TEST_CASE("uniform: a join moves little more than the newcomer gets, although subscriptions differ") {
+  Prng random(5);
+  AssignorInput input;
+  for (uint64_t topic = 1; topic <= 100; ++topic) input.partitions[idOf(topic)] = 24;
+  for (int member = 0; member < 30; ++member) {
+    std::set<TopicId> subscribed;
+    for (const auto& [topic, count] : input.partitions)
+      if (random.chance(1, 2)) subscribed.insert(topic);
+    const std::string newcomer = std::to_string(member);
+    input.members[newcomer].topics = TopicSet(std::move(subscribed));
+    const Assignments result = findAssignor("uniform")(input);
+    size_t moved = 0;
+    for (auto& [id, each] : input.members) {
+      moved += sizeOf(each.before) - keptOf(each.before, result.at(id));
+      each.before = result.at(id);
+    }
+    if (member >= 10) CHECK(moved <= sizeOf(result.at(newcomer)) * 21 / 20);
+  }
+}
+
+// Each member searches in vain among all that have more, so the assignor goes on topic by topic.
+TEST_CASE("uniform: a handover ends even beside thousands of members that share no topic") {
+  AssignorInput input;
+  for (uint64_t i = 1; i <= 4200; ++i) {
+    input.partitions[idOf(i)] = i % 2 == 0 ? 3 : 1;
+    input.members[std::to_string(i)].topics = TopicSet({idOf(i)});
+  }
+  input.partitions[idOf(0)] = 6;
+  input.members["old"] = {.topics = TopicSet({idOf(0)}), .before = {{idOf(0), {0, 1, 2, 3}}}};
+  input.members["new"] = {.topics = TopicSet({idOf(0)}), .before = {{idOf(0), {4, 5}}}};
+  CHECK(sizeOf(findAssignor("uniform")(input).at("new")) == 3);
+}
+
 // Comparing each member with every partition of every other one would take minutes here.
 TEST_CASE("uniform: a thousand idle members do not slow down a large handover") {
   AssignorInput input;
