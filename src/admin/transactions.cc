@@ -110,18 +110,12 @@ Co<wire::ListTransactionsResponse> listTransactions(Context& context, const Prin
     return !context.allows(principal, security::onTransaction(Operation::describe, listed.transactionalId));
   });
   if (!pattern) co_return response;
-  for (auto untested = std::exchange(response.transactionStates, {}); !untested.empty();) {
-    ListedTransactions some;
-    for (uint64_t steps = 0; !untested.empty() && steps < coordinator::TopicPattern::kStepsPerJob; untested.pop_back())
-      steps += pattern->stepsMax(some.emplace_back(std::move(untested.back())).transactionalId);
-    auto select = [pattern, some = std::move(some)]() mutable {
-      std::erase_if(some, [&](const auto& listed) { return !pattern->matches(listed.transactionalId); });
-      return std::move(some);
-    };
-    for (auto& listed : co_await context.shard().run(Pool::search, std::move(select)))
-      response.transactionStates.push_back(std::move(listed));
-  }
-  std::ranges::reverse(response.transactionStates);
+  std::vector<std::string> ids;
+  for (const auto& listed : response.transactionStates) ids.push_back(listed.transactionalId);
+  ids = co_await coordinator::TopicPattern::select(context.shard(), *pattern, std::move(ids));
+  std::ranges::sort(ids);
+  std::erase_if(response.transactionStates,
+                [&](const auto& listed) { return !std::ranges::binary_search(ids, listed.transactionalId); });
   co_return response;
 }
 

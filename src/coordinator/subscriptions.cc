@@ -29,20 +29,13 @@ bool TopicMatcher::Expression::isResolvedIn(const metadata::Image& image) {
   return isResolved_;
 }
 
-std::vector<std::string> TopicMatcher::Expression::takeUntested(uint64_t& steps) {
-  std::vector<std::string> taken;
-  for (; pattern_ && !untested_.empty() && pattern_->stepsMax(untested_.front()) <= steps; untested_.pop_front()) {
-    steps -= pattern_->stepsMax(untested_.front());
-    taken.push_back(std::move(untested_.front()));
-  }
-  return taken;
-}
-
 void TopicMatcher::Expression::testUntested(uint64_t& stepsHere) {
   if (isOnPool_) return;
   if (matcher_.shard_ == nullptr) stepsHere = UINT64_MAX;
-  for (std::string& name : takeUntested(stepsHere))
-    if (pattern_->matches(name)) names_.insert(std::move(name));
+  for (; pattern_ && !untested_.empty() && pattern_->stepsMax(untested_.front()) <= stepsHere; untested_.pop_front()) {
+    stepsHere -= pattern_->stepsMax(untested_.front());
+    if (pattern_->matches(untested_.front())) names_.insert(std::move(untested_.front()));
+  }
   isResolved_ |= untested_.empty();
   isOnPool_ = !untested_.empty();
   if (isOnPool_) onPool_ = kj::Promise<void>(testOnPool()).eagerlyEvaluate(nullptr);
@@ -57,12 +50,9 @@ Co<void> TopicMatcher::Expression::testOnPool() {
       untested_.clear();
   }
   while (!untested_.empty()) {
-    uint64_t steps = std::max(TopicPattern::kStepsPerJob, pattern_->stepsMax(untested_.front()));
-    auto test = [pattern = pattern_, names = takeUntested(steps)]() mutable {
-      std::erase_if(names, [&](const std::string& name) { return !pattern->matches(name); });
-      return std::move(names);
-    };
-    for (std::string& name : co_await matcher_.shard_->run(Pool::search, std::move(test)))
+    std::vector<std::string> names(std::move_iterator(untested_.begin()), std::move_iterator(untested_.end()));
+    untested_.clear();
+    for (std::string& name : co_await TopicPattern::select(*matcher_.shard_, *pattern_, std::move(names)))
       names_.insert(std::move(name));
     ++matcher_.arrivals_;
   }
@@ -176,9 +166,19 @@ int64_t Subscriptions::hash(const metadata::Image& image) {
   if (hashedAt_ == matcher_.versionAt(image)) return hash_;
   Buffer bytes;
   ByteWriter writer(bytes);
-  for (const metadata::TopicRef& topic : topics(image)) {
+  const std::vector<metadata::TopicRef> all = topics(image);
+  for (const metadata::TopicRef& topic : all) {
     writer.uuid(topic->id);
     writer.int32(topic->partitionCount());
+  }
+  // A late match or a changed ACL can give an expression a topic that another subscription has already.
+  int32_t position = 0;
+  for (auto handle = entries_.begin(); entries_.size() > 1 && handle != entries_.end(); ++handle, ++position) {
+    if (!handle->second.expression) continue;
+    const TopicSet& own = topicsOf(handle, image);
+    if (own.size() == all.size()) continue;
+    writer.int32(position);
+    for (const TopicId& topic : own) writer.uuid(topic);
   }
   const uint64_t low = crc32c(bytes);
   writer.int8(1);

@@ -32,7 +32,6 @@ class TopicMatcher {
 
    private:
     friend class TopicMatcher;
-    std::vector<std::string> takeUntested(uint64_t& steps);
     void testUntested(uint64_t& stepsHere);
     Co<void> testOnPool();
 
@@ -97,7 +96,8 @@ class Subscriptions {
   std::vector<metadata::TopicRef> topics(const metadata::Image& image) const;
   bool includes(const std::string& topic, const metadata::Image& image) const;  // or may do so
   bool areResolved(const metadata::Image& image) const;
-  // Of the ids and partition counts of topics(). When it changes, the target assignment may have to change.
+  // Of the ids and partition counts of topics(), and of which of them each expression has. When it changes, the target
+  // assignment may have to change.
   int64_t hash(const metadata::Image& image);
 
  private:

@@ -53,6 +53,28 @@ class SlowPatterns {
 };
 SlowPatterns slowPatterns;
 
+// A turn is measured by the clock, because stepsMax() is far too high for a list of names.
+Co<std::vector<std::string>> selectInTurns(Shard& shard, TopicPattern pattern, std::vector<std::string> names) {
+  static constexpr Duration kTurn = 20ms;
+  struct Progress {
+    std::vector<std::string> names, matches = {};
+    size_t tested = 0;
+  };
+  Progress progress{.names = std::move(names)};
+  while (progress.tested < progress.names.size()) {
+    auto turn = [&shard, pattern, own = std::move(progress)]() mutable {
+      const Instant end = shard.now() + kTurn;
+      do {
+        std::string& name = own.names[own.tested++];
+        if (pattern.matches(name)) own.matches.push_back(std::move(name));
+      } while (own.tested < own.names.size() && shard.now() < end);
+      return std::move(own);
+    };
+    progress = co_await shard.run(Pool::search, std::move(turn));
+  }
+  co_return std::move(progress.matches);
+}
+
 }  // namespace
 
 struct TopicPattern::Compiled {
@@ -104,6 +126,11 @@ Result<TopicPattern> TopicPattern::compileAnew(const std::string& expression) {
 
 uint64_t TopicPattern::stepsMax(std::string_view topic) const {
   return static_cast<uint64_t>(compiled_->expression.ProgramSize()) * (topic.size() + 1);
+}
+
+kj::Promise<std::vector<std::string>> TopicPattern::select(Shard& shard, TopicPattern pattern,
+                                                           std::vector<std::string> names) {
+  return selectInTurns(shard, std::move(pattern), std::move(names));
 }
 
 bool TopicPattern::matches(std::string_view topic) const {

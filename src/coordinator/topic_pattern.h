@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <kj/async.h>
 
@@ -18,8 +19,6 @@ namespace mq::coordinator {
 
 class TopicPattern {
  public:
-  static constexpr uint64_t kStepsPerJob = 1 << 24;  // on a pool, so that the patterns of all clients take turns
-
   // INVALID_REGULAR_EXPRESSION with what is wrong with it. It can take seconds.
   static Result<TopicPattern> compile(const std::string& expression);
   // For a client's expression. The first runs on a pool where the second returns nullopt.
@@ -29,6 +28,9 @@ class TopicPattern {
 
   bool matches(std::string_view topic) const;       // on any thread
   uint64_t stepsMax(std::string_view topic) const;  // of that match; a step takes some nanoseconds
+  // The names that match, in their order. It runs on a pool, where the patterns of all clients take turns.
+  static kj::Promise<std::vector<std::string>> select(Shard& shard, TopicPattern pattern,
+                                                      std::vector<std::string> names);
 
  private:
   static Result<TopicPattern> compileAnew(const std::string& expression);

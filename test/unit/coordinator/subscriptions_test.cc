@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "coordinator_site.h"
 #include "metadata/record.h"
 
 namespace mq::coordinator {
@@ -65,6 +66,43 @@ TEST_CASE("Subscriptions: members with the same subscription share it until the 
   subscriptions.remove(other);
   CHECK_FALSE(subscriptions.includes("a1", *image));
   CHECK(subscriptions.hash(*image) == byName);
+}
+
+TEST_CASE("Subscriptions: the hash changes with a late match of a topic that another subscription has") {
+  sim::SimWorld world({.seed = 1});
+  test::live(world, [](test::Site& site) -> Co<void> {
+    TopicMatcher matcher(&site.shard);
+    Subscriptions subscriptions(matcher);
+    subscriptions.add({}, "a.*");
+    const auto slow = subscriptions.add({}, "a.*|(?:.*.?){1000}(?:.*.?){1000}(?:.*.?){1000}x");
+    const metadata::ImageRef before = withTopic(metadata::emptyImage(), "a").image;
+    co_await site.until([&] { return subscriptions.areResolved(*before); });
+    const auto after = withTopic(before, std::string(249, 'a'));
+    matcher.follow(before->offset(), *after.image, *after.delta);
+    REQUIRE(subscriptions.topicsOf(slow, *after.image).size() == 1);
+    const int64_t early = subscriptions.hash(*after.image);
+    co_await site.until([&] { return subscriptions.topicsOf(slow, *after.image).size() == 2; });
+    CHECK(subscriptions.hash(*after.image) != early);
+  });
+}
+
+TEST_CASE("TopicMatcher: a long list of names is matched in one turn on the pool") {
+  sim::SimWorld world({.seed = 1, .node = {.compute = {1s, 1s}}});
+  test::live(world, [](test::Site& site) -> Co<void> {
+    metadata::ImageRef image = metadata::emptyImage();
+    std::string list = "none";
+    for (int number = 0; number < 1000; ++number) {
+      const std::string name = fmt::format("{}.orders.settled", number);
+      image = withTopic(image, name).image;
+      list += '|' + name;
+    }
+    REQUIRE(TopicPattern::compile(list).has_value());
+    TopicMatcher matcher(&site.shard);
+    const auto expression = matcher.use(list).value();
+    REQUIRE_FALSE(expression->isResolvedIn(*image));
+    co_await site.until([&] { return expression->isResolvedIn(*image); }, 1500ms);
+    CHECK(expression->matchesIn(*image).size() == 1000);
+  });
 }
 
 }  // namespace
