@@ -73,7 +73,8 @@ Result<std::vector<config::Entry>> entriesOf(Context& context, const ConfigResou
       const metadata::TopicRef topic = image.topic(resource.name);
       if (topic == nullptr)
         return failure(Error::unknownTopicOrPartition, "topic \"{}\" does not exist", resource.name);
-      return enforcedTopicConfigs(context, *image.configs(resource), topic->partitions.front()->replicationFactor());
+      return enforcedTopicConfigs(context, *image.topicConfigs(resource.name),
+                                  topic->partitions.front()->replicationFactor());
     }
     case ConfigType::brokerLogger:
       if (auto named = checkLoggerResource(context, resource.name); !named) return named.failure();

@@ -10,6 +10,7 @@
 #include "base/escape.h"
 #include "base/wording.h"
 #include "config/group_settings.h"
+#include "config/own_settings.h"
 #include "controller/dynamic_config.h"
 #include "controller/elections.h"
 #include "controller/placement.h"
@@ -103,6 +104,19 @@ ConfigRecord configRecord(const ConfigResource& resource, std::string name, std:
   return record;
 }
 
+config::Overrides impliedConfigs(std::string_view topic) {
+  if (!metadata::isInternal(topic)) return {};
+  return {{"cleanup.policy", "compact"}};
+}
+
+Result<void> checkCompacted(std::string_view topic, const config::Overrides& configs) {
+  if (std::ranges::includes(configs, impliedConfigs(topic))) return {};
+  return failure(Error::invalidConfig,
+                 "cleanup.policy of the internal topic {} must be compact, because it holds the state of groups or "
+                 "transactions",
+                 topic);
+}
+
 Result<void> checkValueSize(std::string_view name, std::string_view value) {
   if (value.size() <= kConfigValueMax) return {};
   return failure(Error::invalidConfig, "the value of {} has {} bytes; the limit is {}", name, value.size(),
@@ -151,6 +165,7 @@ class TopicMaker {
   Result<CreatedTopic> make(const NewTopic& topic) {
     if (auto ok = checkName(topic.name); !ok) return ok.failure();
     CreatedTopic created;
+    created.configs = impliedConfigs(topic.name);
     for (auto& entry : topic.configs) {
       if (!entry.value)
         return failure(Error::invalidConfig, "Null value not supported for topic configs: {}", entry.name);
@@ -159,6 +174,7 @@ class TopicMaker {
     }
     if (auto ok = config::checkTopic(settings_.topicDefaults, created.configs); !ok) return ok.failure();
     config::canonicalize(config::topicTable(), created.configs);
+    if (auto ok = checkCompacted(topic.name, created.configs); !ok) return ok.failure();
     if (auto ok = checkPolicyLevel(now_.image.level(metadata::kClusterVersion), created.configs); !ok)
       return ok.failure();
     if (auto ok = checkTierSettings(now_.image, settings_, topic.name, created.configs); !ok) return ok.failure();
@@ -469,6 +485,14 @@ Result<config::Overrides> alteredConfigs(const config::BrokerConfig& broker, con
   }
 }
 
+// A tool that replaces a topic's settings was written for Kafka, and leaves out those that it does not know.
+config::Overrides keptByReplacement(std::string_view topic, const config::Overrides& present) {
+  config::Overrides kept = impliedConfigs(topic);
+  for (const auto& [name, value] : present)
+    if (config::isOwnTopicValue(name, value)) kept[name] = value;
+  return kept;
+}
+
 Result<void> checkConfigs(const config::BrokerConfig& broker, const ConfigResource& resource,
                           const config::Overrides& next) {
   const config::BrokerSettings& settings = broker.settings();
@@ -498,10 +522,17 @@ Plan<AlterConfigsResponse> Planner::alterConfigs(Now now, const AlterConfigsRequ
       if (auto ok = checkResource(now.image, resource); !ok) return ok.failure();
       for (auto& change : asked.changes)
         if (auto ok = checkValueSize(change.name, change.value.value_or("")); !ok) return ok.failure();
-      if (!request.replaceAll) return alteredConfigs(config, resource, present, asked.changes);
-      config::Overrides next;
-      for (auto& change : asked.changes)
-        if (change.value) next[change.name] = *change.value;
+      const bool isTopic = resource.type == ResourceType::topic;
+      if (!request.replaceAll)
+        return alteredConfigs(config, resource, isTopic ? *now.image.topicConfigs(resource.name) : present,
+                              asked.changes);
+      config::Overrides next = isTopic ? keptByReplacement(resource.name, present) : config::Overrides();
+      for (auto& change : asked.changes) {
+        if (change.value)
+          next[change.name] = *change.value;
+        else
+          next.erase(change.name);
+      }
       if (auto ok = checkConfigs(config, resource, next); !ok) return ok.failure();
       config::canonicalize(resource.type == ResourceType::topic           ? config::topicTable()
                            : resource.type == ResourceType::group         ? config::groupTable()
@@ -513,6 +544,7 @@ Plan<AlterConfigsResponse> Planner::alterConfigs(Now now, const AlterConfigsRequ
     auto store = [&](const config::Overrides& next) -> Result<void> {
       std::vector<Record> item;
       if (resource.type == ResourceType::topic) {
+        if (auto ok = checkCompacted(resource.name, next); !ok) return ok;
         if (auto ok = checkPolicyLevel(now.image.level(metadata::kClusterVersion), next); !ok) return ok;
         if (auto ok = checkTierSettings(now.image, config.settings(), resource.name, next); !ok) return ok;
         item = tierRecordsForSettings(now.image, resource.name, next);

@@ -117,8 +117,13 @@ ConfigsRef Image::configs(const ConfigResource& resource) const {
   return found ? *found : none_;
 }
 
+// An internal topic is compacted even if an older version has stored another policy for it.
 ConfigsRef Image::topicConfigs(std::string_view topic) const {
-  return configs({ResourceType::topic, std::string(topic)});
+  ConfigsRef stored = configs({ResourceType::topic, std::string(topic)});
+  if (!isInternal(topic)) return stored;
+  auto enforced = std::make_shared<Configs>(*stored);
+  (*enforced)["cleanup.policy"] = "compact";
+  return enforced;
 }
 
 const Broker* Image::broker(NodeId id) const {

@@ -224,6 +224,19 @@ void SettingsBefore::add(const config::Entry& entry, config::Source own) {
 
 std::vector<Effect> effectsOf(const Change& change) { return EffectFinder(change).find(); }
 
+std::vector<Effect> effectsOfDeletion(std::string_view topic) {
+  const auto loses = [topic](std::string_view what) {
+    return std::vector<Effect>{{Effect::Kind::deletesRecords, fmt::format("deleting {} loses {}", topic, what)}};
+  };
+  if (topic == "__consumer_offsets")
+    return loses("every group and its committed offsets; consumers then skip records or read them again");
+  if (topic == "__transaction_state")
+    return loses(
+        "every transactional id; an open transaction then blocks read_committed consumers until you end it with mq txn "
+        "abort");
+  return {};
+}
+
 std::vector<std::string> textsOf(const std::vector<Effect>& effects) {
   std::vector<std::string> texts;
   texts.reserve(effects.size());

@@ -46,6 +46,8 @@ struct Change {
 };
 
 std::vector<Effect> effectsOf(const Change& change);
+// What the deletion of a topic loses besides its records.
+std::vector<Effect> effectsOfDeletion(std::string_view topic);
 std::vector<std::string> textsOf(const std::vector<Effect>& effects);
 
 // The settings on which effectsOf() depends. A change of others has no effect, and needs no look at the cluster.

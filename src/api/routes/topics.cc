@@ -244,6 +244,8 @@ Reply deleteTopic(Call& call) {
   co_await whenBrokersCaughtUp(call);
   Json result = Json::object();
   result["name"] = name;
+  if (const auto effects = admin::effectsOfDeletion(name); !effects.empty())
+    result["warnings"] = admin::textsOf(effects);
   result["dry_run"] = call.isDryRun();
   co_return std::move(result);
 }
@@ -337,7 +339,7 @@ constexpr Field kTopicCreateResult[] = {
 };
 
 constexpr Field kTopicDeleteArguments[] = {kTopicArgument, kDryRunArgument};
-constexpr Field kTopicDeleteResult[] = {kTopicNameResult, kDryRunResult};
+constexpr Field kTopicDeleteResult[] = {kTopicNameResult, kEffectsResult, kDryRunResult};
 
 constexpr Field kTotalPartitions = field("partitions", integer(1, INT32_MAX), "The new total number of partitions.");
 constexpr Field kTopicGrowArguments[] = {kTopicArgument, kTotalPartitions, kDryRunArgument};

@@ -246,6 +246,7 @@ int runDelete(const Arguments& arguments) {
     if (!isUsable(client, topic, outcome)) continue;
     list += fmt::format("{}{} ({})", list.empty() ? "" : ", ", name, counted(topic.partitions.size(), "partition"));
     found.emplace_back(topic.topicId, name);
+    warnOf(admin::effectsOfDeletion(name));
     warnIfLinkCopiesAgain(client, name);
   }
   if (list.empty()) return outcome.exitCode();

@@ -1,4 +1,4 @@
-// AlterConfigs, the old form: the list replaces all overrides of the resource.
+// AlterConfigs, the old form: the list replaces all overrides of the resource, except mq's own of a topic.
 #include "admin/settings.h"
 #include "kafka/handlers/config_resource.h"
 #include "kafka/handlers/handlers.h"

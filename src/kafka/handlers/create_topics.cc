@@ -2,6 +2,7 @@
 #include "admin/topics.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/mutation_quota.h"
+#include "kafka/handlers/own_settings.h"
 #include "kafka/server.h"
 #include "wire/create_topics_request.h"
 #include "wire/create_topics_response.h"
@@ -33,8 +34,10 @@ void describe(const Request& request, const controller::CreatedTopic& created,
   }
   into.numPartitions = created.partitions;
   into.replicationFactor = created.replicationFactor;
-  for (auto& entry :
-       admin::enforcedTopicConfigs(request.server, created.configs, static_cast<size_t>(created.replicationFactor))) {
+  std::vector<config::Entry> entries =
+      admin::enforcedTopicConfigs(request.server, created.configs, static_cast<size_t>(created.replicationFactor));
+  shieldOwnSettings(request.session, entries);
+  for (auto& entry : entries) {
     into.configs->push_back({.name = std::move(entry.name),
                              .value = std::move(entry.value),
                              .readOnly = entry.readOnly,

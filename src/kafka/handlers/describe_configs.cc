@@ -4,6 +4,7 @@
 #include "admin/settings.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/lookup.h"
+#include "kafka/handlers/own_settings.h"
 #include "kafka/server.h"
 #include "wire/describe_configs_request.h"
 #include "wire/describe_configs_response.h"
@@ -80,6 +81,8 @@ wire::DescribeConfigsResponse describeConfigs(Request& request, wire::DescribeCo
     into.errorMessage.reset();
     bool all = !resource.configurationKeys || resource.configurationKeys->empty();
     if (!request.session.isOwnClient()) std::erase_if(*entries, isUnsetThrottle);
+    if (resource.resourceType == static_cast<int8_t>(metadata::ResourceType::topic))
+      shieldOwnSettings(request.session, *entries);
     for (auto& entry : *entries) {
       if (all || std::ranges::find(*resource.configurationKeys, entry.name) != resource.configurationKeys->end()) {
         into.configs.push_back(describe(std::move(entry), asked));

@@ -28,6 +28,23 @@ Co<Error> commitOffsets(Site& site, std::string group, size_t count) {
   co_return response ? response->topics[0].partitions[0].errorCode : response.errorCode();
 }
 
+TEST_CASE("Runtime: a coordinator's log is only compacted, whatever policy is stored") {
+  sim::SimWorld world({.seed = 1});
+  live(world, [](Site& site) -> Co<void> {
+    for (const std::string_view name : {kOffsetsTopic, kTransactionsTopic}) {
+      const std::string topic(name);
+      site.topic(topic, {{.leader = 1}});
+      const replica::Partition* partition = co_await site.open(topic, 0);
+      constexpr config::CleanupPolicy kOnlyCompacts{.deletes = false, .compacts = true};
+      CHECK(partition->settings().cleanup == kOnlyCompacts);
+      for (const char* policy : {"delete", "compact,delete", ""}) {
+        site.configure(topic, "cleanup.policy", policy);
+        CHECK(partition->settings().cleanup == kOnlyCompacts);
+      }
+    }
+  });
+}
+
 TEST_CASE("Runtime: a write that the log would refuse fails without a reload, and reads are still served") {
   sim::SimWorld world({.seed = 1});
   const std::string topic(kOffsetsTopic);
