@@ -93,6 +93,7 @@ Result<void> LinkedTopicChange::follow() {
   next_.partitions.resize(topic_->partitions.size());
   for (const auto& partition : asked_.partitions) {
     linked(partition.index) = {.truncations = linked(partition.index).truncations};
+    countAsComplete(partition.index);  // the return has checked the tombstones
     beginEpoch(partition.index);
     Result<void> done = raiseAbove(partition.index, partition.sourceEpoch);
     if (done && partition.offset >= Offset(0)) done = truncate(partition.index, partition.offset, true);
@@ -105,8 +106,10 @@ Result<void> LinkedTopicChange::resume() {
   if (!next_.isCopy()) return move(LinkedState::returning, LinkedState::promoted);
   if (next_.reason == StopReason::missingOffsets) next_.acceptsGaps = true;
   const bool keepsCompacted = next_.reason == StopReason::policyChanged && !settings().cleanup.compacts;
-  for (metadata::LinkedPartition& partition : next_.partitions)  // the operator accepts that records may be missing
-    if (partition.reason == StopReason::tooFarBehind || keepsCompacted) partition.completeUpTo = kNoTimestamp;
+  for (int32_t index = 0; index < std::ssize(next_.partitions); ++index) {
+    // The operator accepts that records may be missing.
+    if (linked(index).reason == StopReason::tooFarBehind || keepsCompacted) countAsComplete(index);
+  }
   enter(LinkedState::following);
   return {};
 }
@@ -232,6 +235,12 @@ void LinkedTopicChange::enter(LinkedState state) {
     partition.reason = StopReason::none;
     partition.stopOffsets = {Offset(-1), Offset(-1)};
   }
+}
+
+void LinkedTopicChange::countAsComplete(int32_t index) {
+  const config::TopicSettings now = settings();
+  linked(index).completeUpTo = now.cleanup.compacts ? request_.time : kNoTimestamp;
+  if (now.cleanup.compacts) linked(index).deleteRetentionMs = now.deleteRetentionMs;
 }
 
 Result<void> LinkedTopicChange::truncate(int32_t index, Offset end, bool setsAside) {

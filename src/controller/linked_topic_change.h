@@ -31,6 +31,7 @@ class LinkedTopicChange {
   void takeFromReplica(const AlterLinkRequest::Partition& asked);
 
   void enter(metadata::LinkedState state);
+  void countAsComplete(int32_t index);  // up to the request's time
   Result<void> truncate(int32_t index, Offset end, bool setsAside);
   Result<void> raiseAbove(int32_t index, LeaderEpoch sourceEpoch);
   LeaderEpoch beginEpoch(int32_t index);

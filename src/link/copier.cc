@@ -94,10 +94,7 @@ class Copier::Impl {
   }
 
   Co<void> surveyReaders(PartitionCopies copies) {
-    std::vector<std::string> topics;
-    for (const auto& copy : copies)  // those of one topic are adjacent
-      if (topics.empty() || topics.back() != copy->name().topic) topics.push_back(copy->name().topic);
-    const Result<GroupReaders> readers = co_await options_.findReaders(std::move(topics));
+    const Result<GroupReaders> readers = co_await options_.findReaders(topicsOf(copies));
     for (const auto& copy : copies) copy->takeReaders(readers);
   }
 

@@ -41,6 +41,17 @@ void CopyProgress::noteDeleteRetention(int64_t ms, WallMs now) {
   retentionMs_ = ms;
 }
 
+void CopyProgress::tookCompacted(int64_t behindMs, Instant now) {
+  if (behindMs < behindAtCompactedMs(now)) return;
+  behindAtCompactedMs_ = behindMs;
+  tookCompactedAt_ = now;
+}
+
+int64_t CopyProgress::behindAtCompactedMs(Instant now) const {
+  constexpr Duration kSettingsArriveWithin = 600s;
+  return now - tookCompactedAt_ <= kSettingsArriveWithin ? behindAtCompactedMs_ : 0;
+}
+
 void CopyProgress::describe(PartitionStatus& status, bool isCopying, Instant now, WallMs wall) const {
   constexpr Duration kLagKnownFor = 6s;
   status.bytesPerSecond = bytes_.perSecond(now);

@@ -24,6 +24,11 @@ class CopyProgress {
   int64_t tombstonesKeptMs(WallMs since) const {
     return since < raisedAt_ ? std::min(formerMs_, retentionMs_) : retentionMs_;
   }
+  // The copy takes records that the source has compacted, and is this far behind.
+  void tookCompacted(int64_t behindMs, Instant now);
+  // The most that it was behind then, for as long as the settings of that time may still arrive. Otherwise 0.
+  int64_t behindAtCompactedMs(Instant now) const;
+  void forgetCompacted() { behindAtCompactedMs_ = 0; }
   uint64_t uncommittedBytes() const { return uncommittedBytes_; }
   Duration uncommittedFor(Instant now) const { return uncommitted_.empty() ? 0s : now - uncommitted_.front().at; }
 
@@ -49,6 +54,8 @@ class CopyProgress {
   // delete.retention.ms, when it last rose, and its lowest value between caughtUpAt_ and then.
   int64_t retentionMs_ = INT64_MAX, formerMs_ = INT64_MAX;
   WallMs raisedAt_ = kNoTimestamp;
+  int64_t behindAtCompactedMs_ = 0;
+  Instant tookCompactedAt_;
   std::vector<Append> uncommitted_;
   uint64_t uncommittedBytes_ = 0;
   replica::Rate bytes_, records_, sourceRecords_;

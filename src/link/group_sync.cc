@@ -88,12 +88,12 @@ Co<Result<void>> GroupSync::copyOffsets() {
   std::erase_if(moves_, [now = context_.shard().now()](const auto& entry) {
     return entry.second.attempts == 0 && now - entry.second.ended > kMoveForgottenAfter;
   });
-  const auto cluster = co_await source_.metadata(std::vector<std::string>());
+  const Result<SourceView> cluster = co_await source_.survey({});
   Result<void> outcome;
   std::map<std::string, std::string> states;
   std::vector<kj::Promise<Result<void>>> pending;
   if (cluster) {
-    for (const auto& broker : cluster->brokers) pending.push_back(copyFromBroker(broker.nodeId, states));
+    for (const auto& broker : cluster->metadata.brokers) pending.push_back(copyFromBroker(broker.nodeId, states));
   } else {
     outcome = cluster.failure();
   }
@@ -322,6 +322,13 @@ Co<Result<OffsetsByPartition>> GroupSync::finalOffsets(std::string group, const 
   for (const auto& entry : local.offsets) names.insert(entry.first.topic);
   const Result<void> checked = co_await checkSourceTopics(std::move(names));
   if (!checked) co_return checked.failure();
+  // A coordinator that is cut off from its cluster does not know the group's present members and offsets.
+  const Result<SourceView> view = co_await source_.survey({});
+  if (!view) co_return view.failure();
+  if (const Result<void> heard = view->checkMajority(); !heard) co_return heard.failure();
+  const Result<int32_t> confirmed = co_await source_.coordinatorOf(group);
+  if (!confirmed) co_return confirmed.failure();
+  if (*confirmed != *coordinator) co_return cannotMoveYet("its coordinator at the source has changed");
   co_return offsets;
 }
 

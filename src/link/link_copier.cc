@@ -11,6 +11,25 @@ constexpr Duration kRefreshLeadersEvery = 15s;
 constexpr int64_t kLinkResponseBytes = 64 << 20;
 constexpr int64_t kFetcherBytesMin = 128 << 10, kFetcherBytesMax = 4 << 20;
 
+// The topics of a response by name, with their partitions in order.
+class ListedTopics {
+ public:
+  explicit ListedTopics(wire::MetadataResponse response) {
+    for (auto& topic : response.topics) {
+      std::ranges::sort(topic.partitions, {}, &wire::MetadataResponse::MetadataResponsePartition::partitionIndex);
+      const std::string name = topic.name.value_or("");
+      byName_[name] = std::move(topic);
+    }
+  }
+  const PartitionCopy::Listed* of(const PartitionCopy& copy) const {
+    const auto found = byName_.find(copy.name().topic);
+    return found == byName_.end() ? nullptr : &found->second;
+  }
+
+ private:
+  std::map<std::string, PartitionCopy::Listed> byName_;
+};
+
 }  // namespace
 
 LinkCopier::LinkCopier(Shard& shard, const config::BrokerConfig& config, const metadata::Link& link,
@@ -41,34 +60,53 @@ void LinkCopier::tick(const metadata::Link& link, PartitionCopies copies) {
   if (!copies.empty()) tasks_.add(findLeaders(std::move(copies)));
 }
 
+// One broker may confirm a leader or name a later one. For anything else, all brokers are asked.
 Co<void> LinkCopier::findLeaders(PartitionCopies copies) {
-  std::vector<std::string> names;
-  for (const auto& copy : copies)  // those of one topic are adjacent
-    if (names.empty() || names.back() != copy->name().topic) names.push_back(copy->name().topic);
-  Result<wire::MetadataResponse> response = co_await source_.metadata(std::move(names));
-  if (std::exchange(lastError_, response.errorCode()) != response.errorCode() && !response)
-    shard_.log().warning("link-failed", "{}; it is tried again", response.failure().message);
-  if (!response) {
-    for (const auto& copy : copies)
-      if (copy->sourceLeader() < 0) copy->fail(response.failure());
+  if (Result<wire::MetadataResponse> response = co_await source_.metadataInTurn(topicsOf(copies)); response) {
+    const ListedTopics topics(std::move(*response));
+    std::erase_if(copies, [&](const auto& copy) {
+      const PartitionCopy::Listed* topic = topics.of(*copy);
+      if (topic == nullptr || !copy->isExpected(*topic)) return false;
+      assign(copy, *topic);
+      return true;
+    });
+  }
+  if (copies.empty()) {
+    lastError_ = Error::none;
     co_return;
   }
-  std::map<std::string, const wire::MetadataResponse::MetadataResponseTopic*> topics;
-  for (auto& topic : response->topics) {
-    std::ranges::sort(topic.partitions, {}, &wire::MetadataResponse::MetadataResponsePartition::partitionIndex);
-    topics[topic.name.value_or("")] = &topic;
-  }
+  Result<SourceView> view = co_await source_.survey(topicsOf(copies));
+  if (std::exchange(lastError_, view.errorCode()) != view.errorCode() && !view)
+    shard_.log().warning("link-failed", "{}; it is tried again", view.failure().message);
+  const Result<void> isCertain = view ? view->checkUnanimous() : Result<void>(view.failure());
+  const ListedTopics topics(view ? std::move(view->metadata) : wire::MetadataResponse());
   for (const auto& copy : copies) {
-    const int32_t before = copy->sourceLeader();
-    const auto topic = topics.find(copy->name().topic);
-    topic == topics.end() ? copy->fail(Error::unknownTopicOrPartition) : copy->takeMetadata(*topic->second);
-    const int32_t leader = copy->sourceLeader();
-    if (leader < 0 || leader == before) continue;
-    const bool hasTopicIds = !copy->sourceId().isZero();
-    std::unique_ptr<Fetcher>& fetcher = fetchers_[{leader, hasTopicIds}];
-    if (!fetcher) fetcher = std::make_unique<Fetcher>(shard_, source_, limits_, leader, hasTopicIds);
-    fetcher->add(copy);
+    const PartitionCopy::Listed* topic = topics.of(*copy);
+    if (topic != nullptr && (isCertain || !copy->contradicts(*topic)))
+      assign(copy, *topic);
+    else if (isCertain)
+      copy->fail(Error::unknownTopicOrPartition);
+    else if (copy->sourceLeader() < 0)
+      copy->fail(isCertain.failure());
   }
+}
+
+void LinkCopier::assign(const std::shared_ptr<PartitionCopy>& copy, const PartitionCopy::Listed& topic) {
+  const int32_t before = copy->sourceLeader();
+  copy->takeMetadata(topic);
+  const int32_t leader = copy->sourceLeader();
+  if (leader < 0 || leader == before) return;
+  const bool hasTopicIds = !copy->sourceId().isZero();
+  std::unique_ptr<Fetcher>& fetcher = fetchers_[{leader, hasTopicIds}];
+  if (!fetcher) fetcher = std::make_unique<Fetcher>(shard_, source_, limits_, leader, hasTopicIds);
+  fetcher->add(copy);
+}
+
+std::vector<std::string> topicsOf(const PartitionCopies& copies) {
+  std::vector<std::string> names;
+  for (const auto& copy : copies)
+    if (names.empty() || names.back() != copy->name().topic) names.push_back(copy->name().topic);
+  return names;
 }
 
 }  // namespace mq::link

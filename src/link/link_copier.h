@@ -10,7 +10,8 @@
 
 namespace mq::link {
 
-using PartitionCopies = std::vector<std::shared_ptr<PartitionCopy>>;
+using PartitionCopies = std::vector<std::shared_ptr<PartitionCopy>>;  // those of one topic are adjacent
+std::vector<std::string> topicsOf(const PartitionCopies& copies);
 
 class LinkCopier {
  public:
@@ -22,6 +23,7 @@ class LinkCopier {
 
  private:
   Co<void> findLeaders(PartitionCopies copies);
+  void assign(const std::shared_ptr<PartitionCopy>& copy, const PartitionCopy::Listed& topic);
 
   Shard& shard_;
   Source source_;

@@ -34,6 +34,7 @@ link_lib = static_library('link',
     'source_groups.cc',
     'source_settings.cc',
     'source_versions.cc',
+    'source_view.cc',
     'sync.cc',
   )),
   override_options: cold_options, include_directories: src_inc, dependencies: [link_uses, formats_dep, json_dep, re2_dep, replica_pch_dep])

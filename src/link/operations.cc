@@ -47,6 +47,7 @@ Co<Result<void>> changeLink(admin::Context& context, const admin::Principal& pri
     if (linked && request.kind == (linked->state == metadata::LinkedState::following ? Kind::resume : Kind::pause))
       unchanged.insert(topic.name);
   }
+  request.time = context.shard().wallNow();
   Result<void> changed = co_await context.controllerFor(principal).alterLink(request);
   if (request.validateOnly) co_return changed;
   std::vector<std::string> names = request.groups.empty() ? request.link.topics : request.groups;

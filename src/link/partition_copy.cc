@@ -18,6 +18,7 @@ constexpr Duration kFaultLastsAfter = 10s;
 constexpr int64_t kStoreCompletenessMsMin = 10'000;
 // With a tiny delete.retention.ms, no first copy could finish in time.
 constexpr int64_t kFirstCopyMsMin = 600'000;
+constexpr WallMs kNeverComplete{0};  // as completeUpTo: any tombstone may be missing
 
 std::string textOfFailure(const Failure& why) {
   return why.message.empty() ? fmt::format("{}: {}", why.error, meaningOf(why.error)) : why.message;
@@ -43,6 +44,8 @@ PartitionCopy::PartitionCopy(CopyContext& context, std::shared_ptr<replica::Part
   if (previous == nullptr || previous->replica_ != replica_ || !previous->topic_->isCopy()) return;
   progress_ = previous->progress_;
   wasEmptyAt_ = previous->wasEmptyAt_;
+  hasMissedTombstones_ = previous->hasMissedTombstones_;
+  sourceEpoch_ = previous->sourceEpoch_;
 }
 
 bool PartitionCopy::isCurrent() const {
@@ -90,10 +93,13 @@ void PartitionCopy::tick() {
   progress_.noteDeleteRetention(settings.deleteRetentionMs, shard_.wallNow());
   if (wasEmptyAt_ != kNoTimestamp && hasFirstCopyEnded()) wasEmptyAt_ = kNoTimestamp;
   if (isFollowing() && settings.cleanup.compacts) storeCompleteness();
+  const bool isIncomplete = mustCopyAnew();
   if (isRunning_ || shard_.now() < retryAt_) return;
   const Offset start = std::min(sourceStart_, replica_->highWatermark());
   if (hasLostCompaction()) {
     stop(Reason::policyChanged, atEnd(), "cleanup.policy no longer has compact, and the copy may have been compacted");
+  } else if (isIncomplete) {
+    copyAnew("by the topic's new settings, the source may have removed tombstones before they were copied");
   } else if (isFollowing()) {
     const bool mayDelete = settings.cleanup.deletes || !settings.remoteStorage;  // see Tier::moveStart()
     if (start > replica_->logStart() && mayDelete && !context_.partitions.isCleanupPaused())
@@ -111,6 +117,18 @@ void PartitionCopy::tick() {
 // The source may have kept what any replica of the copy has removed, or the reverse.
 bool PartitionCopy::hasLostCompaction() const {
   return isFollowing() && !replica_->settings().cleanup.compacts && linked().completeUpTo != kNoTimestamp;
+}
+
+// Settings are copied later than records, so records may have been accepted by a policy or retention that had ended.
+bool PartitionCopy::mustCopyAnew() {
+  const config::TopicSettings& settings = replica_->settings();
+  if (isEmpty()) {
+    progress_.forgetCompacted();
+    hasMissedTombstones_ = false;
+  } else if (settings.cleanup.compacts && progress_.behindAtCompactedMs(shard_.now()) > settings.deleteRetentionMs) {
+    hasMissedTombstones_ = true;
+  }
+  return hasMissedTombstones_ && isFollowing();
 }
 
 void PartitionCopy::copyAnew(const std::string& why) {
@@ -135,10 +153,15 @@ bool PartitionCopy::isInterruption(int64_t ms) const {
 
 void PartitionCopy::storeCompleteness() {
   const WallMs stored = linked().completeUpTo;
-  const WallMs known = stored == kNoTimestamp ? shard_.wallNow() : std::max(progress_.caughtUpAt(), wasEmptyAt_);
+  if (stored == kNoTimestamp) {
+    // A log with records was not compacted until now, so nothing was stored about how long it has been behind.
+    const WallMs time = isEmpty() ? shard_.wallNow() : kNeverComplete;
+    return context_.proposer.add(Proposer::Request::Kind::setComplete, *replica_, {.time = time});
+  }
+  const WallMs known = std::max(progress_.caughtUpAt(), wasEmptyAt_);
   const int64_t setting = replica_->settings().deleteRetentionMs;  // which the controller stores with the time
-  if (progress_.tombstonesKeptMs(known) < setting) return;
-  if (stored == kNoTimestamp ||
+  if (hasMissedTombstones_ || known <= stored || progress_.tombstonesKeptMs(known) < setting) return;
+  if (stored == kNeverComplete ||
       known - stored > std::max(linked().tombstonesKeptMs(setting) / 4, kStoreCompletenessMsMin))
     context_.proposer.add(Proposer::Request::Kind::setComplete, *replica_, {.time = known});
 }
@@ -161,20 +184,42 @@ void PartitionCopy::run(kj::Promise<Result<void>> step) {
 
 bool PartitionCopy::needsLeader() const { return sourceLeader_ < 0 && isWatched() && shard_.now() >= retryAt_; }
 
-void PartitionCopy::takeMetadata(const wire::MetadataResponse::MetadataResponseTopic& topic) {
+const wire::MetadataResponse::MetadataResponsePartition* PartitionCopy::entryIn(const Listed& topic) const {
+  using Entry = wire::MetadataResponse::MetadataResponsePartition;
+  const auto found = std::ranges::lower_bound(topic.partitions, name().partition, {}, &Entry::partitionIndex);
+  return found == topic.partitions.end() || found->partitionIndex != name().partition ? nullptr : &*found;
+}
+
+bool PartitionCopy::hasOtherId(const Listed& topic) const {
+  return !sourceId().isZero() && !topic.topicId.isZero() && topic.topicId != sourceId();
+}
+
+bool PartitionCopy::contradicts(const Listed& topic) const {
+  if (topic.errorCode != Error::none) return topic.errorCode == Error::unknownTopicOrPartition;
+  const auto* found = entryIn(topic);
+  if (found == nullptr || hasOtherId(topic)) return true;
+  const LeaderEpoch copied = isCurrent() && topic_->isCopy() ? replica_->lastEpoch() : kNoLeaderEpoch;
+  return found->leaderEpoch >= 0 && LeaderEpoch(found->leaderEpoch) < std::max(sourceEpoch_, copied);
+}
+
+bool PartitionCopy::isExpected(const Listed& topic) const {
+  if (!isCurrent() || !isWatched()) return true;  // it takes no metadata
+  return sourceEpoch_ != kNoLeaderEpoch && topic.errorCode == Error::none && !contradicts(topic) &&
+         entryIn(topic)->leaderId >= 0;
+}
+
+void PartitionCopy::takeMetadata(const Listed& topic) {
   if (!isCurrent() || !isWatched()) return;
   if (topic.errorCode == Error::unknownTopicOrPartition)
     return stopIfLasting(Reason::topicDeleted, atEnd(), "the source no longer has this topic");
   if (topic.errorCode != Error::none) return fail(topic.errorCode);
-  if (!sourceId().isZero() && !topic.topicId.isZero() && topic.topicId != sourceId()) {
+  if (hasOtherId(topic)) {
     return stop(
         Reason::topicRecreated, atEnd(),
         fmt::format("the source's topic was created again: its id is {} instead of {}", topic.topicId, sourceId()));
   }
-  using Entry = wire::MetadataResponse::MetadataResponsePartition;
-  const auto found = std::ranges::lower_bound(topic.partitions, name().partition, {}, &Entry::partitionIndex);
-  if (found == topic.partitions.end() || found->partitionIndex != name().partition)
-    return fail(Error::unknownTopicOrPartition);
+  const auto* found = entryIn(topic);
+  if (found == nullptr) return fail(Error::unknownTopicOrPartition);
   if (found->leaderId < 0) return fail(Error::leaderNotAvailable);
   // The leader may have lost records between its epochs.
   if (sourceLeader_ == found->leaderId && LeaderEpoch(found->leaderEpoch) > sourceEpoch_)
@@ -328,31 +373,39 @@ bool PartitionCopy::mayAppend(const BatchScan& scan, WallMs askedAt) {
                fmt::format("the controller has yet to raise the leader epoch above {}", scan.maxEpoch));
     return false;
   }
-  if (replica_->lastEpoch() == kNoLeaderEpoch) {
+  if (isEmpty()) {
     if (replica_->settings().cleanup.compacts && isInterruption(shard_.wallNow() - askedAt)) return false;
     wasEmptyAt_ = askedAt;
   }
-  return !scan.isCompacted || !replica_->settings().cleanup.compacts || !mayHaveMissedTombstones();
+  return !scan.isCompacted || mayTakeCompacted();
 }
 
-// The source has compacted records that were not copied yet. If it returns true, it has begun the cure.
-bool PartitionCopy::mayHaveMissedTombstones() {
-  const bool isFirstCopy = wasEmptyAt_ != kNoTimestamp;
+// The source has compacted records that were not copied yet. If it returns false, it has begun the cure.
+bool PartitionCopy::mayTakeCompacted() {
+  const bool isFirstCopy = wasEmptyAt_ != kNoTimestamp, compacts = replica_->settings().cleanup.compacts;
   const WallMs now = shard_.wallNow(), stored = linked().completeUpTo,
-               known = std::max(progress_.caughtUpAt(), wasEmptyAt_);
+               known = std::max(progress_.caughtUpAt(), wasEmptyAt_), complete = std::max(stored, known);
   progress_.noteDeleteRetention(replica_->settings().deleteRetentionMs, now);
-  const int64_t behindMs = now - std::max(stored, known);
-  if (now - stored <= linked().tombstonesKeptMs(progress_.tombstonesKeptMs(stored)) ||
-      now - known <= progress_.tombstonesKeptMs(known) || (isFirstCopy && behindMs <= kFirstCopyMsMin))
-    return false;
-  const std::string why = fmt::format(
-      "the copy is {} s behind, which exceeds delete.retention.ms, so it may have missed tombstones", behindMs / 1000);
-  if (isFirstCopy) {  // a second copy would be no faster
+  const auto isRecent = [&](WallMs time, int64_t keptMs) { return time > kNeverComplete && now - time <= keptMs; };
+  if (isRecent(stored, linked().tombstonesKeptMs(progress_.tombstonesKeptMs(stored))) ||
+      isRecent(known, progress_.tombstonesKeptMs(known)) || (isFirstCopy && isRecent(complete, kFirstCopyMsMin)) ||
+      (!compacts && (isFirstCopy || topic_->acceptsGaps))) {
+    if (!isFirstCopy) progress_.tookCompacted(now - complete, shard_.now());
+    return true;
+  }
+  const std::string why =
+      complete > kNeverComplete
+          ? fmt::format("the copy is {} s behind, which exceeds delete.retention.ms, so it may have missed tombstones",
+                        (now - complete) / 1000)
+          : "the source began to compact while the copy was behind, so it may have missed tombstones";
+  if (!compacts) {  // the policy may be about to arrive
+    stopIfLasting(Reason::missingOffsets, atEnd(), "a batch lacks records, so the log was compacted; " + why);
+  } else if (isFirstCopy) {  // a second copy would be no faster
     stop(Reason::tooFarBehind, atEnd(), why);
   } else {
     copyAnew(why);
   }
-  return true;
+  return false;
 }
 
 Co<void> PartitionCopy::append(BatchScan scan, ResponseFrame frame) {
@@ -509,7 +562,7 @@ PartitionStatus PartitionCopy::status() {
   if (watch_ == Watch::lateWrite) status.lateWrites = OffsetRange{watchedEnd_, status.sourceEnd.value_or(watchedEnd_)};
   const auto producers = replica_->producers();
   // It does not serve, or is about to stop, so no cut-over may rely on this status.
-  if (!producers || hasLostCompaction()) status.leaderEpoch = kNoLeaderEpoch;
+  if (!producers || hasLostCompaction() || mustCopyAnew()) status.leaderEpoch = kNoLeaderEpoch;
   for (const replica::ActiveProducer& producer : producers.value_or(std::vector<replica::ActiveProducer>())) {
     if (producer.transactionStart >= Offset(0))
       status.openTransactions.push_back({producer.id, producer.epoch, producer.transactionStart});

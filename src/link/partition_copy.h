@@ -31,6 +31,7 @@ struct FetchPosition {
 class PartitionCopy {
  public:
   using Fetched = wire::FetchResponse::PartitionData;
+  using Listed = wire::MetadataResponse::MetadataResponseTopic;  // with its partitions in order
 
   // `previous` is that of an earlier epoch of the same leader, or null.
   PartitionCopy(CopyContext& context, std::shared_ptr<replica::Partition> replica, const PartitionCopy* previous);
@@ -44,7 +45,10 @@ class PartitionCopy {
   // --- the source's metadata
   int32_t sourceLeader() const { return isCurrent() ? sourceLeader_ : -1; }
   bool needsLeader() const;
-  void takeMetadata(const wire::MetadataResponse::MetadataResponseTopic& topic);  // its partitions in order
+  // It lacks the partition, or has another topic id or a lower epoch, as a broker with old metadata might.
+  bool contradicts(const Listed& topic) const;
+  bool isExpected(const Listed& topic) const;  // it names a leader, in a known epoch or a later one
+  void takeMetadata(const Listed& topic);
 
   // --- Fetch
   std::optional<FetchPosition> position();  // nullopt: not now
@@ -92,12 +96,16 @@ class PartitionCopy {
   bool isWatched() const;
   const metadata::LinkedPartition& linked() const;
   FetchPosition nextPosition() const;
+  const wire::MetadataResponse::MetadataResponsePartition* entryIn(const Listed& topic) const;  // or null
+  bool hasOtherId(const Listed& topic) const;
 
   void findLateWrite(Bytes records);
   Co<void> beginOverlapCheck();
   bool checkOverlap(Bytes& records);
   bool mayAppend(const BatchScan& scan, WallMs askedAt);
-  bool mayHaveMissedTombstones();
+  bool mayTakeCompacted();
+  bool isEmpty() const { return replica_->lastEpoch() == kNoLeaderEpoch; }
+  bool mustCopyAnew();
   bool hasLostCompaction() const;
   void copyAnew(const std::string& why);
   Co<void> append(BatchScan scan, ResponseFrame frame);
@@ -131,6 +139,7 @@ class PartitionCopy {
   bool sourceLacksLastEpoch_ = false;
   bool checksCrc_ = false;
   std::optional<FetchPosition> afterAppend_;  // while an append is under way
+  bool hasMissedTombstones_ = false;          // by settings that arrived after the records
   WallMs wasEmptyAt_ = kNoTimestamp;          // until the first copy has caught up
 
   // After the promotion.

@@ -1,6 +1,7 @@
 #include "link/source.h"
 
 #include <algorithm>
+#include <set>
 
 #include "base/escape.h"
 #include "link/source_connection.h"
@@ -9,18 +10,121 @@
 #include "wire/metadata_request.h"
 
 namespace mq::link {
+namespace {
+
+constexpr CallOptions kMetadataOfOneBroker{.timeout = 5s};
+constexpr Duration kBriefWait = 1s;  // for a broker that the link can do without
+
+wire::MetadataRequest metadataRequestFor(std::optional<std::vector<std::string>> topics) {
+  wire::MetadataRequest request{.topics = std::nullopt, .allowAutoTopicCreation = false};
+  if (topics) {
+    request.topics.emplace();
+    for (std::string& name : *topics) request.topics->emplace_back().name = std::move(name);
+  }
+  return request;
+}
+
+Result<wire::MetadataResponse> unlessRefused(wire::MetadataResponse response) {
+  if (response.errorCode == Error::none) return response;
+  return failure(response.errorCode, "the source responds to Metadata with {}", response.errorCode);
+}
+
+}  // namespace
 
 struct Source::State {
   static constexpr size_t kIdlePerAddressMax = 4;
-  static constexpr Duration kSearchTime = 8s;  // after which no further address is tried
 
   explicit State(Result<SourceSettings> given) : settings(std::move(given)) {}
+
+  // All that are known, rotated by `first`.
+  std::vector<Address> addresses(size_t first) const {
+    std::vector<Address> all = settings->bootstrap;
+    for (const auto& entry : brokers)
+      if (std::ranges::count(all, entry.second) == 0) all.push_back(entry.second);
+    if (!all.empty()) std::ranges::rotate(all, all.begin() + static_cast<ptrdiff_t>(first % all.size()));
+    return all;
+  }
+  void chooseAnother() {
+    chosen.reset();
+    ++preferred;
+  }
 
   const Result<SourceSettings> settings;
   security::KeptToken token;
   std::map<int32_t, Address> brokers;
   std::multimap<Address, Connection> idle;
-  size_t candidate = 0;  // counts through the addresses; it stays at one that works
+  std::optional<Address> chosen;  // for kAnyBroker
+  std::vector<Address> silent;    // in the last survey, and since
+  size_t preferred = 0;           // among brokers with equally new metadata
+  size_t turn = 0;
+};
+
+// One round of Metadata requests to all addresses at once.
+class Source::Survey {
+ public:
+  Survey(Source& source, std::vector<std::string> topics) : source_(source), topics_(std::move(topics)) {}
+
+  Co<Result<SourceView>> run() {
+    for (const Address& address : source_.state_->addresses(source_.state_->preferred)) ask(address);
+    while (answers_.empty() && !pending_.empty()) co_await nextOutcome();
+    if (answers_.empty()) co_return reason_;
+    const Instant briefUntil = source_.shard_.now() + kBriefWait;
+    for (;;) {
+      for (const BrokerAnswer& answer : answers_)
+        for (const auto& broker : answer.metadata.brokers) ask(addressOf(broker));
+      // Comparing takes long with many partitions, so it is not repeated for each answer.
+      if (const Duration left = briefUntil - source_.shard_.now(); left > 0s && !pending_.empty()) {
+        co_await nextOutcome().exclusiveJoin(source_.shard_.after(left));
+        continue;
+      }
+      std::ranges::sort(answers_, {}, [this](const BrokerAnswer& answer) { return order_.at(answer.address); });
+      SourceView view = newestOf(answers_);
+      if (!waitsForMore(view)) co_return std::move(view);
+      co_await nextOutcome();
+    }
+  }
+
+ private:
+  void ask(const Address& address) {
+    if (!order_.emplace(address, order_.size()).second) return;
+    pending_.insert(address);
+    auto take = [this, address](Result<wire::MetadataResponse>&& response) {
+      pending_.erase(address);
+      if (response)
+        answers_.push_back({address, std::move(*response)});
+      else if (problemOf(reason_.error) == Problem::unreachable)  // any other reason says more
+        reason_ = response.failure();
+      if (waiter_.get() != nullptr) waiter_->fulfill();
+    };
+    auto failed = [](kj::Exception&& why) {
+      return Result<wire::MetadataResponse>(Failure(Error::networkException, describe(why)));
+    };
+    calls_.push_back(
+        source_.metadataAt(address, topics_).catch_(kj::mv(failed)).then(kj::mv(take)).eagerlyEvaluate(nullptr));
+  }
+
+  kj::Promise<void> nextOutcome() {
+    auto next = kj::newPromiseAndFulfiller<void>();
+    waiter_ = kj::mv(next.fulfiller);
+    return kj::mv(next.promise);
+  }
+
+  // A live broker gets the whole time of its request, unless it was silent before and a majority has responded.
+  bool waitsForMore(const SourceView& view) const {
+    return std::ranges::any_of(view.silent, [&](const Address& address) {
+      return pending_.contains(address) &&
+             (std::ranges::count(source_.state_->silent, address) == 0 || !view.checkMajority());
+    });
+  }
+
+  Source& source_;
+  const std::vector<std::string> topics_;
+  std::map<Address, size_t> order_;  // in which they were asked
+  std::set<Address> pending_;
+  std::vector<BrokerAnswer> answers_;
+  Failure reason_ = Error::networkException;
+  kj::Own<kj::PromiseFulfiller<void>> waiter_;
+  std::vector<kj::Promise<void>> calls_;
 };
 
 Problem problemOf(Error error) {
@@ -49,13 +153,17 @@ Source::~Source() noexcept(false) {}
 Co<Result<ResponseFrame>> Source::send(Exchange exchange, int32_t broker, CallOptions options) {
   Result<Connection> connection = co_await connectTo(broker);
   if (!connection) co_return connection.failure();
-  Result<ResponseFrame> response = co_await (*connection)->send(exchange, options);
-  if (response) {
-    keep(std::move(*connection));
-  } else {
-    state_->idle.erase((*connection)->address());  // each would take as long to fail
-    if (broker == kAnyBroker) ++state_->candidate;
-  }
+  Result<ResponseFrame> response = co_await sendOn(std::move(*connection), exchange, options);
+  if (!response && broker == kAnyBroker) state_->chooseAnother();
+  co_return response;
+}
+
+Co<Result<ResponseFrame>> Source::sendOn(Connection connection, Exchange exchange, CallOptions options) {
+  Result<ResponseFrame> response = co_await connection->send(exchange, options);
+  if (response)
+    keep(std::move(connection));
+  else
+    state_->idle.erase(connection->address());  // each would take as long to fail
   co_return response;
 }
 
@@ -79,18 +187,43 @@ Co<Result<std::function<int16_t(const wire::Message&)>>> Source::versions() {
 }
 
 Co<Result<wire::MetadataResponse>> Source::metadata(std::optional<std::vector<std::string>> topics) {
-  wire::MetadataRequest request{.topics = std::nullopt, .allowAutoTopicCreation = false};
-  if (topics) {
-    request.topics.emplace();
-    for (std::string& name : *topics) request.topics->emplace_back().name = std::move(name);
-  }
-  auto reply = co_await call(std::move(request));
+  auto reply = co_await call(metadataRequestFor(std::move(topics)));
   if (!reply) co_return reply.failure();
-  if (reply->errorCode != Error::none)
-    co_return failure(reply->errorCode, "the source responds to Metadata with {}", reply->errorCode);
   learnBrokers(*reply);
-  wire::MetadataResponse& response = *reply;
-  co_return std::move(response);
+  co_return unlessRefused(std::move(*reply));
+}
+
+Co<Result<wire::MetadataResponse>> Source::metadataAt(Address address, std::vector<std::string> topics) {
+  Result<Connection> connection = co_await connect(std::move(address));
+  if (!connection) co_return connection.failure();
+  const wire::MetadataRequest request = metadataRequestFor(std::move(topics));
+  wire::MetadataResponse response;
+  const Exchange exchange{wire::MetadataRequest::kDescriptor, &request, wire::MetadataResponse::kDescriptor, &response};
+  const Result<ResponseFrame> received = co_await sendOn(std::move(*connection), exchange, kMetadataOfOneBroker);
+  if (!received) co_return received.failure();
+  learnBrokers(response);
+  co_return unlessRefused(std::move(response));
+}
+
+Co<Result<wire::MetadataResponse>> Source::metadataInTurn(std::vector<std::string> topics) {
+  if (!state_->settings) co_return state_->settings.failure();
+  kj::Promise<Result<wire::MetadataResponse>> asking =
+      metadataAt(state_->addresses(state_->turn++).at(0), std::move(topics));
+  auto late = shard_.after(kBriefWait).then([] { return Result<wire::MetadataResponse>(Error::requestTimedOut); });
+  co_return co_await asking.exclusiveJoin(kj::mv(late));
+}
+
+Co<Result<SourceView>> Source::survey(std::vector<std::string> topics) {
+  if (!state_->settings) co_return state_->settings.failure();
+  Survey round(*this, std::move(topics));
+  Result<SourceView> view = co_await round.run();
+  if (!view) co_return std::move(view);
+  if (view->isDisputed) state_->chooseAnother();
+  state_->chosen = view->address;
+  state_->silent = view->silent;
+  if (view->checkMajority()) state_->brokers.clear();
+  learnBrokers(view->metadata);
+  co_return std::move(view);
 }
 
 Co<Result<int32_t>> Source::coordinatorOf(std::string group) {
@@ -107,8 +240,9 @@ Co<Result<int32_t>> Source::coordinatorOf(std::string group) {
 Co<Result<Source::Connection>> Source::connectTo(int32_t broker) {
   if (!state_->settings) co_return state_->settings.failure();
   if (broker == kAnyBroker) co_return co_await connectToAny();
+  if (!state_->brokers.contains(broker)) (void)co_await metadataInTurn({});  // the survey reports a failure
   if (!state_->brokers.contains(broker)) {
-    const auto renewed = co_await metadata(std::vector<std::string>());
+    const Result<SourceView> renewed = co_await survey({});
     if (!renewed) co_return renewed.failure();
   }
   if (!state_->brokers.contains(broker))
@@ -119,19 +253,14 @@ Co<Result<Source::Connection>> Source::connectTo(int32_t broker) {
 }
 
 Co<Result<Source::Connection>> Source::connectToAny() {
-  std::vector<Address> addresses = state_->settings->bootstrap;
-  for (const auto& entry : state_->brokers)
-    if (std::ranges::count(addresses, entry.second) == 0) addresses.push_back(entry.second);
-  const Instant deadline = shard_.now() + State::kSearchTime;
-  const size_t first = state_->candidate;
-  Failure reason = Error::networkException;
-  for (size_t i = first; i < first + addresses.size() && shard_.now() < deadline; ++i) {
-    Result<Connection> connection = co_await connect(addresses[i % addresses.size()]);
-    state_->candidate = connection ? i : i + 1;
+  if (state_->chosen) {
+    Result<Connection> connection = co_await connect(*state_->chosen);
     if (connection) co_return std::move(connection);
-    if (problemOf(reason.error) == Problem::unreachable) reason = connection.failure();  // any other reason says more
+    state_->chooseAnother();
   }
-  co_return reason;
+  const Result<SourceView> view = co_await survey({});
+  if (!view) co_return view.failure();
+  co_return co_await connect(view->address);
 }
 
 Co<Result<Source::Connection>> Source::connect(Address address) {
@@ -155,14 +284,14 @@ Co<Result<Source::Connection>> Source::connect(Address address) {
 // The next call takes the newest connection, because mq knows a fetch session only on the connection that created it.
 void Source::keep(Connection connection) {
   const Address address = connection->address();
+  std::erase(state_->silent, address);
   if (state_->idle.count(address) < State::kIdlePerAddressMax)
     state_->idle.emplace_hint(state_->idle.lower_bound(address), address, std::move(connection));
 }
 
+// One broker's list may be old, so only a survey removes an address.
 void Source::learnBrokers(const wire::MetadataResponse& response) {
-  state_->brokers.clear();
-  for (const auto& broker : response.brokers)
-    state_->brokers[broker.nodeId] = {broker.host, static_cast<uint16_t>(broker.port)};
+  for (const auto& broker : response.brokers) state_->brokers[broker.nodeId] = addressOf(broker);
 }
 
 }  // namespace mq::link

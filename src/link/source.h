@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "config/broker_settings.h"
+#include "link/source_view.h"
 #include "link/status.h"
 #include "runtime/shard.h"
 #include "wire/descriptor.h"
@@ -30,7 +31,7 @@ namespace mq::link {
 
 class SourceConnection;
 
-inline constexpr int32_t kAnyBroker = -1;
+inline constexpr int32_t kAnyBroker = -1;  // the one with the newest metadata in the last survey()
 
 struct CallOptions {
   int16_t versionMax = INT16_MAX;
@@ -88,13 +89,20 @@ class Source {
   // Likewise for every request. The function stays valid.
   Co<Result<std::function<int16_t(const wire::Message&)>>> versions();
 
-  // Of these topics, or of all. It creates none, and it renews the brokers' addresses.
+  // Of these topics, or of all. These three create none, and they renew the brokers' addresses.
   Co<Result<wire::MetadataResponse>> metadata(std::optional<std::vector<std::string>> topics);
+  // Each call asks the next broker, and waits for it only briefly. Its metadata may be old.
+  Co<Result<wire::MetadataResponse>> metadataInTurn(std::vector<std::string> topics);
+  // Asks all brokers, also those that only the answers name. It fails only if none responds.
+  Co<Result<SourceView>> survey(std::vector<std::string> topics);
+
   Co<Result<int32_t>> coordinatorOf(std::string group);  // also fails with the error code of FindCoordinator
 
  private:
   using Connection = std::unique_ptr<SourceConnection>;
   Co<Result<ResponseFrame>> send(Exchange exchange, int32_t broker, CallOptions options);
+  Co<Result<ResponseFrame>> sendOn(Connection connection, Exchange exchange, CallOptions options);
+  Co<Result<wire::MetadataResponse>> metadataAt(Address address, std::vector<std::string> topics);
   Co<Result<Connection>> connectTo(int32_t broker);
   Co<Result<Connection>> connectToAny();
   Co<Result<Connection>> connect(Address address);
@@ -102,6 +110,7 @@ class Source {
   void learnBrokers(const wire::MetadataResponse& response);
 
   struct State;
+  class Survey;
   Shard& shard_;
   const std::string link_;
   std::string clusterId_;

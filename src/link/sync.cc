@@ -64,12 +64,29 @@ class Sync::Worker {
     return false;
   }
 
+  // Old metadata would take settings and ACLs back. The epochs of a few copies help to tell the newest.
+  Co<Result<void>> chooseBroker() {
+    constexpr size_t kSampleMax = 20;
+    std::vector<std::string> sample;
+    bool hasTopics = false;
+    for (const auto& [id, topic] : context_.image().links().topics) {
+      if (topic->link != link_.name) continue;
+      hasTopics = true;
+      if (topic->isCopy() && sample.size() < kSampleMax) sample.push_back(context_.image().topic(id)->name);
+    }
+    const Result<SourceView> view = co_await source_.survey(std::move(sample));
+    if (!view) co_return view.failure();
+    co_return hasTopics ? view->checkMajority() : Result<void>();
+  }
+
   Co<bool> copyTopics() {
     if (!copiesTopics()) {
       topics_ = {};
       plan_ = {};
       co_return false;
     }
+    if (const Result<void> chosen = co_await chooseBroker(); !chosen)
+      co_return record(topics_, chosen, problemOf(chosen.errorCode()));
     Result<Plan> plan = co_await planLink(context_, source_, link_);
     if (!plan) co_return record(topics_, plan.failure(), problemOf(plan.errorCode()));
     plan_ = std::move(*plan);

@@ -52,16 +52,22 @@ Co<Result<SourceLeaders>> findSourceLeaders(Source& source, std::map<std::string
   std::vector<std::string> names;
   names.reserve(topics.size());
   for (const auto& topic : topics) names.push_back(topic.first);
-  const auto response = co_await source.metadata(std::move(names));
-  if (!response) co_return response.failure();
+  const Result<SourceView> view = co_await source.survey(std::move(names));
+  if (!view) co_return view.failure();
+  const auto waitFor = [](const Result<void>& check) {
+    return failure(kPending, "The command waits: {}.", check.failure().message);
+  };
+  if (const Result<void> heard = view->checkMajority(); !heard) co_return waitFor(heard);
+  const Result<void> isCertain = view->checkUnanimous();
   SourceLeaders leaders;
-  for (const auto& topic : response->topics) {
+  for (const auto& topic : view->metadata.topics) {
     const std::string name = topic.name.value_or("");
     const auto expected = topics.find(name);
     if (expected == topics.end() || topic.errorCode == Error::unknownTopicOrPartition) continue;
     if (topic.errorCode != Error::none) co_return sourceFailure("describe the topic " + name, topic.errorCode);
     if (!expected->second.isZero() && topic.topicId != expected->second)
-      co_return failure(kRefused, "The source has deleted the topic {} and created it again.", name);
+      co_return isCertain ? failure(kRefused, "The source has deleted the topic {} and created it again.", name)
+                          : waitFor(isCertain);
     topics.erase(expected);
     for (const auto& partition : topic.partitions) {
       if (partition.leaderId < 0)
@@ -69,7 +75,8 @@ Co<Result<SourceLeaders>> findSourceLeaders(Source& source, std::map<std::string
       leaders[{name, partition.partitionIndex}] = {partition.leaderId, LeaderEpoch(partition.leaderEpoch)};
     }
   }
-  if (!topics.empty()) co_return failure(kRefused, "The source has no topic {}.", topics.begin()->first);
+  if (!topics.empty())
+    co_return isCertain ? failure(kRefused, "The source has no topic {}.", topics.begin()->first) : waitFor(isCertain);
   co_return std::move(leaders);
 }
 

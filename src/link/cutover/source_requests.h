@@ -17,6 +17,7 @@ struct SourceLeader {
 };
 using SourceLeaders = std::map<TopicPartition, SourceLeader>;
 // Of all partitions of these topics. Fails if a topic is missing or has another id, or if a partition has no leader.
+// It asks all brokers, and is pending until most of them respond.
 Co<Result<SourceLeaders>> findSourceLeaders(Source& source, std::map<std::string, TopicId> topics);
 
 enum class LogEdge : bool { start, end };  // the end includes the records above the high watermark

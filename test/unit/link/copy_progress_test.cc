@@ -59,6 +59,16 @@ TEST_CASE("CopyProgress: a backlog is as old as its last committed record, unles
   CHECK_FALSE(statusOf(progress, 20, 50).lagTime.has_value());
 }
 
+TEST_CASE("CopyProgress: the longest delay of compacted records is kept while settings may still arrive") {
+  CopyProgress progress;
+  progress.tookCompacted(5000, instantAt(10));
+  progress.tookCompacted(20, instantAt(500));
+  CHECK(progress.behindAtCompactedMs(instantAt(500)) == 5000);
+  CHECK(progress.behindAtCompactedMs(instantAt(700)) == 0);
+  progress.tookCompacted(20, instantAt(700));
+  CHECK(progress.behindAtCompactedMs(instantAt(700)) == 20);
+}
+
 TEST_CASE("CopyProgress: the lag is unknown without recent contact, while not copying, and ahead of the source") {
   CopyProgress progress;
   CHECK_FALSE(statusOf(progress, 0, 0).sourceEnd.has_value());
