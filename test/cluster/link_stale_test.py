@@ -5,7 +5,7 @@ import pytest
 
 from support.link_copies import SMALL, contents, now_ms, wait_equal
 from support.link_cutover import refused
-from support.links import WITHIN, create_link, linked_topic, target_node, wait_topic
+from support.links import WITHIN, create_link, linked_topic, target_node, wait_copied, wait_topic
 from support.node import Node
 from support.records import keyed
 from support.relay import Relay
@@ -64,8 +64,12 @@ def test_a_broker_that_is_cut_off_decides_nothing():
             wait_topic(target, topic, state="following", lag_records=None)
 
 
+def sync_every(target, ms):
+    target.mq("config", "set", "--broker", "1", f"link.sync.interval.ms={ms}")
+
+
 def compact_a_tombstone_away(source, **changes):
-    """Its batch keeps another record, and the log keeps a batch at each offset that the copy lacks."""
+    """Its batch keeps another record, so there is no gap between batches."""
     send(source, "t", keyed([(b"deleted", None), (b"beside", b"x")], now_ms()))
     source.mq("topic", "alter", "t", "--yes", *(f"--config={key.replace('_', '.')}={value}" for key, value in changes.items()))
     def is_gone():
@@ -77,8 +81,6 @@ def compact_a_tombstone_away(source, **changes):
 @pytest.mark.parametrize(("policy", "arrives"), [("delete", "in the pause"), ("delete", "later"), ("compact", "later")])
 def test_a_copy_misses_no_tombstone_when_the_settings_change_in_a_pause(policy, arrives):
     with Node(*SMALL) as source, target_node(source, *SMALL) as target:
-        def sync_every(ms):
-            target.mq("config", "set", "--broker", "1", f"link.sync.interval.ms={ms}")
         create(source, "t", internal_segment_bytes=1024, min_cleanable_dirty_ratio=0.01, cleanup_policy=policy)
         send(source, "t", keyed([(b"deleted", b"old"), (b"kept", b"value")], now_ms()))
         create_link(target)
@@ -86,14 +88,14 @@ def test_a_copy_misses_no_tombstone_when_the_settings_change_in_a_pause(policy, 
         wait_topic(target, "t", lag_records=0)
         target.mq("link", "pause", "t")
         if arrives == "later":
-            sync_every(3_600_000)
+            sync_every(target, 3_600_000)
         compact_a_tombstone_away(source, cleanup_policy="compact", delete_retention_ms=200)
         if arrives == "in the pause":
             assert eventually(lambda: "compact" in target.mq("config", "get", "-t", "t", "cleanup.policy").stdout, WITHIN)
 
         target.mq("link", "resume", "t")
-        assert eventually(lambda: contents(target, "t")[1] == contents(source, "t")[1], WITHIN)
-        sync_every(200)
+        wait_copied(source, target, "t")
+        sync_every(target, 200)
         def is_exact():
             held = contents(target, "t")
             return isinstance(held, tuple) and b"kept" in held[2] and b"deleted" not in held[2]
@@ -107,8 +109,8 @@ def test_a_topic_that_was_compacted_only_during_a_pause_stops():
         create_link(target)
         wait_equal(source, target, "t")
         target.mq("link", "pause", "t")
+        sync_every(target, 3_600_000)
         compact_a_tombstone_away(source, cleanup_policy="compact")
         source.mq("topic", "alter", "t", "--yes", "-c", "cleanup.policy=delete")
-        assert eventually(lambda: "compact" not in target.mq("config", "get", "-t", "t", "cleanup.policy").stdout, WITHIN)
         target.mq("link", "resume", "t")
         wait_topic(target, "t", state="stopped", reason="missing-offsets")
