@@ -14,6 +14,7 @@ constexpr Time::duration kRetryIntervalMax = 30s;
 Time::duration refreshDelay(const Credentials& credentials, Time now) {
   if (!credentials.expiry) return kRereadInterval;
   const Time::duration remaining = *credentials.expiry - now;
+  if (remaining <= 0s) return kRetryIntervalMax;
   return std::max({remaining - kRefreshAhead, remaining / 2, kRetryIntervalMin});
 }
 
@@ -33,7 +34,9 @@ Credentials CredentialCache::get(Deadline deadline, Time now) {
 
 void CredentialCache::reject(const AccessKey& key) {
   const std::lock_guard lock(mutex_);
-  if (current_ && current_->key == key) current_.reset();
+  if (!current_ || current_->key != key) return;
+  current_.reset();
+  if (!failure_) retryAt_ = {};
 }
 
 void CredentialCache::refresh(std::unique_lock<std::mutex>& lock, Deadline deadline, Time now) {
@@ -52,15 +55,15 @@ void CredentialCache::refresh(std::unique_lock<std::mutex>& lock, Deadline deadl
   isRefreshing_ = false;
   refreshed_.notify_all();
   failure_ = failure;
+  retryAt_ = Clock::now() + kRetryIntervalMin;
   if (fetched) {
     refreshAt_ = Clock::now() + refreshDelay(*fetched, now);
     current_ = std::move(fetched);
     return;
   }
-  retryAt_ = Clock::now() + kRetryIntervalMin;
   if (!isUsable(now)) return;
   refreshAt_ = Clock::now() + std::min(refreshDelay(*current_, now), kRetryIntervalMax);
-  warn_(fmt::format("cannot refresh the S3 credentials; the current ones are still valid: {}", failure_->what()));
+  warn_(fmt::format("cannot refresh the S3 credentials; the current ones stay in use: {}", failure_->what()));
 }
 
 }  // namespace mq::stores

@@ -20,7 +20,9 @@ class CredentialCache {
  private:
   using Clock = std::chrono::steady_clock;
 
-  bool isUsable(Time now) const { return current_ && (!current_->expiry || now < *current_->expiry); }
+  bool isUsable(Time now) const {
+    return current_ && (!current_->expiry || current_->outlivesExpiry || now < *current_->expiry);
+  }
   void refresh(std::unique_lock<std::mutex>& lock, Deadline deadline, Time now);
 
   const CredentialChain chain_;
@@ -30,7 +32,7 @@ class CredentialCache {
   std::optional<Credentials> current_;
   std::optional<Failure> failure_;  // of the last refresh
   Clock::time_point refreshAt_;     // while the credentials are usable
-  Clock::time_point retryAt_;       // while they are not, and the last refresh has failed
+  Clock::time_point retryAt_;       // while they are not
   bool isRefreshing_ = false;
 };
 

@@ -206,7 +206,9 @@ Credentials CredentialChain::fromInstanceMetadata(Deadline deadline) const {
                     .isLocal = true};
   const std::string roles = request(deadline, query, kSource);
   query.url += percentEncode(trimmed(std::string_view(roles).substr(0, roles.find('\n'))), "+=,@");
-  return parseCredentialsJson(request(deadline, query, kSource), kSource);
+  Credentials credentials = parseCredentialsJson(request(deadline, query, kSource), kSource);
+  credentials.outlivesExpiry = true;
+  return credentials;
 }
 
 }  // namespace mq::stores

@@ -16,7 +16,8 @@ namespace mq::stores {
 struct Credentials {
   AccessKey key;
   std::optional<Time> expiry;
-  std::string source;  // for messages
+  std::string source;           // for messages
+  bool outlivesExpiry = false;  // AWS may go on accepting them while their issuer is impaired
 };
 
 class CredentialChain {

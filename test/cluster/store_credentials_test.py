@@ -149,6 +149,24 @@ def test_rejected_credentials_are_replaced_within_the_call():
         assert cloud.key_used_by(store) == "rotated"
 
 
+def test_expired_credentials_of_an_instance_serve_until_the_store_rejects_them():
+    with Cloud() as cloud:
+        cloud.lifetime = -60
+        cloud.s3.responder = lambda _: Response(204)
+        store = cloud.open("instance")
+        assert [cloud.key_used_by(store) for _ in range(3)] == ["instance-1"] * 3
+
+        cloud.lifetime = 2
+        store = cloud.open("instance")
+        assert cloud.key_used_by(store) == "instance-2"
+        cloud.is_down = True
+        assert eventually(lambda: time.time() > cloud.expiries["instance-2"], 30)
+        assert cloud.key_used_by(store) == "instance-2" and "cannot refresh" in store.warnings[0]
+        cloud.s3.responder = cloud.store
+        with fails(TRY_AGAIN, "instance metadata service", "HTTP 503"):
+            store.remove("k")
+
+
 def test_short_tokens_outlast_a_failing_issuer():
     with Cloud() as cloud:
         cloud.lifetime = 5
