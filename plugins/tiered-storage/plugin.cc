@@ -20,6 +20,9 @@ constexpr mq_setting kSettings[] = {
     {"profile", "The profile in ~/.aws/credentials and ~/.aws/config. Default: AWS_PROFILE, or default."},
     {"ca.file", "A PEM file with the certificates to trust. Default: AWS_CA_BUNDLE, or those of the system."},
     {"storage.class", "The storage class of new records, such as STANDARD_IA. Default: that of the bucket."},
+    {"server.side.encryption",
+     "How the store encrypts new objects: AES256, aws:kms or aws:kms:dsse. Default: as the bucket does."},
+    {"kms.key.id", "The KMS key for aws:kms and aws:kms:dsse. Default: the key that AWS manages for S3."},
     {nullptr, nullptr},
 };
 

@@ -24,10 +24,9 @@ Verdict judgeKms(const HttpResponse& response, const S3Error& error, std::string
   if (response.status >= 500 || mentions(error, {"throttling", "limitexceeded", "internalexception", "timeout"}))
     return {MQ_TRY_AGAIN, "KMS is unavailable or limits the request rate; an S3 Bucket Key needs fewer requests"};
   if (error.code.contains("AccessDenied"))
-    return {
-        MQ_REFUSED,
-        fmt::format("the credentials from {} need kms:GenerateDataKey and kms:Decrypt on the bucket's key", keySource)};
-  return {MQ_REFUSED, "check that the bucket's KMS key exists and is enabled"};
+    return {MQ_REFUSED,
+            fmt::format("the credentials from {} need kms:GenerateDataKey and kms:Decrypt on the KMS key", keySource)};
+  return {MQ_REFUSED, "check that the KMS key of the bucket, or kms.key.id, exists and is enabled"};
 }
 
 Verdict judgeAddress(const HttpResponse& response, const S3Error& error, std::string_view region) {
@@ -39,7 +38,8 @@ Verdict judgeAddress(const HttpResponse& response, const S3Error& error, std::st
   return {MQ_REFUSED, "check endpoint and region in [plugins.tiered-storage]"};
 }
 
-Verdict judge(const HttpResponse& response, const S3Error& error, std::string_view keySource, std::string_view region) {
+Verdict judge(const HttpResponse& response, const S3Error& error, std::string_view keySource, std::string_view region,
+              bool isPut) {
   if (error.code == "NoSuchKey") {
     const bool hasMarker = response.header("x-amz-delete-marker") == "true";
     return {MQ_NOT_FOUND, hasMarker ? "remove its delete marker to get the previous version back" : ""};
@@ -61,8 +61,11 @@ Verdict judge(const HttpResponse& response, const S3Error& error, std::string_vi
     return {MQ_REFUSED, "Object Lock protects the object; it stays until its retention period or legal hold ends"};
   if (response.status == 401 || response.status == 403)
     return {MQ_REFUSED, fmt::format("the credentials from {} need s3:GetObject, s3:PutObject, s3:DeleteObject and "
-                                    "s3:ListBucket",
-                                    keySource)};
+                                    "s3:ListBucket{}",
+                                    keySource,
+                                    isPut ? ". If a policy demands encryption, check server.side.encryption and "
+                                            "kms.key.id in [plugins.tiered-storage]"
+                                          : "")};
   if (response.status == 429 ||
       isOneOf(error.code, {"SlowDown", "Throttling", "ThrottlingException", "RequestLimitExceeded"}))
     return {MQ_TRY_AGAIN, "the store limits the request rate"};
@@ -110,9 +113,9 @@ bool S3Error::rejectsCredentials() const {
                         "SignatureDoesNotMatch"});
 }
 
-Failure explain(const HttpResponse& response, std::string_view keySource, std::string_view region) {
+Failure explain(const HttpResponse& response, std::string_view keySource, std::string_view region, bool isPut) {
   const S3Error error = S3Error::parse(response.body);
-  const Verdict verdict = judge(response, error, keySource, region);
+  const Verdict verdict = judge(response, error, keySource, region, isPut);
   std::string text = fmt::format("HTTP {}", response.status);
   if (!error.code.empty()) text += " " + error.code;
   if (!error.message.empty()) text += fmt::format(" ({})", error.message);

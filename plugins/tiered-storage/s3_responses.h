@@ -19,7 +19,7 @@ struct S3Error {
 
 // What the call reports for a response that is not a success. `keySource` says where the access key came from,
 // and `region` is the one that the request was signed for.
-Failure explain(const HttpResponse& response, std::string_view keySource, std::string_view region);
+Failure explain(const HttpResponse& response, std::string_view keySource, std::string_view region, bool isPut = false);
 
 // A page of ListObjectsV2.
 struct ListPage {

@@ -1,5 +1,6 @@
 #include "s3_store.h"
 
+#include <algorithm>
 #include <atomic>
 #include <random>
 #include <set>
@@ -48,6 +49,21 @@ std::string readableClass(std::string name) {
   return name;
 }
 
+Headers encryptionHeaders(const AwsConfig& config) {
+  const std::string mode = config.setting("server.side.encryption"), key = config.setting("kms.key.id");
+  const bool usesKms = mode == "aws:kms" || mode == "aws:kms:dsse";
+  if (!mode.empty() && mode != "AES256" && !usesKms)
+    fail(MQ_REFUSED, "server.side.encryption in [plugins.tiered-storage] must be AES256, aws:kms or aws:kms:dsse");
+  if (!key.empty() && !usesKms)
+    fail(MQ_REFUSED, "kms.key.id in [plugins.tiered-storage] needs server.side.encryption = \"aws:kms\"");
+  if (std::ranges::any_of(key, [](char c) { return c <= ' ' || c > '~'; }))
+    fail(MQ_REFUSED, "kms.key.id in [plugins.tiered-storage] must be the id, alias or ARN of a key, without spaces");
+  Headers headers;
+  if (!mode.empty()) headers["x-amz-server-side-encryption"] = mode;
+  if (!key.empty()) headers["x-amz-server-side-encryption-aws-kms-key-id"] = key;
+  return headers;
+}
+
 // Empty if the ETag cannot be the MD5 of the object.
 std::string md5InEtag(const HttpResponse& response) {
   constexpr size_t kDigits = 32;
@@ -67,6 +83,7 @@ class S3Store final : public Store {
   S3Store(std::string_view url, const AwsConfig& config, const Warn& warn)
       : location_(S3Location::resolve(url, config)),
         storageClass_(readableClass(config.setting("storage.class"))),
+        encryption_(encryptionHeaders(config)),
         warn_(warn),
         http_("tiered-storage",
               config.setting("ca.file").empty() ? config.variable("AWS_CA_BUNDLE") : config.setting("ca.file")),
@@ -78,6 +95,7 @@ class S3Store final : public Store {
     S3Request request{.method = "PUT", .key = key, .content = &content};
     const Md5 md5 = contentMd5(deadline, content);
     request.headers = {{"content-md5", md5.base64}, {"content-type", "application/octet-stream"}};
+    request.headers.insert(encryption_.begin(), encryption_.end());
     // Only records get the class. The other objects are small or soon replaced, and cheaper classes bill minimums.
     if (!storageClass_.empty() && key.ends_with(".log")) request.headers["x-amz-storage-class"] = storageClass_;
     // A web server that answers everything with 200 must not pass for a store, or mq would delete its local copy.
@@ -192,7 +210,8 @@ class S3Store final : public Store {
         credentials = credentials_.get(deadline, storeTime());
         canSendAgain = canSendAgain || credentials.key != rejected;
       }
-      if (!canSendAgain || attempt == kSendAttemptsMax) throw explain(response, credentials.source, location_.region);
+      if (!canSendAgain || attempt == kSendAttemptsMax)
+        throw explain(response, credentials.source, location_.region, request.method == "PUT");
     }
   }
 
@@ -227,6 +246,7 @@ class S3Store final : public Store {
 
   const S3Location location_;
   const std::string storageClass_;
+  const Headers encryption_;  // of every put; a get must not have them
   const Warn warn_;
   HttpClient http_;
   CredentialCache credentials_;

@@ -1,6 +1,7 @@
 #include "sigv4.h"
 
 #include <fmt/ranges.h>
+#include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 
@@ -79,8 +80,17 @@ Headers sign(const RequestToSign& request, const AccessKey& key, std::string_vie
 }
 
 Md5 contentMd5(Deadline deadline, const Content& content) {
+  // MD5 is only a checksum here, so it need not come from a FIPS provider, which has none. If the configuration loads
+  // no other provider, a library context without a configuration has the default one.
+  std::unique_ptr<OSSL_LIB_CTX, void (*)(OSSL_LIB_CTX*)> library(nullptr, OSSL_LIB_CTX_free);
+  std::unique_ptr<EVP_MD, void (*)(EVP_MD*)> md5(EVP_MD_fetch(nullptr, "MD5", "-fips"), EVP_MD_free);
+  if (!md5) {
+    ERR_clear_error();
+    library.reset(OSSL_LIB_CTX_new());
+    md5.reset(EVP_MD_fetch(library.get(), "MD5", "-fips"));
+  }
   const std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> state(EVP_MD_CTX_new(), EVP_MD_CTX_free);
-  requireDigest(state && EVP_DigestInit_ex(state.get(), EVP_md5(), nullptr) == 1, "MD5");
+  requireDigest(md5 && state && EVP_DigestInit_ex(state.get(), md5.get(), nullptr) == 1, "MD5");
   std::vector<char> buffer(std::min<uint64_t>(content.size, kDigestReadBytes));
   for (uint64_t offset = 0; offset < content.size; offset += buffer.size()) {
     deadline.check();

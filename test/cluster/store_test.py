@@ -99,7 +99,9 @@ def test_invalid_urls_and_settings_say_what_to_write():
                                     ("s3://b/p?region=x", {}, "no parameters"), ("s3://b/p/../q", {}, "'..'"),
                                     ("s3://b", {"endpoint": "127.0.0.1:1"}, "invalid endpoint"), ("s3://b", {"storage_class": "GLACIER"}, "unreadable"),
                                     ("s3://b", {"region": "a/b"}, "invalid region"), ("s3://b", {"path_style": "yes"}, "true, false or auto"),
-                                    ("s3://b", {"access_key_id": "id"}, "secret.access.key"), ("s3://b", {"profile": "none"}, "'none'")]:
+                                    ("s3://b", {"access_key_id": "id"}, "secret.access.key"), ("s3://b", {"profile": "none"}, "'none'"),
+                                    ("s3://b", {"server_side_encryption": "kms"}, "must be AES256"), ("s3://b", {"kms_key_id": "k"}, "needs server.side"),
+                                    ("s3://b", {"server_side_encryption": "aws:kms", "kms_key_id": "k\n"}, "without spaces")]:
             with fails(REFUSED, word):
                 Store(url, bucket.environment, **settings)
         with Store(bucket.url, bucket.environment):
@@ -278,6 +280,21 @@ def test_s3_gives_only_records_the_storage_class():
         for key in "0.log", "0.meta", "manifest/1":
             store.put(key, b"x")
         assert [request.headers.get("x-amz-storage-class") for request in bucket.requests] == ["STANDARD_IA", None, None]
+
+
+def test_s3_asks_for_encryption_in_every_put_and_in_no_other_request():
+    mode, key = "x-amz-server-side-encryption", "x-amz-server-side-encryption-aws-kms-key-id"
+    with Bucket() as bucket:
+        bucket.fault = lambda request: error(403, "AccessDenied") if (request.method == "PUT") != (mode in request.headers) else None
+        with Store(bucket.url, bucket.environment) as store, fails(REFUSED, "server.side.encryption"):
+            store.put("k", b"x")
+        for settings in {"server_side_encryption": "AES256"}, {"server_side_encryption": "aws:kms", "kms_key_id": "alias/mq"}:
+            with Store(bucket.url, bucket.environment, **settings) as store:
+                store.put("k", b"x")
+                headers = bucket.requests[-1].headers
+                assert (headers[mode], headers.get(key)) == (settings["server_side_encryption"], settings.get("kms_key_id"))
+                assert store.get("k") == (b"x", 1) and store.keys() == ["k"]
+                store.remove("k")
 
 
 def test_s3_follows_a_temporary_redirect_with_a_new_signature():

@@ -1,5 +1,7 @@
 // The parts of plugins/tiered-storage that send nothing. test/cluster/store_test.py has those that do.
 #include <doctest/doctest.h>
+#include <openssl/evp.h>
+#include <openssl/provider.h>
 
 #include "credential_chain.h"
 #include "s3_location.h"
@@ -23,6 +25,21 @@ std::string addressOf(std::string_view url, Values settings, Values environment 
 }
 
 }  // namespace
+
+TEST_CASE("A put has its MD5 although OpenSSL is limited to FIPS algorithms") {
+  for (const char* name : {"default", "base"}) {  // the second has no digests
+    CAPTURE(name);
+    const std::unique_ptr<OSSL_LIB_CTX, void (*)(OSSL_LIB_CTX*)> library(OSSL_LIB_CTX_new(), OSSL_LIB_CTX_free);
+    const std::unique_ptr<OSSL_PROVIDER, int (*)(OSSL_PROVIDER*)> provider(OSSL_PROVIDER_load(library.get(), name),
+                                                                           OSSL_PROVIDER_unload);
+    REQUIRE(EVP_default_properties_enable_fips(library.get(), 1) == 1);
+    OSSL_LIB_CTX* const before = OSSL_LIB_CTX_set0_default(library.get());
+    mq_call call{};
+    CHECK(EVP_MD_fetch(nullptr, "MD5", nullptr) == nullptr);
+    CHECK(contentMd5(Deadline(call), {}).hex == "d41d8cd98f00b204e9800998ecf8427e");
+    OSSL_LIB_CTX_set0_default(before);
+  }
+}
 
 TEST_CASE("Signatures match AWS's examples") {
   CHECK(exampleSignature({"GET", "/test.txt", {}, {{"range", "bytes=0-9"}}, kEmptyPayloadHash}) ==
