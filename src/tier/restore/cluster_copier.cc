@@ -105,8 +105,9 @@ Co<Result<void>> ClusterCopier::copyMetadata() {
   const bool mayWait = metadata_ && encoded.definitionsCrc == definitionsCrc_ && !isDue(*metadata_);
   if (hasChanged && !mayWait) {
     const Attempt attempt = attemptAt(*image, shard_.random());
-    const Result<void> published = co_await publish(
-        clusterCopyPrefix(image->clusterId()), clusterCopyKey(image->clusterId(), attempt), std::move(encoded.bytes));
+    const Result<void> published =
+        co_await publish(clusterCopyPrefix(image->clusterId()), clusterCopyKey(image->clusterId(), attempt),
+                         std::move(encoded.bytes), !metadata_);
     if (!published) co_return published;
     metadata_ = Written{encoded.crc, shard_.now()};
     definitionsCrc_ = encoded.definitionsCrc;
@@ -125,7 +126,7 @@ Co<Result<void>> ClusterCopier::copyDefaults() {
   MetadataCopy copy;
   for (const auto& [name, value] : defaults) copy.topicDefaults.push_back({name, value});
   const std::string key = defaultsCopyKey(image->clusterId(), settings_.nodeId, attemptAt(*image, shard_.random()));
-  const Result<void> published = co_await publish(key.substr(0, key.rfind('/') + 1), key, encodeCopy(copy));
+  const Result<void> published = co_await publish(key.substr(0, key.rfind('/') + 1), key, encodeCopy(copy), false);
   if (published) copiedDefaults_ = std::move(defaults);
   co_return published;
 }
@@ -147,19 +148,22 @@ Co<Result<void>> ClusterCopier::copyOffsets(OffsetsSource::Led led) {
   }
   const Uuid cluster = feed_.image()->clusterId();
   const Attempt attempt{led.highWatermark.value(), led.epoch, shard_.random().next()};
-  const Result<void> published = co_await publish(offsetsCopyPrefix(cluster, led.partition),
-                                                  offsetsCopyKey(cluster, led.partition, attempt), std::move(bytes));
+  const Result<void> published =
+      co_await publish(offsetsCopyPrefix(cluster, led.partition), offsetsCopyKey(cluster, led.partition, attempt),
+                       std::move(bytes), !isKnown);
   // A copy from before the groups' first commit does not delay the one that has it.
   if (published)
     offsetsStates_[led.partition] = {led, {crc, copy->groups.empty() ? shard_.now() - interval() : shard_.now()}};
   co_return published;
 }
 
-Co<Result<void>> ClusterCopier::publish(std::string prefix, std::string key, Buffer bytes) {
+Co<Result<void>> ClusterCopier::publish(std::string prefix, std::string key, Buffer bytes, bool isFirst) {
   const Result<void> stored = co_await store_.put(key, std::move(bytes));
+  if (isFirst || !stored) stored_.erase(prefix);  // a failed put may have arrived
   if (!stored) co_return stored;
+  if (const auto known = stored_.find(prefix); known != stored_.end()) known->second.insert(known->second.begin(), key);
   store_.metrics().tierClusterCopies.add();
-  untidy_.insert(std::move(prefix));
+  untidy_[prefix] = std::move(key);
   if (!std::exchange(isTidying_, true)) tasks_.add(tidy());
   co_return Result<void>();
 }
@@ -168,13 +172,13 @@ Co<Result<void>> ClusterCopier::publish(std::string prefix, std::string key, Buf
 Co<void> ClusterCopier::tidy() {
   Backoff backoff(1s, 10s);
   while (!untidy_.empty() && store_.mayRemove()) {  // else a later copy starts this task again
-    const std::set<std::string> prefixes = std::exchange(untidy_, {});
+    const std::map<std::string, std::string> prefixes = std::exchange(untidy_, {});
     std::optional<std::string> problem;
-    for (const std::string& prefix : prefixes) {
-      const Result<void> removed = co_await removeOldCopies(prefix);
+    for (const auto& entry : prefixes) {
+      const Result<void> removed = co_await removeOldCopies(entry.first, entry.second);
       if (removed) continue;
       problem = removed.failure().message;
-      untidy_.insert(prefix);
+      untidy_.insert(entry);
     }
     removalProblem_ = problem;
     if (problem) co_await shard_.after(backoff.next(shard_.random()));
@@ -183,14 +187,20 @@ Co<void> ClusterCopier::tidy() {
   isTidying_ = false;
 }
 
-Co<Result<void>> ClusterCopier::removeOldCopies(std::string prefix) {
-  const auto listing = co_await store_.list(std::move(prefix));
-  if (!listing) co_return listing.failure();
-  const std::vector<std::string> copies = copiesByAge(*listing);
-  for (size_t left = copies.size(); left > kCopiesKept; --left) {  // the lock of the oldest ends first
-    const Result<void> removed = co_await store_.remove(copies[left - 1]);
+Co<Result<void>> ClusterCopier::removeOldCopies(std::string prefix, std::string written) {
+  std::vector<std::string> copies;
+  if (auto known = stored_.extract(prefix)) copies = std::move(known.mapped());
+  if (copies.empty()) {
+    const auto listing = co_await store_.list(prefix);
+    if (!listing) co_return listing.failure();
+    copies = copiesByAge(*listing);
+  }
+  for (; copies.size() > kCopiesKept; copies.pop_back()) {  // the lock of the oldest ends first
+    const Result<void> removed = co_await store_.remove(copies.back());
     if (!removed) co_return removed;
   }
+  // After a rollback, or a change of the writer, the newest copy may not be this shard's.
+  if (!copies.empty() && copies.front() == written && !untidy_.contains(prefix)) stored_[prefix] = std::move(copies);
   co_return Result<void>();
 }
 

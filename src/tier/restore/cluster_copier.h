@@ -3,10 +3,11 @@
 // Shard 0 of the live broker with the lowest id copies the metadata. Each shard copies the group offsets that it
 // coordinates. A copy is written only when its content has changed, and at most once per interval. The exception is a
 // change of topics, settings, ACLs or quotas, which is copied within a second.
+//
+// Stores bill each request, so a writer lists the old copies only after its first one, and then remembers them.
 #pragma once
 #include <functional>
 #include <map>
-#include <set>
 
 #include "controller/metadata_feed.h"
 #include "runtime/tasks.h"
@@ -56,8 +57,9 @@ class ClusterCopier {
   Co<Result<void>> copyMetadata();
   Co<Result<void>> copyDefaults();
   Co<Result<void>> copyOffsets(OffsetsSource::Led led);
-  Co<Result<void>> publish(std::string prefix, std::string key, Buffer bytes);
-  Co<Result<void>> removeOldCopies(std::string prefix);
+  // `isFirst`: another broker may have written the previous copy.
+  Co<Result<void>> publish(std::string prefix, std::string key, Buffer bytes, bool isFirst);
+  Co<Result<void>> removeOldCopies(std::string prefix, std::string written);
   Duration interval() const;
   bool isDue(const Written& written) const { return shard_.now() - written.at >= interval(); }
 
@@ -75,7 +77,8 @@ class ClusterCopier {
   config::Overrides copiedDefaults_;
   std::optional<Written> metadata_;
   std::map<int32_t, OffsetsState> offsetsStates_;
-  std::set<std::string> untidy_;  // prefixes that may have old copies
+  std::map<std::string, std::string> untidy_;  // prefixes that may have old copies, each with the last key written
+  std::map<std::string, std::vector<std::string>> stored_;  // the keys below a prefix, newest first; absent: unknown
   std::optional<std::string> problem_, removalProblem_;
   Tasks tasks_;
 };
