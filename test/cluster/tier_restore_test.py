@@ -112,6 +112,51 @@ def test_missing_objects_stop_a_restore_unless_they_are_skipped():
             node.mq("tier", "verify")
 
 
+def test_records_that_no_manifest_lists_are_never_left_out_silently():
+    """The store is staged as a file-by-file copy may have it: its parts are from different times."""
+    with DirectoryStore(object_bytes=100_000) as store:
+        def keep(name):
+            kept[name] = shutil.copytree(store.path, store.base / name)
+
+        def stage(metadata, manifests, data):
+            [cluster] = kept["empty"].iterdir()
+            for pattern, names in ("cluster", metadata), ("*/0/manifest", manifests), ("*/0/data", data):
+                for folder in list((store.path / cluster.name).glob(pattern)):
+                    shutil.rmtree(folder)
+                for name in names.split():
+                    for folder in kept[name].glob(f"*/{pattern}"):
+                        shutil.copytree(folder, store.path / folder.relative_to(kept[name]), dirs_exist_ok=True)
+
+        kept = {}
+        with Node(*store.arguments) as old:
+            create(old, "idle", **LOCAL)
+            assert old.stop() == 0
+            keep("unnamed")
+            create(old.start(), "t", **TIERED)
+            assert old.stop() == 0
+            keep("empty")
+            send(old.start(), "t", batch([b"x" * 5000], 1))
+            for number in 1, 2, 3:
+                send(old if number == 1 else old.start(), "t", batch([b"x" * 5000], 1))  # seals the segment before it
+                assert eventually(lambda: rows(old, "tier", "status", "t")[0]["tieredEnd"] == number, WITHIN) and old.stop() == 0
+                keep(f"upload{number}")
+
+        with Node(*store.arguments) as node:
+            for metadata, manifests, data, code, words in [
+                    ("empty", "", "upload1", 1, "partition 0: no usable manifest lists 1 object with records from offset 0"),
+                    ("upload1", "upload1", "upload1 upload3", 1, "lists 2 objects with records from offset 1"),
+                    ("upload2", "upload1", "upload1", 1, "partition 0: offsets 1 to 1 were tiered"),
+                    ("unnamed", "", "upload3", 1, "is left out, because it has no readable manifest"),
+                    ("upload1", "upload1", "upload1 upload2", 0, "partition 0: records are left out")]:
+                stage(metadata, manifests, data)
+                assert words in restore(node, "--cluster", "--dry-run", code=code), words
+                assert words.removeprefix("partition 0: ") in restore(node, "--cluster", "--dry-run", "--skip-missing"), words
+            stage(metadata="empty", manifests="", data="upload3")
+            create(node, "t", **LOCAL)
+            assert "--as NAME" in restore(node, "t", code=6)
+            assert "--skip-missing" in restore(node, "t", "--as", "other", code=1) and len(topics(node)) == 1
+
+
 def test_cut_transactions_end_as_they_did_and_old_producer_ids_are_free():
     with DirectoryStore() as store:
         with Node(*store.arguments) as old, Client(old.port) as client:

@@ -295,6 +295,41 @@ def test_a_locked_bucket_still_gets_the_group_offsets():
         assert eventually(lambda: sum("/cluster/" in key for key in bucket.keys()) == 2, 60, 0.2), bucket.keys()
 
 
+def test_later_copies_of_the_cluster_need_no_listing():
+    def requests(method):
+        return [request.path + request.query.get("prefix", "") for request in bucket.requests if request.method == method]
+
+    def commit(position):
+        puts = sum("/offsets/" in key for key in requests("PUT"))
+        node.mq("group", "seek", "billing", f"t={position}")
+        assert eventually(lambda: sum("/offsets/" in key for key in requests("PUT")) > puts, 60), node.log()
+        assert eventually(lambda: sum("/offsets/" in key for key in bucket.keys()) <= 2, 60, 0.2), bucket.keys()
+
+    with Bucket() as bucket, node_on(bucket) as node:
+        node.mq("produce", "t", "--create", input=lines(10))
+        for position in range(1, 4):
+            commit(position)
+        bucket.requests.clear()
+        for position in range(4, 8):
+            commit(position)
+        assert [key for key in requests("GET") if "/offsets/" in key] == []
+
+
+def test_a_dry_run_reads_a_store_that_is_read_only():
+    with Bucket() as bucket:
+        with node_on(bucket) as node:
+            fill(node, "t", lines(10))
+            node.mq("config", "set", "log.retention.ms=123456789")
+            assert node.stop() == 0
+        bucket.fault = lambda request: error(403, "AccessDenied") if request.method in ("PUT", "DELETE") else None
+        with node_on(bucket) as node:
+            tried = node.mq("tier", "restore", "--cluster", "--dry-run", "-J")
+            assert json.loads(tried.stdout)["end"] == 10 and "the restore would fail" in tried.stderr, tried
+            refused = node.mq("tier", "restore", "--cluster", "--yes", check=False)
+            assert refused.returncode == 1 and "AccessDenied" in refused.stderr and "nothing was restored" in refused.stderr, refused
+            assert "123456789" not in node.mq("config", "get", "--broker", "1", "log.retention.ms").stdout
+
+
 def test_a_restore_keeps_a_trim_that_has_overtaken_an_upload():
     with Bucket() as bucket:
         refused = {"GET", "DELETE"}  # a manifest that cannot be read back is not committed

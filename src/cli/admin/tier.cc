@@ -281,8 +281,9 @@ std::vector<Command> tierCommands() {
       {.path = "tier status",
        .summary = "Show which records are in the store and which are local",
        .details = "The store has the offsets from START to before TIERED END. The leader's disk has those from LOCAL "
-                  "START to before END. LAG BYTES are sealed segments that wait for their upload. The command works "
-                  "while the store is unreachable, and shows why uploads or reads fail.",
+                  "START to before END. LAG BYTES are sealed segments that wait for their upload. Even without a "
+                  "lag, the records from TIERED END on are only on the brokers. The command works while the store is "
+                  "unreachable, and shows why uploads or reads fail.",
        .positionals = {topics},
        .flags = withBrokerFlags(withTableFlags({})),
        .examples = {{"mq tier status", "show all tiered partitions"}},

@@ -10,6 +10,7 @@
 #include "cli/client/offset_range.h"
 #include "cli/client/share_starts.h"
 #include "cli/output.h"
+#include "tier/keys.h"
 #include "tier/restore/restored_id.h"
 #include "wire/metadata_request.h"
 
@@ -54,7 +55,7 @@ class Restore {
     if (isWholeCluster_ || arguments_.has("group-offsets")) restoreGroupOffsets();
     awaitLeaders();
     if (!topics_.empty()) {
-      complain("records from END on were not in the store and are lost; new records get those offsets again");
+      complain("records from END on are lost; new records get those offsets again");
       if (!arguments_.has("adopt"))
         complain("the restored topics read the old objects but never delete them: keep those");
     }
@@ -98,6 +99,7 @@ class Restore {
     if (wanted || sources.size() > 1) {
       std::erase_if(sources, [&](const TierSource& source) { return std::ranges::none_of(source.topics, isWanted); });
     }
+    const size_t nameless = sources.size() > 1 ? 0 : reportNameless(survey, sources);
     if (survey.sources.empty()) {
       fail(exitNotFound, "{} has nothing to restore from {}; check remote.log.storage.url", url_,
            source_.isZero() ? "another cluster" : "cluster " + source_.toString());
@@ -109,6 +111,8 @@ class Restore {
     if (sources.size() > 1) {
       fail(exitUsage, "{} has several clusters; choose one with --from: {}", url_, describeSources(sources));
     }
+    if (nameless > 0 && isWholeCluster_ && !arguments_.has("skip-missing"))
+      fail(exitFailed, "nothing was restored. To restore the other topics, add --skip-missing");
     source_ = sources[0].clusterId;
     printNote("the source is cluster {} in {}", describeSources(sources), url_);
     for (const auto& topic : sources[0].topics) {
@@ -117,6 +121,17 @@ class Restore {
     if (!arguments_.has("adopt")) return;
     warnOfOtherReaders(arguments_.has("from") ? tiers_.require(tier::Action::survey, {}, "cannot list the store")
                                               : survey);
+  }
+
+  // Only those of the source, if there is one: a cluster whose objects were adopted keeps records without manifests.
+  static size_t reportNameless(const wire::TierResponse& survey, const std::vector<TierSource>& sources) {
+    size_t count = 0;
+    for (const auto& topic : survey.objects) {
+      if (!sources.empty() && !topic.key.starts_with(tier::clusterPrefix(sources[0].clusterId))) continue;
+      complain(topic.problem);
+      ++count;
+    }
+    return count;
   }
 
   void warnOfOtherReaders(const wire::TierResponse& survey) const {
@@ -170,6 +185,14 @@ class Restore {
     return response;
   }
 
+  void excuseReadOnlyStore(wire::TierResponse& result) {
+    if (result.errorCode != Error::kafkaStorageError || result.partitions.empty()) return;
+    result.errorCode = Error::none;
+    if (std::exchange(hasWarnedOfStore_, true)) return;
+    printNote("warning: without --dry-run the restore would fail, because it writes to the store: {}",
+              result.errorMessage.value_or(""));
+  }
+
   void restoreTopics(bool validateOnly) {
     size_t done = 0;
     for (RestoredTopic& topic : topics_) {
@@ -180,6 +203,7 @@ class Restore {
       request.sourceTopic = topic.source;
       topic.result = sendToLeaders(request);
       progress_.clear();
+      if (arguments_.has("dry-run")) excuseReadOnlyStore(topic.result);
       if (!validateOnly && !topic.result.existed && !topic.result.partitions.empty()) lastCreated_ = topic.name;
       outcome_.add("topic " + quoteShort(topic.name), topic.result.errorCode, topic.result.errorMessage);
     }
@@ -331,6 +355,7 @@ class Restore {
   Outcome outcome_;
   std::string url_;
   std::string lastCreated_;
+  bool hasWarnedOfStore_ = false;
   Uuid source_;
   std::vector<RestoredTopic> topics_;
 };
@@ -350,6 +375,9 @@ Command tierRestoreCommand() {
           "--cluster restores all topics, the dynamic settings, ACLs, quotas and group offsets. The store has no "
           "passwords and no secret settings, so create the users again. If the old cluster enforced ACLs or required a "
           "login, the new one must do so too; otherwise the command refuses.\n\n"
+          "The command fails if an object or a manifest is missing. It leaves out the one upload that follows a "
+          "partition's newest manifest, which the loss may have interrupted, and says so. A restore writes small "
+          "objects below the new cluster's id; --dry-run also works if the store is read-only.\n\n"
           "Without --adopt the old objects are never changed or deleted, which is safe for a rehearsal. With --adopt, "
           "retention and the deletion of a topic remove them. Adopt only if the old cluster will never run again. A "
           "restore can be repeated: it adds what is missing, and a later --adopt takes over the objects.\n\n"
@@ -363,7 +391,7 @@ Command tierRestoreCommand() {
            {.name = "as", .value = "NAME", .help = "give the restored topic another name"},
            {.name = "group-offsets", .help = "with one topic: also restore the offsets that groups committed for it"},
            {.name = "adopt", .help = "take over the old objects, so that retention deletes them"},
-           {.name = "skip-missing", .help = "leave gaps for missing objects instead of failing"},
+           {.name = "skip-missing", .help = "go on without missing objects and manifests instead of failing"},
            {.name = "keep-all", .help = "turn off retention for the restored records, so that expired ones stay"},
            kYes,
            kDryRun})),

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/wording.h"
 #include "record/builder.h"
 #include "storage/producer_state.h"
 #include "tier/era.h"
@@ -65,6 +66,51 @@ bool suggestsRollback(const std::vector<Mark>& marks, const Attempt& attempt) {
     const Era era{.takeOver = static_cast<uint64_t>(mark.number / kClaimsPerEra)};
     return mark.kind == MarkKind::copied || (mark.kind == MarkKind::claim && era.isClaimedSince(attempt));
   });
+}
+
+bool mayBeLostCommit(const MetadataCopy::CopiedPartition& copied, const Attempt& attempt) {
+  constexpr int64_t kRecoveryEpochs = 1'000'000;  // each round of recovery skips more
+  return attempt.epoch.value() + kRecoveryEpochs <= copied.leaderEpoch;
+}
+
+// An attempt that is older than an empty head has deleted records, unless a rebuilt quorum has lost its commit.
+bool hasDeletedRecords(const MetadataCopy::CopiedPartition& copied, const Attempt& attempt) {
+  return copied.start >= copied.end && !mayBeLostCommit(copied, attempt) && attempt.sequence <= copied.sequence;
+}
+
+struct LeftOut {
+  std::string what;
+  bool mayBeInterrupted = false;  // the chosen manifest may be the last one that was committed
+};
+
+// Finds the tiered records that the plan lacks. `sequence` is that of its manifest, if one was usable.
+std::optional<LeftOut> findLeftOut(std::string_view url, const TopicListings::Sizes& listing,
+                                   const PartitionSource& source, OffsetRange planned,
+                                   std::optional<int64_t> sequence) {
+  const MetadataCopy::CopiedPartition& copied = source.copied;
+  const std::string folder = folderPrefix(source.folder);
+  if (copied.start < copied.end && (!sequence || (*sequence < copied.sequence && planned.end < Offset(copied.end)))) {
+    return LeftOut{fmt::format("offsets {} to {} were tiered, but {} has no manifest for them below {}",
+                               sequence ? planned.end : Offset(copied.start), copied.end - 1, url, folder)};
+  }
+  size_t count = 0;
+  Offset first(INT64_MAX);
+  bool mayBeInterrupted = true;
+  for (auto at = listing.lower_bound(folder); at != listing.end() && at->first.starts_with(folder); ++at) {
+    const std::optional<ParsedKey> key = parseKey(at->first);
+    if (!key || key->kind != KeyKind::log || hasDeletedRecords(copied, key->attempt)) continue;
+    if (sequence && key->attempt.sequence <= *sequence) continue;
+    const bool isNext = sequence && key->attempt.sequence - 1 == *sequence;
+    if (isNext && planned.first < planned.end && key->offset < planned.end) continue;  // of a compaction
+    ++count;
+    first = std::min(first, key->offset);
+    mayBeInterrupted = mayBeInterrupted && isNext;
+  }
+  if (count == 0) return std::nullopt;
+  return LeftOut{fmt::format("no usable manifest lists {} with records from offset {} below {} in {}; an upload was "
+                             "interrupted, or the store was copied while it changed",
+                             counted(count, "object"), first, folder, url),
+                 mayBeInterrupted};
 }
 
 // The new cluster may have given the old producers' ids to new producers, whose batches must not count as duplicates.
@@ -178,8 +224,8 @@ Co<Result<PartitionPlan>> planPartition(StoreClient& store, TopicListings& listi
   const auto listing = co_await listings.of(source.folder.cluster, source.folder.topic);
   if (!listing) co_return listing.failure();
   const Offset knownStart(source.copied.start);
-  const bool wasEmpty = source.copied.start >= source.copied.end;
   std::optional<PartitionPlan> chosen;
+  std::optional<int64_t> chosenSequence;
   std::optional<Failure> defect;
   LeaderEpoch highestEpoch(source.copied.leaderEpoch);
   ProducerId nextProducerId{0};
@@ -188,10 +234,7 @@ Co<Result<PartitionPlan>> planPartition(StoreClient& store, TopicListings& listi
   for (const std::string& key : keys) {
     const Attempt attempt = parseKey(key).value_or(ParsedKey()).attempt;
     highestEpoch = std::max(highestEpoch, attempt.epoch);
-    // An older manifest than an empty head lists deleted records, unless a rebuilt quorum has lost its commit.
-    constexpr int64_t kRecoveryEpochs = 1'000'000;  // each round of recovery skips more
-    const bool mayBeLost = attempt.epoch.value() + kRecoveryEpochs <= source.copied.leaderEpoch;
-    if (chosen || (wasEmpty && !mayBeLost && attempt.sequence <= source.copied.sequence)) continue;
+    if (chosen || hasDeletedRecords(source.copied, attempt)) continue;
     const Result<ManifestRef> manifest = co_await loadManifest(store, key);
     if (manifest.errorCode() == Error::kafkaStorageError) co_return manifest.failure();
     if (!manifest) {
@@ -201,7 +244,8 @@ Co<Result<PartitionPlan>> planPartition(StoreClient& store, TopicListings& listi
     nextProducerId = std::max(nextProducerId, (*manifest)->nextProducerId);
     // A later manifest has its own start. After a rollback, the copied one may have passed other records.
     Offset start = attempt.sequence > source.copied.sequence ? Offset(0) : knownStart;
-    if (attempt.sequence - 1 == source.copied.sequence && !mayBeLost && (*manifest)->start < knownStart) {
+    if (attempt.sequence - 1 == source.copied.sequence && !mayBeLostCommit(source.copied, attempt) &&
+        (*manifest)->start < knownStart) {
       const Result<std::vector<Mark>> marks = co_await listMarks(store, markPrefix(source.folder.cluster));
       if (!marks) co_return marks.failure();
       if (!suggestsRollback(*marks, attempt)) start = knownStart;  // a trim has overtaken the upload
@@ -210,21 +254,21 @@ Co<Result<PartitionPlan>> planPartition(StoreClient& store, TopicListings& listi
     if (!checked) co_return checked.failure();
     if (!checked->defect || source.skipMissing) {
       chosen = std::move(checked->plan);
+      chosenSequence = attempt.sequence;
     } else if (!defect) {
       defect = checked->defect;
     }
   }
 
-  if (!chosen && !defect && !wasEmpty) {
-    defect = failure(Error::resourceNotFound, "offsets {} to {} were tiered, but {} has no manifest below {}",
-                     knownStart, source.copied.end - 1, store.url(), folderPrefix(source.folder));
-  }
-  if (!chosen && defect && !source.skipMissing) {
-    co_return failure(defect->error, "{}. To restore the other records, add --skip-missing", defect->message);
-  }
   const Offset knownEnd(std::max(source.copied.start, source.copied.end));
   PartitionPlan plan = chosen.value_or(PartitionPlan{.offsets = {knownEnd, knownEnd}});
+  const std::optional<LeftOut> leftOut = findLeftOut(store.url(), **listing, source, plan.offsets, chosenSequence);
+  if (!source.skipMissing && ((!chosen && defect) || (leftOut && !leftOut->mayBeInterrupted))) {
+    const Failure why = defect ? *defect : Failure(Error::resourceNotFound, leftOut.value_or(LeftOut()).what);
+    co_return failure(why.error, "{}. To restore the other records, add --skip-missing", why.message);
+  }
   if (defect) plan.notes.push_back(fmt::format("the newest manifest was not usable: {}", defect->message));
+  if (leftOut) plan.notes.push_back("records are left out: " + leftOut->what);
   noteCutTransactions(plan);
   const Result<void> replaced = co_await replaceLostObjects(store, plan);
   if (!replaced) co_return replaced.failure();

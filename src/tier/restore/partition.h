@@ -47,7 +47,8 @@ struct PartitionPlan {
   std::vector<std::string> notes;
 };
 
-// Takes the newest manifest whose objects all exist. If there is none, that is an error unless `skipMissing` is set.
+// Takes the newest manifest whose objects all exist. Unless `skipMissing` is set, it is an error if the plan lacks
+// records whose upload was committed, or if no manifest tells whether it was. The notes name all that is left out.
 Co<Result<PartitionPlan>> planPartition(StoreClient& store, TopicListings& listings, PartitionSource source);
 
 // The head that the plan leads to, without its manifest's key.

@@ -157,9 +157,11 @@ class TopicRestore {
       co_return failure(Error::unknownTopicOrPartition, "the topic was deleted in cluster {}", request_.sourceCluster);
     }
     std::vector<std::string> manifests;
+    std::map<int32_t, int64_t> uploads;
     for (const auto& object : **listing) {
       const std::optional<ParsedKey> key = parseKey(object.first);
       if (key && key->kind == KeyKind::manifest) manifests.push_back(object.first);
+      if (key && key->kind == KeyKind::log) uploads[key->folder.partition] = key->attempt.sequence;
     }
     // Partitions may have been added after the copy was written. The last of those has the topic's final size.
     std::ranges::sort(manifests, std::greater(), [](const std::string& key) {
@@ -168,10 +170,12 @@ class TopicRestore {
     });
     const Result<ManifestRef> manifest = co_await context_.source.firstReadable(std::move(manifests));
     if (!manifest) co_return manifest.failure();
-    co_return define(manifest->get());
+    co_return define(manifest->get(), uploads);
   }
 
-  Result<void> define(const Manifest* manifest) {
+  // `uploads` has the highest sequence among the records of each partition, which a manifest need not list.
+  Result<void> define(const Manifest* manifest, const std::map<int32_t, int64_t>& uploads) {
+    constexpr int64_t kPartitionsMax = 1'000'000;
     const auto copied = std::ranges::find(copy_->topics, request_.sourceTopic, &MetadataCopy::CopiedTopic::topicId);
     if (copied != copy_->topics.end()) {
       source_ = *copied;
@@ -183,13 +187,18 @@ class TopicRestore {
     }
     if (manifest != nullptr) {
       const int64_t count = std::max<int64_t>(manifest->partitionCount, int64_t{manifest->folder.partition} + 1);
-      constexpr int64_t kPartitionsMax = 1'000'000;
       if (count > kPartitionsMax) return context_.store.damaged(manifest->key(), "it claims too many partitions");
       source_.partitions.resize(std::max(source_.partitions.size(), static_cast<size_t>(count)));
     }
     // The copy may be older than the first upload.
     hasRecords_ = (manifest != nullptr && manifest->start < manifest->end()) ||
                   std::ranges::any_of(source_.partitions, [](const auto& part) { return part.start < part.end; });
+    for (const auto& [partition, sequence] : uploads) {
+      if (partition < 0 || partition >= kPartitionsMax) continue;
+      const auto index = static_cast<size_t>(partition);
+      source_.partitions.resize(std::max(source_.partitions.size(), index + 1));
+      hasRecords_ = hasRecords_ || sequence > source_.partitions[index].sequence;
+    }
     return {};
   }
 
@@ -242,9 +251,14 @@ class TopicRestore {
       co_return Result<void>();
     }
     if (done) done = co_await checkTarget();
-    if (done && hasRecords_) done = co_await context_.store.awaitPermit(&StoreAccess::write);
+    if (!done) co_return done;
+    if (hasRecords_) done = co_await context_.store.awaitPermit(&StoreAccess::write);
     if (done && !request_.validateOnly) done = co_await create();
-    co_return done;
+    if (done || !request_.validateOnly) co_return done;
+    // The response keeps the plan, for a dry run on a store that is read-only.
+    response_.errorCode = Error::kafkaStorageError;
+    response_.errorMessage = done.failure().message;
+    co_return Result<void>();
   }
 
   ObjectUse intendedUse() const {
@@ -343,7 +357,7 @@ class TopicRestore {
 
   // Reports the partitions as they will be after the first check of retention.
   void describePlans(const config::TopicSettings& settings) {
-    if (!isTiered_) response_.notes.emplace_back("the topic was not tiered, so it comes back empty");
+    if (!isTiered_ && !hasRecords_) response_.notes.emplace_back("the topic was not tiered, so it comes back empty");
     for (size_t i = 0; i < plans_.size(); ++i) {
       const PartitionPlan& plan = plans_[i];
       const Offset start = retainedStart(plan, settings, context_.store.shard().wallNow());

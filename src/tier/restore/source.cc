@@ -1,5 +1,6 @@
 #include "tier/restore/source.h"
 
+#include "tier/actions.h"
 #include "tier/in_parallel.h"
 
 namespace mq::tier {
@@ -100,9 +101,18 @@ Co<Result<wire::TierResponse>> RestoreSource::survey(metadata::ImageRef image, U
   const std::map<Uuid, Listed> clusters = co_await store_.shard().run(Pool::compute, std::move(group));
   wire::TierResponse response;
   for (const auto& cluster : clusters) {
-    auto source = co_await surveyCluster(cluster.first, cluster.second, response.notes);
+    std::set<TopicId> nameless;
+    auto source = co_await surveyCluster(cluster.first, cluster.second, nameless);
     if (!source) co_return source.failure();
     const bool isOwn = cluster.first == image->clusterId();
+    for (const TopicId& id : nameless) {
+      if (isOwn && (image->topic(id) || image->wasDeleted(id))) continue;
+      const std::string key = topicPrefix(cluster.first, id);
+      response.objects.push_back(
+          {.key = key,
+           .state = std::string(kObjectMissing),
+           .problem = fmt::format("the topic below {} is left out, because it has no readable manifest", key)});
+    }
     std::erase_if(source->topics, [&](const auto& topic) {
       // An interrupted restore leaves manifests of a topic that was never created. They are no second source.
       const bool isLeftOver = clusters.size() > 1 && !cluster.second.withRecords.contains(topic.topicId);
@@ -114,7 +124,7 @@ Co<Result<wire::TierResponse>> RestoreSource::survey(metadata::ImageRef image, U
 }
 
 Co<Result<wire::TierResponse::TierSource>> RestoreSource::surveyCluster(Uuid cluster, const Listed& listed,
-                                                                        std::vector<std::string>& notes) {
+                                                                        std::set<TopicId>& nameless) {
   const Result<SourceMetadata> metadata = co_await metadataOf(cluster);
   if (!metadata) co_return metadata.failure();
   const MetadataCopy none;
@@ -130,12 +140,14 @@ Co<Result<wire::TierResponse::TierSource>> RestoreSource::surveyCluster(Uuid clu
     if (known.insert(topic.topicId).second) topics[topic.name] = {topic.topicId, copy.written};
   }
   // Topics that were created after the copy. Their manifests have their names.
+  for (const TopicId& id : listed.withRecords)
+    if (!known.contains(id) && !listed.manifests.contains(id)) nameless.insert(id);
   for (const auto& stored : listed.manifests) {
     if (known.contains(stored.first)) continue;
     const Result<ManifestRef> manifest = co_await firstReadable(stored.second);
     if (!manifest) co_return manifest.failure();
     if (*manifest == nullptr) {
-      notes.push_back(fmt::format("no manifest below {} is readable", topicPrefix(cluster, stored.first)));
+      nameless.insert(stored.first);
       continue;
     }
     const Named named{stored.first, (*manifest)->written.value()};

@@ -16,7 +16,8 @@ class RestoreSource {
   explicit RestoreSource(StoreClient& store) : store_(store) {}
 
   // The clusters that have something to restore, with their topics. `only`: zero for all. Of the cluster that `image`
-  // describes, it lists only topics that the image does not know.
+  // describes, it lists only topics that the image does not know. The response's objects are the prefixes of topics
+  // that cannot be restored, because nothing in the store has their names.
   Co<Result<wire::TierResponse>> survey(metadata::ImageRef image, Uuid only);
   Co<Result<SourceMetadata>> metadataOf(Uuid cluster);
   Co<Result<wire::TierResponse>> groupOffsetsOf(Uuid cluster);
@@ -27,7 +28,7 @@ class RestoreSource {
   struct Listed;
   static std::map<Uuid, Listed> byCluster(const std::vector<plugin::ObjectInfo>& listing);
   Co<Result<wire::TierResponse::TierSource>> surveyCluster(Uuid cluster, const Listed& listed,
-                                                           std::vector<std::string>& notes);
+                                                           std::set<TopicId>& nameless);
 
   StoreClient& store_;
   // A restore sends a request for each topic, and each needs the same copy.
