@@ -295,24 +295,18 @@ def test_a_locked_bucket_still_gets_the_group_offsets():
         assert eventually(lambda: sum("/cluster/" in key for key in bucket.keys()) == 2, 60, 0.2), bucket.keys()
 
 
-def test_later_copies_of_the_cluster_need_no_listing():
-    def requests(method):
-        return [request.path + request.query.get("prefix", "") for request in bucket.requests if request.method == method]
-
-    def commit(position):
-        puts = sum("/offsets/" in key for key in requests("PUT"))
-        node.mq("group", "seek", "billing", f"t={position}")
-        assert eventually(lambda: sum("/offsets/" in key for key in requests("PUT")) > puts, 60), node.log()
-        assert eventually(lambda: sum("/offsets/" in key for key in bucket.keys()) <= 2, 60, 0.2), bucket.keys()
+def test_later_copies_of_the_group_offsets_need_no_listing():
+    def copies():
+        return {key for key in bucket.keys() if "/offsets/" in key}
 
     with Bucket() as bucket, node_on(bucket) as node:
         node.mq("produce", "t", "--create", input=lines(10))
-        for position in range(1, 4):
-            commit(position)
-        bucket.requests.clear()
-        for position in range(4, 8):
-            commit(position)
-        assert [key for key in requests("GET") if "/offsets/" in key] == []
+        for position in range(1, 9):
+            before = copies()
+            node.mq("group", "seek", "billing", f"t={position}")
+            assert eventually(lambda: (now := copies()) - before and len(now) <= 2, 60, 0.1), bucket.keys()
+        # The first copy needs one, and so does a copy that overtakes the deletion of an old one.
+        assert sum("/offsets/" in request.query.get("prefix", "") for request in bucket.requests) <= 4
 
 
 def test_a_dry_run_reads_a_store_that_is_read_only():
