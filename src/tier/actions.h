@@ -12,10 +12,11 @@ enum class Action : int8_t {
   list,             // topic, partition -> objects
   verify,           // topic, partition, offset (-1 at first) -> objects that were checked, nextOffset
   collectGarbage,   // validateOnly, offset (most deletions; at least 1,000) -> objects to delete, notes
-  survey,           // sourceCluster (zero: all) -> sources
+  survey,           // sourceCluster (zero: all) -> sources, objects (the prefixes of topics without a name)
   restoreSettings,  // sourceCluster, validateOnly -> notes
   restoreTopic,     // sourceCluster, sourceTopic, topic, adopt, skipMissing, validateOnly -> partitions, notes, existed
                     // also keepAll, wholeCluster -> keptAll
+                    // with validateOnly, kafkaStorageError together with partitions: the broker may not write
   groupOffsets,     // sourceCluster -> offsets, notes
   claim,            // validateOnly -> notes
   discard,          // topic, partition, which must be discardable; validateOnly
