@@ -152,7 +152,7 @@ struct BrokerSettings {
   int64_t remoteBackoffMs = 500;
   int64_t remoteBackoffMaxMs = 10000;
   int64_t remoteSweepMs = 3600000;
-  int64_t remoteClusterCopyMs = 10000;
+  int64_t remoteClusterCopyMs = 60000;
   int32_t remoteUploadThreads = 0;  // 0: by the size of the node
   int32_t remoteDownloadThreads = 0;
   int32_t remoteObjectBytes = 134217728;
