@@ -69,6 +69,10 @@ Result<void> readHeaders(Json json, JsonRecord& record) {
       if (pair.size() != 2) return wrong("headers", kShape);
       done = addHeader(*pair.begin(), *++pair.begin(), record);
     } else if (auto name = fieldOf(item, "key")) {
+      const simdjson::dom::object header = item.get_object().value_unsafe();
+      for (auto [other, field] : header)
+        if (other != "key" && other != "value")
+          return wrong("headers", fmt::format(R"(a header has only "key" and "value", not {})", quoteShort(other)));
       done = addHeader(*name, fieldOf(item, "value"), record);
     } else {
       if (++at == list.end()) return wrong("headers", kShape);

@@ -124,6 +124,8 @@ TEST_CASE("JSON record: what is wrong is named") {
   CHECK(contains(refusal(R"({"value":"v","headers":["k","v","odd"]})"), "\"headers\""));
   CHECK(contains(refusal(R"({"value":"v","headers":[["k"]]})"), "\"headers\""));
   CHECK(contains(refusal(R"({"value":"v","headers":[[null,"v"]]})"), "cannot be null"));
+  CHECK(contains(refusal(R"({"value":"v","headers":[{"key":"k","stringValue":"v"}]})"), "stringValue"));
+  CHECK(contains(refusal(R"({"value":"v","headers":[{"key":"k","value":"dg==","encoding":"base64"}]})"), "encoding"));
   CHECK(contains(refusal("[1]"), "not a JSON object"));
   CHECK(contains(refusal("hello"), "not valid JSON"));
   CHECK(contains(refusal(""), "not valid JSON"));
