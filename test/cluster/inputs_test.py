@@ -101,7 +101,18 @@ def test_json_of_other_tools():
         records, said = node.produce('{"value":"v","ts":1700000000}\n' * 2, "-J")
         assert records[0]["ts"] == 1700000000 and said.count("milliseconds") == 1 and "retention keeps it" in said, said
         said = node.mq("produce", "expiring", "--create", "-f", r"%d %v\n", input="1700000000 v\n").stderr
-        assert "retention.ms is 7d" in said and "delete" in said, said
+        assert "retention.ms is 7d" in said and "delete" in said and "past the retention" not in said, said
+
+
+def test_records_that_are_past_retention_cause_one_warning():
+    old = '{"value":"v","key":"k","ts":1700000000000}\n' * 2
+    with Node() as node:
+        said = node.mq("produce", "new", "-J", "--create", "-q", input=old).stderr
+        assert said.count("\n") == 1 and "line 1: the record is dated 2023-11-14, which is past the retention of topic 'new'" in said, said
+        assert node.mq("produce", "new", "-J", "-q", "--timestamp", "now", input=old).stderr == ""
+        for number, setting in enumerate(["retention.ms=-1", "cleanup.policy=compact", "message.timestamp.type=LogAppendTime"]):
+            node.mq("topic", "create", f"t{number}", "-c", setting)
+            assert "retention" not in node.mq("produce", f"t{number}", "-J", input=old).stderr, setting
 
 
 def test_client_properties():

@@ -35,6 +35,7 @@ struct Target {
   bool isLimitKnown = false;
   bool changesTimes = false, needsKeys = false;
   std::optional<int64_t> retentionMs;  // unknown: nullopt; records never expire: -1
+  int64_t expiredBefore = 0;           // a timestamp; 0 once the user has been warned
 };
 
 // The topic is there, or made, or the command ends with the line that would make it.
@@ -56,6 +57,7 @@ Target findTarget(Client& client, const Arguments& arguments, const std::string&
   target.needsKeys = layout->settings["cleanup.policy"].contains("compact");
   target.retentionMs =
       layout->settings["cleanup.policy"] == "compact" ? -1 : integerOf(layout->settings["retention.ms"]);
+  if (target.retentionMs >= 0 && !target.changesTimes) target.expiredBefore = wallClockMs() - *target.retentionMs;
   return target;
 }
 
@@ -255,7 +257,15 @@ class Production {
     if (timestamp == 0 && !std::exchange(hasToldOfZero_, true)) warn(tag, kTimeZeroWarning);
     if (auto warning = hasToldOfUnit_ ? std::nullopt : timestampUnitWarning(timestamp, target)) {
       hasToldOfUnit_ = true;
+      if (timestamp < target.expiredBefore) target.expiredBefore = 0;  // this warning says so
       warn(tag, *warning);
+    }
+    if (timestamp > 0 && timestamp < target.expiredBefore) {
+      target.expiredBefore = 0;
+      warn(tag,
+           fmt::format("the record is dated {}, which is past the retention of topic '{}' (retention.ms is {}), so "
+                       "the broker may delete such records at once; raise retention.ms, or pass --timestamp now",
+                       isoTime(timestamp).substr(0, 10), record_.topic, formatMilliseconds(*target.retentionMs)));
     }
   }
 
@@ -462,7 +472,8 @@ Command produceCommand() {
           "accepted if it compresses to that size. --dry-run compresses such a record too, but its size may differ "
           "slightly from that of the real run.\n\n"
           "Timestamps are in milliseconds since 1970. The timestamp 0 cannot be sent: such a record gets the current "
-          "time, with a warning.",
+          "time, with a warning. The first record that is already past its topic's retention.ms causes a warning too, "
+          "because the broker may delete it at once.",
       .positionals =
           {{.name = "TOPIC",
             .help = "the topic to write to; optional with -J or with %t in the format, where the input names it",
