@@ -1,4 +1,4 @@
-"""The two ends of a pipeline: the keys of its input, the signals that stop it, and who holds its output."""
+"""The two ends of a pipeline: the keys of its input, the signals that stop it, and the commands that it runs."""
 import os
 import pathlib
 import re
@@ -95,37 +95,6 @@ def test_a_second_ctrl_c_or_a_later_signal_ends_the_command(node):
         worker.terminate()
         assert worker.wait(WITHIN) == 143
         (sh.home / "over").touch()
-
-
-def test_only_a_parent_that_alone_holds_the_pipe_reads_after_the_exit(node):
-    node.mq("produce", "t", input=lines(20))
-    with Shell(node.address) as sh:
-        forms = "-g {}-group", "--share {}-share"
-        alone = [sh.start(f"mq consume t -e -q {form.format('alone')}") for form in forms]
-        shared = [sh.start(f"sh -c 'exec 3< $0; sleep 9' <(mq consume t -e {form.format('shared')}); wait $!") for form in forms]
-        for process in alone:
-            assert process.wait(WITHIN) == 0 and process.stderr.read().count("the parent process has not read stdout") == 1
-        for process in shared:
-            process.wait(WITHIN)
-        for form in forms:
-            assert sh(f"mq consume t -e {form.format('alone')}") == "" and sh(f"mq consume t -e {form.format('shared')}") == lines(20)
-
-
-@pytest.mark.skipif(os.geteuid() != 0, reason="it needs a process of another user")
-def test_a_reader_that_hides_its_descriptors_may_hold_the_pipe(node):
-    node.mq("produce", "t", input=lines(20))
-    with Shell(node.address) as sh:
-        def start(group, reader):
-            ends = os.pipe()
-            consumer = f"setpriv --bounding-set -all --inh-caps -all bash -c 'mq consume t -e -g {group} >&{ends[1]}; true'"
-            process = sh.start(f"{reader} <&{ends[0]} >&- 2>&- & exec {consumer}", pass_fds=ends)
-            for end in ends:
-                os.close(end)
-            return process
-
-        for process in [start("alone", "true"), start("hidden", "setpriv --reuid 65534 sleep 15")]:
-            assert process.wait(WITHIN) == 0
-        assert sh("mq consume t -e -g alone") == "" and sh("mq consume t -e -g hidden") == lines(20)
 
 
 def test_exec_needs_no_pidfd(node, tmp_path):

@@ -1,8 +1,8 @@
 """`mq consume` skips nothing: not what is left in its pipe, and not what a changed log has at offsets that it has read."""
 import os
+import select
 import signal
 import socket
-import subprocess
 import time
 
 import pytest
@@ -52,12 +52,18 @@ def test_what_the_reader_has_left_comes_again(node, form):
     assert rest(node, form) == []
 
 
-def test_a_parent_that_reads_after_the_exit_gets_each_record_once(node):
-    with Shell(node.address) as sh:
-        for form, consumer in [(form, sh.start(f"mq consume t -e {form}")) for form in FORMS]:
-            assert consumer.wait(90) == 0
-            assert consumer.stdout.read() == lines(300)
-            assert rest(node, form) == []
+def test_a_parent_that_reads_after_the_exit_gets_its_records_again(node):
+    ours, theirs = socket.socketpair()
+    with ours, theirs, Shell(node.address) as sh:
+        consumers = {form: sh.start(f"mq consume t -e {form}") for form in FORMS}
+        consumers["-g socket"] = sh.start("mq consume t -e -g socket", stdout=theirs)
+        consumers["-g stopped"] = stopped = sh.start("exec mq consume t -g stopped")
+        assert select.select([stopped.stdout], [], [], 60)[0]
+        stopped.terminate()
+        for form, consumer in consumers.items():
+            assert consumer.wait(90) == (143 if consumer is stopped else 0)
+            assert consumer.stderr.read().count("will be delivered again; read the pipe before the exit") == 1
+            assert rest(node, form) == list(range(300))
 
 
 @pytest.mark.parametrize("count", [1, 300])
@@ -65,37 +71,10 @@ def test_a_socket_counts_as_a_pipe(node, count):
     ours, theirs = socket.socketpair()
     with ours, theirs, running(node.address, "consume", "t", "-e", "-g", "g", stdout=theirs) as consumer:
         assert ours.recv(len(lines(count)), socket.MSG_WAITALL).decode() == lines(count)
-        time.sleep(7)  # a parent that had read nothing would get all committed
+        time.sleep(1.5)  # for a periodic commit
         ours.close()
         consumer.wait(60)
     assert rest(node, "-g g") == list(range(count, 300))
-
-
-def test_a_parent_that_begins_to_read_late_keeps_the_jobs_that_it_leaves(node):
-    node.mq("produce", "big", "--create", input=lines(40_000))
-    with running(node.address, "consume", "big", "-e", "--share", "workers") as consumer:
-        assert any(b"the jobs in the pipe count as done" in line for line in consumer.stderr.buffer)
-        left = len(lines(20_000))
-        while left:
-            left -= len(os.read(consumer.stdout.fileno(), left))
-        time.sleep(1)
-        consumer.send_signal(signal.SIGTERM)
-        consumer.wait(60)
-    assert len(node.mq("consume", "big", "-e", "--share", "workers").stdout.split()) == 20_000
-
-
-@pytest.mark.parametrize("holders", ["parent", "other", "parent and other"])
-def test_only_the_parent_may_leave_a_socket_unread(node, holders):
-    ours, theirs = socket.socketpair()
-    with ours, theirs, subprocess.Popen(["sleep", "10"], stdin=ours if "other" in holders else subprocess.DEVNULL) as other:
-        if "parent" not in holders:
-            ours.close()
-        with running(node.address, "consume", "t", "-e", "-g", "g", stdout=theirs) as consumer:
-            if "other" in holders:
-                other.wait(60)
-                consumer.terminate()
-            consumer.wait(60)
-    assert rest(node, "-g g") == ([] if holders == "parent" else list(range(300)))
 
 
 def test_a_worker_whose_reader_pauses_is_not_idle(node):

@@ -144,7 +144,7 @@ class Printer {
   const bool isUnbuffered_;
   bool isCommitting_ = false;
   Output out_;
-  PipeReader reader_{out_, "the records in the pipe are committed"};
+  PipeReader reader_{out_};
   std::string text_;
   std::string piece_;
   std::vector<Mark> marks_;  // one for each record of the piece

@@ -15,12 +15,11 @@
 #include <sstream>
 
 #include "cli/client/kafka_client.h"
-#include "cli/flag_values.h"
 
 namespace mq::cli {
 namespace {
 
-constexpr std::chrono::seconds kParentStartsWithin{5}, kReaderStallMax{30};
+constexpr std::chrono::seconds kReaderStallMax{30};
 
 bool holdsReadEnd(pid_t process, const struct stat& pipe) {
   std::error_code error;
@@ -32,14 +31,6 @@ bool holdsReadEnd(pid_t process, const struct stat& pipe) {
       return true;
   }
   return false;
-}
-
-// A program of the same script that runs under sudo hides its descriptors. So does one that has ended.
-bool mayHoldUnseen(pid_t process) {
-  std::string line;
-  std::getline(std::ifstream(fmt::format("/proc/{}/stat", process)), line);
-  return ::getpgid(process) == ::getpgrp() && !line.substr(line.rfind(')') + 1).starts_with(" Z") &&
-         ::access(fmt::format("/proc/{}/fd", process).c_str(), R_OK) != 0 && errno == EACCES;
 }
 
 // The first number of one attribute of a Unix socket, if the kernel tells it. See sock_diag(7).
@@ -79,9 +70,16 @@ int closesWithin(int microseconds) {
   return ::ppoll(&item, 1, &limit, nullptr) > 0 ? item.revents : 0;
 }
 
+void warnOfUnreadPipe(std::string_view why) {
+  printNote(
+      "warning: {}, so the records in the pipe will be delivered again; read the pipe before the exit, redirect stdout "
+      "to a file, or use --exec",
+      why);
+}
+
 }  // namespace
 
-PipeReader::PipeReader(const Output& out, const char* presumption) : out_(out), presumption_(presumption) {
+PipeReader::PipeReader(const Output& out) : out_(out) {
   struct stat status = {};
   isPipe_ = ::fstat(STDOUT_FILENO, &status) == 0 && S_ISFIFO(status.st_mode);
   int domain = 0;
@@ -94,11 +92,7 @@ PipeReader::PipeReader(const Output& out, const char* presumption) : out_(out), 
 
 uint64_t PipeReader::taken() {
   measure();
-  if (readsAfterExit_ && !hasRead_) {
-    presumed_ = out_.accepted();
-    stalledSince_.reset();
-  }
-  return std::max(taken_, presumed_);
+  return taken_;
 }
 
 // The bytes of other writers count as ours, which only delays a commit.
@@ -120,42 +114,26 @@ void PipeReader::measure() {
   taken_ = std::max(taken_, now);
 }
 
-// A shell keeps no end of the pipes of its pipelines, but it keeps that of <(...) beside the program that reads it.
-const PipeReader::Holders& PipeReader::holders() {
-  if (holders_) return *holders_;
-  Holders& found = holders_.emplace(Holders{});
+bool PipeReader::isHeldByAncestor() {
+  if (isHeldByAncestor_) return *isHeldByAncestor_;
+  bool& isHeld = isHeldByAncestor_.emplace(false);
   struct stat pipe = {};
-  if (::fstat(STDOUT_FILENO, &pipe) != 0) return found;
+  if (::fstat(STDOUT_FILENO, &pipe) != 0) return isHeld;
   if (isSocket_) pipe.st_ino = peer_;
-  if (isSocket_ && peer_ == 0) return found = {.hasAncestor = closesWithin(0) == 0};
-  std::set<int64_t> family = {::getpid()};
-  for (pid_t process = ::getppid(); process > 0 && family.insert(process).second; process = parentOf(process))
-    found.hasAncestor = found.hasAncestor || holdsReadEnd(process, pipe);
-  std::error_code error;
-  for (std::filesystem::directory_iterator at("/proc", error), end; found.hasAncestor && !found.hasOther && at != end;
-       at.increment(error)) {
-    const auto process = integerOf(at->path().filename().string());
-    found.hasOther = process && !family.contains(*process) &&
-                     (holdsReadEnd(static_cast<pid_t>(*process), pipe) || mayHoldUnseen(static_cast<pid_t>(*process)));
-  }
-  return found;
-}
-
-void PipeReader::presumeIfParentReads() {
-  if (readsAfterExit_ || hasRead_ || closesWithin(0) != 0 || !holders().hasAncestor || holders().hasOther) return;
-  readsAfterExit_ = true;
-  printNote("the parent process has not read stdout, so {}; --exec waits until each is processed", presumption_);
+  if (isSocket_ && peer_ == 0) return isHeld = closesWithin(0) == 0;
+  std::set<pid_t> seen;
+  for (pid_t process = ::getppid(); !isHeld && process > 0 && seen.insert(process).second; process = parentOf(process))
+    isHeld = holdsReadEnd(process, pipe);
+  return isHeld;
 }
 
 void PipeReader::noteWaiting() {
-  if (taken() == out_.accepted()) return;
-  if (!stalledSince_) stalledSince_ = Clock::now();
-  if (Clock::now() - *stalledSince_ >= kParentStartsWithin) presumeIfParentReads();
+  if (taken() < out_.accepted() && !stalledSince_) stalledSince_ = Clock::now();
 }
 
 // Another program may take long for each record. A parent may be waiting for the exit.
 bool PipeReader::hasStalled() {
-  return stalledSince_ && Clock::now() - *stalledSince_ >= kReaderStallMax && (!hasRead_ || holders().hasAncestor);
+  return stalledSince_ && Clock::now() - *stalledSince_ >= kReaderStallMax && (!hasRead_ || isHeldByAncestor());
 }
 
 bool PipeReader::drain(std::chrono::milliseconds limit, const std::function<void()>& meanwhile) {
@@ -173,10 +151,8 @@ void PipeReader::drainBeforeExit(const std::function<void()>& meanwhile) {
   noteWaiting();
   for (bool isLast = Interrupts::any(); !drain(std::chrono::milliseconds(500), meanwhile); isLast = Interrupts::any()) {
     noteWaiting();
-    if (isLast) return presumeIfParentReads();
-    if (!hasStalled()) continue;
-    return printNote("warning: nothing has read stdout for {} s, so the records in the pipe will be delivered again",
-                     kReaderStallMax.count());
+    if (hasStalled()) return warnOfUnreadPipe(fmt::format("nothing has read stdout for {} s", kReaderStallMax.count()));
+    if (isLast) return hasRead_ ? void() : warnOfUnreadPipe("nothing has read stdout");
   }
 }
 

@@ -163,7 +163,7 @@ class ShareWorker {
   ShareMember member_;
   bool hasSaidThatItWaits_ = false;
   Output out_;
-  PipeReader reader_{out_, "the jobs in the pipe count as done"};
+  PipeReader reader_{out_};
   uint64_t written_ = 0;                                 // bytes given to out_
   std::deque<std::pair<uint64_t, LeaseRef>> unwritten_;  // each with the end of its bytes
   std::optional<CommandError> error_;
