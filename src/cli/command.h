@@ -89,6 +89,7 @@ class Arguments {
 struct CommandError {
   int exitCode;
   std::string message;
+  bool endsRetries = false;  // whatever its exit code, a running command does not try again
 };
 template <class... Args>
 [[noreturn]] void fail(int exitCode, fmt::format_string<Args...> format, Args&&... args) {

@@ -80,6 +80,8 @@ cli_sources = files(
   'kafka_image.cc',
   'kafka_users.cc',
   'kerberos_settings.cc',
+  'client/known_cluster.cc',
+  'client/library_gate.cc',
   'client/library_kerberos.cc',
   'zookeeper_settings.cc',
   'kcat/kcat.cc',

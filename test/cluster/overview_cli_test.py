@@ -34,7 +34,7 @@ class WithoutFetch(Session):
 
 
 def test_consume_says_why_it_stops_short():
-    with Node(*SMALL, start=False) as node, Proxy(node, WithoutFetch):
+    with Node(*SMALL, start=False) as node, Proxy(node, WithoutFetch) as proxy:
         run(node.start(), "produce orders --create -p 0 -J", input=json.dumps({"value": {"b": 1, "a": [2]}}, indent=2))
         whole = run(node, "consume orders -e --idle-timeout 60s")
         assert (whole.stdout, whole.stderr) == ('{"b":1,"a":[2]}\n', ""), whole
@@ -46,4 +46,4 @@ def test_consume_says_why_it_stops_short():
             assert ("open transaction hides orders-0 from offset 1" in run(node, f"consume orders -e {more}").stderr) == warns, more
         WithoutFetch.is_broken = True
         for more, warns in ("-e", True), ("-o :1", True), ("", False):
-            assert ("may be incomplete" in run(node, f"consume orders --idle-timeout 200 {more}").stderr) == warns, more
+            assert ("may be incomplete" in run(node, f"consume orders --idle-timeout 200 {more} -b {proxy.address}").stderr) == warns, more

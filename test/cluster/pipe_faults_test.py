@@ -66,13 +66,14 @@ class SlowLink(socketserver.BaseRequestHandler):
 
 def test_over_a_slow_network_every_record_arrives_before_the_producer_ends():
     with socketserver.ThreadingTCPServer(("127.0.0.1", 0), SlowLink) as link, contextlib.ExitStack() as stack:
-        node = link.node = stack.enter_context(Node("--advertise", f"127.0.0.1:{link.server_address[1]}"))
+        slow = f"127.0.0.1:{link.server_address[1]}"
+        node = link.node = stack.enter_context(Node("--advertise", slow))
         threading.Thread(target=link.serve_forever).start()
         stack.callback(link.shutdown)
         for partitions in "1", "200":
             node.mq("topic", "create", f"t{partitions}", "-p", partitions)
-            node.mq("produce", f"t{partitions}", "--partitioner", "rr", "--timeout", "55s", input=lines(10000))
-            assert sorted(node.mq("consume", f"t{partitions}", "-e").stdout.split()) == sorted(lines(10000).split())
+            node.mq("produce", f"t{partitions}", "--partitioner", "rr", "--timeout", "55s", "-b", slow, input=lines(10000))
+            assert sorted(node.mq("consume", f"t{partitions}", "-e", "-b", slow).stdout.split()) == sorted(lines(10000).split())
 
 
 def test_a_command_goes_on_when_its_first_broker_dies_during_a_request():

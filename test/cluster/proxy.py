@@ -1,4 +1,4 @@
-"""Before a real node, for answers that no mq gives. The node advertises the proxy, so all of a client's requests pass it."""
+"""Before a real node, for answers that no mq gives. The node advertises the proxy, so all requests of a client that starts there pass it."""
 import contextlib
 import socketserver
 import struct

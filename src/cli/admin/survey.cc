@@ -63,16 +63,11 @@ std::vector<metrics::Condition> requestConditions(Client& client) {
   return conditions;
 }
 
-void requestVersions(Client& client, const std::string& clusterId, NodeFacts& node) {
+void requestVersions(Client& client, NodeFacts& node) {
   wire::ApiVersionsRequest request;
   request.clientSoftwareName = "mq";
   request.clientSoftwareVersion = "doctor";
-  if (!clusterId.empty()) {  // a broker that knows KIP-1242 checks both
-    request.clusterId = clusterId;
-    request.nodeId = node.id;
-  }
-  auto response = client.call(request);
-  if (response.errorCode == Error::rebootstrapRequired) fail(exitFailed, "the address leads to another broker");
+  const auto response = client.call(request);
   for (const auto& api : response.apiKeys) node.apis[api.apiKey] = {api.minVersion, api.maxVersion};
   for (const auto& feature : response.supportedFeatures)
     node.features[feature.name] = {feature.minVersion, feature.maxVersion};
@@ -87,9 +82,11 @@ void requestSettingsToCompare(Client& client, NodeFacts& node) {
 
 void surveyBroker(NodeFacts& node, const std::string& clusterId, ClientOptions options, SurveyDepth depth) {
   options.brokers = {node.address};
+  options.node = clusterId.empty() ? -1 : node.id;
+  options.takesDetour = false;  // other clients need the advertised address
   Client client(std::move(options));
   node.unreachable = errorMessageOf([&] {
-    requestVersions(client, clusterId, node);
+    requestVersions(client, node);
     if (depth != SurveyDepth::address) node.conditions = requestConditions(client);
   });
   if (node.unreachable) {
@@ -234,6 +231,7 @@ std::map<std::string, std::vector<std::string>> surveyClusterIds(const ClientOpt
   const auto requestId = [&](const std::string& address) {
     ClientOptions one = withSurveyTimeout(options);
     one.brokers = {address};
+    one.cluster = nullptr;
     const std::vector<std::string> noTopics;
     std::string id;
     std::ignore = errorMessageOf([&] { id = Client(one).metadata(&noTopics).clusterId.value_or(""); });

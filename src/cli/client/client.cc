@@ -1,5 +1,6 @@
 #include "cli/client/client.h"
 
+#include <arpa/inet.h>
 #include <fmt/ranges.h>
 #include <poll.h>
 
@@ -14,6 +15,7 @@
 #include "cli/client/client_properties.h"
 #include "cli/client/connection.h"
 #include "cli/client/failover.h"
+#include "cli/client/known_cluster.h"
 #include "cli/client/turns.h"
 #include "cli/flag_values.h"
 #include "cli/output.h"
@@ -27,6 +29,13 @@
 namespace mq::cli {
 namespace {
 using Clock = std::chrono::steady_clock;
+
+// The resolver would take 1 for the address 0.0.0.1.
+bool isBareNumber(const std::string& host) {
+  in_addr address{};
+  return host.find_first_not_of("0123456789") == std::string::npos ||
+         (!host.contains('.') && ::inet_aton(host.c_str(), &address) != 0);
+}
 }  // namespace
 
 std::vector<Flag> withBrokerFlags(std::vector<Flag> own) {
@@ -65,8 +74,11 @@ std::vector<std::string> brokerAddresses(const std::string& list) {
     // A bare host means Kafka's port.
     bool bare = item.find(':') == std::string::npos || (item.front() == '[' && item.back() == ']');
     addresses.push_back(bare ? item + ":9092" : item);
-    if (auto parsed = Address::parse(addresses.back()); !parsed)
-      fail(exitUsage, "--brokers: {}", parsed.failure().message);
+    const Result<Address> parsed = Address::parse(addresses.back());
+    if (!parsed) fail(exitUsage, "--brokers: {}", parsed.failure().message);
+    if (isBareNumber(parsed->host))
+      fail(exitUsage, "--brokers: {} is a number, not a host; expected addresses such as localhost:9092",
+           quoteShort(parsed->host));
   }
   if (addresses.empty()) fail(exitUsage, "--brokers is empty; expected HOST:PORT,...");
   return addresses;
@@ -76,6 +88,7 @@ ClientOptions clientOptions(const Arguments& arguments) {
   ClientOptions options{.brokers = brokerAddresses(findDestination(arguments.text("brokers"), {}).profile.brokers)};
   for (const std::string& property : arguments.all("property"))
     if (property.starts_with("client.id=")) options.clientId = property.substr(property.find('=') + 1);
+  options.cluster = KnownCluster::at(options.brokers);
   options.security = securityOf(arguments);
   options.loginFlags = loginFlags(arguments);
   options.showsRequests = arguments.has("verbose") && !arguments.command().flag("verbose")->isForLibrary;
@@ -86,8 +99,15 @@ ClientOptions clientOptions(const Arguments& arguments) {
   return options;
 }
 
+ClientOptions ClientOptions::forBroker(const std::string& advertised) const {
+  ClientOptions options = *this;
+  options.brokers = {advertised};
+  options.node = cluster ? cluster->nodeAt(advertised) : -1;
+  return options;
+}
+
 std::string ClientOptions::flags() const {
-  return "-b " + shellWord(fmt::format("{}", fmt::join(brokers, ","))) + loginFlags;
+  return "-b " + shellWord(fmt::format("{}", fmt::join(cluster ? cluster->given() : brokers, ","))) + loginFlags;
 }
 
 struct Client::Line {
@@ -97,10 +117,15 @@ struct Client::Line {
   std::exception_ptr failure = {};  // for the other requests that were sent on it
 };
 
-Client::Client(ClientOptions options) : options_(std::move(options)), turns_(std::make_unique<Turns>()) {}
+Client::Client(ClientOptions options) : options_(std::move(options)), turns_(std::make_unique<Turns>()) {
+  if (!options_.cluster) options_.cluster = std::make_shared<KnownCluster>(options_.brokers);
+}
 Client::~Client() = default;
 
-std::string Client::where() const { return current_ ? current_->address : options_.brokers.front(); }
+std::string Client::where() const {
+  if (!current_) return options_.brokers.front();
+  return current_->connection ? current_->connection->address() : current_->address;
+}
 
 void Client::returnTo(const std::string& address) {
   current_ = connections_[address];
@@ -119,7 +144,7 @@ wire::MetadataResponse Client::brokers() {
   return metadata(&none);
 }
 
-Client::LineRef Client::open(std::string address) {
+Client::LineRef Client::open(std::string address, int32_t node) {
   LineRef line = connections_[address];
   if (line && line->connection) return line;
   std::optional<std::promise<void>> opening;
@@ -131,7 +156,7 @@ Client::LineRef Client::open(std::string address) {
   const ClientOptions options = options_;  // another thread may reorder the brokers
   turns_->end();
   try {
-    if (opening) connection = begun ? begun.mapped()->take() : std::make_unique<Connection>(address, options);
+    if (opening) connection = begun ? begun.mapped()->take() : std::make_unique<Connection>(address, options, node);
     if (!opening) std::shared_future(line->opened).wait();
   } catch (...) {
     failure = std::current_exception();
@@ -144,7 +169,7 @@ Client::LineRef Client::open(std::string address) {
     opening->set_value();
   }
   if (line->failure) std::rethrow_exception(line->failure);
-  return line->connection ? line : open(address);
+  return line->connection ? line : open(address, node);
 }
 
 bool Client::isOpen(const std::string& address) const {
@@ -152,16 +177,22 @@ bool Client::isOpen(const std::string& address) const {
   return found != connections_.end() && found->second && found->second->connection;
 }
 
-std::unique_ptr<Client::Opening> Client::startOpening(const std::string& address) const {
+std::unique_ptr<Client::Opening> Client::startOpening(const std::string& address, int32_t node) const {
   return std::make_unique<Opening>(
-      [address, options = options_] { return std::make_unique<Connection>(address, options); });
+      [address, options = options_, node] { return std::make_unique<Connection>(address, options, node); });
+}
+
+// A given address may be that of a load balancer, so any node may respond there.
+int32_t Client::nodeExpectedAt(const std::string& address) const {
+  return options_.node >= 0 || options_.cluster->isGiven(address) ? options_.node : options_.cluster->nodeAt(address);
 }
 
 bool Client::tryConnect(const std::string& address, std::chrono::milliseconds wait) {
   if (isOpen(address)) return true;
   std::unique_ptr<Opening>& opening = openings_[address];
-  if (!opening) opening = startOpening(address);
-  return opening->isDone(wait) && open(address);
+  const int32_t node = options_.node >= 0 ? options_.node : options_.cluster->nodeAt(address);
+  if (!opening) opening = startOpening(address, node);
+  return opening->isDone(wait) && open(address, node);
 }
 
 // While one broker is silent, the next is tried too, and the first to complete its connection wins.
@@ -175,7 +206,7 @@ Client::LineRef Client::openAny() {
   for (size_t next = 0; next < candidates.size() || !attempts.empty();) {
     if (next < candidates.size() && (attempts.empty() || Clock::now() >= nextAt)) {
       if (isOpen(candidates[next])) return connections_[candidates[next]];
-      attempts[next] = startOpening(candidates[next]);
+      attempts[next] = startOpening(candidates[next], nodeExpectedAt(candidates[next]));
       nextAt = Clock::now() + kAttemptDelay;
       ++next;
     }
@@ -287,7 +318,9 @@ int16_t Client::versionOf(int16_t apiKey, int16_t min, int16_t max, int32_t brok
   if (broker == kController && controller_ < 0) brokers();
   int32_t id = broker == kController ? controller_ : broker;
   if (id >= 0) {
-    current_ = open(addressOf(id));
+    current_ = open(addressOf(id), id);
+    // Every broker forwards to the controller, and the only one cannot be mistaken.
+    if (broker != kController && addresses_.size() > 1) current_->connection->expectNode(id);
   } else if (!current_ || !current_->connection || current_->failure) {
     current_ = nullptr;
     current_ = openAny();
@@ -322,6 +355,7 @@ Bytes Client::exchange(int16_t apiKey, int16_t version, const Buffer& body) {
   const LineRef line = current_;
   Connection& connection = *line->connection;
   const bool mayRepeat = onlyReads(apiKey) && connection.idleFor() > std::chrono::milliseconds(500);
+  const int32_t node = connection.node();
   try {
     while (!line->failure && !connection.maySend()) turns_->yield();
     if (!line->failure) connection.send(apiKey, version, body);
@@ -339,7 +373,7 @@ Bytes Client::exchange(int16_t apiKey, int16_t version, const Buffer& body) {
     current_ = nullptr;
     if (!mayRepeat || error.exitCode != exitFailed || Interrupts::any()) throw;
   }
-  current_ = open(line->address);
+  current_ = open(line->address, node);
   return exchange(apiKey, version, body);
 }
 
@@ -381,6 +415,7 @@ wire::MetadataResponse Client::metadata(const std::vector<std::string>* topics) 
       std::ranges::rotate(options_.brokers, options_.brokers.begin() + 1);
     }
   }
+  current_->connection->learnCluster(response);
   addresses_.clear();
   for (const auto& broker : response.brokers) {
     addresses_[broker.nodeId] = Address{broker.host, static_cast<uint16_t>(broker.port)}.toString();
@@ -426,8 +461,10 @@ int32_t Client::coordinatorOf(const std::string& name, Kind kind) {
     }
     if (found.errorCode == Error::none) {
       addresses_[found.nodeId] = Address{found.host, static_cast<uint16_t>(found.port)}.toString();
+      options_.cluster->noteBroker(found.nodeId, addresses_[found.nodeId]);
       try {
-        open(addresses_[found.nodeId]);  // a dead coordinator is named until the controller fences it
+        // A dead coordinator is named until the controller fences it.
+        open(addresses_[found.nodeId], found.nodeId);
         return coordinators_[{kind, name}] = found.nodeId;
       } catch (const TransientError&) {
         if (!movesOn({kind, name}, Error::networkException, deadline)) throw;

@@ -21,6 +21,7 @@
 namespace mq::cli {
 
 class Connection;
+class KnownCluster;
 class Turns;
 template <class Value>
 class Background;
@@ -29,6 +30,8 @@ class Background;
 struct TransientError : CommandError {};
 // Something accepted the connection, and then closed it or did not respond as a broker does.
 struct BrokenConnection : TransientError {};
+// An address leads to another node or cluster than the metadata says. The broker counts as unreachable.
+struct WrongBroker : TransientError {};
 
 struct ClientOptions {
   std::vector<std::string> brokers;           // HOST:PORT, tried in order
@@ -38,8 +41,12 @@ struct ClientOptions {
   Security security;
   std::string loginFlags;
   bool limitsTransfers = false;  // the user has set the timeout, so it also counts while a response arrives
+  std::shared_ptr<KnownCluster> cluster = {};  // null: a client learns it by itself, from these brokers
+  int32_t node = -1;                           // the broker that each connection must reach; -1: any
+  bool takesDetour = true;                     // to the only broker, through the given address
 
-  std::string flags() const;  // for a shell: they bring another command to these brokers, as this user
+  ClientOptions forBroker(const std::string& advertised) const;  // for a client of that broker alone
+  std::string flags() const;  // for a shell: they bring another command to this cluster, as this user
 };
 
 // The flags that every command which talks to a broker has, and their reading.
@@ -153,9 +160,10 @@ class Client {
   struct Line;
   using LineRef = std::shared_ptr<Line>;
   using Opening = Background<std::unique_ptr<Connection>>;
-  LineRef open(std::string address);
+  LineRef open(std::string address, int32_t node);
   LineRef openAny();
-  std::unique_ptr<Opening> startOpening(const std::string& address) const;
+  std::unique_ptr<Opening> startOpening(const std::string& address, int32_t node) const;
+  int32_t nodeExpectedAt(const std::string& address) const;  // by a request that any broker can answer
   bool isOpen(const std::string& address) const;
   void repeat(size_t count, const std::function<void()>& call);
   int16_t connectionTo(int32_t broker, int16_t apiKey, int16_t min, int16_t max);

@@ -12,8 +12,10 @@
 #include <cstring>
 
 #include "base/address.h"
+#include "base/escape.h"
 #include "cli/client/failover.h"
 #include "cli/client/kdc_wait.h"
+#include "cli/client/known_cluster.h"
 #include "cli/client/security_errors.h"
 #include "cli/client/tls_properties.h"
 #include "cli/output.h"
@@ -21,10 +23,13 @@
 #include "runtime/tls_session.h"
 #include "security/client/sasl_client.h"
 #include "version.h"
+#include "wire/alter_replica_log_dirs_request.h"
 #include "wire/api.h"
 #include "wire/api_versions_request.h"
 #include "wire/api_versions_response.h"
+#include "wire/find_coordinator_request.h"
 #include "wire/framing.h"
+#include "wire/metadata_request.h"
 #include "wire/sasl_authenticate_request.h"
 #include "wire/sasl_authenticate_response.h"
 #include "wire/sasl_handshake_request.h"
@@ -37,6 +42,7 @@ using Handshake = wire::SaslHandshakeRequest;
 constexpr std::string_view kForeign = "the server does not speak Kafka's protocol";
 constexpr uint8_t kTlsAlertByte = 0x15;           // Kafka answers plaintext on a TLS listener with an alert
 constexpr uint32_t kAnswerBytesMax = 512u << 20;  // of metadata: a broken peer must not make us allocate more
+constexpr int16_t kNodeCheckVersion = 5;          // of ApiVersions
 
 int millisecondsLeft(Clock::time_point deadline) {
   auto left = std::chrono::duration_cast<std::chrono::milliseconds>(deadline - Clock::now()).count();
@@ -49,22 +55,81 @@ Buffer bodyOf(const Request& request, int16_t version) {
   if (auto encoded = wire::encode(request, version, body); !encoded) fail(exitFailed, "{}", encoded.failure().message);
   return body;
 }
+
+Buffer clusterCheckBody(int16_t version) {
+  wire::MetadataRequest request;
+  request.topics.emplace();
+  return bodyOf(request, version);
+}
+
+wire::ApiVersionsRequest versionsRequest(const std::string& clusterId, int32_t node) {
+  wire::ApiVersionsRequest request{.clientSoftwareName = "mq", .clientSoftwareVersion = MQ_VERSION};
+  if (clusterId.empty() || node < 0) return request;
+  request.clusterId = clusterId;
+  request.nodeId = node;
+  return request;
+}
+
+// Every version of the response to ApiVersions begins with it.
+Error errorOfVersions(Bytes body) {
+  return body.size() >= 2 ? static_cast<Error>(loadBigEndian<int16_t>(body.data())) : Error::none;
+}
+
 // A broker has refused a token that was kept. A new one may be signed with a newer key.
 struct StaleToken : BrokenConnection {};
 
 }  // namespace
 
-Connection::Connection(std::string address, const ClientOptions& options)
-    : address_(std::move(address)), options_(options) {
-  if (const std::string why = options.security.whyNoLogin(); !why.empty())
+Connection::Connection(const std::string& address, ClientOptions options, int32_t node, Purpose purpose)
+    : options_(std::move(options)), node_(node) {
+  if (const std::string why = options_.security.whyNoLogin(); !why.empty())
     failSecurity(exitUsage, "{}; nothing was sent", why);
+  const auto detour = node >= 0 && options_.cluster && options_.takesDetour ? options_.cluster->detourTo(address)
+                                                                            : std::optional<std::string>();
+  const bool isChecked = options_.cluster && options_.cluster->identity();
+  const Clock::time_point began = Clock::now();
+  try {
+    establish(detour.value_or(address), purpose);
+  } catch (const TransientError&) {
+    if (!detour || Clock::now() - began >= options_.timeout) throw;
+    // The given address may be that of a fenced broker, or of a load balancer that has failed.
+    const std::exception_ptr first = std::current_exception();
+    try {
+      establish(address, purpose);
+    } catch (const CommandError&) {
+      std::rethrow_exception(first);
+    }
+  }
+  if (isChecked) options_.cluster->noteReached(address, address_);
+}
+
+void Connection::check(const std::string& address, const ClientOptions& options, int32_t node) {
+  const Connection checked(address, options, node, Purpose::check);
+}
+
+void Connection::establish(const std::string& address, Purpose purpose) {
+  address_ = address;
+  versions_.clear();
+  hasAsked_ = false;
+  logInAgainAt_ = Clock::time_point::max();
+  const auto known = options_.cluster ? options_.cluster->identity() : std::nullopt;
+  // A given address that has shown the id needs no more round trips: each Metadata response shows it again.
+  const bool isTrusted =
+      known && node_ < 0 && options_.cluster->isGiven(address) && options_.cluster->reachedThrough(address) == address;
+  const std::string expected = known && !isTrusted ? known->id : "";
+  clusterId_ = expected;
   open();
   try {
-    if (options.security.logsIn()) logIn();
+    if (options_.security.logsIn() && (purpose == Purpose::requests || !clusterId_.empty())) logIn();
   } catch (const StaleToken&) {
+    clusterId_ = expected;
     open();
     logIn();
   }
+  if (clusterId_.empty()) return;
+  if (sent_.empty())
+    sendCheck({wire::MetadataRequest::kApiKey, metadataVersion(), clusterCheckBody(metadataVersion())});
+  awaitChecks();
 }
 
 Connection::~Connection() = default;
@@ -272,11 +337,29 @@ bool Connection::maySend() const {
 }
 
 void Connection::send(int16_t key, int16_t version, Bytes body, int32_t waitMs) {
+  bool needsNodeCheck = std::exchange(isNodeCheckDue_, false);
+  // Another broker would refuse or forward any other change, but apply this one to its own replicas.
+  if (needsNodeCheck && sent_.empty() && key == wire::AlterReplicaLogDirsRequest::kApiKey) {
+    sendCheck(nodeCheck());
+    awaitChecks();
+    needsNodeCheck = false;
+  }
   if (sent_.empty()) {
     if (std::max(Clock::now(), throttledUntil_) >= logInAgainAt_) logIn();
     deadline_ = std::max(Clock::now(), throttledUntil_) + options_.timeout + std::chrono::milliseconds(waitMs);
     mayLackLogin_ = key != wire::kApiVersionsKey && !std::exchange(hasAsked_, true) && key != Handshake::kApiKey;
   }
+  Buffer frames;
+  if (needsNodeCheck) appendFrame(frames, wire::kApiVersionsKey, kNodeCheckVersion, nodeCheck().body, true);
+  // The response names a broker but not its cluster.
+  if (key == wire::FindCoordinatorRequest::kApiKey && sent_.empty() && options_.cluster &&
+      !options_.cluster->identity())
+    appendFrame(frames, wire::MetadataRequest::kApiKey, metadataVersion(), clusterCheckBody(metadataVersion()), true);
+  appendFrame(frames, key, version, body, false);
+  sendAll(frames);
+}
+
+void Connection::appendFrame(Buffer& frames, int16_t key, int16_t version, Bytes body, bool isCheck) {
   wire::RequestHeader header;
   header.requestApiKey = key;
   header.requestApiVersion = version;
@@ -285,16 +368,25 @@ void Connection::send(int16_t key, int16_t version, Bytes body, int32_t waitMs) 
   header.clientId = options_.clientId;
   if (options_.showsRequests)
     complain(fmt::format("{}: {} v{}, {}", address_, wire::findApi(key)->name, version, counted(body.size(), "byte")));
-  Buffer frame(4);
-  auto encoded = wire::encodeRequestHeader(header, frame);
+  const size_t start = frames.size();
+  frames.resize(start + 4);
+  auto encoded = wire::encodeRequestHeader(header, frames);
   if (!encoded) fail(exitFailed, "{}", encoded.failure().message);
-  ByteWriter(frame).bytes(body);
-  ByteWriter(frame).patchInt32(0, static_cast<int32_t>(frame.size() - 4));
-  sendAll(frame);
-  sent_.push_back({key, version, correlation_, frame.size()});
+  ByteWriter(frames).bytes(body);
+  ByteWriter(frames).patchInt32(start, static_cast<int32_t>(frames.size() - start - 4));
+  sent_.push_back({key, version, correlation_, frames.size() - start, isCheck});
 }
 
 std::optional<Bytes> Connection::receive(bool waits) {
+  for (;;) {
+    const Sent request = sent_.front();
+    const std::optional<Bytes> body = receiveNext(waits);
+    if (!body || !request.isCheck) return body;
+    receiveCheck(*body, request.key, request.version);
+  }
+}
+
+std::optional<Bytes> Connection::receiveNext(bool waits) {
   for (;;) {
     MutableBytes into = MutableBytes(length_).subspan(std::min(received_, sizeof length_));
     if (into.empty()) {
@@ -331,24 +423,92 @@ std::optional<Bytes> Connection::receive(bool waits) {
 }
 
 void Connection::learnVersions() {
-  wire::ApiVersionsRequest request;
-  request.clientSoftwareName = "mq";
-  request.clientSoftwareVersion = MQ_VERSION;
-  for (int16_t version = 3;;) {
-    Bytes raw = exchange(wire::kApiVersionsKey, version, bodyOf(request, version));
-    // A broker that does not know our version says so in the shape of version 0.
-    bool refused =
-        raw.size() >= 2 && loadBigEndian<int16_t>(raw.data()) == static_cast<int16_t>(Error::unsupportedVersion);
-    if (refused && version > 0) {
-      version = 0;
-      continue;
-    }
-    ByteReader answerReader(raw);
-    auto response = wire::decode<wire::ApiVersionsResponse>(answerReader, version);
-    if (!response) broken("requesting API versions", kForeign);
-    for (const auto& api : response->apiKeys) versions_[api.apiKey] = {api.minVersion, api.maxVersion};
-    return;
+  constexpr int16_t kUsualVersion = 3;
+  const KnownCluster::Identity known = clusterId_.empty() ? KnownCluster::Identity() : *options_.cluster->identity();
+  const wire::ApiVersionsRequest request = versionsRequest(clusterId_, node_);
+  int16_t version = known.checksNodes && node_ >= 0 ? kNodeCheckVersion : kUsualVersion;
+  send(wire::kApiVersionsKey, version, bodyOf(request, version));
+  if (!clusterId_.empty() && version != kNodeCheckVersion && !options_.security.logsIn())
+    sendCheck({wire::MetadataRequest::kApiKey, known.metadataVersion, clusterCheckBody(known.metadataVersion)});
+  Bytes raw = *receive(true);
+  // A broker that does not know our version says so in the shape of version 0.
+  while (errorOfVersions(raw) == Error::unsupportedVersion && version > 0) {
+    version = version > kUsualVersion ? kUsualVersion : 0;
+    raw = exchange(wire::kApiVersionsKey, version, bodyOf(request, version));
   }
+  ByteReader reader(raw);
+  const auto response = wire::decode<wire::ApiVersionsResponse>(reader, version);
+  if (!response) broken("requesting API versions", kForeign);
+  if (version == kNodeCheckVersion) receiveCheck(raw, wire::kApiVersionsKey, version);
+  for (const auto& api : response->apiKeys) versions_[api.apiKey] = {api.minVersion, api.maxVersion};
+}
+
+bool Connection::checksNodes() const {
+  const auto served = versions_.find(wire::kApiVersionsKey);
+  return served != versions_.end() && served->second.contains(kNodeCheckVersion);
+}
+
+// The version that the most releases of Kafka serve.
+int16_t Connection::metadataVersion() const {
+  constexpr int16_t kCommon = 4;
+  const auto served = versions_.find(wire::MetadataRequest::kApiKey);
+  return served == versions_.end() ? kCommon : std::min(std::max(kCommon, served->second.first), served->second.last);
+}
+
+Connection::Check Connection::nodeCheck() const {
+  const std::string clusterId = options_.cluster->identity().value_or(KnownCluster::Identity()).id;
+  return {wire::kApiVersionsKey, kNodeCheckVersion, bodyOf(versionsRequest(clusterId, node_), kNodeCheckVersion)};
+}
+
+void Connection::expectNode(int32_t node) {
+  if (std::exchange(node_, node) != node) isNodeCheckDue_ = checksNodes();
+}
+
+void Connection::sendCheck(const Check& check) {
+  send(check.key, check.version, check.body);
+  sent_.back().isCheck = true;
+}
+
+void Connection::awaitChecks() {
+  while (!sent_.empty()) {
+    const Sent request = sent_.front();
+    receiveCheck(*receiveNext(true), request.key, request.version);
+  }
+}
+
+void Connection::receiveCheck(Bytes body, int16_t key, int16_t version) {
+  if (key == wire::kApiVersionsKey) {
+    const Error error = errorOfVersions(body);
+    if (error == Error::rebootstrapRequired) failAsWrongBroker("another broker");
+    if (error != Error::none) broken("checking the broker", describeError(error, std::nullopt));
+  } else {
+    ByteReader reader(body);
+    const auto metadata = wire::decode<wire::MetadataResponse>(reader, version);
+    if (!metadata) broken("checking the broker", kForeign);
+    learnCluster(*metadata);
+  }
+  clusterId_.clear();
+}
+
+void Connection::learnCluster(const wire::MetadataResponse& metadata) {
+  KnownCluster& cluster = *options_.cluster;
+  // A node that has not joined its cluster yet sends the zero id.
+  const std::string id = metadata.clusterId == Uuid().toString() ? "" : metadata.clusterId.value_or("");
+  if (cluster.learn(address_, {id, checksNodes(), metadataVersion()}, metadata)) return;
+  if (id.empty()) failAsWrongBroker("a node without a cluster");
+  if (!clusterId_.empty()) failAsWrongBroker("another cluster, " + quoteShort(id));
+  throw CommandError{exitFailed,
+                     fmt::format("{} now leads to another cluster, {}; the command began on cluster {}", address_,
+                                 quoteShort(id), quoteShort(cluster.identity()->id)),
+                     /*endsRetries=*/true};
+}
+
+void Connection::failAsWrongBroker(std::string_view found) const {
+  const KnownCluster& cluster = *options_.cluster;
+  throw WrongBroker{{{exitFailed, fmt::format("{}: the address leads to {}; expected {} of cluster {}, so check "
+                                              "advertised.listeners and any forwarded ports",
+                                              address_, found, node_ < 0 ? "a broker" : fmt::format("broker {}", node_),
+                                              quoteShort(cluster.identity()->id))}}};
 }
 
 template <class Request>
@@ -434,7 +594,9 @@ void Connection::failIfTlsIsWanted() const {
 // Kafka hangs up without a word on who has not logged in. Only a listener that wants it names mechanisms.
 void Connection::failIfLoginIsWanted() const {
   if (!mayLackLogin_ || !versions_.contains(Handshake::kApiKey)) return;
-  const auto offer = Connection(address_, options_).call(Handshake{.mechanism = "PLAIN"}, 1);
+  ClientOptions unchecked = options_;
+  unchecked.cluster = nullptr;
+  const auto offer = Connection(address_, unchecked).call(Handshake{.mechanism = "PLAIN"}, 1);
   if (!offer.mechanisms.empty())
     failSecurity(exitDenied, "{} requires a login (SASL {})", address_, fmt::join(offer.mechanisms, ", "));
 }

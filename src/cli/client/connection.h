@@ -1,6 +1,9 @@
 // Connection: the thin client's socket to one broker. The timeout counts while no byte moves.
 //
 // Each failure is a CommandError that names the address. Half an answer may be left then: use it no more.
+//
+// This is the one place that checks who responds at an address. ApiVersions names the cluster and the node (KIP-1242).
+// A broker without that version, or one whose node is not known, has to show the cluster's id in Metadata.
 #pragma once
 #include <netdb.h>
 
@@ -23,11 +26,17 @@ struct TlsRefusal : CommandError {
 
 class Connection {
  public:
-  // Connects, completes the TLS handshake, asks for the versions and logs in.
-  Connection(std::string address, const ClientOptions& options);
+  // Connects, completes the TLS handshake, asks for the versions, checks the broker and logs in. Node -1: any.
+  Connection(const std::string& address, const ClientOptions& options, int32_t node = -1)
+      : Connection(address, options, node, Purpose::requests) {}
   ~Connection();
+  // Only checks the broker, and logs in only if that needs it. KnownCluster has the result.
+  static void check(const std::string& address, const ClientOptions& options, int32_t node);
 
-  const std::string& address() const { return address_; }
+  const std::string& address() const { return address_; }  // the one that it has connected to
+  int32_t node() const { return node_; }
+  void expectNode(int32_t node);  // the check travels with the next request, which fails if it is another
+  void learnCluster(const wire::MetadataResponse& metadata);  // of a response; throws if it is another cluster
   const std::map<int16_t, wire::VersionRange>& versions() const { return versions_; }  // by API key
   Bytes exchange(int16_t key, int16_t version, Bytes body);  // the answer's body, valid until the next
   // The same in parts. Responses come in the order of their requests. `waitMs`: how long the broker may hold it back.
@@ -43,6 +52,9 @@ class Connection {
 
  private:
   using Clock = std::chrono::steady_clock;
+  enum class Purpose : uint8_t { requests, check };
+  Connection(const std::string& address, ClientOptions options, int32_t node, Purpose purpose);
+  void establish(const std::string& address, Purpose purpose);
   void open();
   // Takes the candidate that it connects to out of the list. Returns errno, or 0.
   int connectToAny(std::vector<const addrinfo*>& candidates);
@@ -50,6 +62,19 @@ class Connection {
   [[noreturn]] void refusedByTls(std::string_view reason) const;
   void failIfTlsIsWanted() const;
   void learnVersions();
+  struct Check {
+    int16_t key, version;
+    Buffer body;
+  };
+  Check nodeCheck() const;
+  int16_t metadataVersion() const;
+  bool checksNodes() const;
+  void appendFrame(Buffer& frames, int16_t key, int16_t version, Bytes body, bool isCheck);
+  void sendCheck(const Check& check);
+  void receiveCheck(Bytes body, int16_t key, int16_t version);
+  void awaitChecks();
+  std::optional<Bytes> receiveNext(bool waits);
+  [[noreturn]] void failAsWrongBroker(std::string_view found) const;
   void logIn();
   void failIfLoginIsWanted() const;
   template <class Request>
@@ -67,6 +92,9 @@ class Connection {
 
   std::string address_;
   const ClientOptions options_;
+  int32_t node_;
+  std::string clusterId_;  // that the broker has yet to prove; empty: nothing is left to check
+  bool isNodeCheckDue_ = false;
   kj::AutoCloseFd socket_;
   std::unique_ptr<TlsSession> tls_;  // null: plaintext
   int32_t correlation_ = 0;
@@ -76,6 +104,7 @@ class Connection {
     int16_t key, version;
     int32_t correlation;
     size_t bytes;
+    bool isCheck;  // the connection itself reads the response
   };
   std::deque<Sent> sent_;
   uint8_t length_[4] = {};

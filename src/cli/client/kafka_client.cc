@@ -10,6 +10,7 @@
 
 #include "base/escape.h"
 #include "cli/client/admin.h"
+#include "cli/client/library_gate.h"
 #include "cli/client/library_kerberos.h"
 #include "cli/client/tls_properties.h"
 #include "cli/output.h"
@@ -169,6 +170,7 @@ Conf makeConf(const Arguments& arguments, const Properties& own) {
   setResponseTimeout(conf.get(), arguments, own);
   configureLibraryTls(securityOf(arguments), conf.get());
   configureLibraryKerberos(securityOf(arguments), conf.get(), clientOptions(arguments).timeout);
+  installLibraryGate(conf.get(), clientOptions(arguments));
   rd_kafka_conf_set_log_cb(conf.get(), arguments.has("verbose") ? printLibraryLog : nullptr);
   return conf;
 }
@@ -181,13 +183,21 @@ Handle openHandle(rd_kafka_type_t type, Conf conf) {
     rd_kafka_conf_enable_sasl_queue(conf.get(), 1);
   }
   rd_kafka_conf_set_socket_cb(conf.get(), openSocketWithKeepalive);
+  const std::string uncheckedBrokers = takeUncheckedBrokers(conf.get());
   Handle handle;
   followTlsFiles([&] { handle.reset(rd_kafka_new(type, conf.get(), error, sizeof error)); });
   if (!handle) fail(exitUsage, "{}", error);
   conf.release();  // the handle has it now
   // On librdkafka's own thread, because not every command polls while it waits for a broker.
   if (hasTokenCallback) rd_kafka_error_destroy(rd_kafka_sasl_background_callbacks_enable(handle.get()));
+  startAddressChecks();
+  addBootstrapBrokers(handle.get(), uncheckedBrokers);
   return handle;
+}
+
+void destroyHandle(rd_kafka_t* handle) {
+  rd_kafka_destroy(handle);
+  abandonAddressChecks();
 }
 
 void renewLibraryToken(rd_kafka_t* handle) {
@@ -204,6 +214,7 @@ Handle makeHandle(rd_kafka_type_t type, const Arguments& arguments, const Proper
 }
 
 TopicHandle openTopic(rd_kafka_t* handle, const std::string& name) {
+  startAddressChecks();  // the command may have learned of the brokers only now
   TopicHandle topic(rd_kafka_topic_new(handle, name.c_str(), nullptr));
   if (!topic) fail(exitFailed, "topic '{}': {}", name, describeError(rd_kafka_last_error(), nullptr));
   return topic;

@@ -25,7 +25,8 @@ struct Destroyer {
   void operator()(auto* object) const { destroy(object); }
 };
 using Conf = std::unique_ptr<rd_kafka_conf_t, Destroyer<rd_kafka_conf_destroy>>;
-using Handle = std::unique_ptr<rd_kafka_t, Destroyer<rd_kafka_destroy>>;
+void destroyHandle(rd_kafka_t* handle);
+using Handle = std::unique_ptr<rd_kafka_t, Destroyer<destroyHandle>>;
 using TopicHandle = std::unique_ptr<rd_kafka_topic_t, Destroyer<rd_kafka_topic_destroy>>;
 using Queue = std::unique_ptr<rd_kafka_queue_t, Destroyer<rd_kafka_queue_destroy>>;
 using Message = std::unique_ptr<rd_kafka_message_t, Destroyer<rd_kafka_message_destroy>>;

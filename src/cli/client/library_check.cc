@@ -6,6 +6,7 @@
 
 #include "base/address.h"
 #include "cli/client/connection.h"
+#include "cli/client/library_gate.h"
 #include "cli/client/trouble.h"
 
 namespace mq::cli {
@@ -23,7 +24,7 @@ bool hasConnected(rd_kafka_t* handle) {
 
 void LibraryCheck::noteError(rd_kafka_resp_err_t error, const char* reason) {
   if (error == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) return;  // it follows the error that says why
-  libraryError_ = reason;
+  libraryError_ = causeOfLibraryError(error, reason);
   const bool isLogin = error == RD_KAFKA_RESP_ERR__AUTHENTICATION;
   const auto isAddress = [](const std::string& text) { return static_cast<bool>(Address::parse(text)); };
   // In TLS 1.3, a refused certificate is an error of the first read.

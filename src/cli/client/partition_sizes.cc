@@ -69,9 +69,9 @@ PartitionSizes::PartitionSizes(Client& client, const Arguments& arguments, const
   std::vector<std::future<BytesByPartition>> running;
   for (const auto& broker : metadata.brokers) {
     if (!requests.contains(broker.nodeId)) continue;
-    options.brokers = {Address{broker.host, static_cast<uint16_t>(broker.port)}.toString()};
-    running.push_back(std::async(std::launch::async, [options, &request = requests[broker.nodeId]] {
-      Client leader(options);
+    const ClientOptions own = options.forBroker(Address{broker.host, static_cast<uint16_t>(broker.port)}.toString());
+    running.push_back(std::async(std::launch::async, [own, &request = requests[broker.nodeId]] {
+      Client leader(own);
       return requestSizes(leader, request);
     }));
   }

@@ -9,10 +9,10 @@
 
 namespace mq::cli {
 
-// A refusal by a broker or by the identity provider is final, and so are damaged records. Any other error may pass.
-// The errors of librdkafka come here through LibraryCheck.
+// A refusal by a broker or by the identity provider is final, and so are damaged records and another cluster.
+// Any other error may pass. The errors of librdkafka come here through LibraryCheck.
 inline bool isFinal(const CommandError& error) {
-  return error.exitCode == exitDenied || error.exitCode == exitUnhealthy;
+  return error.exitCode == exitDenied || error.exitCode == exitUnhealthy || error.endsRetries;
 }
 
 // Is due at a first time, and then at growing intervals.

@@ -10,6 +10,7 @@
 #include "base/units.h"
 #include "cli/client/admin.h"
 #include "cli/client/client_properties.h"
+#include "cli/client/library_gate.h"
 #include "cli/client/library_kerberos.h"
 #include "cli/client/tls_properties.h"
 #include "cli/commands.h"
@@ -142,6 +143,13 @@ int runMode(const Arguments& unparsed) {
     fail(exitUsage, "unexpected argument {}: only -P (files) and -G (topics) take arguments",
          quoteShort(kcat.words[0]));
   if (kcat.arguments.has("unpack") && mode != 'C' && mode != 'G') fail(exitUsage, "-s needs -C or -G");
+  // -L only prints what a bootstrap broker says.
+  if (mode != 'L') {
+    installLibraryGate(kcat.conf.get(), {.clientId = propertyOf(kcat.conf.get(), "client.id").value_or("mq"),
+                                         .security = kcat.security});
+    startLearningCluster();
+  }
+  KJ_DEFER(abandonAddressChecks());
   return (mode == 'P' ? kcatProduce : mode == 'L' ? kcatList : mode == 'Q' ? kcatQuery : kcatConsume)(kcat);
 }
 

@@ -6,6 +6,7 @@
 #include <cstring>
 
 #include "base/escape.h"
+#include "cli/client/library_gate.h"
 #include "cli/output.h"
 #include "cli/pipes/library_reader.h"
 
@@ -117,6 +118,7 @@ ClassicMember::~ClassicMember() {
   rd_kafka_t* handle = handle_.release();
   // Without a coordinator the library would wait here for what it can tell nobody: the end of the process ends it.
   if (isClosed) rd_kafka_destroy_flags(handle, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE);
+  abandonAddressChecks();
 }
 
 void ClassicMember::close() {

@@ -377,11 +377,7 @@ bool ShareMember::attemptAtCoordinator(const std::function<void()>& step) {
 }
 
 void ShareMember::inSession(const std::string& address, const std::function<void(ShareSession&)>& step) {
-  if (!sessions_.contains(address)) {
-    ClientOptions options = options_;
-    options.brokers = {address};
-    sessions_.try_emplace(address, std::move(options), group_, id_, names_);
-  }
+  if (!sessions_.contains(address)) sessions_.try_emplace(address, options_.forBroker(address), group_, id_, names_);
   ShareSession& session = sessions_.at(address);
   const bool isNew = session.isNew();
   const Clock::time_point began = Clock::now();

@@ -8,6 +8,7 @@
 #include <cstdio>
 #include <set>
 
+#include "cli/client/client.h"
 #include "cli/help/help_text.h"
 
 using namespace mq;
@@ -157,4 +158,12 @@ TEST_CASE("command line: an option that may be repeated takes one word each time
     CHECK(outcome.exitCode == exitUsage);
     CHECK(contains(outcome.err, "'u' is one argument too many"));
   }
+}
+
+TEST_CASE("--brokers: a bare number is no host") {
+  for (const char* list : {"1,2,3", "9092", "localhost,2", "1:9092", "0x7f", "99999999999"}) {
+    CAPTURE(list);
+    CHECK_THROWS_AS(brokerAddresses(list), CommandError);
+  }
+  CHECK(brokerAddresses("127.0.0.1,1a,[::1]:1") == std::vector<std::string>{"127.0.0.1:9092", "1a:9092", "[::1]:1"});
 }

@@ -1,0 +1,26 @@
+// Lets librdkafka connect to an address only after the thin client has found the command's cluster there.
+//
+// The gate is the library's name resolver. It checks each address once, and resolves the address at which the check has
+// passed, so the only broker of a cluster is reached at the given one. A process has one gate.
+#pragma once
+#include "cli/client/kafka_client.h"
+
+namespace mq::cli {
+
+// For the clients that are opened from now on. The brokers come from `conf`. It does nothing if only the library
+// supports the security properties.
+void installLibraryGate(rd_kafka_conf_t* conf, ClientOptions options);
+// Checks the known brokers in the background, while the library makes its first connection.
+void startAddressChecks();
+void startLearningCluster();  // for a command that sends no request of its own
+void abandonAddressChecks();
+
+// The library picks one bootstrap broker at random, and would wait for its check. So it starts with those that have
+// passed: this takes the others out of `conf`, and addBootstrapBrokers() adds them once it has picked.
+std::string takeUncheckedBrokers(rd_kafka_conf_t* conf);
+void addBootstrapBrokers(rd_kafka_t* handle, const std::string& list);
+
+// The library reports a failed check as a failed look-up. This gives the real cause.
+std::string causeOfLibraryError(rd_kafka_resp_err_t error, const char* reason);
+
+}  // namespace mq::cli
