@@ -77,7 +77,7 @@ def test_only_what_stdout_took_is_committed():
         rest = node.mq("consume", "-g", "pipe", "t", "-e").stdout.split()
         assert list(map(int, rest)) == list(range(at, 50_000))
 
-        # It does not read at all, and we are told to end.
+        # It reads only after we were told to end, so nothing is committed.
         process = start("stuck")
         assert select.select([process.stdout], [], [], 60)[0] and committed(node, "stuck") == 0
         process.send_signal(signal.SIGTERM)
@@ -85,7 +85,7 @@ def test_only_what_stdout_took_is_committed():
         got = process.stdout.read()
         process.stdout.close()
         process.stderr.close()
-        assert process.returncode == 143 and committed(node, "stuck") == len(got) // 10, (process.returncode, len(got))
+        assert process.returncode == 143 and got and committed(node, "stuck") == 0, (process.returncode, len(got))
         shell = f"{MQ} consume -g head t -b {node.address} | head -3; echo ${{PIPESTATUS[0]}}"
         result = subprocess.run(["bash", "-c", shell], capture_output=True, text=True, timeout=30)
         assert result.stdout == "000000000\n000000001\n000000002\n141\n", result
