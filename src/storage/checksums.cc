@@ -50,6 +50,11 @@ const SegmentSummary* Checksums::find(Offset base, uint64_t size) const {
 std::string Checksums::encode() const {
   std::string text = fmt::format("gaps {}\n", gapsEnd == Offset(INT64_MAX) ? Offset(0) : gapsEnd);
   if (epochs) text += fmt::format("epochs {}\n", *epochs);
+  for (const auto& [epoch, start] : activeEpochs) text += fmt::format("epoch {} {}\n", epoch, start);
+  if (const auto& last = unconfirmed) {
+    text += fmt::format("unconfirmed {} {} {} {}\n", last->offsets.first, last->offsets.end,
+                        static_cast<uint32_t>(last->epoch.value()), last->crc);
+  }
   if (epochsFall) text += "epochs-fall\n";
   if (scrub.number > 0) text += fmt::format("scrub {} {}\n", scrub.number, scrub.after);
   for (const Offset offset : damaged) text += fmt::format("damaged {}\n", offset);
@@ -66,6 +71,12 @@ Checksums Checksums::decode(std::string_view text) {
       found.gapsEnd = takeNumber<Offset>(line);
     } else if (kind == "epochs") {
       found.epochs = takeNumber<uint32_t>(line);
+    } else if (kind == "epoch") {
+      found.activeEpochs.push_back({LeaderEpoch(takeNumber<int32_t>(line)), takeNumber<Offset>(line)});
+    } else if (kind == "unconfirmed") {
+      found.unconfirmed = LastBatch{{takeNumber<Offset>(line), takeNumber<Offset>(line)},
+                                    LeaderEpoch(takeNumber<int32_t>(line)),
+                                    takeNumber<uint32_t>(line)};
     } else if (kind == "epochs-fall") {
       found.epochsFall = true;
     } else if (kind == "scrub") {

@@ -3,6 +3,8 @@
 //
 //   gaps OFFSET            what the file `compacted` says
 //   epochs CRC             of leader-epoch-checkpoint
+//   epoch EPOCH START      the epochs of the active segment, which the checkpoint may still lack
+//   unconfirmed FIRST END EPOCH CRC    the last batch, until the leader has confirmed it
 //   epochs-fall            a batch was stored with a lower leader epoch than an earlier one, so epochs are not checked
 //   scrub NUMBER OFFSET    where the scrubber was; on a shard, the log with the highest number tells
 //   damaged OFFSET         of known damage; a start checks that whole segment
@@ -36,6 +38,8 @@ struct Checksums {
   };
   Offset gapsEnd{0};
   std::optional<uint32_t> epochs;
+  std::vector<EpochStart> activeEpochs = {};
+  std::optional<LastBatch> unconfirmed = {};
   bool epochsFall = false;
   ScrubPosition scrub = {};
   std::vector<Offset> damaged = {};

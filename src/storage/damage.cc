@@ -123,6 +123,20 @@ CheckedPiece checkPiece(FileSystem& files, const std::string& directory, const F
   return piece;
 }
 
+std::optional<SegmentPlace> endOfPlainBatch(const File& log, uint64_t position) {
+  constexpr size_t kBatchBytesMax = 64_MiB;
+  HeaderWalk walk(log, position, log.size());
+  const auto header = walk.current();
+  if (!header || header->isTransactional() || header->isControl() || header->sizeBytes() > kBatchBytesMax ||
+      header->recordCount() <= 0 || header->recordCount() - 1 > header->lastOffsetDelta())
+    return std::nullopt;
+  Buffer flagged(header->sizeBytes());
+  if (log.read(position, flagged) < flagged.size()) return std::nullopt;
+  flagged[record::Layout::kAttributes + 1] |= record::Attributes::kTransactional;
+  if (record::BatchView(flagged).crcOk()) return std::nullopt;
+  return SegmentPlace{position + flagged.size(), header->nextOffset()};
+}
+
 std::optional<Patch> fitPatch(const File& log, const SegmentFacts& facts, const Damage& damage, Bytes copy,
                               std::span<const EpochStart> epochs) {
   Patch patch{.end = damage.offsets.first};

@@ -33,6 +33,10 @@ CheckedPiece checkPiece(FileSystem& files, const std::string& directory, const F
 SegmentPlace behindDamage(FileSystem& files, const std::string& directory, const File& log, const SegmentFacts& facts,
                           SegmentPlace bad);
 
+// Where a batch with a wrong checksum ends, if it cannot have been part of a transaction. One fault does not both hide
+// the flag of that and damage another field, except by zeros, which reach the count of records.
+std::optional<SegmentPlace> endOfPlainBatch(const File& log, uint64_t position);
+
 // The batches at the beginning of `copy` that fill the damage exactly: behind them the segment goes on with a good
 // batch at the next offset, or ends. Replicas hold the same bytes unless compaction has treated them differently.
 struct Patch {

@@ -128,6 +128,23 @@ void DerivedFiles::startWork() {
   log_.tasks.add(work(log_.locks.begin(LogOp::derive)));
 }
 
+void DerivedFiles::noteEpochsChanged() {
+  epochsDirty_ = true;
+  if (log_.appender.epochs().entries().size() > 1 && !std::exchange(awaitsEpochNote_, true))
+    log_.tasks.add(noteEpochsSoon());
+}
+
+// After a crash, only `checksums` can show that a batch beside a change of the epoch is damaged. It needs no sync, so a
+// failover of many partitions does not delay their producers, as their checkpoints would.
+Co<void> DerivedFiles::noteEpochsSoon() {
+  do co_await log_.home->shard.after(500ms);
+  while (!log_.unusable() && !(log_.locks.admits(LogOp::derive) && log_.locks.admits(LogOp::append)));
+  awaitsEpochNote_ = false;
+  if (log_.unusable() || !epochsDirty_ || log_.segments.empty()) co_return;
+  checksumsDirty_ = true;
+  co_await work(log_.locks.begin(LogOp::derive), true);
+}
+
 void DerivedFiles::storeChecksums() {
   checksumsDirty_ = true;
   startWork();
@@ -135,20 +152,25 @@ void DerivedFiles::storeChecksums() {
 
 // Writes producer snapshots and the epoch checkpoint, and syncs the indexes of sealed segments, until nothing is left.
 // They are derived, so lack of space only means that the durable mark stays behind and a later round tries again.
-Co<void> DerivedFiles::work(LogLock lock) {
+Co<void> DerivedFiles::work(LogLock lock, bool defersEpochs) {
   co_await kj::evalLater([] {});  // after the write that the work belongs to
   bool full = false;
   while (!full && !log_.offline() && !log_.isRemoved() &&
-         (epochsDirty_ || checksumsDirty_ || !snapshots_.empty() || !sealed_.empty())) {
-    std::string epochs = epochsDirty_ ? log_.appender.epochs().encode() : std::string();
-    if (epochsDirty_) epochsSum_ = crc32c(asBytes(epochs));
-    epochsDirty_ = checksumsDirty_ = false;
+         ((epochsDirty_ && !defersEpochs) || checksumsDirty_ || !snapshots_.empty() || !sealed_.empty())) {
+    defersEpochs &= snapshots_.empty() && sealed_.empty();
+    const bool writesEpochs = !defersEpochs && std::exchange(epochsDirty_, false);
+    std::string epochs = writesEpochs ? log_.appender.epochs().encode() : std::string();
+    if (writesEpochs) epochsSum_ = crc32c(asBytes(epochs));
+    checksumsDirty_ = false;
     const std::vector<Offset> old = takeOldSnapshots();
     Checksums checksums{.epochs = epochsSum_,
+                        .unconfirmed = log_.repair.unconfirmedBatch(),
                         .epochsFall = log_.repair.epochsFall(),
                         .scrub = scrub_,
                         .damaged = log_.repair.toRemember(),
                         .snapshots = recent_};
+    if (defersEpochs && !log_.segments.empty())
+      checksums.activeEpochs = log_.repair.epochsOf({log_.segments.active().segment->base(), log_.appender.end()});
     for (const auto& [base, held] : log_.segments) checksums.add(held.segment->summary());
     // A snapshot that found no space is tried again, unless its segment is deleted by now.
     std::erase_if(snapshots_, [&](const auto& snapshot) {

@@ -23,7 +23,7 @@ class DerivedFiles {
   void forget(Offset base) { std::erase(sealed_, base); }
 
   void noteLogChanged() { changed_ = true; }
-  void noteEpochsChanged() { epochsDirty_ = true; }
+  void noteEpochsChanged();
   void noteSealed(Offset base);  // also takes the producer snapshot at the log end
   // Takes a producer snapshot if enough was appended since the last, so that a recovery need not read those batches.
   void snapshotIfDue();
@@ -36,7 +36,8 @@ class DerivedFiles {
   Co<void> writeFinalState();
 
  private:
-  Co<void> work(LogLock lock);
+  Co<void> work(LogLock lock, bool defersEpochs = false);
+  Co<void> noteEpochsSoon();
   uint64_t bytesSinceSnapshot() const;
   uint64_t bytesPerSnapshot() const;
   void takeSnapshot();
@@ -46,13 +47,14 @@ class DerivedFiles {
 
   LogParts& log_;
   bool changed_;      // since the last clean stop
-  bool epochsDirty_;  // saved with the next work: recovery reads the epochs of the active segment from its batches
+  bool epochsDirty_;  // saved with the next work: recovery checks the epochs of the active segment in its batches
   std::vector<std::pair<Offset, Buffer>> snapshots_;  // to be written
   std::vector<Offset> sealed_;
   std::optional<uint32_t> epochsSum_;          // of the file
   std::vector<Checksums::OfSnapshot> recent_;  // the snapshots at which a recovery may begin
   ScrubPosition scrub_;
   bool awaitsIdle_ = false;
+  bool awaitsEpochNote_ = false;
   bool checksumsDirty_ = false;
   bool diskFull_ = false;
   bool stopping_ = false;  // only the final state is left to write

@@ -59,7 +59,7 @@ std::vector<Offset> ScannedEpochs::assignTo(LeaderEpochs& epochs, const Checkpoi
       isSuspect = notedAt(run->first) != run->epoch || notedAt(run->last) != run->epoch;
       isSuspect &= run->epoch != kNoLeaderEpoch && notedAt(run->first) != kNoLeaderEpoch;
     } else if (!mayFall && (falls || sticksOut)) {
-      if (!epochs.latest() && next != runs.end()) epochs.assign(next->epoch, run->first);
+      if (!epochs.latest()) epochs.assign(next != runs.end() ? next->epoch : LeaderEpoch(0), run->first);
       isSuspect = true;
     } else {
       if (run->gapFrom < run->first && notedAt(run->first) == run->epoch) takeNoted(run->gapFrom, run->first);

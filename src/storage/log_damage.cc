@@ -59,16 +59,15 @@ bool LogRepair::isUnchanged(const ScrubTarget& target) {
 
 void LogRepair::adopt(const RecoveredLog& recovered) {
   epochsFall_ = recovered.epochsFall;
-  // A committed batch that continues an epoch is the same at every replica.
-  const std::vector<EpochStart>& epochs = log_.appender.epochs().entries();
+  // A committed batch is the same at every replica.
   if (const auto& last = recovered.lastBatch;
-      last && !epochs.empty() && !epochsFall_ &&
-      (last->offsets.end > recovered.stored.highWatermark || epochs.back().start >= last->offsets.first))
+      last && !epochsFall_ && (recovered.doubtsLastEpoch || last->offsets.end > recovered.stored.highWatermark))
     unconfirmed_ = last;
   for (const Damage& damage : recovered.damagedBatches) {
     damaged_.emplace(damage.offsets.first, damage);
     if (damage.offsets.end <= log_.start.offset()) continue;
-    log_.home->shard.log().error("batch-damaged", "{}: offsets [{}, {}) are damaged, and are not served", log_.name,
+    log_.home->shard.log().error("batch-damaged", "{} {}: offsets [{}, {}) are not served",
+                                 log_.segments.holding(damage.offsets.first)->second.segment->path(), damage.problem,
                                  damage.offsets.first, damage.offsets.end);
   }
   if (recovered.unreadable) unreadableFound(recovered.unreadable->first, recovered.unreadable->second);

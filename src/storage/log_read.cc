@@ -27,12 +27,12 @@ auto readInTurn(ShardLogs& logs, Job job) {
 }
 }  // namespace
 
-SegmentCheck LogReads::planCheck(Segment& segment) {
+SegmentCheck LogReads::planCheck(Segment& segment, bool again) {
   SegmentCheck check{.directory = log_.directory,
                      .segment = segment.summary(),
                      .indexIntervalBytes = log_.segments.context().indexIntervalBytes,
                      .hasBadIndex = segment.badIndex(),
-                     .checksAborted = !segment.isVerified() && segment.abortedCount() > 0,
+                     .checksAborted = (again || !segment.isVerified()) && segment.abortedCount() > 0,
                      .start = log_.start.offset(),
                      .now = log_.home->wall.now()};
   if (!check.checksAborted) return check;
@@ -92,24 +92,27 @@ bool LogReads::isChecked(Segment& segment, Disk disk) {
   return false;
 }
 
-void LogReads::verifyAgain(Segment& segment) {
-  if (&segment != log_.segments.active().segment.get() && !log_.derived.isPending(segment.base()) &&
-      !segment.hasUnwrittenAborted())
-    segment.setVerified(false);
+bool LogReads::hasFinalIndexes(Segment& segment) {
+  return &segment != log_.segments.active().segment.get() && !log_.derived.isPending(segment.base()) &&
+         !segment.hasUnwrittenAborted();
 }
 
 void LogReads::suspectAborted() {
-  for (const Offset base : log_.segments.withAborted()) verifyAgain(*log_.segments.at(base).segment);
+  for (const Offset base : log_.segments.withAborted()) {
+    Segment& segment = *log_.segments.at(base).segment;
+    if (hasFinalIndexes(segment)) segment.setVerified(false);
+  }
 }
 
 // Appends go on meanwhile, and get no index entries.
-void LogReads::startCheck(Segment& segment) {
+void LogReads::startCheck(Segment& segment, bool again) {
   const OffsetRange range = oneSegment(segment.base());
-  if (!needsCheck(segment) || !log_.locks.admits(LogOp::checkIndexes, range)) return;
+  again = again && hasFinalIndexes(segment);
+  if (!(again || needsCheck(segment)) || !log_.locks.admits(LogOp::checkIndexes, range)) return;
   if (segment.tail()) log_.tail.end();
   if (segment.tail()) return;  // the disk has failed
   using Found = std::variant<SegmentFindings, kj::Exception>;
-  auto job = [&system = log_.home->shard.files(), check = planCheck(segment)]() -> Found {
+  auto job = [&system = log_.home->shard.files(), check = planCheck(segment, again)]() -> Found {
     try {
       return checkSegment(system, check);
     } catch (...) {
@@ -139,10 +142,7 @@ Co<void> LogReads::prepareTruncation(Offset offset) {
     try {
       // The segment's largest timestamp and aborted transactions will come from what is left of its indexes.
       segment.flushIndexes();
-      const bool wasVerified = segment.isVerified();
-      segment.setVerified(false);
-      auto job = [&system = shard.files(), check = planCheck(segment)] { return checkSegment(system, check); };
-      segment.setVerified(wasVerified);
+      auto job = [&system = shard.files(), check = planCheck(segment, true)] { return checkSegment(system, check); };
       adopt(segment, co_await shard.run(Pool::read, std::move(job)));
       auto load = [view = segment.view(), offset]() mutable { view.loadForTruncation(offset); };
       co_await shard.run(Pool::read, std::move(load));

@@ -27,8 +27,8 @@ class LogReads {
   // Whether the segment's indexes are checked, or cannot be. Otherwise that has begun, and the observer hears of its
   // end. It throws the error of a check that has just failed.
   bool isChecked(Segment& segment, Disk disk = Disk::avoid);
-  void startCheck(Segment& segment);   // on a pool, if the locks admit it
-  void verifyAgain(Segment& segment);  // the indexes of a sealed segment, before they are believed next
+  // On a pool, if the locks admit it. `again`: also verified indexes of a sealed segment, while readers go on.
+  void startCheck(Segment& segment, bool again = false);
   void suspectAborted();  // the transaction indexes of the sealed segments are checked again before their next use
   // For the holder of a truncation's lock. The first blocks, and the second leaves it nothing to wait for.
   void checkNow(Segment& segment);
@@ -45,7 +45,8 @@ class LogReads {
   Co<std::optional<Result<TimestampedOffset>>> tryTimeLookUp(int64_t timestamp);
   Result<LogSlice> serve(Segment& segment, const ReadWish& wish, Slice slice, Disk disk);
   Co<void> readAgain(Offset offset);
-  SegmentCheck planCheck(Segment& segment);
+  bool hasFinalIndexes(Segment& segment);
+  SegmentCheck planCheck(Segment& segment, bool again = false);
   void adopt(Segment& segment, const SegmentFindings& found);
 
   LogParts& log_;

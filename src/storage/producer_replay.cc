@@ -3,7 +3,6 @@
 #include <map>
 
 #include "storage/append_time.h"
-#include "storage/clean_job.h"
 #include "storage/damage.h"
 #include "storage/file_names.h"
 #include "storage/producer_memory.h"
@@ -19,13 +18,12 @@ namespace {
 void replayRange(FileSystem& files, const std::string& directory, const SegmentFacts& segment, OffsetRange offsets,
                  LastDamaged& damaged, const std::function<void(const BatchView&)>& visit) {
   const FileRef log = files.open(filePath(directory, segment.base, kLogSuffix), OpenMode::read);
-  const BatchRules rules{.dense = segment.base >= gapsBelow(files, directory)};
   const auto visitWithin = [&](const BatchView& batch, uint64_t) {
     if (batch.baseOffset() >= offsets.first && batch.baseOffset() < offsets.end) visit(batch);
   };
   SegmentPlace at = placeAt(*log, segment.base, positionBefore(files, directory, *log, segment, offsets.first));
   while (at.position < segment.size && at.offset < offsets.end) {
-    const CheckedPiece piece = checkPiece(files, directory, *log, segment, at, 4_MiB, rules, visitWithin);
+    const CheckedPiece piece = checkPiece(files, directory, *log, segment, at, 4_MiB, {}, visitWithin);
     for (const Damage& damage : piece.damage) {
       const Offset last = std::max(damage.offsets.first, damage.offsets.end - 1);
       if (damage.offsets.first < offsets.end && last >= offsets.first) damaged = std::min(last, offsets.end - 1);

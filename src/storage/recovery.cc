@@ -83,6 +83,10 @@ class Recovery {
       scanFrom(found.bases, first);
       assignEpochs();
     }
+    if (const auto& noted = checksums_.unconfirmed; noted && noted->offsets.end == log_.end) {
+      log_.lastBatch = log_.lastBatch.value_or(*noted);
+      log_.doubtsLastEpoch = true;
+    }
     if (!log_.damage) settleEnd();
     if (log_.damage) return std::move(log_);
     for (const std::string& name : found.orphans) {  // not before: they may be what shows the damage
@@ -482,9 +486,19 @@ class Recovery {
   }
 
   void assignEpochs() {
-    const ScannedEpochs::Checkpoint checkpoint{epochsOnDisk_, log_.epochsSum && log_.epochsSum == checksums_.epochs};
-    std::ranges::copy(scannedEpochs_.assignTo(log_.epochs, checkpoint, log_.epochsFall),
+    std::vector<EpochStart> noted = epochsOnDisk_;
+    const bool matchesChecksum = log_.epochsSum == checksums_.epochs;
+    if (const std::vector<EpochStart>& active = checksums_.activeEpochs; matchesChecksum && !active.empty()) {
+      std::erase_if(noted, [&](const EpochStart& entry) { return entry.start >= active.front().start; });
+      noted.insert(noted.end(), active.begin(), active.end());
+    }
+    std::ranges::copy(scannedEpochs_.assignTo(log_.epochs, {noted, matchesChecksum}, log_.epochsFall),
                       std::back_inserter(checksums_.damaged));
+    if (const auto& last = log_.lastBatch; last && log_.epochs.latest()) {
+      const LeaderEpoch expected = epochAt(noted, last->offsets.first);
+      log_.doubtsLastEpoch = log_.epochs.entries().back().start >= last->offsets.first ||
+                             log_.epochs.latest() != last->epoch || expected > last->epoch;
+    }
   }
 
   // No state may come from such a batch, or readers could take aborted records for committed ones.
@@ -495,7 +509,8 @@ class Recovery {
     return true;
   }
 
-  // Damage among the trimmed records is passed over.
+  // Damage among the trimmed records is passed over. So is one batch outside any transaction, for the sake of a sole
+  // replica. The log then counts as unreadable, so that another replica also replaces the state of that producer.
   void scanToMark(const File& log, SegmentFacts& facts, const BatchVisitor& take) {
     const auto takeBelowMark = [&](const BatchView& batch, uint64_t position) {
       if (batch.nextOffset() <= settings_.mark) take(batch, position);
@@ -510,8 +525,17 @@ class Recovery {
                                           takeBelowMark);
       if (facts.end >= settings_.mark || scan.stop == ScanStop::end) return;
       const SegmentFacts whole{.base = facts.base, .end = Offset(INT64_MAX), .size = scan.fileSize};
-      const SegmentPlace next = behindDamage(files_, directory_, log, whole, {scan.validEnd, scan.nextOffset});
-      if (next.offset > settings_.start) {
+      SegmentPlace next = behindDamage(files_, directory_, log, whole, {scan.validEnd, scan.nextOffset});
+      if (next.position == scan.fileSize) next.offset = settings_.mark;
+      const bool isTrimmed = next.position < scan.fileSize && next.offset <= settings_.start;
+      const auto plainEnd = scan.stop == ScanStop::badCrc && !isTrimmed && !settings_.clean
+                                ? endOfPlainBatch(log, scan.validEnd)
+                                : std::nullopt;
+      if (plainEnd && plainEnd->position == next.position && plainEnd->offset == next.offset) {
+        log_.unreadable = {facts.base, fmt::format("{} is damaged {}", log.path(), scan.problem)};
+        facts.maxTimestamp = std::max(facts.maxTimestamp, modified_.at(facts.base));
+        log_.lastBatch.reset();
+      } else if (!isTrimmed) {
         return damage("{} is damaged below the recovery point {}, at byte {}, after offset {}: {}",
                       pathOf(facts.base, kLogSuffix), settings_.mark, scan.validEnd, facts.end, scan.problem);
       }
@@ -729,6 +753,8 @@ class Recovery {
   void finishChecksums() {
     Checksums now{.gapsEnd = gapsBelow_,
                   .epochs = log_.epochsSum,
+                  .activeEpochs = checksums_.activeEpochs,
+                  .unconfirmed = checksums_.unconfirmed,
                   .epochsFall = log_.epochsFall,
                   .scrub = log_.scrub,
                   .snapshots = log_.snapshots};

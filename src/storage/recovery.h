@@ -93,6 +93,7 @@ struct RecoveredLog {
   std::optional<std::string> damage;   // it keeps the log offline
   bool epochsFall = false;             // as in Checksums
   std::optional<LastBatch> lastBatch;  // if its epoch was taken from its header
+  bool doubtsLastEpoch = false;        // it has no other batch, or a checked file has another one
   // What is left of the damage that was known before this start, and damage that no state depends on. The log serves
   // its other batches.
   std::vector<Damage> damagedBatches;

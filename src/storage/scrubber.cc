@@ -129,11 +129,7 @@ Co<void> Scrubber::scrub(TopicPartition name, Offset offset, Pace pace) {
   Log* log = find(name);
   auto target = log ? log->parts().repair.scrubTarget(offset) : std::nullopt;
   if (!target) co_return;
-  if (pace == Pace::bounded) {
-    Segment& segment = *log->parts().segments.at(target->facts.base).segment;
-    log->parts().reads.verifyAgain(segment);
-    log->parts().reads.startCheck(segment);
-  }
+  if (pace == Pace::bounded) log->parts().reads.startCheck(*log->parts().segments.at(target->facts.base).segment, true);
   LogLock lock = log->parts().locks.begin(LogOp::scan, oneSegment(target->facts.base));
   auto isUnchanged = [&] {
     return !lock.isCancelled() && (log = find(name)) != nullptr && log->parts().repair.isUnchanged(*target);

@@ -204,7 +204,8 @@ BatchReader SegmentView::readerAt(uint64_t position, Offset upper) const {
 Result<std::optional<TimestampOffset>> SegmentView::unlessDamaged(const BatchReader& reader,
                                                                   std::optional<TimestampOffset> found) const {
   const ScanResult& scan = reader.result();
-  if (scan.stop != ScanStop::end) return damagedAt(*log_, scan.validEnd, scan.problem);
+  if (scan.stop != ScanStop::end)
+    return failure(Error::corruptMessage, "{}: a batch is damaged {}", log_->path(), scan.problem);
   if (scan.fileSize < facts_.size && scan.validEnd >= scan.fileSize) return brokenAt(*log_, scan.validEnd);
   if (reader.overlapsNext(facts_.end)) return damagedAt(*log_, reader.position(), "its offsets overlap later ones");
   return found;

@@ -304,7 +304,7 @@ def test_no_index_is_rebuilt_from_a_damaged_marker():
     with stopped_node_with_an_abort(0) as (node, segments):
         overwrite(segments[0], segments[0].read_bytes().index(b"aborted") + len(b"aborted") + 1 + 69, b"\1")  # now a commit
         segments[0].with_suffix(".txnindex").unlink()
-        assert "the transaction marker at offset 1" in node.start().log_path.read_text() and not fetched(node, "t")
+        assert "the batch at offset 1" in node.start().log_path.read_text() and not fetched(node, "t")
 
 
 def test_a_loss_is_not_accepted_if_the_marker_was_in_a_missing_segment():

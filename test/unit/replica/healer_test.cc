@@ -169,7 +169,7 @@ TEST_CASE("Log: epochs that fall were stored like that, and are no damage") {
 }
 
 TEST_CASE("FollowerRole: after a crash, a damaged epoch in the last batch hides no divergence") {
-  for (const int bit : {0, 1, 7}) {
+  for (const auto& [bit, startsTwice] : {std::pair(0, false), {1, false}, {1, true}, {7, false}}) {
     withReplicas(3, [&](ReplicaWorld& w) -> Co<void> {
       co_await fillAndWriteUncommitted(w, 1);
       co_await w.sleep(70s);  // the journal has nothing left to replay
@@ -179,10 +179,57 @@ TEST_CASE("FollowerRole: after a crash, a damaged epoch in the last batch hides 
       w.produce(2, 7);
       co_await w.sleep(1s);
       flip(w, 1, kBatches, record::Layout::kLeaderEpoch + 3, bit);
+      if (startsTwice) {
+        w.start(1);
+        co_await w.sleep(1s);
+        co_await w.stop(1);
+      }
       w.heal();
       w.start(1);
       CHECK(co_await w.within(20s, [&] { return w.isr() == "2 3 1"; }));
       CHECK(bytesOf(w, 1) == bytesOf(w, 2));
+    });
+  }
+}
+
+TEST_CASE("Healer: after a crash, a batch beside a change of the epoch cannot pass for one of the other epoch") {
+  for (const size_t batch : {kBatches - 1, kBatches, 2 * kBatches - 1}) {
+    withReplicas(2, [&](ReplicaWorld& w) -> Co<void> {
+      for (int epoch = 2; epoch <= 3; ++epoch) {
+        w.lead(1, {1, 2});
+        co_await fill(w);
+      }
+      co_await w.sleep(70s);  // the journal has nothing left to replay
+      w.kill(2);
+      flip(w, 2, batch, record::Layout::kLeaderEpoch + 3, 0);
+      w.start(2);
+      CHECK(co_await w.within(20s, [&] { return bytesOf(w, 1) == bytesOf(w, 2); }));
+      CHECK(w.log(1).epochs() == w.log(2).epochs());
+      CHECK_FALSE(w.events.contains("committed-records-lost"));
+    });
+  }
+}
+
+TEST_CASE("Partition: after a crash, a sole replica withholds only a damaged batch, unless a transaction may own it") {
+  for (const bool isTransactional : {false, true}) {
+    withReplicas(1, [&](ReplicaWorld& w) -> Co<void> {
+      const ProducerId producer(5);
+      Buffer batch = storage::makeBatch({.records = 5,
+                                         .valueBytes = 20,
+                                         .producer = producer,
+                                         .epoch = 0,
+                                         .sequence = 0,
+                                         .transactional = isTransactional});
+      const uint64_t guard = w.partition(1).guardTransaction(producer, 0);
+      REQUIRE((co_await w.partition(1).append(batch, Acks::all, {.guard = guard})).has_value());
+      co_await fill(w);
+      co_await w.sleep(70s);  // the journal has nothing left to replay
+      w.kill(1);
+      flip(w, 1, 0, isTransactional ? record::Layout::kAttributes + 1 : 70);  // the flag, or a record
+      w.start(1);
+      co_await w.sleep(30s);
+      CHECK(read(w, 1, 0) == (isTransactional ? Error::kafkaStorageError : Error::corruptMessage));
+      CHECK(read(w, 1, 5) == (isTransactional ? Error::kafkaStorageError : Error::none));
     });
   }
 }

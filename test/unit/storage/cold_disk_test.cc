@@ -77,10 +77,14 @@ TEST_CASE("cold disk: a start reads no sealed segment, but notices one that has 
   const std::string first = filePath(kColdFolder, Offset(0), kLogSuffix);
   const uint64_t size = files->open(first, OpenMode::read)->size();
   files->open(first, OpenMode::readWrite)->truncate(size / 2);
+  std::string outcome = "stays offline";
   SUBCASE("it is shorter") {}
-  SUBCASE("it has the same size") { files->open(first, OpenMode::readWrite)->truncate(size); }
+  SUBCASE("it has the same size") {
+    files->open(first, OpenMode::readWrite)->truncate(size);
+    outcome = "are not served";
+  }
   CHECK(site.live(kIsKilled, onlyOpen) == "");
-  CHECK(site.lines.has("stays offline"));
+  CHECK(site.lines.has(outcome));
 }
 
 TEST_CASE("cold disk: after a kill, a start reads the active segment from its newest snapshot on") {

@@ -554,11 +554,14 @@ TEST_CASE("Scrubber: a flipped bit in a sealed segment is found, that batch is r
          Log* log = co_await life.open("t", settings);
          for (int i = 0; i < 40; ++i) co_await put(*log, makeBatch({.records = 1, .valueBytes = 400, .value = i}));
        }));
+  const std::string segment = temp / "data/t-0/00000000000000000000.log";
+  const auto modified = std::filesystem::last_write_time(segment);
   {
-    std::fstream file(temp / "data/t-0/00000000000000000000.log", std::ios::binary | std::ios::in | std::ios::out);
+    std::fstream file(segment, std::ios::binary | std::ios::in | std::ios::out);
     file.seekp(2 * 480 + 300);
     file.put('!');
   }
+  std::filesystem::last_write_time(segment, modified);  // or the start would read it
   live(temp / "data", End::close, keep([&](Life& life) -> Co<void> {
          Log* log = co_await life.open("t", settings);
          for (int i = 0; i < 200 && life.logs.figures().damagedBatches == 0; ++i) co_await life.shard.after(10ms);

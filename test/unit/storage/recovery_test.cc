@@ -122,6 +122,12 @@ TEST_CASE("recovery: each damaged partition of Kafka ends as designed: nothing i
     std::string directory = *fixture / (std::string(one["dir"]) + "-" + mode);
     std::filesystem::copy(*fixture / std::string(one["dir"]), directory);
 
+    // Each sealed segment of mq has a transaction index. None can be rebuilt from a damaged segment.
+    for (const DirectoryEntry& entry : files->list(directory)) {
+      if (const auto file = parseFileName(entry.name); file && file->suffix == kLogSuffix && name.contains("-flip-"))
+        files->open(filePath(directory, file->base, kTransactionIndexSuffix), OpenMode::create);
+    }
+
     RecoverySettings settings{
         .clean = mode == "clean", .mark = Offset(int64_t(one["recoveryPoint"])), .now = WallMs(1)};
     if (name == "files-deleted") settings.start = Offset(110);

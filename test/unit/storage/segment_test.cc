@@ -27,7 +27,9 @@ struct World : TestDirectory {
     CHECK(problem == "");
     auto segment = std::make_unique<Segment>(context, facts);
     segment->adoptIndexes(checkIndexes(*system, path(), facts, context.indexIntervalBytes));
-    segment->adoptTransactions(checkTransactionIndex(*system, path(), facts).value(), 0);
+    uint32_t sum = 0;
+    const size_t aborted = checkTransactionIndex(*system, path(), facts, &sum).value();
+    segment->adoptTransactions(aborted, sum);
     return segment;
   }
 };
@@ -241,7 +243,7 @@ TEST_CASE("a look-up by time that meets a damaged batch says where") {
   CHECK(view.findTimestamp(WallMs(1003), Offset(0), Offset(6)).has_value());
   auto found = view.findTimestamp(WallMs(1004), Offset(0), Offset(6));
   CHECK(found.errorCode() == Error::corruptMessage);
-  CHECK(found.failure().message.ends_with("is damaged: the checksum is wrong"));
+  CHECK(found.failure().message.ends_with(": the checksum is wrong"));
 }
 
 TEST_CASE("a header that leads nowhere bars the way behind it, not before it") {
