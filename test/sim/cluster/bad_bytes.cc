@@ -5,6 +5,7 @@
 #include "record/builder.h"
 #include "record/records.h"
 #include "run_to_end.h"
+#include "storage/checked_bytes.h"
 #include "wire/create_topics_request.h"
 #include "wire/create_topics_response.h"
 #include "wire/elect_leaders_request.h"
@@ -200,7 +201,7 @@ class BadBytesRun {
       files->remove(path);
     } else if (kind == 1) {
       failReads(path);
-    } else if (kind == 2 && !faulty().node.running()) {
+    } else if (kind == 2) {
       file->truncate(position);
       file->sync();
     } else if (kind <= 3) {
@@ -238,11 +239,17 @@ class BadBytesRun {
     }
   }
 
-  Co<void> strike() {
+  Co<void> strike(const Records& before) {
     const uint64_t moment = random_.below(5);
+    // A node believes its recent bytes unless a fetch is the first to find them evicted.
     if (moment <= 1) {
-      ++marks["while-running"];
+      ++marks[moment == 0 ? "recent-bytes" : "old-bytes"];
+      if (moment == 0)
+        co_await electFaulty();
+      else
+        co_await world.sleep(storage::CheckedBytes::kBelievedFor);
       damage();
+      if (moment == 0) co_await check(before);
       co_return;
     }
     if (moment == 2) {
@@ -254,8 +261,13 @@ class BadBytesRun {
     damage();
     if (random_.chance(2, 3)) {
       while (leads()) co_await world.sleep(100ms);
-      world.network().heal();
       co_await writer_->pad(random_.between(1, 5));
+    }
+    if (random_.chance(1, 4)) {
+      ++marks["second-start"];
+      for (const uint32_t other : {3U, 4U}) world.network().cut(kFaulty, other);
+      co_await fleet_.ensureServing();
+      co_await fleet_.stop(faulty());
     }
     world.network().heal();
     co_await fleet_.ensureServing();
@@ -276,7 +288,7 @@ class BadBytesRun {
     co_await writer_->pad(1);
     co_await fleet_.sleepMs(300, random_.chance(1, 4) ? 70'000 : 7000);
     const Records before = co_await read(0);
-    co_await strike();
+    co_await strike(before);
     for (int round = 0; round < 2; ++round) {
       if (round == 0 && random_.chance(1, 2)) co_await check(before);
       co_await writer_->churn(random_.between(0, 5));
