@@ -151,8 +151,7 @@ std::optional<FollowerRole::Next> FollowerRole::replicate(const Followed& news,
   if (!isBacklog || tolerated != storage::DiskShortage::none) copy = storage::Copy::none;
   // Nothing above the high watermark is deleted, and it stands still now. Those records must not pin the earlier ones.
   Offset rollsAt = news.segmentBase;
-  if (lacksInSync && tolerated != storage::DiskShortage::none && rollsAt < log().end())
-    rollsAt = std::max(rollsAt, news.highWatermark);
+  if (lacksInSync && rollsAt < log().end()) rollsAt = std::max(rollsAt, news.highWatermark);
   entry->request = {.bytes = news.bytes,
                     .origin = storage::Origin::replica,
                     .leaderEpoch = replica_.leaderEpoch_,

@@ -458,6 +458,7 @@ class RemovalRun {
     co_await setCleanerRate("10000000");
     co_await set("internal.segment.bytes", "50000000");
     co_await set("min.insync.replicas", "2");
+    co_await set("file.delete.delay.ms", "1000");
     if (remedy.isTiered) co_await set("remote.storage.enable", "true");
     if (remedy.isTiered && remedy.name == "retention.ms") co_await set("remote.log.copy.disable", "true");
     co_await settle();
