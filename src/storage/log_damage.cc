@@ -66,9 +66,12 @@ void LogRepair::adopt(const RecoveredLog& recovered) {
   for (const Damage& damage : recovered.damagedBatches) {
     damaged_.emplace(damage.offsets.first, damage);
     if (damage.offsets.end <= log_.start.offset()) continue;
-    log_.home->shard.log().error("batch-damaged", "{} {}: offsets [{}, {}) are not served",
-                                 log_.segments.holding(damage.offsets.first)->second.segment->path(), damage.problem,
-                                 damage.offsets.first, damage.offsets.end);
+    if (std::ranges::count(recovered.damagedBefore, damage.offsets.first) == 0) {
+      report(damage);
+      continue;
+    }
+    log_.home->shard.log().error("batch-damaged", "{}: offsets [{}, {}) are still damaged, and are not served",
+                                 log_.name, damage.offsets.first, damage.offsets.end);
   }
   if (recovered.unreadable) unreadableFound(recovered.unreadable->first, recovered.unreadable->second);
 }
@@ -80,14 +83,19 @@ std::vector<Offset> LogRepair::toRemember() const {
   return offsets;
 }
 
+void LogRepair::report(const Damage& damage) {
+  ++log_.home->figures.damagedBatches;
+  log_.home->shard.log().error("batch-damaged", "{} {}: offsets [{}, {}) are no longer served",
+                               log_.segments.holding(damage.offsets.first)->second.segment->path(), damage.problem,
+                               damage.offsets.first, damage.offsets.end);
+}
+
 void LogRepair::damageFound(const Damage& damage) {
   if (!damaged_.emplace(damage.offsets.first, damage).second) return;
-  ++log_.home->figures.damagedBatches;
+  report(damage);
   log_.cleaning.cancel();
   Segment& segment = *log_.segments.holding(damage.offsets.first)->second.segment;
   segment.forgetReaders();
-  log_.home->shard.log().error("batch-damaged", "{} {}: offsets [{}, {}) are no longer served", segment.path(),
-                               damage.problem, damage.offsets.first, damage.offsets.end);
   // A start does not scan a sealed segment, its damage cannot grow, and a trim can delete it. The log reports a
   // failure.
   if (damage.offsets.first >= log_.segments.active().segment->base()) std::ignore = log_.appender.roll();

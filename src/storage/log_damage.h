@@ -66,6 +66,7 @@ class LogRepair {
   void forgetSegmentsFrom(Offset base);
 
  private:
+  void report(const Damage& damage);
   Co<Mended> mendNow(Offset first, std::shared_ptr<const Buffer> copy);
 
   LogParts& log_;

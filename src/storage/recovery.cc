@@ -58,6 +58,7 @@ class Recovery {
     log_.gapsEnd = gapsBelow_;
     log_.scrub = checksums_.scrub;
     log_.epochsFall = checksums_.epochsFall;
+    log_.damagedBefore = checksums_.damaged;
     std::vector<DirectoryEntry> entries = files_.list(directory_);
     changedNames_ |= finishReplacements(files_, directory_, entries, log_.notes);
     if (changedNames_) entries = files_.list(directory_);

@@ -97,6 +97,7 @@ struct RecoveredLog {
   // What is left of the damage that was known before this start, and damage that no state depends on. The log serves
   // its other batches.
   std::vector<Damage> damagedBatches;
+  std::vector<Offset> damagedBefore;                         // as in Checksums
   std::optional<std::pair<Offset, std::string>> unreadable;  // the base of a segment, and the error
   bool wasClean = false;                                     // nothing had to be looked at
   uint64_t cutBytes = 0;

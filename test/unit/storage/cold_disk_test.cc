@@ -81,7 +81,7 @@ TEST_CASE("cold disk: a start reads no sealed segment, but notices one that has 
   SUBCASE("it is shorter") {}
   SUBCASE("it has the same size") {
     files->open(first, OpenMode::readWrite)->truncate(size);
-    outcome = "are not served";
+    outcome = "are no longer served";
   }
   CHECK(site.live(kIsKilled, onlyOpen) == "");
   CHECK(site.lines.has(outcome));
