@@ -383,13 +383,18 @@ bool PartitionCopy::mayAppend(const BatchScan& scan, WallMs askedAt) {
 // The source has compacted records that were not copied yet. If it returns false, it has begun the cure.
 bool PartitionCopy::mayTakeCompacted() {
   const bool isFirstCopy = wasEmptyAt_ != kNoTimestamp, compacts = replica_->settings().cleanup.compacts;
+  // The copied settings are not those by which the source compacted, so its delete.retention.ms is not known either.
+  if (!compacts && !isFirstCopy && !topic_->acceptsGaps) {
+    stopIfLasting(Reason::missingOffsets, atEnd(),  // the policy may be about to arrive
+                  "a batch lacks records, so the log was compacted, and the copy may have missed tombstones");
+    return false;
+  }
   const WallMs now = shard_.wallNow(), stored = linked().completeUpTo,
                known = std::max(progress_.caughtUpAt(), wasEmptyAt_), complete = std::max(stored, known);
   progress_.noteDeleteRetention(replica_->settings().deleteRetentionMs, now);
   const auto isRecent = [&](WallMs time, int64_t keptMs) { return time > kNeverComplete && now - time <= keptMs; };
-  if (isRecent(stored, linked().tombstonesKeptMs(progress_.tombstonesKeptMs(stored))) ||
-      isRecent(known, progress_.tombstonesKeptMs(known)) || (isFirstCopy && isRecent(complete, kFirstCopyMsMin)) ||
-      (!compacts && (isFirstCopy || topic_->acceptsGaps))) {
+  if (!compacts || isRecent(stored, linked().tombstonesKeptMs(progress_.tombstonesKeptMs(stored))) ||
+      isRecent(known, progress_.tombstonesKeptMs(known)) || (isFirstCopy && isRecent(complete, kFirstCopyMsMin))) {
     if (!isFirstCopy) progress_.tookCompacted(now - complete, shard_.now());
     return true;
   }
@@ -398,9 +403,7 @@ bool PartitionCopy::mayTakeCompacted() {
           ? fmt::format("the copy is {} s behind, which exceeds delete.retention.ms, so it may have missed tombstones",
                         (now - complete) / 1000)
           : "the source began to compact while the copy was behind, so it may have missed tombstones";
-  if (!compacts) {  // the policy may be about to arrive
-    stopIfLasting(Reason::missingOffsets, atEnd(), "a batch lacks records, so the log was compacted; " + why);
-  } else if (isFirstCopy) {  // a second copy would be no faster
+  if (isFirstCopy) {  // a second copy would be no faster
     stop(Reason::tooFarBehind, atEnd(), why);
   } else {
     copyAnew(why);

@@ -5,6 +5,7 @@
 
 #include "base/escape.h"
 #include "link/source_connection.h"
+#include "runtime/tasks.h"
 #include "wire/find_coordinator_request.h"
 #include "wire/find_coordinator_response.h"
 #include "wire/metadata_request.h"
@@ -34,7 +35,7 @@ Result<wire::MetadataResponse> unlessRefused(wire::MetadataResponse response) {
 struct Source::State {
   static constexpr size_t kIdlePerAddressMax = 4;
 
-  explicit State(Result<SourceSettings> given) : settings(std::move(given)) {}
+  State(Result<SourceSettings> given, Logger& log) : settings(std::move(given)), probes(log, "link-failed") {}
 
   // All that are known, rotated by `first`.
   std::vector<Address> addresses(size_t first) const {
@@ -54,9 +55,11 @@ struct Source::State {
   std::map<int32_t, Address> brokers;
   std::multimap<Address, Connection> idle;
   std::optional<Address> chosen;  // for kAnyBroker
-  std::vector<Address> silent;    // in the last survey, and since
+  std::set<Address> silent;       // in the last survey, and since
   size_t preferred = 0;           // among brokers with equally new metadata
   size_t turn = 0;
+  std::set<Address> probed;  // at present
+  Tasks probes;
 };
 
 // One round of Metadata requests to all addresses at once.
@@ -71,9 +74,9 @@ class Source::Survey {
     const Instant briefUntil = source_.shard_.now() + kBriefWait;
     for (;;) {
       for (const BrokerAnswer& answer : answers_)
-        for (const auto& broker : answer.metadata.brokers) ask(addressOf(broker));
+        for (const auto& broker : answer.metadata.brokers) ask(*listed_.insert(addressOf(broker)).first);
       // Comparing takes long with many partitions, so it is not repeated for each answer.
-      if (const Duration left = briefUntil - source_.shard_.now(); left > 0s && !pending_.empty()) {
+      if (const Duration left = briefUntil - source_.shard_.now(); left > 0s && waitsBriefly()) {
         co_await nextOutcome().exclusiveJoin(source_.shard_.after(left));
         continue;
       }
@@ -83,6 +86,8 @@ class Source::Survey {
       co_await nextOutcome();
     }
   }
+
+  const std::set<Address>& pending() const { return pending_; }
 
  private:
   void ask(const Address& address) {
@@ -109,18 +114,24 @@ class Source::Survey {
     return kj::mv(next.promise);
   }
 
+  // An address that no answer lists may lead to brokers with newer metadata, so it counts until it has been silent.
+  bool waitsBriefly() const {
+    return std::ranges::any_of(pending_, [&](const Address& address) {
+      return listed_.contains(address) || !source_.state_->silent.contains(address);
+    });
+  }
+
   // A live broker gets the whole time of its request, unless it was silent before and a majority has responded.
   bool waitsForMore(const SourceView& view) const {
     return std::ranges::any_of(view.silent, [&](const Address& address) {
-      return pending_.contains(address) &&
-             (std::ranges::count(source_.state_->silent, address) == 0 || !view.checkMajority());
+      return pending_.contains(address) && (!source_.state_->silent.contains(address) || !view.checkMajority());
     });
   }
 
   Source& source_;
   const std::vector<std::string> topics_;
   std::map<Address, size_t> order_;  // in which they were asked
-  std::set<Address> pending_;
+  std::set<Address> listed_, pending_;
   std::vector<BrokerAnswer> answers_;
   Failure reason_ = Error::networkException;
   kj::Own<kj::PromiseFulfiller<void>> waiter_;
@@ -146,7 +157,7 @@ Source::Source(Shard& shard, const config::BrokerConfig& config, std::string lin
     : shard_(shard),
       link_(std::move(link)),
       clusterId_(std::move(clusterId)),
-      state_(kj::heap<State>(SourceSettings::of(config, link_))) {}
+      state_(kj::heap<State>(SourceSettings::of(config, link_), shard.log())) {}
 
 Source::~Source() noexcept(false) {}
 
@@ -220,11 +231,24 @@ Co<Result<SourceView>> Source::survey(std::vector<std::string> topics) {
   if (!view) co_return std::move(view);
   if (view->isDisputed) state_->chooseAnother();
   state_->chosen = view->address;
-  state_->silent = view->silent;
+  state_->silent = round.pending();
+  state_->silent.insert(view->silent.begin(), view->silent.end());
+  for (const Address& address : round.pending())
+    if (state_->probed.insert(address).second) state_->probes.add(probe(address));
   if (view->checkMajority()) state_->brokers.clear();
   learnBrokers(view->metadata);
   co_return std::move(view);
 }
+
+// Gives a broker the time that the survey did not, as for a slow login. A response ends its silence.
+kj::Promise<void> Source::probe(const Address& address) {
+  auto failed = [](kj::Exception&&) {};  // the next survey reports it
+  return metadataAt(address, {}).ignoreResult().catch_(kj::mv(failed)).then([this, address] {
+    state_->probed.erase(address);
+  });
+}
+
+void Source::forgetChoice() { state_->chosen.reset(); }
 
 Co<Result<int32_t>> Source::coordinatorOf(std::string group) {
   wire::FindCoordinatorRequest request{.key = group};
@@ -284,7 +308,7 @@ Co<Result<Source::Connection>> Source::connect(Address address) {
 // The next call takes the newest connection, because mq knows a fetch session only on the connection that created it.
 void Source::keep(Connection connection) {
   const Address address = connection->address();
-  std::erase(state_->silent, address);
+  state_->silent.erase(address);
   if (state_->idle.count(address) < State::kIdlePerAddressMax)
     state_->idle.emplace_hint(state_->idle.lower_bound(address), address, std::move(connection));
 }

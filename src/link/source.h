@@ -95,6 +95,7 @@ class Source {
   Co<Result<wire::MetadataResponse>> metadataInTurn(std::vector<std::string> topics);
   // Asks all brokers, also those that only the answers name. It fails only if none responds.
   Co<Result<SourceView>> survey(std::vector<std::string> topics);
+  void forgetChoice();  // the next call to kAnyBroker begins with a survey
 
   Co<Result<int32_t>> coordinatorOf(std::string group);  // also fails with the error code of FindCoordinator
 
@@ -103,6 +104,7 @@ class Source {
   Co<Result<ResponseFrame>> send(Exchange exchange, int32_t broker, CallOptions options);
   Co<Result<ResponseFrame>> sendOn(Connection connection, Exchange exchange, CallOptions options);
   Co<Result<wire::MetadataResponse>> metadataAt(Address address, std::vector<std::string> topics);
+  kj::Promise<void> probe(const Address& address);
   Co<Result<Connection>> connectTo(int32_t broker);
   Co<Result<Connection>> connectToAny();
   Co<Result<Connection>> connect(Address address);

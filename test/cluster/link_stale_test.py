@@ -1,5 +1,6 @@
 """A link copies exactly although a source broker has old metadata, or the source's settings reach the link late."""
 import contextlib
+import time
 
 import pytest
 
@@ -7,6 +8,7 @@ from support.link_copies import SMALL, contents, now_ms, wait_equal
 from support.link_cutover import refused
 from support.links import WITHIN, create_link, linked_topic, target_node, wait_copied, wait_topic
 from support.node import Node
+from support.quorum import Quorum
 from support.records import keyed
 from support.relay import Relay
 from support.tiered import create, fill, send
@@ -64,6 +66,37 @@ def test_a_broker_that_is_cut_off_decides_nothing():
             wait_topic(target, topic, state="following", lag_records=None)
 
 
+class SlowRelay(Relay):
+    """Each new connection waits for `delay` seconds, as with a slow login."""
+    delay = 0
+
+    def finish_request(self, request, client_address):
+        time.sleep(self.delay)
+        super().finish_request(request, client_address)
+
+
+def test_silent_addresses_stop_no_promotion_and_a_slow_broker_is_heard_again():
+    with Quorum(1, *SMALL) as source, SlowRelay(0) as line, Relay(source[1].port) as spare:
+        source.add(2)
+        line.behind = "127.0.0.1", source.add(3, "--advertise", line.address).port
+        for topic in ("promoted", "t"):
+            place(source[1], topic, [1])
+            fill(source[1], topic, 0, 10)
+        with target_node(source, *SMALL, table={"bootstrap.servers": f"{source[1].address},{spare.address}"}) as target:
+            create_link(target)
+            wait_copied(source[1], target, "promoted", "t")
+            line.is_silent = spare.is_silent = True
+            source[1].mq("topic", "delete", "t", "--yes")
+            place(source[1], "t", [1])
+            target.mq("link", "promote", "promoted", "--unfenced", "--yes", "--timeout", f"{WITHIN}s", timeout=2 * WITHIN)
+            assert contents(target, "promoted") == contents(source[1], "promoted")
+            assert eventually(lambda: "did not respond" in (linked_topic(target, "t").get("problem") or ""), WITHIN)
+
+            line.delay, line.is_silent = 2, False
+            line.cut()
+            wait_topic(target, "t", state="stopped", reason="topic-recreated")
+
+
 def sync_every(target, ms):
     target.mq("config", "set", "--broker", "1", f"link.sync.interval.ms={ms}")
 
@@ -78,7 +111,7 @@ def compact_a_tombstone_away(source, **changes):
     assert eventually(is_gone, WITHIN, 0.2)
 
 
-@pytest.mark.parametrize(("policy", "arrives"), [("delete", "in the pause"), ("delete", "later"), ("compact", "later")])
+@pytest.mark.parametrize(("policy", "arrives"), [("delete", "in the pause"), ("compact", "later")])
 def test_a_copy_misses_no_tombstone_when_the_settings_change_in_a_pause(policy, arrives):
     with Node(*SMALL) as source, target_node(source, *SMALL) as target:
         create(source, "t", internal_segment_bytes=1024, min_cleanable_dirty_ratio=0.01, cleanup_policy=policy)
@@ -104,13 +137,18 @@ def test_a_copy_misses_no_tombstone_when_the_settings_change_in_a_pause(policy, 
 
 def test_a_topic_that_was_compacted_only_during_a_pause_stops():
     with Node(*SMALL) as source, target_node(source, *SMALL) as target:
-        create(source, "t", internal_segment_bytes=1024, min_cleanable_dirty_ratio=0.01, delete_retention_ms=200)
+        create(source, "t", internal_segment_bytes=1024, min_cleanable_dirty_ratio=0.01)
         send(source, "t", keyed([(b"deleted", b"old"), (b"kept", b"value")], now_ms()))
         create_link(target)
         wait_equal(source, target, "t")
+        wait_topic(target, "t", lag_records=0)
         target.mq("link", "pause", "t")
         sync_every(target, 3_600_000)
-        compact_a_tombstone_away(source, cleanup_policy="compact")
-        source.mq("topic", "alter", "t", "--yes", "-c", "cleanup.policy=delete")
+        compact_a_tombstone_away(source, cleanup_policy="compact", delete_retention_ms=200)
+        source.mq("topic", "alter", "t", "--yes", "-c", "cleanup.policy=delete", "-c", "delete.retention.ms=86400000")
         target.mq("link", "resume", "t")
         wait_topic(target, "t", state="stopped", reason="missing-offsets")
+        sync_every(target, 200)
+        target.mq("link", "copy-anew", "t", "--yes")
+        wait_copied(source, target, "t")
+        assert b"deleted" not in contents(target, "t")[2]

@@ -209,7 +209,7 @@ class RoutePeers final : public link::CutoverPeers {
 template <class Request>
 Reply runCutover(Call& call, Co<Result<CutoverReport>> (*operation)(link::CutoverCaller, Request), Request request) {
   RoutePeers peers(call);
-  const link::CutoverCaller caller{call.context, call.principal, peers};
+  const link::CutoverCaller caller{call.context, call.principal, peers, call.service.cutoverJobs()};
   const Result<CutoverReport> report = co_await operation(caller, std::move(request));
   if (!report) co_return report.failure();
   if (report->isDone) co_await whenBrokersCaughtUp(call);

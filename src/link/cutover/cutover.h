@@ -36,6 +36,7 @@ struct CutoverCaller {
   admin::Context& context;
   const security::Principal& principal;
   CutoverPeers& peers;
+  CutoverJobs& localJobs;
 };
 
 struct CutoverRequest {

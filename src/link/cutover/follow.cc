@@ -102,8 +102,8 @@ Co<Result<std::string>> linkBackTo(admin::Context& context, const FollowRequest&
 StepResult makeCopies(Cutover& cutover, const FollowRequest& request) {
   std::map<std::string, TopicId> ids;
   for (const FollowRequest::Topic& topic : request.topics) ids[topic.name] = Uuid::parse(topic.id).value_or(kZeroUuid);
-  Source source(cutover.context.shard(), cutover.context.startConfig(), cutover.request.link, request.cluster);
-  Result<SourceLeaders> leaders = co_await findSourceLeaders(source, ids);
+  const std::shared_ptr<Source> source = cutover.localJobs.sourceOf(cutover.request.link, request.cluster);
+  Result<SourceLeaders> leaders = co_await findSourceLeaders(*source, ids);
   if (!leaders) co_return leaders.failure();
   LinkChange follow = cutover.change(LinkChange::Kind::follow),
              verified = cutover.change(LinkChange::Kind::setVerified);

@@ -39,7 +39,6 @@ CutoverJobs::JobRef CutoverJobs::findOrQueue(JobRequest request) {
   const metadata::Link* link = linked ? image.links().byName.find(linked->link) : nullptr;
   if (link == nullptr) return nullptr;
 
-  if (jobs_.empty()) tasks_.add(dropExpired());
   JobRef& job = jobs_[{topic->id, request.partition}];
   const Instant now = context_.shard().now();
   if (job && now < job->expiresAt && servesRequest(*job, request)) {
@@ -47,10 +46,8 @@ CutoverJobs::JobRef CutoverJobs::findOrQueue(JobRequest request) {
     job->request.sourceLeader = request.sourceLeader;
   } else {
     if (job) job->expiresAt = now;
-    std::shared_ptr<Source>& source = sources_[{link->name, link->sourceCluster}];
-    if (!source)
-      source = std::make_shared<Source>(context_.shard(), context_.startConfig(), link->name, link->sourceCluster);
-    job = std::make_shared<CutoverJob>(CutoverJob{context_, source, std::move(request), topic->id});
+    job = std::make_shared<CutoverJob>(
+        CutoverJob{context_, sourceOf(link->name, link->sourceCluster), std::move(request), topic->id});
     queue_.push_back(job);
   }
   job->expiresAt = now + kJobLifetime;
@@ -72,6 +69,21 @@ Co<std::vector<JobProgress>> CutoverJobs::poll(std::vector<JobRequest> requests)
     if (job && isPending(job->progress.error)) job->expiresAt = shard.now();
   }
   co_return std::move(progress);
+}
+
+std::shared_ptr<Source> CutoverJobs::sourceOf(const std::string& link, const std::string& clusterId) {
+  if (sources_.empty()) tasks_.add(dropExpired());
+  wasSourceUsed_ = true;
+  std::shared_ptr<Source>& source = sources_[{link, clusterId}];
+  if (!source) source = std::make_shared<Source>(context_.shard(), context_.startConfig(), link, clusterId);
+  return source;
+}
+
+void CutoverJobs::stop() {
+  tasks_.cancelAll();
+  queue_.clear();
+  jobs_.clear();
+  sources_.clear();
 }
 
 Co<void> CutoverJobs::work() {
@@ -97,7 +109,7 @@ Co<void> CutoverJobs::dropExpired() {
   do {
     co_await context_.shard().after(kJobLifetime);
     std::erase_if(jobs_, [now = context_.shard().now()](const auto& job) { return now >= job.second->expiresAt; });
-  } while (!jobs_.empty());
+  } while (std::exchange(wasSourceUsed_, false) || !jobs_.empty());
   sources_.clear();
 }
 

@@ -67,7 +67,9 @@ class CutoverJobs {
 
   // Starts the jobs that are new, and waits briefly for all. Checks no access. A pending job starts again.
   Co<std::vector<JobProgress>> poll(std::vector<JobRequest> requests);
-  void stop() { tasks_.cancelAll(); }
+  // The jobs and the calls of a command share it, so that they need not find out again which brokers are silent.
+  std::shared_ptr<Source> sourceOf(const std::string& link, const std::string& clusterId);
+  void stop();
 
  private:
   using JobRef = std::shared_ptr<CutoverJob>;
@@ -79,6 +81,7 @@ class CutoverJobs {
   std::map<TopicIdPartition, JobRef> jobs_;
   std::deque<JobRef> queue_;
   std::map<std::pair<std::string, std::string>, std::shared_ptr<Source>> sources_;  // by link and cluster id
+  bool wasSourceUsed_ = false;                                                      // since dropExpired() last looked
   size_t workers_ = 0;
   Tasks tasks_;
 };

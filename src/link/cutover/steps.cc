@@ -62,7 +62,8 @@ Result<void> Cutover::open() {
   const metadata::Link* link = image.links().byName.find(request.link);
   if (link == nullptr) return failure(Error::resourceNotFound, "The link {} does not exist.", quoteShort(request.link));
   if (request.topics.empty()) return failure(Error::resourceNotFound, "The link {} has no topics.", request.link);
-  source = kj::heap<Source>(context.shard(), context.startConfig(), link->name, link->sourceCluster);
+  source = localJobs.sourceOf(link->name, link->sourceCluster);
+  source->forgetChoice();
   report.link = link->name;
   report.isDryRun = request.isDryRun;
   report.cursor = request.cursor != 0 ? request.cursor : context.shard().wallNow().value() * kCursorRounds;

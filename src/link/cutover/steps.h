@@ -47,7 +47,7 @@ struct Cutover : CutoverCaller {
   CutoverRequest request;
   CutoverReport report;
   std::map<TopicPartition, CutoverPartition> rows;  // of the report
-  kj::Own<Source> source;
+  std::shared_ptr<Source> source;
   std::vector<CutoverTopic> topics;                // of the running steps
   SourceLeaders leaders;                           // from locateAtSource()
   std::map<TopicPartition, CutoverStatus> status;  // from readStatus()
