@@ -19,6 +19,10 @@ constexpr Duration kJwksLoginWaitMax = 8s;  // by default a login has 10 s in al
 constexpr Duration kJwksDemandEvery = 5s;
 constexpr Duration kJwksRetryMin = 1s;
 constexpr Duration kJwksRetryMax = 10s;
+constexpr Duration kJwksLoginRetriedWithin = 30s;
+constexpr size_t kJwksWaitsMax = 1000, kJwksKeyIdBytesMax = 256;
+
+std::string shortKeyIdOf(const TokenHeader& header) { return header.keyId.substr(0, kJwksKeyIdBytesMax); }
 
 Result<std::string> readJwks(FileSystem& files, const HttpRequest& request) {
   std::string_view path = request.url;
@@ -47,28 +51,37 @@ JwksCache::JwksCache(Shard& shard, const config::SaslSettings& settings, metrics
 
 kj::Promise<std::shared_ptr<const KeySet>> JwksCache::keysFor(const TokenHeader& header) {
   if (hasKeyFor(header)) return keys_;
-  return awaitKeys(header).exclusiveJoin(
-      shard_.after(kJwksLoginWaitMax).then([] { return std::shared_ptr<const KeySet>(); }));
+  const auto wait = waits_.find(shortKeyIdOf(header));
+  const bool isRetry = wait != waits_.end() && shard_.now() < wait->second.forgottenAt;
+  const uint64_t earlier = isRetry ? wait->second.earlierFetches : fetchesBegun_;
+  auto giveUp = [this, id = shortKeyIdOf(header), earlier] {
+    const Instant now = shard_.now();
+    std::erase_if(waits_, [now](const auto& entry) { return now >= entry.second.forgottenAt; });
+    if (waits_.size() >= kJwksWaitsMax) waits_.clear();
+    waits_.try_emplace(id, Wait{earlier, now}).first->second.forgottenAt = now + kJwksLoginRetriedWithin;
+    return std::shared_ptr<const KeySet>();
+  };
+  return awaitKeys(header, earlier).exclusiveJoin(shard_.after(kJwksLoginWaitMax).then(std::move(giveUp)));
 }
 
 // The provider may have added the key just after the last fetch, so only a later one can show that it is unknown.
-Co<std::shared_ptr<const KeySet>> JwksCache::awaitKeys(TokenHeader header) {
-  for (const uint64_t earlier = fetchesBegun_; !hasKeyFor(header);) {
+Co<std::shared_ptr<const KeySet>> JwksCache::awaitKeys(TokenHeader header, uint64_t earlierFetches) {
+  for (const uint64_t begun = fetchesBegun_; !hasKeyFor(header);) {
     const Instant now = shard_.now();
     if (isStopped_->load()) co_return nullptr;
+    if (lastError_.empty() && fetchesBegun_ - (isFetching_ ? 1 : 0) > earlierFetches) break;
     if (isFetching_) {
       co_await refresh();
-    } else if (fetchesBegun_ == earlier && now >= nextDemand_) {
+    } else if (fetchesBegun_ == begun && now >= nextDemand_) {
       nextDemand_ = now + kJwksDemandEvery;
       co_await refresh();
     } else if (!lastError_.empty()) {
       co_return nullptr;
-    } else if (fetchesBegun_ == earlier) {
-      co_await shard_.after(nextDemand_ - now);
     } else {
-      break;
+      co_await shard_.after(nextDemand_ - now);
     }
   }
+  waits_.erase(shortKeyIdOf(header));
   co_return keys_;
 }
 

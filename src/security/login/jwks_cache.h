@@ -4,6 +4,7 @@
 // seconds. A failed fetch keeps the previous keys and is retried.
 #pragma once
 #include <atomic>
+#include <map>
 #include <memory>
 
 #include "config/security_settings.h"
@@ -21,7 +22,7 @@ class JwksCache {
 
   bool hasKeyFor(const TokenHeader& header) const { return keys_ && keys_->hasKeyFor(header); }
   // A set that has the token's key, or else one whose fetch began after this call. Null: there is neither, in the time
-  // that a login can wait.
+  // that a login can wait. The retry of such a login counts as the same call.
   kj::Promise<std::shared_ptr<const KeySet>> keysFor(const TokenHeader& header);
   std::string whyNoKeys() const;  // empty if it has a usable key
   bool hasHadKeys() const { return hasHadKeys_; }
@@ -30,7 +31,11 @@ class JwksCache {
   void stop() { isStopped_->store(true); }  // ends a running fetch, so that its pool can end
 
  private:
-  Co<std::shared_ptr<const KeySet>> awaitKeys(TokenHeader header);
+  struct Wait {               // of the logins for one key id that ran out of time
+    uint64_t earlierFetches;  // begun before the first of them
+    Instant forgottenAt;
+  };
+  Co<std::shared_ptr<const KeySet>> awaitKeys(TokenHeader header, uint64_t earlierFetches);
   Co<void> refreshPeriodically();
   kj::Promise<void> refresh();  // joins the running fetch if there is one
   Co<void> fetch();
@@ -44,6 +49,7 @@ class JwksCache {
   std::string lastError_;
   Instant nextDemand_ = Instant::min();  // from when an unknown key may cause a fetch
   uint64_t fetchesBegun_ = 0;
+  std::map<std::string, Wait> waits_;
   bool isFetching_ = false, hasHadKeys_ = false;
   kj::ForkedPromise<void> fetched_ = nullptr;
   Tasks tasks_;
