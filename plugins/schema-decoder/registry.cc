@@ -8,6 +8,8 @@ namespace mq::schemas {
 namespace {
 
 constexpr std::chrono::milliseconds kRegistryTimeout = 4s;
+// Enough for one dead name server. The request still fails before the record's deadline, which send() relies on.
+constexpr std::chrono::milliseconds kRegistryLookUpGrace = 3s;
 constexpr int kSubjectNotFound = 40401, kSchemaNotFound = 40403;  // a missing version lies between them
 
 // ":.eu:" for the subject ":.eu:orders-value". Empty if the subject names no context.
@@ -110,8 +112,9 @@ std::optional<Registry::Document> Registry::get(Deadline deadline, const std::st
 HttpResponse Registry::send(Deadline deadline, const std::string& path) {
   if (outage_ && Clock::now() < outage_->until) throw outage_->failure;
   try {
-    HttpResponse response =
-        client_.send(deadline, {.url = url_ + path, .headers = headers_, .timeout = kRegistryTimeout});
+    HttpResponse response = client_.send(
+        deadline,
+        {.url = url_ + path, .headers = headers_, .timeout = kRegistryTimeout, .lookUpGrace = kRegistryLookUpGrace});
     if (response.status == 401)
       fail(MQ_TRY_AGAIN, "the registry refuses the login; check registry.user and registry.password");
     return response;

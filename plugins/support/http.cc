@@ -21,7 +21,7 @@ constexpr size_t kBodyBytesMax = 8 << 20;  // a page of 1,000 keys of the larges
 constexpr size_t kHeadersMax = 200;
 constexpr long kSocketBufferBytes = 256 << 10;
 constexpr uint64_t kProgressBytes = 16 << 10;  // a transfer that moves less within its time limit has stalled
-constexpr long kConnectTimeoutMs = 10'000;
+constexpr std::chrono::milliseconds kConnectTimeout = 10s;
 constexpr long kStallSeconds = 30;  // a connection without traffic for this long counts as dead
 constexpr long kLocalConnectTimeoutMs = 1000;
 constexpr long kLocalTimeoutMs = 5000;
@@ -140,7 +140,7 @@ class HttpClient::Connection {
     transfer_.emplace(Transfer{.request = request, .easy = easy_.get()});
     setTransport(request, client.caFile_);
     setMessage(request, *transfer_);
-    const CURLcode result = perform(deadline, request.url);
+    const CURLcode result = perform(deadline, request);
     if (transfer_->exception) std::rethrow_exception(transfer_->exception);
     // A server may reject a put and close the connection while the body is still being sent.
     const bool isRejected = result == CURLE_SEND_ERROR && transfer_->response.status >= 300;
@@ -164,8 +164,6 @@ class HttpClient::Connection {
     set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
     set(CURLOPT_BUFFERSIZE, kSocketBufferBytes);
     set(CURLOPT_UPLOAD_BUFFERSIZE, kSocketBufferBytes);
-    set(CURLOPT_CONNECTTIMEOUT_MS, request.isLocal ? kLocalConnectTimeoutMs : kConnectTimeoutMs);
-    set(CURLOPT_TIMEOUT_MS, static_cast<long>(request.timeout.count()));
     set(CURLOPT_LOW_SPEED_LIMIT, 1L);
     set(CURLOPT_LOW_SPEED_TIME, kStallSeconds);
     set(CURLOPT_SOCKOPTFUNCTION, &limitUnsentBytes);
@@ -181,8 +179,21 @@ class HttpClient::Connection {
     }
     if (request.isLocal) {
       set(CURLOPT_NOPROXY, "*");
+      set(CURLOPT_CONNECTTIMEOUT_MS, kLocalConnectTimeoutMs);
       set(CURLOPT_TIMEOUT_MS, kLocalTimeoutMs);
     }
+  }
+
+  // libcurl's limits include the look-up, so they move while it lasts. They cannot be long from the start, because
+  // libcurl divides the time for connecting among the host's addresses.
+  void setTimeLimits(const HttpRequest& request, std::chrono::steady_clock::duration spent) {
+    curl_off_t lookedUpUs = 0, connectedUs = 0;  // 0: not yet
+    curl().easy_getinfo(easy_.get(), CURLINFO_NAMELOOKUP_TIME_T, &lookedUpUs);
+    curl().easy_getinfo(easy_.get(), CURLINFO_PRETRANSFER_TIME_T, &connectedUs);
+    if (request.isLocal || lookedUpUs > 0 || connectedUs > 0) return;
+    const auto grace = std::min(std::chrono::floor<std::chrono::milliseconds>(spent), request.lookUpGrace);
+    set(CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>((kConnectTimeout + grace).count()));
+    if (request.timeout > 0s) set(CURLOPT_TIMEOUT_MS, static_cast<long>((request.timeout + grace).count()));
   }
 
   void setMessage(const HttpRequest& request, Transfer& transfer) {
@@ -213,12 +224,14 @@ class HttpClient::Connection {
     return static_cast<uint64_t>(sent + received);
   }
 
-  CURLcode perform(Deadline deadline, const std::string& url) {
+  CURLcode perform(Deadline deadline, const HttpRequest& request) {
     auto require = [](CURLMcode result) {
       if (result != CURLM_OK) fail(MQ_TRY_AGAIN, "libcurl failed: {}", curl().multi_strerror(result));
     };
     require(curl().multi_add_handle(multi_.get(), easy_.get()));
+    const auto began = std::chrono::steady_clock::now();
     for (uint64_t reported = 0;;) {
+      setTimeLimits(request, std::chrono::steady_clock::now() - began);
       int count = 0;
       require(curl().multi_perform(multi_.get(), &count));
       if (const CURLMsg* done = curl().multi_info_read(multi_.get(), &count)) {
@@ -231,7 +244,7 @@ class HttpClient::Connection {
         deadline.noteProgress();
       }
       if (deadline.hasExpired())
-        fail(MQ_TRY_AGAIN, "timed out waiting for {}; check its load and the network", originOf(url));
+        fail(MQ_TRY_AGAIN, "timed out waiting for {}; check its load and the network", originOf(request.url));
       require(curl().multi_poll(multi_.get(), nullptr, 0, Deadline::kPollInterval.count(), nullptr));
     }
   }

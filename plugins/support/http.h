@@ -30,8 +30,9 @@ struct HttpRequest {
   Headers headers;
   const Content* content = nullptr;
   std::span<char> buffer;  // if given, it receives the body of a 2xx response, and the transfer ends when it is full
-  std::chrono::milliseconds timeout{0};  // of the whole request; 0 leaves only the deadline
-  bool isLocal = false;                  // to a service of this host: no proxy, and a short time limit
+  std::chrono::milliseconds timeout{0};         // of the whole request; 0 leaves only the deadline
+  std::chrono::milliseconds lookUpGrace = 15s;  // this much of the name's look-up counts only against the deadline
+  bool isLocal = false;                         // to a service of this host: no proxy, and a short time limit
 };
 
 struct HttpResponse {

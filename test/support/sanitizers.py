@@ -37,7 +37,7 @@ LEFT_OUT = {
         "explain_brokers:a_slow_and_a_stuck_disk", "explain_brokers:why_the_isr_shrank_*",
         "harness:an_abort_at_the_exit_*", "harness:a_stop_that_hangs_*",
         "inputs:a_slow_resolver_*", "names:*", "oauth:*_a_slow_resolver", "ready:*_whose_name_is_unknown", "ready:*_stale_or_unknown",
-        "storage:a_disk_that_fails_*",
+        "plugin_lookup:*", "storage:a_disk_that_fails_*",
     ],
     "preloads a library that fails or delays a disk": [
         "disk_*:*", "link_disks:*",
