@@ -9,6 +9,7 @@
 #include "base/escape.h"
 #include "base/text_file.h"
 #include "config/group_settings.h"
+#include "config/own_settings.h"
 #include "config/security_names.h"
 #include "config/text.h"
 #include "controller/planner.h"
@@ -21,6 +22,18 @@ namespace {
 
 using metadata::ConfigResource;
 using ConfigType = metadata::ResourceType;
+
+// The caller of a replacement expects that every setting that it leaves out is gone.
+void warnOfKeptSettings(Context& context, const ConfigResource& topic, const std::vector<config::Alteration>& changes) {
+  for (const auto& [name, value] : *context.image().configs(topic)) {
+    if (!config::isOwnTopicValue(name, value) || std::ranges::count(changes, name, &config::Alteration::name) > 0)
+      continue;
+    context.shard().log().warning(
+        "setting-kept",
+        "AlterConfigs did not name {0}, so topic {1} keeps {0}={2}; to remove it, run: mq config unset -t {1} {0}",
+        name, topic.name, escapeText(value));
+  }
+}
 
 // mq has one logger. As in Kafka, its level belongs to one process and lasts until that restarts.
 constexpr std::string_view kRootLogger = "root";
@@ -244,6 +257,7 @@ Co<controller::AlterConfigsResponse> alterConfigs(Context& context, const Princi
   });
 
   PolicyTrial trial(context);
+  std::map<ConfigResource, std::vector<config::Alteration>> replacements;  // of topics
   auto untried = std::exchange(request.resources, {});
   for (controller::AlterConfigsRequest::Resource& one : untried) {
     Result<void> tried = co_await tryChangedKeyStores(context, principal, one, request.replaceAll);
@@ -253,6 +267,8 @@ Co<controller::AlterConfigsResponse> alterConfigs(Context& context, const Princi
       tried = co_await trial.check(one.resource.name, sets);
     }
     if (tried) {
+      if (request.replaceAll && !validateOnly && one.resource.type == ConfigType::topic)
+        replacements[one.resource] = one.changes;
       request.resources.push_back(std::move(one));
     } else {
       audit(one.resource, tried.errorCode());
@@ -262,7 +278,11 @@ Co<controller::AlterConfigsResponse> alterConfigs(Context& context, const Princi
 
   controller::AlterConfigsResponse response;
   if (!request.resources.empty()) response = co_await context.controllerFor(principal).alterConfigs(std::move(request));
-  for (const auto& altered : response.resources) audit(altered.resource, altered.result.errorCode());
+  for (const auto& altered : response.resources) {
+    audit(altered.resource, altered.result.errorCode());
+    if (const auto found = replacements.find(altered.resource); altered.result && found != replacements.end())
+      warnOfKeptSettings(context, altered.resource, found->second);
+  }
   std::ranges::move(decided, std::back_inserter(response.resources));
   co_return response;
 }

@@ -486,10 +486,13 @@ Result<config::Overrides> alteredConfigs(const config::BrokerConfig& broker, con
 }
 
 // A tool that replaces a topic's settings was written for Kafka, and leaves out those that it does not know.
-config::Overrides keptByReplacement(std::string_view topic, const config::Overrides& present) {
+// It may also write back the inherited compression.type=auto, which it could never remove again if that were kept.
+config::Overrides keptByReplacement(std::string_view topic, const config::Overrides& present,
+                                    const config::TopicSettings& defaults) {
+  const bool inheritsAuto = defaults.compression == config::CompressionType::autoLz4;
   config::Overrides kept = impliedConfigs(topic);
   for (const auto& [name, value] : present)
-    if (config::isOwnTopicValue(name, value)) kept[name] = value;
+    if (inheritsAuto ? config::isOwnTopicSetting(name) : config::isOwnTopicValue(name, value)) kept[name] = value;
   return kept;
 }
 
@@ -526,7 +529,8 @@ Plan<AlterConfigsResponse> Planner::alterConfigs(Now now, const AlterConfigsRequ
       if (!request.replaceAll)
         return alteredConfigs(config, resource, isTopic ? *now.image.topicConfigs(resource.name) : present,
                               asked.changes);
-      config::Overrides next = isTopic ? keptByReplacement(resource.name, present) : config::Overrides();
+      config::Overrides next =
+          isTopic ? keptByReplacement(resource.name, present, config.settings().topicDefaults) : config::Overrides();
       for (auto& change : asked.changes) {
         if (change.value)
           next[change.name] = *change.value;

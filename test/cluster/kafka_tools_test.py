@@ -4,6 +4,7 @@ from support.api_data import SMALL, WITHIN
 from support.node import Node
 from support.records import Client
 from support.transactional import Producer
+from support.wire import eventually
 
 TOPIC, INVALID_CONFIG, SET, DELETE, APPEND = 2, 40, 0, 1, 2
 OF_TOPIC, STATIC, DEFAULT = 1, 4, 5
@@ -55,10 +56,11 @@ def test_mirror_maker_is_offered_none_of_mqs_own_settings():
 
 
 def test_a_change_of_ordinary_settings_keeps_mqs_own():
-    with Node() as node, Client(node.port, WITHIN) as client:
+    with Node("--set=compression.type=producer") as node, Client(node.port, WITHIN) as client:
         create(node, "t", OWN | {"segment.ms": 60000})
         assert replace(client, "t", {"retention.ms": "5000"}) == 0
         assert overrides(node, "t") == OWN | {"retention.ms": "5000"}
+        assert eventually(lambda: all(f"topic t keeps {name}={value}" in node.log_path.read_text() for name, value in OWN.items()), WITHIN)
         for name, entry in described(client, "t").items():  # a console removes the overrides that its form lacks
             if entry.configSource == OF_TOPIC:
                 assert alter(client, "t", name, DELETE) == 0
@@ -67,6 +69,15 @@ def test_a_change_of_ordinary_settings_keeps_mqs_own():
         assert alter(client, "t", "retention.policy", DELETE) == 0
         assert replace(client, "t", {}) == 0
         assert overrides(node, "t") == {"durability": "page-cache"}
+
+
+def test_a_tool_that_writes_the_entries_back_pins_nothing_for_good():
+    with Node() as node, Client(node.port, WITHIN) as client:
+        create(node, "t", {})
+        shown = {name: entry.value for name, entry in described(client, "t").items() if entry.configSource != DEFAULT and not entry.readOnly}
+        assert shown == {"compression.type": "auto"}
+        assert replace(client, "t", shown) == replace(client, "t", {}) == 0
+        assert overrides(node, "t") == {} and "setting-kept" not in node.log_path.read_text()
 
 
 def test_the_coordinators_topics_stay_compacted_and_their_deletion_says_what_is_lost():
