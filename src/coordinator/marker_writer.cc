@@ -146,12 +146,16 @@ kj::Promise<Result<std::vector<Error>>> MarkerWriter::tryTogether(NodeId leader,
 }
 
 Co<void> MarkerWriter::writeUntilDone(const EndedTransaction& ended, const TopicPartition& partition) {
-  const Instant began = shard_.now();
-  bool isTold = false;
+  Failure why(Error::requestTimedOut, "it is not committed yet");  // while the first attempt lasts
+  auto tell = [&] {
+    shard_.log().warning("marker-slow", "{}: cannot write the transaction marker to {}: {} {}; retrying",
+                         ended.transactionalId, partition, why.error, why.message);
+  };
+  const kj::Promise<void> telling = shard_.after(kTellAfter).then(std::move(tell)).eagerlyEvaluate(nullptr);
   for (Duration pause = kFirstPause;; pause = std::min(pause * 2, kLongestPause)) {
     auto written = co_await tryOnce(ended, partition);
     if (written) co_return;
-    const Failure& why = written.failure();
+    why = written.failure();
     // The partition has seen a later epoch or transaction of the producer, which it accepts only after this one ended.
     // TRANSACTION_COORDINATOR_FENCED proves nothing of the kind. It is retried until this node loses the leadership.
     if (why.error == Error::invalidProducerEpoch) {
@@ -161,11 +165,6 @@ Co<void> MarkerWriter::writeUntilDone(const EndedTransaction& ended, const Topic
     }
     auto topic = feed_.image()->topic(partition.topic);
     if (topic == nullptr || topic->partition(partition.partition) == nullptr) co_return;  // deleted: see mayEnterHere()
-    if (!isTold && shard_.now() - began > kTellAfter) {
-      isTold = true;
-      shard_.log().warning("marker-slow", "{}: cannot write the transaction marker to {}: {} {}; retrying",
-                           ended.transactionalId, partition, why.error, why.message);
-    }
     co_await shard_.after(pause);
   }
 }

@@ -108,6 +108,29 @@ TEST_CASE("MarkerWriter: a refused marker is repeated while another partition of
   });
 }
 
+TEST_CASE("MarkerWriter: a marker that hangs or is refused is logged once, and a quick one is not") {
+  sim::SimWorld world({.seed = 2});
+  std::vector<std::string> slow;
+  world.watchLog([&](uint32_t, std::string_view event, std::string_view text) {
+    if (event == "marker-slow") slow.emplace_back(text.substr(0, text.find(':')));
+  });
+  KJ_DEFER(world.watchLog(nullptr));
+  live(world, [&](Site& site) -> Co<void> {
+    site.topic("hangs", {{.replicas = {1, 2}}});
+    site.topic("quick", {{.leader = 1}});
+    site.topic("refused", {{.replicas = {2}, .leader = 2}});
+    site.others.onMarker = [](const Others::Marker&) { return Result<void>(Error::notEnoughReplicas); };
+    co_await site.partitions.whenOpened();
+    MarkerWriter writer(site.shard, site.feed, site.node, LeaderEpoch(7),
+                        [](const std::string&, const ProducerEpoch&) {});
+    for (const char* name : {"hangs", "quick", "refused"})
+      writer.write({.transactionalId = name, .producer = kProducer, .partitions = {{name, 0}}});
+    co_await site.shard.after(25s);
+    std::ranges::sort(slow);
+    CHECK(slow == std::vector<std::string>{"hangs", "refused"});
+  });
+}
+
 TEST_CASE("writeMarkerHere: a transaction that is open in the last producer epoch is ended by a marker of that epoch") {
   sim::SimWorld world({.seed = 3});
   live(world, [](Site& site) -> Co<void> {
