@@ -111,7 +111,7 @@ def compact_a_tombstone_away(source, **changes):
     assert eventually(is_gone, WITHIN, 0.2)
 
 
-@pytest.mark.parametrize(("policy", "arrives"), [("delete", "in the pause"), ("compact", "later")])
+@pytest.mark.parametrize(("policy", "arrives"), [("delete", "in the pause"), ("delete", "after a restart"), ("compact", "later")])
 def test_a_copy_misses_no_tombstone_when_the_settings_change_in_a_pause(policy, arrives):
     with Node(*SMALL) as source, target_node(source, *SMALL) as target:
         create(source, "t", internal_segment_bytes=1024, min_cleanable_dirty_ratio=0.01, cleanup_policy=policy)
@@ -120,14 +120,19 @@ def test_a_copy_misses_no_tombstone_when_the_settings_change_in_a_pause(policy, 
         wait_equal(source, target, "t")
         wait_topic(target, "t", lag_records=0)
         target.mq("link", "pause", "t")
-        if arrives == "later":
+        if arrives != "in the pause":
             sync_every(target, 3_600_000)
         compact_a_tombstone_away(source, cleanup_policy="compact", delete_retention_ms=200)
         if arrives == "in the pause":
             assert eventually(lambda: "compact" in target.mq("config", "get", "-t", "t", "cleanup.policy").stdout, WITHIN)
 
         target.mq("link", "resume", "t")
-        wait_copied(source, target, "t")
+        if arrives == "after a restart":
+            assert eventually(lambda: "lacks records" in (linked_topic(target, "t").get("problem") or ""), WITHIN)
+            target.stop()
+            target.start(WITHIN)
+        else:
+            wait_copied(source, target, "t")
         sync_every(target, 200)
         def is_exact():
             held = contents(target, "t")
