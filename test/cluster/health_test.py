@@ -156,3 +156,13 @@ def test_a_broker_without_these_apis_is_judged_by_its_metadata():
     with Node(start=False) as node, Proxy(node, WithoutQuorumApis) as proxy:
         node.start().mq("topic", "create", "t")
         assert health(node, "-b", proxy.address)["healthy"]
+
+
+def test_without_conditions_the_setting_tells_which_partitions_reject_writes():
+    with Quorum(1, start=False) as cluster, Proxy(cluster[1], WithoutQuorumApis) as proxy:
+        second = cluster.start().add(2)
+        for topic, needed in ("loose", 1), ("strict", 2):
+            place(cluster[1], topic, [1, 2], min_insync_replicas=needed)
+            cluster.wait_in_sync(topic, replicas=2)
+        second.stop()
+        assert eventually(lambda: health(cluster[1], "-b", proxy.address)["underMinIsrPartitions"] == ["strict-0"], 30)

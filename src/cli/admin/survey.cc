@@ -239,7 +239,7 @@ std::map<std::string, std::vector<std::string>> surveyClusterIds(const ClientOpt
   };
   std::map<std::string, std::future<std::string>> running;
   for (const std::string& address : options.brokers)
-    running[address] = std::async(std::launch::async, requestId, address);
+    running[address] = std::async(std::launch::async | std::launch::deferred, requestId, address);
   std::map<std::string, std::vector<std::string>> addresses;
   for (auto& [address, id] : running) addresses[id.get()].push_back(address);
   addresses.erase("");
@@ -251,7 +251,8 @@ void surveyBrokers(const ClientOptions& options, SurveyDepth depth, Facts& facts
   std::vector<std::future<void>> running;
   running.reserve(facts.nodes.size());
   for (NodeFacts& node : facts.nodes)
-    running.push_back(std::async(std::launch::async, surveyBroker, std::ref(node), facts.clusterId, limited, depth));
+    running.push_back(std::async(std::launch::async | std::launch::deferred, surveyBroker, std::ref(node),
+                                 facts.clusterId, limited, depth));
   for (auto& one : running) one.get();
 }
 
@@ -276,7 +277,7 @@ Facts surveyCluster(Client& client, const ClientOptions& options, SurveyDepth de
     facts.nodes.front().address = client.where();
     facts.clusterId.clear();  // a fenced broker may have answered there
   }
-  auto controllers = std::async(isDeep ? std::launch::async : std::launch::deferred, [&] {
+  auto controllers = std::async(isDeep ? std::launch::async | std::launch::deferred : std::launch::deferred, [&] {
     Client own(withSurveyTimeout(options));
     return surveyControllers(own);
   });
@@ -285,6 +286,13 @@ Facts surveyCluster(Client& client, const ClientOptions& options, SurveyDepth de
   if (isDeep) facts.controllers = controllers.get();
   if (isDeep && !facts.noQuorum) std::ignore = errorMessageOf([&] { requestReassignments(options, facts); });
   if (isDeep) surveyTopicDetails(client, facts);
+  // Kafka reports no conditions, so only min.insync.replicas tells which partitions reject writes.
+  const auto lacksReplica = [](const TopicFacts& topic) {
+    return std::ranges::any_of(topic.partitions,
+                               [](const auto& one) { return one.inSync.size() < one.replicas.size(); });
+  };
+  if (depth == SurveyDepth::conditions && std::ranges::any_of(facts.topics, lacksReplica))
+    std::ignore = errorMessageOf([&] { surveyTopicDetails(client, facts); });
   return facts;
 }
 

@@ -70,7 +70,7 @@ PartitionSizes::PartitionSizes(Client& client, const Arguments& arguments, const
   for (const auto& broker : metadata.brokers) {
     if (!requests.contains(broker.nodeId)) continue;
     const ClientOptions own = options.forBroker(Address{broker.host, static_cast<uint16_t>(broker.port)}.toString());
-    running.push_back(std::async(std::launch::async, [own, &request = requests[broker.nodeId]] {
+    running.push_back(std::async(std::launch::async | std::launch::deferred, [own, &request = requests[broker.nodeId]] {
       Client leader(own);
       return requestSizes(leader, request);
     }));

@@ -497,7 +497,7 @@ class Doctor {
           std::string detail = fmt::format("replicas {}, in sync {}", list(partition.replicas),
                                            inSync == 0 ? "none" : list(partition.inSync));
           if (reason != reasons.end()) detail += "; " + reason->second;
-          // `mq cluster health` does not read the topics' settings, and relies on the leaders.
+          // A survey that could not read the topics' settings relies on the leaders.
           const bool rejects =
               reportedShort.contains({topic.name, partition.index}) || (topic.minInSync > 0 && inSync < least);
           auto& into = rejects ? rejecting : result_.underReplicated;
