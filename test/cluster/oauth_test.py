@@ -8,6 +8,7 @@ import time
 from support.health import by_name, health, with_http
 from support.logins import ADMIN, SASL_AUTHENTICATION_FAILED, Issuer, SaslNode, encoded, openssl, property_flags
 from support.plugins import compiled
+from support.shell import Shell
 from support.wire import eventually
 
 
@@ -108,6 +109,15 @@ def test_a_node_without_keys_gives_no_verdict_and_is_not_ready():
         assert not refusal(node, issuer.token()) and health(node)["healthy"]
 
 
+def test_a_command_repeats_a_login_that_the_broker_could_not_check():
+    with Issuer(start=False) as issuer, SaslNode(issuer.settings()) as node, Shell(node.address) as sh:
+        command = f"MQ_TOKEN={issuer.token()} mq topic list -X security.protocol=sasl_plaintext -X sasl.mechanism=OAUTHBEARER"
+        patient = sh.start(f"{command} --request-timeout 60s")
+        assert sh.refuses(f"{command} --request-timeout 3s", 1).endswith("could not check the login; its log has the cause\n")
+        issuer.start()
+        assert patient.wait(90) == 0, patient.stderr.read()
+
+
 def test_an_unknown_key_is_refused_only_by_a_later_fetch_which_logins_share():
     with Issuer() as issuer, SaslNode(issuer.settings()) as node:
         assert not refusal(node, issuer.token()) and issuer.fetches == 1
@@ -138,7 +148,7 @@ int getaddrinfo(const char* host, const char* port, const struct addrinfo* hints
 
 
 def test_keys_and_tokens_arrive_behind_a_slow_resolver():
-    with Issuer() as issuer, SaslNode({"connection.authentication.timeout.ms": 60_000}, start=False) as node:
+    with Issuer() as issuer, SaslNode(start=False) as node:
         url = f"http://issuer.invalid:{issuer.port}"
         node.settings.update(issuer.settings(**{"jwks.endpoint.url": url + "/jwks"}))
         node.environment |= {"LD_PRELOAD": str(compiled(SLOW_RESOLVER)), "no_proxy": "*"}

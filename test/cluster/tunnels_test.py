@@ -1,5 +1,11 @@
 """A command acts only on the cluster that it was given, wherever the advertised addresses lead from its machine."""
+import asyncio
 import contextlib
+import itertools
+import socket
+import ssl
+import subprocess
+import time
 
 import pytest
 
@@ -10,6 +16,7 @@ from support.queues import SETTINGS
 from support.quorum import Quorum
 from support.relay import Relay
 from support.shell import Shell
+from support.tls import Site
 from support.traffic import place
 from support.wire import eventually
 
@@ -108,3 +115,90 @@ def test_a_consumer_says_that_its_address_now_leads_to_another_cluster(is_advert
         for consumer in consumers:
             out, err = consumer.communicate(timeout=90)
             assert (consumer.returncode, out) == (1, "") and "now leads to another cluster" in err, (consumer.args, err)
+
+
+def start_producers(sh, node, timeout_ms):
+    """Each has written one record to the topic t."""
+    producers = [sh.start(f"exec mq {words}", stdin=subprocess.PIPE) for words in (
+        f"produce t --timeout {timeout_ms}ms", f"kcat -P -E -t t -X message.timeout.ms={timeout_ms} -b $MQ_BROKERS")]
+    for producer in producers:
+        print("first", file=producer.stdin, flush=True)
+    assert eventually(lambda: node.mq("consume", "t", "-e").stdout == "first\n" * len(producers), 60)
+    return producers
+
+
+@pytest.mark.parametrize("is_advertised", [True, False])
+def test_a_running_producer_does_not_follow_its_tunnel_to_another_cluster(is_advertised):
+    with Node(*QUICK, start=False) as own, Node(*QUICK, start=False) as other, Relay(own.port) as tunnel, Shell(tunnel.address) as sh:
+        advertised = tunnel.address if is_advertised else f"127.0.0.1:{free_port()}"
+        for node in own, other:
+            node.arguments += ["--advertise", advertised]
+            node.start().mq("topic", "create", "t", "-p", "1")
+        producers = start_producers(sh, own, 5000)
+        tunnel.behind = "127.0.0.1", other.port
+        tunnel.cut()
+        time.sleep(0.5)  # until the relay has closed them
+        for producer in producers:
+            print("second", file=producer.stdin, flush=True)
+        for producer in producers:
+            err = producer.communicate(timeout=90)[1]
+            assert producer.returncode == 1 and "the address leads to another" in err, err
+        assert other.mq("consume", "t", "-e").stdout == ""
+
+
+@pytest.mark.parametrize("change", ["grows", "balancer fails"])
+def test_a_producer_does_not_depend_on_the_balancer_before_the_only_broker(change):
+    with Quorum(1, *QUICK) as cluster, Relay(cluster[1].port) as balancer, Shell(balancer.address) as sh:
+        cluster.create("t", 1, 1)
+        producers = start_producers(sh, cluster[1], 30_000)
+        balancer.behind = "127.0.0.1", cluster.add(2).port if change == "grows" else free_port()
+        balancer.cut()
+        for producer in producers:
+            err = producer.communicate("second\n", timeout=90)[1]
+            assert producer.returncode == 0 and "still trying" not in err, err
+
+
+def test_a_silent_advertised_address_gives_way_to_the_given_one():
+    with socket.create_server(("127.0.0.1", free_port())) as silent:
+        with Node("--advertise", "%s:%d" % silent.getsockname(), *QUICK) as node, Shell(node.address) as sh:
+            assert sh("echo a | mq produce t --create --timeout 20s && mq kcat -C -t t -e -q -m 20 -b $MQ_BROKERS") == "a\n"
+
+
+def test_a_balancer_may_end_tls_with_a_certificate_for_its_own_name():
+    async def copy(reader, writer):
+        with contextlib.closing(writer), contextlib.suppress(OSError):
+            while data := await reader.read(1 << 16):
+                writer.write(data)
+
+    async def relay(reader, writer):
+        behind = await asyncio.open_connection("127.0.0.1", site.node.port, ssl=site.context())
+        await asyncio.gather(copy(reader, behind[1]), copy(behind[0], writer))
+
+    async def run(line):
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(site.authority.issue("/CN=balancer", hosts="DNS:localhost"))
+        async with await asyncio.start_server(relay, "127.0.0.1", port, ssl=context):
+            return await asyncio.to_thread(site.sh, line)
+
+    with Site() as site:
+        site.start({"group.initial.rebalance.delay.ms": 0, "offsets.topic.num.partitions": 1})
+        port = free_port()
+        flags = f"{site.flags} -b localhost:{port} -X ssl.endpoint.identification.algorithm=https"
+        assert asyncio.run(run(f"echo a | mq produce t --create --timeout 20s {flags} && mq consume t -e -g g {flags}")) == "a\n"
+
+
+def test_a_reopened_address_is_checked_before_a_request_is_believed():
+    class Redirected(Relay):
+        def finish_request(self, *request):
+            self.behind = "127.0.0.1", next(ports)
+            super().finish_request(*request)
+
+    with other_cluster() as stranger, Node(*QUICK) as node, Redirected(node.port) as tunnel, Shell(tunnel.address) as sh:
+        ports = itertools.chain([node.port], itertools.repeat(stranger.port))
+        assert "now leads to another cluster" in sh("mq cluster health", 10)
+
+
+def test_kcat_refuses_numbers_as_brokers():
+    with Shell() as sh:
+        for mode in "-L", "-C -t t":
+            sh.refuses(f"mq kcat {mode} -b 1,2,3", 1, "is a number, not a host")

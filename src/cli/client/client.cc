@@ -201,7 +201,7 @@ Client::LineRef Client::openAny() {
   const std::vector<std::string> candidates = options().brokers;
   std::map<size_t, std::unique_ptr<Opening>> attempts;
   std::vector<std::string> problems(candidates.size());
-  bool hasLastAccepted = false;
+  bool hasLastAccepted = false, isAnyRunning = false;
   Clock::time_point nextAt;
   for (size_t next = 0; next < candidates.size() || !attempts.empty();) {
     if (next < candidates.size() && (attempts.empty() || Clock::now() >= nextAt)) {
@@ -216,6 +216,9 @@ Client::LineRef Client::openAny() {
     try {
       return connections_[candidates[index]] =
                  std::make_shared<Line>(candidates[index], std::shared_future<void>(), done->second->take());
+    } catch (const UncheckedLogin& error) {
+      problems[index] = error.message;
+      isAnyRunning = true;
     } catch (const BrokenConnection& error) {
       problems[index] = error.message;
       hasLastAccepted |= index + 1 == candidates.size();
@@ -225,6 +228,7 @@ Client::LineRef Client::openAny() {
     }
     attempts.erase(done);
   }
+  if (isAnyRunning) fail(exitFailed, "{}", fmt::join(problems, "; "));
   fail(exitFailed, "{}{}", fmt::join(problems, "; "),
        hasLastAccepted ? " Use -b HOST:PORT for another broker"
                        : "; use -b HOST:PORT or MQ_BROKERS for another broker, or start one with 'mq serve'");
@@ -340,15 +344,6 @@ int16_t Client::connectionTo(int32_t broker, int16_t apiKey, int16_t min, int16_
   }
   return version;
 }
-
-namespace {
-bool onlyReads(int16_t apiKey) {
-  const wire::Api* api = wire::findApi(apiKey);
-  const std::string_view name = api != nullptr ? api->name : "";
-  return name == "Metadata" || name == "FindCoordinator" || name == "OffsetFetch" || name.contains("Describe") ||
-         name.starts_with("List");
-}
-}  // namespace
 
 Bytes Client::exchange(int16_t apiKey, int16_t version, const Buffer& body) {
   // A gateway may have dropped a connection while the command waited, so its failure says nothing about the broker.

@@ -80,12 +80,24 @@ struct StaleToken : BrokenConnection {};
 
 }  // namespace
 
+bool onlyReads(int16_t apiKey) {
+  const wire::Api* api = wire::findApi(apiKey);
+  const std::string_view name = api != nullptr ? api->name : "";
+  return name == "Metadata" || name == "FindCoordinator" || name == "OffsetFetch" || name.contains("Describe") ||
+         name.starts_with("List");
+}
+
+struct Connection::Login {
+  TokenSource::Token token;
+  Result<security::SaslClient> client;
+};
+
 Connection::Connection(const std::string& address, ClientOptions options, int32_t node, Purpose purpose)
     : options_(std::move(options)), node_(node) {
   if (const std::string why = options_.security.whyNoLogin(); !why.empty())
     failSecurity(exitUsage, "{}; nothing was sent", why);
-  const auto detour = node >= 0 && options_.cluster && options_.takesDetour ? options_.cluster->detourTo(address)
-                                                                            : std::optional<std::string>();
+  const bool takesDetour = purpose == Purpose::requests && node >= 0 && options_.cluster && options_.takesDetour;
+  const auto detour = takesDetour ? options_.cluster->detourTo(address) : std::nullopt;
   const bool isChecked = options_.cluster && options_.cluster->identity();
   const Clock::time_point began = Clock::now();
   try {
@@ -100,7 +112,18 @@ Connection::Connection(const std::string& address, ClientOptions options, int32_
       std::rethrow_exception(first);
     }
   }
-  if (isChecked) options_.cluster->noteReached(address, address_);
+  establishedAt_ = Clock::now();
+  if (isChecked && !isClusterCheckDue_) notePass(node_);
+}
+
+void Connection::notePass(int32_t node) const {
+  sockaddr_storage storage{};
+  auto* const peer = reinterpret_cast<sockaddr*>(&storage);
+  socklen_t size = sizeof storage;
+  char ip[NI_MAXHOST];
+  const bool isKnown = ::getpeername(socket_, peer, &size) == 0 &&
+                       ::getnameinfo(peer, size, ip, sizeof ip, nullptr, 0, NI_NUMERICHOST) == 0;
+  options_.cluster->notePass({address_, node}, {establishedAt_, isKnown ? ip : ""});
 }
 
 void Connection::check(const std::string& address, const ClientOptions& options, int32_t node) {
@@ -108,24 +131,44 @@ void Connection::check(const std::string& address, const ClientOptions& options,
 }
 
 void Connection::establish(const std::string& address, Purpose purpose) {
+  constexpr std::chrono::milliseconds kPauseMax{1000};
   address_ = address;
+  const Clock::time_point deadline = Clock::now() + options_.timeout;
+  for (std::chrono::milliseconds pause{100};; pause = std::min(2 * pause, kPauseMax)) {
+    try {
+      return establishOnce(purpose);
+    } catch (const UncheckedLogin&) {
+      ::poll(nullptr, 0, std::min(static_cast<int>(pause.count()), millisecondsLeft(deadline)));
+      if (purpose == Purpose::check || Clock::now() >= deadline || Interrupts::any()) throw;
+    }
+  }
+}
+
+void Connection::establishOnce(Purpose purpose) {
   versions_.clear();
   hasAsked_ = false;
   logInAgainAt_ = Clock::time_point::max();
   const auto known = options_.cluster ? options_.cluster->identity() : std::nullopt;
-  // A given address that has shown the id needs no more round trips: each Metadata response shows it again.
-  const bool isTrusted =
-      known && node_ < 0 && options_.cluster->isGiven(address) && options_.cluster->reachedThrough(address) == address;
-  const std::string expected = known && !isTrusted ? known->id : "";
-  clusterId_ = expected;
-  open();
-  try {
-    if (options_.security.logsIn() && (purpose == Purpose::requests || !clusterId_.empty())) logIn();
-  } catch (const StaleToken&) {
+  // A given address that has passed before is checked with the first request, which saves a round trip after a login.
+  const bool checksLater = known && purpose == Purpose::requests && node_ < 0 && options_.cluster->isGiven(address_) &&
+                           options_.cluster->lastPass({address_, -1});
+  const std::string expected = known && !checksLater ? known->id : "";
+  const bool logsIn = options_.security.logsIn();
+  const bool expectsLogin =
+      logsIn && (purpose == Purpose::requests || (!expected.empty() && !(known->checksNodes && node_ >= 0)));
+  const auto openAndLogIn = [&] {
+    // First, because a broker gives a new connection only a few seconds for its login.
+    std::future<Login> login = expectsLogin ? prepareLogin() : std::future<Login>();
     clusterId_ = expected;
     open();
-    logIn();
+    if (expectsLogin || (logsIn && !clusterId_.empty())) logIn(expectsLogin ? std::move(login) : prepareLogin());
+  };
+  try {
+    openAndLogIn();
+  } catch (const StaleToken&) {
+    openAndLogIn();
   }
+  isClusterCheckDue_ = checksLater && !known->id.empty();
   if (clusterId_.empty()) return;
   if (sent_.empty())
     sendCheck({wire::MetadataRequest::kApiKey, metadataVersion(), clusterCheckBody(metadataVersion())});
@@ -333,10 +376,18 @@ bool Connection::maySend() const {
   constexpr size_t kUnansweredBytesMax = 64 << 10;
   size_t bytes = 0;
   for (const Sent& request : sent_) bytes += request.bytes;
-  return sent_.empty() || (bytes < kUnansweredBytesMax && Clock::now() < logInAgainAt_);
+  return sent_.empty() || (!isClusterCheckDue_ && bytes < kUnansweredBytesMax && Clock::now() < logInAgainAt_);
 }
 
 void Connection::send(int16_t key, int16_t version, Bytes body, int32_t waitMs) {
+  // The response to Metadata shows the cluster by itself.
+  const bool showsCluster = key == wire::MetadataRequest::kApiKey;
+  const bool isSetup =
+      key == wire::kApiVersionsKey || key == Handshake::kApiKey || key == wire::SaslAuthenticateRequest::kApiKey;
+  if (isClusterCheckDue_ && sent_.empty() && !isSetup && !onlyReads(key)) {
+    sendCheck({wire::MetadataRequest::kApiKey, metadataVersion(), clusterCheckBody(metadataVersion())});
+    awaitChecks();
+  }
   bool needsNodeCheck = std::exchange(isNodeCheckDue_, false);
   // Another broker would refuse or forward any other change, but apply this one to its own replicas.
   if (needsNodeCheck && sent_.empty() && key == wire::AlterReplicaLogDirsRequest::kApiKey) {
@@ -345,15 +396,16 @@ void Connection::send(int16_t key, int16_t version, Bytes body, int32_t waitMs) 
     needsNodeCheck = false;
   }
   if (sent_.empty()) {
-    if (std::max(Clock::now(), throttledUntil_) >= logInAgainAt_) logIn();
+    if (std::max(Clock::now(), throttledUntil_) >= logInAgainAt_) logIn(prepareLogin());
     deadline_ = std::max(Clock::now(), throttledUntil_) + options_.timeout + std::chrono::milliseconds(waitMs);
     mayLackLogin_ = key != wire::kApiVersionsKey && !std::exchange(hasAsked_, true) && key != Handshake::kApiKey;
   }
   Buffer frames;
   if (needsNodeCheck) appendFrame(frames, wire::kApiVersionsKey, kNodeCheckVersion, nodeCheck().body, true);
   // The response names a broker but not its cluster.
-  if (key == wire::FindCoordinatorRequest::kApiKey && sent_.empty() && options_.cluster &&
-      !options_.cluster->identity())
+  const bool learnsCluster = key == wire::FindCoordinatorRequest::kApiKey && sent_.empty() && options_.cluster &&
+                             !options_.cluster->identity();
+  if (learnsCluster || (isClusterCheckDue_ && !isSetup && !showsCluster))
     appendFrame(frames, wire::MetadataRequest::kApiKey, metadataVersion(), clusterCheckBody(metadataVersion()), true);
   appendFrame(frames, key, version, body, false);
   sendAll(frames);
@@ -407,6 +459,9 @@ std::optional<Bytes> Connection::receiveNext(bool waits) {
     if (*count == 0) {
       failIfTlsIsWanted();
       failIfLoginIsWanted();
+      if (sent_.front().key == wire::SaslAuthenticateRequest::kApiKey)
+        throw UncheckedLogin{
+            {{exitFailed, address_ + ": the broker could not check the login; its log has the cause"}}};
       broken("reading", "the connection was closed by the broker");
     }
     received_ += *count;
@@ -494,7 +549,10 @@ void Connection::learnCluster(const wire::MetadataResponse& metadata) {
   KnownCluster& cluster = *options_.cluster;
   // A node that has not joined its cluster yet sends the zero id.
   const std::string id = metadata.clusterId == Uuid().toString() ? "" : metadata.clusterId.value_or("");
-  if (cluster.learn(address_, {id, checksNodes(), metadataVersion()}, metadata)) return;
+  if (cluster.learn(address_, {id, checksNodes(), metadataVersion()}, metadata)) {
+    isClusterCheckDue_ = false;
+    return notePass(-1);
+  }
   if (id.empty()) failAsWrongBroker("a node without a cluster");
   if (!clusterId_.empty()) failAsWrongBroker("another cluster, " + quoteShort(id));
   throw CommandError{exitFailed,
@@ -519,10 +577,32 @@ typename Request::Response Connection::call(const Request& request, int16_t vers
   return std::move(*response);
 }
 
-void Connection::logIn() {
+std::future<Connection::Login> Connection::prepareLogin() const {
+  std::packaged_task<Login()> prepare([&security = options_.security, this] {
+    TokenSource::Token token;
+    security::ClientCredentials credentials{.user = security.user,
+                                            .password = security.password.value_or(""),
+                                            .kerberos = security.kerberos,
+                                            .brokerHost = Address::parse(address_).value_or(Address()).host};
+    if (security.takes(config::SaslCredential::token)) {
+      token = security.token.token();
+      credentials.token = token.text;
+      credentials.extensions = security.token.extensions();
+    }
+    const auto begin = [mechanism = config::findMechanism(security.mechanism)->id, credentials] {
+      return security::SaslClient::begin(mechanism, credentials);
+    };
+    return Login{
+        token, security.takes(config::SaslCredential::kerberosTicket) ? waitForKdc(options_.timeout, begin) : begin()};
+  });
+  prepare();
+  return prepare.get_future();
+}
+
+void Connection::logIn(std::future<Login> prepared) {
   const Security& security = options_.security;
   logInAgainAt_ = Clock::time_point::max();
-  TokenSource::Token token;
+  const auto [token, client] = prepared.get();
   auto refuse = [&](Error error, const std::optional<std::string>& why) {
     if (token.wasKept) {
       security.token.forgetToken();
@@ -533,15 +613,6 @@ void Connection::logIn() {
     failSecurity(exitDenied, "{} refused the login{}: {}", address_,
                  security.user.empty() ? "" : fmt::format(" of '{}'", security.user), describeError(error, why));
   };
-  security::ClientCredentials credentials{.user = security.user,
-                                          .password = security.password.value_or(""),
-                                          .kerberos = security.kerberos,
-                                          .brokerHost = Address::parse(address_)->host};
-  if (security.takes(config::SaslCredential::token)) {
-    token = security.token.token();
-    credentials.token = token.text;
-    credentials.extensions = security.token.extensions();
-  }
   wire::SaslHandshakeResponse offer{.errorCode = Error::illegalSaslState};
   if (versions_.contains(Handshake::kApiKey)) offer = call(Handshake{.mechanism = security.mechanism}, 1);
   if (offer.errorCode != Error::none)
@@ -549,11 +620,6 @@ void Connection::logIn() {
                                 ? "this listener does not support SASL"
                                 : fmt::format("it supports only {}", fmt::join(offer.mechanisms, ", ")));
 
-  const auto begin = [mechanism = config::findMechanism(security.mechanism)->id, credentials] {
-    return security::SaslClient::begin(mechanism, credentials);
-  };
-  const auto client =
-      security.takes(config::SaslCredential::kerberosTicket) ? waitForKdc(options_.timeout, begin) : begin();
   if (!client)
     failWithoutCredentials(
         client.errorCode(),

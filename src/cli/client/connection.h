@@ -8,6 +8,7 @@
 #include <netdb.h>
 
 #include <deque>
+#include <future>
 
 #include <kj/io.h>
 
@@ -24,13 +25,18 @@ struct TlsRefusal : CommandError {
   bool distrustsServer = false;  // the client has refused the broker's certificate
 };
 
+// A broker closes the connection during a login that it cannot check, for example without its identity provider's keys.
+struct UncheckedLogin : TransientError {};
+
+bool onlyReads(int16_t apiKey);
+
 class Connection {
  public:
   // Connects, completes the TLS handshake, asks for the versions, checks the broker and logs in. Node -1: any.
   Connection(const std::string& address, const ClientOptions& options, int32_t node = -1)
       : Connection(address, options, node, Purpose::requests) {}
   ~Connection();
-  // Only checks the broker, and logs in only if that needs it. KnownCluster has the result.
+  // Only checks the broker at this very address, and logs in only if that needs it. KnownCluster has the result.
   static void check(const std::string& address, const ClientOptions& options, int32_t node);
 
   const std::string& address() const { return address_; }  // the one that it has connected to
@@ -55,7 +61,9 @@ class Connection {
   enum class Purpose : uint8_t { requests, check };
   Connection(const std::string& address, ClientOptions options, int32_t node, Purpose purpose);
   void establish(const std::string& address, Purpose purpose);
+  void establishOnce(Purpose purpose);
   void open();
+  void notePass(int32_t node) const;
   // Takes the candidate that it connects to out of the list. Returns errno, or 0.
   int connectToAny(std::vector<const addrinfo*>& candidates);
   void shakeHands();
@@ -75,7 +83,9 @@ class Connection {
   void awaitChecks();
   std::optional<Bytes> receiveNext(bool waits);
   [[noreturn]] void failAsWrongBroker(std::string_view found) const;
-  void logIn();
+  struct Login;
+  std::future<Login> prepareLogin() const;  // waits for the token or ticket; logIn() reports a failure
+  void logIn(std::future<Login> prepared);
   void failIfLoginIsWanted() const;
   template <class Request>
   typename Request::Response call(const Request& request, int16_t version);
@@ -94,11 +104,11 @@ class Connection {
   const ClientOptions options_;
   int32_t node_;
   std::string clusterId_;  // that the broker has yet to prove; empty: nothing is left to check
-  bool isNodeCheckDue_ = false;
+  bool isNodeCheckDue_ = false, isClusterCheckDue_ = false;  // with the next request
   kj::AutoCloseFd socket_;
   std::unique_ptr<TlsSession> tls_;  // null: plaintext
   int32_t correlation_ = 0;
-  Clock::time_point throttledUntil_, answeredAt_, deadline_;
+  Clock::time_point establishedAt_, throttledUntil_, answeredAt_, deadline_;
   int unsentBytes_ = 0;  // in the kernel, at the last look
   struct Sent {
     int16_t key, version;

@@ -25,7 +25,6 @@ bool KnownCluster::learn(const std::string& address, const Identity& sender, con
   const std::scoped_lock lock(mutex_);
   if (!identity_ || identity_->id.empty()) identity_ = sender;
   if (sender.id != identity_->id) return false;
-  if (isGiven(address)) reached_.try_emplace(address, address);
   std::string advertised;
   for (const auto& broker : metadata.brokers) {
     advertised = Address{broker.host, static_cast<uint16_t>(broker.port)}.toString();
@@ -34,11 +33,8 @@ bool KnownCluster::learn(const std::string& address, const Identity& sender, con
   // An address that another broker advertises leads to that one, which is fenced.
   const bool isDetour = metadata.brokers.size() == 1 && isGiven(address) && !isGiven(advertised) &&
                         (!nodes_.contains(address) || nodes_[address] == nodes_[advertised]);
-  if (!isDetour) advertised.clear();
-  const std::string detour = isDetour ? address : "";
-  if (advertised != onlyAddress_ || detour != detour_) reached_.erase(onlyAddress_);
-  onlyAddress_ = advertised;
-  detour_ = detour;
+  onlyAddress_ = isDetour ? advertised : "";
+  detour_ = isDetour ? address : "";
   return true;
 }
 
@@ -47,9 +43,10 @@ void KnownCluster::noteBroker(int32_t node, const std::string& advertised) {
   nodes_[advertised] = node;
 }
 
-void KnownCluster::noteReached(const std::string& address, const std::string& through) {
+void KnownCluster::notePass(const Target& target, const Pass& pass) {
   const std::scoped_lock lock(mutex_);
-  reached_[address] = through;
+  for (const int32_t node : {target.second, -1})
+    if (Pass& last = passes_[{target.first, node}]; last.at <= pass.at) last = pass;
 }
 
 bool KnownCluster::isGiven(const std::string& address) const { return std::ranges::count(given_, address) > 0; }
@@ -70,10 +67,10 @@ std::optional<std::string> KnownCluster::detourTo(const std::string& advertised)
   return advertised == onlyAddress_ ? std::optional(detour_) : std::nullopt;
 }
 
-std::optional<std::string> KnownCluster::reachedThrough(const std::string& address) const {
+std::optional<KnownCluster::Pass> KnownCluster::lastPass(const Target& target) const {
   const std::scoped_lock lock(mutex_);
-  const auto found = reached_.find(address);
-  return found == reached_.end() ? std::nullopt : std::optional(found->second);
+  const auto found = passes_.find(target);
+  return found == passes_.end() ? std::nullopt : std::optional(found->second);
 }
 
 }  // namespace mq::cli

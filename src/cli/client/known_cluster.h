@@ -1,6 +1,7 @@
 // KnownCluster: what a command has learned about the cluster behind the addresses that it was given. The first Metadata
 // response names the cluster. All clients and threads of the command share the object.
 #pragma once
+#include <chrono>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -29,7 +30,6 @@ class KnownCluster {
   // Takes a response that came from `address`. False: it is of another cluster, and was ignored.
   bool learn(const std::string& address, const Identity& sender, const wire::MetadataResponse& metadata);
   void noteBroker(int32_t node, const std::string& advertised);
-  void noteReached(const std::string& address, const std::string& through);  // after a check
 
   const std::vector<std::string>& given() const { return given_; }
   bool isGiven(const std::string& address) const;
@@ -37,7 +37,14 @@ class KnownCluster {
   int32_t nodeAt(const std::string& advertised) const;  // -1: none
   // The given address that stands for the advertised one of the only broker.
   std::optional<std::string> detourTo(const std::string& advertised) const;
-  std::optional<std::string> reachedThrough(const std::string& address) const;  // nullopt: no check has passed
+
+  using Target = std::pair<std::string, int32_t>;  // an address, and the node that is expected there; -1: any
+  struct Pass {                                    // of a check
+    std::chrono::steady_clock::time_point at;      // when the connection was established
+    std::string ip;
+  };
+  void notePass(const Target& target, const Pass& pass);
+  std::optional<Pass> lastPass(const Target& target) const;
 
  private:
   const std::vector<std::string> given_;
@@ -45,7 +52,7 @@ class KnownCluster {
   std::optional<Identity> identity_;
   std::map<std::string, int32_t> nodes_;  // by advertised address; a broker that is gone stays
   std::string onlyAddress_, detour_;      // both empty, or different
-  std::map<std::string, std::string> reached_;
+  std::map<Target, Pass> passes_;
 };
 
 }  // namespace mq::cli

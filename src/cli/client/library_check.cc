@@ -26,10 +26,11 @@ void LibraryCheck::noteError(rd_kafka_resp_err_t error, const char* reason) {
   if (error == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) return;  // it follows the error that says why
   libraryError_ = causeOfLibraryError(error, reason);
   const bool isLogin = error == RD_KAFKA_RESP_ERR__AUTHENTICATION;
+  const bool isCheckOfLogin = error == RD_KAFKA_RESP_ERR__RESOLVE && options_.security.logsIn();  // by the gate
   const auto isAddress = [](const std::string& text) { return static_cast<bool>(Address::parse(text)); };
   // In TLS 1.3, a refused certificate is an error of the first read.
   if (!options_.security.needsLibrary() && std::ranges::all_of(options_.brokers, isAddress))
-    mayBeRefused_ |= isLogin || options_.security.usesTls();
+    mayBeRefused_ |= isLogin || isCheckOfLogin || options_.security.usesTls();
   else if (isLogin)
     refusal_ = {exitDenied, describeError(error, reason)};
 }

@@ -2,6 +2,7 @@
 
 #include <fmt/ranges.h>
 #include <netdb.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -17,18 +18,28 @@
 namespace mq::cli {
 namespace {
 
+using Clock = std::chrono::steady_clock;
+using Target = KnownCluster::Target;
+
 // The library's thread serves nothing while it waits. A check that takes longer goes on, and the library asks again.
 constexpr std::chrono::seconds kCheckWait{2};
-constexpr size_t kEarlyChecksMax = 16;  // a command needs few brokers of a larger cluster
+constexpr std::chrono::seconds kDetourAfter{1};  // for an advertised address that is silent
+constexpr std::chrono::seconds kPassLasts{10};   // the connections of a command's start share one check
+constexpr size_t kEarlyChecksMax = 16;           // a command needs few brokers of a larger cluster
+
+struct Check {
+  std::shared_ptr<Background<void>> work;
+  Clock::time_point startedAt;
+};
 
 struct Gate {
-  using Check = std::shared_ptr<Background<void>>;
   std::mutex mutex, learning;
-  ClientOptions options;                // without a cluster: there is no gate
-  std::map<std::string, Check> checks;  // by address
-  std::set<std::string> reported;       // addresses that lead to another broker
-  std::string lastFailure;              // of a check that has kept the library out
-  std::map<std::string, std::string> failures;
+  ClientOptions options;  // without a cluster: there is no gate
+  std::map<Target, Check> checks;
+  std::map<Target, std::string> failures;
+  std::optional<Clock::time_point> disconnectedAt;
+  std::set<std::string> reported;  // addresses that lead to another broker
+  std::string lastFailure;         // of a check that has kept the library out
 };
 
 // Never destroyed, because a check may outlive the command.
@@ -42,42 +53,93 @@ ClientOptions gateOptions() {
   return gate().options;
 }
 
+// A given address may be that of a load balancer, so any node may respond there.
+Target targetAt(const std::string& address, const KnownCluster& cluster) {
+  return {address, cluster.isGiven(address) ? -1 : cluster.nodeAt(address)};
+}
+
 // With an empty address, it only learns the cluster.
-void checkAddress(const std::string& address, const ClientOptions& options) {
-  const auto note = [&](const CommandError& error) { gate().failures[address] = error.message; };
+void checkTarget(const Target& target, const ClientOptions& options) {
+  const auto& [address, node] = target;
+  const auto note = [&](const CommandError& error) { gate().failures[target] = error.message; };
   try {
     if (const std::scoped_lock lock(gate().learning); !options.cluster->identity()) Client(options).brokers();
-    const bool isBootstrap = options.cluster->isGiven(address);
-    if (!address.empty()) Connection::check(address, options, isBootstrap ? -1 : options.cluster->nodeAt(address));
+    if (!address.empty()) Connection::check(address, options, node);
   } catch (const WrongBroker& error) {
+    const bool hasOtherWay = options.cluster->detourTo(address) || (node >= 0 && options.cluster->isGiven(address));
     const std::scoped_lock lock(gate().mutex);
     note(error);
-    if (gate().reported.insert(address).second) complain("warning: " + error.message);
+    if (!hasOtherWay && gate().reported.insert(address).second) complain("warning: " + error.message);
   } catch (const CommandError& error) {
     const std::scoped_lock lock(gate().mutex);
     note(error);
   }
 }
 
-Gate::Check startCheck(const std::string& address, const ClientOptions& options) {
+Check startCheck(const Target& target, const ClientOptions& options) {
   {
     const std::scoped_lock lock(gate().mutex);
-    if (const Gate::Check& running = gate().checks[address]; running && !running->isDone()) return running;
-    gate().failures[address] = address + " does not respond";
+    if (const Check& running = gate().checks[target]; running.work && !running.work->isDone()) return running;
+    gate().failures[target] = target.first + " does not respond";
   }
   // Not under the lock: without a free thread, the check runs here.
-  const auto check = std::make_shared<Background<void>>([address, options] { checkAddress(address, options); });
+  const Check check{std::make_shared<Background<void>>([target, options] { checkTarget(target, options); }),
+                    Clock::now()};
   const std::scoped_lock lock(gate().mutex);
-  return gate().checks[address] = check;
+  return gate().checks[target] = check;
+}
+
+Clock::time_point oldestValidPass() {
+  const std::scoped_lock lock(gate().mutex);
+  return std::max(gate().disconnectedAt.value_or(Clock::time_point()), Clock::now() - kPassLasts);
+}
+
+struct Admitted {
+  Address address;
+  std::string ip;  // empty: any of the host's
+};
+
+std::optional<Admitted> passedAt(const Target& target, const KnownCluster& cluster,
+                                 Clock::time_point since = oldestValidPass()) {
+  const auto pass = cluster.lastPass(target);
+  if (!pass || pass->at < since) return std::nullopt;
+  return Admitted{*Address::parse(target.first), pass->ip};
 }
 
 // nullopt: the library must not connect.
-std::optional<std::string> admit(const std::string& address) {
+std::optional<Admitted> admit(const Address& wanted) {
   const ClientOptions options = gateOptions();
   const KnownCluster& cluster = *options.cluster;
-  if (!cluster.identity() && cluster.isGiven(address)) return address;
-  if (!cluster.reachedThrough(address)) std::ignore = startCheck(address, options)->isDone(kCheckWait);
-  return cluster.reachedThrough(address);
+  const std::string address = wanted.toString();
+  if (!cluster.identity() && cluster.isGiven(address)) {
+    std::unique_lock lock(gate().mutex);
+    const bool isReconnect = gate().disconnectedAt.has_value();
+    lock.unlock();
+    if (isReconnect) startLearningCluster();  // the first attempt may have failed too
+    return Admitted{wanted, ""};
+  }
+  // It tells the nodes and the detour.
+  if (!cluster.identity()) std::ignore = startCheck({"", -1}, options).work->isDone(kCheckWait);
+  const Clock::time_point since = oldestValidPass();
+  const Target direct = targetAt(address, cluster);
+  if (const auto passed = passedAt(direct, cluster, since)) return passed;
+  const std::optional<std::string> given = cluster.detourTo(address);
+  const Check check = startCheck(direct, options);
+  const auto untilDetour = std::chrono::ceil<std::chrono::milliseconds>(check.startedAt + kDetourAfter - Clock::now());
+  std::ignore = check.work->isDone(given ? untilDetour : kCheckWait);
+  const Target detour{given.value_or(""), direct.second};
+  if (given && !passedAt(direct, cluster, since) && !passedAt(detour, cluster, since)) {
+    const Check second = startCheck(detour, options);
+    const Clock::time_point end = Clock::now() + kCheckWait;
+    // On a slow line the first check is still under way.
+    for (bool isDone = false; !isDone && !passedAt(direct, cluster, since) && Clock::now() < end;)
+      isDone = second.work->isDone(std::chrono::milliseconds(10));
+  }
+  if (const auto passed = passedAt(direct, cluster, since)) return passed;
+  if (const auto passed = given ? passedAt(detour, cluster, since) : std::nullopt) return passed;
+  const std::scoped_lock lock(gate().mutex);
+  gate().lastFailure = (given ? gate().failures[detour] + "; " : "") + gate().failures[direct];
+  return std::nullopt;
 }
 
 int resolveIfChecked(const char* host, const char* port, const addrinfo* hints, addrinfo** found, void*) {
@@ -85,18 +147,22 @@ int resolveIfChecked(const char* host, const char* port, const addrinfo* hints, 
     ::freeaddrinfo(*found);
     return 0;
   }
-  const std::string wanted =
-      Address{host != nullptr ? host : "", naturalOf<uint16_t>(port != nullptr ? port : "").value_or(0)}.toString();
-  const Result<Address> admitted = Address::parse(admit(wanted).value_or(""));
-  const int error = admitted
-                        ? ::getaddrinfo(admitted->host.c_str(), std::to_string(admitted->port).c_str(), hints, found)
-                        : EAI_SYSTEM;
-  if (error == 0) return 0;
+  const Address wanted{host != nullptr ? host : "", naturalOf<uint16_t>(port != nullptr ? port : "").value_or(0)};
+  const std::optional<Admitted> admitted = admit(wanted);
+  if (!admitted) {
+    errno = ECONNABORTED;
+    return EAI_SYSTEM;
+  }
+  const std::string service = std::to_string(admitted->address.port);
+  // broker.address.family may exclude the IP address that has passed.
+  if (!admitted->ip.empty() && ::getaddrinfo(admitted->ip.c_str(), service.c_str(), hints, found) == 0) return 0;
+  const int error = ::getaddrinfo(admitted->address.host.c_str(), service.c_str(), hints, found);
   const std::scoped_lock lock(gate().mutex);
-  gate().lastFailure = admitted ? "" : gate().failures[wanted];
-  if (!admitted) errno = ECONNABORTED;
+  if (error != 0) gate().lastFailure.clear();
   return error;
 }
+
+}  // namespace
 
 // The library also takes spaces between the items, a protocol before each, and an IPv6 address without brackets.
 std::vector<std::string> bootstrapAddresses(const rd_kafka_conf_t* conf) {
@@ -111,13 +177,16 @@ std::vector<std::string> bootstrapAddresses(const rd_kafka_conf_t* conf) {
   return brokerAddresses(fmt::format("{}", fmt::join(items, ",")));
 }
 
-}  // namespace
-
 void installLibraryGate(rd_kafka_conf_t* conf, ClientOptions options) {
   options.brokers = bootstrapAddresses(conf);
   if (options.security.needsLibrary()) return;
   options.cluster = KnownCluster::at(options.brokers);
   rd_kafka_conf_set_resolve_cb(conf, resolveIfChecked);
+  setProperty(conf, "broker.address.ttl", "0");
+  rd_kafka_conf_set_closesocket_cb(conf, [](int socket, void*) {
+    noteLibraryDisconnect();
+    return ::close(socket);
+  });
   const std::scoped_lock lock(gate().mutex);
   gate().options = std::move(options);
 }
@@ -127,27 +196,33 @@ void startAddressChecks() {
   const auto addresses = options.cluster ? options.cluster->advertised() : std::vector<std::string>();
   if (addresses.size() > kEarlyChecksMax) return;
   for (const std::string& address : addresses) {
-    if (options.cluster->reachedThrough(address)) continue;
-    if (const std::scoped_lock lock(gate().mutex); gate().checks.contains(address)) continue;
-    startCheck(address, options);
+    const Target target = targetAt(address, *options.cluster);
+    if (passedAt(target, *options.cluster)) continue;
+    if (const std::scoped_lock lock(gate().mutex); gate().checks.contains(target)) continue;
+    startCheck(target, options);
   }
 }
 
 void startLearningCluster() {
-  if (const ClientOptions options = gateOptions(); options.cluster) startCheck("", options);
+  if (const ClientOptions options = gateOptions(); options.cluster) startCheck({"", -1}, options);
 }
 
 void abandonAddressChecks() {
-  std::map<std::string, Gate::Check> checks;
+  std::map<Target, Check> checks;
   const std::scoped_lock lock(gate().mutex);
   checks.swap(gate().checks);
+}
+
+void noteLibraryDisconnect() {
+  const std::scoped_lock lock(gate().mutex);
+  gate().disconnectedAt = Clock::now();
 }
 
 std::string takeUncheckedBrokers(rd_kafka_conf_t* conf) {
   const ClientOptions options = gateOptions();
   std::vector<std::string> checked, others;
   for (const std::string& address : options.brokers)
-    (options.cluster->reachedThrough(address) ? checked : others).push_back(address);
+    (passedAt({address, -1}, *options.cluster) ? checked : others).push_back(address);
   if (checked.empty() || others.empty()) return "";
   setProperty(conf, "bootstrap.servers", fmt::format("{}", fmt::join(checked, ",")));
   return fmt::format("{}", fmt::join(others, ","));

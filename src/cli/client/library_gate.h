@@ -1,11 +1,14 @@
 // Lets librdkafka connect to an address only after the thin client has found the command's cluster there.
 //
-// The gate is the library's name resolver. It checks each address once, and resolves the address at which the check has
-// passed, so the only broker of a cluster is reached at the given one. A process has one gate.
+// The gate is the library's name resolver, which the library calls for each connection. It gives the IP address at
+// which a check has just passed. A closed connection ends all passes, so each reconnect is checked. The only broker of
+// a cluster is reached at the given address if its advertised one does not pass. A process has one gate.
 #pragma once
 #include "cli/client/kafka_client.h"
 
 namespace mq::cli {
+
+std::vector<std::string> bootstrapAddresses(const rd_kafka_conf_t* conf);  // refuses what is no address
 
 // For the clients that are opened from now on. The brokers come from `conf`. It does nothing if only the library
 // supports the security properties.
@@ -14,6 +17,7 @@ void installLibraryGate(rd_kafka_conf_t* conf, ClientOptions options);
 void startAddressChecks();
 void startLearningCluster();  // for a command that sends no request of its own
 void abandonAddressChecks();
+void noteLibraryDisconnect();  // a client with its own closesocket_cb must call it
 
 // The library picks one bootstrap broker at random, and would wait for its check. So it starts with those that have
 // passed: this takes the others out of `conf`, and addBootstrapBrokers() adds them once it has picked.

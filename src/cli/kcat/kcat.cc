@@ -144,7 +144,9 @@ int runMode(const Arguments& unparsed) {
          quoteShort(kcat.words[0]));
   if (kcat.arguments.has("unpack") && mode != 'C' && mode != 'G') fail(exitUsage, "-s needs -C or -G");
   // -L only prints what a bootstrap broker says.
-  if (mode != 'L') {
+  if (mode == 'L') {
+    std::ignore = bootstrapAddresses(kcat.conf.get());
+  } else {
     installLibraryGate(kcat.conf.get(), {.clientId = propertyOf(kcat.conf.get(), "client.id").value_or("mq"),
                                          .security = kcat.security});
     startLearningCluster();
@@ -197,7 +199,8 @@ Command kcatCommand() {
           "These differences from kcat are deliberate. \\0 in a delimiter or format is a NUL byte. -J writes bytes "
           "that are not UTF-8 as {\"base64\":\"...\"}, so that every line is valid JSON. Control characters in records "
           "are escaped when stdout is a terminal. A closed pipe ends the command silently with exit code 141. Only "
-          "records that were written to stdout are committed. The command line always overrides the configuration "
+          "records that were read from the pipe are committed, so it waits for the reader before it exits. The command "
+          "line always overrides the configuration "
           "file, which may also use the Java client's property names. Error messages are worded differently. Like "
           "Debian's kcat, it does not support Avro.",
       .positionals =

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "cli/client/library_gate.h"
 #include "cli/output.h"
 
 namespace mq::cli {
@@ -102,8 +103,10 @@ Producer::Producer(Conf conf, const ClientOptions& client, LibraryLog log,
     rd_kafka_conf_set_connect_cb(conf.get(), [](int socket, const sockaddr* to, int size, const char*, void* self) {
       return static_cast<Producer*>(self)->sockets_->connect(socket, to, size);
     });
-    rd_kafka_conf_set_closesocket_cb(
-        conf.get(), [](int socket, void* self) { return static_cast<Producer*>(self)->sockets_->close(socket); });
+    rd_kafka_conf_set_closesocket_cb(conf.get(), [](int socket, void* self) {
+      noteLibraryDisconnect();
+      return static_cast<Producer*>(self)->sockets_->close(socket);
+    });
   }
   handle_ = openHandle(RD_KAFKA_PRODUCER, std::move(conf));
 }
