@@ -17,6 +17,7 @@ from support.wire import eventually
 
 GROUPS = ["-g classic", "-g modern --protocol consumer"]
 FORMS = [*GROUPS, "--share workers"]
+KCAT = "mq kcat -q -b $MQ_BROKERS -X auto.offset.reset=earliest"
 
 
 @pytest.fixture
@@ -57,13 +58,42 @@ def test_a_parent_that_reads_after_the_exit_gets_its_records_again(node):
     with ours, theirs, Shell(node.address) as sh:
         consumers = {form: sh.start(f"mq consume t -e {form}") for form in FORMS}
         consumers["-g socket"] = sh.start("mq consume t -e -g socket", stdout=theirs)
+        consumers["-g kcat"] = sh.start(f"{KCAT} -e -G kcat t")
         consumers["-g stopped"] = stopped = sh.start("exec mq consume t -g stopped")
+        node.mq("produce", "big", "--create", input=("x" * 1000 + "\n") * 300)
+        blocked = [sh.start(f"exec mq consume big -e {form.replace(' ', ' big-', 1)}") for form in FORMS[1:]]
+        blocked.append(sh.start(f"exec {KCAT} -e -G big-kcat big"))
+        slow = [sh.start(line) for line in ("mq consume big -e -g late | sleep 90", "exec mq consume big -e -g loop")]
+        read_lines(slow[1], 1)
         assert select.select([stopped.stdout], [], [], 60)[0]
         stopped.terminate()
         for form, consumer in consumers.items():
             assert consumer.wait(90) == (143 if consumer is stopped else 0)
             assert consumer.stderr.read().count("will be delivered again; read the pipe before the exit") == 1
             assert rest(node, form) == list(range(300))
+        for consumer in blocked:
+            assert any("while the pipe is full; read the pipe before the exit" in line for line in consumer.stderr), consumer.args
+        for consumer in slow:
+            os.killpg(consumer.pid, signal.SIGKILL)
+            assert "warning" not in consumer.stderr.read()
+
+
+@pytest.mark.parametrize("form", ["-G g t", "-C -t t -o stored -X group.id=g"])
+def test_kcat_commits_what_the_reader_has_taken(node, form):
+    with Shell(node.address) as sh:
+        assert sh(f"{KCAT} -e {form} | {{ read one; sleep 1; read two; echo $one $two; }}") == "0 1\n"
+        assert sh(f"{KCAT} -e {form} | cat").split() == lines(300).split()[2:]
+    assert rest(node, "-g g") == []
+
+
+def test_kcat_prints_nothing_twice_after_a_rebalance(node):
+    with Shell(node.address) as sh:
+        kcat = sh.start("exec mq kcat -b $MQ_BROKERS -X auto.offset.reset=earliest -X heartbeat.interval.ms=100 -G g t")
+        assert any("Reached end" in line for line in kcat.stderr)
+        sh("echo a | mq produce other --create && mq consume other -e -g g")
+        assert any("Reached end" in line for line in kcat.stderr)
+        node.mq("produce", "t", input="last\n")
+        assert read_lines(kcat, 301) == lines(300) + "last\n"
 
 
 @pytest.mark.parametrize("count", [1, 300])

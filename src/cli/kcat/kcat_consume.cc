@@ -1,12 +1,15 @@
 // `mq kcat -C` and `-G`. Unlike that of `mq consume`, the end is wherever the reader catches up.
+#include <deque>
 #include <set>
 
 #include <kj/common.h>
 
+#include "cli/client/library_gate.h"
 #include "cli/formats/record_text.h"
 #include "cli/kcat/kcat.h"
 #include "cli/kcat/kcat_print.h"
 #include "cli/output.h"
+#include "cli/pipes/pipe_reader.h"
 
 namespace mq::cli {
 namespace {
@@ -25,6 +28,8 @@ class KcatConsumer {
     rd_kafka_conf_t* conf = kcat.conf.get();
     isStoring_ =
         (group_ || offset_ == RD_KAFKA_OFFSET_STORED) && propertyOf(conf, "enable.auto.offset.store") == "true";
+    if (group_ && propertyOf(conf, "enable.auto.commit") == "false") isStoring_ = false;
+    if (isStoring_ && reader_.isPipe()) out_.whileBlocked([this] { blocked(); });
     setProperty(conf, "enable.auto.offset.store", "false");
     setProperty(conf, "enable.partition.eof", "true");
     rd_kafka_conf_set_opaque(conf, this);
@@ -37,6 +42,24 @@ class KcatConsumer {
     KJ_DEFER(close());
     group_ ? subscribe() : startPartitions();
     Interrupts interrupts;
+    try {
+      printRecords();
+    } catch (const CommandError&) {
+      awaitReader();
+      throw;
+    }
+    awaitReader();
+  }
+
+ private:
+  using Place = std::pair<std::string, int32_t>;
+  struct Mark {  // an offset to store once the reader has taken so many bytes
+    uint64_t bytes;
+    Place at;
+    int64_t offset;
+  };
+
+  void printRecords() {
     while (left_ != 0 && !Interrupts::any()) {
       const int waitMs = out_.buffered() > 0 ? 0 : 100;
       Message message(group_ ? rd_kafka_consumer_poll(handle_.get(), waitMs)
@@ -53,8 +76,24 @@ class KcatConsumer {
     flush();
   }
 
- private:
-  using Place = std::pair<std::string, int32_t>;
+  void awaitReader() {
+    if (!isStoring_) return;
+    reader_.drainBeforeExit([this] {
+      storeTaken();
+      // This keeps the membership. A record that it brings is not stored, and so comes again.
+      if (group_) const Message dropped(rd_kafka_consumer_poll(handle_.get(), 0));
+    });
+    storeTaken();
+  }
+
+  void blocked() {
+    constexpr int kCallsAfterSignalMax = 10;
+    reader_.noteBlocked();
+    storeTaken();
+    if (std::exchange(blockedAt_, out_.accepted()) != out_.accepted()) callsAfterSignal_ = 0;
+    if (Interrupts::any() && ++callsAfterSignal_ >= kCallsAfterSignalMax)
+      throw CommandError{Interrupts::exitCode(), ""};
+  }
 
   void readOffset(const std::string& text) {
     if (text.starts_with("s@") || text.starts_with("e@")) {
@@ -103,8 +142,8 @@ class KcatConsumer {
   }
 
   void close() {
-    printed_.clear();  // left only by a failure
     if (group_) return void(rd_kafka_consumer_close(handle_.get()));
+    unfinished_.merge(paused_);
     for (const auto& [name, partition] : unfinished_) rd_kafka_consume_stop(topic_.get(), partition);
     // Commits are on their way.
     for (int ms = 0; isStoring_ && rd_kafka_outq_len(handle_.get()) > 0 && ms < kcat_.timeoutMs(); ms += 50)
@@ -118,34 +157,73 @@ class KcatConsumer {
     if (toTime_ && record_.timestamp >= toTime_) return reached("stop timestamp for", message, true);
     text_.clear();
     auto done = style_.append(text_, record_, rd_kafka_message_broker_id(&message));
+    // A group without an offset would begin at the end next time, and so skip what is unread.
+    if (isStoring_ && begun_.emplace(record_.topic, message.partition).second) mark(message.partition, message.offset);
     out_.write(text_);
     if (!done) passOver(fmt::format("{}: {}", whereIs(record_), done.failure().message));
     if (problem_) return;
-    if (isStoring_) printed_[{std::string(record_.topic), message.partition}] = message.offset + 1;
+    if (isStoring_) mark(message.partition, message.offset + 1);
     if (isUnbuffered_ || out_.buffered() == 0) flush();
     if (left_ > 0) --left_;
+  }
+
+  void mark(int32_t partition, int64_t offset) {
+    marks_.push_back({out_.accepted() + out_.buffered(), {std::string(record_.topic), partition}, offset});
+  }
+
+  // A stopped partition commits nothing more, so one that has unread records is only paused.
+  void finish(const Place& at) {
+    if (std::ranges::count(marks_, at, &Mark::at) == 0) return void(rd_kafka_consume_stop(topic_.get(), at.second));
+    const PartitionList list(rd_kafka_topic_partition_list_new(1));
+    rd_kafka_topic_partition_list_add(list.get(), at.first.c_str(), at.second);
+    rd_kafka_pause_partitions(handle_.get(), list.get());
+    paused_.insert(at);
   }
 
   void reached(std::string_view what, const rd_kafka_message_t& message, bool finishes) {
     flush();
     const char* name = rd_kafka_topic_name(message.rkt);
     if (finishes && unfinished_.erase({name, message.partition})) {
-      if (!group_) rd_kafka_consume_stop(topic_.get(), message.partition);
+      if (!group_) finish({name, message.partition});
       if (unfinished_.empty()) left_ = 0;
     }
     kcat_.tell(fmt::format("Reached {} topic {} [{}] at offset {}{}", what, name, message.partition, message.offset,
                            left_ == 0 ? ": exiting" : ""));
   }
 
-  // The library commits what is stored, and so nothing that stdout has not taken.
   void flush() {
-    const auto printed = std::exchange(printed_, {});  // forgotten if the write fails
+    KJ_DEFER(while (!marks_.empty() && marks_.back().bytes > out_.accepted()) marks_.pop_back());  // a failed write's
     out_.flush();
-    if (printed.empty()) return;
+    storeTaken();
+  }
+
+  // The library commits what is stored, and so nothing that is unread.
+  void storeTaken() {
+    if (marks_.empty() || awaitsAssignment_) return;
+    std::map<Place, int64_t> taken;
+    for (const uint64_t bytes = reader_.taken(); !marks_.empty() && marks_.front().bytes <= bytes; marks_.pop_front())
+      taken[marks_.front().at] = marks_.front().offset;
+    if (taken.empty()) return;
     PartitionList list(rd_kafka_topic_partition_list_new(0));
-    for (const auto& [at, next] : printed)
+    for (const auto& [at, next] : taken)
       rd_kafka_topic_partition_list_add(list.get(), at.first.c_str(), at.second)->offset = next;
     rd_kafka_offsets_store(handle_.get(), list.get());
+  }
+
+  // An eager rebalance revokes all partitions. One that comes back goes on after its unread records.
+  void followRebalance(rd_kafka_topic_partition_list_t* list, bool isGiven, bool isCooperative) {
+    if (!isGiven && !marks_.empty() && !awaitsAssignment_) {
+      reader_.drain(std::chrono::seconds(1), [] {});
+      storeTaken();
+    }
+    awaitsAssignment_ = !isGiven && !isCooperative;
+    std::map<Place, rd_kafka_topic_partition_t*> items;
+    for (auto& item : itemsOf(list)) items[{item.topic, item.partition}] = &item;
+    std::erase_if(begun_, [&](const Place& at) { return items.contains(at); });
+    if (isGiven == isCooperative) return;
+    std::erase_if(marks_, [&](const Mark& mark) { return items.contains(mark.at) != isGiven; });
+    if (isGiven)
+      for (const Mark& mark : marks_) items[mark.at]->offset = mark.offset;
   }
 
   // With -E; otherwise it is the end.
@@ -156,7 +234,8 @@ class KcatConsumer {
 
   static void onError(rd_kafka_t*, int code, const char* reason, void* opaque) {
     auto& self = *static_cast<KcatConsumer*>(opaque);
-    std::string text = describeError(static_cast<rd_kafka_resp_err_t>(code), reason);
+    const auto error = static_cast<rd_kafka_resp_err_t>(code);
+    std::string text = describeError(error, causeOfLibraryError(error, reason).c_str());
     if (code == RD_KAFKA_RESP_ERR__FATAL)
       self.problem_ = {exitFailed, text};
     else if (code == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN)
@@ -174,6 +253,9 @@ class KcatConsumer {
     } catch (const CommandError& error) {
       self.problem_ = error;
     }
+    const char* protocol = rd_kafka_rebalance_protocol(handle);
+    const bool isCooperative = protocol && std::string_view(protocol) == "COOPERATIVE";
+    self.followRebalance(list, isGiven, isCooperative);
     std::vector<std::string> names;
     for (auto& item : itemsOf(list)) {
       names.push_back(fmt::format("{} [{}]", item.topic, item.partition));
@@ -185,8 +267,7 @@ class KcatConsumer {
     self.kcat_.tell(fmt::format("Group {} rebalanced (memberid {}): {}: {}", *self.group_, id ? id : "",
                                 isGiven ? "assigned" : "revoked", fmt::join(names, ", ")));
     rd_kafka_mem_free(handle, id);
-    const char* protocol = rd_kafka_rebalance_protocol(handle);
-    if (!protocol || std::string_view(protocol) != "COOPERATIVE") {
+    if (!isCooperative) {
       if (auto error = rd_kafka_assign(handle, isGiven ? list : nullptr)) self.passOver(describeError(error, nullptr));
     } else if (rd_kafka_error_t* error =
                    (isGiven ? rd_kafka_incremental_assign : rd_kafka_incremental_unassign)(handle, list)) {
@@ -199,16 +280,19 @@ class KcatConsumer {
   const KcatStyle style_;
   const std::optional<std::string> group_;
   const bool isUnbuffered_;
-  bool isStoring_ = false;
+  bool isStoring_ = false, awaitsAssignment_ = false;
   int64_t left_;  // records to print; negative: any number
   std::optional<int64_t> offset_;
   int64_t fromTime_ = 0, toTime_ = 0;  // 0: none
-  std::set<Place> unfinished_;
-  std::map<Place, int64_t> printed_;  // next offsets, not stored yet
+  std::set<Place> unfinished_, paused_, begun_;
+  std::deque<Mark> marks_;
+  uint64_t blockedAt_ = 0;  // bytes
+  int callsAfterSignal_ = 0;
   std::optional<CommandError> problem_;
   Record record_;
   std::string text_;
   Output out_;
+  PipeReader reader_{out_, /*offersExec=*/false};
   Handle handle_;
   TopicHandle topic_;
   Queue queue_;

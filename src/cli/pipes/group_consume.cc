@@ -126,6 +126,7 @@ class Printer {
   }
 
   void blocked() {
+    reader_.noteBlocked();
     auto now = Clock::now();
     if (now - lastBlocked_ > kBlockedQuietly) blockedSince_ = now;
     lastBlocked_ = now;

@@ -70,16 +70,9 @@ int closesWithin(int microseconds) {
   return ::ppoll(&item, 1, &limit, nullptr) > 0 ? item.revents : 0;
 }
 
-void warnOfUnreadPipe(std::string_view why) {
-  printNote(
-      "warning: {}, so the records in the pipe will be delivered again; read the pipe before the exit, redirect stdout "
-      "to a file, or use --exec",
-      why);
-}
-
 }  // namespace
 
-PipeReader::PipeReader(const Output& out) : out_(out) {
+PipeReader::PipeReader(const Output& out, bool offersExec) : out_(out), offersExec_(offersExec) {
   struct stat status = {};
   isPipe_ = ::fstat(STDOUT_FILENO, &status) == 0 && S_ISFIFO(status.st_mode);
   int domain = 0;
@@ -131,6 +124,21 @@ void PipeReader::noteWaiting() {
   if (taken() < out_.accepted() && !stalledSince_) stalledSince_ = Clock::now();
 }
 
+void PipeReader::warn(std::string_view what) const {
+  printNote("warning: {}; read the pipe before the exit, {}", what,
+            offersExec_ ? "redirect stdout to a file, or use --exec" : "or redirect stdout to a file");
+}
+
+// A pager or a slow loop has read something, and a program that starts slowly is no ancestor.
+void PipeReader::noteBlocked() {
+  if (!blockedSince_) blockedSince_ = Clock::now();
+  if (Clock::now() - *blockedSince_ < kReaderStallMax || std::exchange(hasJudgedBlock_, true)) return;
+  measure();
+  if (isPipe_ && !hasRead_ && isHeldByAncestor())
+    warn(fmt::format("nothing has read stdout for {} s, and mq cannot go on while the pipe is full",
+                     kReaderStallMax.count()));
+}
+
 // Another program may take long for each record. A parent may be waiting for the exit.
 bool PipeReader::hasStalled() {
   return stalledSince_ && Clock::now() - *stalledSince_ >= kReaderStallMax && (!hasRead_ || isHeldByAncestor());
@@ -151,8 +159,10 @@ void PipeReader::drainBeforeExit(const std::function<void()>& meanwhile) {
   noteWaiting();
   for (bool isLast = Interrupts::any(); !drain(std::chrono::milliseconds(500), meanwhile); isLast = Interrupts::any()) {
     noteWaiting();
-    if (hasStalled()) return warnOfUnreadPipe(fmt::format("nothing has read stdout for {} s", kReaderStallMax.count()));
-    if (isLast) return hasRead_ ? void() : warnOfUnreadPipe("nothing has read stdout");
+    constexpr std::string_view kResult = "so the records in the pipe will be delivered again";
+    if (hasStalled())
+      return warn(fmt::format("nothing has read stdout for {} s, {}", kReaderStallMax.count(), kResult));
+    if (isLast) return hasRead_ ? void() : warn(fmt::format("nothing has read stdout, {}", kResult));
   }
 }
 

@@ -27,6 +27,7 @@ class ShareWorker {
         member_(arguments, topics, [this] { return room(); }) {
     out_.whileBlocked([this] {
       if (Interrupts::any()) throw CommandError{Interrupts::exitCode(), ""};
+      reader_.noteBlocked();
       acceptWritten();
       member_.serve();
     });
