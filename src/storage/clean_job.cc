@@ -93,7 +93,7 @@ class CleanJob::Writer {
     if (size > INT32_MAX || batch.lastOffset() - facts_.base > INT32_MAX) return false;
     const bool isFull = size > plan_.segmentBytesMax ||
                         (!times_.empty() && (times_.size() + 2) * TimeIndexEntry::kBytes > plan_.indexBytesMax);
-    return facts_.size == 0 || !isFull;
+    return facts_.size == 0 || !isFull || facts_.base >= plan_.replayedFrom;
   }
 
   void add(const BatchView& batch) {
@@ -258,6 +258,7 @@ Result<void> CleanJob::map(uint64_t bytes) {
       auto added = mapping_->add(**batch, workspace_);
       if (!added) return added.failure();
       isFull = !*added;
+      if (segment_ >= plan_.replayedFrom && (*batch)->nextOffset() <= plan_.uncleanable) recent_.add(**batch);
     } else {
       source_.reset();
       ++at_;
@@ -277,7 +278,9 @@ Result<void> CleanJob::map(uint64_t bytes) {
                                                         .longKept = plan_.longKept,
                                                         .keepsMarkers = plan_.keepsMarkers,
                                                         .producers = std::move(plan_.producers),
-                                                        .isTail = plan_.isTail});
+                                                        .isTail = plan_.isTail,
+                                                        .replayedFrom = plan_.replayedFrom,
+                                                        .recent = std::move(recent_)});
   at_ = 0;
   state_ = State::filtering;
   return {};
@@ -303,7 +306,7 @@ void CleanJob::nextGroup() {
     const SegmentFacts& segment = plan_.segments[i];
     size += segment.size;
     const bool fits = size <= plan_.segmentBytesMax && segment.end - first.base <= INT32_MAX;
-    if (i > at_ && !fits) break;
+    if (i > at_ && (!fits || segment.base >= plan_.replayedFrom)) break;
     group_.replaced.push_back(segment);
   }
   groupLeft_ = group_.replaced.size();
@@ -338,7 +341,7 @@ void CleanJob::finishGroup() {
   for (auto& writer : writers_) group_.segments.push_back(writer->finish());
   writers_.clear();
   for (const SegmentFacts& segment : group_.replaced) snapshots_.insert(segment.base);
-  const auto behind = snapshots_.upper_bound(group_.replaced.back().base);
+  const auto behind = snapshots_.lower_bound(std::min(group_.replaced.back().base + 1, plan_.replayedFrom));
   group_.outdatedSnapshots.assign(snapshots_.begin(), behind);
   if (behind != snapshots_.end()) group_.nextSnapshot = *behind;
   snapshots_.erase(snapshots_.begin(), behind);

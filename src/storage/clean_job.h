@@ -51,6 +51,7 @@ struct CleanPlan {
   OffsetRange longKept{Offset(0), Offset(0)};  // likewise
   bool keepsMarkers = false;                   // likewise
   bool isTail = false;                         // likewise
+  Offset replayedFrom{INT64_MAX};              // likewise; the base of a segment, which keeps its bounds and snapshot
 };
 
 struct CleanedSegment {
@@ -106,6 +107,7 @@ class CleanJob {
   State state_ = State::mapping;
   KeyMap keys_;
   std::unique_ptr<KeyPass> mapping_;
+  RecentBatches recent_;
   std::unique_ptr<FilterPass> filtering_;
   record::Workspace workspace_;
   size_t at_ = 0;  // in plan_.segments

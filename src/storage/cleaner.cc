@@ -125,6 +125,21 @@ Result<bool> KeyPass::add(const BatchView& batch, record::Workspace& workspace) 
   return batch.baseOffset() < upTo_;
 }
 
+// --- RecentBatches
+
+void RecentBatches::add(const BatchView& batch) {
+  if (!batch.hasProducerId() || batch.isControl()) return;
+  auto& offsets = lastOffsets_[batch.producerId()];
+  std::shift_left(offsets.begin(), offsets.end(), 1);
+  offsets.back() = batch.lastOffset();
+}
+
+bool RecentBatches::isForgotten(const BatchView& batch) const {
+  if (!batch.hasProducerId()) return true;
+  const auto found = lastOffsets_.find(batch.producerId());
+  return !batch.isControl() && found != lastOffsets_.end() && batch.lastOffset() < found->second.front();
+}
+
 // --- FilterPass
 
 FilterPass::FilterPass(const KeyMap& keys, std::vector<AbortedTransaction> aborted, FilterRules rules)
@@ -148,6 +163,7 @@ bool FilterPass::isExpired(const BatchView& batch) const {
 }
 
 bool FilterPass::staysEmpty(const BatchView& batch) const {
+  if (batch.baseOffset() >= rules_.replayedFrom && !rules_.recent.isForgotten(batch)) return true;
   return batch.nextOffset() >= rules_.uncleanable || isLastOfProducer(batch);
 }
 

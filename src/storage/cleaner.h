@@ -17,8 +17,11 @@
 //               without data, by the first clean that meets it as such; it is not moved later
 //   batch       without records, if it is the last of a live producer (sequence and epoch of it) or the last below the
 //               first uncleanable offset (so that the log keeps its end)
+//   replayed    from FilterRules::replayedFrom on, every marker, and the recent batches of each producer without
+//   records
 // Unlike Kafka a marker is never emptied: whole or gone. An empty one would tell recovery nothing.
 #pragma once
+#include <array>
 #include <map>
 #include <memory>
 #include <optional>
@@ -31,6 +34,7 @@
 #include "base/types.h"
 #include "record/batch.h"
 #include "record/compression.h"
+#include "storage/producer_state.h"
 #include "storage/transaction_index.h"
 
 namespace mq::storage {
@@ -121,6 +125,16 @@ struct LastOfProducer {
   int16_t epoch = -1;
 };
 
+// Follows a walk over batches, and tells which of them ProducerState would have forgotten at its end.
+class RecentBatches {
+ public:
+  void add(const record::BatchView& batch);
+  bool isForgotten(const record::BatchView& batch) const;
+
+ private:
+  std::map<ProducerId, std::array<Offset, ProducerState::kBatchesKept>> lastOffsets_;  // oldest first
+};
+
 struct FilterRules {
   WallMs now;
   int64_t deleteRetentionMs = 0;
@@ -132,6 +146,9 @@ struct FilterRules {
   std::map<ProducerId, LastOfProducer> producers;
   // Earlier records exist outside this walk. So tombstones and markers stay, and get no delete horizon.
   bool isTail = false;
+  // After a truncation, the producers are rebuilt from the snapshot at this offset and from the batches behind it.
+  Offset replayedFrom{INT64_MAX};
+  RecentBatches recent = {};  // of batches below `uncleanable`
 };
 
 class FilterPass {

@@ -137,6 +137,7 @@ std::optional<CleanPlan> LogCleaning::planClean(CleanRange range) {
   plan.now = log_.home->wall.now();
   if (log_.offsets.limitsExpiry()) plan.expiresBelow = log_.offsets.compactedEverywhere();
   plan.expiresBelow = std::min(plan.expiresBelow, limit_.tombstonesFrom);
+  plan.replayedFrom = log_.segments.holding(log_.offsets.highWatermark())->first;
   plan.longKept = limit_.longKept;
   plan.startSegment = log_.segments.holding(log_.start.offset())->first;
   plan.startPosition = log_.repair.behindDamage(plan.startSegment, log_.start.offset());
