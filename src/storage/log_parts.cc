@@ -57,6 +57,7 @@ void LogParts::setSettings(const config::TopicSettings& settings) {
 }
 
 void LogParts::noteSettings() {
+  start.noteRetentionBytes();
   if (settings_.cleanup.compacts && !removed_) {
     home->compactedLogs.insert(name);
   } else {

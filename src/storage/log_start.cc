@@ -1,6 +1,8 @@
 #include "storage/log_start.h"
 
 #include <algorithm>
+#include <ranges>
+#include <utility>
 
 #include "base/check.h"
 #include "base/saturating.h"
@@ -32,6 +34,16 @@ DeletionRun retentionRunOf(std::span<const SegmentInfo> segments, RetentionRules
           .end = start,
           .maxTimestamp = newest.maxTimestamp,
           .lastAppend = newest.lastAppend};
+}
+
+// Of the newest segments that fit into `limit` together. nullopt: all of them do.
+std::optional<int64_t> bytesThatFit(std::span<const SegmentInfo> segments, int64_t limit) {
+  int64_t sum = 0;
+  for (const SegmentInfo& segment : std::views::reverse(segments)) {
+    if (std::cmp_greater(segment.bytes, limit - sum)) return sum;
+    sum += static_cast<int64_t>(segment.bytes);
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -219,7 +231,7 @@ void LogStart::dropSegmentsBelowStart() {
 
 // After file.delete.delay.ms, or at once where the space is needed. What a stop leaves over, recovery removes.
 void LogStart::unlinkLater(std::vector<std::string> paths) {
-  const bool now = trimming_ || log_.home->shortage != DiskShortage::none;
+  const bool now = trimming_ || log_.home->shortage != DiskShortage::none || log_.copy == CopyState::paused;
   log_.home->unlinking += now;
   log_.tasks.add(log_.home->shard.after(durationOfMs(now ? 0 : log_.settings().fileDeleteDelayMs))
                      .then([&shard = log_.home->shard, paths = std::move(paths)]() mutable {
@@ -254,14 +266,57 @@ RetentionRules LogStart::retentionRules() const {
           .keepFrom = keepFrom()};
 }
 
+void LogStart::noteRetentionBytes() {
+  // A log is opened with its cleanup paused. The limit that follows a pause is no lower than the topic's was.
+  if (log_.settings().minCompactionLagMs == config::TopicSettings::kUnlimited) return;
+  const int64_t limit = log_.settings().retentionBytes;
+  const std::optional<int64_t> before = std::exchange(retentionBytes_, limit);
+  if (before && limit >= 0 && (*before < 0 || limit < *before)) loweredAt_ = log_.home->shard.now();
+}
+
+// A full follower may still take a few small records after the change, and only the next check finds the stall.
+bool LogStart::isLoweredInStall() const {
+  constexpr Duration kLastRecordsWithin = 60s;
+  return isStalled() && loweredAt_ &&
+         stall_->since <= *loweredAt_ + kLastRecordsWithin + log_.home->options.retentionInterval;
+}
+
+CommittedSegments LogStart::committedSegments() {
+  CommittedSegments committed{.segments = agedSegments(log_)};
+  const Offset highWatermark = log_.offsets.highWatermark();
+  const int64_t limit = log_.settings().retentionBytes;
+  if (limit >= 0 && highWatermark < log_.appender.end()) {
+    uint64_t above = log_.reads.bytesFrom(highWatermark);
+    for (SegmentInfo& segment : std::views::reverse(committed.segments)) {
+      if (segment.base >= highWatermark) {
+        above -= std::min(above, std::exchange(segment.bytes, 0));
+        continue;
+      }
+      // If bytesFrom() has left the segment out, only one byte of it is known to be committed.
+      if (segment.end > highWatermark)
+        segment.bytes = above > 0 ? segment.bytes - above : std::min<uint64_t>(segment.bytes, 1);
+      break;
+    }
+  }
+  if (!isStalled()) return committed;
+  endSegmentAt(committed.segments, highWatermark);
+  if (limit >= 0 && isLoweredInStall()) committed.loweredBytes = bytesThatFit(committed.segments, limit);
+  return committed;
+}
+
+CommittedSegments committedSegmentsOf(Log& log) { return log.parts().start.committedSegments(); }
+
 void LogStart::enforceRetention() {
   if (log_.unusable() || !log_.locks.admits(LogOp::append) || log_.segments.empty()) return;
   sealIfDeleted();
   sealIfStalled();
   if (!log_.settings().cleanup.deletes) return;
-  std::vector<SegmentInfo> segments = agedSegments(log_);
-  if (isStalled()) endSegmentAt(segments, log_.offsets.highWatermark());
-  const RetentionRules rules = retentionRules();
+  // For the next check, because bytesFrom() reads no disk.
+  if (isStalled() && log_.settings().retentionBytes >= 0)
+    log_.tasks.add(log_.reads.prepareRead({log_.offsets.highWatermark(), log_.appender.end()}, 1));
+  const auto [segments, loweredBytes] = committedSegments();
+  RetentionRules rules = retentionRules();
+  if (loweredBytes) rules.bytes = std::min(rules.bytes, *loweredBytes);
   auto [start, rollActive] = decideRetention(segments, rules);
   if (start > start_ && rollActive && !log_.appender.roll()) {
     if (log_.unusable()) return;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "runtime/coro.h"
+#include "storage/committed_segments.h"
 #include "storage/log.h"
 
 namespace mq::storage {
@@ -35,6 +36,9 @@ class LogStart {
   RetentionRules retentionRules() const;
   bool isStalled() const;
 
+  CommittedSegments committedSegments();
+  void noteRetentionBytes();  // after each change of the settings
+
   std::optional<Trimmable> trimmable() const;  // the oldest segment, if a full disk may delete it early
   kj::Promise<bool> trimTo(Offset start);      // its files are unlinked at once; false: it could not be
 
@@ -53,6 +57,7 @@ class LogStart {
   void sealIfDeleted();
   void sealIfStalled();
   void seal();
+  bool isLoweredInStall() const;
   Offset keepFrom() const;
 
   LogParts& log_;
@@ -65,6 +70,8 @@ class LogStart {
     bool lasts = false;  // a later check has found it too
   };
   std::optional<Stall> stall_;
+  std::optional<int64_t> retentionBytes_;
+  std::optional<Instant> loweredAt_;
   std::array<RetentionLimits, 2> limits_;  // by RetentionOwner
 };
 

@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include "base/check.h"
+#include "storage/committed_segments.h"
 #include "tier/actions.h"
 #include "tier/compaction.h"
 #include "tier/lost_commit.h"
@@ -164,10 +165,11 @@ void TieredPartition::applyRetention(storage::Log& log) {
   if (!hasManifest() && !problem_) return;
   const std::span<const ObjectEntry> tiered = hasManifest() ? objects() : std::span(&whole, 1);
   const Offset start = partition_->logStart();
-  std::vector<storage::SegmentInfo> segments = log.segments();
-  if (log.isStalled()) storage::endSegmentAt(segments, partition_->highWatermark());
+  const auto [segments, loweredBytes] = storage::committedSegmentsOf(log);
+  config::TopicSettings limits = settings();
+  if (loweredBytes) limits.retentionBytes = *loweredBytes;
   const storage::RetentionDecision decision =
-      decideTotalRetention(tiered, segments, deletable(), settings(), context_.wall.now());
+      decideTotalRetention(tiered, segments, deletable(), limits, context_.wall.now());
   if (decision.start <= start || (decision.rollsActive && !log.roll())) return;
   shard_.log().info("retention", "{}: log start moves from {} to {}", partition_->name(), start, decision.start);
   isMovingStart_ = true;

@@ -438,11 +438,10 @@ class RemovalRun {
     bool isTiered;
     std::string_view name, value;  // of a setting; empty: a trim
   };
-  static constexpr Remedy kRemedies[] = {{false, "retention.ms", "3000"},
-                                         {false, "", ""},
-                                         {false, "cleanup.policy", "compact"},
-                                         {true, "local.retention.ms", "3000"},
-                                         {true, "retention.ms", "3000"}};
+  static constexpr Remedy kRemedies[] = {{false, "retention.ms", "3000"},      {false, "", ""},
+                                         {false, "cleanup.policy", "compact"}, {true, "local.retention.ms", "3000"},
+                                         {true, "retention.ms", "3000"},       {false, "retention.bytes", "10000"},
+                                         {true, "retention.bytes", "10000"}};
 
   // The high watermark stops inside the only segment, and the leader goes on taking records with acks=1.
   Co<void> fillFollowers() {
@@ -460,7 +459,7 @@ class RemovalRun {
     co_await set("min.insync.replicas", "2");
     co_await set("file.delete.delay.ms", "1000");
     if (remedy.isTiered) co_await set("remote.storage.enable", "true");
-    if (remedy.isTiered && remedy.name == "retention.ms") co_await set("remote.log.copy.disable", "true");
+    if (remedy.isTiered && remedy.name.starts_with("retention.")) co_await set("remote.log.copy.disable", "true");
     co_await settle();
     for (const int32_t node : small) {
       SimDisk& disk = broker(node).node.disk();
