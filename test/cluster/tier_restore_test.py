@@ -146,15 +146,22 @@ def test_records_that_no_manifest_lists_are_never_left_out_silently():
                     ("empty", "", "upload1", 1, "partition 0: no usable manifest lists 1 object with records from offset 0"),
                     ("upload1", "upload1", "upload1 upload3", 1, "lists 2 objects with records from offset 1"),
                     ("upload2", "upload1", "upload1", 1, "partition 0: offsets 1 to 1 were tiered"),
+                    ("upload1", "upload1 upload3", "upload1", 1, "is missing or has the wrong size"),
                     ("unnamed", "", "upload3", 1, "is left out, because it has no readable manifest"),
                     ("upload1", "upload1", "upload1 upload2", 0, "partition 0: records are left out")]:
                 stage(metadata, manifests, data)
                 assert words in restore(node, "--cluster", "--dry-run", code=code), words
                 assert words.removeprefix("partition 0: ") in restore(node, "--cluster", "--dry-run", "--skip-missing"), words
+            assert "1 object with records from offset 1" in rows(node, "tier", "restore", "t", "--dry-run")[0]["leftOut"]
+            assert "--adopt would delete" in restore(node, "t", "--adopt", code=1) and not topics(node)
+            restore(node, "t", "--adopt", "--skip-missing", "--dry-run")
+            restore(node, "t", "--as", "copy")
+            assert "--adopt would delete" in restore(node, "t", "--as", "copy", "--adopt", code=1)
+            restore(node, "t", "--as", "copy", "--adopt", "--skip-missing", "--dry-run")
             stage(metadata="empty", manifests="", data="upload3")
             create(node, "t", **LOCAL)
             assert "--as NAME" in restore(node, "t", code=6)
-            assert "--skip-missing" in restore(node, "t", "--as", "other", code=1) and len(topics(node)) == 1
+            assert "--skip-missing" in restore(node, "t", "--as", "other", code=1) and len(topics(node)) == 2
 
 
 def test_cut_transactions_end_as_they_did_and_old_producer_ids_are_free():

@@ -336,12 +336,21 @@ class Restore {
   }
 
   int report() {
-    Table table({"TOPIC", "PARTITION", "START", "END", "BYTES", "MAX TIME"}, {false, true, true, true, true});
+    const bool isJson = arguments_.has("json");  // the other formats have only the notes on stderr
+    std::vector<std::string> head{"TOPIC", "PARTITION", "START", "END", "BYTES", "MAX TIME"};
+    if (isJson) head.emplace_back("LEFT OUT");
+    Table table(std::move(head), {false, true, true, true, true});
     for (const RestoredTopic& topic : topics_) {
       for (const auto& row : topic.result.partitions) {
         const auto bytes = static_cast<uint64_t>(row.tieredBytes);
-        table.row({row.topic, std::to_string(row.partition), std::to_string(row.start), std::to_string(row.tieredEnd),
-                   bytesCell(arguments_, bytes), isoTime(row.maxTimestamp)});
+        std::vector cells{row.topic,
+                          std::to_string(row.partition),
+                          std::to_string(row.start),
+                          std::to_string(row.tieredEnd),
+                          bytesCell(arguments_, bytes),
+                          isoTime(row.maxTimestamp)};
+        if (isJson) cells.push_back(row.problem.empty() ? "-" : row.problem);
+        table.row(std::move(cells));
       }
     }
     printTable(table, arguments_);
@@ -376,7 +385,8 @@ Command tierRestoreCommand() {
           "passwords and no secret settings, so create the users again. If the old cluster enforced ACLs or required a "
           "login, the new one must do so too; otherwise the command refuses.\n\n"
           "The command fails if an object or a manifest is missing. It leaves out the one upload that follows a "
-          "partition's newest manifest, which the loss may have interrupted, and says so. A restore writes small "
+          "partition's newest manifest, which the loss may have interrupted, and says so; -J has that in leftOut. "
+          "--adopt deletes such an upload, and then needs --skip-missing. A restore writes small "
           "objects below the new cluster's id; --dry-run also works if the store is read-only.\n\n"
           "Without --adopt the old objects are never changed or deleted, which is safe for a rehearsal. With --adopt, "
           "retention and the deletion of a topic remove them. Adopt only if the old cluster will never run again. A "

@@ -95,22 +95,30 @@ std::optional<LeftOut> findLeftOut(std::string_view url, const TopicListings::Si
   }
   size_t count = 0;
   Offset first(INT64_MAX);
-  bool mayBeInterrupted = true;
+  int64_t newest = 0;
   for (auto at = listing.lower_bound(folder); at != listing.end() && at->first.starts_with(folder); ++at) {
     const std::optional<ParsedKey> key = parseKey(at->first);
-    if (!key || key->kind != KeyKind::log || hasDeletedRecords(copied, key->attempt)) continue;
-    if (sequence && key->attempt.sequence <= *sequence) continue;
+    if (!key || hasDeletedRecords(copied, key->attempt)) continue;
+    newest = std::max(newest, key->attempt.sequence);
+    if (key->kind != KeyKind::log || (sequence && key->attempt.sequence <= *sequence)) continue;
     const bool isNext = sequence && key->attempt.sequence - 1 == *sequence;
     if (isNext && planned.first < planned.end && key->offset < planned.end) continue;  // of a compaction
     ++count;
     first = std::min(first, key->offset);
-    mayBeInterrupted = mayBeInterrupted && isNext;
   }
-  if (count == 0) return std::nullopt;
+  // A leader begins an attempt only after the one before it was committed.
+  const bool skipsCommit = newest - 1 > sequence.value_or(copied.sequence);
+  if (count == 0 && !skipsCommit) return std::nullopt;
+  if (count == 0) {
+    return LeftOut{
+        fmt::format("records from offset {} may have been tiered: {} has objects below {} that are newer than "
+                    "any usable manifest",
+                    planned.end, url, folder)};
+  }
   return LeftOut{fmt::format("no usable manifest lists {} with records from offset {} below {} in {}; an upload was "
                              "interrupted, or the store was copied while it changed",
                              counted(count, "object"), first, folder, url),
-                 mayBeInterrupted};
+                 sequence && !skipsCommit};
 }
 
 // The new cluster may have given the old producers' ids to new producers, whose batches must not count as duplicates.
@@ -268,7 +276,10 @@ Co<Result<PartitionPlan>> planPartition(StoreClient& store, TopicListings& listi
     co_return failure(why.error, "{}. To restore the other records, add --skip-missing", why.message);
   }
   if (defect) plan.notes.push_back(fmt::format("the newest manifest was not usable: {}", defect->message));
-  if (leftOut) plan.notes.push_back("records are left out: " + leftOut->what);
+  if (leftOut) {
+    plan.leftOut = leftOut->what;
+    plan.notes.push_back("records are left out: " + plan.leftOut);
+  }
   noteCutTransactions(plan);
   const Result<void> replaced = co_await replaceLostObjects(store, plan);
   if (!replaced) co_return replaced.failure();

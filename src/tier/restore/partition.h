@@ -44,6 +44,7 @@ struct PartitionPlan {
   OffsetRange offsets;
   LeaderEpoch highestEpoch{0};
   ProducerId nextProducerId{0};
+  std::string leftOut;  // the tiered records that `manifest` does not list; empty: none
   std::vector<std::string> notes;
 };
 

@@ -2,6 +2,7 @@
 
 #include <fmt/ranges.h>
 
+#include "base/wording.h"
 #include "tier/in_parallel.h"
 #include "tier/restore/restored_topics.h"
 #include "tier/restore/settings.h"
@@ -119,6 +120,12 @@ Co<void> restoreDynamicSettings(RestoreContext& context, const MetadataCopy& cop
     notes.push_back(
         fmt::format("the settings of {} are not restored: {}", ownerName(resource), result.failure().message));
   }
+}
+
+std::string describeLeftOut(const PartitionPlan& plan) {
+  if (plan.lostObjects.empty()) return plan.leftOut;
+  return fmt::format("gaps replace {} from offset {}{}{}", counted(plan.lostObjects.size(), "missing object"),
+                     plan.lostObjects.begin()->first, plan.leftOut.empty() ? "" : "; ", plan.leftOut);
 }
 
 class TopicRestore {
@@ -250,6 +257,7 @@ class TopicRestore {
       response_.notes.emplace_back("it was restored earlier, and then deleted with its objects");
       co_return Result<void>();
     }
+    for (size_t i = 0; done && i < plans_.size(); ++i) done = checkLeftOut(i);
     if (done) done = co_await checkTarget();
     if (!done) co_return done;
     if (hasRecords_) done = co_await context_.store.awaitPermit(&StoreAccess::write);
@@ -281,6 +289,14 @@ class TopicRestore {
     };
     const Result<void> planned = co_await inParallel(plans_.size(), planOne);
     co_return planned ? checkNotShared(intendedUse(), others_) : planned;
+  }
+
+  // An adoption lets the sweep delete the objects that the restored manifest does not list.
+  Result<void> checkLeftOut(size_t partition) const {
+    if (!request_.adopt || request_.skipMissing || plans_[partition].leftOut.empty()) return {};
+    return failure(Error::resourceNotFound,
+                   "partition {}: {}. --adopt would delete these records: leave it out, or add --skip-missing",
+                   partition, plans_[partition].leftOut);
   }
 
   void addPartition(const std::string& topic, size_t index, const metadata::TierHead& head) {
@@ -329,6 +345,8 @@ class TopicRestore {
     for (const size_t i : partitions) {
       const OffsetRange restored{Offset(response_.partitions[i].start), Offset(response_.partitions[i].tieredEnd)};
       if (Result<void> may = checkAdoptable(manifests[i].get(), restored, plans_[i]); !may) co_return may;
+      if (Result<void> may = checkLeftOut(i); !may) co_return may;
+      response_.partitions[i].problem = plans_[i].leftOut;
       if (restored.first <= plans_[i].offsets.first) continue;
       response_.notes.push_back(fmt::format(
           "partition {}: the adoption deletes the old objects of offsets {} to {}, which the topic has dropped", i,
@@ -364,6 +382,7 @@ class TopicRestore {
       addPartition(
           topic_.name, i,
           isTiered_ ? headOf({.manifest = plan.manifest, .offsets = {start, plan.offsets.end}}) : metadata::TierHead());
+      response_.partitions.back().problem = describeLeftOut(plan);
       for (const std::string& note : plan.notes) response_.notes.push_back(fmt::format("partition {}: {}", i, note));
       if (start == plan.offsets.first) continue;
       response_.notes.push_back(

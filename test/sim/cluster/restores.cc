@@ -218,7 +218,7 @@ class RestoreRun {
   }
 
   Co<void> restore(wire::TierRequest request, int64_t tieredEnd) {
-    request.adopt = random_.chance(1, 2);
+    request.adopt = request.skipMissing = random_.chance(1, 2);  // the loss may have interrupted an upload
     request.validateOnly = true;
     const Reported promised = co_await reportOf(request);
     if (promised.start > start_ || promised.end < tieredEnd)
@@ -240,7 +240,7 @@ class RestoreRun {
       co_await fleet().settle();
       const bool adoptsLater = round > 0 && !request.adopt && random_.chance(2, 3);
       marks["restore-adopted-later"] += adoptsLater;
-      request.adopt = request.adopt || adoptsLater;
+      request.adopt = request.skipMissing = request.adopt || adoptsLater;
       const Reported done = co_await reportOf(request);
       if (done != promised)
         violated("restore-exact: [{}, {}) is restored instead of [{}, {})", done.start, done.end, start_, end_);

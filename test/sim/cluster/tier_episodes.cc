@@ -280,7 +280,8 @@ class TierEpisodes {
                                     .topic = kTopic,
                                     .sourceCluster = image().clusterId(),
                                     .sourceTopic = id().topic,
-                                    .adopt = true};
+                                    .adopt = true,
+                                    .skipMissing = true};
     co_await insist(*shard_, client, request, 0);
     if (random_.chance(1, 2)) co_await writeAndUpload();
     co_await outlive(adopter);
