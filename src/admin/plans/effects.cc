@@ -231,9 +231,7 @@ std::vector<Effect> effectsOfDeletion(std::string_view topic) {
   if (topic == "__consumer_offsets")
     return loses("every group and its committed offsets; consumers then skip records or read them again");
   if (topic == "__transaction_state")
-    return loses(
-        "every transactional id; an open transaction then blocks read_committed consumers until you end it with mq txn "
-        "abort");
+    return loses("every transactional id; an open transaction then blocks read_committed consumers until you abort it");
   return {};
 }
 
