@@ -147,6 +147,23 @@ TEST_CASE("Partition: a large check runs on a pool, once for all readers, and no
   });
 }
 
+TEST_CASE("Partition: the check ahead of a reader in order stops before damage") {
+  withReplicas(1, [](ReplicaWorld& w) -> Co<void> {
+    for (int i = 0; i < 6; ++i) w.produce(1, 3000);
+    co_await w.sleep(1s);
+    co_await age(w);
+    flip(w, 1, 0, w.log(1).sizeBytes() - 1);
+    bytesOf(w, 1);  // back into the page cache
+    const auto at = [](int64_t batch) {
+      return Fetch{.from = Offset(3000 * batch), .bytesMax = 1, .firstBatchWhole = true, .disk = storage::Disk::avoid};
+    };
+    for (const int64_t batch : {0, 1})
+      CHECK((co_await w.partition(1).fetchWhenReady(at(batch), w.shard.now() + 1s)).length > 0);
+    for (const int64_t batch : {2, 3}) CHECK(w.partition(1).fetch(at(batch)).length > 0);
+    CHECK((co_await w.partition(1).fetchWhenReady(at(5), w.shard.now() + 1s)).error == Error::kafkaStorageError);
+  });
+}
+
 TEST_CASE("Log: epochs that fall were stored like that, and are no damage") {
   withReplicas(1, [](ReplicaWorld& w) -> Co<void> {
     for (const int32_t epoch : {1, 1, 0, 0, 1}) {
