@@ -11,7 +11,7 @@ class Copier::Impl {
         options_(std::move(options)),
         feed_(feed),
         partitions_(partitions),
-        context_{shard, partitions, Proposer(shard, options_.node, options_.controller)},
+        context_{shard, options_.config, partitions, Proposer(shard, options_.node, options_.controller)},
         truncations_(shard.log(), "link-task-failed"),
         surveys_(shard.log(), "link-task-failed"),
         ticks_(shard.log(), "link-task-failed") {

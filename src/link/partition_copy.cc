@@ -385,7 +385,7 @@ bool PartitionCopy::mayTakeCompacted() {
   const bool isFirstCopy = wasEmptyAt_ != kNoTimestamp, compacts = replica_->settings().cleanup.compacts;
   // The copied settings are not those by which the source compacted, so its delete.retention.ms is not known either.
   if (!compacts && !isFirstCopy && !topic_->acceptsGaps) {
-    stopIfLasting(Reason::missingOffsets, atEnd(),  // the policy may be about to arrive
+    stopIfLasting(Reason::missingOffsets, atEnd(),
                   "a batch lacks records, so the log was compacted, and the copy may have missed tombstones");
     return false;
   }
@@ -540,7 +540,10 @@ void PartitionCopy::stop(Reason reason, OffsetRange offsets, const std::string& 
 
 void PartitionCopy::stopIfLasting(Reason reason, OffsetRange offsets, const std::string& detail) {
   if (!suspected_ || suspected_->first != reason) suspected_ = {reason, shard_.now()};
-  if (shard_.now() - suspected_->second >= kFaultLastsAfter) return stop(reason, offsets, detail);
+  // The source may have begun to compact, and only the next copy of its settings tells.
+  const Duration policyArrives =
+      durationOfMs(reason == Reason::missingOffsets ? context_.config.settings().linkSyncMs : 0);
+  if (shard_.now() - suspected_->second >= kFaultLastsAfter + policyArrives) return stop(reason, offsets, detail);
   retryLater(Problem::sourceError, detail);
 }
 

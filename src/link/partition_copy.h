@@ -16,6 +16,7 @@ namespace mq::link {
 
 struct CopyContext {  // one per shard
   Shard& shard;
+  const config::BrokerConfig& config;
   const replica::Partitions& partitions;
   Proposer proposer;
   uint64_t copiedBytes = 0;

@@ -151,9 +151,25 @@ def test_a_topic_that_was_compacted_only_during_a_pause_stops():
         sync_every(target, 3_600_000)
         compact_a_tombstone_away(source, cleanup_policy="compact", delete_retention_ms=200)
         source.mq("topic", "alter", "t", "--yes", "-c", "cleanup.policy=delete", "-c", "delete.retention.ms=86400000")
+        sync_every(target, 200)
         target.mq("link", "resume", "t")
         wait_topic(target, "t", state="stopped", reason="missing-offsets")
-        sync_every(target, 200)
         target.mq("link", "copy-anew", "t", "--yes")
         wait_copied(source, target, "t")
         assert b"deleted" not in contents(target, "t")[2]
+
+
+def test_a_copy_waits_for_the_policy_of_a_source_that_has_begun_to_compact():
+    with Node(*SMALL) as source, target_node(source, *SMALL) as target:
+        create(source, "t", internal_segment_bytes=1024, min_cleanable_dirty_ratio=0.01)
+        send(source, "t", keyed([(b"deleted", b"old"), (b"kept", b"value")], now_ms()))
+        create_link(target)
+        wait_equal(source, target, "t")
+        wait_topic(target, "t", lag_records=0)
+        target.mq("link", "pause", "t")
+        sync_every(target, 3_600_000)
+        compact_a_tombstone_away(source, cleanup_policy="compact", delete_retention_ms=200)
+        target.mq("link", "resume", "t")
+        assert not eventually(lambda: linked_topic(target, "t")["state"] == "stopped", 13)  # other faults stop after 10 s
+        sync_every(target, 200)
+        assert eventually(lambda: b"deleted" not in contents(target, "t")[2], WITHIN), target.log()
