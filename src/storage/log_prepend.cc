@@ -24,6 +24,8 @@ IndexCounts placeOlderSegment(FileSystem& files, const std::string& directory, c
 // Recovery takes the epochs of sealed segments from the checkpoint, so it must have them before the lower start is
 // stored.
 Co<std::optional<Failure>> storeEpochs(LogParts& log) {
+  // A round that is under way may leave the checkpoint out.
+  while (log.locks.has(LogOp::derive) && !log.unusable()) co_await log.locks.changed();
   log.derived.noteEpochsChanged();
   log.derived.startWork();
   while (log.locks.has(LogOp::derive) && !log.unusable()) co_await log.locks.changed();
