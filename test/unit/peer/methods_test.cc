@@ -43,7 +43,8 @@ std::string resultsText(const Method<Request, Response>& method, std::type_ident
 
 TEST_CASE("methods: parameters and results arrive in their fields") {
   const TopicIdPartition id{Uuid::fromHalves(1, 2), 3};
-  CHECK(parametersText(kCopy, {id, Offset(4)}) == "(request = (topicHigh = 1, topicLow = 2, partition = 3, from = 4))");
+  CHECK(parametersText(kCopy, {id, Offset(4)}) ==
+        "(request = (topicHigh = 1, topicLow = 2, partition = 3, from = 4, includesUncommitted = false))");
   CHECK(resultsText(kCopy, Buffer{'a'}) == R"((batches = "a"))");
   CHECK(resultsText(kCopy, Buffer()) == "()");
   CHECK(parametersText(kLogSizes, {{id, Offset(4)}}).ends_with("partition = 3)], from = [4])"));
