@@ -57,7 +57,6 @@ void LogParts::setSettings(const config::TopicSettings& settings) {
 }
 
 void LogParts::noteSettings() {
-  start.noteRetentionBytes();
   if (settings_.cleanup.compacts && !removed_) {
     home->compactedLogs.insert(name);
   } else {

@@ -36,16 +36,6 @@ DeletionRun retentionRunOf(std::span<const SegmentInfo> segments, RetentionRules
           .lastAppend = newest.lastAppend};
 }
 
-// Of the newest segments that fit into `limit` together. nullopt: all of them do.
-std::optional<int64_t> bytesThatFit(std::span<const SegmentInfo> segments, int64_t limit) {
-  int64_t sum = 0;
-  for (const SegmentInfo& segment : std::views::reverse(segments)) {
-    if (std::cmp_greater(segment.bytes, limit - sum)) return sum;
-    sum += static_cast<int64_t>(segment.bytes);
-  }
-  return std::nullopt;
-}
-
 }  // namespace
 
 // Under LogAppendTime the timestamps come from the leader's wall clock, which may have been behind.
@@ -266,28 +256,12 @@ RetentionRules LogStart::retentionRules() const {
           .keepFrom = keepFrom()};
 }
 
-void LogStart::noteRetentionBytes() {
-  // A log is opened with its cleanup paused. The limit that follows a pause is no lower than the topic's was.
-  if (log_.settings().minCompactionLagMs == config::TopicSettings::kUnlimited) return;
-  const int64_t limit = log_.settings().retentionBytes;
-  const std::optional<int64_t> before = std::exchange(retentionBytes_, limit);
-  if (before && limit >= 0 && (*before < 0 || limit < *before)) loweredAt_ = log_.home->shard.now();
-}
-
-// A full follower may still take a few small records after the change, and only the next check finds the stall.
-bool LogStart::isLoweredInStall() const {
-  constexpr Duration kLastRecordsWithin = 60s;
-  return isStalled() && loweredAt_ &&
-         stall_->since <= *loweredAt_ + kLastRecordsWithin + log_.home->options.retentionInterval;
-}
-
-CommittedSegments LogStart::committedSegments() {
-  CommittedSegments committed{.segments = agedSegments(log_)};
+std::vector<SegmentInfo> LogStart::committedSegments() {
+  std::vector<SegmentInfo> segments = agedSegments(log_);
   const Offset highWatermark = log_.offsets.highWatermark();
-  const int64_t limit = log_.settings().retentionBytes;
-  if (limit >= 0 && highWatermark < log_.appender.end()) {
+  if (log_.settings().retentionBytes >= 0 && highWatermark < log_.appender.end()) {
     uint64_t above = log_.reads.bytesFrom(highWatermark);
-    for (SegmentInfo& segment : std::views::reverse(committed.segments)) {
+    for (SegmentInfo& segment : std::views::reverse(segments)) {
       if (segment.base >= highWatermark) {
         above -= std::min(above, std::exchange(segment.bytes, 0));
         continue;
@@ -298,13 +272,11 @@ CommittedSegments LogStart::committedSegments() {
       break;
     }
   }
-  if (!isStalled()) return committed;
-  endSegmentAt(committed.segments, highWatermark);
-  if (limit >= 0 && isLoweredInStall()) committed.loweredBytes = bytesThatFit(committed.segments, limit);
-  return committed;
+  if (isStalled()) endSegmentAt(segments, highWatermark);
+  return segments;
 }
 
-CommittedSegments committedSegmentsOf(Log& log) { return log.parts().start.committedSegments(); }
+std::vector<SegmentInfo> committedSegmentsOf(Log& log) { return log.parts().start.committedSegments(); }
 
 void LogStart::enforceRetention() {
   if (log_.unusable() || !log_.locks.admits(LogOp::append) || log_.segments.empty()) return;
@@ -314,9 +286,8 @@ void LogStart::enforceRetention() {
   // For the next check, because bytesFrom() reads no disk.
   if (isStalled() && log_.settings().retentionBytes >= 0)
     log_.tasks.add(log_.reads.prepareRead({log_.offsets.highWatermark(), log_.appender.end()}, 1));
-  const auto [segments, loweredBytes] = committedSegments();
-  RetentionRules rules = retentionRules();
-  if (loweredBytes) rules.bytes = std::min(rules.bytes, *loweredBytes);
+  const std::vector<SegmentInfo> segments = committedSegments();
+  const RetentionRules rules = retentionRules();
   auto [start, rollActive] = decideRetention(segments, rules);
   if (start > start_ && rollActive && !log_.appender.roll()) {
     if (log_.unusable()) return;

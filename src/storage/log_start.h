@@ -36,8 +36,7 @@ class LogStart {
   RetentionRules retentionRules() const;
   bool isStalled() const;
 
-  CommittedSegments committedSegments();
-  void noteRetentionBytes();  // after each change of the settings
+  std::vector<SegmentInfo> committedSegments();
 
   std::optional<Trimmable> trimmable() const;  // the oldest segment, if a full disk may delete it early
   kj::Promise<bool> trimTo(Offset start);      // its files are unlinked at once; false: it could not be
@@ -57,7 +56,6 @@ class LogStart {
   void sealIfDeleted();
   void sealIfStalled();
   void seal();
-  bool isLoweredInStall() const;
   Offset keepFrom() const;
 
   LogParts& log_;
@@ -70,8 +68,6 @@ class LogStart {
     bool lasts = false;  // a later check has found it too
   };
   std::optional<Stall> stall_;
-  std::optional<int64_t> retentionBytes_;
-  std::optional<Instant> loweredAt_;
   std::array<RetentionLimits, 2> limits_;  // by RetentionOwner
 };
 

@@ -165,11 +165,8 @@ void TieredPartition::applyRetention(storage::Log& log) {
   if (!hasManifest() && !problem_) return;
   const std::span<const ObjectEntry> tiered = hasManifest() ? objects() : std::span(&whole, 1);
   const Offset start = partition_->logStart();
-  const auto [segments, loweredBytes] = storage::committedSegmentsOf(log);
-  config::TopicSettings limits = settings();
-  if (loweredBytes) limits.retentionBytes = *loweredBytes;
   const storage::RetentionDecision decision =
-      decideTotalRetention(tiered, segments, deletable(), limits, context_.wall.now());
+      decideTotalRetention(tiered, storage::committedSegmentsOf(log), deletable(), settings(), context_.wall.now());
   if (decision.start <= start || (decision.rollsActive && !log.roll())) return;
   shard_.log().info("retention", "{}: log start moves from {} to {}", partition_->name(), start, decision.start);
   isMovingStart_ = true;

@@ -440,8 +440,8 @@ class RemovalRun {
   };
   static constexpr Remedy kRemedies[] = {{false, "retention.ms", "3000"},      {false, "", ""},
                                          {false, "cleanup.policy", "compact"}, {true, "local.retention.ms", "3000"},
-                                         {true, "retention.ms", "3000"},       {false, "retention.bytes", "10000"},
-                                         {true, "retention.bytes", "10000"}};
+                                         {true, "retention.ms", "3000"},       {false, "retention.bytes", "0"},
+                                         {true, "retention.bytes", "0"}};
 
   // The high watermark stops inside the only segment, and the leader goes on taking records with acks=1.
   Co<void> fillFollowers() {

@@ -13,10 +13,9 @@ Co<void> stallFor(JournalSite& site, Log& log, int seconds) {
   }
 }
 
-TEST_CASE("stall: only committed bytes count for retention.bytes, and only a lowered limit takes the last of them") {
+TEST_CASE("stall: only committed bytes count for retention.bytes, and it leaves at least that many") {
   JournalSite site;
   site.settings.retentionBytes = 3000;
-  site.options.retentionInterval = 10s;
   CHECK(site.live(JournalSite::Then::stop, [](JournalSite& s) -> Co<void> {
     co_await s.begin(1);
     Log& log = *s.model[0].log;
@@ -28,17 +27,12 @@ TEST_CASE("stall: only committed bytes count for retention.bytes, and only a low
     }
     CHECK(log.start() == Offset(0));
     config::TopicSettings settings = s.settings;
-    for (const auto& [limit, start] : {std::pair(2000, 0), std::pair(1600, 1), std::pair(1000, 2)}) {
+    for (const auto& [limit, start] : {std::pair(2000, 0), std::pair(1000, 1), std::pair(1, 1), std::pair(0, 2)}) {
       settings.retentionBytes = limit;
       log.setSettings(settings);
       co_await stallFor(s, log, 3);
       CHECK(log.start() == Offset(start));
     }
-    log.setHighWatermark(log.end());
-    co_await s.world.sleep(100s);  // the next stall has nothing to do with that change
-    co_await put(log, makeBatch({}));
-    co_await stallFor(s, log, 10);
-    CHECK(log.start() < log.highWatermark());
   }) == "");
 }
 
