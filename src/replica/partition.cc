@@ -77,6 +77,8 @@ void Partition::setAssignment(const metadata::Partition& assignment) {
   setPolicyKeepFrom(isNews ? Offset(0) : policyKeepFrom_);
   isDiverged_ = std::ranges::count(assignment.diverged, self_) > 0;
   if (!isFollower()) log_->limitLastEpoch(leaderEpoch_);  // a follower compares that batch with its leader's
+  // Fetching that batch again could bring a diverged replica into the ISR before it has set the batch aside.
+  if (isFollower() && isDiverged_) log_->confirmLastBatch();
   callHealer();
   if (isLeader()) {
     asLeader_.lead(assignment, isNews);
