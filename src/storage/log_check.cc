@@ -7,7 +7,7 @@
 namespace mq::storage {
 namespace {
 
-constexpr uint64_t kCheckedOnLoopBytesMax = 64_KiB;
+constexpr uint64_t kCheckedOnLoopBytesMax = 16_KiB;
 constexpr size_t kCheckPieceBytes = 128_KiB;
 constexpr uint64_t kCheckedAheadBytesMax = 8_MiB;
 
