@@ -1,5 +1,6 @@
 #include "link/copier.h"
 
+#include "controller/dynamic_config.h"
 #include "link/link_copier.h"
 
 namespace mq::link {
@@ -11,7 +12,8 @@ class Copier::Impl {
         options_(std::move(options)),
         feed_(feed),
         partitions_(partitions),
-        context_{shard, options_.config, partitions, Proposer(shard, options_.node, options_.controller)},
+        context_{shard, partitions, Proposer(shard, options_.node, options_.controller),
+                 [this] { return syncInterval(); }},
         truncations_(shard.log(), "link-task-failed"),
         surveys_(shard.log(), "link-task-failed"),
         ticks_(shard.log(), "link-task-failed") {
@@ -46,6 +48,10 @@ class Copier::Impl {
   uint64_t copiedBytes() const { return context_.copiedBytes; }
 
  private:
+  Duration syncInterval() const {
+    return durationOfMs(controller::configOf(options_.node, options_.config, *feed_.image()).settings().linkSyncMs);
+  }
+
   // A partition needs several ticks to begin, so they come faster after a change of a link.
   static constexpr Duration kTick = 250ms, kHurriedTick = 40ms, kHurryFor = 600ms;
   static constexpr Duration kQuietTick = 1s;     // each tick visits every partition

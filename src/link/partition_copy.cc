@@ -541,8 +541,7 @@ void PartitionCopy::stop(Reason reason, OffsetRange offsets, const std::string& 
 void PartitionCopy::stopIfLasting(Reason reason, OffsetRange offsets, const std::string& detail) {
   if (!suspected_ || suspected_->first != reason) suspected_ = {reason, shard_.now()};
   // The source may have begun to compact, and only the next copy of its settings tells.
-  const Duration policyArrives =
-      durationOfMs(reason == Reason::missingOffsets ? context_.config.settings().linkSyncMs : 0);
+  const Duration policyArrives = reason == Reason::missingOffsets ? context_.syncInterval() : 0s;
   if (shard_.now() - suspected_->second >= kFaultLastsAfter + policyArrives) return stop(reason, offsets, detail);
   retryLater(Problem::sourceError, detail);
 }

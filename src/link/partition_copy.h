@@ -16,9 +16,9 @@ namespace mq::link {
 
 struct CopyContext {  // one per shard
   Shard& shard;
-  const config::BrokerConfig& config;
   const replica::Partitions& partitions;
   Proposer proposer;
+  std::function<Duration()> syncInterval;
   uint64_t copiedBytes = 0;
 };
 

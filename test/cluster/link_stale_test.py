@@ -101,6 +101,11 @@ def sync_every(target, ms):
     target.mq("config", "set", "--broker", "1", f"link.sync.interval.ms={ms}")
 
 
+def is_exact(target):
+    held = contents(target, "t")
+    return isinstance(held, tuple) and b"kept" in held[2] and b"deleted" not in held[2]
+
+
 def compact_a_tombstone_away(source, **changes):
     """Its batch keeps another record, so there is no gap between batches."""
     send(source, "t", keyed([(b"deleted", None), (b"beside", b"x")], now_ms()))
@@ -134,13 +139,12 @@ def test_a_copy_misses_no_tombstone_when_the_settings_change_in_a_pause(policy, 
         else:
             wait_copied(source, target, "t")
         sync_every(target, 200)
-        def is_exact():
-            held = contents(target, "t")
-            return isinstance(held, tuple) and b"kept" in held[2] and b"deleted" not in held[2]
-        assert eventually(is_exact, WITHIN), target.log()
+        assert eventually(lambda: is_exact(target), WITHIN), target.log()
 
 
-def test_a_topic_that_was_compacted_only_during_a_pause_stops():
+@contextlib.contextmanager
+def compacted_during_a_pause():
+    """The link has not seen the new policy."""
     with Node(*SMALL) as source, target_node(source, *SMALL) as target:
         create(source, "t", internal_segment_bytes=1024, min_cleanable_dirty_ratio=0.01)
         send(source, "t", keyed([(b"deleted", b"old"), (b"kept", b"value")], now_ms()))
@@ -150,6 +154,11 @@ def test_a_topic_that_was_compacted_only_during_a_pause_stops():
         target.mq("link", "pause", "t")
         sync_every(target, 3_600_000)
         compact_a_tombstone_away(source, cleanup_policy="compact", delete_retention_ms=200)
+        yield source, target
+
+
+def test_a_topic_that_was_compacted_only_during_a_pause_stops():
+    with compacted_during_a_pause() as (source, target):
         source.mq("topic", "alter", "t", "--yes", "-c", "cleanup.policy=delete", "-c", "delete.retention.ms=86400000")
         sync_every(target, 200)
         target.mq("link", "resume", "t")
@@ -160,16 +169,8 @@ def test_a_topic_that_was_compacted_only_during_a_pause_stops():
 
 
 def test_a_copy_waits_for_the_policy_of_a_source_that_has_begun_to_compact():
-    with Node(*SMALL) as source, target_node(source, *SMALL) as target:
-        create(source, "t", internal_segment_bytes=1024, min_cleanable_dirty_ratio=0.01)
-        send(source, "t", keyed([(b"deleted", b"old"), (b"kept", b"value")], now_ms()))
-        create_link(target)
-        wait_equal(source, target, "t")
-        wait_topic(target, "t", lag_records=0)
-        target.mq("link", "pause", "t")
-        sync_every(target, 3_600_000)
-        compact_a_tombstone_away(source, cleanup_policy="compact", delete_retention_ms=200)
+    with compacted_during_a_pause() as (_, target):
         target.mq("link", "resume", "t")
         assert not eventually(lambda: linked_topic(target, "t")["state"] == "stopped", 13)  # other faults stop after 10 s
         sync_every(target, 200)
-        assert eventually(lambda: b"deleted" not in contents(target, "t")[2], WITHIN), target.log()
+        assert eventually(lambda: is_exact(target), WITHIN), target.log()
