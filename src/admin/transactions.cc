@@ -111,6 +111,7 @@ Co<wire::ListTransactionsResponse> listTransactions(Context& context, const Prin
   });
   if (!pattern) co_return response;
   std::vector<std::string> ids;
+  ids.reserve(response.transactionStates.size());
   for (const auto& listed : response.transactionStates) ids.push_back(listed.transactionalId);
   ids = co_await coordinator::TopicPattern::select(context.shard(), *pattern, std::move(ids));
   std::ranges::sort(ids);
