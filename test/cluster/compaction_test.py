@@ -1,5 +1,6 @@
 """Compaction of a running node: kill -9 in the middle of it, more keys than its memory holds, tombstones, bad segments."""
 import json
+import os
 import random
 import threading
 import time
@@ -171,7 +172,9 @@ def test_one_bad_partition_is_named_and_the_others_go_on():
         first = node.data / "bad-0" / ("0" * 20 + ".log")
         data = bytearray(first.read_bytes())
         data[200] ^= 1
+        before = first.stat()
         first.write_bytes(data)
+        os.utime(first, ns=(before.st_atime_ns, before.st_mtime_ns))  # or the start would find it
         node.arguments = ["--http-listen", node.http, *QUICK]
         node.start()
         with Client(node.port):

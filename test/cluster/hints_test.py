@@ -63,6 +63,15 @@ def test_a_new_broker_is_suggested_only_where_nothing_listens():
         sh.refuses(command, 1, "or start one with 'mq serve'")
 
 
+def test_a_setting_that_alter_configs_has_kept():
+    with Node() as node, Reader(node.address) as sh, Client(node.port) as client:
+        node.mq("topic", "create", "t", "-c", "durability=page-cache")
+        client.call("AlterConfigs", 1, resources=[dict(resourceType=2, resourceName="t", configs=[])])
+        sh.environment["MQ_BROKERS"] = node.address  # a line of the log has no address
+        sh.paste(eventually(lambda: re.search('AlterConfigs did not name[^"\n]*', node.log()), 60)[0])
+        assert "page-cache" not in sh("mq config get -t t durability")
+
+
 def test_wrong_words():
     with Reader() as sh:
         sh("mq profile add p -b a")

@@ -31,7 +31,7 @@ def test_cold_reads_where_mincore_fails_or_reports_no_page():
             with FilteredNode(ALLOW, {"mincore": ERRNO + answer, **more}, "--set=shards=1", "--set=log.scrub.bytes.per.second=0") as node:
                 process, shard = read_cold(node)
                 assert shard["read_bytes"] < TOPIC_BYTES / 4, (answer, more, shard)
-                assert process["rchar"] < 3 * TOPIC_BYTES, (answer, more, process)  # one load, and one sendfile
+                assert process["rchar"] < 3.5 * TOPIC_BYTES, (answer, more, process)  # one load, one check, and one sendfile
 
 
 def test_the_ca_certificates_of_rhel():

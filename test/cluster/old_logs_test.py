@@ -18,7 +18,7 @@ BASES = [2**31 + 5, 2**32 + 100, 2**33 + 200, 2**33 + 300, 2**34]  # of the batc
 END = BASES[-1] + 2
 TIMES = [now_ms() - years * 365 * 86_400_000 for years in (20, 12, 5, 1, 0)]
 RECORDS = [(base + delta, b"key%d.%d" % (index, delta), b"value") for index, base in enumerate(BASES) for delta in range(2)]
-CORRUPT_MESSAGE = 2
+CORRUPT_MESSAGE, KAFKA_STORAGE_ERROR = 2, 56
 OFFSETS = "__consumer_offsets"
 ARGUMENTS = SMALL + settings(min_insync_replicas=1, broker_session_timeout_ms=3000)
 
@@ -150,7 +150,8 @@ def test_a_raised_base_offset_in_a_compacted_log_is_not_served():
             segment.seek(2 * (12 + struct.unpack(">qi", segment.read(12))[1]))
             segment.write(struct.pack(">q", 6))
         with Client(node.port) as client:
-            assert client.fetch("t", 0, 2, bytes_max=1)[0] == CORRUPT_MESSAGE
+            assert client.fetch("t", 0, 2, bytes_max=1)[0] == KAFKA_STORAGE_ERROR  # until the scrubber has located it
+            assert eventually(lambda: client.fetch("t", 0, 2, bytes_max=1)[0] == CORRUPT_MESSAGE, WITHIN)
 
 
 def test_an_old_log_moves_between_disks():

@@ -15,7 +15,7 @@ def test_a_new_leader_without_its_end_offset():
         last.stop()
         assert eventually(lambda: len(cluster.describe("t", leader)[0]["isr"]) == 2, 60)
         leader.mq("produce", "t", "--acks", "1", input="uncommitted")
-        assert eventually(lambda: b"uncommitted" in (heir.data / "t-0" / f"{0:020}.log").read_bytes(), 60)
+        assert eventually(lambda: b"uncommitted" in max(heir.data.glob("t-0/*.log")).read_bytes(), 60)
         leader.stop()
         assert eventually(lambda: cluster.leader("t") is heir, 60)
         for command, code in ("describe", 0), ("offsets", 1):

@@ -6,6 +6,7 @@ import struct
 import time
 
 from support.backups import QUICK, assert_has, cold_backup, kill_all, produce, restore
+from support.endings import FAILED_STOP
 from support.health import freeze, frozen
 from support.quorum import Quorum
 from support.session import PACKAGED_CLUSTER, Cue, has_records, on_packaged_node, page_steps, run_session
@@ -194,6 +195,7 @@ def test_former_voters_join_a_rebuilt_quorum_instead_of_forming_their_own():
         cluster[1].mq("topic", "create", "rebuilt", "-r", "1")
         former = [cluster[2].spawn(), cluster[3].spawn()]
         for node in former:
+            node.expected = {FAILED_STOP}  # if the two have elected one of them first
             assert eventually(lambda node=node: list(node.data.glob("quarantine/metadata.*")), 20), cluster.logs()
 
         def knows(node):
