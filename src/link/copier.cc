@@ -49,7 +49,8 @@ class Copier::Impl {
 
  private:
   Duration syncInterval() const {
-    return durationOfMs(controller::configOf(options_.node, options_.config, *feed_.image()).settings().linkSyncMs);
+    const config::BrokerConfig current = controller::configOf(options_.node, options_.config, *feed_.image());
+    return std::chrono::milliseconds(current.settings().linkSyncMs);
   }
 
   // A partition needs several ticks to begin, so they come faster after a change of a link.
