@@ -12,6 +12,7 @@ import unittest
 import urllib.request
 
 from support import openmetrics, records
+from support.cold_reads import damage_on_disk
 from support.node import Node
 from support.quorum import Quorum
 from support.replication import Load, busiest, check, quorum_rows, read_all, send, watched
@@ -158,17 +159,17 @@ def test_damage_is_found_and_healed():
             assert eventually(lambda: send(cluster.leader("t"), "t", b"%08d" % number) == 0)
         good = segment(cluster[1]).read_bytes()
         size = len(good) // 20
-        for attempt in range(1, 11):  # a broker may mend its batch between two fetches of the command, which then reports nothing
-            for number, node in cluster.nodes.items():
-                flip(segment(node), size * 5 * number - 3)
-            found = cluster.mq("topic", "verify", "t", check=False)
-            cluster.wait_equal("t")
-            for node in cluster.nodes.values():
-                assert segment(node).read_bytes() == good
-                assert eventually(lambda: metric(node, "mq_replica_mended_batches") == attempt, 30), node.log()  # counted after a sync
-            if names_all := all(f"at offset {5 * n - 1}" in found.stdout for n in cluster.nodes):
-                break
-        assert found.returncode == 10 and names_all, found
+        places = {number: size * 5 * number - 3 for number in cluster.nodes}
+        for number, node in cluster.nodes.items():
+            flip(segment(node), places[number])  # in the page cache, whose new bytes a broker does not check
+        found = cluster.mq("topic", "verify", "t", check=False)
+        assert found.returncode == 10 and all(f"at offset {5 * n - 1}" in found.stdout for n in cluster.nodes), found
+        for number, node in cluster.nodes.items():
+            damage_on_disk(segment(node), places[number], bytes([good[places[number]] ^ 1]))
+        cluster.wait_equal("t")
+        for node in cluster.nodes.values():
+            assert segment(node).read_bytes() == good
+            assert eventually(lambda node=node: metric(node, "mq_replica_mended_batches") == 1, 30), node.log()  # counted after a sync
 
         # No checksum covers the leader epoch.
         number = cluster.leader_id("t") % 3 + 1
