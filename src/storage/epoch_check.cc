@@ -55,6 +55,9 @@ std::vector<Offset> ScannedEpochs::assignTo(LeaderEpochs& epochs, const Checkpoi
                            next->epoch < run->epoch && next->epoch >= before;
     bool isSuspect = false;
     if (run->last <= confirmedTo && notedAt(run->last) != kNoLeaderEpoch) {
+      // The checkpoint begins at the log start. A recall may serve the batches before it again.
+      if (notedAt(run->first) == kNoLeaderEpoch && notedAt(run->last) == run->epoch)
+        epochs.assign(run->epoch, run->first);
       takeNoted(Offset(0), run->last);
       isSuspect = notedAt(run->first) != run->epoch || notedAt(run->last) != run->epoch;
       isSuspect &= run->epoch != kNoLeaderEpoch && notedAt(run->first) != kNoLeaderEpoch;

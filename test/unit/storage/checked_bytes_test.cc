@@ -82,6 +82,7 @@ TEST_CASE("ScannedEpochs: an epoch that its neighbours or the checkpoint contrad
   CHECK(epochsFrom({0, 0, 0, 1}, checkpoint) == "0@0 1@2 / 0");
   CHECK(epochsFrom({0, 0, 0, 1}, checkpoint, false) == "0@0 1@3 /");
   CHECK(epochsFrom({0, 0, 0, 2}, checkpoint) == "0@0 2@3 /");  // the checkpoint is older than a truncation
+  CHECK(epochsFrom({1, 2, 2, 2}, {{LeaderEpoch(2), Offset(3)}}) == "1@0 2@1 /");  // it begins at the log start
 }
 
 }  // namespace mq::storage
