@@ -176,6 +176,12 @@ FollowerRole::Next FollowerRole::compareLastBatch(const storage::LastBatch& own,
   const bool differs = hasSameRecords ? theirs->leaderEpoch() != own.epoch : !isCommitted;
   if (news.error != Error::none || !differs) {
     log().confirmLastBatch();
+    // The next fetch moves on, so the leader does not repeat its log start and its high watermark.
+    if (news.error == Error::none && news.diverging.end.value() < 0) {
+      Followed offsets = news;
+      offsets.bytes = {};
+      replicate(offsets, nullptr);
+    }
     return Next::ask;
   }
   leaderStart_ = news.logStart;

@@ -194,11 +194,12 @@ Co<void> ServedFollower::load(TopicIdPartition id, storage::ColdRange range) {
 void ServedFollower::noteTold(const FollowResponse& response) {
   for (const Followed& news : response.partitions) {
     Kept& kept = places_.at(news.id);
-    kept.toldHighWatermark = news.highWatermark;
-    kept.toldStart = news.logStart;
+    const bool isRefusal = news.error != Error::none || news.diverging.end.value() >= 0;
+    kept.toldHighWatermark = isRefusal ? Offset(-1) : news.highWatermark;
+    kept.toldStart = isRefusal ? Offset(-1) : news.logStart;
     kept.toldCompactedEverywhere = news.compactedEverywhere;
     kept.toldCompacted = news.compacted;
-    kept.isAwaited = news.error != Error::none || news.diverging.end.value() >= 0 || news.length > 0;
+    kept.isAwaited = isRefusal || news.length > 0;
     notDue(kept);
   }
 }
