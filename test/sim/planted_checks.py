@@ -17,7 +17,7 @@ FAULTS = {
     "a start tests no checksum": (READER, "return crc == BatchView(header_).crc() ?", "return crc == BatchView(header_).crc() || options_.untilOffset != Offset(INT64_MAX) ?"),
     "a last batch is not compared": ("src/replica/partition_follower.cc", "news.error != Error::none || !differs", "news.error != Error::none || !differs || theirs"),
     "a transaction index is believed": ("src/storage/segment.cc", "transactionIndex_.sum(*source) != abortedSum_", "!transactionIndex_.sum(*source)"),
-    "an unreadable replica stays": ("src/replica/healer.cc", " || partition.isUnreadable()", ""),
+    "an unreadable replica stays": ("src/replica/healer.cc", " || partition.isUnreadable()", ".has_value()"),
 }
 
 TARGETS = ["test/sim/cluster/mq_sim"]
