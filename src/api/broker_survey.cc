@@ -133,7 +133,7 @@ Reply answerSurvey(Call& call) {
   for (const admin::FixedFeature& fixed : admin::kFixedFeatures)
     answer.features[fixed.name] = {fixed.levelMin, fixed.level};
   for (const metadata::Feature& feature : metadata::kFeatures)
-    answer.features[std::string(feature.name)] = {0, feature.levelMax};
+    answer.features[std::string(feature.name)] = {feature.levelMin, feature.levelMax};
   if (call.flag("settings") && isAllowedOnCluster(call, admin::Operation::describeConfigs))
     answer.settings = ownComparedSettings(call);
   if (call.flag("conditions")) answer.conditions = co_await ownConditions(call);

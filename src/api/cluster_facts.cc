@@ -4,7 +4,7 @@
 #include "api/cluster_access.h"
 #include "api/controller_survey.h"
 #include "api/topic_lookup.h"
-#include "metadata/reported_isr.h"
+#include "metadata/image.h"
 #include "monitor/rules/diagnosis.h"
 #include "runtime/pace.h"
 
@@ -44,9 +44,9 @@ admin::TopicFacts factsOfTopic(const metadata::Topic& topic, int32_t minInSync) 
   admin::TopicFacts facts{.name = topic.name, .isInternal = admin::isInternal(topic.name), .minInSync = minInSync};
   for (int32_t index = 0; index < topic.partitionCount(); ++index) {
     const metadata::Partition& partition = *topic.partition(index);
-    facts.partitions.push_back({index, partition.leader.value(), plainIds(partition.replicas),
-                                plainIds(reportedIsr(partition)), plainIds(partition.eligibleLeaders),
-                                plainIds(partition.adding), plainIds(partition.removing)});
+    facts.partitions.push_back({index, partition.leader.value(), plainIds(partition.replicas), plainIds(partition.isr),
+                                plainIds(partition.eligibleLeaders), plainIds(partition.adding),
+                                plainIds(partition.removing)});
   }
   return facts;
 }

@@ -10,7 +10,7 @@
 #include "api/topic_lookup.h"
 #include "controller/elections.h"
 #include "controller/placement.h"
-#include "metadata/reported_isr.h"
+#include "metadata/image.h"
 
 namespace mq::api {
 namespace {
@@ -49,7 +49,7 @@ admin::ClusterLayout layoutOf(const metadata::Image& image, const std::vector<me
       const metadata::Partition& state = *topic->partition(index);
       const bool isMoving = !state.adding.empty() || !state.removing.empty();
       layout.add({topic->name, index},
-                 {brokerNumbers(state.replicas), brokerNumbers(reportedIsr(state)), state.leader.value(), isMoving},
+                 {brokerNumbers(state.replicas), brokerNumbers(state.isr), state.leader.value(), isMoving},
                  brokerNumbers(state.removing));
     }
   }

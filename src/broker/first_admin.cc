@@ -39,10 +39,6 @@ FirstAdmin::FirstAdmin(NodeParts& node)
   if (!node.options.givenUsers.isEmpty()) wantsPasswords_ = false;
 }
 
-bool FirstAdmin::isPermitted() const {
-  return node_.controller->image()->level(metadata::kClusterVersion) >= metadata::kClusterVersionSecurityAndTiers;
-}
-
 // The active controller. If that is no broker, it has no listeners, so the live broker with the lowest id stands in.
 bool FirstAdmin::isGenerator() const {
   if (!wantsPasswords_) return false;
@@ -56,14 +52,9 @@ bool FirstAdmin::isGenerator() const {
 
 Co<void> FirstAdmin::start() {
   if (isDone() || (!wantsPasswords_ && node_.settings.security.bootstrapAdminFile.empty())) co_return;
-  if (!isPermitted()) {
-    node_.first.log().warning("first-admin-waiting", "no user can be created until {} is {}; see: mq help security",
-                              metadata::kClusterVersion, metadata::kClusterVersionSecurityAndTiers);
-  }
   co_await attempt();
   const Instant deadline = node_.first.now() + kFirstAdminAwaitedFor;
-  while (wantsPasswords_ && isPermitted() && !isDone() && node_.first.now() < deadline)
-    co_await node_.first.after(20ms);
+  while (wantsPasswords_ && !isDone() && node_.first.now() < deadline) co_await node_.first.after(20ms);
   tasks_.add(keepTrying());
 }
 
@@ -83,7 +74,7 @@ Co<void> FirstAdmin::keepTrying() {
 Co<void> FirstAdmin::attempt() {
   FileSystem& files = node_.first.files();
   auto account = co_await node_.first.run(Pool::read, [&files, path = path_] { return read(files, path); });
-  if (isDone() || !isPermitted()) co_return;
+  if (isDone()) co_return;
   if (!account) {
     if (!isGenerator()) co_return;
     account = {kGeneratedAdmin};

@@ -26,7 +26,6 @@ class FirstAdmin {
   };
 
   bool isDone() const { return !node_.controller->image()->security().firstAdmin.empty(); }
-  bool isPermitted() const;
   bool isGenerator() const;
   Co<void> keepTrying();
   Co<void> attempt();

@@ -10,12 +10,10 @@
 #include "broker/options.h"
 #include "broker/registration.h"
 #include "broker/replica_logs.h"
-#include "controller/planner.h"
 #include "kafka/listener.h"
 #include "kafka/plain_batches.h"
 #include "kafka/server.h"
 #include "link/sync.h"
-#include "storage/text_lines.h"
 
 namespace mq::broker {
 namespace {
@@ -198,16 +196,12 @@ class KafkaModule final : public Module {
     registration.directories = {disks.home().directoryId()};
     const bool isUsed = !disks.home().isNew() || (disks.isSeveral() && disks.partitionCount() > 0);
     registration.mayLack = isUsed && !disks.wasClean();
-    if (node_.isClustered() && disks.wasClean() && node_.controller->image()->level(metadata::kClusterVersion) >= 1)
+    if (node_.isClustered() && disks.wasClean())
       registration.stoppedIncarnation = readStoppedIncarnation(node_.first.files(), node_.options.dataDirectory);
     if (disks.wasAltered()) registration.stoppedIncarnation = controller::kAlteredDirectory;
     registration.away = disks.away();
     registration.hasSeveralDisks = !std::ranges::all_of(disks.status(), &storage::DiskStatus::isHome);
     registration.isCordoned = std::ranges::count(node_.settings.cordonedLogDirs.items, "*") > 0;
-    if (!registration.hasSeveralDisks) return;
-    // A controller of an older release would not refuse it.
-    if (const Result<void> allowed = controller::checkDisksLevel(*node_.controller->image(), node_.id); !allowed)
-      storage::refuseDirectory("{}", allowed.failure().message);
   }
 
   controller::BrokerRegistration brokerRegistration() {

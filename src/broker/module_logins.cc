@@ -1,8 +1,4 @@
 // The module "logins": what all listeners of a node share to check credentials and to count quotas.
-#include <fmt/ranges.h>
-
-#include "admin/plans/apply.h"
-#include "base/escape.h"
 #include "base/saturating.h"
 #include "broker/first_admin.h"
 #include "broker/module.h"
@@ -44,11 +40,6 @@ class LoginsModule final : public Module {
 
   Co<void> recover() override { return firstAdmin_.start(); }
 
-  Co<void> serve() override {
-    if (!node_.options.givenUsers.plain.empty()) warnOfStoredUsers();
-    co_return;
-  }
-
   Co<void> interrupt() override {
     firstAdmin_.stop();
     if (node_.credentials != nullptr) node_.credentials->stop();
@@ -56,24 +47,6 @@ class LoginsModule final : public Module {
   }
 
  private:
-  // Nothing tells a user that release 0.5.0 took from JAAS settings from one that a command has added.
-  void warnOfStoredUsers() const {
-    constexpr size_t kNamesMax = 20;
-    const metadata::ImageRef image = node_.controller->image();
-    std::vector<std::string> names;
-    for (const auto& [name, credentials] : *image->security().users) {
-      const bool isDeclared = node_.options.declared && node_.options.declared->users.contains(name);
-      if (!isDeclared && names.size() <= kNamesMax)
-        names.push_back(names.size() < kNamesMax ? quoteShort(name) : "...");
-    }
-    if (names.empty()) return;
-    node_.first.log().warning(
-        "apply-differs",
-        "the cluster stores users that can log in without an entry in the JAAS settings: {}. Release 0.5.0 stored its "
-        "JAAS users too; find them with 'mq user list', and remove them with 'mq user delete NAME'",
-        fmt::join(names, ", "));
-  }
-
   void checkPlugin(const config::ListenerSecurity& listener) const {
     const config::SaslSettings& sasl = listener.sasl;
     if (sasl.plugin.empty()) return;

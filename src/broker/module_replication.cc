@@ -108,15 +108,12 @@ class ReplicationModule final : public Module {
   Co<void> join() override {
     if (node_.disks->isSeveral()) co_await watchDisks();
     if (!node_.neighbours) co_return co_await connectAlone();
-    const int16_t level = node_.controller->image()->level(metadata::kClusterVersion);
-    const replica::ShardMap map{node_.first.count(), level >= replica::ShardMap::kRotatedFromLevel};
     node_.disks->setAskLeaders([this](std::vector<TopicIdPartition> ids) {
       return askingLeaders_.wrap<storage::LeaderSizes>(askLeadersForSizes(node_, std::move(ids)));
     });
     auto throttles = std::make_shared<replica::Throttles>();
     for (uint32_t i = 0; i < shards_.size(); ++i) {
-      co_await node_.first.call(i, [this, parts = shards_[i], throttles, map](Shard& shard) {
-        parts->partitions.setShardMap(map);
+      co_await node_.first.call(i, [this, parts = shards_[i], throttles](Shard& shard) {
         controller::ControllerClient client(shard, *node_.controller);
         replica::Peers peers{
             .leaders = &parts->links, .throttles = throttles, .isMetadataContinued = node_.isMetadataContinued};

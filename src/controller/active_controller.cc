@@ -81,10 +81,31 @@ void ActiveController::beginLeading(int64_t term) {
     shard_.log().info("cluster-created", "new cluster {} with voters {}", cluster,
                       raft::show(local_.core().membership()));
   }
+  isFirstEntryDue_ = true;
+  takeOffice(local_.driver()->lastSpace());
   if (peers_) shard_.log().info("controller-leads", "node {} is the active controller in term {}", options_.node, term);
   tasks_.add(watch(term));
   if (peers_) tasks_.add(moveLeaders(term));
   local_.wake();
+}
+
+// On a full disk, commit() tries again before each decision.
+void ActiveController::takeOffice(Space space) {
+  if (!isFirstEntryDue_ || space == Space::none || decided_->clusterId().isZero()) return;
+  std::vector<Record> records = planner_.takeOffice(*decided_);
+  isFirstEntryDue_ = false;
+  if (records.empty()) return;
+  // Level 0 has recorded no node's settings. Without ours, the first other node would set the cluster's defaults alone.
+  if (peers_) {
+    auto recorded = planner_.recordSettings({*decided_, shard_.random()}, local_.ownSettings());
+    std::ranges::move(recorded.records, std::back_inserter(records));
+  }
+  const int64_t before = decided_->offset();
+  const int16_t level = decided_->level(metadata::kClusterVersion);
+  tasks_.add(propose(std::move(records)).ignoreResult());
+  isFirstEntryDue_ = decided_->offset() == before;
+  if (const int16_t raised = decided_->level(metadata::kClusterVersion); raised != level)
+    shard_.log().info("level-raised", "{} is raised from {} to {}", metadata::kClusterVersion, level, raised);
 }
 
 void ActiveController::follows() {
@@ -187,6 +208,7 @@ Co<Result<Answered>> ActiveController::commit(Decision decision, SignedTicket ti
   if (space != Space::plenty) space = co_await local_.driver()->space();
   if (auto allowed = mayDecide(ticket); !allowed) co_return allowed.failure();
   turn = nullptr;  // the next decision runs in a later event
+  takeOffice(space);
   const Instant began = shard_.now();
   auto made = decision(Now{.image = *decided_,
                            .random = shard_.random(),
@@ -423,18 +445,15 @@ Co<Result<Answered>> ActiveController::describeQuorum() {
 }
 
 Co<Result<Answered>> ActiveController::updateFeatures(UpdateFeaturesRequest request, SignedTicket ticket) {
-  std::vector<NodeSettings> nodes;
   for (const ConfirmedFeature& feature : kConfirmedFeatures) {
     auto wish = std::ranges::find(request.features, feature.name, &UpdateFeaturesRequest::Feature::name);
     if (!peers_ || wish == request.features.end() || wish->level <= decided_->level(feature.name) ||
         wish->level > feature.levelMax)
       continue;
-    auto others = co_await settingsOfOthers(*peers_, decided_, options_.node, feature, wish->level);
-    if (!others) co_return others.failure();
-    nodes = std::move(*others);
-    nodes.push_back(local_.ownSettings());
+    const Result<void> supported = co_await checkOthersSupport(*peers_, decided_, options_.node, feature, wish->level);
+    if (!supported) co_return supported.failure();
   }
-  co_return co_await decide([&](Now now) { return planner_.updateFeatures(now, request, nodes); }, ticket);
+  co_return co_await decide([&](Now now) { return planner_.updateFeatures(now, request); }, ticket);
 }
 
 // An unclean election waits until the live replicas have reported their logs, or are overdue.

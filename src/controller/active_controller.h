@@ -56,6 +56,7 @@ class ActiveController final : private Members::Office {
   enum class Leaders : uint8_t { replace, handOver, handOverReady };
 
   void beginLeading(int64_t term);
+  void takeOffice(Space space);
   Co<void> watch(int64_t term);
   Co<void> moveLeaders(int64_t term);
   int timeoutFactor() const;
@@ -91,6 +92,7 @@ class ActiveController final : private Members::Office {
   std::deque<Decided> queue_;                            // those entries, by index
   int64_t leadsIn_ = 0;                                  // term; 0: does not lead
   bool isLeading_ = false;                               // and has taken up its office
+  bool isFirstEntryDue_ = false;                         // that of Planner::takeOffice()
   int64_t reviewedAt_ = -1;  // the image whose leaders were last checked against the settings
   NodeId predecessor_ = kNoNode;
   Instant predecessorHeardAt_;

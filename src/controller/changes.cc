@@ -328,16 +328,21 @@ Changes changesOfUsers(const metadata::SecurityState& before, const metadata::Se
 Changes changesOfFeatures(const metadata::Image& before, const metadata::Image& after) {
   Change change{.subject = "cluster", .affects = {"*"}};
   std::string words;
-  bool wasRaised = false;
+  bool wasRaised = false, wasBelowMinimum = false;
   for (const metadata::Feature& feature : metadata::kFeatures) {
     const std::string name(feature.name);
     if (before.level(name) == after.level(name)) continue;
     change.values.push_back({name, fmt::to_string(before.level(name)), fmt::to_string(after.level(name))});
     words += fmt::format(" {}={}", name, before.level(name));
     wasRaised = wasRaised || before.level(name) < after.level(name);
+    wasBelowMinimum = wasBelowMinimum || before.level(name) < feature.levelMin;
   }
   if (change.values.empty()) return {};
   change.summary = summaryOfValues("feature levels", change.values);
+  if (wasBelowMinimum) {
+    change.note = "This release does not run at the former level.";
+    return {std::move(change)};
+  }
   change.undo = fmt::format("mq cluster finalize{}{}", words, wasRaised ? " --downgrade" : "");
   if (wasRaised) change.note = "The controller refuses that once something needs the higher level.";
   return {std::move(change)};

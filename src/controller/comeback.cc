@@ -1,7 +1,5 @@
 #include "controller/comeback.h"
 
-#include "controller/older_leaders.h"
-
 namespace mq::controller {
 namespace {
 
@@ -38,7 +36,6 @@ struct Comeback {
   const BrokerRegistration& registration;
   const metadata::Broker* before = image.broker(broker.id);
   Directory directory = classify(before, registration);
-  int16_t level = image.level(metadata::kClusterVersion);  // level 0 compares no logs
   std::set<TopicIdPartition> away{registration.away.begin(), registration.away.end()};
 
   void operator()(Partition& partition, const PartitionRules& rules, const TopicIdPartition& id) const {
@@ -53,15 +50,13 @@ struct Comeback {
       case Directory::fresh:
       case Directory::otherUsed: leaveFormerDirectory(partition); takeBackIfAbsent(partition, rules);
     }
-    if (level == 0 && registration.mayLack && !rules.isSynced) Elections::doubt(partition, broker.id, false);
-    if (partition.unverified.contains(broker.id) && !older_leaders::mayExist(rules))
-      Elections::leave(partition, broker.id);
+    if (partition.unverified.contains(broker.id)) Elections::leave(partition, broker.id);
     if (partition.leader == broker.id) endLeaderEpoch(partition);
     const MayLead own = std::max(mayLead(image, broker), partition.leader == broker.id ? MayLead::atNeed : MayLead::no);
     Elections::elect(partition, [&](NodeId node) { return node == broker.id ? own : mayLead(image, node); }, rules);
   }
 
-  bool comparesLogs(const Partition& partition) const { return level >= 1 && partition.replicas.size() > 1; }
+  bool comparesLogs(const Partition& partition) const { return partition.replicas.size() > 1; }
   bool isCandidate(const Partition& partition) const {
     return std::ranges::count(candidatesOf(partition), broker.id) > 0;
   }
@@ -82,7 +77,7 @@ struct Comeback {
       partition.absentDirectories.push_back(
           {before->directories.front(), kept, kept == Trust::verified ? before->incarnation : Uuid()});
     }
-    Elections::doubt(partition, broker.id, true);
+    Elections::doubt(partition, broker.id);
     doubtOlderCopyIfAlone(partition);
     if (directory == Directory::otherUsed && std::ranges::count(partition.diverged, broker.id) == 0)
       partition.diverged.push_back(broker.id);
@@ -104,11 +99,9 @@ struct Comeback {
 
   // Another replica takes over, or a new epoch tells consumers where records may have been lost (KIP-320).
   void endLeaderEpoch(Partition& partition) const {
-    if (partition.unverified.contains(broker.id) || (level >= 1 && partition.isr.size() > 1))
+    if (partition.unverified.contains(broker.id) || partition.isr.size() > 1)
       Elections::setLeader(partition, kNoNode);
-    else if (partition.isr.size() > 1)
-      Elections::leave(partition, broker.id);
-    else if (partition.replicas.size() > 1 || registration.mayLack || (level >= 1 && directory != Directory::current))
+    else if (partition.replicas.size() > 1 || registration.mayLack || directory != Directory::current)
       Elections::setLeader(partition, broker.id);
   }
 };

@@ -34,6 +34,11 @@ constexpr Duration kHoldStep = 2ms;  // of a Metadata response
 constexpr Duration kJoinEvery = 1s;
 constexpr Duration kJoinWithin = 1s;
 constexpr Duration kAnswerWithin = 1s;  // before a stop
+constexpr Duration kWarnOfLevelEvery = 5s;
+
+bool isBelowMinimum(const metadata::Image& image) {
+  return image.level(metadata::kClusterVersion) < metadata::kClusterVersionMin;
+}
 
 }  // namespace
 
@@ -54,7 +59,7 @@ class Controller::Impl final : public StateMachine {
     loadLog(newId(shard.random()));
     tellPeers();
     if (isLogEmpty() && !peers_) bootstrap({{{self(), true}}});
-    if (!isLogEmpty() && !(peers_ && isRecoveryTerm(log_->hardState().term))) begin();
+    if (!isLogEmpty() && !isRebuilt() && !mayMeetLowLevel()) begin();
     if (!peers_) checkAlone();
   }
 
@@ -279,6 +284,15 @@ class Controller::Impl final : public StateMachine {
   raft::Replica self() const { return {options_.node, log_->directoryId()}; }
   bool isLogEmpty() const { return log_->lastIndex() == 0 && log_->snapshot().index == 0; }
 
+  bool isRebuilt() const { return peers_ && isRecoveryTerm(log_->hardState().term); }
+  // The only voter need not ask anybody: it becomes the controller, and raises the level.
+  bool mayMeetLowLevel() const {
+    if (!peers_) return false;
+    const ImageRef stored = imageOfWholeLog(*log_, metadata::kClusterVersion);
+    const auto isOther = [&](const metadata::Voter& voter) { return voter.id != options_.node; };
+    return !stored->clusterId().isZero() && isBelowMinimum(*stored) && std::ranges::any_of(stored->voters(), isOther);
+  }
+
   bool isOutOfSpace() const { return local_.driver() && local_.driver()->lastSpace() != Space::plenty; }
   std::vector<std::string> voterProblems() const {
     if (!peers_ || !local_.driver()) return {};
@@ -317,8 +331,12 @@ class Controller::Impl final : public StateMachine {
 
   // --- the beginning
 
-  // The log is empty, or `mq cluster recover` has just written it.
+  // The log is empty, or `mq cluster recover` has just written it, or it is of a low level.
   Co<void> enterQuorum() {
+    if (!isLogEmpty() && !isRebuilt()) {
+      co_await awaitMinimumLevel(shard_, *peers_, addresses_.all(), options_.node);
+      co_return begin();
+    }
     if (!isLogEmpty()) {
       const int64_t term = log_->hardState().term;
       co_await shard_.after(kJoinEvery);  // the connections to the other nodes come up
@@ -420,8 +438,18 @@ class Controller::Impl final : public StateMachine {
 
   // Until everything that was committed when we came is applied here.
   Co<void> catchUp() {
+    Instant warnAt = shard_.now();
     while (!local_.isSuperseded()) {
       auto answer = co_await router_.ask(DescribeQuorumRequest(), 5s * shard_.timeoutFactor());
+      // The own log has not shown the low level, or an older node has won the election.
+      if (answer && !local_.image()->clusterId().isZero() && isBelowMinimum(*local_.image())) {
+        if (shard_.now() >= warnAt) {
+          warnOfLowLevel(shard_.log(), options_.node);
+          warnAt = shard_.now() + kWarnOfLevelEvery;
+        }
+        co_await shard_.after(kJoinEvery / 5);
+        continue;
+      }
       if (answer && lacksOwnSettings()) {
         // On a full disk the node starts all the same; keepSettingsRecorded() tries again.
         std::ignore = co_await router_.ask(local_.ownSettings(), 5s);
@@ -434,7 +462,6 @@ class Controller::Impl final : public StateMachine {
 
   // A node without peers records nothing, unless it once had some.
   bool lacksOwnSettings() const {
-    if (local_.image()->level(metadata::kClusterVersion) < 1) return false;
     if (!peers_ && nodesWithRecordedSettings(*local_.image()).empty()) return false;
     return *local_.image()->configs(nodeFileOf(options_.node)) != configsOf(local_.ownSettings().safety);
   }

@@ -12,6 +12,7 @@ constexpr Duration kAskEvery = 100ms;
 constexpr Duration kAnswerWithin = 1s;
 constexpr Duration kTellEvery = 5s;
 constexpr Duration kRebuiltQuorumCallsWithin = 10s;
+constexpr Duration kOthersElectWithin = 3s;
 
 struct Heard {
   NodeId node;
@@ -38,6 +39,15 @@ Co<std::vector<NodeStatus>> askKnown(Peers& peers, const KnownNodes& known) {
     if (heard.status) reached.push_back(std::move(*heard.status));
   }
   co_return reached;
+}
+
+// No status names the level. But a controller of any release accepts this preview only if the level is not lower.
+Co<bool> hasMinimumLevel(Peers& peers, NodeId controller) {
+  const Request preview = UpdateFeaturesRequest{.features = {{metadata::kClusterVersion, metadata::kClusterVersionMin,
+                                                              UpdateFeaturesRequest::Kind::safeDowngrade}},
+                                                .validateOnly = true};
+  const Result<Answered> answer = co_await peers.ask(controller, preview, kTellEvery, {});
+  co_return answer.has_value();
 }
 
 std::vector<NodeId> idsOf(const std::vector<config::Voter>& controllers) {
@@ -100,6 +110,39 @@ Co<NodeId> awaitRebuiltQuorum(Shard& shard, Peers& peers, const KnownNodes& know
     co_await shard.after(kAskEvery);
   }
   co_return kNoNode;
+}
+
+void warnOfLowLevel(Logger& log, NodeId self) {
+  log.warning("level-awaited",
+              "node {0} waits until {1} is at least {2}. Under a controller of an older release, run: mq cluster "
+              "finalize {1}={2}",
+              self, metadata::kClusterVersion, metadata::kClusterVersionMin);
+}
+
+Co<void> awaitMinimumLevel(Shard& shard, Peers& peers, const KnownNodes& known, NodeId self) {
+  Instant leaderlessSince = shard.now(), tellAt = shard.now(), missAt = shard.now() + kTellEvery;
+  while (true) {
+    const std::vector<NodeStatus> reached = co_await askKnown(peers, known);
+    const auto active =
+        std::ranges::find_if(reached, [](const auto& status) { return status.leader == status.replica.id; });
+    const bool hasController = active != reached.end();
+    if (hasController) {
+      const bool isRaised = co_await hasMinimumLevel(peers, active->leader);
+      if (isRaised) co_return;
+    }
+    if (reached.empty() && shard.now() >= missAt) {
+      shard.log().warning("quorum-awaited", "node {} waits for its cluster: no other node responds", self);
+      missAt = shard.now() + kTellEvery;
+    }
+    // The nodes that respond cannot elect a controller without this one, as after a stop of the whole cluster.
+    if (!hasController && !reached.empty() && shard.now() - leaderlessSince >= kOthersElectWithin) co_return;
+    if (hasController || reached.empty()) leaderlessSince = shard.now();
+    if (hasController && shard.now() >= tellAt) {
+      warnOfLowLevel(shard.log(), self);
+      tellAt = shard.now() + kTellEvery;
+    }
+    co_await shard.after(5 * kAskEvery);
+  }
 }
 
 Co<NodeId> findRivalQuorum(Peers& peers, const KnownNodes& known, int64_t term) {

@@ -26,6 +26,11 @@ using KnownNodes = std::map<NodeId, Address>;
 // calls the listed ones. Returns a member of it, or kNoNode if none calls within some seconds.
 Co<NodeId> awaitRebuiltQuorum(Shard& shard, Peers& peers, const KnownNodes& known);
 
+// For a node whose log is below the minimum of cluster.version. It stays out of the quorum, and so leaves its log as it
+// is, while an active controller runs at such a level, or while no other node responds.
+Co<void> awaitMinimumLevel(Shard& shard, Peers& peers, const KnownNodes& known, NodeId self);
+void warnOfLowLevel(Logger& log, NodeId self);
+
 // For a survivor that has not led its new quorum yet: a node that follows or leads another recovery, or kNoNode.
 Co<NodeId> findRivalQuorum(Peers& peers, const KnownNodes& known, int64_t term);
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "controller/older_leaders.h"
 #include "controller/safety_settings.h"
 #include "controller/unsynced_brokers.h"
 
@@ -40,12 +39,9 @@ MayLead mayLead(const metadata::Image& image, NodeId node) {
 }
 
 Elections::Elections(const metadata::Image& image, const config::BrokerSettings& settings)
-    : image_(image),
-      defaults_(enforcedTopicDefaults(settings.topicDefaults, image)),
-      clusterVersion_(image.level(metadata::kClusterVersion)) {}
+    : image_(image), defaults_(enforcedTopicDefaults(settings.topicDefaults, image)) {}
 
-void Elections::trimEligible(Partition& partition, const PartitionRules& rules) {
-  older_leaders::dropEligible(partition, rules);
+void Elections::trimEligible(Partition& partition) {
   std::erase_if(partition.eligibleLeaders,
                 [&](NodeId node) { return has(partition.isr, node) || !has(partition.replicas, node); });
   partition.unverified.eraseIf([&](NodeId node) {
@@ -73,14 +69,12 @@ void Elections::leave(Partition& partition, NodeId broker) {
   if (partition.leader == broker) setLeader(partition, kNoNode);
 }
 
-void Elections::doubt(Partition& partition, NodeId broker, bool lostAll) {
-  if (partition.replicationFactor() == 1 && partition.isr == std::vector{broker} && !lostAll)
-    return;  // what it has is all there is
+void Elections::doubt(Partition& partition, NodeId broker) {
   std::erase(partition.isr, broker);
   std::erase(partition.eligibleLeaders, broker);
   partition.unverified.erase(broker);
   if (partition.leader == broker) setLeader(partition, kNoNode);
-  if (lostAll) std::erase(partition.lastKnownEligible, broker);
+  std::erase(partition.lastKnownEligible, broker);
 }
 
 void Elections::markAway(Partition& partition, NodeId broker) {
@@ -88,28 +82,25 @@ void Elections::markAway(Partition& partition, NodeId broker) {
   leave(partition, broker);
 }
 
-void Elections::lead(Partition& partition, NodeId leader, std::vector<NodeId> isr, const PartitionRules& rules) {
+void Elections::lead(Partition& partition, NodeId leader, std::vector<NodeId> isr) {
   for (NodeId member : partition.isr) insert(partition.eligibleLeaders, member);
   partition.unverified.eraseIf([&](NodeId node) { return has(isr, node); });
   partition.isr = std::move(isr);
   setLeader(partition, leader);
-  trimEligible(partition, rules);
+  trimEligible(partition);
 }
 
 bool Elections::elect(Partition& partition, const Judge& judge, const PartitionRules& rules) {
   const NodeId leaderBefore = partition.leader;
-  std::vector<NodeId> secondCandidate = partition.eligibleLeaders;
-  std::erase_if(secondCandidate, [&](NodeId node) { return !partition.unverified.contains(node); });
-  const bool hasLeader = findLeader(partition, judge, rules);
-  trimEligible(partition, rules);
-  if (partition.leader == leaderBefore) older_leaders::keepSecondCandidate(partition, secondCandidate, rules);
+  const bool hasLeader = findLeader(partition, judge);
+  trimEligible(partition);
   // A leader that is alone in the ISR proposes nothing, so nothing else would end a reassignment to it.
   if (partition.leader != leaderBefore && partition.isr == std::vector{partition.leader})
     finishReassignment(partition, judge, rules);
   return hasLeader;
 }
 
-bool Elections::findLeader(Partition& partition, const Judge& judge, const PartitionRules& rules) {
+bool Elections::findLeader(Partition& partition, const Judge& judge) {
   if (partition.leader != kNoNode && judge(partition.leader) != MayLead::no) return true;
   // The first of these that may lead; else one at need.
   auto best = [&](const std::vector<NodeId>& among) {
@@ -132,7 +123,7 @@ bool Elections::findLeader(Partition& partition, const Judge& judge, const Parti
     return true;
   }
   if (NodeId node = best(trusted(partition.eligibleLeaders)); node != kNoNode) {
-    lead(partition, node, {node}, rules);
+    lead(partition, node, {node});
     return true;
   }
   if (partition.leader != kNoNode) setLeader(partition, kNoNode);
@@ -160,7 +151,7 @@ void Elections::setInSync(Partition& partition, std::vector<NodeId> isr, const P
     for (NodeId node : before)
       if (!has(partition.isr, node)) insert(partition.eligibleLeaders, node);
   }
-  trimEligible(partition, rules);
+  trimEligible(partition);
 }
 
 bool Elections::finishReassignment(Partition& partition, const Judge& judge, const PartitionRules& rules) {
@@ -180,7 +171,6 @@ bool Elections::finishReassignment(Partition& partition, const Judge& judge, con
   partition.replicas = target;
   partition.adding.clear();
   partition.removing.clear();
-  partition.directories.clear();
   PartitionRules fewer = rules;
   fewer.minInSync = std::min(rules.minInSync, target.size());
   setInSync(partition, partition.isr, fewer);
@@ -203,7 +193,6 @@ PartitionRules Elections::rulesOf(const metadata::Topic& topic, size_t replicas)
 
 PartitionRules Elections::rulesOf(const config::TopicSettings& settings, size_t replicas) const {
   PartitionRules rules;
-  rules.clusterVersion = clusterVersion_;
   rules.minInSync = config::inSyncNeeded(settings, replicas);
   rules.unclean = settings.uncleanLeaderElection;
   rules.isSynced = settings.durability == config::Durability::fsync;

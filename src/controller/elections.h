@@ -5,7 +5,6 @@
 //   - Every member of the ISR, and every eligible leader, holds all that was committed.
 //   - A replica that the controller takes out of the ISR stays eligible, and no leader commits while one is. Only a
 //     leader's proposal of at least min.insync.replicas ends that: the rest of the ISR may have died unnoticed.
-//     older_leaders.h has what differs below cluster.version 5.
 //   - The last member of the ISR stays in it, unless it has lost its log. Then the partition is offline until the
 //     operator accepts the loss (unclean.leader.election.enable, or an unclean ElectLeaders).
 //   - The exception to the first rule is an unverified replica (log_comparison.h). It leads only after a comparison of
@@ -31,7 +30,6 @@ struct PartitionRules {
   bool unclean = false;    // a replica that may lack records may lead, when no other can
   bool isSynced = true;    // durability=fsync: an unclean stop loses nothing that was acknowledged
   bool wasTiered = false;  // a recall may have lowered the log start
-  int16_t clusterVersion = 0;
 };
 
 // Whether a broker may be made a leader now; at need: it is drained (broker.drained), and leads only what no other can.
@@ -50,9 +48,8 @@ class Elections {
 
   // The broker leaves the ISR and stops leading. It stays eligible.
   static void leave(metadata::Partition& partition, NodeId broker);
-  // The broker may lack what it acknowledged: nobody counts on it any more, not even when it is the last; but when it
-  // is the only replica, only if it has lost all.
-  static void doubt(metadata::Partition& partition, NodeId broker, bool lostAll);
+  // The broker has lost its log: nobody counts on it any more, not even when it is the last.
+  static void doubt(metadata::Partition& partition, NodeId broker);
   // The replica's disk has failed or is missing. Otherwise as leave().
   static void markAway(metadata::Partition& partition, NodeId broker);
   // A leader, unless the present one may go on. False: there is none now.
@@ -61,11 +58,11 @@ class Elections {
   static bool electThis(metadata::Partition& partition, NodeId leader);
   static void setLeader(metadata::Partition& partition, NodeId leader);
   // Makes `leader` the leader, with `isr` as the verified ISR. The other candidates stay eligible.
-  static void lead(metadata::Partition& partition, NodeId leader, std::vector<NodeId> isr, const PartitionRules& rules);
+  static void lead(metadata::Partition& partition, NodeId leader, std::vector<NodeId> isr);
   // The leader's proposal was found right.
   static void setInSync(metadata::Partition& partition, std::vector<NodeId> isr, const PartitionRules& rules);
   // Removes from the partition's other lists what its replicas, its ISR and its leader have made void.
-  static void trimEligible(metadata::Partition& partition, const PartitionRules& rules);
+  static void trimEligible(metadata::Partition& partition);
   // Ends a reassignment when all its new replicas are in sync. False: it goes on, or there is none.
   static bool finishReassignment(metadata::Partition& partition, const Judge& judge, const PartitionRules& rules);
 
@@ -83,12 +80,11 @@ class Elections {
   metadata::Partition edited(const metadata::Topic& topic, int32_t index, const config::TopicSettings& settings,
                              const Edit& edit) const;
   PartitionRules rulesOf(const config::TopicSettings& settings, size_t replicas) const;
-  static bool findLeader(metadata::Partition& partition, const Judge& judge, const PartitionRules& rules);
+  static bool findLeader(metadata::Partition& partition, const Judge& judge);
   config::TopicSettings settingsOf(const metadata::Topic& topic) const;
 
   const metadata::Image& image_;
   config::TopicSettings defaults_;
-  int16_t clusterVersion_;
 };
 
 // Partitions whose state is not that of the image any more, as records: neighbours share one.

@@ -4,8 +4,6 @@
 
 #include <fmt/ranges.h>
 
-#include "controller/older_leaders.h"
-
 namespace mq::controller {
 namespace {
 
@@ -35,7 +33,6 @@ Result<metadata::Partition> givingWay(const Now& now, const metadata::Partition&
   if (mayLeave) Elections::leave(next, impaired);
   if (!Elections::elect(next, mayTakeOver, rules))
     return failure(Error::eligibleLeadersNotAvailable, "no other in-sync replica with more disk space can lead");
-  older_leaders::keepSecondCandidate(next, present.isr, rules);
   Elections::setLeader(next, next.leader);
   return next;
 }

@@ -122,12 +122,12 @@ void electBestCandidate(Partition& partition, const TopicIdPartition& id, const 
   std::vector<NodeId> isr;
   for (const ReportedLog& one : readable)
     if (contentOf(*one.log, rules) == contentOf(*best.log, rules)) isr.push_back(one.node);
-  Elections::lead(partition, best.node, std::move(isr), rules);
+  Elections::lead(partition, best.node, std::move(isr));
   // Replicas that start later will restart their logs. No comparison may count them until they are in sync again.
   auto startsLater = [&](const ReportedLog& one) { return one.log->start > best.log->start; };
   if (rules.wasTiered && std::ranges::any_of(readable, startsLater)) {
     partition.eligibleLeaders.clear();
-    Elections::trimEligible(partition, rules);
+    Elections::trimEligible(partition);
   }
   Elections::finishReassignment(partition, judge, rules);  // if all logs are equal, no leader proposes anything
 }
@@ -168,7 +168,7 @@ Result<std::string> electBestLog(Partition& partition, const TopicIdPartition& i
   markDiverged(partition);
   partition.isr.clear();
   partition.eligibleLeaders.clear();
-  Elections::lead(partition, best.node, {best.node}, rules);
+  Elections::lead(partition, best.node, {best.node});
   // A reassignment to this replica alone is complete now, and no leader would report that.
   Elections::finishReassignment(partition, judge, rules);
   return loss;
@@ -203,7 +203,7 @@ bool electByComparison(Partition& partition, const TopicIdPartition& id, const R
     case noCandidate:
     case tooFewLogs: return false;
     case allDamaged:  // a damaged leader serves nothing, but the operator can trim its log
-      Elections::lead(partition, candidates.front(), {candidates.front()}, rules);
+      Elections::lead(partition, candidates.front(), {candidates.front()});
       return true;
     case soleInDoubt: return electBestLogExcept({});
     case onlyOlderCopies: return electBestLogExcept(losersOfUncleanElections(partition, id, logs));

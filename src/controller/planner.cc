@@ -37,15 +37,6 @@ constexpr size_t kReplicasByDefault = 3;
 constexpr size_t kConfigValueMax = 32767;
 constexpr size_t kPlanBytesMax = 8 << 20;  // a decision is one log entry, which has a limit
 
-// A node that knows only a lower level ignores retention.policy, and would delete what the policy keeps.
-Result<void> checkPolicyLevel(int16_t level, const metadata::Configs& topicOverrides) {
-  const auto policy = topicOverrides.find("retention.policy");
-  if (policy == topicOverrides.end() || policy->second.empty() || level >= metadata::kClusterVersionSecurityAndTiers)
-    return {};
-  return failure(Error::invalidConfig, "retention.policy needs {} {}; see: mq help upgrading",
-                 metadata::kClusterVersion, metadata::kClusterVersionSecurityAndTiers);
-}
-
 // The records of one decision. What one item brings goes in as a whole or not at all.
 class Records {
  public:
@@ -175,8 +166,6 @@ class TopicMaker {
     if (auto ok = config::checkTopic(settings_.topicDefaults, created.configs); !ok) return ok.failure();
     config::canonicalize(config::topicTable(), created.configs);
     if (auto ok = checkCompacted(topic.name, created.configs); !ok) return ok.failure();
-    if (auto ok = checkPolicyLevel(now_.image.level(metadata::kClusterVersion), created.configs); !ok)
-      return ok.failure();
     if (auto ok = checkTierSettings(now_.image, settings_, topic.name, created.configs); !ok) return ok.failure();
 
     auto placed = place(topic, created.configs);
@@ -549,7 +538,6 @@ Plan<AlterConfigsResponse> Planner::alterConfigs(Now now, const AlterConfigsRequ
       std::vector<Record> item;
       if (resource.type == ResourceType::topic) {
         if (auto ok = checkCompacted(resource.name, next); !ok) return ok;
-        if (auto ok = checkPolicyLevel(now.image.level(metadata::kClusterVersion), next); !ok) return ok;
         if (auto ok = checkTierSettings(now.image, config.settings(), resource.name, next); !ok) return ok;
         item = tierRecordsForSettings(now.image, resource.name, next);
       }
@@ -583,10 +571,10 @@ Result<void> checkFeature(const Image& image, const UpdateFeaturesRequest::Featu
                    "Invalid update version {} for feature {}: the controller does not support the feature.", wish.level,
                    wish.name);
   }
-  if (wish.level > known->levelMax) {
+  if (wish.level < known->levelMin || wish.level > known->levelMax) {
     return failure(Error::invalidUpdateVersion,
-                   "Invalid update version {} for feature {}: the controller supports versions 0-{}.", wish.level,
-                   wish.name, known->levelMax);
+                   "Invalid update version {} for feature {}: the controller supports versions {}-{}.", wish.level,
+                   wish.name, known->levelMin, known->levelMax);
   }
   auto at = image.features().find(wish.name);
   int16_t now = at == image.features().end() ? int16_t{0} : at->second;
@@ -606,8 +594,7 @@ Result<void> checkFeature(const Image& image, const UpdateFeaturesRequest::Featu
 
 }  // namespace
 
-Plan<Result<void>> Planner::updateFeatures(Now now, const UpdateFeaturesRequest& request,
-                                           const std::vector<NodeSettings>& nodes) const {
+Plan<Result<void>> Planner::updateFeatures(Now now, const UpdateFeaturesRequest& request) const {
   Plan<Result<void>> plan;
   auto counts = countOf(request.features, [](const UpdateFeaturesRequest::Feature& f) { return f.name; });
   for (const auto& wish : request.features) {
@@ -617,29 +604,6 @@ Plan<Result<void>> Planner::updateFeatures(Now now, const UpdateFeaturesRequest&
     auto at = now.image.features().find(wish.name);
     if (wish.level == (at == now.image.features().end() ? 0 : at->second)) continue;
     plan.records.push_back(metadata::FeatureRecord{wish.name, wish.level, {}});
-    if (wish.name != metadata::kClusterVersion) continue;
-    if (wish.level == 0 && now.image.unverifiedCount() > 0)
-      return {failure(Error::invalidUpdateVersion,
-                      "{} a replica that has not caught up since its restart. Start all brokers and wait until the "
-                      "cluster is healthy; see: mq help cluster health",
-                      counted(now.image.unverifiedCount(), "partition has", "partitions have")),
-              {}};
-    if (auto fits = checkLevelForDisks(now.image, wish.level); !fits) return {fits.failure(), {}};
-    if (auto fits = checkLevelForSecurityState(now.image, wish.level); !fits) return {fits.failure(), {}};
-    for (const auto& [resource, configs] : now.image.allConfigs()) {
-      if (resource.type == ResourceType::topic && !checkPolicyLevel(wish.level, *configs))
-        return {
-            failure(Error::invalidUpdateVersion, "{} {} does not support retention.policy; unset it on the topic {}",
-                    wish.name, wish.level, resource.name),
-            {}};
-    }
-    auto heads = tierRecordsForLevel(now.image, wish.level);
-    if (!heads) return {heads.failure(), {}};
-    std::ranges::move(*heads, std::back_inserter(plan.records));
-    auto links = linkRecordsForLevel(now.image, wish.level);
-    if (!links) return {links.failure(), {}};
-    std::ranges::move(*links, std::back_inserter(plan.records));
-    std::ranges::move(clusterVersionChange(now, wish.level, nodes), std::back_inserter(plan.records));
   }
   if (!plan.records.empty() && now.space == Space::none) return {noSpace(), {}};
   if (request.validateOnly) plan.records.clear();

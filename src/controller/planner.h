@@ -60,9 +60,7 @@ class Planner {
   Plan<DeleteTopicsResponse> deleteTopics(Now now, const DeleteTopicsRequest& request) const;
   Plan<CreatePartitionsResponse> createPartitions(Now now, const CreatePartitionsRequest& request) const;
   Plan<AlterConfigsResponse> alterConfigs(Now now, const AlterConfigsRequest& request) const;
-  // `nodes`: the settings of all nodes; they are recorded together with a rise of cluster.version.
-  Plan<Result<void>> updateFeatures(Now now, const UpdateFeaturesRequest& request,
-                                    const std::vector<NodeSettings>& nodes = {}) const;
+  Plan<Result<void>> updateFeatures(Now now, const UpdateFeaturesRequest& request) const;
   Plan<EnsureTopicsResponse> ensureTopics(Now now, const EnsureTopicsRequest& request) const;
   Plan<Result<ProducerIdBlock>> allocateProducerIds(Now now) const;
 
@@ -80,6 +78,8 @@ class Planner {
   // planner_settings.cc: the nodes' safety settings (safety_settings.h).
   Plan<Result<void>> recordSettings(Now now, const NodeSettings& settings) const;
   Plan<std::monostate> forgetSettings(Now now) const;  // of nodes that have left the cluster
+  // The first entry of a controller raises cluster.version to its minimum, and makes the partitions obey that level.
+  std::vector<metadata::Record> takeOffice(const metadata::Image& image) const;
 
   // planner_balance.cc: leaders away from hot brokers and back to their preferred replicas, some at a time.
   // The second function moves only these partitions, and only back.
@@ -111,25 +111,12 @@ class Planner {
  private:
   Plan<Result<BrokerState>> relieve(Now now, metadata::Broker stalled) const;
   std::vector<metadata::Record> withConsequences(Now now, std::vector<metadata::Record> configs) const;
-  std::vector<metadata::Record> clusterVersionChange(Now now, int16_t level,
-                                                     const std::vector<NodeSettings>& nodes) const;
 
   PlannerOptions options_;
 };
 
 Failure noSpace();
 
-// Refuses while cluster.version is too low for ACLs, users and quotas.
-Result<void> checkSecurityLevel(const metadata::Image& image);
-// Refuses a level of cluster.version that is too low for those that exist.
-Result<void> checkLevelForSecurityState(const metadata::Image& image, int16_t level);
-
-// The same two for brokers with several disks.
-Result<void> checkDisksLevel(const metadata::Image& image, NodeId broker);
-Result<void> checkLevelForDisks(const metadata::Image& image, int16_t level);
-
-// Refuses a level that is too low for the links that exist, or removes what deleted links have left.
-Result<std::vector<metadata::Record>> linkRecordsForLevel(const metadata::Image& image, int16_t level);
 // Keeps the name of a promoted topic, so that its link does not copy it again.
 std::optional<metadata::Record> linkRecordForDeletion(const metadata::Image& image, const metadata::Topic& topic);
 

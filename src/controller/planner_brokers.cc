@@ -8,7 +8,6 @@
 #include "controller/comeback.h"
 #include "controller/elections.h"
 #include "controller/impaired_replicas.h"
-#include "controller/older_leaders.h"
 #include "controller/outage.h"
 #include "controller/planner.h"
 
@@ -34,9 +33,6 @@ Result<void> check(const Image& image, const BrokerRegistration& registration) {
   if (registration.id.value() < 0 || registration.incarnation.isZero() || registration.listeners.empty())
     return failure(Error::invalidRegistration, "broker {}: a registration needs an id, an incarnation and a listener",
                    registration.id);
-  if (registration.hasSeveralDisks) {
-    if (auto ok = checkDisksLevel(image, registration.id); !ok) return ok;
-  }
   auto isTooLong = [](std::string_view text) { return text.size() > INT16_MAX; };  // for Metadata responses
   auto hasLongName = [&](const metadata::Listener& one) { return isTooLong(one.name) || isTooLong(one.host); };
   if (isTooLong(registration.rack.value_or("")) || isTooLong(registration.peer.host) ||
@@ -49,13 +45,6 @@ Result<void> check(const Image& image, const BrokerRegistration& registration) {
       return failure(Error::invalidRegistration, "broker {}: two listeners have the same name", registration.id);
   }
   return {};
-}
-
-// A heartbeat of `sender` has arrived.
-void settleUnverified(Partition& partition, const TopicIdPartition& id, NodeId sender, const ReplicaLogs* logs,
-                      const Elections::Judge& judge, const PartitionRules& rules) {
-  if (logs != nullptr) electByComparison(partition, id, *logs, judge, rules);
-  if (partition.leader == sender) older_leaders::settleUnverified(partition, rules);
 }
 
 bool isAwaitedAsLeader(const Image& image, NodeId broker) {
@@ -105,27 +94,6 @@ std::string stallOf(const Now& now, const Broker& broker, const Vitals& vitals,
 
 }  // namespace
 
-Result<void> checkDisksLevel(const Image& image, NodeId broker) {
-  const int16_t level = image.level(metadata::kClusterVersion);
-  if (level >= metadata::kClusterVersionDisksAndLinks) return {};
-  return failure(Error::invalidRegistration,
-                 "broker {0} has several disks, which need {1} {2}, and the cluster is at {3}. Start it with one "
-                 "directory, upgrade all nodes, and run: mq cluster finalize {1}={2}",
-                 broker, metadata::kClusterVersion, metadata::kClusterVersionDisksAndLinks, level);
-}
-
-Result<void> checkLevelForDisks(const Image& image, int16_t level) {
-  for (const auto& [id, broker] : image.brokers()) {
-    if (broker->hasSeveralDisks && level < metadata::kClusterVersionDisksAndLinks)
-      return failure(
-          Error::invalidUpdateVersion,
-          "{} {} does not support several disks. Move the replicas of broker {} to its data.dir, and restart "
-          "it without the other disks; see: mq help disk drain",
-          metadata::kClusterVersion, level, id);
-  }
-  return {};
-}
-
 Plan<Result<RegisteredBroker>> Planner::registerBroker(Now now, const BrokerRegistration& registration) const {
   if (auto ok = check(now.image, registration); !ok) return {ok.failure(), {}};
   const Broker* present = now.image.broker(registration.id);
@@ -154,8 +122,7 @@ Plan<Result<RegisteredBroker>> Planner::registerBroker(Now now, const BrokerRegi
   plan.response = RegisteredBroker{next.epoch};
   plan.records.push_back(metadata::recordOf(next));
   config::BrokerSettings settings = effective(now.image).settings();
-  const auto lowered = registration.isOlderRelease ? older_leaders::lowerLevel(now.image, plan.records) : nullptr;
-  Elections elections(lowered ? *lowered : now.image, settings);
+  Elections elections(now.image, settings);
   const auto isAffected = [&](const Partition& partition) { return has(partition.replicas, next.id); };
   append(plan.records, elections.change(isAffected, comebackOf(now.image, next, registration)));
   return plan;
@@ -185,10 +152,8 @@ Plan<std::monostate> Planner::fence(Now now, const std::map<NodeId, std::string>
                                                         [&](NodeId node) { return gone.contains(node); });
                            },
                            [&](Partition& partition, const PartitionRules& rules, const TopicIdPartition&) {
-                             const std::vector<NodeId> isrBefore = partition.isr;
                              for (NodeId node : gone) Elections::leave(partition, node);
                              Elections::elect(partition, alive, rules);
-                             older_leaders::keepSecondCandidate(partition, isrBefore, rules);
                            }));
   return plan;
 }
@@ -206,10 +171,7 @@ Plan<Result<BrokerState>> Planner::relieve(Now now, Broker stalled) const {
     rules.unclean = false;
     Partition without = partition;
     Elections::leave(without, stalled.id);
-    if (Elections::elect(without, others, rules)) {
-      older_leaders::keepSecondCandidate(without, partition.isr, rules);
-      partition = std::move(without);
-    }
+    if (Elections::elect(without, others, rules)) partition = std::move(without);
     stillLeads |= partition.leader == stalled.id;
   };
   if (!before.fenced || before.whyStalled.empty())
@@ -228,13 +190,6 @@ Plan<Result<BrokerState>> Planner::heartbeat(Now now, const BrokerHeartbeat& bea
   const Broker* broker = now.image.broker(beat.id);
   if (!broker || broker->epoch != beat.epoch)
     return {failure(Error::staleBrokerEpoch, "broker {} is not registered with epoch {}", beat.id, beat.epoch), {}};
-  // It may have registered with a controller of its own release.
-  if (std::vector<Record> records; beat.isOlderRelease && now.space != Space::none) {
-    if (const auto lowered = older_leaders::lowerLevel(now.image, records)) {
-      append(records, older_leaders::dropAllEligible(Elections(*lowered, effective(now.image).settings())));
-      return {BrokerState{.isFenced = broker->fenced, .isStalled = !broker->whyStalled.empty()}, std::move(records)};
-    }
-  }
   auto dependants = [&] {
     return dependantsOf(now.image, Elections(now.image, effective(now.image).settings()), beat.id);
   };
@@ -267,26 +222,24 @@ Plan<Result<BrokerState>> Planner::heartbeat(Now now, const BrokerHeartbeat& bea
                                 if (Elections::elect(without, alive, rules)) partition = std::move(without);
                               } else {
                                 Elections::elect(partition, alive, rules);
-                                settleUnverified(partition, id, beat.id, now.logs, alive, rules);
+                                if (now.logs != nullptr) electByComparison(partition, id, *now.logs, alive, rules);
                               }
                             }));
     plan.response = BrokerState{.isFenced = next.fenced, .mayStop = beat.wantsStop};
     return plan;
   }
-  const bool leadsUnverified = now.image.leadsUnverified(beat.id);
-  if ((leadsUnverified || !beat.logs.empty()) && broker->mayHold() && now.space != Space::none) {
+  if (!beat.logs.empty() && now.logs != nullptr && broker->mayHold() && now.space != Space::none) {
     auto alive = [&](NodeId node) { return mayLead(now.image, node); };
     auto isUnsettled = [&](const Partition& partition) {
       return !partition.unverified.empty() && has(partition.replicas, beat.id);
     };
     auto settle = [&](Partition& partition, const PartitionRules& rules, const TopicIdPartition& id) {
-      settleUnverified(partition, id, beat.id, now.logs, alive, rules);
+      electByComparison(partition, id, *now.logs, alive, rules);
     };
     std::set<TopicIdPartition> reported;
     for (const ReplicaLog& log : beat.logs) reported.insert(log.id);
     const Elections elections(now.image, effective(now.image).settings());
-    plan.records =
-        leadsUnverified ? elections.change(isUnsettled, settle) : elections.change(reported, isUnsettled, settle);
+    plan.records = elections.change(reported, isUnsettled, settle);
   }
   if (plan.records.empty() && !beat.vitals.disks.empty() && now.space != Space::none)
     plan.records = withoutSlowReplicas(now, Elections(now.image, effective(now.image).settings()), beat);

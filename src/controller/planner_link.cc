@@ -34,10 +34,6 @@ Result<void> checkLinkRequest(const AlterLinkRequest& request) {
 
 using ItemKind = metadata::LinkItem::Kind;
 
-bool storesLinkItems(const metadata::Image& image) {
-  return image.level(metadata::kClusterVersion) >= metadata::kClusterVersionLinkItems;
-}
-
 class LinkChange {
  public:
   LinkChange(const Planner& planner, const Now& now, const AlterLinkRequest& request)
@@ -73,13 +69,6 @@ class LinkChange {
 
   Result<void> create() {
     const metadata::Link& link = request_.link;
-    if (const int16_t level = image_->level(metadata::kClusterVersion);
-        level < metadata::kClusterVersionDisksAndLinks) {
-      return failure(Error::invalidRequest,
-                     "links need {} {}, and the cluster is at {}. Upgrade every node, then raise the level; see: mq "
-                     "help upgrading",
-                     metadata::kClusterVersion, metadata::kClusterVersionDisksAndLinks, level);
-    }
     if (link.name.empty() || link.sourceCluster.empty() || link.bytesPerSecond < 0)
       return failure(Error::invalidRequest, "a link needs a name, its source's cluster id and a rate of at least 0");
     if (link.sourceCluster == image_->clusterId().toString())
@@ -102,12 +91,10 @@ class LinkChange {
         records_.emplace_back(metadata::LinkedGroupRecord{name(), group, hasMoved, {}});
       if (!hasMoved) items.push_back({{ItemKind::group, group}});
     }
-    if (storesLinkItems(*image_)) addItems(std::move(items));
+    addItems(std::move(items));
   }
 
   Result<void> setItems() {
-    if (!storesLinkItems(*image_))
-      return failure(Error::invalidRequest, "{} was lowered meanwhile", metadata::kClusterVersion);
     for (const metadata::LinkItemChange& change : request_.items)
       if (change.isNew && image_->links().item(name(), change.item.kind, change.item.name) != nullptr)
         return failure(Error::invalidRequest, "the broker's metadata of the link {} is out of date", name());
@@ -212,35 +199,9 @@ Plan<Result<void>> Planner::alterLink(Now now, const AlterLinkRequest& request) 
 std::optional<metadata::Record> linkRecordForDeletion(const metadata::Image& image, const metadata::Topic& topic) {
   const metadata::LinkedTopicRef linked = image.links().topic(topic.id);
   const metadata::Link* link = linked && linked->isTakenOver() ? image.links().byName.find(linked->link) : nullptr;
-  if (link == nullptr || !storesLinkItems(image)) return std::nullopt;
+  if (link == nullptr) return std::nullopt;
   const metadata::LinkItemChange name{{ItemKind::topic, topic.name}, metadata::LinkItemState{.isOwn = true}};
   return metadata::recordOf(*link, std::span(&name, 1));
-}
-
-Result<std::vector<metadata::Record>> linkRecordsForLevel(const metadata::Image& image, int16_t level) {
-  std::vector<metadata::Record> records;
-  if (level >= metadata::kClusterVersionLinkItems) return records;
-  for (const auto& [name, link] : image.links().byName) {
-    std::vector<metadata::LinkItemChange> items = metadata::itemsOf(image.links(), name);
-    for (metadata::LinkItemChange& each : items) each.state.reset();
-    if (!items.empty()) records.push_back(metadata::recordOf(link, items));
-  }
-  if (level >= metadata::kClusterVersionDisksAndLinks) return records;
-  if (!image.links().byName.empty()) {
-    return failure(Error::invalidUpdateVersion, "{} {} does not support links. Delete the link {} first",
-                   metadata::kClusterVersion, level, image.links().byName.begin()->first);
-  }
-  for (const auto& [id, topic] : image.links().topics) {
-    for (int32_t index = 0; index < std::ssize(topic->partitions); ++index) {
-      for (const metadata::Truncation& truncation : topic->partition(index)->truncations) {
-        if (std::ranges::count(image.partition({id, index})->replicas, truncation.node) == 0) continue;
-        return failure(Error::invalidUpdateVersion, "broker {} has yet to truncate {}-{}; start it, then try again",
-                       truncation.node, image.topic(id)->name, index);
-      }
-    }
-    records.emplace_back(metadata::LinkedTopicRecord{.topicId = id, .isRemoved = true});
-  }
-  return records;
 }
 
 }  // namespace mq::controller

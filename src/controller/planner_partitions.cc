@@ -5,7 +5,6 @@
 
 #include "controller/elections.h"
 #include "controller/impaired_replicas.h"
-#include "controller/older_leaders.h"
 #include "controller/placement.h"
 #include "controller/planner.h"
 
@@ -120,11 +119,10 @@ static Partition withoutDisk(const Now& now, const Partition& present, NodeId br
     if (candidatesOf(next) == std::vector{broker})
       metadata::doubtSoleCandidate(next);
     else
-      Elections::doubt(next, broker, true);
+      Elections::doubt(next, broker);
     metadata::doubtOlderCopyIfAlone(next);
   }
   Elections::elect(next, [&](NodeId node) { return mayLead(now.image, node); }, rules);
-  if (!isForgotten) older_leaders::keepSecondCandidate(next, present.isr, rules);
   Elections::setLeader(next, next.leader);
   return next;
 }
@@ -158,7 +156,7 @@ Plan<AlterPartitionsResponse> Planner::withdrawReplicas(Now now, const WithdrawR
       return {};
     }
     Partition next = *present;
-    Elections::doubt(next, request.broker, true);
+    Elections::doubt(next, request.broker);
     metadata::doubtOlderCopyIfAlone(next);
     std::erase(next.away, request.broker);
     if (!Elections::elect(next, others, rules)) {
@@ -263,7 +261,6 @@ Plan<AlterReassignmentsResponse> Planner::alterReassignments(Now now, const Alte
     next.replicas = back;
     next.adding.clear();
     next.removing.clear();
-    next.directories.clear();
     Elections::setInSync(next, isr, rules);
     if (next.leader != kNoNode && !has(back, next.leader)) Elections::setLeader(next, kNoNode);
     Elections::elect(next, alive, rules);
@@ -305,7 +302,6 @@ Plan<AlterReassignmentsResponse> Planner::alterReassignments(Now now, const Alte
     next.replicas = all;
     next.adding = adding;
     next.removing = removing;
-    next.directories.clear();
     Elections::setInSync(next, isr, rules);
     if (next.leader != kNoNode && !has(all, next.leader)) Elections::setLeader(next, kNoNode);
     Elections::elect(next, alive, rules);

@@ -44,24 +44,8 @@ void planAclDeletions(const metadata::Acls& acls, const std::vector<metadata::Ac
 
 }  // namespace
 
-Result<void> checkLevelForSecurityState(const metadata::Image& image, int16_t level) {
-  const metadata::SecurityState& state = image.security();
-  if (level >= metadata::kClusterVersionSecurityAndTiers) return {};
-  if (!state.firstAdmin.empty() || !state.loginSecret.empty()) {
-    return failure(
-        Error::invalidUpdateVersion,
-        "{} {} does not support logins, and this cluster has had a SASL listener; the level cannot go below {}",
-        metadata::kClusterVersion, level, metadata::kClusterVersionSecurityAndTiers);
-  }
-  if (state.acls->empty() && state.users->empty() && state.quotas->empty()) return {};
-  return failure(Error::invalidUpdateVersion,
-                 "{} {} does not support ACLs, users or quotas. Remove them first (ACLs: {}, users: {}, quotas: {})",
-                 metadata::kClusterVersion, level, state.acls->size(), state.users->size(), state.quotas->size());
-}
-
 Plan<Result<AlterSecurityResponse>> Planner::alterSecurity(Now now, const AlterSecurityRequest& request) const {
   const metadata::SecurityState& state = now.image.security();
-  if (auto ok = checkSecurityLevel(now.image); !ok) return {ok.failure(), {}};
   if (hasOverlongText(request))
     return {failure(Error::invalidRequest, "a name or value is longer than {} bytes", kSecurityTextBytesMax), {}};
   if (request.deleteAcls.size() * state.acls->size() > kAclComparisonsMax) {
@@ -95,16 +79,6 @@ Plan<Result<AlterSecurityResponse>> Planner::alterSecurity(Now now, const AlterS
   }
   if (request.validateOnly) plan.records.clear();
   return {std::move(plan.response), std::move(plan.records)};
-}
-
-Result<void> checkSecurityLevel(const metadata::Image& image) {
-  const int16_t level = image.level(metadata::kClusterVersion);
-  if (level >= metadata::kClusterVersionSecurityAndTiers) return {};
-  return failure(
-      Error::unsupportedVersion,
-      "ACLs, users and quotas need {} {}, and the cluster is at {}. Upgrade every node, then raise the level; "
-      "see: mq help security",
-      metadata::kClusterVersion, metadata::kClusterVersionSecurityAndTiers, level);
 }
 
 }  // namespace mq::controller

@@ -1,8 +1,7 @@
-// Decisions about the nodes' safety settings, and about the feature level that they wait for.
+// Decisions about the nodes' safety settings, and about the metadata that a controller takes over.
 #include <algorithm>
 
 #include "controller/elections.h"
-#include "controller/older_leaders.h"
 #include "controller/planner.h"
 #include "controller/safety_settings.h"
 #include "controller/unsynced_brokers.h"
@@ -38,19 +37,17 @@ bool changesConfig(const std::vector<metadata::Record>& records, std::string_vie
 
 // Adds what elections must know of a change of settings to the same entry.
 std::vector<metadata::Record> Planner::withConsequences(Now now, std::vector<metadata::Record> configs) const {
-  const bool changesMinimum = changesConfig(configs, "min.insync.replicas");
-  if (!changesMinimum && !changesConfig(configs, "durability")) return configs;
+  if (!changesConfig(configs, "durability")) return configs;
   const metadata::ImageRef next =
       metadata::apply(std::make_shared<const metadata::Image>(now.image), configs, now.index, now.image.epoch()).image;
   const Elections before(now.image, effective(now.image).settings()), after(*next, effective(*next).settings());
-  if (changesMinimum) std::ranges::move(older_leaders::dropAllEligible(after), std::back_inserter(configs));
   std::ranges::move(markUnsynced(now.image, before, after), std::back_inserter(configs));
   return configs;
 }
 
 Plan<Result<void>> Planner::recordSettings(Now now, const NodeSettings& settings) const {
   std::vector<metadata::Record> records;
-  if (now.image.level(metadata::kClusterVersion) >= 1 && isInCluster(now.image, settings.node))
+  if (isInCluster(now.image, settings.node))
     storeNodeFile(records, now.image, settings.node, configsOf(settings.safety));
   if (!records.empty() && now.space == Space::none) return {noSpace(), {}};
   return {{}, withConsequences(now, std::move(records))};
@@ -64,16 +61,20 @@ Plan<std::monostate> Planner::forgetSettings(Now now) const {
   return {{}, withConsequences(now, std::move(records))};
 }
 
-// At level 0 the metadata holds nothing that an older release would misread.
-std::vector<metadata::Record> Planner::clusterVersionChange(Now now, int16_t level,
-                                                            const std::vector<NodeSettings>& nodes) const {
-  std::vector<metadata::Record> records;
-  if (level == 0) {
-    for (NodeId node : nodesWithRecordedSettings(now.image)) storeNodeFile(records, now.image, node, {});
-  } else {
-    for (const NodeSettings& node : nodes) storeNodeFile(records, now.image, node.node, configsOf(node.safety));
-  }
-  return withConsequences(now, std::move(records));
+// Below level 5, an unverified replica stayed in the ISR until the leader's next heartbeat. The controller of 0.9.0
+// leaves such replicas there when it raises the level, so this looks for them at every level.
+std::vector<metadata::Record> Planner::takeOffice(const metadata::Image& image) const {
+  const auto isMixed = [](const metadata::Partition& partition) {
+    const auto isUnverified = [&](NodeId node) { return partition.unverified.contains(node); };
+    return std::ranges::any_of(partition.isr, isUnverified) && !std::ranges::all_of(partition.isr, isUnverified);
+  };
+  const auto leave = [](metadata::Partition& partition, const PartitionRules&, const TopicIdPartition&) {
+    for (const NodeId node : partition.unverified.nodes()) Elections::leave(partition, node);
+  };
+  std::vector<metadata::Record> records = Elections(image, effective(image).settings()).change(isMixed, leave);
+  if (image.level(metadata::kClusterVersion) < metadata::kClusterVersionMin)
+    records.emplace_back(metadata::FeatureRecord{metadata::kClusterVersion, metadata::kClusterVersionMin, {}});
+  return records;
 }
 
 }  // namespace mq::controller

@@ -10,15 +10,6 @@ namespace {
 
 bool isTieredTopic(const metadata::Configs& overrides) { return config::resolveTopic({}, overrides).remoteStorage; }
 
-Result<void> checkTierLevel(const metadata::Image& image) {
-  const int16_t level = image.level(metadata::kClusterVersion);
-  if (level >= metadata::kClusterVersionSecurityAndTiers) return {};
-  return failure(Error::invalidConfig,
-                 "tiered storage needs {} {}, and the cluster is at {}. Upgrade every node, then raise the level; see: "
-                 "mq help tiering",
-                 metadata::kClusterVersion, metadata::kClusterVersionSecurityAndTiers, level);
-}
-
 // The head that results from a leader's proposal.
 Result<metadata::TierHead> nextTierHead(const metadata::Image& image, NodeId broker,
                                         const AlterTierRequest::Partition& asked) {
@@ -63,7 +54,7 @@ Result<void> checkTierSettings(const metadata::Image& image, const config::Broke
     }
     if (name == "__consumer_offsets" || name == "__transaction_state")
       return failure(Error::invalidConfig, "remote.storage.enable cannot be true for the internal topic {}", name);
-    return checkTierLevel(image);
+    return {};
   }
   if (settings.remoteStorage || !was || settings.remoteDeleteOnDisable) return {};
   const metadata::TopicRef topic = image.topic(name);
@@ -102,25 +93,6 @@ std::vector<metadata::Record> tierRecordsForDeletion(const metadata::Image& imag
   for (int32_t index = 0; index < topic.partitionCount(); ++index)
     purge.sequences.push_back(image.tierHead({topic.id, index})->sequence);
   return {std::move(purge)};
-}
-
-Result<std::vector<metadata::Record>> tierRecordsForLevel(const metadata::Image& image, int16_t level) {
-  std::vector<metadata::Record> records;
-  if (level >= metadata::kClusterVersionSecurityAndTiers) return records;
-  for (const auto& [resource, configs] : image.allConfigs()) {
-    if (resource.type != metadata::ResourceType::topic || !isTieredTopic(*configs)) continue;
-    return failure(Error::invalidUpdateVersion,
-                   "{} {} does not support tiered storage, and the topic {} is tiered. Run: mq tier recall {}",
-                   metadata::kClusterVersion, level, resource.name, resource.name);
-  }
-  if (!image.tierPurges().empty()) {
-    return failure(Error::invalidUpdateVersion,
-                   "the objects of the deleted topic {} are still being removed from tiered storage; try again later",
-                   image.tierPurges().begin()->second.name);
-  }
-  for (const auto& [id, head] : image.tierHeads())
-    records.push_back(metadata::recordOf(id, {.sequence = -1, .manifest = {}}));
-  return records;
 }
 
 Plan<AlterPartitionsResponse> Planner::alterTier(Now now, const AlterTierRequest& request) const {

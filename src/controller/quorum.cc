@@ -68,21 +68,19 @@ std::optional<std::string> whyNoQuorum(const raft::Core& core, NodeId self, cons
   return fmt::format("node {} knows no active controller", self);
 }
 
-Co<Result<std::vector<NodeSettings>>> settingsOfOthers(Peers& peers, metadata::ImageRef image, NodeId self,
-                                                       ConfirmedFeature feature, int16_t level) {
+Co<Result<void>> checkOthersSupport(Peers& peers, metadata::ImageRef image, NodeId self, ConfirmedFeature feature,
+                                    int16_t level) {
   std::set<NodeId> others;
   for (const auto* members : {&image->voters(), &image->observers()})
     for (const metadata::Voter& member : *members) others.insert(member.id);
   for (const auto& [id, broker] : image->brokers()) others.insert(id);
   others.erase(self);
-  std::vector<NodeSettings> settings;
   for (NodeId node : others) {
     try {
       const NodeStatus status = co_await peers.status(node, 2s);
       if (status.*feature.supported < level)
         co_return failure(Error::invalidUpdateVersion, "Node {} does not support {} {}. Upgrade it first.", node,
                           feature.name, level);
-      settings.push_back({node, status.settings.safety});
     } catch (...) {
       co_return failure(
           Error::invalidUpdateVersion,
@@ -90,7 +88,7 @@ Co<Result<std::vector<NodeSettings>>> settingsOfOthers(Peers& peers, metadata::I
           feature.name, level, describe(caughtException()));
     }
   }
-  co_return settings;
+  co_return Result<void>();
 }
 
 bool votes(const raft::Membership& members, NodeId node) {

@@ -33,10 +33,10 @@ inline constexpr ConfirmedFeature kConfirmedFeatures[] = {
     {metadata::kClusterVersion, metadata::kClusterVersionMax, &NodeStatus::clusterVersionMax},
     {metadata::kShareVersion, metadata::kShareVersionMax, &NodeStatus::shareVersionMax},
     {metadata::kStreamsVersion, metadata::kStreamsVersionMax, &NodeStatus::streamsVersionMax}};
-// Asks every other node of the cluster for its settings. Fails if one is unreachable or does not support `level` of
-// the feature. `peers` outlive the promise.
-Co<Result<std::vector<NodeSettings>>> settingsOfOthers(Peers& peers, metadata::ImageRef image, NodeId self,
-                                                       ConfirmedFeature feature, int16_t level);
+// Fails if another node of the cluster is unreachable or does not support `level` of the feature. `peers` outlive the
+// promise.
+Co<Result<void>> checkOthersSupport(Peers& peers, metadata::ImageRef image, NodeId self, ConfirmedFeature feature,
+                                    int16_t level);
 
 bool votes(const raft::Membership& members, NodeId node);
 // Whom a node asks for its place in the quorum, those that are likely to lead first. `named`: by another node.

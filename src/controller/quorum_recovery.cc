@@ -47,23 +47,6 @@ metadata::ImageRef replayed(const metadata::ImageRef& image, Bytes data, raft::P
   return metadata::apply(image, *records, at.index, at.term).image;
 }
 
-// Includes entries that may not be committed: the survivor cannot tell, and they may have been acknowledged.
-metadata::ImageRef imageOfWholeLog(const RaftLog& log) {
-  metadata::ImageRef image = metadata::emptyImage();
-  if (auto snapshot = log.readSnapshot()) image = replayed(image, snapshot->data, snapshot->id);
-  for (int64_t next = log.snapshot().index + 1; next <= log.lastIndex();) {
-    for (const LogEntry& entry : log.read(next, log.lastIndex() + 1, kReplayBytes)) {
-      next = entry.index + 1;
-      if (entry.type == raft::EntryType::records) image = replayed(image, entry.data, {entry.index, entry.term});
-      auto members = entry.type == raft::EntryType::membership ? raft::decodeMembership(entry.data) : std::nullopt;
-      if (!members) continue;
-      const std::vector<metadata::Record> cluster = {clusterRecord(image->clusterId(), *members)};
-      image = metadata::apply(image, cluster, entry.index, entry.term).image;
-    }
-  }
-  return image;
-}
-
 // Every broker must register again, so no partition has a leader. Former voters stop being candidates wherever another
 // replica is one: the operator has said that they are lost.
 std::vector<metadata::Record> withoutLeaders(const metadata::Image& image, int32_t skippedEpochs,
@@ -81,8 +64,8 @@ std::vector<metadata::Record> withoutLeaders(const metadata::Image& image, int32
       }
       // The survivor's ISR may be outdated, so even a replica that stopped cleanly must be compared.
       const std::vector<NodeId> candidates = candidatesOf(next);
-      const bool comparesLogs = image.level(metadata::kClusterVersion) >= 1 && candidates.size() > 1;
-      next.unverified = comparesLogs ? metadata::UnverifiedReplicas(candidates) : metadata::UnverifiedReplicas();
+      next.unverified =
+          candidates.size() > 1 ? metadata::UnverifiedReplicas(candidates) : metadata::UnverifiedReplicas();
       next.leader = kNoNode;
       markDiverged(next);
       if (std::max(next.leaderEpoch.value(), next.partitionEpoch) > INT32_MAX - skippedEpochs)
@@ -114,6 +97,24 @@ void forgetOtherSettings(const metadata::Image& image, NodeId survivor, std::vec
 
 }  // namespace
 
+metadata::ImageRef imageOfWholeLog(const RaftLog& log, std::string_view only) {
+  metadata::ImageRef image = metadata::emptyImage();
+  if (auto snapshot = log.readSnapshot()) image = replayed(image, snapshot->data, snapshot->id);
+  for (int64_t next = log.snapshot().index + 1; next <= log.lastIndex();) {
+    for (const LogEntry& entry : log.read(next, log.lastIndex() + 1, kReplayBytes)) {
+      next = entry.index + 1;
+      const bool isWanted = image->clusterId().isZero() || asText(entry.data).contains(only);
+      if (entry.type == raft::EntryType::records && isWanted)
+        image = replayed(image, entry.data, {entry.index, entry.term});
+      auto members = entry.type == raft::EntryType::membership ? raft::decodeMembership(entry.data) : std::nullopt;
+      if (!members) continue;
+      const std::vector<metadata::Record> cluster = {clusterRecord(image->clusterId(), *members)};
+      image = metadata::apply(image, cluster, entry.index, entry.term).image;
+    }
+  }
+  return image;
+}
+
 bool isRecoveryTerm(int64_t term) { return term > 0 && term % kRecoveryTermStep == 0; }
 
 bool isRivalRecovery(int64_t own, int64_t other) { return recoveryRoundOf(other) >= recoveryRoundOf(own); }
@@ -142,12 +143,9 @@ QuorumRecovery planQuorumRecovery(const RaftLog& log, int64_t seenTerm, Prng& ra
   const auto generations = static_cast<int32_t>(raft::generationOf(term) - raft::generationOf(log.lastTerm()));
   std::vector<metadata::Record> changes = withoutLeaders(*image, generations * kSkippedEpochs, recovery);
   forgetOtherSettings(*image, log.node(), changes);
-  // A lost change may have raised a retention. Below this level, a node may not know the setting.
-  recovery.pausesCleanup = image->level(metadata::kClusterVersion) >= metadata::kClusterVersionSecurityAndTiers;
-  if (recovery.pausesCleanup) {
-    changes.emplace_back(metadata::ConfigRecord{
-        static_cast<int8_t>(metadata::ResourceType::broker), "", "log.cleanup.paused", "true", {}});
-  }
+  // A lost change may have raised a retention.
+  changes.emplace_back(metadata::ConfigRecord{
+      static_cast<int8_t>(metadata::ResourceType::broker), "", "log.cleanup.paused", "true", {}});
   // The former voters regain their votes when they return. A single one would only make a quorum of two.
   if (recovery.formerVoters.size() > 1)
     for (NodeId voter : recovery.formerVoters)

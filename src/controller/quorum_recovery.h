@@ -23,11 +23,14 @@ struct QuorumRecovery {
   size_t topics = 0;
   std::vector<NodeId> formerVoters;
   bool wasVoter = false;
-  bool pausesCleanup = false;
   std::vector<TopicPartition> atRisk;   // a former voter held a replica, and is no longer counted on
   std::vector<TopicPartition> offline;  // only former voters hold all committed records
   Snapshot snapshot;
 };
+
+// Includes entries that may not be committed: the node cannot tell, and they may have been acknowledged. With `only`,
+// it is quick and has just the snapshot, the cluster's id, its members and the entries that contain that text.
+metadata::ImageRef imageOfWholeLog(const RaftLog& log, std::string_view only = {});
 
 // Changes nothing. Throws kj::Exception with one line if the log names no cluster or cannot be decoded.
 // `seenTerm` is from the file `metadata-position`, or 0.

@@ -147,8 +147,7 @@ struct BrokerRegistration {
   Uuid stoppedIncarnation = {};
   std::vector<TopicIdPartition> away = {};  // its replicas on disks that have failed or are missing
   bool hasSeveralDisks = false;
-  bool isCordoned = false;      // as in metadata::Broker
-  bool isOlderRelease = false;  // see older_leaders.h
+  bool isCordoned = false;  // as in metadata::Broker
 };
 struct RegisteredBroker {
   int64_t epoch = -1;
@@ -222,7 +221,6 @@ struct BrokerHeartbeat {
   Vitals vitals = {};
   // With wantsStop: the stop begins only if it needs no other hand-overs. Unset: it begins in any case.
   std::optional<std::vector<HandOver>> prepared = {};
-  bool isOlderRelease = false;  // see older_leaders.h
 };
 struct BrokerState {
   bool isFenced = false;
@@ -429,7 +427,7 @@ struct AlterLinkRequest {
     restart,      // empties partitions that may have missed tombstones, or end below the source's start
     truncated,    // broker: it has carried out the Truncation of that leaderEpoch
 
-    setItems,  // items and access, in one entry. From cluster.version 4
+    setItems,  // items and access, in one entry
   };
   struct Partition {
     int32_t index = 0;

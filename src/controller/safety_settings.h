@@ -18,7 +18,7 @@ namespace mq::controller {
 SafetySettings safetyOf(const config::TopicSettings& defaults);
 
 // Returns `own` with the three settings as the cluster enforces them. They stay as they are while the image has no
-// recorded values: on a single node, and at cluster.version 0.
+// recorded values, as on a single node.
 config::TopicSettings enforcedTopicDefaults(const config::TopicSettings& own, const metadata::Image& image);
 // Whether enforcedTopicDefaults() may have changed.
 bool changesSafetySettings(const metadata::Delta& delta);

@@ -1,4 +1,4 @@
-// What tiered storage adds to the planner's decisions about topics and feature levels. Pure.
+// What tiered storage adds to the planner's decisions about topics. Pure.
 #pragma once
 #include <string_view>
 #include <vector>
@@ -17,7 +17,5 @@ Result<void> checkTierSettings(const metadata::Image& image, const config::Broke
 std::vector<metadata::Record> tierRecordsForSettings(const metadata::Image& image, std::string_view name,
                                                      const metadata::Configs& next);
 std::vector<metadata::Record> tierRecordsForDeletion(const metadata::Image& image, const metadata::Topic& topic);
-// Refuses a level of cluster.version that is too low for the tiered topics.
-Result<std::vector<metadata::Record>> tierRecordsForLevel(const metadata::Image& image, int16_t level);
 
 }  // namespace mq::controller

@@ -96,8 +96,8 @@ class AccessPlanner : AccessInputs {
   static constexpr size_t kRemovalsMax = 500;  // the controller compares each with all ACLs
 
   bool isCutOver() const { return !taken_.empty() && copies_.empty(); }
-  // Quotas, and the ACLs of other resources than topics. Without items, one that was removed here looks like a new one.
-  bool copiesOthers() const { return taken_.empty() || (!copies_.empty() && storesItems(image)); }
+  // Quotas, and the ACLs of other resources than topics.
+  bool copiesOthers() const { return taken_.empty() || !copies_.empty(); }
 
   void differ(bool givesMore, std::string text) {
     const bool isRisk = givesMore && link.copiesAcls && !isCutOver();
@@ -114,7 +114,7 @@ class AccessPlanner : AccessInputs {
   }
   void store(const metadata::LinkItem& item, const std::optional<LinkItemState>& state) {
     const LinkItemState* stored = visit(item);
-    if (storesItems(image) && (stored != nullptr ? state != *stored : state.has_value()))
+    if (stored != nullptr ? state != *stored : state.has_value())
       plan_.items.push_back({item, state, stored == nullptr});
   }
   // Neither cluster has these any more.
@@ -289,7 +289,7 @@ class AccessPlanner : AccessInputs {
     const LinkItemState* known = visit(item);
     const std::optional<double> here = valueIn(image.security().quotas->find(entity), key);
     const bool isUntouched = known != nullptr ? !known->isOwn && here == known->quota : !here;
-    if (copiesOthers() && (here == value || isUntouched || !storesItems(image))) {
+    if (copiesOthers() && (here == value || isUntouched)) {
       if (here != value) plan_.quotas.push_back({entity, key, value});
       return store(item, LinkItemState{.quota = value});
     }

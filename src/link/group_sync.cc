@@ -173,7 +173,7 @@ Co<Result<void>> GroupSync::watchMoved(int32_t coordinator, std::string group) {
     return state != nullptr ? AtSource(*state) : std::nullopt;
   };
   const AtSource stored = storedState();
-  if (!storesItems(context_.image()) || (stored && stored->isOwn)) co_return Result<void>();
+  if (stored && stored->isOwn) co_return Result<void>();
   const Result<OffsetsByPartition> offsets = co_await fetchSourceOffsets(source_, coordinator, group);
   if (problemOf(offsets.errorCode()) == Problem::notAuthorized) co_return Result<void>();  // the source was tidied up
   if (!offsets) co_return offsets.failure();

@@ -54,10 +54,6 @@ inline metadata::LinkedTopicRef topicOfLink(const metadata::Image& image, std::s
   return linked != nullptr && linked->link == link ? linked : nullptr;
 }
 
-inline bool storesItems(const metadata::Image& image) {
-  return image.level(metadata::kClusterVersion) >= metadata::kClusterVersionLinkItems;
-}
-
 // The link's topic of this name was promoted and then deleted.
 inline bool wasTakenOver(const metadata::Image& image, const std::string& link, const std::string& topic) {
   return image.links().item(link, metadata::LinkItem::Kind::topic, topic) != nullptr;

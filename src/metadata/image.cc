@@ -32,7 +32,6 @@ PartitionRef toPartition(const PartitionsRecord::Partition& from) {
   partition->lastKnownEligible = toNodes(from.lastKnownEligible);
   partition->adding = toNodes(from.adding);
   partition->removing = toNodes(from.removing);
-  partition->directories = from.directories;
   partition->unverified = UnverifiedReplicas(toNodes(from.unverified));
   partition->diverged = toNodes(from.diverged);
   partition->absentDirectories = decodeAbsentDirectories(from.absentDirectories);
@@ -350,9 +349,6 @@ class Applier {
   }
   void countState(const Partition& partition, int64_t by) {
     if (partition.leader == kNoNode) now_->leaderlessCount_ += by;
-    if (partition.unverified.empty()) return;
-    now_->unverifiedCount_ += by;
-    if ((now_->unverifiedByLeader_[partition.leader] += by) == 0) now_->unverifiedByLeader_.erase(partition.leader);
   }
   void recount(const Partition& before, const Partition& after) {
     if (before.replicas == after.replicas) {
@@ -435,7 +431,6 @@ PartitionsRecord::Partition recordOf(const Partition& from) {
   record.lastKnownEligible = toNumbers(from.lastKnownEligible);
   record.adding = toNumbers(from.adding);
   record.removing = toNumbers(from.removing);
-  record.directories = from.directories;
   record.unverified = toNumbers(from.unverified.stored());
   record.diverged = toNumbers(from.diverged);
   record.absentDirectories = encodeAbsentDirectories(from.absentDirectories);

@@ -38,7 +38,6 @@ struct Partition {
   std::vector<NodeId> lastKnownEligible;
   std::vector<NodeId> adding;  // of a reassignment under way
   std::vector<NodeId> removing;
-  std::vector<Uuid> directories;  // one per replica; empty: not told
   // Members of `isr` and `eligibleLeaders` that restarted without proof that their log is current.
   UnverifiedReplicas unverified;
   // Brokers that may hold acknowledged records which the leader lacks, after an unclean election or a rebuilt quorum.
@@ -76,30 +75,23 @@ struct Listener {
   friend bool operator==(const Listener&, const Listener&) = default;
 };
 
-// What a cluster can be told to do otherwise, by levels: a new cluster begins with the highest, one that was made by an
-// earlier version stays where it is. 0: off.
+// What a cluster can be told to do otherwise, by levels: a new cluster begins with the highest. An upgraded one stays
+// where it is, unless that is below the minimum. 0: off.
 struct Feature {
   std::string_view name;
   int16_t levelMax = 0;
+  int16_t levelMin = 0;
 };
-// Level 1: unverified replicas, and the nodes' safety settings in the metadata log.
-// Level 2: users, ACLs, quotas and tiered partitions in the metadata log.
-// Level 3: brokers with several disks, and links to other clusters.
-// Level 4: which topics, groups, ACLs and quotas this cluster has taken over from a link's source.
-// Level 5: only a leader's proposal ends the eligibility of a replica.
+// README.md says how a level is added and retired.
 inline constexpr char kClusterVersion[] = "cluster.version";
-inline constexpr int16_t kClusterVersionSecurityAndTiers = 2;
-inline constexpr int16_t kClusterVersionDisksAndLinks = 3;
-inline constexpr int16_t kClusterVersionLinkItems = 4;
-inline constexpr int16_t kClusterVersionEligibility = 5;
-inline constexpr int16_t kClusterVersionMax = 5;
+inline constexpr int16_t kClusterVersionMin = 5, kClusterVersionMax = 5;
 // Level 1: share groups. Level 2: their dead letters.
 inline constexpr char kShareVersion[] = "share.version";
 inline constexpr int16_t kShareVersionDeadLetters = 2;
 inline constexpr char kStreamsVersion[] = "streams.version";  // level 1: streams groups
 inline constexpr int16_t kShareVersionMax = 2, kStreamsVersionMax = 1;
 inline constexpr Feature kFeatures[] = {
-    {kClusterVersion, kClusterVersionMax},
+    {kClusterVersion, kClusterVersionMax, kClusterVersionMin},
     {"group.version", 1},  // 1: the consumer protocol of KIP-848
     {kShareVersion, kShareVersionMax},
     {kStreamsVersion, kStreamsVersionMax},
@@ -177,8 +169,6 @@ class Image {
   int64_t replicaCount(NodeId node) const;                                    // replicas placed on that broker
   int64_t preferredCount(NodeId node) const;                                  // partitions whose first replica it is
   int64_t leaderlessCount() const { return leaderlessCount_; }
-  int64_t unverifiedCount() const { return unverifiedCount_; }  // partitions that have an unverified replica
-  bool leadsUnverified(NodeId node) const { return unverifiedByLeader_.contains(node); }  // one of those
 
   // The overrides of one resource, never null; empty when there are none.
   ConfigsRef configs(const ConfigResource& resource) const;
@@ -218,8 +208,8 @@ class Image {
   SortedMap<TopicId, TopicRef> topicsById_;
   SortedMap<std::string, TopicId> topicsByMetricName_;  // of names with '.' or '_' in them
   int64_t partitionCount_ = 0;
-  int64_t leaderlessCount_ = 0, unverifiedCount_ = 0;
-  std::map<NodeId, int64_t> replicaCounts_, preferredCounts_, unverifiedByLeader_;
+  int64_t leaderlessCount_ = 0;
+  std::map<NodeId, int64_t> replicaCounts_, preferredCounts_;
   SortedMap<ConfigResource, ConfigsRef> configs_;
   std::map<NodeId, BrokerRef> brokers_;
   std::map<std::string, int16_t> features_;

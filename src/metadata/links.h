@@ -52,7 +52,7 @@ enum class StopReason : int8_t {
   missingOffsets,  // the source skips offsets of a topic without compaction
   policyChanged,   // cleanup.policy has lost compact, so the source may keep records that the copy has removed
 };
-// The ACLs that a promotion may have created at the source. `inherited`: the source had the Deny already; from level 4.
+// The ACLs that a promotion may have created at the source. `inherited`: the source had the Deny already.
 enum class SourceFence : int8_t { none, deny, denyAndAllow, inherited };
 std::string_view toString(LinkedState state);  // "following"
 std::string_view toString(StopReason reason);  // "topic-recreated"
@@ -111,7 +111,7 @@ struct LinkedTopic {
 using LinkedTopicRef = std::shared_ptr<const LinkedTopic>;
 
 // Something that has the same name in both clusters of a link. A topic has an item only after it was promoted and then
-// deleted, and a group only while it has moved. From level 4.
+// deleted, and a group only while it has moved.
 struct LinkItem {
   enum class Kind : int8_t { topic, group, acl, quota };
   Kind kind = Kind::topic;

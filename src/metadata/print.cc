@@ -39,7 +39,6 @@ std::string printPartition(const Partition& p) {
   if (!p.away.empty()) text += " away=" + numbers(p.away);
   if (!p.adding.empty()) text += " adding=" + numbers(p.adding);
   if (!p.removing.empty()) text += " removing=" + numbers(p.removing);
-  if (!p.directories.empty()) text += " directories=" + numbers(p.directories);
   return text;
 }
 

@@ -28,12 +28,12 @@ struct Request {
     changeVoter @14 :ChangeVoterRequest;
     describeQuorum @15 :Void;
     withdrawReplicas @16 :WithdrawReplicasRequest;
-    announceSettings @17 :NodeSettings;  # from cluster.version 1
-    alterTier @18 :AlterTierRequest;  # from cluster.version 2
-    restoreTopic @19 :RestoreTopicRequest;  # from cluster.version 2
-    alterSecurity @20 :AlterSecurityRequest;  # from cluster.version 2
+    announceSettings @17 :NodeSettings;
+    alterTier @18 :AlterTierRequest;
+    restoreTopic @19 :RestoreTopicRequest;
+    alterSecurity @20 :AlterSecurityRequest;
     previewElection @21 :ElectLeadersRequest;  # not a flag, which an older controller would ignore
-    alterLink @22 :AlterLinkRequest;  # from cluster.version 3
+    alterLink @22 :AlterLinkRequest;
   }
 }
 
@@ -240,11 +240,11 @@ struct BrokerRegistration {
   directories @5 :List(Data);
   mayLack @6 :Bool;
   peer @7 :Address;
-  stoppedIncarnation @8 :Data;  # optional; from cluster.version 1
-  away @9 :List(TopicIdPartition);  # from cluster.version 3
-  hasSeveralDisks @10 :Bool;  # from cluster.version 3
+  stoppedIncarnation @8 :Data;  # optional
+  away @9 :List(TopicIdPartition);
+  hasSeveralDisks @10 :Bool;
   isCordoned @11 :Bool;
-  isOlderRelease @12 :Bool = true;  # up to 0.7.0
+  isOlderRelease @12 :Bool = true;  # always false; only 0.8.0 and 0.9.0 read it
 }
 struct Vitals {
   pace @0 :UInt8;
@@ -270,10 +270,10 @@ struct BrokerHeartbeat {
   wantsStop @3 :Bool;
   bytesPerSecond @4 :Int64;
   hottest @5 :List(Hot);
-  logs @6 :List(ReplicaLog);  # from cluster.version 1
+  logs @6 :List(ReplicaLog);
   vitals @7 :Vitals;
   prepared @8 :List(HandOver);  # may be unset
-  isOlderRelease @9 :Bool = true;  # up to 0.7.0
+  isOlderRelease @9 :Bool = true;  # always false; only 0.8.0 and 0.9.0 read it
   struct Hot {
     id @0 :TopicIdPartition;
     bytesPerSecond @1 :Int64;
@@ -330,7 +330,7 @@ struct WithdrawReplicasRequest {
   struct Partition {
     id @0 :TopicIdPartition;
     isDamaged @1 :Bool;
-    isAway @2 :Bool;  # these three from cluster.version 3
+    isAway @2 :Bool;
     isForgotten @3 :Bool;
     leaderEpoch @4 :Int32 = -1;
   }
@@ -386,7 +386,7 @@ struct AlterLinkRequest {
   time @5 :Int64;
   isForced @6 :Bool;
   validateOnly @7 :Bool;
-  items @8 :List(Item);  # from cluster.version 4, like the next field
+  items @8 :List(Item);
   access @9 :AlterSecurityRequest;
   struct Item {
     kind @0 :Int8;

@@ -164,6 +164,11 @@ void members(Fields& field, metadata::Listener& listener) {
   field("port", listener.port);
   field("securityProtocol", listener.securityProtocol);
 }
+// The field is true by default, and a controller of 0.9.0 then lowers cluster.version.
+static void denyOlderRelease(Fields& field) {
+  bool isOlderRelease = false;
+  field("isOlderRelease", isOlderRelease);
+}
 void members(Fields& field, BrokerRegistration& broker) {
   field("id", broker.id, {.min = 0});
   field("clusterId", broker.clusterId);
@@ -178,7 +183,7 @@ void members(Fields& field, BrokerRegistration& broker) {
   field("away", broker.away);
   field("hasSeveralDisks", broker.hasSeveralDisks);
   field("isCordoned", broker.isCordoned);
-  field("isOlderRelease", broker.isOlderRelease);
+  denyOlderRelease(field);
 }
 void members(Fields& field, UnregisterBrokerRequest& request) { field("id", request.id); }
 
@@ -238,7 +243,7 @@ void members(Fields& field, BrokerHeartbeat& beat) {
   field("logs", beat.logs);
   field("hottest", beat.load.hottest);
   field("prepared", beat.prepared);
-  field("isOlderRelease", beat.isOlderRelease);
+  denyOlderRelease(field);
 }
 void members(Fields& field, BrokerState& state) {
   field("isFenced", state.isFenced);

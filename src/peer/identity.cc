@@ -2,10 +2,22 @@
 
 #include <fmt/format.h>
 
+#include <cstring>
+
 namespace mq::peer {
 namespace {
 
 bool differ(const std::optional<Uuid>& a, const std::optional<Uuid>& b) { return a && b && *a != *b; }
+
+// Such a leader commits beside an eligible replica. Every release names its version.
+std::optional<std::string> whyTooOld(const Identity& peer) {
+  constexpr const char* kOldestPeer = "0.8.0";
+  if (peer.version.empty() || strverscmp(peer.version.c_str(), kOldestPeer) >= 0) return std::nullopt;
+  return fmt::format(
+      "node {} runs release {}, and the oldest supported peer is {}. Upgrade all nodes to 0.9.0 first, or stop "
+      "them all for this upgrade; see: mq help upgrading",
+      peer.node, peer.version, kOldestPeer);
+}
 
 }  // namespace
 
@@ -24,7 +36,7 @@ std::optional<std::string> refusalOf(const Identity& self, const Greeting& greet
     return fmt::format("node id {} is taken by the node that was called (directory {}, the caller's is {})", self.node,
                        self.directory, caller.directory);
   }
-  return std::nullopt;
+  return whyTooOld(caller);
 }
 
 std::string idInUse(NodeId node) { return fmt::format("node id {} is in use", node); }
@@ -36,7 +48,7 @@ std::optional<std::string> mismatch(const Identity& self, NodeId wanted, const I
   if (differ(self.cluster, reached.cluster))
     return fmt::format("node {} belongs to cluster {}, not to cluster {}", reached.node, *reached.cluster,
                        *self.cluster);
-  return std::nullopt;
+  return whyTooOld(reached);
 }
 
 }  // namespace mq::peer

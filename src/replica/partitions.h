@@ -43,8 +43,6 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   ~Partitions() noexcept;
   KJ_DISALLOW_COPY(Partitions);
 
-  // Before the first image, and the same on all shards. The default is a rotated map.
-  void setShardMap(ShardMap map) { shardMap_ = map; }
   Shard& shard() { return shard_; }
   uint32_t shardOf(const TopicIdPartition& id) const { return shardMap_.shardOf(id); }
 

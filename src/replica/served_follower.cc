@@ -232,11 +232,6 @@ Co<FollowResponse> ServedFollower::serve(FollowRequest request) {
       if (isRecognised()) {
         wasRecognised_ = true;
         home_->recognised(*this);
-        if (!request.isRotated && home_->shardMap().isRotated && shard_.count() > 1)
-          shard_.log().warning("follower-too-old",
-                               "node {} runs an older release, and cannot copy all partitions from this broker, which "
-                               "started at cluster.version 4; restart this broker",
-                               who_.node);
         continue;
       }
       isUrgent_ = false;

@@ -15,10 +15,8 @@
 namespace mq::replica {
 
 struct ShardMap {
-  static constexpr int16_t kRotatedFromLevel = 4;  // of cluster.version, when the broker starts
-
   uint32_t shards = 1;
-  bool isRotated = true;
+  bool isRotated = true;  // false only for a leader of 0.8.0 or 0.9.0 that started below cluster.version 4
 
   uint32_t shardOf(const TopicIdPartition& id) const {
     uint64_t topic = 0;

@@ -151,11 +151,6 @@ std::optional<Mark> StoreGuard::foreignClaim(const std::vector<Mark>& marks) con
 
 Co<void> StoreGuard::run(StoreGate& gate) {
   Shard& shard = store_.shard();
-  // Below that level no topic is tiered, and the controller may not know the request.
-  while (context_.image->level(metadata::kClusterVersion) < metadata::kClusterVersionSecurityAndTiers) {
-    gate.set({Permit::granted, Permit::granted});
-    co_await shard.after(100ms);
-  }
   gate.set({});
   for (;;) {
     Result<StoreAccess> access = Error::unknownServerError;
@@ -303,8 +298,6 @@ Co<std::string> StoreGuard::answerAdopters(const std::vector<Mark>& marks) {
 }
 
 Co<Result<std::vector<std::string>>> StoreGuard::takeOver(bool validateOnly) {
-  if (context_.image->level(metadata::kClusterVersion) < metadata::kClusterVersionSecurityAndTiers)
-    co_return std::vector<std::string>();
   auto listing = co_await store_.list("");
   if (!listing) co_return listing.failure();
   auto job = [image = context_.image, all = std::move(*listing)] { return planTakeOver(*image, all); };

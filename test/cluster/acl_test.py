@@ -294,8 +294,6 @@ def test_every_node_enforces_an_acl_also_after_the_controller_is_killed():
             assert eventually(lambda node=node: len(node.mq("acl", "export").stdout.splitlines()) == 2, 30)
             with Client(node.port) as client:
                 assert write(client, "t") == TOPIC_DENIED
-        refused = survivor.mq("cluster", "finalize", "cluster.version=1", "--downgrade", check=False)
-        assert refused.returncode == 1 and "ACLs: 2" in refused.stderr, refused
 
 
 def test_kcat_is_refused_and_then_served():

@@ -29,7 +29,7 @@ from support.wire import eventually, read_metadata
 READS = """ListOffsets Metadata OffsetFetch FindCoordinator DescribeGroups ListGroups ApiVersions OffsetForLeaderEpoch DescribeAcls DescribeConfigs
     DescribeLogDirs ListPartitionReassignments DescribeClientQuotas DescribeUserScramCredentials DescribeQuorum DescribeCluster DescribeProducers
     DescribeTransactions ListTransactions ConsumerGroupDescribe ListConfigResources DescribeTopicPartitions ShareGroupDescribe StreamsGroupDescribe
-    DescribeShareGroupOffsets links.verify disks.retry""".split()
+    DescribeShareGroupOffsets links.verify""".split()
 WORK_OF_CLIENTS = """Produce Fetch JoinGroup Heartbeat SyncGroup SaslHandshake SaslAuthenticate AddPartitionsToTxn AddOffsetsToTxn EndTxn TxnOffsetCommit
     ConsumerGroupHeartbeat GetTelemetrySubscriptions PushTelemetry ShareGroupHeartbeat ShareFetch ShareAcknowledge StreamsGroupHeartbeat
     StreamsGroupTopologyDescriptionUpdate records.produce records.produce-batch""".split()

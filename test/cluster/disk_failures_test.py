@@ -1,7 +1,6 @@
 """What a cluster does when one of a node's disks fails, and what Kafka's requests show of disks."""
 import os
 import shutil
-import subprocess
 
 from support.disk_failures import SMALL, fail_leader_disk, read
 from support.disks import SYNCS, disk_cluster, disk_node
@@ -261,21 +260,3 @@ def test_a_move_goes_on_while_the_leader_changes():
         cluster.wait_in_sync("t", WITHIN)
         cluster.wait_equal("t")
         assert [line for line in read(cluster, "t") if len(line) == 8] == [f"{index:08d}" for index in range(count)]
-
-
-def test_several_disks_need_level_3():
-    lower = ("cluster", "finalize", "cluster.version=2", "--downgrade", "--yes")
-    with disk_node(2, *SMALL) as node:
-        assert "does not support several disks" in node.mq(*lower, check=False).stderr
-        node.stop()
-        node.disks.configure()
-        node.start().mq(*lower)
-        node.stop()
-        node.disks.configure(*node.disks)
-        refused = subprocess.run(node.command(), capture_output=True, text=True, timeout=WITHIN)
-        assert refused.returncode == 1 and "mq cluster finalize cluster.version=3" in refused.stderr, refused.stderr
-        node.disks.configure()
-        node.start().mq("cluster", "finalize", "cluster.version=3")
-        node.stop()
-        node.disks.configure(*node.disks)
-        assert describe_log_dirs(node.start()) == {disk.path: {} for disk in node.disks}

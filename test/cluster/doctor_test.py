@@ -89,6 +89,8 @@ def test_features_are_shown_and_changed():
         assert levels()["transaction.version"] == (2, "0-2") and levels()["group.version"] == (1, "0-1")
         refused = cluster.mq("cluster", "finalize", "transaction.version=1", check=False)
         assert refused.returncode == 1 and "downgrade" in refused.stderr, refused
+        refused = cluster.mq("cluster", "finalize", "cluster.version=4", "--downgrade", check=False)
+        assert refused.returncode == 1 and "supports versions 5-" in refused.stderr, refused
         cluster.mq("cluster", "finalize", "transaction.version=1", "--downgrade", "--dry-run")
         assert levels()["transaction.version"][0] == 2
         cluster.mq("cluster", "finalize", "transaction.version=1", "group.version=0", "--downgrade")

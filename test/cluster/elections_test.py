@@ -71,17 +71,15 @@ def test_the_only_intact_log_counts_although_its_broker_was_fenced_first():
 
 
 def test_a_follower_that_missed_commits_does_not_replace_an_unmounted_volume():
-    for level in 4, 5:
-        with Quorum(1, *RARE_HEARTBEATS, brokers=2) as cluster:
-            leader, follower = cluster[2], cluster[3]
-            cluster.mq("cluster", "finalize", f"cluster.version={level}", "--downgrade", "--yes")
-            create(cluster, [2, 3])
-            follower.kill()
-            assert send(leader, "t")
-            leader.kill()
-            await_fence(cluster, "broker 2: its process has ended")
-            start_once_without_volume(cluster, leader, then=functools.partial(await_fence, cluster, "broker 2: it has shut down"))
-            assert count_records(cluster) == 11
+    with Quorum(1, *RARE_HEARTBEATS, brokers=2) as cluster:
+        leader, follower = cluster[2], cluster[3]
+        create(cluster, [2, 3])
+        follower.kill()
+        assert send(leader, "t")
+        leader.kill()
+        await_fence(cluster, "broker 2: its process has ended")
+        start_once_without_volume(cluster, leader, then=functools.partial(await_fence, cluster, "broker 2: it has shut down"))
+        assert count_records(cluster) == 11
 
 
 def test_a_returning_volume_beats_uncommitted_records_of_a_later_epoch():
@@ -269,10 +267,8 @@ def test_two_backups_wait_for_a_dead_replica_that_is_not_fenced_yet():
         assert count_records(cluster.start()) == 11
 
 
-@pytest.mark.parametrize("level", [4, 5])
-def test_a_reassignment_ends_when_its_only_replica_is_elected(level):
+def test_a_reassignment_ends_when_its_only_replica_is_elected():
     with Quorum(1, brokers=2) as cluster:
-        cluster.mq("cluster", "finalize", f"cluster.version={level}", "--downgrade", "--yes")
         create(cluster, [2, 3], min_insync_replicas=2)
         cluster[3].stop()
         reassign(cluster[2], [3])

@@ -240,8 +240,6 @@ def test_acls():
         sh(f"mq acl add --allow other --op read -g '*' {at}")
         sh.paste(sh(f"mq acl check --as app --op read -g '*' {at}", 4).splitlines()[-1])
         sh(f"mq topic create t {at}")
-        sh(f"mq cluster finalize cluster.version=1 --downgrade -b {plain.address}")
-        sh.paste(sh.refuses(f"mq quota set --user u producer_byte_rate=1M -b {plain.address}", 1).split(" (")[0])
 
 
 def test_a_cluster_that_grows_and_loses_a_broker():
@@ -340,23 +338,6 @@ class NotFinalized(Session):
 def test_an_upgrade_that_is_not_finalized():
     with Node(start=False) as node, Proxy(node, NotFinalized), Reader() as sh:
         sh.paste(advice(node.start(), "upgrade-not-finalized"))
-
-
-def test_several_disks_and_the_level_of_the_cluster():
-    with disk_node(2, faults=False) as node, Reader() as sh:
-        lower = f"mq cluster finalize cluster.version=2 --downgrade --yes -b {node.address}"
-        sh.paste(re.search(r".*mq help disk drain", sh.run(lower, 1)[1])[0])
-        node.stop()
-        node.disks.configure()
-        node.start()
-        sh(lower)
-        node.stop()
-        node.disks.configure(*node.disks)
-        assert node.spawn().process.wait(120) == 1
-        refusal = re.search(r"broker 1 has several disks.*?=3", node.log())[0]
-        node.disks.configure()
-        sh.environment["MQ_BROKERS"] = node.start().address  # a node that cannot start has no address to suggest
-        sh.paste(refusal)
 
 
 def test_a_link_that_is_paused_has_no_leader_or_misses_late_writes():
@@ -463,7 +444,6 @@ def test_tiered_storage():
             sh(f"seq 250 | mq produce t {at}")
         wait_tiered(node, "t")
         paste_at_broker(sh.refuses(f"mq config set -t t remote.storage.enable=false {at}", 1))
-        paste_at_broker(sh.refuses(f"mq cluster finalize cluster.version=1 --downgrade --yes {at}", 1))
         missing, damaged = store.objects("*.meta")[:2]
         kept = {path: path.read_bytes() for path in (missing, damaged)}
         missing.unlink()
@@ -539,7 +519,7 @@ def test_pointers_to_the_help_in_messages_about_damaged_nodes():
              "plugin_set.h", "cluster_copy.cc", "garbage.cc", "ownership.cc", "restore.cc", "tiered_partition.cc", "upload.cc",
              "lost_commit.cc", "store_guard.cc", "disk_admin.cc", "disks.cc",
              "group_types.cc", "concerns.cc", "plan_directories.cc", "module_apply.cc", "access_guards.cc", "kafka_security.h",
-             "undo.cc", "features.cc", "classic_member.cc", "accept_loss.cc", "partitions.cc"}
+             "undo.cc", "features.cc", "classic_member.cc", "accept_loss.cc", "partitions.cc", "identity.cc"}
     with Reader() as sh:
         for path, source in sources().items():
             for _, text in texts(source) if path.name in files else ():

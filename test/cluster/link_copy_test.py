@@ -72,7 +72,6 @@ def test_a_copy_refuses_other_writers_and_lets_a_reader_wait():
         assert early.add("t", [0]) == early.end(False) == early.add("t", [0]) == 0
         assert trim(target, "t", 5) == POLICY_VIOLATION
         assert "read-only" in target.mq("topic", "alter", "t", "--partitions", "2", check=False).stderr
-        assert "Delete the link old" in target.mq("cluster", "finalize", "cluster.version=2", "--downgrade", check=False).stderr
 
         ahead = ["kcat", "-C", "-b", target.address, "-t", "t", "-p", "0", "-o", "16", "-c", "1", "-f", "%o", "-d", "fetch",
                  "-X", "auto.offset.reset=earliest"]
@@ -98,7 +97,6 @@ def test_deleting_a_link_aborts_the_copied_transactions():
         target.mq("link", "delete", "old", "--yes")
         send(target, "t", batch([b"own"], now_ms()))
         assert eventually(lambda: visible(target, "t", 0) == [*expected(0, 5).values(), b"own"], WITHIN)
-        target.mq("cluster", "finalize", "cluster.version=2", "--downgrade")
 
 
 def test_a_partition_that_was_added_after_the_promotion_returns():

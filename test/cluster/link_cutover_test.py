@@ -163,26 +163,6 @@ def test_a_restored_fence_opens_no_topic_that_has_got_acls():
         assert write(source) == DENIED and len(rows(source, "acl", "list")) == 2
 
 
-def test_level_3_keeps_a_fence_that_the_source_had_until_a_return():
-    with (Node(*SMALL, AUTHORIZER, "--set=super.users=User:ANONYMOUS", start=False) as source, Interceptor(source) as proxy,
-          target_node(proxy, *SMALL) as target):
-        target.mq("cluster", "finalize", "cluster.version=3", "--downgrade", "--yes")
-        source.mq("topic", "create", "t", "-p", "1")
-        source.mq("acl", "add", "--deny", "User:*", "--op", "write", "-t", "t")
-        link(source, target, "t")
-
-        def keep_writing(api, response):
-            assert api != LIST_OFFSETS or write(source) == 0
-            return response
-        proxy.change = keep_writing
-        waits(target, "promote t", "; drain:")
-        proxy.change = lambda api, response: response
-        assert rows(source, "acl", "list")
-        rows(target, "link", "promote", "t")
-        rows(target, "link", "return", "t", "--as-producer")
-        assert not rows(source, "acl", "list")
-
-
 def test_a_fence_that_an_undo_removes_after_the_switch_is_restored():
     with Node(*FENCEABLE, start=False) as source, Interceptor(source) as proxy, target_node(proxy) as target:
         source.mq("topic", "create", "t", "-p", "1")

@@ -43,10 +43,6 @@ def test_nothing_that_was_removed_after_the_promotion_comes_back():
         assert eventually(lambda: write(target) == 0, WITHIN)
         assert "only the source has the ACL Allow User:ann Read on Group:g" in target.mq("link", "status").stderr
 
-        target.mq("cluster", "finalize", "cluster.version=3", "--downgrade", "--yes")
-        wait_for_a_round(source, target)
-        assert [row["principal"] for row in rows(target, "acl", "list")] == ["User:ann"], "level 3 stores no ownership"
-
 
 def test_a_promotion_locks_no_client_out_and_copies_the_last_change_of_access():
     with Node(*FENCEABLE) as source, target_node(source, *SMALL, AUTHORIZER, "--set=super.users=User:ANONYMOUS") as target:

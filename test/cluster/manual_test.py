@@ -108,9 +108,8 @@ def test_the_api():
 
 def test_upgrading():
     with Node() as node, Shell(node.address) as sh:
-        lines = [step.command for step in page_steps("upgrading")]
-        for line in [lines[-1], *lines]:  # a new cluster is at the highest level, so go back first
-            sh(line)
+        for step in page_steps("upgrading"):
+            sh(step.command)
 
 
 def test_every_page_becomes_a_man_page():

@@ -43,7 +43,7 @@ foreach name, args : {
   'exactly once': [files('eos_loop.py'), '--seconds', '600', '--worker', eos_worker.full_path()],
   'fixtures': [files('run.py', 'dev_test.py'), 'the_fixture_for_pytest', 'the_fixture_for_go', 'the_fixture_for_junit'],
   'two weeks of clients': [files('run.py', 'client_state_test.py'), 'two_weeks_at_full_size'],
-  'routine': [routine, 'all_operations', 'groups_of_three', 'tls_logins_and_acls', 'dedicated_controllers_and_two_disks', 'upgrade',
+  'routine': [routine, 'all_operations', 'groups_of_three', 'tls_logins_and_acls', 'dedicated_controllers_and_two_disks',
     'upgrade_from_the_last_release'],
   'damaged files': [files('run.py', 'damaged_files_test.py'), 'every_damage'],
   'soak': files('soak.py'),

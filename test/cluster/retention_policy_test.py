@@ -126,18 +126,12 @@ def test_a_cluster_reads_offsets_from_any_coordinator_and_followers_follow():
         wait_for_starts(node, "t", [60, 60, 60])
 
 
-def test_a_policy_needs_its_plugin_and_the_feature_level():
+def test_a_policy_needs_its_plugin():
     with Node() as node:
         node.mq("topic", "create", "t", "-c", "retention.policy=consumed:g")
         setters = ("topic", "create", "u", "-c"), ("config", "set", "--topic", "t")
         for words in setters:
             assert "the policy 'consumd' (it has: consumed)" in node.mq(*words, "retention.policy=consumd:g", check=False).stderr
-        lower = ("cluster", "finalize", "cluster.version=1", "--downgrade", "--yes")
-        assert "unset it on the topic t" in node.mq(*lower, check=False).stderr
-        node.mq("config", "unset", "--topic", "t", "retention.policy")
-        node.mq(*lower)
-        for words in setters:
-            assert "needs cluster.version 2" in node.mq(*words, "retention.policy=consumed:g", check=False).stderr
 
 
 def tiered(url):

@@ -125,7 +125,6 @@ def migrate(old):
 
         if old != MQ:
             restart_each(upgraded, f"-b {plain.brokers}")
-            sh(f"mq cluster finalize cluster.version=2 --yes -b {plain.brokers}")
         assert step("accept") == step("call") == {"peer-port-open", "security-incomplete"}
 
         sh("mq topic create moved -p 6 -r 3")

@@ -174,16 +174,13 @@ def test_a_new_leader_tells_a_follower_with_consumers_of_each_high_watermark():
                 assert any(consumer.fetch_all(wait_ms=4000).get(0) for _ in range(2))
 
 
-def test_brokers_with_different_maps_and_numbers_of_shards_replicate():
+def test_brokers_with_different_numbers_of_shards_replicate():
     def prepare(number, node):
         node.arguments += settings(shards=min(1 + number, 3))
 
     with Quorum(3, *settings(replica_lag_time_max_ms=60_000), prepare=prepare) as cluster:
         cluster.create("t", partitions=30, retention_ms=-1, min_insync_replicas=3)
-        lowered = cluster.mq("cluster", "finalize", "cluster.version=3", "--downgrade", "--yes")
-        assert "restart every broker" in lowered.stderr, lowered
-        assert cluster[3].stop() == 0
-        cluster.start().wait_in_sync("t", 60)
+        cluster.wait_in_sync("t", 60)
         cluster.mq("leader", "balance")
         for index in range(30):
             def is_acknowledged(index=index):

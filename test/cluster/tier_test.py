@@ -149,8 +149,6 @@ def test_settings_that_would_lose_records_are_refused():
         wait_local_base(node, 150)
         wait_tiered(node, "t")  # so that the local base no longer moves
         assert "mq tier recall t" in configure(node, "remote.storage.enable=false", check=False).stderr
-        lower = ("cluster", "finalize", "cluster.version=1", "--downgrade", "--yes")
-        assert "is tiered" in node.mq(*lower, check=False).stderr
         assert_has(node, 0, 200)
 
         node.stop()
@@ -166,8 +164,6 @@ def test_settings_that_would_lose_records_are_refused():
         configure(node, "remote.storage.enable=false", "remote.log.delete.on.disable=true")
         assert eventually(lambda: not store.objects(), WITHIN), store.objects()
         assert_has(node, local_base(node), 200)
-        node.mq(*lower)
-        assert "cluster.version 2" in configure(node, "remote.storage.enable=true", check=False).stderr
 
 
 def test_a_wiped_replica_copies_only_the_tail_and_knows_the_producers():

@@ -49,7 +49,6 @@ def upgrade(old, kill, order):
             cluster.wait_in_sync("t")
         for node in cluster.nodes.values():
             node.binary_of_commands = MQ
-        cluster.mq("cluster", "finalize", "cluster.version=5", "--yes")
         check(cluster, "t", load.end())
         for step in range(len(order)):
             for name in (f"new-{step}", f"old-{step}"):

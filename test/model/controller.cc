@@ -49,7 +49,6 @@ class Planning {
     if (!options.isSynced) set("durability", "page-cache");
     if (options.minInSync > 0) set("min.insync.replicas", std::to_string(options.minInSync));
     if (options.isUncleanEnabled) set("unclean.leader.election.enable", "true");
-    MQ_CHECK(setLevel(options.level));
   }
 
   Decision decide(const Call& call) {
@@ -132,7 +131,6 @@ class Planning {
       case withdrawFull: return withdraw(node, {.id = id()});
       case setFsync: set("durability", request.flag ? "fsync" : "page-cache"); break;
       case setMinimum: set("min.insync.replicas", std::to_string(request.number)); break;
-      case setLevel: return this->setLevel(request.number);
       case preferredElection:
       case uncleanElection: return elect(request.kind == uncleanElection);
       case drain: drainOnce(node); break;
@@ -146,7 +144,6 @@ class Planning {
     controller::BrokerRegistration broker{
         .id = node, .incarnation = random_.uuid(), .listeners = {{"PLAINTEXT", "", 9092, 0}}};
     broker.directories = {Uuid::fromHalves(request.node + 1, request.number)};
-    broker.isOlderRelease = request.isOlderRelease;
     broker.mayLack = request.lastStop == LastStop::crashed;
     if (request.lastStop == LastStop::clean)
       broker.stoppedIncarnation = lastIncarnationOn(node, broker.directories.front());
@@ -219,13 +216,6 @@ class Planning {
     MQ_CHECK(commit(planner().alterConfigs(now(), {{{of, {change}}}})).resources[0].result.has_value(), name);
   }
 
-  bool setLevel(int16_t level) {
-    using enum controller::UpdateFeaturesRequest::Kind;
-    const auto kind = level < image_->level(metadata::kClusterVersion) ? safeDowngrade : upgrade;
-    return commit(planner().updateFeatures(now(), {.features = {{metadata::kClusterVersion, level, kind}}}))
-        .has_value();
-  }
-
   std::vector<controller::HandOver> handOversTo(Set successors) const {
     std::vector<controller::HandOver> handOvers;
     for (const NodeId node : successors.nodes()) handOvers.push_back({id(), partition().leaderEpoch, node});
@@ -268,7 +258,6 @@ class Planning {
                    .diverged = Set::of(p.diverged),
                    .away = Set::of(p.away),
                    .minInSync = static_cast<uint8_t>(rules.minInSync),
-                   .level = static_cast<uint8_t>(rules.clusterVersion),
                    .isSynced = rules.isSynced};
     for (const auto& [node, broker] : image_->brokers()) {
       shown.alive.put(node.value(), broker->mayHold());

@@ -13,7 +13,7 @@ struct Metadata {
   Set alive;        // the brokers that may be in an ISR
   Set withSession;  // the brokers that the controller takes for running
   Set unsynced;     // controller/unsynced_brokers.h
-  uint8_t minInSync = 0, level = 0;
+  uint8_t minInSync = 0;
   bool isSynced = false;
 
   Set candidates() const { return isr | eligible; }
@@ -41,8 +41,7 @@ struct Request {
     withdrawFull,
     setFsync,
     setMinimum,
-    setLevel,
-    preferredElection,
+    preferredElection = 13,  // the digests include these numbers
     uncleanElection,
     drain,
     reassignment,  // an empty set cancels
@@ -54,9 +53,8 @@ struct Request {
   uint8_t number = 0;
   bool flag = false;
   LastStop lastStop = LastStop::crashed;
-  Set prepared = {};            // the successors to which the leader may hand over
-  bool isOlderRelease = false;  // of `node`
-  std::array<uint8_t, 3> padding = {};
+  Set prepared = {};  // the successors to which the leader may hand over
+  std::array<uint8_t, 4> padding = {};
 };
 
 struct Controller {

@@ -3,9 +3,11 @@
 #include <map>
 #include <set>
 #include <sstream>
+#include <stdexcept>
 #include <string>
 
-#include "metadata/image.h"
+#include <fmt/format.h>
+
 #include "set.h"
 
 namespace mq::model {
@@ -49,9 +51,7 @@ class Options {
 
   Set brokers = Set::firstOnes(number("brokers", 3, kBrokersMax));
   Set replicas = Set::firstOnes(number("replicas", 3, brokers.size()));
-  Set older = Set::firstOnes(number("older", 0, brokers.size()));
   uint8_t minInSync = number("min", 0, 3);  // 0: mq's default
-  uint8_t level = number("level", metadata::kClusterVersionMax, metadata::kClusterVersionMax);
   bool isSynced = !has("page_cache");
   bool acksOne = has("acks1");
   bool isUncleanEnabled = has("unclean_enabled");
@@ -65,6 +65,7 @@ class Options {
   // Faults of the modelled replicas, which show that each promise can fail.
   bool followersShowAll = has("plant_follower_shows_all");
   bool leadersListAtOnce = has("plant_leader_lists_at_once");
+  bool leadersIgnoreEligible = has("plant_leader_ignores_eligible");
   bool reportsAreLost = has("plant_lost_reports");
   bool divergedDiscard = has("plant_diverged_discard");
   bool proposalsAreStale = has("plant_stale_proposals");

@@ -104,7 +104,7 @@ void applyMetadata(State& state, Node node) {
                  .epoch = state.leaderEpoch,
                  .replicas = now.replicas,
                  .isr = now.isr,
-                 .eligible = leads && !state.older.has(node) ? now.eligible : Set(),
+                 .eligible = leads && !options.leadersIgnoreEligible ? now.eligible : Set(),
                  .diverged = options.divergedDiscard ? Set() : now.diverged,
                  .alive = leads ? now.alive : Set(),
                  .minInSync = leads ? now.minInSync : uint8_t{0},
@@ -198,7 +198,6 @@ void refill(State& state, Node node) {
 const Decision& send(State& state, Request request) {
   const Node leader = state.metadata().leader;
   request.prepared = options.acksOne && leader != kNobody ? readySuccessors(state, leader) : options.brokers;
-  request.isOlderRelease = state.older.has(request.node);
   const Decision& decision = decide(state.controller, request);
   state.controller.image = decision.image;
   if (decision.hasNewLeaderEpoch) beginLeaderEpoch(state);

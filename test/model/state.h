@@ -85,7 +85,6 @@ struct State {
   std::array<Disk, kBrokersMax> disks;
   Set running;
   Set delayed;  // their metadata stands still
-  Set older;    // they run a release up to 0.7.0
 
   // One disk may be outside its broker.
   enum class Spare : uint8_t { none, backup, volume, used } spare = Spare::none;
@@ -96,7 +95,7 @@ struct State {
   Clients clients;
   Losses losses;
   bool isOver = false;  // a loss was excused, so nothing is promised any more
-  std::array<uint8_t, 2> padding = {};
+  std::array<uint8_t, 3> padding = {};
 
   const Metadata& metadata() const { return metadataOf(controller.image); }
   bool isInformed(Node node) const { return (running - delayed).has(node); }

@@ -444,17 +444,6 @@ void addSettings(StepList& list) {
       });
 }
 
-void addUpgrades(StepList& list) {
-  constexpr uint8_t kNew = metadata::kClusterVersionEligibility;
-  if (options.has("upgrade"))
-    list.add("{} gets the other release", isDown, [](State& s, Node n) { s.older.put(n, !s.older.has(n)); });
-  if (!options.has("finalize")) return;
-  addRequest(list, "cluster.version is raised", {.kind = Kind::setLevel, .number = kNew},
-             [](const State& s) { return s.older.isEmpty(); });
-  addRequest(list, "cluster.version is lowered", {.kind = Kind::setLevel, .number = kNew - 1},
-             [](const State& s) { return s.metadata().level >= kNew; });
-}
-
 void addDeletions(StepList& list) {
   list.add(
       "{} deletes a record",
@@ -485,7 +474,7 @@ void react(State& s) {
 std::vector<Step> stepsOfSearch() {
   StepList list;
   for (const auto add : {addReplication, addSessions, addDelays, addTroubles, addCrashes, addOtherDirectories,
-                         addLeaderChanges, addSettings, addUpgrades})
+                         addLeaderChanges, addSettings})
     add(list);
   if (options.has("stop")) options.acksOne ? addPreparedStops(list) : addStops(list);
   if (options.has("damage")) addDamage(list);
@@ -495,7 +484,7 @@ std::vector<Step> stepsOfSearch() {
 }
 
 State firstState() {
-  State state{.controller = {firstImage()}, .running = options.brokers, .older = options.older, .left = options.bounds};
+  State state{.controller = {firstImage()}, .running = options.brokers, .left = options.bounds};
   state.losses.isAccepted = options.isUncleanEnabled;
   react(state);
   return state;

@@ -23,6 +23,8 @@ def opened(folder, count):
             found = release.contents(node)
             different = [part for part in expected if found[part] != expected[part]]
             assert not different, f"{folder.name}: these differ: {different}"
+            levels = {row["feature"]: row["level"] for row in map(json.loads, release.output(node, "cluster features -J").splitlines())}
+            assert levels["cluster.version"] == 5, f"{folder.name}: {levels}"
             if folder.name not in WITHOUT_SHARE_GROUPS:
                 assert len(release.output(node, "consume trimmed --share workers -e").splitlines()) == 30, "20 of 50 jobs were done"
             node.mq("produce", "plain", input="new\n")

@@ -1,41 +1,153 @@
-"""Builds each release from the git history, and upgrades a cluster of it node by node under load."""
+"""Builds releases from the git history, upgrades their clusters, and goes back."""
+import re
 import subprocess
 import sys
-import unittest
+
+import pytest
 
 from support.disks import Disks
 from support.journal import SEGMENT, defer_records, need_a_disk
 from support.links import JAVA, kafka_jars
 from support.node import MQ, ROOT, Node, free_port
 from support.quorum import Quorum
-from support.releases import RELEASES, built
-from support.replication import move_a_broker
+from support.releases import LAST, PEERS, TOO_OLD, built
+from support.replication import Load, check, move_a_broker
 from support.wire import eventually
 
 
-def test_a_cluster_of_each_release_upgrades():
-    if subprocess.run(["pkg-config", "--atleast-version=1", "kj"]).returncode == 0:
-        raise unittest.SkipTest("d99c0ba and 4f2b760 build only with the Cap'n Proto of Debian 12")
-    for folder in RELEASES:
-        old = built(folder.name)
+def test_a_cluster_of_each_supported_release_upgrades():
+    for release in PEERS:
+        old = built(release)
         move_a_broker(str(old))
         for flags in [], ["--kill"]:
             subprocess.run([sys.executable, ROOT / "test/cluster/upgrade.py", old, *flags], check=True, timeout=1800)
 
 
-def go_back_node_by_node(old):
-    with Quorum(3) as cluster:
-        cluster.mq("topic", "create", "t")
-        for count, node in enumerate(cluster.nodes.values(), 1):
-            cluster.mq("produce", "t", input="a\n")
-            assert node.stop() == 0
-            node.binary = old
-            cluster.start().wait_in_sync("t")
-            assert cluster.mq("consume", "t", "-e").stdout == "a\n" * count
+def cluster_of(release, *arguments):
+    binary = str(built(release))
+    return Quorum(3, *arguments, prepare=lambda _, node: setattr(node, "binary", binary))
 
 
-def go_back(old):
-    go_back_node_by_node(old)
+def lower_level(cluster, level):
+    """After the restart, brokers below level 4 have the shard map without rotation."""
+    cluster.mq("cluster", "finalize", f"cluster.version={level}", "--downgrade", "--yes")
+    stop_all(cluster)
+    cluster.start()
+
+
+def stop_all(cluster):
+    for node in cluster.nodes.values():
+        node.terminate()
+    assert [node.stop() for node in cluster.nodes.values()] == [0, 0, 0]
+
+
+def level_of(cluster):
+    return int(re.search(r"cluster.version +(\d+)", cluster.mq("cluster", "features").stdout)[1])
+
+
+def roll(cluster, binary):
+    for node in cluster.nodes.values():
+        assert node.stop() == 0
+        node.binary = binary
+        cluster.start().wait_in_sync("t", 60)
+        cluster.mq("leader", "balance")
+
+
+def files_of(node):
+    """The lock file only names the last process."""
+    return {path: path.read_bytes() for path in node.data.rglob("*") if path.is_file() and path.name != ".lock"}
+
+
+def await_line(node, pattern):
+    found = eventually(lambda: re.search(pattern, node.log_path.read_bytes()[node.began:].decode()), 60)
+    assert found and not node.is_ready(), node.log()
+    return found
+
+
+def try_this_build(node, pattern):
+    """The node logs `pattern` and waits. Then it goes back to its release, and finds its files as it left them."""
+    assert node.stop() == 0
+    old, before = node.binary, files_of(node)
+    node.binary = MQ
+    await_line(node.spawn(), pattern)
+    assert node.stop() == 0 and files_of(node) == before
+    node.binary = old
+    node.start()
+
+
+@pytest.mark.parametrize("level", [0, 4, 5])
+def test_a_rolling_upgrade_after_finalize_and_the_way_back(level):
+    with cluster_of(LAST, "--set=shards=3") as cluster:
+        lower_level(cluster, level)
+        cluster.create("t", partitions=12)
+        load = Load(cluster, "t")
+        cluster.mq("cluster", "finalize", "cluster.version=5")
+        roll(cluster, MQ)
+        roll(cluster, str(built(LAST)))
+        check(cluster, "t", load.end())
+        assert level_of(cluster) == 5
+
+
+@pytest.mark.parametrize("level", [0, 4])
+def test_a_node_waits_for_finalize_and_changes_nothing(level):
+    with cluster_of(LAST) as cluster:
+        lower_level(cluster, level)
+        cluster.create("t", partitions=3)
+        load = Load(cluster, "t")
+        node = cluster[3]
+        try_this_build(node, "level-awaited")
+        assert node.stop() == 0
+        node.binary = MQ
+        newcomer = cluster.add(4, start=False)
+        newcomer.binary = MQ
+        await_line(newcomer.spawn(), "level-awaited")
+        command = await_line(node.spawn(), r'run: mq ([^"]+)')[1]
+        assert level_of(cluster) == level
+        cluster.mq(*command.split())
+        node.ready()
+        newcomer.ready()
+        cluster.wait_in_sync("t", 60)
+        check(cluster, "t", load.end())
+
+
+@pytest.mark.parametrize("level", [0, 4])
+@pytest.mark.parametrize("is_killed", [False, True])
+def test_a_stopped_cluster_raises_its_level(level, is_killed):
+    with cluster_of(LAST) as cluster:
+        lower_level(cluster, level)
+        cluster.create("t", partitions=3)
+        cluster.mq("produce", "t", input="".join(f"{number:08d}\n" for number in range(500)))
+        if not is_killed:
+            stop_all(cluster)
+        for node in cluster.nodes.values():
+            if is_killed:
+                node.kill()
+            node.binary = MQ
+        cluster.start().wait_in_sync("t", 60)
+        check(cluster, "t", 500)
+        assert level_of(cluster) == 5
+
+
+def test_a_release_that_is_too_old_is_refused_until_all_nodes_stop():
+    with cluster_of(TOO_OLD) as cluster:
+        cluster.create("t", partitions=3)
+        load = Load(cluster, "t")
+        try_this_build(cluster[3], "runs release 0.7.0.* 0.9.0 first")
+        cluster.wait_in_sync("t", 60)
+        count = load.end()
+        stop_all(cluster)
+        cluster[1].binary = cluster[2].binary = MQ
+        for node in [cluster[1].spawn(), cluster[2].spawn()]:
+            node.ready()
+        await_line(cluster[3].spawn(), "refused: node 3 runs release 0.7.0")
+        cluster[3].stop()
+        cluster[3].binary = MQ
+        cluster.start().wait_in_sync("t", 60)
+        check(cluster, "t", count)
+
+
+def test_a_node_of_this_build_goes_back():
+    old = str(built(LAST))
     with Node() as single:
         single.mq("topic", "create", "t")
 
@@ -52,34 +164,7 @@ def go_back(old):
             disks.configure(single.data, *disks)
             single.start().mq("disk", "drain", "1", str(single.data), "--wait", "60")
             single.mq("config", "unset", "--broker", "1", "cordoned.log.dirs")
-            assert single.stop() == 0
-            refused = subprocess.run([old, "serve", "--data-dir", single.data, "--listen", single.address], capture_output=True, text=True, timeout=60)
-            assert refused.returncode != 0 and "format" in refused.stderr, refused.stderr
-            single.start().mq("disk", "drain", "1", disks[0].path, "--wait", "60")
-            disks.configure()
             assert_old_release_reads()
-
-
-def test_nodes_of_this_build_with_one_directory_go_back():
-    go_back(str(built("b70eb6c")))
-
-
-def test_a_cluster_goes_back_to_the_releases_with_its_levels():
-    for release in "f2527b9", "1ffe871b", "d0acfa5f", "5c3e25e5":
-        go_back_node_by_node(str(built(release)))
-
-
-def test_a_change_of_expiry_warns_of_the_broker_that_ignores_it():
-    with Quorum(1, brokers=2) as cluster:
-        assert cluster[3].stop() == 0
-        cluster[3].binary = str(built("1ffe871b"))
-        cluster.start()
-
-        def warns():
-            said = cluster[2].mq("config", "set", "--all-brokers", "offsets.retention.minutes=20160", check=False).stderr
-            return "broker 3 ignores" in said and "broker 2" not in said
-
-        assert eventually(warns, 60, 0.5)
 
 
 def test_kafka_and_the_last_release_read_deferred_records_after_a_clean_stop():
@@ -91,5 +176,5 @@ def test_kafka_and_the_last_release_read_deferred_records_after_a_clean_stop():
         command = [*JAVA, "-cp", f"{kafka_jars()}/*", "org.apache.kafka.tools.DumpLogSegments", "--files", node.data / "t-0" / SEGMENT]
         dump = subprocess.run(command, capture_output=True, text=True, check=True, timeout=120).stdout
         assert dump.count("isvalid: true") == len(values) and "invalid bytes" not in dump, dump[-1000:]
-        node.binary = str(built("b70eb6c"))
+        node.binary = str(built(LAST))
         assert node.start().mq("consume", "t", "-e", text=False).stdout.split() == values

@@ -3,7 +3,7 @@ import maintenance as m
 from applications import ALL, EXACTLY_ONCE
 from support.node import free_port
 from support.quorum import Quorum
-from support.releases import built
+from support.releases import LAST, built
 from support.secure_cluster import SecureCluster
 
 MOVES = [m.drain, m.election, m.restart]
@@ -48,17 +48,10 @@ def dedicated_controllers_and_two_disks():
 
 
 def upgrade_from_the_last_release():
-    old = str(built("5c3e25e5"))
+    old = str(built(LAST))
 
     def way_back(cluster):
         yield from m.restart(cluster, old)
 
     with Quorum(3, leaders_return=True, prepare=lambda _, node: setattr(node, "binary", old)) as cluster:
         m.maintain(cluster, ALL, [m.restart, m.drain, way_back], tolerates=lambda step: m.tolerance(m.restart if step is way_back else step))
-
-
-def upgrade():
-    """A broker of that release ends or stalls transactional clients, and loses acks=1, when it hands over."""
-    old = str(built("f2527b9"))
-    with Quorum(3, leaders_return=True, prepare=lambda _, node: setattr(node, "binary", old)) as cluster:
-        m.maintain(cluster, ALL, [m.restart, m.drain], tolerates=lambda step: m.tolerance(m.kill if step is m.restart else step))

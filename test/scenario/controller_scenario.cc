@@ -7,9 +7,9 @@
 //   broker ID starting proven         restarts after a clean stop; without `proven` its directory may be an older copy
 //   broker ID starting [disk=N] [altered]  on that data directory; with files that changed after a clean stop
 //   broker ID [away=TOPIC-P ...] [cordoned]  with replicas on a missing disk; with cordoned.log.dirs=*
-//   broker ID older, beat ID older    it runs a release up to 0.7.0
-//   version LEVEL                     sets cluster.version
-//   log ID TOPIC-P EPOCH END [HIGH-WATERMARK EPOCH-START]  a heartbeat that reports this log; END -1: unreadable
+//   quiet                             from now on, registrations print nothing
+//   office [unverified TOPIC-P ID]    a controller takes over; before that, an older one has left this replica in the
+//   ISR log ID TOPIC-P EPOCH END [HIGH-WATERMARK EPOCH-START]  a heartbeat that reports this log; END -1: unreadable
 //   overdue ID TOPIC-P                that broker has not reported its log in time
 //   file ID MIN-ISR fsync|page-cache clean|unclean  the safety settings that this node was started with
 //   create NAME [partitions=N] [rf=N] [assign=1,2/2,3] [KEY=VALUE ...] [; NAME ...] [validate]
@@ -124,7 +124,8 @@ class ControllerWorld {
     if (verb == "settings") return settings(words);
     if (verb == "disk") return disk(words[0]);
     if (verb == "broker") return broker(words);
-    if (verb == "version") return version(words[0]);
+    if (verb == "quiet") return quiet();
+    if (verb == "office") return office(words);
     if (verb == "log") return log(words);
     if (verb == "overdue") return overdue(words);
     if (verb == "file") return file(words);
@@ -182,7 +183,6 @@ class ControllerWorld {
       if (words[i].starts_with("disk="))
         registration.directories = {Uuid::fromHalves(2, static_cast<uint64_t>(numberOf(words[i].substr(5))))};
       if (words[i].starts_with("away=")) registration.away.push_back(idOf(words[i].substr(5)));
-      if (words[i] == "older") registration.isOlderRelease = true;
       if (words[i] == "cordoned") registration.isCordoned = true;
       if (words[i] == "may-lack") registration.mayLack = true;
       if (words[i] == "wiped") registration.directories = {random_.uuid()};
@@ -190,7 +190,7 @@ class ControllerWorld {
     }
     logs_.erase(registration.id);
     auto plan = planner_.registerBroker(now(), registration);
-    if (plan.response && image_->level(metadata::kClusterVersion) > 0) return quietly(plan.records);
+    if (plan.response && isQuiet_) return quietly(plan.records);
     std::string text = plan.response ? fmt::format("{}: ok epoch={}\n", registration.id, plan.response->epoch)
                                      : fmt::format("{}: {}\n", registration.id, show(plan.response.failure()));
     text += apply(plan.records);
@@ -364,7 +364,6 @@ class ControllerWorld {
     const metadata::Broker* broker = image_->broker(beat.id);
     beat.epoch = broker ? broker->epoch : 1;
     beat.offset = has("behind") ? beat.epoch - 1 : image_->offset();
-    beat.isOlderRelease = has("older");
     beat.wantsStop = has("stop");
     beat.vitals = {has("stalled") ? Pace::stalled : has("slow") ? Pace::slow : Pace::normal, "its disk hangs"};
     for (const std::string& word : words) {
@@ -394,11 +393,21 @@ class ControllerWorld {
     return fmt::format("unsynced [{}]\n", fmt::join(marked, ","));
   }
 
-  std::string version(const std::string& level) {
-    using Kind = UpdateFeaturesRequest::Kind;
-    const auto number = static_cast<int16_t>(numberOf(level));
-    return done(planner_.updateFeatures(
-        now(), {.features = {{metadata::kClusterVersion, number, number == 0 ? Kind::safeDowngrade : Kind::upgrade}}}));
+  std::string quiet() {
+    isQuiet_ = true;
+    return "";
+  }
+
+  std::string office(const Words& words) {
+    if (!words.empty()) {
+      const TopicIdPartition id = idOf(words[1]);
+      metadata::Partition stored = *image_->partition(id);
+      stored.unverified.lowerTrust(NodeId(numberOf(words[2])), metadata::Trust::unverified);
+      apply({metadata::PartitionsRecord{id.topic, id.partition, {metadata::recordOf(stored)}, {}}});
+    }
+    const std::vector<metadata::Record> records = planner_.takeOffice(*image_);
+    apply(records);
+    return fmt::format("{} records, level {}\n", records.size(), image_->level(metadata::kClusterVersion));
   }
 
   std::string log(const Words& words) {
@@ -585,6 +594,7 @@ class ControllerWorld {
   UnsyncedBrokers unsynced_;
   Instant instant_;
   Prng random_{1};
+  bool isQuiet_ = false;
   Space space_ = Space::plenty;
   std::map<std::string, std::string> names_;  // topic id to its short name
 };

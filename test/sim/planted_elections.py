@@ -14,13 +14,15 @@ import planting
 BROKERS = "src/controller/planner_brokers.cc"
 LEADERLESS = "src/controller/leaderless.cc"
 LEADER_COMMITS = ("src/replica/followers.cc", " && eligible_.empty()", "")
-CONTROLLER_DROPS = ("src/controller/older_leaders.cc", "rules.clusterVersion < metadata::kClusterVersionEligibility", "true")
+ELECTED = "  const bool hasLeader = findLeader(partition, judge);\n"
+DROP = "  if (hasLeader && partition.isr.size() >= rules.minInSync) partition.eligibleLeaders.clear();\n"
+CONTROLLER_DROPS = ("src/controller/elections.cc", ELECTED, ELECTED + DROP)
 
 FAULTS = {
-    "level-4-min-1: a leader commits beside an eligible replica": LEADER_COMMITS,
+    "crashes-min-1: a leader commits beside an eligible replica": LEADER_COMMITS,
     "cascades: a leader commits beside an eligible replica": (*LEADER_COMMITS[:2], " && true"),
     "page-cache-outage: the controller ends an eligibility": CONTROLLER_DROPS,
-    "cascades: the controller ends an eligibility": (*CONTROLLER_DROPS[:2], "!false"),
+    "cascades: the controller ends an eligibility": (*CONTROLLER_DROPS[:2], ELECTED + DROP.replace("hasLeader", "!!hasLeader")),
     "backup-after-new-disk: a directory that returns is trusted": ("src/controller/comeback.cc", "directory.lastIncarnation == stoppedIncarnation", "true"),
     "backup-and-move: the target of a move verifies a backup": (LEADERLESS, "assigned.empty() ? nodes : assigned", "nodes"),
     "stops: a stop begins unprepared": (BROKERS, "!beat.prepared ||", "true ||"),

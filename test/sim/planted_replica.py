@@ -40,10 +40,8 @@ FAULTS = {
     "cold: the middle of a slice is not looked at": ("src/storage/segment.cc", "if (disk == Disk::avoid) cached.probe(", "if (false) cached.probe("),
     "ISR: a wiped replica stays": ("src/controller/comeback.cc", " leaveFormerDirectory(partition);", ""),
     "ISR: an unverified replica stays without catching up": (
-        "src/controller/older_leaders.cc", "for (const NodeId node : partition.unverified.nodes()) Elections::leave(partition, node);", "partition.unverified = {};"),
+        "src/controller/comeback.cc", "Elections::leave(partition, broker.id);", "partition.unverified.erase(broker.id);"),
     "election: any replica may lead": ("src/controller/planner_brokers.cc", " || !rules.unclean", ""),
-    "election: who is eligible stays so while the others commit": (
-        "src/controller/older_leaders.cc", "partition.isr.size() >= rules.minInSync", "partition.isr.size() > rules.minInSync"),
     "election: a removed replica stays eligible": (ELECTIONS, " || !has(partition.replicas, node)", ""),
     "epochs: a follower's last epoch is not looked at": (LEADER, "place.lastEpoch != kNoLeaderEpoch", "false"),
     "epochs: an empty log keeps an epoch that its leader has not": (FOLLOWER, "if (cut >= log().end() && log().start()", "if (false && log().start()"),

@@ -5,6 +5,9 @@ import unittest
 from support.node import ROOT
 
 RELEASES = sorted(path.parent for path in ROOT.glob("test/released/*/interface.txt"))
+LAST = "7a39b7be"  # 0.9.0
+PEERS = ["5c3e25e5", LAST]  # they work in one cluster with this build
+TOO_OLD = "d0acfa5f"  # 0.7.0
 
 
 def built(release):

@@ -4,7 +4,7 @@
 #include "api/explain/rules.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
-#include "metadata/reported_isr.h"
+#include "metadata/image.h"
 #include "monitor/rules/brokers.h"
 #include "runtime/pace.h"
 
@@ -70,7 +70,7 @@ Co<std::set<NodeId>> brokersToTry(Call& call, Subject subject) {
       const metadata::Partition& partition = *topic.partition(index);
       for (const NodeId follower : partition.replicas) {
         if (partition.leader == kNoNode || !(isAsked(follower) || isAsked(partition.leader))) continue;
-        if (std::ranges::count(reportedIsr(partition), follower) > 0) continue;
+        if (std::ranges::count(partition.isr, follower) > 0) continue;
         add(follower);
         if (isInService(call.context, follower)) add(partition.leader);
       }

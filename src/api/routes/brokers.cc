@@ -11,7 +11,7 @@
 #include "api/routes/tables.h"
 #include "api/sorted_page.h"
 #include "api/topic_lookup.h"
-#include "metadata/reported_isr.h"
+#include "metadata/image.h"
 
 namespace mq::api {
 namespace {
@@ -34,7 +34,7 @@ std::map<NodeId, ReplicaCounts> countReplicas(Call& call) {
         ++held.replicas;
         held.leads += node == partition->leader;
         held.preferred += node == partition->replicas.front();
-        held.outOfSync += std::ranges::count(reportedIsr(*partition), node) == 0;
+        held.outOfSync += std::ranges::count(partition->isr, node) == 0;
         held.adding += std::ranges::count(partition->adding, node);
         held.removing += std::ranges::count(partition->removing, node);
       }

@@ -13,7 +13,7 @@
 #include "api/sorted_page.h"
 #include "api/topic_lookup.h"
 #include "config/topic_settings.h"
-#include "metadata/reported_isr.h"
+#include "metadata/image.h"
 
 namespace mq::api {
 namespace {
@@ -52,7 +52,7 @@ Json partitionRow(const metadata::Topic& topic, int32_t index, const std::option
   row["leader"] = nodeOrNull(partition.leader);
   row["epoch"] = partition.leaderEpoch.value();
   row["replicas"] = nodeList(partition.replicas);
-  row["in_sync"] = nodeList(reportedIsr(partition));
+  row["in_sync"] = nodeList(partition.isr);
   row["eligible"] = nodeList(partition.eligibleLeaders);
   row["adding"] = nodeList(partition.adding);
   row["removing"] = nodeList(partition.removing);

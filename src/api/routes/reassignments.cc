@@ -11,7 +11,7 @@
 #include "api/replica_moves.h"
 #include "api/routes/tables.h"
 #include "api/topic_lookup.h"
-#include "metadata/reported_isr.h"
+#include "metadata/image.h"
 
 namespace mq::api {
 namespace {
@@ -82,7 +82,7 @@ Reply getReassignments(Call& call) {
     row["replicas"] = nodeList(state.replicas);
     row["adding"] = nodeList(state.adding);
     row["removing"] = nodeList(state.removing);
-    row["in_sync"] = nodeList(reportedIsr(state));
+    row["in_sync"] = nodeList(state.isr);
     row["bytes"] = orNull(smallestReplica(replies, {state.leader}, i));
     row["copied_bytes"] = orNull(smallestReplica(replies, state.adding, i));
   }

@@ -14,7 +14,7 @@
 #include "api/sorted_page.h"
 #include "api/topic_lag.h"
 #include "api/topic_lookup.h"
-#include "metadata/reported_isr.h"
+#include "metadata/image.h"
 #include "runtime/pace.h"
 #include "security/quota/client_quotas.h"
 
@@ -30,9 +30,8 @@ void addTopicState(Call& call, const metadata::Topic& topic, const config::Topic
   for (const metadata::PartitionRef& partition : topic.partitions) {
     const bool isLed = partition->leader != kNoNode;
     offline += !isLed;
-    underReplicated += isLed && reportedIsr(*partition).size() < partition->replicationFactor();
-    underMinInSync +=
-        isLed && reportedIsr(*partition).size() < config::inSyncNeeded(settings, partition->replicationFactor());
+    underReplicated += isLed && partition->isr.size() < partition->replicationFactor();
+    underMinInSync += isLed && partition->isr.size() < config::inSyncNeeded(settings, partition->replicationFactor());
   }
   const size_t factor = topic.partitions.front()->replicationFactor();
   row["name"] = topic.name;

@@ -37,10 +37,9 @@ void printRecovery(const controller::QuorumRecovery& recovery, NodeId node) {
                         recovery.last.index, recovery.last.term));
   printLine("If this node was restored from a backup, prefer one that was not, whatever their terms are.");
   printLine("If a partition's ISR changed after that entry, the partition may lose the records written since.");
-  printLine(recovery.pausesCleanup ? "Retention and compaction are paused. Repeat the lost changes of settings, then "
-                                     "unset log.cleanup.paused for all brokers."
-                                   : "Retention and compaction delete records by the former settings. Start the "
-                                     "brokers with log.cleanup.paused=true until you have repeated the lost changes.");
+  printLine(
+      "Retention and compaction are paused. Repeat the lost changes of settings, then "
+      "unset log.cleanup.paused for all brokers.");
   if (!recovery.formerVoters.empty())
     printLine(fmt::format("These nodes lose their vote: {}.", fmt::join(recovery.formerVoters, ", ")));
   if (!recovery.wasVoter)

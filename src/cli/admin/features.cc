@@ -9,8 +9,6 @@
 #include "cli/commands.h"
 #include "cli/flag_values.h"
 #include "cli/output.h"
-#include "metadata/image.h"
-#include "replica/shard_map.h"
 #include "wire/api_versions_request.h"
 #include "wire/api_versions_response.h"
 #include "wire/metadata_request.h"
@@ -101,12 +99,6 @@ int runFinalize(const Arguments& arguments) {
     for (const auto& result : answer.results) outcome.add(result.feature, result.errorCode, result.errorMessage);
   if (outcome.exitCode() == exitDone)
     printNote("{} {}", wishes, request.validateOnly ? "would be finalized" : "is finalized");
-  const auto dropsRotation = [](const auto& update) {
-    return update.feature == metadata::kClusterVersion && update.upgradeType != kUpgrade &&
-           update.maxVersionLevel < replica::ShardMap::kRotatedFromLevel;
-  };
-  if (outcome.exitCode() == exitDone && std::ranges::any_of(request.featureUpdates, dropsRotation))
-    printNote("restart every broker before you install a release older than 0.5.0; see: mq help upgrading");
   return outcome.exitCode();
 }
 

@@ -18,9 +18,8 @@ ClientOptions checkedRouteOptions(const Arguments& arguments, std::string_view i
   ClientOptions options = clientOptions(arguments);
   Client quick(options);  // reports an unreachable broker within the usual timeout
   const auto versions = quick.call(wire::ApiVersionsRequest{.clientSoftwareName = "mq", .clientSoftwareVersion = "1"});
-  const bool isSupported = std::ranges::any_of(versions.supportedFeatures, [](const auto& feature) {
-    return feature.name == metadata::kClusterVersion && feature.maxVersion >= metadata::kClusterVersionDisksAndLinks;
-  });
+  const bool isSupported = std::ranges::any_of(
+      versions.supportedFeatures, [](const auto& feature) { return feature.name == metadata::kClusterVersion; });
   if (!isSupported) fail(exitFailed, "{} {}", quick.where(), ifUnsupported);
   if (!arguments.has("request-timeout")) options.timeout = kRouteTimeout;
   return options;

@@ -74,7 +74,7 @@ kj::Promise<Response> apiVersions(Request& request) {
   for (const metadata::Feature& feature : metadata::kFeatures) {
     if (request.version >= kRangeFromZeroFrom)
       response.supportedFeatures.push_back(
-          {.name = std::string(feature.name), .minVersion = 0, .maxVersion = feature.levelMax});
+          {.name = std::string(feature.name), .minVersion = feature.levelMin, .maxVersion = feature.levelMax});
   }
   return respond(request, response);
 }

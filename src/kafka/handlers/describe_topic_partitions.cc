@@ -6,7 +6,7 @@
 #include "controller/planner.h"
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/lookup.h"
-#include "metadata/reported_isr.h"
+#include "metadata/image.h"
 #include "wire/describe_topic_partitions_request.h"
 #include "wire/describe_topic_partitions_response.h"
 
@@ -23,7 +23,7 @@ Partition describe(const metadata::Image& image, int32_t index, const metadata::
   described.leaderId = partition.leader.value();
   described.leaderEpoch = partition.leaderEpoch.value();
   described.replicaNodes = nodeNumbers(partition.replicas);
-  described.isrNodes = nodeNumbers(reportedIsr(partition));
+  described.isrNodes = nodeNumbers(partition.isr);
   described.eligibleLeaderReplicas = nodeNumbers(partition.eligibleLeaders);
   described.lastKnownElr = nodeNumbers(partition.lastKnownEligible);
   for (NodeId node : partition.replicas) {

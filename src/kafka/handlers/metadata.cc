@@ -8,7 +8,7 @@
 #include "kafka/handlers/handlers.h"
 #include "kafka/handlers/lookup.h"
 #include "kafka/handlers/mutation_quota.h"
-#include "metadata/reported_isr.h"
+#include "metadata/image.h"
 #include "wire/metadata_request.h"
 #include "wire/metadata_response.h"
 
@@ -41,7 +41,7 @@ void describe(const Request& request, const metadata::Topic& topic, bool operati
     described.leaderId = partition.leader.value();
     described.leaderEpoch = partition.leaderEpoch.value();
     described.replicaNodes = nodeNumbers(partition.replicas);
-    described.isrNodes = nodeNumbers(reportedIsr(partition));
+    described.isrNodes = nodeNumbers(partition.isr);
     for (NodeId node : partition.replicas) {
       if (!isLive(image, node) || partition.isAway(node)) described.offlineReplicas.push_back(node.value());
     }

@@ -47,8 +47,6 @@ Co<Result<Fences>> planMissingFences(Cutover& cutover) {
   Result<Fences> fences = co_await planFences(*cutover.source, cutover.leaders.begin()->second.broker, std::move(names),
                                               cutover.request.allowsEveryone);
   if (!fences) co_return std::move(fences);
-  if (!storesItems(cutover.context.image()))  // see adoptFences()
-    std::erase_if(*fences, [](const auto& fence) { return fence.second == metadata::SourceFence::inherited; });
   for (const auto& [topic, fence] : *fences) {
     if (fence == metadata::SourceFence::denyAndAllow && isClosedHere(cutover.context, topic))
       co_return failure(kRefused,
@@ -200,16 +198,6 @@ StepResult confirmEnds(Cutover& cutover) {
   co_return co_await checkFences(*cutover.source, cutover.leaders, true);
 }
 
-// Below level 4, an inherited fence can only be stored as the link's own, which an undo would lift. So it is stored
-// last.
-StepResult adoptFences(Cutover& cutover) {
-  Fences inherited;
-  for (const CutoverTopic& topic : cutover.topics)
-    if (!cutover.request.isUnfenced && topic.linked->fence == metadata::SourceFence::none)
-      inherited[topic.name()] = metadata::SourceFence::deny;
-  return cutover.storeFences(inherited);
-}
-
 StepResult commitPromotion(Cutover& cutover) {
   LinkChange change = cutover.change(LinkChange::Kind::promote);
   change.isForced = cutover.request.isForced;
@@ -282,7 +270,6 @@ constexpr CutoverStep kPromotionSteps[] = {
     {"drain", verifyTail},
     {"drain", confirmEnds},
     {"switch", copySettingsAfterFence},
-    {"switch", adoptFences},
     {"switch", commitPromotion},
 };
 constexpr CutoverStep kForcedSteps[] = {

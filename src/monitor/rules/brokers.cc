@@ -4,7 +4,7 @@
 
 #include "base/wording.h"
 #include "controller/outage.h"
-#include "metadata/reported_isr.h"
+#include "metadata/image.h"
 #include "monitor/finding_json.h"
 #include "monitor/history/reasons.h"
 
@@ -29,8 +29,7 @@ BrokerRoles rolesOfBroker(const metadata::Image& image, NodeId broker) {
       ++roles.replicas;
       roles.led += partition.leader == broker ? 1 : 0;
       roles.offline += partition.leader == kNoNode ? 1 : 0;
-      if (std::ranges::count(reportedIsr(partition), broker) + std::ranges::count(partition.adding, broker) > 0)
-        continue;
+      if (std::ranges::count(partition.isr, broker) + std::ranges::count(partition.adding, broker) > 0) continue;
       if (roles.outOfSync++ == 0) roles.outOfSyncExample = name;
     }
   }

@@ -6,7 +6,7 @@
 #include "base/saturating.h"
 #include "base/wording.h"
 #include "formats/record_matcher.h"
-#include "metadata/reported_isr.h"
+#include "metadata/image.h"
 
 namespace mq::monitor {
 namespace {
@@ -21,7 +21,7 @@ std::vector<std::string> locationOf(const AskedRecord& place, const LogAtOffset&
     evidence.push_back(
         fmt::format("The leader, broker {}, has the offset in the file {}.", log.leader, *log.segment->file));
     evidence.push_back(fmt::format("The replicas are on the brokers {}, of which {} are in sync.",
-                                   fmt::join(partition.replicas, ", "), fmt::join(reportedIsr(partition), ", ")));
+                                   fmt::join(partition.replicas, ", "), fmt::join(partition.isr, ", ")));
   }
   if (log.segment->place != "local")
     evidence.push_back(

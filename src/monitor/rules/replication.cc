@@ -8,7 +8,7 @@
 #include "controller/events.h"
 #include "controller/leaderless.h"
 #include "controller/outage.h"
-#include "metadata/reported_isr.h"
+#include "metadata/image.h"
 #include "monitor/history/reasons.h"
 #include "monitor/rules/recent_changes.h"
 #include "monitor/rules/topics.h"
@@ -95,7 +95,7 @@ class ReplicationRules {
     for (const int32_t index : indexes_) {
       const size_t factor = at(index).replicationFactor();
       if (!needed.contains(factor)) needed[factor] = elections_.rulesOf(*topic_, factor).minInSync;
-      if (at(index).leader != kNoNode && reportedIsr(at(index)).size() < needed[factor]) under.push_back(index);
+      if (at(index).leader != kNoNode && at(index).isr.size() < needed[factor]) under.push_back(index);
     }
     if (under.empty()) return;
     const metadata::Partition& first = at(under.front());
@@ -136,7 +136,7 @@ class ReplicationRules {
     for (const Event& shrink : shrinks) {
       PartitionNumbers back = partitionsOfEvent(shrink);
       std::erase_if(back, [&](int32_t index) {
-        return topic_->partition(index) == nullptr || !hasNode(reportedIsr(at(index)), nodeIn(shrink, "broker"));
+        return topic_->partition(index) == nullptr || !hasNode(at(index).isr, nodeIn(shrink, "broker"));
       });
       if (!back.empty() && now_ - shrink.time < kRecentChangeMs)
         evidence.push_back(fmt::format("{} ({})", datedSentenceOf(shrink, now_), names(back)));
@@ -193,7 +193,7 @@ class ReplicationRules {
   std::string names(const PartitionNumbers& partitions) const { return partitionList(topic_->name, partitions); }
 
   std::string replicasOf(int32_t index) const {
-    const std::string inSync = fmt::format("{}", fmt::join(reportedIsr(at(index)), ","));
+    const std::string inSync = fmt::format("{}", fmt::join(at(index).isr, ","));
     return fmt::format("{}:{} has the replicas {} and the ISR {}.", topic_->name, index,
                        fmt::join(at(index).replicas, ","), inSync.empty() ? "(none)" : inSync);
   }
@@ -202,7 +202,7 @@ class ReplicationRules {
     const std::vector<NodeId> wanted = partition.leader == kNoNode ? candidatesOf(partition) : partition.replicas;
     for (const NodeId node : wanted) {
       const metadata::Broker* broker = image_->broker(node);
-      if (broker != nullptr && (!broker->mayHold() || !hasNode(reportedIsr(partition), node)))
+      if (broker != nullptr && (!broker->mayHold() || !hasNode(partition.isr, node)))
         return fmt::format("mq explain broker {}", node);
     }
     return describe_;
@@ -247,7 +247,7 @@ std::map<NodeId, PartitionNumbers> outsideIsr(const metadata::Topic& topic, cons
   for (const int32_t index : indexes) {
     const metadata::Partition& partition = *topic.partition(index);
     for (const NodeId node : partition.replicas)
-      if (!hasNode(reportedIsr(partition), node) && !hasNode(partition.adding, node)) outside[node].push_back(index);
+      if (!hasNode(partition.isr, node) && !hasNode(partition.adding, node)) outside[node].push_back(index);
   }
   return outside;
 }

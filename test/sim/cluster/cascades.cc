@@ -50,8 +50,6 @@ class CascadeRun {
     Workload w{.shard = shard, .history = history_, .random = random_.fork()};
     for (const auto& broker : fleet_.brokers) w.brokers.push_back({broker->node.host(), 9092});
     co_await settle();
-    if (ClusterClient client(shard, w.brokers); fleet_.isSynced && random_.chance(1, 2))
-      co_await setClusterVersion(client, metadata::kClusterVersionEligibility - 1, marks);
     co_await createFirstTopic(w);
     kj::Promise<void> producer = produceUntilStopped(w, true), reader = readUntilStopped(w);
     for (int round = 0; round < 3; ++round) {

@@ -21,8 +21,6 @@
 #include "wire/produce_response.h"
 #include "wire/remove_raft_voter_request.h"
 #include "wire/remove_raft_voter_response.h"
-#include "wire/update_features_request.h"
-#include "wire/update_features_response.h"
 
 namespace mq::sim {
 namespace {
@@ -87,14 +85,6 @@ Co<void> changeVotersUntilStopped(Workload& w, bool mayRemove, std::map<std::str
   }
 }
 
-Co<void> setClusterVersion(ClusterClient& client, int16_t level, std::map<std::string, uint64_t>& marks) {
-  const bool lowers = level < metadata::kClusterVersionMax;
-  wire::UpdateFeaturesRequest request{.timeoutMs = 5000};
-  request.featureUpdates = {{.feature = metadata::kClusterVersion, .maxVersionLevel = level, .allowDowngrade = lowers}};
-  const auto answer = co_await client.call(std::move(request), 0, kPatience);
-  marks[lowers ? "level-lowered" : "level-raised"] += answer.message.errorCode == Error::none;
-}
-
 Co<void> operateUntilStopped(Workload& w, std::map<std::string, uint64_t>& marks) {
   Prng random = w.random.fork();
   ClusterClient client(w.shard, w.brokers);
@@ -109,7 +99,7 @@ Co<void> operateUntilStopped(Workload& w, std::map<std::string, uint64_t>& marks
     }
     co_await w.shard.after(random.between(1, 30) * 1ms);
     const std::string broker = std::to_string(random.between(1, w.brokers.size()));
-    switch (random.below(10)) {
+    switch (random.below(9)) {
       case 0:
         co_await attempted(
             client.call(wire::ElectLeadersRequest{.topicPartitions = std::nullopt}, 2, kPatience).ignoreResult());
@@ -123,9 +113,6 @@ Co<void> operateUntilStopped(Workload& w, std::map<std::string, uint64_t>& marks
       case 3:
         if (w.replicasMin == 1)
           co_await set(client, kTopic, partition.topic, "min.insync.replicas", std::to_string(random.between(1, 3)));
-        break;
-      case 9:
-        co_await attempted(setClusterVersion(client, metadata::kClusterVersionMax - random.below(2), marks));
         break;
       case 4:
       case 5: co_await attempted(reassign(client, partition, std::nullopt, marks["reassignment-cancelled"])); break;

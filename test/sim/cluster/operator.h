@@ -22,7 +22,6 @@ Co<void> changeVotersUntilStopped(Workload& workload, bool mayRemove, std::map<s
 Co<void> createTopics(Workload& workload, wire::CreateTopicsRequest request);
 // Settings of a compacted topic whose tombstones and transaction markers expire within seconds.
 std::vector<wire::CreateTopicsRequest::CreatableTopicConfig> expiringConfigs(Prng& random);
-Co<void> setClusterVersion(ClusterClient& client, int16_t level, std::map<std::string, uint64_t>& marks);
 Co<void> createLooseTopic(Workload& workload);
 Co<void> createCachedTopic(Workload& workload);
 Co<void> produceLooselyUntilStopped(Workload& workload, std::string_view topic);

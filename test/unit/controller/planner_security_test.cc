@@ -8,8 +8,6 @@ namespace {
 
 // Applies each decision through the log's encoding.
 struct SecurityCluster {
-  explicit SecurityCluster(int16_t level) { commit({metadata::FeatureRecord{metadata::kClusterVersion, level, {}}}); }
-
   void commit(const std::vector<metadata::Record>& records) {
     const auto decoded = metadata::decodeRecords(metadata::encodeRecords(records));
     REQUIRE(decoded);
@@ -19,10 +17,6 @@ struct SecurityCluster {
     auto plan = planner.alterSecurity({*image, random}, request);
     commit(plan.records);
     return plan.response;
-  }
-  Error lowerLevel() {
-    const UpdateFeaturesRequest request{{{metadata::kClusterVersion, 1, UpdateFeaturesRequest::Kind::unsafeDowngrade}}};
-    return planner.updateFeatures({*image, random}, request).response.errorCode();
   }
 
   Planner planner{{}};
@@ -37,22 +31,16 @@ AlterSecurityRequest::User userWithKeys(std::string name) {
 
 }  // namespace
 
-TEST_CASE("ACLs need cluster.version 2, which cannot be lowered while they exist") {
-  SecurityCluster old(1);
-  CHECK(old.alter({.createAcls = {readOrders()}}).errorCode() == Error::unsupportedVersion);
-  CHECK(old.image->security().acls->empty());
-
-  SecurityCluster cluster(2);
+TEST_CASE("An ACL is created once, and its deletion is reported for the first filter that matches") {
+  SecurityCluster cluster;
   REQUIRE(cluster.alter({.createAcls = {readOrders(), readOrders()}}));
-  CHECK(cluster.lowerLevel() == Error::invalidUpdateVersion);
   const auto deleted = cluster.alter({.deleteAcls = {{.principal = "User:eve"}, {}, {}}});
   REQUIRE(deleted);
   CHECK(deleted->deletedAcls == std::vector<std::vector<metadata::Acl>>{{}, {readOrders()}, {}});
-  CHECK(cluster.lowerLevel() == Error::none);
 }
 
 TEST_CASE("The first admin is created once, and not again after it was deleted") {
-  SecurityCluster cluster(2);
+  SecurityCluster cluster;
   const AlterSecurityRequest first{.users = {userWithKeys("admin")}, .firstAdmin = "admin"};
   CHECK_FALSE(cluster.alter(first)->hadFirstAdmin);
   REQUIRE(cluster.alter({.users = {{"admin", 1, std::nullopt}}}));
@@ -61,19 +49,19 @@ TEST_CASE("The first admin is created once, and not again after it was deleted")
 }
 
 TEST_CASE("A value that a record cannot hold is refused") {
-  SecurityCluster cluster(2);
+  SecurityCluster cluster;
   CHECK(cluster.alter({.users = {userWithKeys(std::string(32768, 'x'))}}).errorCode() == Error::invalidRequest);
   CHECK(cluster.alter({.users = {userWithKeys(std::string(32767, 'x'))}}));
 }
 
 TEST_CASE("A snapshot keeps ACLs, users and quotas, and printing it shows no secret") {
-  SecurityCluster cluster(2);
+  SecurityCluster cluster;
   REQUIRE(cluster.alter({.createAcls = {readOrders()},
                          .users = {userWithKeys("bob")},
                          .quotas = {{{{"user", std::nullopt}}, "producer_byte_rate", 1024}},
                          .firstAdmin = "bob",
                          .loginSecret = "LOGINSECRET"}));
-  SecurityCluster restored(2);
+  SecurityCluster restored;
   restored.commit(metadata::recordsOf(*cluster.image));
   const metadata::SecurityState& state = restored.image->security();
   CHECK(state.acls->find(readOrders()) != nullptr);

@@ -13,9 +13,7 @@ using metadata::LinkedState;
 
 // A link that matches every name. Each change goes through the log's encoding.
 struct LinkedPair {
-  explicit LinkedPair(int16_t level = metadata::kClusterVersionMax) {
-    commit({metadata::FeatureRecord{metadata::kClusterVersion, level, {}}, metadata::recordOf(link)});
-  }
+  LinkedPair() { commit({metadata::recordOf(link)}); }
 
   void commit(const std::vector<metadata::Record>& records) {
     const auto decoded = metadata::decodeRecords(metadata::encodeRecords(records));
@@ -101,18 +99,16 @@ TEST_CASE("access: a source that hides its ACLs, or has no authorizer, removes n
 }
 
 TEST_CASE("access: what covers a promoted topic belongs to this cluster") {
-  for (const int16_t level : {int16_t{3}, metadata::kClusterVersionMax}) {
-    LinkedPair pair(level);
-    pair.setTopic("copy", LinkedState::following);
-    pair.source.acls = {allowed("old", "*"), denied("old", "copy")};
-    pair.round();
-    pair.setTopic("moved", LinkedState::promoted);
-    pair.source.acls = {allowed("new", "*"), denied("new", "moved"), allowed("new", "copy")};
-    CHECK(pair.differences().contains("!only the source has the ACL Deny User:new Read on Topic:moved"));
-    CHECK((pair.has(allowed("old", "*")) && pair.has(denied("old", "copy")) && pair.has(allowed("new", "copy"))));
-    CHECK_FALSE(pair.has(allowed("new", "*")));
-    CHECK(pair.image->links().items.empty() == (level == 3));
-  }
+  LinkedPair pair;
+  pair.setTopic("copy", LinkedState::following);
+  pair.source.acls = {allowed("old", "*"), denied("old", "copy")};
+  pair.round();
+  pair.setTopic("moved", LinkedState::promoted);
+  pair.source.acls = {allowed("new", "*"), denied("new", "moved"), allowed("new", "copy")};
+  CHECK(pair.differences().contains("!only the source has the ACL Deny User:new Read on Topic:moved"));
+  CHECK((pair.has(allowed("old", "*")) && pair.has(denied("old", "copy")) && pair.has(allowed("new", "copy"))));
+  CHECK_FALSE(pair.has(allowed("new", "*")));
+  CHECK_FALSE(pair.image->links().items.empty());
 }
 
 TEST_CASE("access: a removal opens no copy whose source is closed") {

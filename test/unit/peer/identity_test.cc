@@ -41,6 +41,20 @@ TEST_CASE("identity: a node that is of no cluster yet talks to everybody") {
   CHECK(why(node(1, std::nullopt), node(2, std::nullopt)) == "");
 }
 
+TEST_CASE("identity: a release before 0.8.0 is refused in both directions") {
+  Identity peer = node(2);
+  for (const char* version : {"0.1.0", "0.7.0", "0.7.12"}) {
+    peer.version = version;
+    CHECK(why(node(1), peer).contains("Upgrade all nodes to 0.9.0 first"));
+    CHECK(mismatch(node(1), NodeId(2), peer) == why(node(1), peer));
+  }
+  for (const char* version : {"0.8.0", "0.9.0", "0.10.0", "1.0.0"}) {
+    peer.version = version;
+    CHECK(why(node(1), peer) == "");
+    CHECK_FALSE(mismatch(node(1), NodeId(2), peer));
+  }
+}
+
 TEST_CASE("identity: whom the caller does not stay with") {
   CHECK_FALSE(mismatch(node(1), NodeId(2), node(2)));
   CHECK_FALSE(mismatch(node(1), kNoNode, node(5)));

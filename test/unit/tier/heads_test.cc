@@ -39,12 +39,6 @@ struct TieredCluster {
     commit(plan.records);
     return plan.response.partitions.at(0).result.errorCode();
   }
-  Error lowerLevel() {
-    auto plan = planner.updateFeatures(
-        now(), {.features = {{metadata::kClusterVersion, 1, UpdateFeaturesRequest::Kind::safeDowngrade}}});
-    commit(plan.records);
-    return plan.response.errorCode();
-  }
 
   Planner planner;
   Prng random{1};
@@ -82,16 +76,14 @@ TEST_CASE("tier heads: an upload that began before DeleteRecords does not bring 
   CHECK(*cluster.image->tierHead(cluster.id) == headOf(1, 50, 100));
 }
 
-TEST_CASE("tier heads: a deleted topic holds cluster.version until its objects are purged") {
+TEST_CASE("tier heads: a deleted topic is remembered until its objects are purged") {
   TieredCluster cluster;
   CHECK(cluster.propose(headOf(1, 0, 100)) == Error::none);
-  CHECK(cluster.lowerLevel() == Error::invalidUpdateVersion);
   cluster.commit(cluster.planner.deleteTopics(cluster.now(), {{{"t", {}}}}).records);
   CHECK(cluster.image->tierHeads().empty());
   CHECK(cluster.image->tierPurges().find(cluster.id.topic)->sequences == std::vector<int64_t>{1});
-  CHECK(cluster.lowerLevel() == Error::invalidUpdateVersion);
   cluster.commit(cluster.planner.alterTier(cluster.now(), {NodeId(1), {}, {cluster.id.topic}}).records);
-  CHECK(cluster.lowerLevel() == Error::none);
+  CHECK(cluster.image->tierPurges().empty());
 }
 
 TEST_CASE("tier heads: the first claim of a generation wins, and each proposal commits an entry") {
