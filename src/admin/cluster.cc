@@ -167,12 +167,6 @@ Co<Result<void>> previewUnregistration(Context& context, const Principal& princi
   co_return std::move(*previewed);
 }
 
-Co<Result<std::vector<controller::Event>>> listEvents(Context& context, const Principal& principal) {
-  if (auto allowed = context.authorize(principal, security::onCluster(Operation::describe)); !allowed)
-    co_return allowed.failure();
-  co_return co_await context.controller().events();
-}
-
 Co<Result<std::vector<metrics::Condition>>> listConditions(Context& context, const Principal& principal) {
   if (auto allowed = context.authorize(principal, security::onCluster(Operation::describe)); !allowed)
     co_return allowed.failure();

@@ -25,8 +25,6 @@ Co<Result<void>> previewVoterChange(Context& context, const Principal& principal
                                     controller::ChangeVoterRequest request);
 Co<Result<void>> previewUnregistration(Context& context, const Principal& principal, NodeId broker);
 
-// The recent changes of the metadata, as this node applied them.
-Co<Result<std::vector<controller::Event>>> listEvents(Context& context, const Principal& principal);
 // What this node knows to be wrong with itself or the cluster.
 Co<Result<std::vector<metrics::Condition>>> listConditions(Context& context, const Principal& principal);
 

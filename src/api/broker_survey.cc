@@ -204,8 +204,6 @@ Co<SurveyedBroker> surveyBroker(Call& call, NodeId id, SurveyParts parts) {
   auto answer = decoded<Survey>(co_await call.askBroker(id, kSurveyRoute, std::move(arguments), limit));
   if (answer)
     takeSurvey(std::move(*answer), broker);
-  else if (answer.errorCode() == Error::unsupportedVersion)  // it runs, and the cluster is being upgraded
-    broker.facts.version = "a version without the JSON API";
   else
     broker.facts.unreachable =
         isAllowedOnCluster(call, admin::Operation::describe) ? answer.failure().message : "no answer";

@@ -26,8 +26,6 @@ Co<NodeFacts> surveyController(Call& call, NodeId id) {
   const peer::ApiCall question{.route = std::string(kOwnSurveyRoute), .arguments = "{}"};
   const Result<std::string> text = co_await call.service.options().forward(id, question, kBrokerTimeout);
   Result<NodeFacts> answer = text ? decoded<NodeFacts>(parseJson(*text)) : text.failure();
-  if (answer.errorCode() == Error::unsupportedVersion)
-    co_return NodeFacts{.id = id.value(), .version = "an older release"};
   if (!answer) co_return NodeFacts{.id = id.value(), .unreachable = answer.failure().message};
   if (answer->version == call.service.options().version) answer->version.clear();
   co_return std::move(*answer);

@@ -70,7 +70,7 @@ Co<FoundEvents> findEvents(Call& call, EventQuery query, std::set<NodeId> silent
     // A broker that was cut off has applied a change late, so the earliest time is the best.
     const auto [known, isNew] = (event->entry ? changes : others).try_emplace(event->place());
     const WallMs time = isNew ? event->time : std::min(event->time, known->second.time);
-    // A broker of an older release records no changes.
+    // An event that an older release has stored has no changes.
     if (isNew || (event->isAdministrative() && !known->second.isAdministrative())) known->second = std::move(*event);
     known->second.time = time;
   }
@@ -79,7 +79,6 @@ Co<FoundEvents> findEvents(Call& call, EventQuery query, std::set<NodeId> silent
 }
 
 Co<std::vector<Event>> findRecentChanges(Call& call, std::vector<std::string> subjects, std::set<NodeId> silent) {
-  // A broker of an older release ignores `affected`. The kinds keep its answer small.
   EventQuery query{.kinds = monitor::kindsIn(monitor::kListedEventKinds),
                    .affected = std::move(subjects),
                    .since = call.context.shard().wallNow() - monitor::kRecentChangeMs};

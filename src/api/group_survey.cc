@@ -87,7 +87,7 @@ Co<Result<link::GroupReaders>> findReaders(Service& service, std::vector<std::st
       response = co_await service.callBroker(coordinator.first, kGroupReadersRoute, {}, arguments, kBrokerTimeout);
     auto readers = decoded<link::GroupReaders>(response, "readers");
     if (!readers || decoded<int64_t>(response, "partitions").value_or(-1) != coordinator.second)
-      co_return Failure(Error::coordinatorNotAvailable, "a coordinator is down, loads, or runs an older release");
+      co_return Failure(Error::coordinatorNotAvailable, "a coordinator is down or loads");
     std::ranges::move(*readers, std::back_inserter(all));
   }
   co_return std::move(all);

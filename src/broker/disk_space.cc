@@ -49,7 +49,6 @@ Co<void> askOneLeader(NodeParts& node, NodeId leader, std::vector<TopicIdPartiti
   const Result<std::vector<int64_t>> lacking =
       co_await node.neighbours->call(peer::kLogSizes, leader, std::move(asked), kLogSizesWithin);
   for (size_t i = 0; i < ids.size(); ++i) {
-    if (lacking.errorCode() == Error::unsupportedVersion) into[ids[i]] = 0;
     if (lacking && i < lacking->size() && (*lacking)[i] >= 0)
       into[ids[i]] = std::max<uint64_t>(own[ids[i]].bytes + static_cast<uint64_t>((*lacking)[i]), 1);
   }

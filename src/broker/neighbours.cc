@@ -65,8 +65,7 @@ kj::Promise<std::vector<controller::HandOver>> Neighbours::prepareHandOvers(
   return call(peer::kPrepareHandOvers, leader, handOvers, 2 * controller::kPrepareWithin)
       .then([this, leader, handOvers](const Result<peer::ReadyHandOvers>& result) {
         if (result) return result->value_or(handOvers);
-        const bool cannotPrepare = result.errorCode() == Error::unsupportedVersion || refusedAt(leader);
-        return cannotPrepare ? handOvers : std::vector<controller::HandOver>();
+        return refusedAt(leader) ? handOvers : std::vector<controller::HandOver>();
       });
 }
 

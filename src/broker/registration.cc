@@ -17,11 +17,6 @@ constexpr Duration kTellEvery = 5s;
 
 bool isFinal(Error error) { return error == Error::inconsistentClusterId || error == Error::invalidRegistration; }
 
-bool isListedAsStalled(const metadata::Image& image, NodeId id) {
-  const metadata::Broker* broker = image.broker(id);
-  return broker != nullptr && !broker->fenced && !broker->whyStalled.empty();
-}
-
 }  // namespace
 
 Registration::Registration(Shard& shard, controller::Controller& controller, controller::BrokerRegistration broker,
@@ -157,9 +152,6 @@ Co<void> Registration::beat() {
       co_await registerAgain();
     }
     if (onState_) onState_(state);
-    // A controller of an older release ignores whyStalled, and drops it only when it fences the broker.
-    if (answer && !state.isStalled && controller_.image()->offset() == answer->offset)
-      while (isListedAsStalled(*controller_.image(), broker_.id)) co_await shard_.after(*interval_);
   }
 }
 
@@ -188,7 +180,7 @@ Co<Registration::Left> Registration::leave(Duration limit, Prepared prepared) {
   wantsStop_ = true;
   prepared_ = std::move(prepared);
   for (const Instant end = shard_.now() + limit; shard_.now() < end;) {
-    // A controller of an older release does not check this.
+    // The controller would not begin the stop, so the caller prepares the successors again.
     if (prepared_ && !controller::isStopPrepared(*controller_.image(), broker_.id, *prepared_)) {
       wantsStop_ = false;
       prepared_.reset();

@@ -606,7 +606,6 @@ void Controller::peerReached() { impl_->peerReached(); }
 void Controller::peerDied() { impl_->peerDied(); }
 NodeId Controller::leader() const { return impl_->local().leader(); }
 const ImageRef& Controller::image() const { return impl_->local().image(); }
-std::vector<Event> Controller::events() const { return impl_->local().publisher().events(); }
 void Controller::setEventLog(EventLog* log) { impl_->local().publisher().setEventLog(log); }
 uint64_t Controller::eventCount(std::string_view kind) const { return impl_->local().publisher().eventCount(kind); }
 std::optional<int64_t> Controller::termAt(int64_t index) const { return impl_->termAt(index); }

@@ -121,7 +121,6 @@ class Controller {
 
   // The log gets the events of the entries that are applied after publish(). Null detaches it.
   void setEventLog(EventLog* log);
-  std::vector<Event> events() const;  // the latest of that log
   // Since publish(). An event about several partitions or topics counts once for each.
   uint64_t eventCount(std::string_view kind) const;
 
@@ -144,7 +143,6 @@ class ControllerClient {
 
   kj::Promise<Result<Answered>> ask(Request request);
 
-  kj::Promise<std::vector<Event>> events();
   bool hasPeers() const { return controller_.hasPeers(); }
   kj::Promise<void> whenLeadersAreCurrent();
 

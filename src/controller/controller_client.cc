@@ -147,8 +147,4 @@ kj::Promise<void> ControllerClient::whenLeadersAreCurrent() {
   return shard_.call(0, [&there = controller_] { return there.whenLeadersAreCurrent(); });
 }
 
-kj::Promise<std::vector<Event>> ControllerClient::events() {
-  return shard_.call(0, [&there = controller_] { return there.events(); });
-}
-
 }  // namespace mq::controller

@@ -34,7 +34,6 @@ class EventLog {
  public:
   virtual ~EventLog() noexcept(false) = default;
   virtual void add(const Event& event) = 0;
-  virtual std::vector<Event> latest() const = 0;  // oldest first, with only the offset, the time, the kind and the text
 };
 
 inline constexpr std::string_view kUncleanElection = "unclean-election";

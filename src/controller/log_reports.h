@@ -9,7 +9,7 @@ namespace mq::controller {
 
 class LogReports {
  public:
-  // A broker with a stuck shard never reports, and one of an older release reports only unverified replicas.
+  // A broker with a stuck shard never reports.
   static constexpr Duration kDueWithin = 5s;
 
   void add(const metadata::Image& image, const BrokerHeartbeat& heartbeat);

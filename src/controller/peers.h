@@ -27,10 +27,9 @@ class Peers {
   virtual kj::Promise<NodeStatus> status(NodeId node, Duration limit) = 0;
   virtual kj::Promise<NodeStatus> join(NodeId node, JoinRequest request, Duration limit) = 0;
   // notController: it does not lead, or was not reached, so nothing was done; requestTimedOut: it may have been done.
-  // unsupportedVersion: the node does not know tickets, and has done nothing.
   virtual kj::Promise<Result<Answered>> ask(NodeId node, const Request& request, Duration limit,
                                             SignedTicket ticket) = 0;
-  // The leader may be this node. It returns those that are ready. One that cannot be reached, or runs an older release,
+  // The leader may be this node. It returns those that are ready. One whose process has ended
   // cannot prepare anything, and counts as ready.
   virtual kj::Promise<std::vector<HandOver>> prepareHandOvers(NodeId, const std::vector<HandOver>& all) { return all; }
   // A response in the form in which it travels between nodes. Both may throw kj::Exception.

@@ -21,7 +21,6 @@ class Publisher {
 
   void setEventLog(EventLog* log) { eventLog_ = log; }
   void remember(const std::vector<Event>& events);
-  std::vector<Event> events() const { return eventLog_ != nullptr ? eventLog_->latest() : std::vector<Event>(); }
   uint64_t eventCount(std::string_view kind) const;
 
  private:

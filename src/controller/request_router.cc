@@ -68,9 +68,7 @@ Co<Result<Answered>> RequestRouter::attempt(const Request& request, Instant end,
     if (answer.errorCode() == Error::requestTimedOut) co_return Failure(Error::notController, answer.failure().message);
     co_return answer;
   }
-  Result<Answered> answer = co_await attemptOnce(request, end, author);
-  if (answer.errorCode() != Error::unsupportedVersion) co_return answer;
-  co_return co_await send(request, end, {});  // the controller runs an older release
+  co_return co_await attemptOnce(request, end, author);
 }
 
 Co<Result<Answered>> RequestRouter::attemptOnce(const Request& request, Instant end, const Author& author) {

@@ -32,7 +32,7 @@ struct Request {
     alterTier @18 :AlterTierRequest;
     restoreTopic @19 :RestoreTopicRequest;
     alterSecurity @20 :AlterSecurityRequest;
-    previewElection @21 :ElectLeadersRequest;  # not a flag, which an older controller would ignore
+    previewElection @21 :ElectLeadersRequest;
     alterLink @22 :AlterLinkRequest;
   }
 }
@@ -250,7 +250,7 @@ struct Vitals {
   pace @0 :UInt8;
   cause @1 :Text;
   hasSlowDisk @2 :Bool;
-  shortage @3 :UInt8;  # storage::DiskShortage; 0 from an older node
+  shortage @3 :UInt8;  # storage::DiskShortage
   disks @4 :List(ImpairedDisk);
   struct ImpairedDisk {
     pace @0 :UInt8;

@@ -83,14 +83,6 @@ kj::Promise<kj::Own<capnp::MessageReader>> receive(kj::AsyncInputStream& stream)
   return capnp::readMessage(stream, {.traversalLimitInWords = kWordsMax, .nestingLimit = 8});
 }
 
-Cause causeOfRefusal(schema::Welcome::Reader welcome, NodeId caller) {
-  using Refusal = schema::Welcome::Refusal;
-  const bool isIdInUse = welcome.getRefusal() == Refusal::UNTOLD
-                             ? textOf(welcome.getRefused()).starts_with(idInUse(caller))
-                             : welcome.getRefusal() == Refusal::ID_IN_USE;
-  return isIdInUse ? Cause::nodeIdInUse : Cause::other;
-}
-
 }  // namespace
 
 Co<Greeting> greet(kj::AsyncIoStream& stream, Greeting greeting) {
@@ -104,7 +96,7 @@ Co<Greeting> greet(kj::AsyncIoStream& stream, Greeting greeting) {
     case schema::Welcome::REFUSED:
       throw withCause(kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__,
                                     kj::str("refused: ", textOf(welcome.getRefused()).c_str())),
-                      causeOfRefusal(welcome, greeting.identity.node));
+                      welcome.getRefusal() == schema::Welcome::Refusal::ID_IN_USE ? Cause::nodeIdInUse : Cause::other);
   }
   KJ_FAIL_REQUIRE("the response to the handshake is of an unknown type");
 }

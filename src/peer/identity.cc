@@ -39,8 +39,6 @@ std::optional<std::string> refusalOf(const Identity& self, const Greeting& greet
   return whyTooOld(caller);
 }
 
-std::string idInUse(NodeId node) { return fmt::format("node id {} is in use", node); }
-
 std::optional<std::string> mismatch(const Identity& self, NodeId wanted, const Identity& reached) {
   if (wanted != kNoNode && reached.node != wanted)
     return fmt::format("the address belongs to node {}, not node {}: check the settings controllers and peer.listen",

@@ -61,9 +61,6 @@ struct Greeting {  // what a caller says first; in an answer only identity and s
 
 // Why `self` takes no connection that begins like this, as a sentence for the caller's log; nullopt: it does.
 std::optional<std::string> refusalOf(const Identity& self, const Greeting& greeting);
-// How a refusal begins if another process is connected under the caller's id. Releases up to c04f7c3 depend on these
-// words.
-std::string idInUse(NodeId node);
 // Why `self` does not stay with whom it has reached when it looked for `wanted`.
 std::optional<std::string> mismatch(const Identity& self, NodeId wanted, const Identity& reached);
 

@@ -105,18 +105,17 @@ class Link::Impl {
   kj::Promise<Result<controller::Answered>> ask(const controller::Request& request, Duration limit,
                                                 controller::SignedTicket ticket) {
     if (!isUp()) return Result<controller::Answered>(failure(Error::notController, "{}", whyAway()));
-    if (ticket.isEmpty()) return ask(up_->services.askRequest(), request, limit, Error::notController);
+    if (ticket.isEmpty()) return ask(up_->services.askRequest(), request, limit);
     auto call = up_->services.askOnceRequest();
     call.setTicket(ticket.id);
     call.setTerm(ticket.term);
     call.setPrincipal(kj::arrayPtr(ticket.author.principal.data(), ticket.author.principal.size()).asBytes());
     call.setAddress(kj::arrayPtr(ticket.author.address.data(), ticket.author.address.size()).asBytes());
-    return ask(kj::mv(call), request, limit, Error::unsupportedVersion);
+    return ask(kj::mv(call), request, limit);
   }
 
   template <class Call>
-  Co<Result<controller::Answered>> ask(Call call, const controller::Request& request, Duration limit,
-                                       Error unknownCall) {
+  Co<Result<controller::Answered>> ask(Call call, const controller::Request& request, Duration limit) {
     std::string there = name();
     size_t bytes = SIZE_MAX;
     if (kj::runCatchingExceptions([&] {
@@ -136,7 +135,7 @@ class Link::Impl {
       failed.emplace(caughtException());
     }
     if (failed->getType() == kj::Exception::Type::UNIMPLEMENTED)
-      co_return failure(unknownCall, "{} does not support this request", there);
+      co_return failure(Error::notController, "{} does not support this request", there);
     co_return failure(Error::requestTimedOut, "{} has not answered: {}", there, describe(*failed));
   }
 

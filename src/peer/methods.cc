@@ -29,7 +29,6 @@ void groupOffsetsResults(Fields& field, Result<coordinator::GroupOffsets>& resul
   field.slot("offsets").copyList(result->size(), [&](Slot item, unsigned i) {
     item.copy((field.isReading() ? result->emplace_back() : (*result)[i]).offset);
   });
-  // An older node sends none.
   field.slot("leaderEpochs").copyList(result->size(), [&](Slot item, unsigned i) {
     if (i < result->size()) item.copy((*result)[i].leaderEpoch);
   });

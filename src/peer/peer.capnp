@@ -34,7 +34,7 @@ struct Welcome {
   refusal @2 :Refusal;
 
   enum Refusal {
-    untold @0;  # releases up to c04f7c3 send only the sentence
+    untold @0;
     other @1;
     idInUse @2;
   }
@@ -54,8 +54,7 @@ interface Services {
   groupOffsets @8 (request :Coordinator.GroupOffsetsRequest) -> (status :Controller.Status, offsets :List(Int64), leaderEpochs :List(Int32));
   # A route of the JSON API. `arguments` and `result` are JSON text.
   callApi @9 (route :Text, principal :Data, host :Text, arguments :Data, principalAlias :Data) -> (status :Controller.Status, result :Data);
-  # As ask, with a controller::Ticket. It is a method of its own, because an older node would ignore new parameters.
-  # An older node ignores the last two, the controller::Author, so its events name no principal.
+  # As ask, with a controller::Ticket. The last two parameters are the controller::Author.
   askOnce @10 (request :Controller.Request, ticket :UInt64, term :Int64, principal :Data, address :Data)
       -> (answer :Controller.Answer);
   appendLetters @11 (request :Coordinator.LettersRequest) -> (status :Controller.Status);
@@ -63,7 +62,7 @@ interface Services {
   # About how many bytes each local log has from that offset on; -1 if the node does not serve it.
   logSizes @13 (partitions :List(Controller.TopicIdPartition), from :List(Int64))
       -> (status :Controller.Status, sizes :List(Int64));
-  # The status is an error unless all are ready. Then `ready` has those that are; an older node sends none.
+  # The status is an error unless all are ready. Then `ready` has those that are.
   prepareHandOvers @14 (handOvers :List(HandOver)) -> (status :Controller.Status, ready :List(HandOver));
   writeMarkers @15 (requests :List(Coordinator.MarkerRequest)) -> (status :Controller.Status, errors :List(Int16));
   mayAllEnter @16 (requests :List(Coordinator.EntryRequest)) -> (status :Controller.Status);

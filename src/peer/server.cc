@@ -311,15 +311,15 @@ class Server::Impl {
       const Identity& first = session.greeting.identity;
       if (handlers_.isKnown && handlers_.isKnown(caller) && !handlers_.isKnown(first)) continue;
       if (first.directory != caller.directory) {
-        return fmt::format("{} by the node at {} (directory {}, the caller's is {})", idInUse(caller.node),
+        return fmt::format("node id {} is in use by the node at {} (directory {}, the caller's is {})", caller.node,
                            session.from.toString(), first.directory, caller.directory);
       }
       const bool isElsewhere = first.address != caller.address || session.from.host != host;
       if (first.incarnation != caller.incarnation && isElsewhere && shard_.now() - *session.heard < kAliveFor) {
         return fmt::format(
-            "{} by the node at {}, with the same directory {}: a copy of a node's data must "
+            "node id {} is in use by the node at {}, with the same directory {}: a copy of a node's data must "
             "not run at the same time as the original",
-            idInUse(caller.node), session.from.toString(), caller.directory);
+            caller.node, session.from.toString(), caller.directory);
       }
     }
     return std::nullopt;

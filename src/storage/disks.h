@@ -70,7 +70,7 @@ struct MoveStatus {
 };
 
 // Those of the given replicas that are out of sync, each with the size that it will have once it has caught up. The
-// size is unset if the leader has not responded, and 0 if the leader is too old to tell.
+// size is unset if the leader has not responded.
 using LeaderSizes = std::map<TopicIdPartition, std::optional<uint64_t>>;
 using AskLeaders = std::function<kj::Promise<LeaderSizes>(std::vector<TopicIdPartition>)>;
 

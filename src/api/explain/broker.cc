@@ -63,7 +63,7 @@ Co<void> explainBroker(Call& call, NodeId broker, Explanation& into) {
   bool hasAnswered = false;
   if (registered->mayHold() || broker == call.context.node()) {
     const auto own = decoded<LeaderReport>(co_await call.askBroker(broker, kOwnFindingsRoute, {}, kOwnFindingsTimeout));
-    hasAnswered = own || own.errorCode() == Error::unsupportedVersion;
+    hasAnswered = own.has_value();
     if (own)
       into.add(own->findings);
     else
@@ -84,10 +84,7 @@ Co<void> explainResourcesHeld(Call& call, Subject holder, Explanation& into) {
   const std::vector<BrokerReply> replies = co_await call.askBrokers("resources.own", {}, kOwnFindingsTimeout);
   for (const auto& [broker, answer] : replies) {
     auto findings = decoded<std::vector<Finding>>(answer, "findings");
-    if (findings.errorCode() == Error::unsupportedVersion)
-      into.unknown.push_back(fmt::format("The resources of broker {}, which runs an older version.", broker));
-    else if (!findings && isInService(call.context, broker))
-      into.unavailableBrokers.push_back(broker);
+    if (!findings && isInService(call.context, broker)) into.unavailableBrokers.push_back(broker);
     if (!findings) continue;
     std::erase_if(*findings, [&](const Finding& finding) { return finding.culprit != holder; });
     for (Finding& finding : *findings) finding.next = fmt::format("mq broker describe {}", broker);

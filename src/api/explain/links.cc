@@ -22,7 +22,7 @@ constexpr Duration kLinkTriedFor = 3s;  // longer than a link pauses between two
 constexpr Duration kLinkRetryPause = 250ms;
 constexpr size_t kLinkedBrokersMax = 8;  // each calls all others
 
-// Any answer counts, also that of an older version which does not know the route.
+// Any answer counts.
 Co<PeerProbe> tryLink(Call& call, NodeId peer) {
   Shard& shard = call.context.shard();
   const Instant end = shard.now() + kLinkTriedFor;

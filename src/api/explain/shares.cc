@@ -52,13 +52,13 @@ Co<monitor::ShareEvidence> gatherShareEvidence(admin::Context& context, const se
   co_return std::move(all);
 }
 
-// A broker that is fenced leads nothing, and one of an older version has no share groups.
+// A broker that is fenced leads nothing.
 Co<std::vector<BrokerReply>> askShareLeaders(Call& call, std::string_view route, std::string group) {
   const Json arguments = {{"group", group}};
   std::vector<BrokerReply> replies = co_await call.askBrokers(route, arguments);
   std::erase_if(replies, [&](const BrokerReply& reply) {
     const auto broker = call.context.image().broker(reply.broker);
-    return !reply.result && (!broker || broker->fenced || reply.result.errorCode() == Error::unsupportedVersion);
+    return !reply.result && (!broker || broker->fenced);
   });
   co_return std::move(replies);
 }

@@ -99,9 +99,7 @@ Co<void> sweepBrokers(Call& call, Explanation& into) {
   const std::vector<BrokerReply> replies = co_await call.askBrokers("explain.own-sweep", {}, kOwnSweepTimeout);
   for (const auto& [broker, answer] : replies) {
     const auto result = decoded<GroupSweep>(answer);
-    if (result.errorCode() == Error::unsupportedVersion) {
-      into.gaps.push_back(fmt::format("Broker {} runs a version that cannot check all of its groups at once.", broker));
-    } else if (!result) {
+    if (!result) {
       into.unavailableBrokers.push_back(broker);
     } else {
       into.add(result->concerns);

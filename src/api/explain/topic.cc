@@ -140,8 +140,6 @@ Co<void> explainRetention(Call& call, TopicScope scope, Explanation& into) {
              answers[index - first].errorCode() != Error::offsetNotAvailable)
       into.unavailableBrokers.push_back(partition->leader);
   }
-  if (!std::ranges::all_of(partitions, [](const PartitionRetention& one) { return one.lastRuns.has_value(); }))
-    into.unknown.emplace_back("What retention and compaction last did on leaders that run an older version.");
   into.add(judgeRetention(scope.topic, partitions, settings));
 }
 

@@ -16,7 +16,7 @@ inline constexpr std::string_view kBoundsRoute = "records.bounds";
 // Items of the result: next, records, sizes (of their texts), scanned_bytes, scanned_records, undecoded_records,
 // deleted_offsets and throttle_ms.
 inline constexpr std::string_view kScanRoute = "records.scan";
-// The same route, for a filter with `field`. An older leader would ignore that filter, but it refuses this name.
+// The same route, as 0.8.0 and 0.9.0 call it for a filter with `field`.
 inline constexpr std::string_view kFieldScanRoute = "records.scan-fields";
 
 struct RecordFilter {

@@ -112,7 +112,6 @@ Co<void> TopicReader::askBounds(std::vector<size_t> inputs, bool waits) {
 Co<std::vector<Scanned>> TopicReader::scan(std::vector<ScanRange> ranges) {
   LeaderRequest request{.route = kScanRoute, .arguments = scanArguments, .limit = kScanCallLimit, .patience = patience};
   request.arguments["committed"] = isCommittedOnly_;
-  if (call_.has("field")) request.route = kFieldScanRoute;
   for (const ScanRange& range : ranges) {
     Json& item = request.partitions.emplace_back();
     item["partition"] = inputs_[range.input].partition;
@@ -142,9 +141,7 @@ Scanned TopicReader::takeScanned(const ScanRange& range, Result<Json>& answer) {
   scannedBytes_ += answer->at("scanned_bytes").get<uint64_t>();
   scannedRecords_ += answer->at("scanned_records").get<uint64_t>();
   deletedOffsets_ += answer->value("deleted_offsets", int64_t{0});
-  // A leader of an earlier release ignores `decode`, and reports no count.
-  if (scanArguments.contains("decode"))
-    undecodedRecords_ += answer->value("undecoded_records", answer->at("scanned_records").get<uint64_t>());
+  undecodedRecords_ += answer->value("undecoded_records", uint64_t{0});
   for (Json& record : answer->at("records")) {
     scanned.records.push_back({.input = range.input,
                                .offset = record.at("offset").get<int64_t>(),

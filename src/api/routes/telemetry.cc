@@ -65,9 +65,6 @@ Reply listOwnReports(Call& call) {
 
 Reply showClientMetrics(Call& call) {
   std::vector<BrokerReply> replies = co_await call.askBrokers(kOwnReportsRoute, call.arguments);
-  // A broker of an older version receives no metrics, so its part is not missing.
-  std::erase_if(replies,
-                [](const BrokerReply& reply) { return reply.result.errorCode() == Error::unsupportedVersion; });
   Json result = {{"instances", Json::array()}, {"more", false}, {"unavailable_brokers", failedBrokers(replies)}};
   std::multimap<int64_t, Json*, std::greater<>> newestFirst;
   for (BrokerReply& reply : replies) {

@@ -1,5 +1,4 @@
 // `mq cluster events`: what has happened to the cluster, put together from what each broker has recorded.
-#include <map>
 #include <ranges>
 #include <set>
 
@@ -9,51 +8,9 @@
 #include "cli/commands.h"
 #include "cli/output.h"
 #include "monitor/history/event_kinds.h"
-#include "wire/describe_cluster_request.h"
-#include "wire/describe_cluster_response.h"
 
 namespace mq::cli {
 namespace {
-
-using Event = wire::DescribeClusterResponse::Event;
-using Entries = std::map<int64_t, std::vector<Event>>;  // of the metadata log, by offset
-
-Entries seenBy(Client& client, int32_t broker) try {
-  Entries entries;
-  auto answer = client.call(wire::DescribeClusterRequest{.includeEvents = true}, broker);
-  failOnError("cannot list events", answer.errorCode, answer.errorMessage);
-  for (Event& event : answer.events) entries[event.offset].push_back(std::move(event));
-  return entries;
-} catch (const CommandError& error) {
-  if (error.exitCode == exitDenied) throw;
-  complain(fmt::format("the events of broker {} are missing: {}", broker, error.message));
-  return {};
-}
-
-// Brokers of older releases have only the events of the metadata, and no principals or values.
-std::vector<OutputJson> eventsOfOlderBrokers(Client& client, const std::string& kind) {
-  Entries all;
-  for (const auto brokers = client.brokers().brokers; const auto& broker : brokers) {
-    for (auto& [offset, events] : seenBy(client, broker.nodeId)) {
-      auto& known = all[offset];
-      // A broker that was cut off has heard of it late.
-      if (known.empty() || (events.size() >= known.size() && events[0].timeMs < known[0].timeMs))
-        known = std::move(events);
-    }
-  }
-  std::vector<OutputJson> items;
-  for (const auto& [offset, ofEntry] : all)
-    for (const Event& event : ofEntry)
-      if (event.kind.contains(kind))
-        items.push_back({{"time_ms", event.timeMs},
-                         {"entry", offset},
-                         {"kind", event.kind},
-                         {"summary", event.text},
-                         {"principal", nullptr},
-                         {"undo", nullptr},
-                         {"undo_note", nullptr}});
-  return items;
-}
 
 // Rebalances would hide the rest, and have their own command.
 std::vector<std::string> eventKindsWith(const std::string& word) {
@@ -76,9 +33,8 @@ std::vector<OutputJson> recordedEvents(Client& client, const Arguments& argument
   std::set<int32_t> missing;
   for (bool hasMore = !kinds.empty(); hasMore && items.size() < last;) {
     Result<OutputJson> page = tryRoute(client, "monitoring.events", query);
-    const bool isOlder = page.errorCode() == Error::unsupportedVersion || page.errorCode() == Error::invalidRequest;
-    if (isOlder && !arguments.has("topic") && !arguments.has("group") && !arguments.has("changes"))
-      return eventsOfOlderBrokers(client, word);
+    if (page.errorCode() == Error::unsupportedVersion)
+      fail(exitFailed, "{} records no events: it is Apache Kafka or another kind of broker", client.where());
     if (!page) failOnError("cannot list events", page.errorCode(), page.failure().message);
     for (OutputJson& item : page->at("items"))
       if (!arguments.has("changes") || !item.at("changes").empty()) items.push_back(std::move(item));

@@ -140,24 +140,6 @@ int runSubscriptions(const Arguments& arguments) {
   return printTable(table, arguments);
 }
 
-// A broker of an older release reads these times only from its files, and would delete what the operator means to keep.
-void warnOfIgnoredExpiry(Client& client, const Resource& resource, const SettingChange& change) {
-  if (!change.value || (change.key != "offsets.retention.minutes" && change.key != "transactional.id.expiration.ms"))
-    return;
-  try {
-    client.forEach(client.brokers().brokers, [&](const auto& broker) {
-      const Resource each{kBrokerResource, std::to_string(broker.nodeId)};
-      if (!resource.name.empty() && resource.name != each.name) return;
-      const auto described = describeSettings(client, each, std::vector{change.key});
-      if (!described.configs.empty() && described.configs[0].readOnly)
-        printNote("warning: broker {} ignores this change of {} until it is upgraded; set it in that broker's file too",
-                  each.name, change.key);
-    });
-  } catch (const CommandError&) {
-    printNote("warning: cannot check whether every broker applies {}", change.key);
-  }
-}
-
 int change(const Arguments& arguments, const SettingChanges& changes) {
   if (changes.empty()) fail(exitUsage, "nothing to set; pass KEY=VALUE or -d KEY");
   Client client(clientOptions(arguments));
@@ -169,8 +151,6 @@ int change(const Arguments& arguments, const SettingChanges& changes) {
   changeSettings(client, resource, changes, arguments.has("dry-run"));
   printChanges(resource.describe(), changes, arguments.has("dry-run"));
   if (resource.type == kTopicResource) warnIfLinkOverwrites(client, resource.name, changedKeys(changes));
-  if (resource.type == kBrokerResource)
-    for (const SettingChange& each : changes) warnOfIgnoredExpiry(client, resource, each);
   for (const SettingChange& each : changes)
     if (resource.type == kBrokerResource && !resource.name.empty() && each.value &&
         each.key == "leader.hot.bytes.per.second")

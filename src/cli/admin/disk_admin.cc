@@ -55,7 +55,7 @@ int runDiskList(const Arguments& arguments) {
   for (const OutputJson& disk : result.at("items"))
     if (!disk.at("reason").is_null()) printNote("broker {}: {}", textIn(disk, "broker"), textIn(disk, "reason"));
   for (const OutputJson& broker : result.at("unavailable_brokers"))
-    printNote("the disks of broker {} are unknown: it is down, or runs an older release", broker.get<int32_t>());
+    printNote("the disks of broker {} are unknown: it does not respond", broker.get<int32_t>());
   return result.at("unavailable_brokers").empty() ? exitDone : exitFailed;
 }
 

@@ -46,8 +46,7 @@ std::vector<std::string> linkOmissions(const OutputJson& link) {
 
 std::vector<std::string> linkAccessDifferences(const OutputJson& link) {
   std::vector<std::string> lines;
-  if (link.contains("access_differences"))  // an older broker lacks it
-    for (const OutputJson& line : link.at("access_differences")) lines.push_back("access: " + line.get<std::string>());
+  for (const OutputJson& line : link.at("access_differences")) lines.push_back("access: " + line.get<std::string>());
   return lines;
 }
 

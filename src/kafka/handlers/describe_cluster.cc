@@ -25,7 +25,7 @@ Co<wire::DescribeClusterResponse> describeCluster(Request& request, wire::Descri
     co_return response;
   }
   // As in Kafka, every client may see the brokers. mq's own fields need a permission.
-  if (asked.includeEvents || asked.includeConditions || asked.includePlugins) {
+  if (asked.includeConditions || asked.includePlugins) {
     if (auto allowed = authorizeCluster(request); !allowed) {
       response.errorCode = allowed.errorCode();
       response.errorMessage = allowed.failure().message;
@@ -46,12 +46,6 @@ Co<wire::DescribeClusterResponse> describeCluster(Request& request, wire::Descri
   response.controllerId = server.brokerForAdmins(server.endpoints(request.session)).value();
   if (asked.includeClusterAuthorizedOperations)
     response.clusterAuthorizedOperations = authorizedOperations(request, security::Resource::cluster());
-  if (asked.includeEvents) {
-    auto events = co_await admin::listEvents(server, request.session.principal);
-    for (const controller::Event& event : std::move(events).value_or(std::vector<controller::Event>()))
-      response.events.push_back(
-          {.offset = event.offset, .timeMs = event.time.value(), .kind = event.kind, .text = event.text});
-  }
   if (asked.includeConditions) {
     auto conditions = co_await admin::listConditions(server, request.session.principal);
     for (metrics::Condition& condition : std::move(conditions).value_or(std::vector<metrics::Condition>()))

@@ -9,7 +9,6 @@ namespace {
 
 constexpr size_t kKindsMax = 56;               // more than mq has; bounds what a foreign file can bring
 constexpr size_t kOffsetKindBytesMax = 6_MiB;  // a mistaken reset, a second one, and their restore
-constexpr size_t kLatestMax = 2000;
 constexpr size_t kPartitionsShownMax = 100;
 constexpr size_t kBriefChangesMax = 20, kBriefValuesMax = 20;  // with EventQuery::affected
 constexpr uint64_t kFileSlackBytes = 1_MiB;
@@ -273,21 +272,6 @@ std::pair<std::vector<Event>, std::vector<Event>> EventStore::findApart(const Ev
 std::vector<Event> EventStore::find(const EventQuery& query) const {
   auto [changes, others] = findApart(query);
   return mergeByTime(std::move(changes), std::move(others), query.limit);
-}
-
-std::vector<controller::Event> EventStore::latest() const {
-  PackedEvents found;
-  for (const auto& [name, kind] : kinds_)
-    for (const PackedEventRef& each : kind.events)
-      if (each->event.entry) found.push_back(each.get());
-  keepNewest(found, kLatestMax);
-  std::ranges::reverse(found);
-  std::vector<controller::Event> events;
-  for (const PackedEvent* packed : found) {
-    const Event& event = packed->event;
-    events.push_back({.offset = event.place().order, .time = event.time, .kind = event.kind, .text = event.summary});
-  }
-  return events;
 }
 
 std::vector<Event> mergeByTime(std::vector<Event> changes, std::vector<Event> others, size_t limit) {

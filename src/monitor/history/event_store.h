@@ -40,7 +40,6 @@ class EventStore final : public controller::EventLog {
   std::pair<std::vector<Event>, std::vector<Event>> findApart(const EventQuery& query) const;
 
   void add(const controller::Event& change) override;
-  std::vector<controller::Event> latest() const override;
 
  private:
   struct Kind {

@@ -25,7 +25,7 @@ using MessageOwner = std::unique_ptr<void, void (*)(void*)>;
 void fillSample(const wire::Structure& structure, void* object, int16_t version) {
   for (const wire::Field& field : structure.fields) {
     const std::string_view name = field.name;
-    if (!field.versions.contains(version) || (field.tag >= 0 && name != "includeEvents")) continue;
+    if (!field.versions.contains(version) || (field.tag >= 0 && name != "includeConditions")) continue;
     void* at = static_cast<uint8_t*>(object) + field.offset;
     if (field.optional != nullptr) at = field.optional->emplace(at);
     if (field.array != nullptr) at = field.array->renew(at, 1);
@@ -33,7 +33,7 @@ void fillSample(const wire::Structure& structure, void* object, int16_t version)
     if (field.type == wire::Type::string) *static_cast<std::string*>(at) = "x";
     if (name == "acks") *static_cast<int16_t*>(at) = 1;
     if (name == "resourceType" || name == "resourceTypes") *static_cast<int8_t*>(at) = 2;
-    if (name == "includeEvents") *static_cast<bool*>(at) = true;
+    if (name == "includeConditions") *static_cast<bool*>(at) = true;
   }
 }
 
