@@ -336,7 +336,7 @@ def test_a_user_without_rights():
                                ("/leaders/transfer", {"partitions": ORDERS, "to": 1}), ("/tiers/gc", {}), ("/tiers/claim", {}),
                                ("/tiers/orders/recall", {})]:
                 eve.post(path, body, status=403, dry_run=dry_run)
-            for verb in "drain", "resume", "forget", "retry", "balance", "cancel":
+            for verb in "drain", "resume", "forget", "balance", "cancel":
                 eve.post(f"/brokers/1/disks/{verb}", {} if verb in ("balance", "cancel") else {"path": "/a"}, status=403, dry_run=dry_run)
             eve.patch("/cluster/features", {"levels": {"group.version": 1}}, status=403, dry_run=dry_run)
             eve.delete("/cluster/quorum/voters/1", status=403, dry_run=dry_run)

@@ -206,7 +206,6 @@ def test_the_other_disks_serve_beside_one_that_hangs_until_it_returns():
             node.disks.wait(disk, state="hung")
             fill(node, "after", 2)
             assert read(node, 1) == RECORDS
-            node.mq("disk", "retry", "1", disk.path)
             disk.repair()
             assert node.process.wait(60) == 1 and "responds again" in node.log()
             assert read(node.start(), 0).startswith(RECORDS)

@@ -2,6 +2,7 @@
 import contextlib
 import json
 import pathlib
+import re
 import shutil
 import tempfile
 
@@ -9,6 +10,7 @@ import release
 from support.releases import RELEASES
 
 assert RELEASES
+RETIRED = re.compile(r"(command|flag) disk retry\b")
 WITHOUT_SHARE_GROUPS = ("d99c0ba", "4f2b760")
 
 
@@ -35,7 +37,7 @@ def opened(folder, count):
 def test_one_node_opens_its_data_and_keeps_the_interface():
     for folder in RELEASES:
         with opened(folder, 1) as node:
-            missing = set((folder / "interface.txt").read_text().splitlines()) - release.interface(node)
+            missing = {line for line in (folder / "interface.txt").read_text().splitlines() if not RETIRED.match(line)} - release.interface(node)
             assert not missing, f"{folder.name} had:\n" + "\n".join(sorted(missing))
 
 

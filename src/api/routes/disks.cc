@@ -267,17 +267,6 @@ Reply postDiskForget(Call& call) {
   co_return Json{{"last_copies", lastCopies}, {"dry_run", call.isDryRun()}};
 }
 
-Reply postDiskRetry(Call& call) {
-  const auto layout = co_await authorizedLayout(call, Operation::alter);
-  if (!layout) co_return layout.failure();
-  const auto disk = layout->find(call.text("path"));
-  if (!disk) co_return disk.failure();
-  if (disk->state == storage::DiskState::online || disk->state == storage::DiskState::forgotten)
-    co_return failure(Error::policyViolation, "The disk {} is {}, not hung.", disk->path,
-                      admin::diskStateName(disk->state));
-  co_return Json{{"dry_run", call.isDryRun()}};
-}
-
 // --- the table
 
 constexpr Field kDiskPath = field("path", text(0, 4096), "The path of the disk.");
@@ -411,16 +400,6 @@ constexpr Route kDiskRoutes[] = {
      .result = kDiskForgetResult,
      .place = RunsAt::broker,
      .handle = postDiskForget},
-    {.name = "disks.retry",
-     .method = Method::post,
-     .path = "/brokers/{broker}/disks/retry",
-     .summary = "Check that a disk is offline. It changes nothing, because every start tries every disk.",
-     .needs = "Alter on the cluster",
-     .admit = needsAccess<Operation::alter>,
-     .arguments = kDiskChangeArguments,
-     .result = kDiskChangeResult,
-     .place = RunsAt::broker,
-     .handle = postDiskRetry},
     {.name = kOwnDisksRoute, .handle = ownDiskRows},
 };
 

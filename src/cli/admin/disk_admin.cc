@@ -233,14 +233,6 @@ int runDiskForget(const Arguments& arguments) {
   return exitDone;
 }
 
-int runDiskRetry(const Arguments& arguments) {
-  const OutputJson request = diskChangeOf(arguments);
-  diskClient(arguments).call("retry", request);
-  printNote("broker {} {} open {} at its next start", nodeIdOf(arguments), arguments.has("dry-run") ? "would" : "will",
-            textIn(request, "path"));
-  return exitDone;
-}
-
 }  // namespace
 
 std::vector<Command> diskAdminCommands() {
@@ -312,13 +304,6 @@ std::vector<Command> diskAdminCommands() {
        .flags = withBrokerFlags(
            {{.name = "accept-loss", .help = "give up the last copies of partitions too"}, kYes, kDryRun}),
        .run = withRouteResponses<runDiskForget>},
-      {.path = "disk retry",
-       .summary = "Let a broker of an older release open a hung disk at its next start",
-       .details = "A broker of this release needs no command: it stops once a hung disk responds again, and every "
-                  "start tries every disk.",
-       .positionals = {broker, path},
-       .flags = withBrokerFlags({kDryRun}),
-       .run = withRouteResponses<runDiskRetry>},
   };
 }
 
