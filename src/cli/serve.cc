@@ -32,6 +32,7 @@
 #include "cli/zookeeper_settings.h"
 #include "config/broker_settings.h"
 #include "config/http_api.h"
+#include "controller/partition_invariants.h"
 #include "link/source_settings.h"
 #include "plugin/directory.h"
 #include "plugin/loader.h"
@@ -547,6 +548,8 @@ int runServe(const Arguments& arguments) {
 
   const std::shared_ptr<plugin::PluginSet> plugins = loadNodePlugins(loaded, *log);
 
+  controller::logBrokenInvariants(&*log);
+  KJ_DEFER(controller::logBrokenInvariants(nullptr));
   int exitCode = exitDone;
   UvNode world(nodeOptionsFor(settings), *log);
   world.run([&](Shard& first) -> Co<void> {

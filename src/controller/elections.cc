@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "controller/partition_invariants.h"
 #include "controller/safety_settings.h"
 #include "controller/unsynced_brokers.h"
 
@@ -237,7 +238,7 @@ std::vector<metadata::Record> Elections::change(const std::set<TopicIdPartition>
 
 void PartitionChanges::add(const metadata::Topic& topic, int32_t index, Partition next, bool always) {
   const Partition& now = *topic.partition(index);
-  if (next == now && !always) return;
+  if ((next == now && !always) || !checkChange(topic, index, next)) return;
   next.partitionEpoch = now.partitionEpoch + 1;
   // A replica that goes deletes its log: should it be added again, nothing may count that it said before.
   const bool losesReplica = std::ranges::any_of(now.replicas, [&](NodeId node) { return !has(next.replicas, node); });

@@ -2,7 +2,7 @@
 // partition's state into the next one; nothing changes, nothing comes out.
 //
 // What holds always (design: KIP-966 without a wait):
-//   - Every member of the ISR, and every eligible leader, holds all that was committed.
+//   - Every member of the ISR, and every eligible leader, holds all that was committed. README.md has the limit.
 //   - A replica that the controller takes out of the ISR stays eligible, and no leader commits while one is. Only a
 //     leader's proposal of at least min.insync.replicas ends that: the rest of the ISR may have died unnoticed.
 //   - The last member of the ISR stays in it, unless it has lost its log. Then the partition is offline until the
@@ -91,7 +91,7 @@ class Elections {
 class PartitionChanges {
  public:
   // In the order of topics, then partitions. Nothing happens when `next` is the present state, unless it is `always` to
-  // get a new partition epoch.
+  // get a new partition epoch. A change that breaks an invariant is left out.
   void add(const metadata::Topic& topic, int32_t index, metadata::Partition next, bool always = false);
   std::vector<metadata::Record> take() && { return std::move(records_); }
 

@@ -2,9 +2,11 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <tuple>
 
 #include "controller/elections.h"
 #include "controller/impaired_replicas.h"
+#include "controller/partition_invariants.h"
 #include "controller/placement.h"
 #include "controller/planner.h"
 
@@ -21,6 +23,12 @@ bool has(const std::vector<NodeId>& nodes, NodeId node) { return std::ranges::fi
 
 // In the order of topics and partitions, whatever the order of a request: what is decided of each.
 using Decided = std::map<std::pair<std::string, int32_t>, Partition>;
+
+Result<void> keepDecision(Decided& decided, const metadata::Topic& topic, int32_t index, Partition next) {
+  if (auto ok = checkChange(topic, index, next); !ok) return ok;
+  decided[{topic.name, index}] = std::move(next);
+  return {};
+}
 
 std::vector<metadata::Record> recordsOf(const Image& image, Decided decided, bool always = false) {
   PartitionChanges changes;
@@ -99,8 +107,7 @@ Plan<AlterPartitionsResponse> Planner::alterPartitions(Now now, const AlterParti
       Elections::setInSync(next, std::move(isr), rules);
       Elections::finishReassignment(next, [&](NodeId node) { return mayLead(now.image, node); }, rules);
       if (auto ok = checkHandOver(now.prepared, asked.id, *present, next.leader); !ok) return ok;
-      decided.emplace(std::move(key), std::move(next));
-      return {};
+      return keepDecision(decided, *topic, key.second, std::move(next));
     };
     plan.response.partitions.push_back({asked.id, decide()});
   }
@@ -143,17 +150,15 @@ Plan<AlterPartitionsResponse> Planner::withdrawReplicas(Now now, const WithdrawR
     const PartitionRules rules = elections.rulesOf(*topic, present->replicationFactor());
     if (asked.leaderEpoch != kNoLeaderEpoch && asked.leaderEpoch != present->leaderEpoch)
       return Error::fencedLeaderEpoch;
-    if (asked.isAway || asked.isForgotten) {
-      decided[{topic->name, asked.id.partition}] = withoutDisk(now, *present, request.broker, asked.isForgotten, rules);
-      return {};
-    }
+    if (asked.isAway || asked.isForgotten)
+      return keepDecision(decided, *topic, asked.id.partition,
+                          withoutDisk(now, *present, request.broker, asked.isForgotten, rules));
     if (present->isAway(request.broker) && present->leader == kNoNode)
       return failure(Error::leaderNotAvailable, "the partition has no leader to copy from");
     if (!asked.isDamaged) {
       Result<Partition> relieved = withoutFullReplica(now, asked.id, request.broker, rules);
       if (!relieved) return relieved.failure();
-      decided[{topic->name, asked.id.partition}] = std::move(*relieved);
-      return {};
+      return keepDecision(decided, *topic, asked.id.partition, std::move(*relieved));
     }
     Partition next = *present;
     Elections::doubt(next, request.broker);
@@ -162,14 +167,13 @@ Plan<AlterPartitionsResponse> Planner::withdrawReplicas(Now now, const WithdrawR
     if (!Elections::elect(next, others, rules)) {
       // Without a leader the replicas report their logs, and the unclean election follows. The files stay until then.
       if (rules.unclean && present->leader == request.broker && hasChallenger(now, *present, asked.id))
-        decided[{topic->name, asked.id.partition}] = std::move(next);
+        std::ignore = keepDecision(decided, *topic, asked.id.partition, std::move(next));
       return failure(Error::eligibleLeadersNotAvailable,
                      "no other replica that holds all committed records is alive: start one, or accept the loss "
                      "(mq help recovery)");
     }
     Elections::setLeader(next, next.leader);
-    decided[{topic->name, asked.id.partition}] = std::move(next);
-    return {};
+    return keepDecision(decided, *topic, asked.id.partition, std::move(next));
   };
   for (const auto& asked : request.partitions) plan.response.partitions.push_back({asked.id, withdraw(asked)});
   plan.records = recordsOf(now.image, std::move(decided));
@@ -206,8 +210,7 @@ Plan<ElectLeadersResponse> Planner::electLeaders(Now now, const ElectLeadersRequ
     }
     if (now.space == Space::none) return noSpace();
     if (auto ok = checkHandOver(now.prepared, {topic.id, index}, present, next.leader); !ok) return ok;
-    decided[{topic.name, index}] = std::move(next);
-    return {};
+    return keepDecision(decided, topic, index, std::move(next));
   };
   auto decide = [&](const metadata::Topic& topic, int32_t index) {
     ElectLeadersResponse::Partition row{{topic.name, index}, {}};
@@ -322,8 +325,7 @@ Plan<AlterReassignmentsResponse> Planner::alterReassignments(Now now, const Alte
       PartitionRules rules = elections.rulesOf(*topic, next.replicationFactor());
       if (auto ok = asked.replicas ? reassign(next, *asked.replicas, rules) : cancel(next, rules); !ok) return ok;
       if (auto ok = checkHandOver(now.prepared, {topic->id, key.second}, *present, next.leader); !ok) return ok;
-      decided.emplace(std::move(key), std::move(next));
-      return {};
+      return keepDecision(decided, *topic, key.second, std::move(next));
     };
     plan.response.partitions.push_back({asked.partition, decide()});
   }

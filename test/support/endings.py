@@ -16,6 +16,7 @@ SIGNS = {
     FAILED_STOP: rb"stop-failed",
     "a sanitizer's report": rb"(ERROR|WARNING|SUMMARY): \w+Sanitizer|:\d+: runtime error: ",
     "an error code outside its API's list": rb"unlisted-error",
+    "a broken invariant of a partition": rb"partition-invariant-broken",
     "a fault of the JSON API": rb"api-result-mismatch|api-failed",
 }
 LOGS_VARIABLE = "MQ_TEST_LOGS"  # conftest.py sets it, and deletes the files in that folder after a test that passes

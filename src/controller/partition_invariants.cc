@@ -1,0 +1,59 @@
+#include "controller/partition_invariants.h"
+
+#include <algorithm>
+#include <atomic>
+
+#include "base/check.h"
+
+namespace mq::controller {
+namespace {
+
+std::atomic<Logger*> invariantLog = nullptr;
+
+auto occursIn(const std::vector<NodeId>& nodes) {
+  return [&nodes](NodeId node) { return std::ranges::count(nodes, node) > 0; };
+}
+
+}  // namespace
+
+std::string_view brokenInvariantOf(const metadata::Partition& partition) {
+  using std::ranges::all_of, std::ranges::any_of;
+  if (partition.replicas.size() <= partition.adding.size()) return "no replica is assigned";
+  for (const std::vector<NodeId>* nodes : {&partition.replicas, &partition.isr, &partition.eligibleLeaders,
+                                           &partition.adding, &partition.removing, &partition.away}) {
+    if (!all_of(*nodes, occursIn(partition.replicas))) return "a list names a broker that has no replica";
+    if (any_of(*nodes, [&](NodeId node) { return std::ranges::count(*nodes, node) > 1; }))
+      return "a list names a broker twice";
+  }
+  const auto isInSync = occursIn(partition.isr), isEligible = occursIn(partition.eligibleLeaders);
+  const std::vector<NodeId>& unverified = partition.unverified.stored();
+  if (any_of(partition.adding, occursIn(partition.removing))) return "a replica is both added and removed";
+  if (any_of(partition.isr, isEligible)) return "a replica is both in sync and eligible";
+  if (!all_of(unverified, [&](NodeId node) { return isInSync(node) || isEligible(node); }))
+    return "an unverified replica is no candidate";
+  if (partition.leader == kNoNode) return {};
+
+  // So a sole candidate in doubt never leads, nor does one that is back after a crash (replica_trust.h).
+  if (!isInSync(partition.leader)) return "the leader is not in sync";
+  if (any_of(unverified, isInSync)) return "the ISR of a leader has an unverified replica";
+  if (any_of(partition.diverged, isInSync)) return "the ISR of a leader has a diverged replica";
+  if (partition.isAway(partition.leader)) return "the leader's disk is away";
+  if (!partition.absentDirectories.empty()) return "an absent directory counts although a replica leads";
+  return {};
+}
+
+Result<void> checkChange(const metadata::Topic& topic, int32_t index, const metadata::Partition& next) {
+  const std::string_view broken = brokenInvariantOf(next);
+  if (broken.empty() || !brokenInvariantOf(*topic.partition(index)).empty()) return {};
+  Logger* log = invariantLog;
+  MQ_CHECK(log != nullptr, topic.name, index, broken);
+  const Failure refusal = failure(Error::unknownServerError,
+                                  "a change of {}-{} is refused, because after it {}. This is a bug; please report it",
+                                  topic.name, index, broken);
+  log->error("partition-invariant-broken", "{}", refusal.message);
+  return refusal;
+}
+
+void logBrokenInvariants(Logger* log) { invariantLog = log; }
+
+}  // namespace mq::controller
