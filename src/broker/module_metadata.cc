@@ -57,11 +57,12 @@ void reportCluster(const controller::Controller& replica, NodeId self, Condition
       report.add(ConditionId::nodeStalled, "node {}: it sends no heartbeats", id);
   }
   if (image.leaderlessCount() == 0) return;
+  controller::WhyLeaderless whyLeaderless(image);
   for (const auto& [name, topic] : image.topics()) {
     for (int32_t index = 0; index < std::ssize(topic->partitions); ++index) {
       if (topic->partition(index)->leader == kNoNode)
         report.add(ConditionId::partitionsOffline, TopicPartition{name, index},
-                   controller::whyLeaderless(image, *topic->partition(index)));
+                   whyLeaderless(*topic, *topic->partition(index)));
     }
   }
 }

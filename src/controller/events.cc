@@ -122,7 +122,7 @@ std::string_view whyLeaderChanged(const PartitionChange& change) {
   return change.is.leader == change.is.replicas.front() ? "preferred" : "moved";
 }
 
-void tell(Lines& lines, const TopicPartition& name, const PartitionChange& change) {
+void tell(Lines& lines, const TopicPartition& name, const PartitionChange& change, WhyLeaderless& whyLeaderless) {
   const Partition& was = change.was;
   const Partition& is = change.is;
   if (is.replicas != was.replicas || is.adding != was.adding || is.removing != was.removing) {
@@ -138,7 +138,7 @@ void tell(Lines& lines, const TopicPartition& name, const PartitionChange& chang
   };
   if (is.leader == kNoNode) {
     if (was.leader != kNoNode || (is.isr.empty() && !was.isr.empty()))
-      sayOfLeader("leader-lost", whyLeaderless(change.after, is));
+      sayOfLeader("leader-lost", whyLeaderless(*change.after.topic(name.topic), is));
   } else if (lacks(was.isr, is.leader) && lacks(was.eligibleLeaders, is.leader) &&
              (was.leader == kNoNode || is.replicas == was.replicas)) {
     sayOfLeader(kUncleanElection, fmt::format("broker {} was elected and may lack acknowledged records", is.leader));
@@ -216,12 +216,13 @@ std::vector<Event> eventsOf(const metadata::Image& before, const metadata::Appli
   std::vector<const metadata::Delta::ChangedTopic*> topics;
   for (const auto& changed : delta.changed) topics.push_back(&changed);
   std::ranges::stable_partition(topics, [](const auto* topic) { return !topic->after->name.starts_with("__"); });
+  WhyLeaderless whyLeaderless(after);
   for (const auto* topic : topics) {
     const metadata::Delta::ChangedTopic& changed = *topic;
     for (int32_t index : changed.partitions) {
       const TopicPartition name{changed.after->name, index};
       if (const Partition* was = changed.before->partition(index))
-        tell(lines, name, {before, after, *was, *changed.after->partition(index)});
+        tell(lines, name, {before, after, *was, *changed.after->partition(index)}, whyLeaderless);
       else
         lines.addPartition({"partitions-added", "added"}, name);
     }

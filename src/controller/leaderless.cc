@@ -2,6 +2,9 @@
 
 #include <fmt/ranges.h>
 
+#include "controller/safety_settings.h"
+#include "controller/unsynced_brokers.h"
+
 namespace mq::controller {
 namespace {
 
@@ -37,10 +40,13 @@ NextElection afterOneOf(Case kind, const std::vector<NodeId>& others, const Part
 
 // Only the active controller has the reports. A partition that still waits has probably heard from its live candidates,
 // and from no other replica. If it has an older copy, its other live candidates are damaged, or one of them would lead.
-NextElection probableElection(const metadata::Image& image, const Partition& partition) {
+// `started` is a broker that the operator may start.
+NextElection probableElection(const metadata::Image& image, const Partition& partition, bool isSynced,
+                              NodeId started = kNoNode) {
   const std::vector<NodeId> candidates = candidatesOf(partition);
   const auto isOlder = isOlderCopyIn(partition);
-  return nextElection(partition, false, [&](NodeId node) {
+  return nextElection(partition, isSynced, [&](NodeId node) {
+    if (node == started) return KnownLog::written;
     if (isNotIn(candidates)(node) || partition.isAway(node) || mayLead(image, node) == MayLead::no)
       return KnownLog::unknown;
     return std::ranges::any_of(candidates, isOlder) && !isOlder(node) ? KnownLog::damaged : KnownLog::written;
@@ -70,11 +76,22 @@ NextElection nextElection(const Partition& partition, bool isSynced, const Known
   return {Case::bestCandidate};
 }
 
-std::string whyLeaderless(const metadata::Image& image, const Partition& partition) {
-  const auto [kind, awaited] = probableElection(image, partition);
+// Every node of a cluster has recorded its default, so the image knows what the controller enforces.
+bool WhyLeaderless::isSynced(const metadata::Topic& topic, const Partition& partition) {
+  const auto [known, isNew] = hasFsync_.try_emplace(topic.id);
+  if (isNew)
+    known->second =
+        config::resolveTopic(enforcedTopicDefaults({}, image_), *image_.topicConfigs(topic.name)).durability ==
+        config::Durability::fsync;
+  return known->second && !isUnsynced(image_, topic.id, partition);
+}
+
+std::string WhyLeaderless::operator()(const metadata::Topic& topic, const Partition& partition) {
+  // This lists every log that can help. With fsync, the end of this function looks whether fewer are enough.
+  const auto [kind, awaited] = probableElection(image_, partition, false);
   const auto away = thoseThat(awaited, [&](NodeId node) { return partition.isAway(node); });
   const auto down =
-      thoseThat(awaited, [&](NodeId node) { return !partition.isAway(node) && mayLead(image, node) == MayLead::no; });
+      thoseThat(awaited, [&](NodeId node) { return !partition.isAway(node) && mayLead(image_, node) == MayLead::no; });
   if (!away.empty())
     return fmt::format(
         "its replica on broker {} is on a disk that has failed or is missing; {}repair the disk and restart "
@@ -101,6 +118,17 @@ std::string whyLeaderless(const metadata::Image& image, const Partition& partiti
   if (awaited == candidatesOf(partition))
     return fmt::format("every replica that holds all committed records is down; start broker {}",
                        fmt::join(awaited, " or "));
+  if (isSynced(topic, partition)) {
+    const auto isEnough = [&](NodeId node) { return probableElection(image_, partition, true, node).awaited.empty(); };
+    if (isEnough(kNoNode))
+      return fmt::format("the logs of its replicas are being compared; if one is damaged, start broker {}",
+                         fmt::join(awaited, " or "));
+    if (const std::vector<NodeId> enough = thoseThat(awaited, isEnough); !enough.empty())
+      return fmt::format(
+          "its live replicas have restarted and may hold an older copy; start broker {} so that the logs can be "
+          "compared",
+          fmt::join(enough, " or "));
+  }
   return fmt::format(
       "its live replicas have restarted and may hold an older copy; start broker {} so that the logs can be "
       "compared, or accept the risk of an unclean election (mq help leader elect)",

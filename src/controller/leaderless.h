@@ -16,7 +16,17 @@ struct NextElection {
 };
 NextElection nextElection(const metadata::Partition& partition, bool isSynced, const KnownLogs& logOf);
 
-// Why a partition has no leader, and what ends that, in one sentence.
-std::string whyLeaderless(const metadata::Image& image, const metadata::Partition& partition);
+// Says why a partition has no leader, and what ends that, in one sentence. The image outlives this object.
+class WhyLeaderless {
+ public:
+  explicit WhyLeaderless(const metadata::Image& image) : image_(image) {}
+  std::string operator()(const metadata::Topic& topic, const metadata::Partition& partition);
+
+ private:
+  bool isSynced(const metadata::Topic& topic, const metadata::Partition& partition);
+
+  const metadata::Image& image_;
+  std::map<TopicId, bool> hasFsync_;  // resolving a topic's settings is too slow for each partition
+};
 
 }  // namespace mq::controller

@@ -34,6 +34,7 @@
 //   unregister ID
 //   balance [TOPIC-P=MB ...]          with so many megabytes per second at their leaders
 //   show TOPIC                        its partitions, in short
+//   why TOPIC-P                       why it has no leader
 //   image                             prints the whole image
 //
 // Topic ids are printed as #1, #2, ... in the order of their creation.
@@ -45,6 +46,7 @@
 #include <sstream>
 
 #include "base/check.h"
+#include "controller/leaderless.h"
 #include "controller/planner.h"
 #include "controller/safety_settings.h"
 #include "controller/unsynced_brokers.h"
@@ -125,6 +127,10 @@ class ControllerWorld {
     if (verb == "disk") return disk(words[0]);
     if (verb == "broker") return broker(words);
     if (verb == "quiet") return quiet();
+    if (verb == "why") {
+      const TopicIdPartition id = idOf(words[0]);
+      return WhyLeaderless(*image_)(*image_->topic(id.topic), *image_->partition(id)) + "\n";
+    }
     if (verb == "office") return office(words);
     if (verb == "log") return log(words);
     if (verb == "overdue") return overdue(words);

@@ -75,8 +75,9 @@ class ReplicationRules {
 
   void findOffline(const std::vector<Event>& elections) {
     std::map<std::string, PartitionNumbers> byReason;
+    controller::WhyLeaderless whyLeaderless(*image_);
     for (const int32_t index : indexes_)
-      if (at(index).leader == kNoNode) byReason[controller::whyLeaderless(*image_, at(index))].push_back(index);
+      if (at(index).leader == kNoNode) byReason[whyLeaderless(*topic_, at(index))].push_back(index);
     for (const auto& [why, offline] : byReason) {
       Finding finding{.cause = "partition-offline",
                       .summary = fmt::format("No broker leads {}: {}.", names(offline), why),

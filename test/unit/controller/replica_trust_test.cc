@@ -57,7 +57,8 @@ TEST_CASE("replica trust: the states that 0.8.0 has stored get their names, and 
   const auto partitionOf = [&](const char* topic, const char* waitsFor) {
     const metadata::Partition& partition = *image->topic(topic)->partition(0);
     REQUIRE(partition.leader == kNoNode);
-    CHECK_MESSAGE(whyLeaderless(*image, partition).contains(waitsFor), whyLeaderless(*image, partition));
+    const std::string why = WhyLeaderless(*image)(*image->topic(topic), partition);
+    CHECK_MESSAGE(why.contains(waitsFor), why);
     return partition;
   };
 
