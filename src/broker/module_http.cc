@@ -65,7 +65,7 @@ class HttpModule final : public Module {
         break;
       case Phase::stopping: reason = "stopping"; break;
     }
-    const std::optional<std::string>& offline = node_.disks->offlineReason();
+    const std::optional<std::string> offline = node_.disks ? node_.disks->offlineReason() : std::nullopt;
     return {{.name = "serving", .ready = reason.empty(), .reason = reason},
             {.name = "log directory", .ready = !offline, .reason = offline.value_or("")}};
   }

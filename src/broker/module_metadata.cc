@@ -3,6 +3,7 @@
 #include "broker/options.h"
 #include "controller/elections.h"
 #include "controller/leaderless.h"
+#include "controller/minimum_level.h"
 #include "controller/outage.h"
 #include "security/tls_ports.h"
 
@@ -85,12 +86,16 @@ void showCluster(const controller::Controller& replica, metrics::ShardMetrics& s
 class MetadataModule final : public Module {
  public:
   explicit MetadataModule(NodeParts& node) : Module(node) {
-    if (node.isClustered()) socket_ = node.first.network().reserve(node.settings.peerListen.front().address);
+    if (!node.isClustered()) return;
+    reservePort();
+    if (auto low = controller::findLowLevel(
+            node.first, controllerOptions(node.options.config, node.options.dataDirectory, {}, false)))
+      node.awaitCluster = [this, low = std::move(*low)] { return awaitLevel(low); };
   }
 
   Co<void> build() override {
-    if (node_.isClustered()) node_.neighbours = std::make_unique<Neighbours>(node_.first, identity());
-    co_return;
+    if (!node_.isClustered()) co_return;
+    node_.neighbours = std::make_unique<Neighbours>(node_.first, identity(node_.directory().clusterId()));
   }
 
   Co<void> join() override {
@@ -138,12 +143,23 @@ class MetadataModule final : public Module {
   }
 
  private:
-  peer::Identity identity() {
+  void reservePort() { socket_ = node_.first.network().reserve(node_.settings.peerListen.front().address); }
+
+  Co<void> awaitLevel(controller::LowLevelNode low) {
+    {
+      Neighbours neighbours(node_.first, identity({}));
+      neighbours.serveStatus(kj::mv(socket_), low.status);
+      co_await controller::awaitMinimumLevel(node_.first, neighbours, low);
+    }
+    reservePort();
+  }
+
+  peer::Identity identity(const Uuid& cluster) {
     peer::Identity self{.node = node_.id,
                         .incarnation = node_.incarnation,
                         .version = node_.options.version,
                         .address = node_.settings.peerAddress()};
-    if (!node_.directory().clusterId().isZero()) self.cluster = node_.directory().clusterId();
+    if (!cluster.isZero()) self.cluster = cluster;
     if (const config::PeerTls step = node_.settings.security.peerTls; step != config::PeerTls::off) {
       self.transport = {.tls = node_.tlsPorts.at(std::string(security::kPeerPort)),
                         .callsWithTls = step != config::PeerTls::accept,

@@ -8,8 +8,8 @@
 namespace mq::broker {
 namespace {
 
-// The name of this broker may still resolve to its former host (noteOrigin), and an older release keeps the address of
-// the last greeting. The greetings wait for the registration, because a copy that the voters refuse never gets so far.
+// The name of this broker may still resolve to its former host (noteOrigin), or its address may be new.
+// The greetings wait for the registration, because a copy that the voters refuse never gets so far.
 bool needsGreetings(const controller::Request& request, const controller::Controller* controller) {
   const auto* registration = std::get_if<controller::BrokerRegistration>(&request);
   if (registration == nullptr || controller == nullptr) return false;
@@ -55,6 +55,13 @@ void Neighbours::serve(kj::Own<Listener> socket, controller::Controller& control
           return Result<peer::ReadyHandOvers>(ready.size() == count ? peer::ReadyHandOvers() : std::move(ready));
         });
   });
+  server_ = std::make_unique<peer::Server>(first_, kj::mv(socket), self_, std::move(handlers), peer::ServerOptions());
+}
+
+void Neighbours::serveStatus(kj::Own<Listener> socket, const controller::NodeStatus& status) {
+  self_.cluster = status.cluster;
+  self_.directory = status.replica.directory;
+  peer::Handlers handlers{.raft = [](const raft::Message&) {}, .status = [status] { return status; }};
   server_ = std::make_unique<peer::Server>(first_, kj::mv(socket), self_, std::move(handlers), peer::ServerOptions());
 }
 
@@ -200,6 +207,11 @@ std::optional<Instant> Neighbours::lostAt(NodeId node) const {
 bool Neighbours::hasReplacedUs(NodeId node) const {
   const peer::Link* link = links_.control(node);
   return link != nullptr && link->reached() && link->isIdInUse();
+}
+
+bool Neighbours::isTooOld(NodeId node) const {
+  const peer::Link* link = links_.control(node);
+  return link != nullptr && link->isTooOld();
 }
 
 // Between two brokers without an open link, replication is the first to notice a death. The link then checks it.

@@ -25,6 +25,8 @@ class Neighbours final : public controller::Peers, public coordinator::RemoteCoo
   // Once the controller is there; it outlives this->stop(). Whose log this is becomes known with it. `handlers` has
   // those of the other modules.
   void serve(kj::Own<Listener> socket, controller::Controller& controller, peer::Handlers handlers);
+  // In place of that, for a node that waits outside the quorum.
+  void serveStatus(kj::Own<Listener> socket, const controller::NodeStatus& status);
   using PrepareHandOvers =
       std::function<kj::Promise<std::vector<controller::HandOver>>(const std::vector<controller::HandOver>&)>;
   void setOwnLeaders(PrepareHandOvers prepare) { prepareHere_ = std::move(prepare); }  // of a node that is a broker
@@ -49,6 +51,7 @@ class Neighbours final : public controller::Peers, public coordinator::RemoteCoo
   std::optional<Instant> refusedAt(NodeId node) const override;
   std::optional<Instant> lostAt(NodeId node) const override;
   bool hasReplacedUs(NodeId node) const override;
+  bool isTooOld(NodeId node) const override;
 
   kj::Promise<Result<void>> writeMarker(NodeId node, coordinator::MarkerRequest request, Duration limit) override;
   kj::Promise<Result<void>> mayEnter(NodeId node, coordinator::EntryRequest request, Duration limit) override;

@@ -38,17 +38,15 @@ class Node::Impl {
       names_.emplace_back(row.name);
       modules_.all.push_back(row.make(node_));
     }
-    const uint64_t descriptors = node_.options.process ? node_.options.process().maxDescriptors : 0;
-    const bool takesIdFromMetadata = node_.isClustered() || !node_.settings.clusterId.empty();
-    storage::Options logs = storageOptions(node_.settings, node_.options.dataDirectory, first.count(), descriptors);
-    logs.producerMemory = node_.clientMemory;
-    storage::DisksOptions disks{std::move(logs), node_.settings.logDirs.items,
-                                durationOfMs(node_.settings.logDirFailureTimeoutMs)};
-    node_.disks = std::make_unique<storage::Disks>(
-        first, std::move(disks), storage::DirectoryOwner{std::nullopt, node_.id, takesIdFromMetadata});
+    if (!node_.awaitCluster) makeDisks();
   }
 
   Co<Serving> start(std::function<void(RecoveryProgress)> progress) {
+    if (node_.awaitCluster) {
+      node_.phase = Phase::joining;
+      co_await node_.awaitCluster();
+      makeDisks();
+    }
     if (!node_.disks->isOpen()) co_await node_.disks->open();
     storage::LogDirectory& directory = node_.directory();
     Serving serving;
@@ -98,6 +96,7 @@ class Node::Impl {
     node_.options.plugins->stop();
     co_await inReverse(&Module::drain);
     co_await inReverse(&Module::close);
+    if (!node_.disks) co_return true;
     co_await node_.disks->close();
     const bool recovered = node_.hasServed || !node_.disks->isOpen() || node_.disks->wasClean();
     co_return recovered && !node_.disks->offlineReason();
@@ -127,6 +126,17 @@ class Node::Impl {
   }
   Co<void> inReverse(Step step) {
     for (size_t left = modules_.all.size(); left > 0; --left) co_await (*modules_.all[left - 1].*step)();
+  }
+
+  void makeDisks() {
+    const uint64_t descriptors = node_.options.process ? node_.options.process().maxDescriptors : 0;
+    const bool takesIdFromMetadata = node_.isClustered() || !node_.settings.clusterId.empty();
+    storage::Options logs = storageOptions(node_.settings, node_.options.dataDirectory, shard().count(), descriptors);
+    logs.producerMemory = node_.clientMemory;
+    storage::DisksOptions disks{std::move(logs), node_.settings.logDirs.items,
+                                durationOfMs(node_.settings.logDirFailureTimeoutMs)};
+    node_.disks = std::make_unique<storage::Disks>(
+        shard(), std::move(disks), storage::DirectoryOwner{std::nullopt, node_.id, takesIdFromMetadata});
   }
 
   // What lies here would be served by nobody, and its replicas would be missing without a word.

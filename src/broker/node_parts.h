@@ -120,7 +120,8 @@ struct NodeParts {
   RecoveryProgress recovered;
   std::function<void(RecoveryProgress)> onProgress;
 
-  std::unique_ptr<storage::Disks> disks;  // open before build()
+  std::function<Co<void>()> awaitCluster;  // if a module's constructor sets it, the disks are opened only after it
+  std::unique_ptr<storage::Disks> disks;   // open before build(); null during awaitCluster
   storage::LogDirectory& directory() const { return disks->home(); }
   std::vector<ShardBase*> shards;
 

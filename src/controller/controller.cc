@@ -8,6 +8,7 @@
 
 #include "controller/address_book.h"
 #include "controller/discovery.h"
+#include "controller/minimum_level.h"
 #include "controller/planner.h"
 #include "controller/quorum.h"
 #include "controller/quorum_recovery.h"
@@ -36,10 +37,6 @@ constexpr Duration kJoinWithin = 1s;
 constexpr Duration kAnswerWithin = 1s;  // before a stop
 constexpr Duration kWarnOfLevelEvery = 5s;
 
-bool isBelowMinimum(const metadata::Image& image) {
-  return image.level(metadata::kClusterVersion) < metadata::kClusterVersionMin;
-}
-
 }  // namespace
 
 // Opens the log, finds the quorum, keeps this node a member of it, and connects the other parts.
@@ -59,7 +56,7 @@ class Controller::Impl final : public StateMachine {
     loadLog(newId(shard.random()));
     tellPeers();
     if (isLogEmpty() && !peers_) bootstrap({{{self(), true}}});
-    if (!isLogEmpty() && !isRebuilt() && !mayMeetLowLevel()) begin();
+    if (!isLogEmpty() && !(peers_ && isRecoveryTerm(log_->hardState().term))) begin();
     if (!peers_) checkAlone();
   }
 
@@ -146,22 +143,14 @@ class Controller::Impl final : public StateMachine {
   // --- peers
 
   NodeStatus status() const {
-    NodeStatus status;
-    status.replica = self();
-    if (!local_.image()->clusterId().isZero()) status.cluster = local_.image()->clusterId();
+    NodeStatus status = statusOutsideQuorum(settings_, log_->directoryId(), *local_.image());
     status.isEmpty = !local_.driver() && log_->hardState().term == 0 && !options_.mustExist;
     if (local_.driver()) {
       status.members = local_.core().membership();
       status.leader = local_.core().leader();
       status.term = local_.core().term();
     }
-    for (const config::Voter& voter : settings_.controllers)
-      status.controllers.emplace_back(NodeId(voter.id), voter.address);
     status.addresses.assign(addresses_.all().begin(), addresses_.all().end());
-    status.clusterVersionMax = metadata::kClusterVersionMax;
-    status.shareVersionMax = metadata::kShareVersionMax;
-    status.streamsVersionMax = metadata::kStreamsVersionMax;
-    status.settings = local_.ownSettings();
     status.vitals = {vitals_.pace, vitals_.cause, vitals_.hasSlowDisk, vitals_.shortage};
     status.isOutOfSpace = isOutOfSpace();
     if (local_.leader() == options_.node) status.voterProblems = voterProblems();
@@ -284,15 +273,6 @@ class Controller::Impl final : public StateMachine {
   raft::Replica self() const { return {options_.node, log_->directoryId()}; }
   bool isLogEmpty() const { return log_->lastIndex() == 0 && log_->snapshot().index == 0; }
 
-  bool isRebuilt() const { return peers_ && isRecoveryTerm(log_->hardState().term); }
-  // The only voter need not ask anybody: it becomes the controller, and raises the level.
-  bool mayMeetLowLevel() const {
-    if (!peers_) return false;
-    const ImageRef stored = imageOfWholeLog(*log_, metadata::kClusterVersion);
-    const auto isOther = [&](const metadata::Voter& voter) { return voter.id != options_.node; };
-    return !stored->clusterId().isZero() && isBelowMinimum(*stored) && std::ranges::any_of(stored->voters(), isOther);
-  }
-
   bool isOutOfSpace() const { return local_.driver() && local_.driver()->lastSpace() != Space::plenty; }
   std::vector<std::string> voterProblems() const {
     if (!peers_ || !local_.driver()) return {};
@@ -331,12 +311,8 @@ class Controller::Impl final : public StateMachine {
 
   // --- the beginning
 
-  // The log is empty, or `mq cluster recover` has just written it, or it is of a low level.
+  // The log is empty, or `mq cluster recover` has just written it.
   Co<void> enterQuorum() {
-    if (!isLogEmpty() && !isRebuilt()) {
-      co_await awaitMinimumLevel(shard_, *peers_, addresses_.all(), options_.node);
-      co_return begin();
-    }
     if (!isLogEmpty()) {
       const int64_t term = log_->hardState().term;
       co_await shard_.after(kJoinEvery);  // the connections to the other nodes come up
@@ -441,8 +417,8 @@ class Controller::Impl final : public StateMachine {
     Instant warnAt = shard_.now();
     while (!local_.isSuperseded()) {
       auto answer = co_await router_.ask(DescribeQuorumRequest(), 5s * shard_.timeoutFactor());
-      // The own log has not shown the low level, or an older node has won the election.
-      if (answer && !local_.image()->clusterId().isZero() && isBelowMinimum(*local_.image())) {
+      // This node is new, or a node of an older release has won the election after awaitMinimumLevel().
+      if (answer && peers_ && !local_.image()->clusterId().isZero() && isBelowMinimumLevel(*local_.image())) {
         if (shard_.now() >= warnAt) {
           warnOfLowLevel(shard_.log(), options_.node);
           warnAt = shard_.now() + kWarnOfLevelEvery;

@@ -12,7 +12,6 @@ constexpr Duration kAskEvery = 100ms;
 constexpr Duration kAnswerWithin = 1s;
 constexpr Duration kTellEvery = 5s;
 constexpr Duration kRebuiltQuorumCallsWithin = 10s;
-constexpr Duration kOthersElectWithin = 3s;
 
 struct Heard {
   NodeId node;
@@ -28,26 +27,6 @@ Co<Heard> askOne(Peers& peers, NodeId node) {
     heard.problem = describe(caughtException());
   }
   co_return heard;
-}
-
-Co<std::vector<NodeStatus>> askKnown(Peers& peers, const KnownNodes& known) {
-  std::vector<kj::Promise<Heard>> asked;
-  for (const auto& [node, address] : known) asked.push_back(askOne(peers, node));
-  std::vector<NodeStatus> reached;
-  for (auto& response : asked) {
-    Heard heard = co_await response;
-    if (heard.status) reached.push_back(std::move(*heard.status));
-  }
-  co_return reached;
-}
-
-// No status names the level. But a controller of any release accepts this preview only if the level is not lower.
-Co<bool> hasMinimumLevel(Peers& peers, NodeId controller) {
-  const Request preview = UpdateFeaturesRequest{.features = {{metadata::kClusterVersion, metadata::kClusterVersionMin,
-                                                              UpdateFeaturesRequest::Kind::safeDowngrade}},
-                                                .validateOnly = true};
-  const Result<Answered> answer = co_await peers.ask(controller, preview, kTellEvery, {});
-  co_return answer.has_value();
 }
 
 std::vector<NodeId> idsOf(const std::vector<config::Voter>& controllers) {
@@ -73,6 +52,17 @@ std::string obstacle(const std::vector<Heard>& all, const std::vector<NodeId>& l
 }
 
 }  // namespace
+
+Co<std::vector<NodeStatus>> statusesOf(Peers& peers, const KnownNodes& known) {
+  std::vector<kj::Promise<Heard>> asked;
+  for (const auto& [node, address] : known) asked.push_back(askOne(peers, node));
+  std::vector<NodeStatus> reached;
+  for (auto& response : asked) {
+    Heard heard = co_await response;
+    if (heard.status) reached.push_back(std::move(*heard.status));
+  }
+  co_return reached;
+}
 
 Co<FoundQuorum> findQuorum(Shard& shard, Peers& peers, raft::Replica self, std::vector<config::Voter> controllers) {
   const std::vector<NodeId> listed = idsOf(controllers);
@@ -104,7 +94,7 @@ Co<FoundQuorum> findQuorum(Shard& shard, Peers& peers, raft::Replica self, std::
 
 Co<NodeId> awaitRebuiltQuorum(Shard& shard, Peers& peers, const KnownNodes& known) {
   for (const Instant end = shard.now() + kRebuiltQuorumCallsWithin; shard.now() < end;) {
-    const std::vector<NodeStatus> reached = co_await askKnown(peers, known);
+    const std::vector<NodeStatus> reached = co_await statusesOf(peers, known);
     for (const NodeStatus& status : reached)
       if (status.leader == status.replica.id) co_return status.leader;
     co_await shard.after(kAskEvery);
@@ -112,41 +102,8 @@ Co<NodeId> awaitRebuiltQuorum(Shard& shard, Peers& peers, const KnownNodes& know
   co_return kNoNode;
 }
 
-void warnOfLowLevel(Logger& log, NodeId self) {
-  log.warning("level-awaited",
-              "node {0} waits until {1} is at least {2}. Under a controller of an older release, run: mq cluster "
-              "finalize {1}={2}",
-              self, metadata::kClusterVersion, metadata::kClusterVersionMin);
-}
-
-Co<void> awaitMinimumLevel(Shard& shard, Peers& peers, const KnownNodes& known, NodeId self) {
-  Instant leaderlessSince = shard.now(), tellAt = shard.now(), missAt = shard.now() + kTellEvery;
-  while (true) {
-    const std::vector<NodeStatus> reached = co_await askKnown(peers, known);
-    const auto active =
-        std::ranges::find_if(reached, [](const auto& status) { return status.leader == status.replica.id; });
-    const bool hasController = active != reached.end();
-    if (hasController) {
-      const bool isRaised = co_await hasMinimumLevel(peers, active->leader);
-      if (isRaised) co_return;
-    }
-    if (reached.empty() && shard.now() >= missAt) {
-      shard.log().warning("quorum-awaited", "node {} waits for its cluster: no other node responds", self);
-      missAt = shard.now() + kTellEvery;
-    }
-    // The nodes that respond cannot elect a controller without this one, as after a stop of the whole cluster.
-    if (!hasController && !reached.empty() && shard.now() - leaderlessSince >= kOthersElectWithin) co_return;
-    if (hasController || reached.empty()) leaderlessSince = shard.now();
-    if (hasController && shard.now() >= tellAt) {
-      warnOfLowLevel(shard.log(), self);
-      tellAt = shard.now() + kTellEvery;
-    }
-    co_await shard.after(5 * kAskEvery);
-  }
-}
-
 Co<NodeId> findRivalQuorum(Peers& peers, const KnownNodes& known, int64_t term) {
-  const std::vector<NodeStatus> reached = co_await askKnown(peers, known);
+  const std::vector<NodeStatus> reached = co_await statusesOf(peers, known);
   for (const NodeStatus& status : reached)
     if (status.leader != kNoNode && isRivalRecovery(term, status.term)) co_return status.replica.id;
   co_return kNoNode;
@@ -158,7 +115,7 @@ Co<void> meetOtherGenerations(Peers& peers, KnownNodes known, raft::Membership m
     const raft::Member* member = members.find(row.first);
     return member != nullptr && peers.directoryOf(row.first) == member->replica.directory;
   });
-  const std::vector<NodeStatus> reached = co_await askKnown(peers, known);
+  const std::vector<NodeStatus> reached = co_await statusesOf(peers, known);
   for (const NodeStatus& status : reached) {
     // Its own leader may be gone, so that no other message would ever tell it of this generation.
     if (status.members.voterCount() > 0 && raft::generationOf(status.term) < raft::generationOf(term)) {

@@ -22,14 +22,11 @@ Co<FoundQuorum> findQuorum(Shard& shard, Peers& peers, raft::Replica self, std::
 // `known` are the addresses of the other nodes. They may grow meanwhile, and outlive the promise.
 using KnownNodes = std::map<NodeId, Address>;
 
+Co<std::vector<NodeStatus>> statusesOf(Peers& peers, const KnownNodes& known);  // of those that respond
+
 // For a node that has belonged to a cluster, and so must not found one. A quorum that was rebuilt from an unlisted node
 // calls the listed ones. Returns a member of it, or kNoNode if none calls within some seconds.
 Co<NodeId> awaitRebuiltQuorum(Shard& shard, Peers& peers, const KnownNodes& known);
-
-// For a node whose log is below the minimum of cluster.version. It stays out of the quorum, and so leaves its log as it
-// is, while an active controller runs at such a level, or while no other node responds.
-Co<void> awaitMinimumLevel(Shard& shard, Peers& peers, const KnownNodes& known, NodeId self);
-void warnOfLowLevel(Logger& log, NodeId self);
 
 // For a survivor that has not led its new quorum yet: a node that follows or leads another recovery, or kNoNode.
 Co<NodeId> findRivalQuorum(Peers& peers, const KnownNodes& known, int64_t term);

@@ -29,8 +29,8 @@ class Peers {
   // notController: it does not lead, or was not reached, so nothing was done; requestTimedOut: it may have been done.
   virtual kj::Promise<Result<Answered>> ask(NodeId node, const Request& request, Duration limit,
                                             SignedTicket ticket) = 0;
-  // The leader may be this node. It returns those that are ready. One whose process has ended
-  // cannot prepare anything, and counts as ready.
+  // The leader may be this node. It returns those that are ready. One whose process has ended cannot prepare
+  // anything, and counts as ready.
   virtual kj::Promise<std::vector<HandOver>> prepareHandOvers(NodeId, const std::vector<HandOver>& all) { return all; }
   // A response in the form in which it travels between nodes. Both may throw kj::Exception.
   virtual Buffer encode(const Result<Answered>& answer) const = 0;
@@ -43,6 +43,8 @@ class Peers {
   virtual std::optional<Instant> refusedAt(NodeId node) const = 0;
   // The node has accepted this process earlier, and now refuses it because another one is connected under its id.
   virtual bool hasReplacedUs(NodeId) const { return false; }
+  // The last attempt to connect has found a release that this one refuses.
+  virtual bool isTooOld(NodeId) const { return false; }
 };
 
 }  // namespace mq::controller

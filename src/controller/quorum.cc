@@ -6,6 +6,8 @@
 #include "controller/members.h"
 #include "runtime/tasks.h"
 
+#include "controller/safety_settings.h"
+
 namespace mq::controller {
 
 using metadata::Record;
@@ -66,6 +68,19 @@ std::optional<std::string> whyNoQuorum(const raft::Core& core, NodeId self, cons
         "no controller is elected; the vote of node {} did not count because it has an older copy of the metadata",
         core.rolledBack());
   return fmt::format("node {} knows no active controller", self);
+}
+
+NodeStatus statusOutsideQuorum(const config::BrokerSettings& settings, const Uuid& directory,
+                               const metadata::Image& image) {
+  NodeStatus status;
+  status.replica = {NodeId(settings.nodeId), directory};
+  if (!image.clusterId().isZero()) status.cluster = image.clusterId();
+  status.isEmpty = false;
+  for (const config::Voter& voter : settings.controllers)
+    status.controllers.emplace_back(NodeId(voter.id), voter.address);
+  for (const ConfirmedFeature& feature : kConfirmedFeatures) status.*feature.supported = feature.levelMax;
+  status.settings = {status.replica.id, safetyOf(settings.topicDefaults)};
+  return status;
 }
 
 Co<Result<void>> checkOthersSupport(Peers& peers, metadata::ImageRef image, NodeId self, ConfirmedFeature feature,

@@ -33,6 +33,9 @@ inline constexpr ConfirmedFeature kConfirmedFeatures[] = {
     {metadata::kClusterVersion, metadata::kClusterVersionMax, &NodeStatus::clusterVersionMax},
     {metadata::kShareVersion, metadata::kShareVersionMax, &NodeStatus::shareVersionMax},
     {metadata::kStreamsVersion, metadata::kStreamsVersionMax, &NodeStatus::streamsVersionMax}};
+// What a node tells of itself before it takes part in the quorum.
+NodeStatus statusOutsideQuorum(const config::BrokerSettings& settings, const Uuid& directory,
+                               const metadata::Image& image);
 // Fails if another node of the cluster is unreachable or does not support `level` of the feature. `peers` outlive the
 // promise.
 Co<Result<void>> checkOthersSupport(Peers& peers, metadata::ImageRef image, NodeId self, ConfirmedFeature feature,

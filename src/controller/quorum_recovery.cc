@@ -41,12 +41,6 @@ int64_t drawRecoveryTerm(int64_t round, NodeId survivor, Prng& random) {
   kj::throwFatalException(kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__, kj::str(why.c_str())));
 }
 
-metadata::ImageRef replayed(const metadata::ImageRef& image, Bytes data, raft::Position at) {
-  auto records = metadata::decodeRecords(data);
-  if (!records) cannotRecover(fmt::format("metadata entry {} cannot be read: {}", at.index, records.failure().message));
-  return metadata::apply(image, *records, at.index, at.term).image;
-}
-
 // Every broker must register again, so no partition has a leader. Former voters stop being candidates wherever another
 // replica is one: the operator has said that they are lost.
 std::vector<metadata::Record> withoutLeaders(const metadata::Image& image, int32_t skippedEpochs,
@@ -97,21 +91,37 @@ void forgetOtherSettings(const metadata::Image& image, NodeId survivor, std::vec
 
 }  // namespace
 
-metadata::ImageRef imageOfWholeLog(const RaftLog& log, std::string_view only) {
-  metadata::ImageRef image = metadata::emptyImage();
-  if (auto snapshot = log.readSnapshot()) image = replayed(image, snapshot->data, snapshot->id);
+void forEachStoredEntry(const RaftLog& log, const std::function<void(const LogEntry&)>& visit) {
+  if (auto snapshot = log.readSnapshot())
+    visit({.index = snapshot->id.index,
+           .term = snapshot->id.term,
+           .type = raft::EntryType::records,
+           .data = std::move(snapshot->data)});
   for (int64_t next = log.snapshot().index + 1; next <= log.lastIndex();) {
     for (const LogEntry& entry : log.read(next, log.lastIndex() + 1, kReplayBytes)) {
       next = entry.index + 1;
-      const bool isWanted = image->clusterId().isZero() || asText(entry.data).contains(only);
-      if (entry.type == raft::EntryType::records && isWanted)
-        image = replayed(image, entry.data, {entry.index, entry.term});
-      auto members = entry.type == raft::EntryType::membership ? raft::decodeMembership(entry.data) : std::nullopt;
-      if (!members) continue;
-      const std::vector<metadata::Record> cluster = {clusterRecord(image->clusterId(), *members)};
-      image = metadata::apply(image, cluster, entry.index, entry.term).image;
+      visit(entry);
     }
   }
+}
+
+std::vector<metadata::Record> storedRecordsOf(const LogEntry& entry) {
+  auto records = metadata::decodeRecords(entry.data);
+  if (!records)
+    cannotRecover(fmt::format("metadata entry {} cannot be read: {}", entry.index, records.failure().message));
+  return std::move(*records);
+}
+
+metadata::ImageRef imageOfWholeLog(const RaftLog& log) {
+  metadata::ImageRef image = metadata::emptyImage();
+  forEachStoredEntry(log, [&](const LogEntry& entry) {
+    if (entry.type == raft::EntryType::records)
+      image = metadata::apply(image, storedRecordsOf(entry), entry.index, entry.term).image;
+    auto members = entry.type == raft::EntryType::membership ? raft::decodeMembership(entry.data) : std::nullopt;
+    if (!members) return;
+    const std::vector<metadata::Record> cluster = {clusterRecord(image->clusterId(), *members)};
+    image = metadata::apply(image, cluster, entry.index, entry.term).image;
+  });
   return image;
 }
 

@@ -8,6 +8,7 @@
 // Log indexes, leader epochs and producer ids grow in proportion to the generation. So the later of any two generations
 // is above all numbers of the other one, also if neither survivor knew of the other.
 #pragma once
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -28,9 +29,11 @@ struct QuorumRecovery {
   Snapshot snapshot;
 };
 
-// Includes entries that may not be committed: the node cannot tell, and they may have been acknowledged. With `only`,
-// it is quick and has just the snapshot, the cluster's id, its members and the entries that contain that text.
-metadata::ImageRef imageOfWholeLog(const RaftLog& log, std::string_view only = {});
+// The snapshot comes first, as an entry of records. Entries that may not be committed are included: the node cannot
+// tell, and they may have been acknowledged. These three throw kj::Exception for what they cannot read.
+void forEachStoredEntry(const RaftLog& log, const std::function<void(const LogEntry&)>& visit);
+std::vector<metadata::Record> storedRecordsOf(const LogEntry& entry);
+metadata::ImageRef imageOfWholeLog(const RaftLog& log);
 
 // Changes nothing. Throws kj::Exception with one line if the log names no cluster or cannot be decoded.
 // `seenTerm` is from the file `metadata-position`, or 0.

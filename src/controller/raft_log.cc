@@ -111,10 +111,9 @@ std::unique_ptr<RaftLog> RaftLog::load(FileSystem& files, Logger& logger, RaftLo
   if (!hasState && log->options_.mustExist)
     refuse("the metadata log {} is missing or empty, but this data directory holds partitions: {}", directory,
            kRestore);
-  if (hasState)
-    log->recover(entries);
-  else
-    log->make();
+  if (hasState) log->recover(entries);
+  if (log->options_.isReadOnly) return hasState ? std::move(log) : nullptr;
+  if (!hasState) log->make();
   // The log holds the keys of users. The directory's mode protects them, and the files' modes protect copies.
   for (const DirectoryEntry& entry : entries) files.makePrivate(log->pathOf(entry.name));
   if (!files.makePrivate(directory))
@@ -182,6 +181,7 @@ void RaftLog::recover(const std::vector<DirectoryEntry>& entries) {
     terms_.erase(terms_.begin());
     if (++frames_.front().first == frames_.front().end) frames_.pop_front();
   }
+  if (options_.isReadOnly) return;
   for (auto number : numbers)
     if (number < segments_.front().number) files_.remove(pathOf(segmentName(number)));
   for (auto& entry : entries)

@@ -9,10 +9,11 @@ namespace {
 
 bool differ(const std::optional<Uuid>& a, const std::optional<Uuid>& b) { return a && b && *a != *b; }
 
-// Such a leader commits beside an eligible replica. Every release names its version.
+// A leader of an earlier release commits beside an eligible replica.
+constexpr const char* kOldestPeer = "0.8.0";
+
 std::optional<std::string> whyTooOld(const Identity& peer) {
-  constexpr const char* kOldestPeer = "0.8.0";
-  if (peer.version.empty() || strverscmp(peer.version.c_str(), kOldestPeer) >= 0) return std::nullopt;
+  if (!isTooOld(peer)) return std::nullopt;
   return fmt::format(
       "node {} runs release {}, and the oldest supported peer is {}. Upgrade all nodes to 0.9.0 first, or stop "
       "them all for this upgrade; see: mq help upgrading",
@@ -20,6 +21,10 @@ std::optional<std::string> whyTooOld(const Identity& peer) {
 }
 
 }  // namespace
+
+bool isTooOld(const Identity& peer) {
+  return !peer.version.empty() && strverscmp(peer.version.c_str(), kOldestPeer) < 0;
+}
 
 std::optional<std::string> refusalOf(const Identity& self, const Greeting& greeting) {
   const Identity& caller = greeting.identity;

@@ -39,7 +39,7 @@ class Link::Impl {
   const Figures& figures() const { return figures_; }
   size_t postedBytes() const { return posted_; }
   bool wasRefused() const { return isRefused_; }
-  bool isIdInUse() const { return isIdInUse_; }
+  Cause whyNotConnected() const { return whyNotConnected_; }
   void onChange(std::function<void()> call) { onChange_ = std::move(call); }
 
   bool isDormant() const { return wanted_.get() != nullptr; }
@@ -231,7 +231,8 @@ class Link::Impl {
   kj::Promise<void> lieDormant() {
     up_ = nullptr;
     problem_.clear();
-    isRefused_ = isIdInUse_ = false;
+    isRefused_ = false;
+    whyNotConnected_ = Cause::other;
     auto wanted = kj::newPromiseAndFulfiller<void>();
     wanted_ = kj::mv(wanted.fulfiller);
     return kj::mv(wanted.promise);
@@ -283,7 +284,7 @@ class Link::Impl {
     kj::Promise<Dialed> dialing = dial(shard_, self_, std::move(request));
     Dialed dialed = co_await dialing.catch_([this](kj::Exception&& reason) -> Dialed {
       isTurnedAway_ = mq::isRefused(reason);
-      isIdInUse_ = causeOf(reason) == Cause::nodeIdInUse;
+      whyNotConnected_ = causeOf(reason);
       kj::throwFatalException(kj::mv(reason));
     });
     reachedAt_ = std::move(dialed.address);
@@ -292,7 +293,8 @@ class Link::Impl {
     problem_.clear();
     reached_ = std::move(dialed.welcome.identity);
     wasReached_ = true;
-    isRefused_ = isIdInUse_ = false;
+    isRefused_ = false;
+    whyNotConnected_ = Cause::other;
     if (isTold() && options_.upkeep != Upkeep::onDemand)
       shard_.log().info("peer-connected", "{}, mq {}", name(), reached_->version);
     if (onChange_) onChange_();
@@ -359,7 +361,7 @@ class Link::Impl {
   bool wasReached_ = false;    // was up at least once
   bool isTurnedAway_ = false;  // the last attempt: nobody listens there
   bool isRefused_ = false;
-  bool isIdInUse_ = false;
+  Cause whyNotConnected_ = Cause::other;
   std::function<void()> onChange_;
   std::shared_ptr<Traffic> traffic_ = std::make_shared<Traffic>();
   Instant wantedUntil_ = Instant::min();
@@ -384,7 +386,8 @@ const Link::Figures& Link::figures() const { return impl_->figures(); }
 void Link::post(const raft::Message& message) { impl_->post(message); }
 size_t Link::postedBytes() const { return impl_->postedBytes(); }
 bool Link::wasRefused() const { return impl_->wasRefused(); }
-bool Link::isIdInUse() const { return impl_->isIdInUse(); }
+bool Link::isIdInUse() const { return impl_->whyNotConnected() == Cause::nodeIdInUse; }
+bool Link::isTooOld() const { return impl_->whyNotConnected() == Cause::peerTooOld; }
 void Link::onChange(std::function<void()> call) { impl_->onChange(std::move(call)); }
 kj::Promise<Duration> Link::ping(Duration limit) { return impl_->ping(limit); }
 kj::Promise<controller::NodeStatus> Link::status(Duration limit) { return impl_->status(limit); }

@@ -19,7 +19,7 @@ struct Hello {
   incarnation @4 :Data;  # drawn at each start
   wanted @5 :Int32;      # the node that the caller looks for; in a Welcome -1
   channel @6 :UInt8;     # Channel of identity.h
-  version @7 :Text;      # for people
+  version @7 :Text;      # of the release; one that is too old is refused
   shard @8 :Int32;       # replication: the wanted shard of the answering node; -1: only its Welcome is wanted
   callerShard @9 :Int32; # replication: the caller's own
   shards @10 :UInt32;    # how many the sender has

@@ -17,20 +17,29 @@ SETTINGS = ["offsets.retention.minutes=52560000", "group.initial.rebalance.delay
             "offsets.topic.num.partitions=3", "transaction.state.log.num.partitions=3"]
 
 
-@contextlib.contextmanager
-def running(directory, count):
-    """Node 1 of a healthy cluster on the data directories n1, n2, ... of `directory`. The nodes are killed at the end."""
+def cluster_in(directory, count, **options):
+    """A cluster on the data directories n1, n2, ... of `directory`."""
     def prepare(number, node):
         node.data = directory / f"n{number}"
         node.http = f"127.0.0.1:{free_port()}"
         node.arguments += ["--http-listen", node.http]
 
-    with Quorum(count, *(f"--set={setting}" for setting in SETTINGS), prepare=prepare) as cluster:
+    return Quorum(count, *(f"--set={setting}" for setting in SETTINGS), prepare=prepare, **options)
+
+
+@contextlib.contextmanager
+def running(directory, count):
+    """Node 1 of cluster_in(), once that is healthy. The nodes are killed at the end."""
+    with cluster_in(directory, count) as cluster:
         assert eventually(lambda: len(read_metadata(cluster[1].port)[0]) == count, 60), cluster.logs()
         cluster.mq("cluster", "health", "--wait", "60", timeout=90)
         yield cluster[1]
         for node in cluster.nodes.values():
             node.kill()
+
+
+def files_of(node):
+    return {path: (path.stat().st_mtime_ns, path.is_file() and path.read_bytes()) for path in node.data.rglob("*")}
 
 
 def output(node, command):

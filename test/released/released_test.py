@@ -8,6 +8,7 @@ import tempfile
 
 import release
 from support.releases import RELEASES
+from support.wire import eventually
 
 assert RELEASES
 RETIRED = re.compile(r"(command|flag) disk retry\b")
@@ -45,3 +46,14 @@ def test_three_nodes_open_their_data():
     for folder in RELEASES:
         with opened(folder, 3) as node:
             node.mq("topic", "verify", "trimmed")
+
+
+def test_a_node_of_a_low_level_writes_nothing_until_others_respond(tmp_path):
+    shutil.unpack_archive(pathlib.Path(__file__).parent / "f2527b9/nodes-3.tar.xz", tmp_path)
+    with release.cluster_in(tmp_path, 3, start=False) as cluster:
+        node = cluster[1]
+        before = release.files_of(node)
+        node.spawn()
+        assert eventually(lambda: "quorum-awaited" in node.log()), node.log()
+        assert release.files_of(node) == before
+        assert node.stop() == 0 and release.files_of(node) == before

@@ -5,6 +5,7 @@ import sys
 
 import pytest
 
+from release import files_of
 from support.disks import Disks
 from support.journal import SEGMENT, defer_records, need_a_disk
 from support.links import JAVA, kafka_jars
@@ -53,11 +54,6 @@ def roll(cluster, binary):
         cluster.mq("leader", "balance")
 
 
-def files_of(node):
-    """The lock file only names the last process."""
-    return {path: path.read_bytes() for path in node.data.rglob("*") if path.is_file() and path.name != ".lock"}
-
-
 def await_line(node, pattern):
     found = eventually(lambda: re.search(pattern, node.log_path.read_bytes()[node.began:].decode()), 60)
     assert found and not node.is_ready(), node.log()
@@ -70,6 +66,7 @@ def try_this_build(node, pattern):
     old, before = node.binary, files_of(node)
     node.binary = MQ
     await_line(node.spawn(), pattern)
+    assert files_of(node) == before
     assert node.stop() == 0 and files_of(node) == before
     node.binary = old
     node.start()
@@ -144,6 +141,19 @@ def test_a_release_that_is_too_old_is_refused_until_all_nodes_stop():
         cluster[3].binary = MQ
         cluster.start().wait_in_sync("t", 60)
         check(cluster, "t", count)
+
+
+def test_the_only_voter_waits_beside_a_broker_that_is_too_old():
+    binary = str(built(TOO_OLD))
+    with Quorum(1, prepare=lambda _, node: setattr(node, "binary", binary)) as cluster:
+        broker = cluster.add(2)
+        cluster.mq("topic", "create", "t", "-p", "1", "-r", "2")
+        cluster.mq("produce", "t", input="a\n")
+        try_this_build(cluster[1], "node 2 runs a release that is too old")
+        assert broker.stop() == 0 and cluster[1].stop() == 0
+        broker.binary = cluster[1].binary = MQ
+        cluster.start().wait_in_sync("t", 60, replicas=2)
+        assert cluster.mq("consume", "t", "-e").stdout == "a\n"
 
 
 def test_a_node_of_this_build_goes_back():

@@ -1,0 +1,103 @@
+#include "controller/minimum_level.h"
+
+#include <algorithm>
+
+#include "controller/discovery.h"
+#include "controller/quorum.h"
+#include "controller/quorum_recovery.h"
+
+namespace mq::controller {
+namespace {
+
+constexpr Duration kLookAgainAfter = 500ms;
+constexpr Duration kRemindEvery = 5s;
+constexpr Duration kOthersElectWithin = 3s;
+
+// Every start of a cluster's node calls this, so it decodes only what names the feature, and applies nothing.
+int16_t storedLevel(const RaftLog& log) {
+  int16_t level = 0;
+  forEachStoredEntry(log, [&](const LogEntry& entry) {
+    if (entry.type != raft::EntryType::records || !asText(entry.data).contains(metadata::kClusterVersion)) return;
+    for (const metadata::Record& record : storedRecordsOf(entry)) {
+      const auto* feature = std::get_if<metadata::FeatureRecord>(&record);
+      if (feature != nullptr && feature->name == metadata::kClusterVersion) level = feature->level;
+    }
+  });
+  return level;
+}
+
+// No status names the level. But a controller accepts this preview of a downgrade only if its level is not lower.
+Co<bool> hasMinimumLevel(Peers& peers, NodeId controller) {
+  const Request preview = UpdateFeaturesRequest{.features = {{metadata::kClusterVersion, metadata::kClusterVersionMin,
+                                                              UpdateFeaturesRequest::Kind::safeDowngrade}},
+                                                .validateOnly = true};
+  const Result<Answered> response = co_await peers.ask(controller, preview, kRemindEvery, {});
+  co_return response.has_value();
+}
+
+}  // namespace
+
+bool isBelowMinimumLevel(const metadata::Image& image) {
+  return image.level(metadata::kClusterVersion) < metadata::kClusterVersionMin;
+}
+
+void warnOfLowLevel(Logger& log, NodeId self) {
+  log.warning("level-awaited",
+              "node {0} waits until {1} is at least {2}. Under a controller of an older release, run: mq cluster "
+              "finalize {1}={2}",
+              self, metadata::kClusterVersion, metadata::kClusterVersionMin);
+}
+
+std::optional<LowLevelNode> findLowLevel(Shard& shard, const ControllerOptions& options) try {
+  const auto log = RaftLog::load(shard.files(), shard.log(),
+                                 {.directory = options.directory, .node = options.node, .isReadOnly = true});
+  if (log == nullptr || storedLevel(*log) >= metadata::kClusterVersionMin) return std::nullopt;
+  const metadata::ImageRef image = imageOfWholeLog(*log);
+  if (image->clusterId().isZero()) return std::nullopt;
+  LowLevelNode node{.status = statusOutsideQuorum(options.config.settings(), log->directoryId(), *image), .others = {}};
+  node.others.insert(node.status.controllers.begin(), node.status.controllers.end());
+  for (const auto& [id, broker] : image->brokers())
+    if (!broker->peer.host.empty()) node.others.emplace(id, broker->peer);
+  node.others.erase(options.node);
+  node.isOnlyVoter = image->voters().size() == 1 && image->voters().front().id == options.node;
+  return node;
+} catch (const kj::Exception&) {
+  return std::nullopt;
+}
+
+Co<void> awaitMinimumLevel(Shard& shard, Peers& peers, LowLevelNode node) {
+  const NodeId self = node.status.replica.id;
+  const auto isActive = [](const NodeStatus& status) { return status.leader == status.replica.id; };
+  const auto isTooOld = [&peers](const auto& other) { return peers.isTooOld(other.first); };
+  Instant joinAt = shard.now() + kOthersElectWithin, remindAt = shard.now();
+  while (true) {
+    peers.setPeers(node.others);
+    const std::vector<NodeStatus> reached = co_await statusesOf(peers, node.others);
+    const auto active = std::ranges::find_if(reached, isActive);
+    const auto tooOld = std::ranges::find_if(node.others, isTooOld);
+    if (active != reached.end()) {
+      const bool isRaised = co_await hasMinimumLevel(peers, active->leader);
+      if (isRaised) co_return;
+    } else if (node.isOnlyVoter ? tooOld == node.others.end() : !reached.empty() && shard.now() >= joinAt) {
+      co_return;
+    }
+    if (active != reached.end() || reached.empty()) joinAt = shard.now() + kOthersElectWithin;
+
+    if (shard.now() >= remindAt) {
+      remindAt = shard.now() + kRemindEvery;
+      if (active != reached.end())
+        warnOfLowLevel(shard.log(), self);
+      else
+        shard.log().warning("quorum-awaited", "node {} waits for its cluster: {}", self,
+                            tooOld != node.others.end()
+                                ? fmt::format("node {} runs a release that is too old", tooOld->first)
+                                : "no active controller is known");
+    }
+    for (const NodeStatus& status : reached)
+      for (const auto& [id, address] : status.addresses)
+        if (id != self) node.others.emplace(id, address);
+    co_await shard.after(kLookAgainAfter);
+  }
+}
+
+}  // namespace mq::controller
