@@ -8,7 +8,7 @@ namespace {
 Result<void> checkKnown(const metadata::Image& image, const EntryRequests& requests) {
   for (const EntryRequest& request : requests) {
     const metadata::TopicRef topic = image.topic(request.partition.topic);
-    const bool isSame = topic != nullptr && (request.topicId.isZero() || topic->id == request.topicId);
+    const bool isSame = topic != nullptr && topic->id == request.topicId;
     if (!isSame || topic->partition(request.partition.partition) == nullptr)
       return failure(Error::coordinatorLoadInProgress, "its metadata does not have {} yet", request.partition);
   }

@@ -21,7 +21,7 @@ struct Place {
   lastEpoch @5 :Int32;
   durable @6 :Int64;
   logStart @7 :Int64;
-  compacted @8 :Int64;  # 0 from an older node
+  compacted @8 :Int64;
   isRecalled @9 :Bool;
   hasConsumers @10 :Bool;
 }
@@ -38,7 +38,7 @@ struct FollowRequest {
   bytesMax @2 :UInt32;
   atMostUs @3 :UInt64;
   idleAtMostUs @4 :UInt64;
-  knowsRotation @5 :Bool;
+  knowsRotation @5 :Bool;  # always true; only 0.8.0 and 0.9.0 read it
   isRotated @6 :Bool;
 }
 
@@ -63,16 +63,16 @@ struct Followed {
   divergingEpoch @7 :Int32;
   divergingEnd @8 :Int64;
   bytes @9 :Data;
-  compactedEverywhere @10 :Int64;  # 0 from an older node
+  compactedEverywhere @10 :Int64;
   # Instead of bytes, which holds less than 512 MiB: the first wideLength bytes of this list.
   wideBytes @11 :List(UInt64);
   wideLength @12 :UInt32;
-  # Of storage::CompactionLimit. An older node sends neither, which sets no limit.
+  # Of storage::CompactionLimit. 0.8.0 sends neither, which sets no limit.
   compactedEnd @13 :Int64 = 0x7fffffffffffffff;
   tombstonesFrom @14 :Int64 = 0x7fffffffffffffff;
   longKeptFirst @15 :Int64;
   longKeptEnd @16 :Int64;
-  segmentBase @17 :Int64 = -1;  # an older node does not send it
+  segmentBase @17 :Int64 = -1;  # 0.8.0 and 0.9.0 do not send it
 }
 
 struct FollowResponse {

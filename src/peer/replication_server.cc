@@ -43,7 +43,7 @@ class Conversation {
       answerEmpty(call.getQuestionId());
     } else if (is(ReplicationMethod::ping)) {
       answerEmpty(call.getQuestionId());
-      stream_.flush();  // an older follower sends no further ping without it
+      stream_.flush();
     } else {
       answerError(call.getQuestionId(), KJ_EXCEPTION(UNIMPLEMENTED, "the leader does not know this method"));
     }

@@ -22,7 +22,7 @@ struct VoteRequest {
 struct VoteReply {
   bool isPreVote = false;
   bool isGranted = false;
-  int64_t lastIndex = -1;  // of the voter's log; -1: an older release, which does not tell
+  int64_t lastIndex = 0;  // of the voter's log
 };
 
 // Raft §5.3. Entries follow `previous` without gaps. None: asks only whether `previous` is there.

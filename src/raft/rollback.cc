@@ -42,7 +42,7 @@ void Core::rememberFollowers() {
 // its vote is not counted until a leader has sent it the missing entries.
 bool Core::hasForgotten(const Replica& voter, int64_t lastIndex) {
   auto known = std::ranges::find(memory_.voters, voter, &Acknowledged::replica);
-  if (lastIndex < 0 || known == memory_.voters.end() || lastIndex >= known->index) return false;
+  if (known == memory_.voters.end() || lastIndex >= known->index) return false;
   rolledBack_ = voter.id;
   return true;
 }

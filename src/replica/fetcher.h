@@ -33,7 +33,6 @@ class Fetcher {
     Throttle& throttle;
     DiskShare& diskShare;
     Duration lagMax;
-    const ShardMap& ownMap;
   };
   using Find = std::function<Partition*(const TopicIdPartition&)>;
 
@@ -91,7 +90,7 @@ class Fetcher {
   uint64_t lastFollow_ = 0;
   std::deque<TopicIdPartition> throttled_;  // to be named, one after the other
   CatchUp catchUp_;
-  ShardMap leaderMap_ = options_.ownMap;                                     // a guess until the leader has answered
+  ShardMap leaderMap_;                                                       // a guess until the leader has answered
   Lines lines_;                                                              // none: no connection
   const std::shared_ptr<Fetcher*> self_ = std::make_shared<Fetcher*>(this);  // a copy may outlive this object
   Tasks tasks_;

@@ -27,9 +27,6 @@ void LeaderRole::lead(const metadata::Partition& assignment, bool isNewEpoch) {
     const Instant now = shard_.now();
     if (assignment.partitionEpoch > followers_.partitionEpoch()) proposeAfter_ = now;
     followers_.commit(assignment.replicas, assignment.isr, assignment.partitionEpoch, now);
-    // At cluster.version 0 the controller may have a higher min.insync.replicas. No proposal ends an eligibility then.
-    epochsWithEligible_ = hasEligibleToDrop() ? epochsWithEligible_ + 1 : 0;
-    if (epochsWithEligible_ > std::ssize(assignment.replicas)) proposeAfter_ = now + 1s;
   }
   releaseDeletions();
   advanceHighWatermark();

@@ -92,8 +92,7 @@ void Partitions::connect(Peers peers) {
                          .backoff = backoff,
                          .throttle = peers_.throttles->follower,
                          .diskShare = peers_.throttles->catchUp,
-                         .lagMax = durationOfMs(settings.replicaLagMaxMs),
-                         .ownMap = shardMap_},
+                         .lagMax = durationOfMs(settings.replicaLagMaxMs)},
         find);
   }
   if (peers_.copy)

@@ -159,7 +159,6 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
 
   Partition* partitionOf(const TopicIdPartition& id) override { return find(id); }
   const metadata::Image& image() const override { return *image_; }
-  const ShardMap& shardMap() const override { return shardMap_; }
   Throttle& sendThrottle() override { return peers_.throttles->leader; }
   void hear(const TopicIdPartition& id, ServedFollower& session) override;
   void hearNoMore(const TopicIdPartition& id, ServedFollower& session) override;

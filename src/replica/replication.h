@@ -45,9 +45,8 @@ struct FollowRequest {
   std::vector<TopicIdPartition> dropped;  // not followed here any more
   uint32_t bytesMax = 0;                  // of the answer; one batch may be more
   Duration atMost{0};                     // to wait for news
-  Duration idleAtMost{0};  // to go on waiting while the answer would be empty; an older leader ignores it
-  // The follower's guess of the leader's ShardMap. None: it is of a release that knows no rotated map.
-  std::optional<bool> isRotated = true;
+  Duration idleAtMost{0};                 // to go on waiting while the answer would be empty
+  bool isRotated = true;                  // the follower's guess of the leader's ShardMap
   bool catchesUp = false;  // not sent: it names a replica that can wait, so the others must not wait long for it
 };
 
@@ -80,8 +79,8 @@ struct Followed {
   MutableBytes bytes;                  // the follower's side: the same bytes, in the answer's buffer
   storage::ColdRange cold;             // never sent: what the leader has to load first
   Offset compactedEverywhere{0};       // the leader's storage::Log::compactedEverywhere()
-  storage::CompactionLimit compacted;  // its compactionDone(); an older leader sets no limit
-  Offset segmentBase{-1};              // of the leader's segment that has the bytes, or its end; -1: an older leader
+  storage::CompactionLimit compacted;  // its compactionDone(); a leader of 0.8.0 sets no limit
+  Offset segmentBase{-1};              // of the leader's segment that has the bytes, or its end; -1: 0.9.0 or 0.8.0
 };
 
 struct FollowResponse {

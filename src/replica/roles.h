@@ -85,7 +85,6 @@ class LeaderRole {
   bool isWatched_ = false;
   bool isReadElsewhere_ = false;
   Instant proposeAfter_;
-  int32_t epochsWithEligible_ = 0;  // partition epochs in a row that have left an eligible replica to drop
   std::vector<Deletion> deletions_;
 };
 

@@ -237,11 +237,8 @@ Co<FollowResponse> ServedFollower::serve(FollowRequest request) {
       isUrgent_ = false;
       if (left <= Duration::zero()) end("this process of the node is not registered in the metadata");
     } else {
-      const bool isRotated = home_->shardMap().isRotated;
-      if (request.isRotated == !isRotated)
-        co_return FollowResponse{.partitions = {}, .buffer = {}, .isRotated = isRotated};
+      if (!request.isRotated) co_return FollowResponse();
       FollowResponse response = look(bytesMax);
-      response.isRotated = isRotated;
       isIdle_ = idleExtra > 0s && due_.empty();
       if (isIdle_) left += idleExtra;
       if (isNews_ || left <= Duration::zero()) {

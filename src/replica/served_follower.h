@@ -17,7 +17,6 @@
 #include "replica/followers.h"
 #include "replica/partition.h"
 #include "replica/replication.h"
-#include "replica/shard_map.h"
 #include "replica/throttle.h"
 #include "runtime/shard.h"
 
@@ -31,7 +30,6 @@ class ServedFollower final : public FollowerSession {
     virtual ~Home() = default;
     virtual Partition* partitionOf(const TopicIdPartition& id) = 0;  // null: not here, or not yet
     virtual const metadata::Image& image() const = 0;
-    virtual const ShardMap& shardMap() const = 0;
     virtual Throttle& sendThrottle() = 0;
     virtual void hear(const TopicIdPartition& id, ServedFollower& session) = 0;
     virtual void hearNoMore(const TopicIdPartition& id, ServedFollower& session) = 0;

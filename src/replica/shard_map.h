@@ -1,6 +1,6 @@
 // ShardMap: which shard of a node owns a partition. It is fixed for the life of the process. Followers compute the map
-// of their leader, so it is part of the protocol between nodes. A follower assumes that the leader has its own kind of
-// map, and the first response corrects that.
+// of their leader, so it is part of the protocol between nodes. A follower assumes that the leader's map is
+// rotated, and the first response corrects that.
 //
 // A topic's partitions go round the shards. Its leaders go round the brokers too, so a broker leads every n-th
 // partition. If n and the number of shards have a common factor, those meet on few shards. So each round of a
