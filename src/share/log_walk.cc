@@ -2,10 +2,9 @@
 
 #include <algorithm>
 #include <array>
-#include <set>
 
 #include "base/crc32c.h"
-#include "record/batch.h"
+#include "record/aborted_filter.h"
 
 namespace mq::share {
 namespace {
@@ -19,9 +18,9 @@ class SliceReader {
  public:
   explicit SliceReader(const replica::Fetched& slice) : file_(*slice.file), end_(slice.position + slice.length) {}
 
-  // The bytes from `position` on: at least a header's worth, unless the slice ends. Positions must not descend.
+  // The bytes from `position` on: all that are wanted or at least kPieceBytesMin, unless the slice ends.
   Bytes from(uint64_t position, size_t wanted) {
-    if (position + std::min(wanted, Layout::kHeaderBytes) > start_ + filled_) {
+    if (position < start_ || position + std::min(wanted, kPieceBytesMin) > start_ + filled_) {
       start_ = position;
       const auto count = std::min<uint64_t>({wanted + kAheadBytes, buffer_.size(), end_ - position});
       filled_ = file_.read(position, MutableBytes(buffer_).first(count));
@@ -42,6 +41,7 @@ class SliceReader {
   }
 
  private:
+  static constexpr size_t kPieceBytesMin = 256;  // more than a header, or a whole transaction marker
   static constexpr size_t kAheadBytes = 4_KiB;
   const File& file_;
   const uint64_t end_;
@@ -50,29 +50,12 @@ class SliceReader {
   std::array<uint8_t, 32_KiB> buffer_;
 };
 
-class AbortedBatches {
- public:
-  explicit AbortedBatches(std::vector<replica::AbortedTransaction> aborted) : ahead_(std::move(aborted)) {
-    std::ranges::sort(ahead_, std::greater(), &replica::AbortedTransaction::first);
-  }
-  // Must see every batch, in order.
-  bool contain(const BatchView& batch) {
-    for (; !ahead_.empty() && ahead_.back().first <= batch.lastOffset(); ahead_.pop_back())
-      producers_.insert(ahead_.back().producer);
-    if (batch.isControl()) producers_.erase(batch.producerId());
-    return batch.isTransactional() && producers_.contains(batch.producerId());
-  }
-
- private:
-  std::vector<replica::AbortedTransaction> ahead_;
-  std::set<ProducerId> producers_;
-};
-
 // False: it stopped at a damaged batch.
 bool walkBatches(replica::Fetched& slice, const WalkLimits& limits, Acquisition& acquisition, BatchId& verified,
                  Walked& walked) {
   SliceReader reader(slice);
-  AbortedBatches aborted(std::move(slice.aborted));
+  record::AbortedFilter filter;
+  for (const auto& aborted : slice.aborted) filter.add(aborted.producer, aborted.first);
   std::array<uint8_t, Layout::kHeaderBytes> header{};
   Offset expected;
   for (size_t count = 0; count < kWalkedBatchesMax && walked.scannedBytes < slice.length; ++count) {
@@ -97,7 +80,11 @@ bool walkBatches(replica::Fetched& slice, const WalkLimits& limits, Acquisition&
     if (identity != verified && !reader.hasChecksum(position, batch)) return false;
     verified = identity;
 
-    if (aborted.contain(batch) || batch.isControl() || batch.recordCount() == 0) {
+    const Bytes needed = batch.isControl() ? reader.from(position, next.sizeBytes) : Bytes(header);
+    if (batch.isControl() && needed.size() < next.sizeBytes) return false;
+    const Result<bool> isAborted = filter.isAborted(BatchView(needed.first(std::min(needed.size(), next.sizeBytes))));
+    if (!isAborted) return false;
+    if (*isAborted || batch.isControl() || batch.recordCount() == 0) {
       acquisition.skip(offsets, batch.leaderEpoch());
     } else if (acquisition.take(offsets, batch.leaderEpoch())) {
       if (walked.length == 0) {

@@ -84,6 +84,22 @@ def test_a_million_aborted_records_are_skipped():
             assert worker.records(records=1) == [(1_000_000, 1_000_000, 1)]
 
 
+def test_a_producers_commits_between_its_aborts_are_delivered():
+    with Watched(*SMALL) as node:
+        node.mq("topic", "create", "jobs", "-p", "1", "-c", "compression.type=producer")
+        configure(node, "share.isolation.level=read_committed")
+        producer = Producer(node, "writer").init()
+        # The abort markers fall on both sides of the end of a 4 KiB read.
+        for size in range(3980, 4100, 10):
+            for values, commits in ([b"x" * size], False), ([b"job"], True):
+                assert producer.add("jobs", [0]) == 0 and producer.write("jobs", 0, values) == 0 and producer.end(commits) == 0
+        delivered = []
+        with Worker(node) as worker:
+            while len(delivered) < 12:
+                delivered += worker.records()
+        assert delivered == [(offset, offset, 1) for offset in range(2, 48, 4)]
+
+
 def test_ten_thousand_idle_share_partitions_take_little_memory():
     with Watched(*SMALL) as node:
         node.mq("topic", "create", "jobs", "-p", "100")

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <atomic>
-#include <set>
 
 #include "admin/fetch_slice.h"
 #include "api/quota_charge.h"
 #include "api/records/plugin_decoding.h"
 #include "api/service.h"
+#include "record/aborted_filter.h"
 
 namespace mq::api {
 
@@ -15,8 +15,7 @@ namespace mq::api {
 struct SliceDecoder {
   ReadProgress decode(replica::Fetched slice, OffsetRange range, RecordVisitor& visitor);
   Result<bool> visitBatch(record::BatchView batch, OffsetRange range, RecordVisitor& visitor, ReadProgress& progress);
-  Result<bool> isHidden(record::BatchView batch, std::vector<replica::AbortedTransaction>& aborted,
-                        std::set<ProducerId>& aborting);
+  Result<bool> isHidden(record::BatchView batch, record::AbortedFilter& filter);
   void show(const record::RecordView& stored);
 
   std::string topic;
@@ -49,8 +48,8 @@ ReadProgress SliceDecoder::decode(replica::Fetched slice, OffsetRange range, Rec
   ReadProgress progress{.next = range.first};
   Buffer bytes(slice.length);
   bytes.resize(slice.file->read(slice.position, bytes));
-  std::ranges::sort(slice.aborted, std::greater(), &replica::AbortedTransaction::first);
-  std::set<ProducerId> aborting;
+  record::AbortedFilter filter;
+  for (const auto& aborted : slice.aborted) filter.add(aborted.producer, aborted.first);
   Bytes rest = bytes;
   do {
     const record::NextBatch next = record::nextBatch(rest);
@@ -62,7 +61,7 @@ ReadProgress SliceDecoder::decode(replica::Fetched slice, OffsetRange range, Rec
     rest = rest.subspan(next.sizeBytes);
     progress.bytes += next.sizeBytes;
     const record::BatchView batch(next.batch);
-    Result<bool> isDone = isHidden(batch, slice.aborted, aborting);
+    Result<bool> isDone = isHidden(batch, filter);
     if (isDone && !*isDone) isDone = visitBatch(batch, range, visitor, progress);
     if (!isDone) {
       const Failure& why = isDone.failure();
@@ -74,19 +73,14 @@ ReadProgress SliceDecoder::decode(replica::Fetched slice, OffsetRange range, Rec
   return progress;
 }
 
-// Follows the aborted transactions as a consumer does. `aborted` has the earliest last.
-Result<bool> SliceDecoder::isHidden(record::BatchView batch, std::vector<replica::AbortedTransaction>& aborted,
-                                    std::set<ProducerId>& aborting) {
-  for (; !aborted.empty() && aborted.back().first < batch.nextOffset(); aborted.pop_back())
-    aborting.insert(aborted.back().producer);
+Result<bool> SliceDecoder::isHidden(record::BatchView batch, record::AbortedFilter& filter) {
+  if (const Result<bool> isAborted = filter.isAborted(batch); !isAborted || *isAborted) return isAborted;
   shown.control = {};
   if (batch.recordCount() == 0) return true;  // compaction leaves such batches
-  if (!batch.isControl()) return batch.isTransactional() && aborting.contains(batch.producerId());
+  if (!batch.isControl()) return false;
   const Result<record::ControlRecord> marker = record::readControlRecord(batch, workspace);
   if (!marker) return marker.failure();
-  const bool isAbort = marker->type == record::ControlType::abort;
-  if (isAbort) aborting.erase(batch.producerId());
-  shown.control = isAbort ? "abort" : "commit";
+  shown.control = marker->type == record::ControlType::abort ? "abort" : "commit";
   return !withMarkers;
 }
 

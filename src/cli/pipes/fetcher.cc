@@ -10,6 +10,7 @@
 #include "cli/client/connection.h"
 #include "cli/client/kafka_client.h"
 #include "cli/output.h"
+#include "record/aborted_filter.h"
 #include "record/records.h"
 #include "wire/fetch_request.h"
 
@@ -43,8 +44,7 @@ struct Fetcher::Cursor {
 
   wire::Blob bytes;  // in the last response of its line, which all cursors finish before the next; by time, a copy
   Bytes unread;      // the batches behind the open one
-  std::vector<std::pair<int64_t, int64_t>> aborted;  // first offset and producer, the earliest last
-  std::set<int64_t> aborting;                        // producers inside of such a transaction
+  record::AbortedFilter filter;
   record::Scratch plain;
   std::optional<record::RecordReader> open;
   int64_t openEnd = 0;
@@ -274,8 +274,8 @@ bool Fetcher::openBatch(Cursor& cursor) {
     if (options_.checksCrcs && !batch.crcOk()) cursor.damaged("its checksum does not match");
     cursor.openEnd = batch.nextOffset().value();
     cursor.epochs.add(batch.leaderEpoch().value(), batch.baseOffset().value(), cursor.openEnd);
-    for (; !cursor.aborted.empty() && cursor.aborted.back().first < cursor.openEnd; cursor.aborted.pop_back())
-      cursor.aborting.insert(cursor.aborted.back().second);
+    const Result<bool> isAborted = cursor.filter.isAborted(batch);
+    if (!isAborted) cursor.damaged(isAborted.failure().message);
 
     Record& record = cursor.record;
     record.producerId = batch.producerId().value();
@@ -284,11 +284,9 @@ bool Fetcher::openBatch(Cursor& cursor) {
       auto control = record::readControlRecord(batch, workspace_);
       if (!control) cursor.damaged(control.failure().message);
       bool isAbort = control->type == record::ControlType::abort;
-      if (isAbort) cursor.aborting.erase(record.producerId);
       record.control = isAbort ? "abort" : control->type == record::ControlType::commit ? "commit" : "other";
     }
-    bool isHidden = batch.isControl() ? !options_.withControl
-                                      : batch.isTransactional() && cursor.aborting.contains(record.producerId);
+    bool isHidden = batch.isControl() ? !options_.withControl : *isAborted;
     if (isHidden || batch.recordCount() == 0) {
       cursor.position = std::max(cursor.position, cursor.openEnd);
       continue;
@@ -523,12 +521,10 @@ void Fetcher::take(Cursor& cursor, const wire::FetchResponse::PartitionData& ans
   cursor.bytes = options_.byTime ? wire::Blob::copyOf(bytes) : *answer.records;
   cursor.unread = cursor.bytes.view();
   cursor.lastAnswer = ++answers_;
-  cursor.aborting.clear();
-  cursor.aborted.clear();
+  cursor.filter = {};
   if (!answer.abortedTransactions) return;
   for (const auto& aborted : *answer.abortedTransactions)
-    cursor.aborted.emplace_back(aborted.firstOffset, aborted.producerId);
-  std::ranges::sort(cursor.aborted, std::greater());
+    cursor.filter.add(ProducerId(aborted.producerId), Offset(aborted.firstOffset));
 }
 
 void Fetcher::rewind(Cursor& cursor, int64_t position) {

@@ -1,11 +1,11 @@
 #include "link/cutover/log_reader.h"
 
 #include <algorithm>
-#include <set>
 
 #include "admin/fetch_slice.h"
 #include "link/cutover/pending.h"
 #include "link/cutover/source_requests.h"
+#include "record/aborted_filter.h"
 #include "record/records.h"
 #include "security/crypto.h"
 #include "wire/fetch_request.h"
@@ -52,21 +52,12 @@ Result<void> decodeRecords(record::BatchView batch, record::Workspace& workspace
   return records->ok() ? Result<void>() : Result<void>(Failure(kDifferent, std::string(records->problem())));
 }
 
-// `aborted` has the earliest transaction last.
-bool isCommittedData(record::BatchView batch, std::vector<replica::AbortedTransaction>& aborted,
-                     std::set<ProducerId>& aborting) {
-  for (; !aborted.empty() && aborted.back().first <= batch.lastOffset(); aborted.pop_back())
-    aborting.insert(aborted.back().producer);
-  if (batch.isControl()) aborting.erase(batch.producerId());
-  return !batch.isControl() && !(batch.isTransactional() && aborting.contains(batch.producerId()));
-}
-
 Result<DecodedSlice> decodeSlice(LogSlice slice, LogReader::Unit unit, Offset from) {
   replica::Fetched& fetched = slice.fetched;
   Buffer stored(fetched.length);
   if (fetched.file) stored.resize(fetched.file->read(fetched.position, stored));
-  std::ranges::sort(fetched.aborted, std::greater(), &replica::AbortedTransaction::first);
-  std::set<ProducerId> aborting;
+  record::AbortedFilter filter;
+  for (const auto& aborted : fetched.aborted) filter.add(aborted.producer, aborted.first);
   record::Workspace workspace;
   DecodedSlice decoded{from};
   for (Bytes rest = fetched.file ? Bytes(stored) : slice.bytes.view(); decoded.bytes < kDecodedBytesMax;) {
@@ -77,10 +68,12 @@ Result<DecodedSlice> decodeSlice(LogSlice slice, LogReader::Unit unit, Offset fr
       return failure(kDifferent, "the batch at offset {} is damaged", decoded.next);
     rest = rest.subspan(next.sizeBytes);
     const record::BatchView batch(next.batch);
+    const Result<bool> isAborted = filter.isAborted(batch);
+    if (!isAborted) return isAborted.failure();
     if (unit == LogReader::Unit::batches) {
       decoded.entries.push_back(
           {.offset = batch.lastOffset(), .value = security::hash(security::Digest::sha256, asText(next.batch))});
-    } else if (unit == LogReader::Unit::allRecords || isCommittedData(batch, fetched.aborted, aborting)) {
+    } else if (unit == LogReader::Unit::allRecords || !(*isAborted || batch.isControl())) {
       if (const auto read = decodeRecords(batch, workspace, decoded); !read)
         return failure(kDifferent, "the batch at offset {} is invalid: {}", decoded.next, read.failure().message);
     }
