@@ -28,22 +28,13 @@ void valueOrFailure(Fields& field, const char* name, Result<T>& result) {
   KJ_REQUIRE(!result, "a failure has no error");
 }
 
-void members(Fields& field, Address& address) {
-  field("host", address.host);
-  field("port", address.port);
-}
-void members(Fields& field, TopicPartition& name) {
-  field("topic", name.topic);
-  field("partition", name.partition);
-}
+MQ_MEMBERS(Address, host, port)
+MQ_MEMBERS(TopicPartition, topic, partition)
 void members(Fields& field, TopicIdPartition& id) {
   field("topic", id.topic);
   field("partition", id.partition, {.min = 0});
 }
-void members(Fields& field, ConfigEntry& entry) {
-  field("name", entry.name);
-  field("value", entry.value);
-}
+MQ_MEMBERS(ConfigEntry, name, value)
 template <class Value>
 void members(Fields& field, std::pair<std::string, Value>& entry) {
   field("name", entry.first);
@@ -52,104 +43,56 @@ void members(Fields& field, std::pair<std::string, Value>& entry) {
 
 // --- topics
 
-void members(Fields& field, ReplicaAssignment& assignment) {
-  field("partition", assignment.partition);
-  field("replicas", assignment.replicas);
-}
-void members(Fields& field, NewTopic& topic) {
-  field("name", topic.name);
-  field("partitions", topic.partitions);
-  field("replicationFactor", topic.replicationFactor);
-  field("assignments", topic.assignments);
-  field("configs", topic.configs);
-}
-void members(Fields& field, CreateTopicsRequest& request) {
-  field("topics", request.topics);
-  field("validateOnly", request.validateOnly);
-}
-void members(Fields& field, CreatedTopic& topic) {
-  field("id", topic.id);
-  field("partitions", topic.partitions);
-  field("replicationFactor", topic.replicationFactor);
-  field("configs", topic.configs);
-}
+MQ_MEMBERS(ReplicaAssignment, partition, replicas)
+MQ_MEMBERS(NewTopic, name, partitions, replicationFactor, assignments, configs)
+MQ_MEMBERS(CreateTopicsRequest, topics, validateOnly)
+MQ_MEMBERS(CreatedTopic, id, partitions, replicationFactor, configs)
 void members(Fields& field, Result<CreatedTopic>& result) { valueOrFailure(field, "created", result); }
-void members(Fields& field, CreateTopicsResponse::Topic& topic) {
-  field("name", topic.name);
-  field("result", topic.result);
-}
-void members(Fields& field, CreateTopicsResponse& response) { field("topics", response.topics); }
+MQ_MEMBERS(CreateTopicsResponse::Topic, name, result)
+MQ_MEMBERS(CreateTopicsResponse, topics)
 
-void members(Fields& field, TopicSelector& topic) {
-  field("name", topic.name);
-  field("id", topic.id);
-}
-void members(Fields& field, DeleteTopicsRequest& request) { field("topics", request.topics); }
+MQ_MEMBERS(TopicSelector, name, id)
+MQ_MEMBERS(DeleteTopicsRequest, topics)
 void members(Fields& field, DeleteTopicsResponse::Topic& topic) {
-  field("name", topic.name);
-  field("id", topic.id);
+  MQ_FIELDS(topic, name, id);
   field("status", topic.result);
 }
-void members(Fields& field, DeleteTopicsResponse& response) { field("topics", response.topics); }
+MQ_MEMBERS(DeleteTopicsResponse, topics)
 
-void members(Fields& field, NewPartitions& added) {
-  field("topic", added.topic);
-  field("count", added.count);
-  field("assignments", added.assignments);
-}
-void members(Fields& field, CreatePartitionsRequest& request) {
-  field("topics", request.topics);
-  field("validateOnly", request.validateOnly);
-}
+MQ_MEMBERS(NewPartitions, topic, count, assignments)
+MQ_MEMBERS(CreatePartitionsRequest, topics, validateOnly)
 void members(Fields& field, CreatePartitionsResponse::Topic& topic) {
   field("name", topic.name);
   field("status", topic.result);
 }
-void members(Fields& field, CreatePartitionsResponse& response) { field("topics", response.topics); }
+MQ_MEMBERS(CreatePartitionsResponse, topics)
 
-void members(Fields& field, EnsureTopicsRequest& request) { field("names", request.names); }
+MQ_MEMBERS(EnsureTopicsRequest, names)
 void members(Fields& field, Result<TopicId>& result) { valueOrFailure(field, "id", result); }
-void members(Fields& field, EnsureTopicsResponse::Topic& topic) {
-  field("name", topic.name);
-  field("result", topic.result);
-}
-void members(Fields& field, EnsureTopicsResponse& response) { field("topics", response.topics); }
+MQ_MEMBERS(EnsureTopicsResponse::Topic, name, result)
+MQ_MEMBERS(EnsureTopicsResponse, topics)
 
 // --- settings, features, producer ids
 
-void members(Fields& field, metadata::ConfigResource& resource) {
-  field("type", resource.type);
-  field("name", resource.name);
-}
+MQ_MEMBERS(metadata::ConfigResource, type, name)
 void members(Fields& field, config::Alteration& change) {
   field("name", change.name);
   field("op", change.op, {0, std::to_underlying(config::AlterOp::subtract)});
   field("value", change.value);
 }
-void members(Fields& field, AlterConfigsRequest::Resource& item) {
-  field("resource", item.resource);
-  field("changes", item.changes);
-}
-void members(Fields& field, AlterConfigsRequest& request) {
-  field("resources", request.resources);
-  field("replaceAll", request.replaceAll);
-  field("validateOnly", request.validateOnly);
-}
+MQ_MEMBERS(AlterConfigsRequest::Resource, resource, changes)
+MQ_MEMBERS(AlterConfigsRequest, resources, replaceAll, validateOnly)
 void members(Fields& field, AlterConfigsResponse::Resource& item) {
   field("resource", item.resource);
   field("status", item.result);
 }
-void members(Fields& field, AlterConfigsResponse& response) { field("resources", response.resources); }
+MQ_MEMBERS(AlterConfigsResponse, resources)
 
 void members(Fields& field, UpdateFeaturesRequest::Feature& feature) {
-  field("name", feature.name);
-  field("level", feature.level);
+  MQ_FIELDS(feature, name, level);
   field("kind", feature.kind, {1, std::to_underlying(UpdateFeaturesRequest::Kind::unsafeDowngrade)});
 }
-void members(Fields& field, UpdateFeaturesRequest& request) {
-  field("features", request.features);
-  field("validateOnly", request.validateOnly);
-}
+MQ_MEMBERS(UpdateFeaturesRequest, features, validateOnly)
 
 void members(Fields& field, ProducerIdBlock& block) {
   field("count", block.count, {.min = 0});
@@ -158,12 +101,7 @@ void members(Fields& field, ProducerIdBlock& block) {
 
 // --- brokers
 
-void members(Fields& field, metadata::Listener& listener) {
-  field("name", listener.name);
-  field("host", listener.host);
-  field("port", listener.port);
-  field("securityProtocol", listener.securityProtocol);
-}
+MQ_MEMBERS(metadata::Listener, name, host, port, securityProtocol)
 // The field is true by default, and a controller of 0.9.0 then lowers cluster.version.
 static void denyOlderRelease(Fields& field) {
   bool isOlderRelease = false;
@@ -171,52 +109,30 @@ static void denyOlderRelease(Fields& field) {
 }
 void members(Fields& field, BrokerRegistration& broker) {
   field("id", broker.id, {.min = 0});
-  field("clusterId", broker.clusterId);
-  field("incarnation", broker.incarnation);
-  field("listeners", broker.listeners);
-  field("rack", broker.rack);
-  field("directories", broker.directories);
-  field("mayLack", broker.mayLack);
-  field("peer", broker.peer);
+  MQ_FIELDS(broker, clusterId, incarnation, listeners, rack, directories, mayLack, peer);
   if (field.isPresent("stoppedIncarnation", !broker.stoppedIncarnation.isZero()))
     field("stoppedIncarnation", broker.stoppedIncarnation);
-  field("away", broker.away);
-  field("hasSeveralDisks", broker.hasSeveralDisks);
-  field("isCordoned", broker.isCordoned);
+  MQ_FIELDS(broker, away, hasSeveralDisks, isCordoned);
   denyOlderRelease(field);
 }
-void members(Fields& field, UnregisterBrokerRequest& request) { field("id", request.id); }
+MQ_MEMBERS(UnregisterBrokerRequest, id)
 
 void members(Fields& field, NodeSettings& settings) {
   field("node", settings.node, {.min = -1});
   field("minInSyncReplicas", settings.safety.minInSyncReplicas, {.min = 0});
-  field("isSynced", settings.safety.isSynced);
-  field("isUncleanAllowed", settings.safety.isUncleanAllowed);
+  MQ_FIELDS(settings.safety, isSynced, isUncleanAllowed);
 }
 
-void members(Fields& field, ReplicaLog& log) {
-  field("id", log.id);
-  field("leaderEpoch", log.leaderEpoch);
-  field("lastEpoch", log.lastEpoch);
-  field("lastEpochStart", log.lastEpochStart);
-  field("start", log.start);
-  field("highWatermark", log.highWatermark);
-  field("end", log.end);
-}
+MQ_MEMBERS(ReplicaLog, id, leaderEpoch, lastEpoch, lastEpochStart, start, highWatermark, end)
 void members(Fields& field, controller::ImpairedDisk& disk) {
-  field("pace", disk.pace);
-  field("shortage", disk.shortage);
-  field("replicas", disk.replicas);
+  MQ_FIELDS(disk, pace, shortage, replicas);
   if (!field.isReading()) return;
   disk.pace = std::min(disk.pace, controller::Pace::stalled);
   disk.shortage = std::min(disk.shortage, storage::DiskShortage::exhausted);
   std::ranges::sort(disk.replicas);
 }
 void members(Fields& field, Vitals& vitals) {
-  field("pace", vitals.pace);
-  field("cause", vitals.cause);
-  field("hasSlowDisk", vitals.hasSlowDisk);
-  field("shortage", vitals.shortage);
+  MQ_FIELDS(vitals, pace, cause, hasSlowDisk, shortage);
   if (field.isPresent("disks", !vitals.disks.empty())) field("disks", vitals.disks);
   if (!field.isReading()) return;
   constexpr size_t kCauseBytesMax = 500;  // it is stored in the metadata
@@ -224,32 +140,18 @@ void members(Fields& field, Vitals& vitals) {
   vitals.cause = vitals.cause.substr(0, kCauseBytesMax);
   vitals.shortage = std::min(vitals.shortage, storage::DiskShortage::exhausted);
 }
-void members(Fields& field, BrokerLoad::Partition& partition) {
-  field("id", partition.id);
-  field("bytesPerSecond", partition.bytesPerSecond);
-}
-void members(Fields& field, controller::HandOver& handOver) {
-  field("id", handOver.id);
-  field("leaderEpoch", handOver.leaderEpoch);
-  field("successor", handOver.successor);
-}
+MQ_MEMBERS(BrokerLoad::Partition, id, bytesPerSecond)
+MQ_MEMBERS(controller::HandOver, id, leaderEpoch, successor)
 void members(Fields& field, BrokerHeartbeat& beat) {
   field("id", beat.id, {.min = 0});
-  field("epoch", beat.epoch);
-  field("offset", beat.offset);
-  field("wantsStop", beat.wantsStop);
+  MQ_FIELDS(beat, epoch, offset, wantsStop);
   field("bytesPerSecond", beat.load.bytesPerSecond);
-  field("vitals", beat.vitals);
-  field("logs", beat.logs);
+  MQ_FIELDS(beat, vitals, logs);
   field("hottest", beat.load.hottest);
   field("prepared", beat.prepared);
   denyOlderRelease(field);
 }
-void members(Fields& field, BrokerState& state) {
-  field("isFenced", state.isFenced);
-  field("mayStop", state.mayStop);
-  field("isStalled", state.isStalled);
-}
+MQ_MEMBERS(BrokerState, isFenced, mayStop, isStalled)
 
 // --- partitions
 
@@ -265,54 +167,36 @@ void members(Fields& field, AlterPartitionsRequest::Partition& partition) {
 }
 void members(Fields& field, AlterPartitionsRequest& request) {
   field("broker", request.broker, {.min = 0});
-  field("brokerEpoch", request.brokerEpoch);
-  field("partitions", request.partitions);
+  MQ_FIELDS(request, brokerEpoch, partitions);
 }
 void members(Fields& field, AlterPartitionsResponse::Partition& partition) {
   field("id", partition.id);
   field("status", partition.result);
 }
-void members(Fields& field, AlterPartitionsResponse& response) { field("partitions", response.partitions); }
+MQ_MEMBERS(AlterPartitionsResponse, partitions)
 
-void members(Fields& field, WithdrawReplicasRequest::Partition& partition) {
-  field("id", partition.id);
-  field("isDamaged", partition.isDamaged);
-  field("isAway", partition.isAway);
-  field("isForgotten", partition.isForgotten);
-  field("leaderEpoch", partition.leaderEpoch);
-}
+MQ_MEMBERS(WithdrawReplicasRequest::Partition, id, isDamaged, isAway, isForgotten, leaderEpoch)
 void members(Fields& field, WithdrawReplicasRequest& request) {
   field("broker", request.broker, {.min = 0});
-  field("brokerEpoch", request.brokerEpoch);
-  field("partitions", request.partitions);
+  MQ_FIELDS(request, brokerEpoch, partitions);
 }
 
-void members(Fields& field, ElectLeadersRequest& request) {
-  field("partitions", request.partitions);
-  field("all", request.all);
-  field("unclean", request.unclean);
-}
+MQ_MEMBERS(ElectLeadersRequest, partitions, all, unclean)
 void members(Fields& field, ElectLeadersResponse::Partition& item) {
   field("partition", item.partition);
   field("status", item.result);
   field("loss", item.loss);
 }
-void members(Fields& field, ElectLeadersResponse& response) { field("partitions", response.partitions); }
+MQ_MEMBERS(ElectLeadersResponse, partitions)
 
-void members(Fields& field, AlterReassignmentsRequest::Partition& item) {
-  field("partition", item.partition);
-  field("replicas", item.replicas);
-}
-void members(Fields& field, AlterReassignmentsRequest& request) {
-  field("partitions", request.partitions);
-  field("mayChangeFactor", request.mayChangeFactor);
-}
+MQ_MEMBERS(AlterReassignmentsRequest::Partition, partition, replicas)
+MQ_MEMBERS(AlterReassignmentsRequest, partitions, mayChangeFactor)
 void members(Fields& field, AlterReassignmentsResponse::Partition& item) {
   field("partition", item.partition);
   field("status", item.result);
   field.skip("loss");
 }
-void members(Fields& field, AlterReassignmentsResponse& response) { field("partitions", response.partitions); }
+MQ_MEMBERS(AlterReassignmentsResponse, partitions)
 
 // --- tiered storage
 
@@ -322,20 +206,13 @@ void members(Fields& field, metadata::TierHead& head) {
   field("start", head.start, {.min = 0});
   field("end", head.end, {.min = 0});
   field("lastEpoch", head.lastEpoch, {.min = -1});
-  field("bytes", head.bytes);
-  field("maxTimestamp", head.maxTimestamp);
-  field("compactedEnd", head.compactedEnd);
+  MQ_FIELDS(head, bytes, maxTimestamp, compactedEnd);
 }
-void members(Fields& field, metadata::StoreClaim& claim) {
-  field("store", claim.store);
-  field("generation", claim.generation);
-  field("token", claim.token);
-}
+MQ_MEMBERS(metadata::StoreClaim, store, generation, token)
 void members(Fields& field, AlterTierRequest::Partition& partition) {
   field("id", partition.id);
   field("leaderEpoch", partition.leaderEpoch, {.min = -1});
-  field("head", partition.head);
-  field("movesStartOnly", partition.movesStartOnly);
+  MQ_FIELDS(partition, head, movesStartOnly);
 }
 void members(Fields& field, AlterTierRequest& request) {
   field("broker", request.broker, {.min = 0});
@@ -352,68 +229,25 @@ void members(Fields& field, RestoreTopicRequest::Partition& partition) {
   field("leaderEpoch", partition.leaderEpoch, {.min = 0});
   field("head", partition.head);
 }
-void members(Fields& field, RestoreTopicRequest& request) {
-  field("topic", request.topic);
-  field("partitions", request.partitions);
-  field("nextProducerId", request.nextProducerId);
-  field("id", request.id);
-}
+MQ_MEMBERS(RestoreTopicRequest, topic, partitions, nextProducerId, id)
 
 // --- links
 
-void members(Fields& field, metadata::Link& link) {
-  field("name", link.name);
-  field("sourceCluster", link.sourceCluster);
-  field("topics", link.topics);
-  field("excludedTopics", link.excludedTopics);
-  field("groups", link.groups);
-  field("bytesPerSecond", link.bytesPerSecond);
-  field("copiesAcls", link.copiesAcls);
-}
-void members(Fields& field, AlterLinkRequest::Partition& partition) {
-  field("index", partition.index);
-  field("sourceEpoch", partition.sourceEpoch);
-  field("offset", partition.offset);
-  field("end", partition.end);
-  field("leaderEpoch", partition.leaderEpoch);
-  field("time", partition.time);
-}
-void members(Fields& field, AlterLinkRequest::Topic& topic) {
-  field("name", topic.name);
-  field("id", topic.id);
-  field("sourceId", topic.sourceId);
-  field("configs", topic.configs);
-  field("partitions", topic.partitions);
-  field("reason", topic.reason);
-  field("detail", topic.detail);
-  field("fence", topic.fence);
-}
+MQ_MEMBERS(metadata::Link, name, sourceCluster, topics, excludedTopics, groups, bytesPerSecond, copiesAcls)
+MQ_MEMBERS(AlterLinkRequest::Partition, index, sourceEpoch, offset, end, leaderEpoch, time)
+MQ_MEMBERS(AlterLinkRequest::Topic, name, id, sourceId, configs, partitions, reason, detail, fence)
 void members(Fields& field, std::pair<TopicPartition, Offset>& entry) {
   field("partition", entry.first);
   field("offset", entry.second);
 }
-void members(Fields& field, metadata::LinkItemState& state) {
-  field("isOwn", state.isOwn);
-  field("quota", state.quota);
-  field("offsets", state.offsets);
-}
+MQ_MEMBERS(metadata::LinkItemState, isOwn, quota, offsets)
 void members(Fields& field, metadata::LinkItemChange& change) {
-  field("kind", change.item.kind);
-  field("name", change.item.name);
-  field("state", change.state);
-  field("isNew", change.isNew);
+  MQ_FIELDS(change.item, kind, name);
+  MQ_FIELDS(change, state, isNew);
 }
 void members(Fields& field, AlterLinkRequest& request) {
   field("kind", request.kind, {.max = std::to_underlying(AlterLinkRequest::Kind::setItems)});
-  field("link", request.link);
-  field("topics", request.topics);
-  field("groups", request.groups);
-  field("broker", request.broker);
-  field("time", request.time);
-  field("isForced", request.isForced);
-  field("validateOnly", request.validateOnly);
-  field("items", request.items);
-  field("access", request.access);
+  MQ_FIELDS(request, link, topics, groups, broker, time, isForced, validateOnly, items, access);
 }
 
 // --- ACLs, users and quotas
@@ -421,105 +255,51 @@ void members(Fields& field, AlterLinkRequest& request) {
 template <class Rule>
   requires std::same_as<Rule, metadata::Acl> || std::same_as<Rule, metadata::AclFilter>
 void members(Fields& field, Rule& rule) {
-  field("resource", rule.resource);
-  field("pattern", rule.pattern);
-  field("name", rule.name);
-  field("principal", rule.principal);
+  MQ_FIELDS(rule, resource, pattern, name, principal);
   if (field.isPresent("host", true)) field("host", rule.host);  // an ACL without a host keeps the wildcard
-  field("operation", rule.operation);
-  field("permission", rule.permission);
+  MQ_FIELDS(rule, operation, permission);
 }
-void members(Fields& field, metadata::ScramCredential& credential) {
-  field("salt", credential.salt);
-  field("storedKey", credential.storedKey);
-  field("serverKey", credential.serverKey);
-  field("iterations", credential.iterations);
-}
-void members(Fields& field, AlterSecurityRequest::User& user) {
-  field("name", user.name);
-  field("mechanism", user.mechanism);
-  field("credential", user.credential);
-}
+MQ_MEMBERS(metadata::ScramCredential, salt, storedKey, serverKey, iterations)
+MQ_MEMBERS(AlterSecurityRequest::User, name, mechanism, credential)
 void members(Fields& field, AlterSecurityRequest::Quota& quota) {
   double value = quota.value.value_or(0);
   bool isRemoved = !quota.value;
-  field("entity", quota.entity);
-  field("key", quota.key);
+  MQ_FIELDS(quota, entity, key);
   field("value", value);
   field("isRemoved", isRemoved);
   if (field.isReading() && !isRemoved) quota.value = value;
 }
-void members(Fields& field, AlterSecurityRequest& request) {
-  field("deleteAcls", request.deleteAcls);
-  field("createAcls", request.createAcls);
-  field("users", request.users);
-  field("quotas", request.quotas);
-  field("firstAdmin", request.firstAdmin);
-  field("loginSecret", request.loginSecret);
-  field("validateOnly", request.validateOnly);
-}
-void members(Fields& field, AlterSecurityResponse& response) {
-  field("deletedAcls", response.deletedAcls);
-  field("hadFirstAdmin", response.hadFirstAdmin);
-}
+MQ_MEMBERS(AlterSecurityRequest, deleteAcls, createAcls, users, quotas, firstAdmin, loginSecret, validateOnly)
+MQ_MEMBERS(AlterSecurityResponse, deletedAcls, hadFirstAdmin)
 
 // --- the quorum
 
-void members(Fields& field, ChangeVoterRequest& request) {
-  field("id", request.id);
-  field("directory", request.directory);
-  field("isVoter", request.isVoter);
-}
-void members(Fields& field, QuorumState::Replica& replica) {
-  field("id", replica.id);
-  field("directory", replica.directory);
-  field("logEnd", replica.logEnd);
-  field("lastFetch", replica.lastFetch);
-  field("lastCaughtUp", replica.lastCaughtUp);
-}
-void members(Fields& field, QuorumState& state) {
-  field("leader", state.leader);
-  field("term", state.term);
-  field("highWatermark", state.highWatermark);
-  field("voters", state.voters);
-  field("observers", state.observers);
-}
+MQ_MEMBERS(ChangeVoterRequest, id, directory, isVoter)
+MQ_MEMBERS(QuorumState::Replica, id, directory, logEnd, lastFetch, lastCaughtUp)
+MQ_MEMBERS(QuorumState, leader, term, highWatermark, voters, observers)
 
 void members(Fields& field, raft::Replica& replica) {
   field("node", replica.id);
   field("directory", replica.directory);
 }
-void members(Fields& field, raft::Member& member) {
-  field("replica", member.replica);
-  field("isVoter", member.isVoter);
-}
+MQ_MEMBERS(raft::Member, replica, isVoter)
 void members(Fields& field, std::pair<NodeId, Address>& node) {
   field("node", node.first, {.min = 0});
   field("address", node.second);
 }
 void members(Fields& field, NodeStatus& status) {
-  field("replica", status.replica);
-  field("cluster", status.cluster);
-  field("isEmpty", status.isEmpty);
+  MQ_FIELDS(status, replica, cluster, isEmpty);
   field("members", status.members.members);
   field("leader", status.leader, {.min = -1});
   field("term", status.term, {.min = 0});
-  field("settings", status.settings);
-  field("vitals", status.vitals);
-  field("voterProblems", status.voterProblems);
-  field("controllers", status.controllers);
-  field("addresses", status.addresses);
-  field("clusterVersionMax", status.clusterVersionMax);
-  field("isOutOfSpace", status.isOutOfSpace);
-  field("shareVersionMax", status.shareVersionMax);
-  field("streamsVersionMax", status.streamsVersionMax);
+  MQ_FIELDS(status, settings, vitals, voterProblems, controllers, addresses, clusterVersionMax, isOutOfSpace,
+            shareVersionMax, streamsVersionMax);
   const std::vector<raft::Member>& all = status.members.members;
   for (size_t i = 1; field.isReading() && i < all.size(); ++i)
     KJ_REQUIRE(all[i - 1].replica.id < all[i].replica.id, "the members are not sorted by id");
 }
 void members(Fields& field, JoinRequest& request) {
-  field("replica", request.replica);
-  field("address", request.address);
+  MQ_FIELDS(request, replica, address);
   KJ_REQUIRE(!field.isReading() || request.replica.id >= NodeId(0), "invalid node id", request.replica.id.value());
 }
 
@@ -574,10 +354,7 @@ void members(Fields& field, controller::Response& response) {
   field.choice<QuorumState>("quorum", response);
   field.choice<AlterSecurityResponse>("alterSecurity", response);
 }
-void members(Fields& field, Answered& answered) {
-  field("offset", answered.offset);
-  field("response", answered.response);
-}
+MQ_MEMBERS(Answered, offset, response)
 void members(Fields& field, Result<Answered>& answer) { valueOrFailure(field, "answered", answer); }
 
 }  // namespace mq::peer

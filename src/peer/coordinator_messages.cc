@@ -23,8 +23,7 @@ void members(Fields& field, coordinator::MarkerRequest& request) {
   field("producerEpoch", request.marker.producer.epoch);
   field("coordinatorEpoch", request.marker.coordinatorEpoch, {.min = 0});
   field("commits", request.marker.commits);
-  field("strict", request.strict);
-  field("leaderEpoch", request.leaderEpoch);
+  MQ_FIELDS(request, strict, leaderEpoch);
 }
 
 void members(Fields& field, coordinator::LettersRequest& request) {
@@ -47,16 +46,7 @@ void members(Fields& field, coordinator::GroupOffsetsRequest& request) {
   topicFields(field, request.topic);
 }
 
-void members(Fields& field, coordinator::ShareState& state) {
-  field("generation", state.generation);
-  field("leaderEpoch", state.leaderEpoch);
-  field("sequence", state.sequence);
-  field("start", state.start);
-  field("batchEpoch", state.batchEpoch);
-  field("finishedCount", state.finishedCount);
-  field("runs", state.runs);
-  field("lineage", state.lineage);
-}
+MQ_MEMBERS(coordinator::ShareState, generation, leaderEpoch, sequence, start, batchEpoch, finishedCount, runs, lineage)
 
 void members(Fields& field, coordinator::ShareStateCall& call) {
   using Kind = coordinator::ShareStateCall::Kind;
@@ -68,9 +58,6 @@ void members(Fields& field, coordinator::ShareStateCall& call) {
   field("state", call.state);
 }
 
-void members(Fields& field, coordinator::ShareStateResult& result) {
-  field("error", result.error);
-  field("state", result.state);
-}
+MQ_MEMBERS(coordinator::ShareStateResult, error, state)
 
 }  // namespace mq::peer

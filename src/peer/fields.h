@@ -1,8 +1,12 @@
 // Copies structs to and from Cap'n Proto messages. One list of a struct's members serves both directions:
 //
-//   void members(Fields& field, InSyncReplica& replica) {
-//     field("node", replica.node, {.min = 0});
-//     field("brokerEpoch", replica.brokerEpoch);
+//   MQ_MEMBERS(Address, host, port)
+//
+// A struct whose members need a range or another name has a function:
+//
+//   void members(Fields& field, AlterPartitionsRequest& request) {
+//     field("broker", request.broker, {.min = 0});
+//     MQ_FIELDS(request, brokerEpoch, partitions);
 //   }
 //
 // A list may change its struct only if field.isReading(). The order of its rows decides the layout of the bytes.
@@ -166,3 +170,16 @@ T readFields(capnp::DynamicStruct::Reader from) {
 }
 
 }  // namespace mq::peer
+
+// The rows of up to 16 members that have the names of their fields.
+#define MQ_FIELDS(object, ...) MQ_RESCAN(MQ_RESCAN(MQ_ROWS(object, __VA_ARGS__)))
+#define MQ_MEMBERS(Type, ...) \
+  void members(Fields& field, std::type_identity_t<Type>& object) { MQ_FIELDS(object, __VA_ARGS__); }
+
+// A macro cannot call itself. So MQ_ROWS leaves the call for the next member behind, and each rescan expands one.
+#define MQ_ROWS(object, name, ...) \
+  field(#name, (object).name) __VA_OPT__(, MQ_ROWS_LATER MQ_NO_ARGUMENTS(object, __VA_ARGS__))
+#define MQ_ROWS_LATER() MQ_ROWS
+#define MQ_NO_ARGUMENTS ()
+#define MQ_RESCAN(...) MQ_SAME(MQ_SAME(MQ_SAME(MQ_SAME(MQ_SAME(MQ_SAME(MQ_SAME(__VA_ARGS__)))))))
+#define MQ_SAME(...) __VA_ARGS__

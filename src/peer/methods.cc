@@ -80,13 +80,7 @@ void handOverResults(Fields& field, Result<ReadyHandOvers>& result) {
   if (field.isReading() && !status) result = ReadyHandOvers(std::move(ready));
 }
 
-void apiParameters(Fields& field, ApiCall& call) {
-  field("route", call.route);
-  field("principal", call.principal);
-  field("principalAlias", call.principalAlias);
-  field("host", call.host);
-  field("arguments", call.arguments);
-}
+void apiParameters(Fields& field, ApiCall& call) { MQ_FIELDS(call, route, principal, principalAlias, host, arguments); }
 void apiResults(Fields& field, Result<std::string>& result) {
   copyFailure(field, "status", result);
   if (result) field("result", *result);
