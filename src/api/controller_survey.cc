@@ -36,7 +36,8 @@ Reply answerControllerSurvey(Call& call) {
   co_return Json{{"items", encoded(controllers)}};
 }
 
-constexpr Route kControllerSurveyRoutes[] = {{.name = kControllerSurveyRoute, .handle = answerControllerSurvey}};
+constexpr Route kControllerSurveyRoutes[] = {
+    {.name = kControllerSurveyRoute, .isOnKafkaPort = true, .handle = answerControllerSurvey}};
 
 }  // namespace
 

@@ -64,6 +64,8 @@ struct Route {
   // It may wait while records cross a slow line between brokers. So its time limit is long, and the limit of a call to
   // another broker counts only silence.
   bool awaitsTransfers = false;
+  // Clients of the Kafka port may call it by name, with the request Explain. Only its handler checks their access.
+  bool isOnKafkaPort = false;
   Reply (*handle)(Call&) = nullptr;
 
   constexpr bool isInternal() const { return path.empty(); }

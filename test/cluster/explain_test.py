@@ -140,10 +140,12 @@ def test_the_command_without_the_http_port():
         sh.refuses("mq explain topic orders --offset 0", 1, "has 2 partitions")
         assert eventually(lambda: sh("mq completion words -- explain partition or") == "orders\n", 30)
 
-        # The request reaches no route but those of explanations.
+        # The request reaches only explanations, and the routes that are on the Kafka port.
         with Client(node.port) as client:
-            for subject in "../users.list", "", "status":
-                assert "cannot explain" in client.call("Explain", 0, subject=subject, name="x").errorMessage
+            for subject in "../users.list", "", "status", "users.list", "monitoring.timeline", "disks.own", "links.own-sync":
+                assert "cannot explain" in client.call("Explain", 0, subject=subject, name="x", arguments=b"{}").errorMessage
+            for subject in "disks.list", "links.list", "monitoring.events", "controllers.survey":
+                assert "items" in json.loads(client.call("Explain", 0, subject=subject, arguments=b"{}").json), subject
 
 
 def test_each_kind_of_quota_is_named():

@@ -1,6 +1,5 @@
 #include "api/explain/question.h"
 
-#include "api/controller_survey.h"
 #include "base/escape.h"
 
 namespace mq::api {
@@ -37,15 +36,11 @@ Result<Json> askedRouteArguments(const wire::ExplainRequest& question) {
 }  // namespace
 
 Co<Result<std::string>> answerQuestion(Service& service, security::Principal principal, wire::ExplainRequest question) {
-  if (const Route* named = findRoute(question.subject);
-      named != nullptr && !named->isInternal() &&
-      (named->name.starts_with("links.") || named->name.starts_with("disks.") || named->name == "monitoring.events")) {
+  if (const Route* named = findRoute(question.subject); named != nullptr && named->isOnKafkaPort) {
     Result<Json> arguments = askedRouteArguments(question);
     if (!arguments) co_return arguments.failure();
     co_return co_await runAskedRoute(service, *named, std::move(principal), std::move(*arguments));
   }
-  if (question.subject == kControllerSurveyRoute)
-    co_return co_await runAskedRoute(service, *findRoute(question.subject), std::move(principal), Json::object());
   const bool isClientList = question.subject == "clients";  // `name` is the cursor
   const bool isLockList = question.subject == "locks";
   if (isLockList) question.subject = "group";

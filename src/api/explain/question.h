@@ -1,4 +1,5 @@
-// Turns the Kafka request of `mq explain` into a call of one of the routes /explain/...
+// Turns the Kafka request of `mq explain` into a call of one of the routes /explain/..., or of a route that is
+// on the Kafka port.
 #pragma once
 #include <string>
 

@@ -160,6 +160,7 @@ constexpr Route kEventRoutes[] = {
      .needs = "Describe on the cluster, or on the named topic or group; a change also needs what shows its subject",
      .arguments = kEventsArguments,
      .result = kEventsResult,
+     .isOnKafkaPort = true,
      .handle = listClusterEvents},
     {.name = "monitoring.timeline",
      .path = "/cluster/timeline",

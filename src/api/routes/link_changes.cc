@@ -181,6 +181,7 @@ constexpr Route linkedTopicsRoute(std::string_view name, std::string_view path, 
           .admit = needsAccess<Operation::alter>,
           .arguments = kLinkedChangeArguments,
           .result = kLinkedChangeResult,
+          .isOnKafkaPort = true,
           .handle = handle};
 }
 
@@ -194,6 +195,7 @@ constexpr Route kLinkChangeRoutes[] = {
      .admit = needsAccess<Operation::alter>,
      .arguments = kLinkCreateArguments,
      .result = kLinkCreateResult,
+     .isOnKafkaPort = true,
      .handle = postLink},
     {.name = "links.delete",
      .method = Method::remove,
@@ -202,6 +204,7 @@ constexpr Route kLinkChangeRoutes[] = {
      .needs = "Alter on the cluster",
      .arguments = kLinkDeleteArguments,
      .result = kLinkDeleteResult,
+     .isOnKafkaPort = true,
      .handle = deleteLink},
     linkedTopicsRoute("links.pause", "/links/{link}/pause", "Stop copying topics.",
                       [](Call& call) { return changeLinkedTopics(call, LinkChange::pause, "PauseLinkedTopics"); }),
@@ -222,6 +225,7 @@ constexpr Route kLinkChangeRoutes[] = {
      .admit = needsAccess<Operation::alter>,
      .arguments = kLinkReleaseArguments,
      .result = kLinkReleaseResult,
+     .isOnKafkaPort = true,
      .handle = postLinkRelease},
 };
 

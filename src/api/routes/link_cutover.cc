@@ -283,6 +283,7 @@ constexpr Route cutoverRoute(Route route) {
   if (route.needs.empty()) route.needs = "Alter on the cluster, and Read on the topics";
   route.admit = needsAccess<Operation::alter>;
   route.result = kFieldsOf<CutoverReport>;
+  route.isOnKafkaPort = true;
   return route;
 }
 

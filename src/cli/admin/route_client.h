@@ -1,5 +1,5 @@
-// Calls routes of the JSON API through a broker's Kafka port. Brokers allow that for the sections links and disks,
-// and for the events.
+// Calls routes of the JSON API through a broker's Kafka port. Brokers allow that for those with
+// Route::isOnKafkaPort.
 #pragma once
 #include "cli/client/client.h"
 #include "cli/json_output.h"
@@ -13,7 +13,7 @@ Result<OutputJson> tryRoute(Client& client, std::string route, const OutputJson&
 // A broker may wait for others, so without --request-timeout these requests may take longer than usual.
 class RouteClient {
  public:
-  // `ifUnsupported` follows the broker's address in the error for Apache Kafka and older releases.
+  // `ifUnsupported` follows the broker's address in the error for Apache Kafka.
   RouteClient(const Arguments& arguments, std::string section, std::string_view ifUnsupported);
 
   Client& client() { return client_; }

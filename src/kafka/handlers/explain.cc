@@ -11,10 +11,8 @@ namespace {
 Result<void> authorizeQuestion(Request& request, const wire::ExplainRequest& asked) {
   const Needs& needs = request.api.needs;
   if (asked.subject == "cluster" || asked.subject == "client" || asked.subject == "clients")
-    return {};  // they show what the principal may see
-  if (asked.subject.starts_with("links.") || asked.subject.starts_with("disks.") ||
-      asked.subject == "monitoring.events")
-    return {};  // each of these routes has its own permissions
+    return {};                                 // they show what the principal may see
+  if (asked.subject.contains('.')) return {};  // the name of a route, which has its own permissions
   security::Access access = security::onCluster(needs.cluster);
   if (asked.subject == "group" || asked.subject == "locks") access = security::onGroup(needs.group, asked.name);
   if (asked.subject == "topic" || asked.subject == "partition") access = security::onTopic(needs.topic, asked.name);
