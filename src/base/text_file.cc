@@ -10,19 +10,6 @@
 namespace mq {
 namespace {
 
-// `low` is the position of the low byte in each pair.
-bool looksLikeUtf16(std::string_view start, size_t low) {
-  size_t units = start.size() / 2;
-  size_t ascii = 0;
-  for (size_t i = 0; i < units; ++i) {
-    if (start[2 * i + 1 - low] != 0) continue;
-    auto c = static_cast<unsigned char>(start[2 * i + low]);
-    if (c < ' ' && c != '\n' && c != '\r' && c != '\t') return false;
-    if (c < 0x7f) ++ascii;
-  }
-  return units >= 2 && 2 * ascii > units;
-}
-
 size_t lineNumberAt(std::string_view text, size_t position) {
   return 1 + static_cast<size_t>(std::ranges::count(text.substr(0, position), '\n'));
 }
@@ -40,21 +27,10 @@ std::string withUnixLineEnds(std::string_view text) {
 
 }  // namespace
 
-const char* encodingName(TextEncoding encoding) {
-  constexpr const char* kEncodingNames[] = {"UTF-8", "UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE"};
-  return kEncodingNames[static_cast<size_t>(encoding)];
-}
-
-DetectedEncoding detectEncoding(std::string_view start) {
-  start = start.substr(0, 256);
-  if (start.starts_with("\xef\xbb\xbf")) return {TextEncoding::utf8, 3};
-  if (start.starts_with(std::string_view("\xff\xfe\0\0", 4))) return {TextEncoding::utf32le, 4};
-  if (start.starts_with(std::string_view("\0\0\xfe\xff", 4))) return {TextEncoding::utf32be, 4};
-  if (start.starts_with("\xff\xfe")) return {TextEncoding::utf16le, 2};
-  if (start.starts_with("\xfe\xff")) return {TextEncoding::utf16be, 2};
-  if (looksLikeUtf16(start, 0)) return {TextEncoding::utf16le, 0};
-  if (looksLikeUtf16(start, 1)) return {TextEncoding::utf16be, 0};
-  return {};
+const char* markedWideEncoding(std::string_view start) {
+  using namespace std::string_view_literals;
+  if (start.starts_with("\xff\xfe\0\0"sv) || start.starts_with("\0\0\xfe\xff"sv)) return "UTF-32";
+  return start.starts_with("\xff\xfe") || start.starts_with("\xfe\xff") ? "UTF-16" : nullptr;
 }
 
 Result<std::string> convertToUtf8(std::string_view bytes, const char* encoding) {
@@ -78,17 +54,18 @@ Result<std::string> convertToUtf8(std::string_view bytes, const char* encoding) 
 }
 
 Result<std::string> decodeTextFile(std::string_view bytes, InvalidUtf8 invalid) {
-  DetectedEncoding detected = detectEncoding(bytes);
-  bytes.remove_prefix(detected.bomBytes);
-  bool wide = detected.encoding != TextEncoding::utf8;
-  bool broken = !wide && validUtf8Length(bytes) < bytes.size();
-  Result<std::string> converted = std::string(bytes);
-  if (wide) converted = convertToUtf8(bytes, encodingName(detected.encoding));
-  if (broken && invalid == InvalidUtf8::latin1) converted = convertToUtf8(bytes, "ISO-8859-1");
+  const char* encoding = markedWideEncoding(bytes);  // iconv reads the mark, and drops it
+  if (bytes.starts_with("\xef\xbb\xbf")) bytes.remove_prefix(3);
+  const bool broken = encoding == nullptr && validUtf8Length(bytes) < bytes.size();
+  if (broken && invalid == InvalidUtf8::latin1) encoding = "ISO-8859-1";
+  Result<std::string> converted = encoding != nullptr ? convertToUtf8(bytes, encoding) : std::string(bytes);
   if (!converted) return converted;
   std::string text = withUnixLineEnds(*converted);
   if (size_t nul = text.find('\0'); nul != std::string::npos) {
-    return failure(Error::invalidConfig, "is not a text file: line {} contains a NUL byte", lineNumberAt(text, nul));
+    return failure(Error::invalidConfig,
+                   "contains a NUL byte in line {}: it is not a text file, or is UTF-16 without a byte order mark; "
+                   "save it as UTF-8",
+                   lineNumberAt(text, nul));
   }
   if (broken && invalid == InvalidUtf8::refuse) {
     return failure(Error::invalidConfig, "is not valid UTF-8 in line {}; convert it, for example with {}",

@@ -1,7 +1,6 @@
-// Turns the bytes of a text file into UTF-8, whichever editor or system wrote it. Every parser of files starts here.
+// Every parser of files starts here. A text file is UTF-8, or what its byte order mark says.
 // A failure's message is a predicate that follows the file's name: "mq.toml " + "is not valid UTF-8 in line 3; ...".
 #pragma once
-#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -10,18 +9,10 @@
 
 namespace mq {
 
-enum class TextEncoding : uint8_t { utf8, utf16le, utf16be, utf32le, utf32be };
-const char* encodingName(TextEncoding encoding);  // as iconv spells it: "UTF-16LE"
+// "UTF-16" or "UTF-32" if `start` begins with the byte order mark of that encoding, and otherwise null.
+const char* markedWideEncoding(std::string_view start);
 
-struct DetectedEncoding {
-  TextEncoding encoding = TextEncoding::utf8;  // also for binary data
-  size_t bomBytes = 0;
-};
-// Looks at up to 256 leading bytes, so the start of a stream is enough. Without a byte order mark, UTF-16 is recognized
-// if most characters are printable ASCII and none is a control character.
-DetectedEncoding detectEncoding(std::string_view start);
-
-// What to do with a file that is neither UTF-8, UTF-16 nor UTF-32.
+// What to do with a file that is not UTF-8 and has no such mark.
 enum class InvalidUtf8 : uint8_t {
   refuse,
   latin1,  // read it as ISO 8859-1, as Java reads properties

@@ -25,8 +25,9 @@ Configuration of mq serve.
 
 ## Description
 
-`mq serve --config FILE` reads settings from a TOML file or from Kafka's server.properties. The file may be UTF-8 or
-UTF-16, with any line endings. `mq config lint FILE` checks a file without starting a node.
+`mq serve --config FILE` reads settings from a TOML file or from Kafka's server.properties. The file may be UTF-8, or
+UTF-16 with a byte order mark, and have any line endings.
+`mq config lint FILE` checks a file without starting a node.
 
 Names are Kafka's where Kafka has the setting. In TOML, write them as dotted keys (`log.retention.ms = 3600000`), as
 tables or in quotes. An unknown key or an invalid value stops the start.

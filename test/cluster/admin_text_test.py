@@ -16,7 +16,7 @@ def saved_as(text):
     spaced = "\n" + "".join(f"  {line} \t\n\n" for line in text.splitlines())
     windows = text.replace("\n", "\r\n")
     return [text.encode(), text.rstrip("\n").encode(), spaced.encode(), windows.encode("utf-8-sig"), windows.encode("utf-16"),
-            text.encode("utf-16-le"), text.replace("\n", "\r").encode()]
+            ("\ufeff" + text).encode("utf-16-be"), text.replace("\n", "\r").encode()]
 
 
 def piped(node, data, *words):

@@ -19,6 +19,20 @@ namespace {
 constexpr size_t kPiece = 64_KiB;  // what a pipe holds
 constexpr int kIdleMs = 20;
 
+// Whether most characters are printable ASCII, and none is a control character. `low` is the position of the low byte
+// in each pair.
+bool looksLikeUtf16(std::string_view start, size_t low) {
+  size_t units = std::min<size_t>(start.size(), 256) / 2;
+  size_t ascii = 0;
+  for (size_t i = 0; i < units; ++i) {
+    if (start[2 * i + 1 - low] != 0) continue;
+    auto c = static_cast<unsigned char>(start[2 * i + low]);
+    if (c < ' ' && c != '\n' && c != '\r' && c != '\t') return false;
+    if (c < 0x7f) ++ascii;
+  }
+  return units >= 2 && 2 * ascii > units;
+}
+
 void refuseWideText(std::string_view name, std::string_view start, const InputOptions& options) {
   if (auto encoding = wideEncodingOf(start, options))
     fail(exitFailed, "{0} is {1} text, not UTF-8; convert it with: iconv -f {1} -t UTF-8", name, *encoding);
@@ -26,16 +40,15 @@ void refuseWideText(std::string_view name, std::string_view start, const InputOp
 }  // namespace
 
 std::optional<std::string_view> wideEncodingOf(std::string_view start, const InputOptions& options) {
-  const DetectedEncoding detected = detectEncoding(start);
-  if (detected.encoding == TextEncoding::utf8) return std::nullopt;
-  const std::string_view name = encodingName(detected.encoding);
-  if (detected.bomBytes > 0) return name.substr(0, 6);  // without LE or BE, iconv drops the byte order mark
+  if (const char* marked = markedWideEncoding(start)) return marked;
   // Short fields with NUL bytes between them look like UTF-16.
   auto hasNul = [](const FormatPiece& piece) { return piece.text.contains('\0'); };
   if (options.delimiter.contains('\0') || options.keyDelimiter.value_or("").contains('\0') ||
       std::ranges::any_of(options.format, hasNul))
     return std::nullopt;
-  return name;
+  if (looksLikeUtf16(start, 0)) return "UTF-16LE";
+  if (looksLikeUtf16(start, 1)) return "UTF-16BE";
+  return std::nullopt;
 }
 
 void checkEncodingOfFile(const std::string& path, const InputOptions& options) {

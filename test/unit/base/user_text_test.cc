@@ -37,12 +37,15 @@ TEST_CASE("Units: durations and sizes") {
 
 TEST_CASE("Text files: byte order marks, UTF-16 and line ends are decoded, and damage is named") {
   using namespace std::string_literals;
-  for (const std::string& bytes : {"\xef\xbb\xbfx\r\n"s, "x\r"s, "\xff\xfex\0\n\0"s, "\0x\0\r\0\n"s}) {
+  for (const std::string& bytes :
+       {"\xef\xbb\xbfx\r\n"s, "x\r"s, "\xff\xfex\0\n\0"s, "\xfe\xff\0x\0\r\0\n"s, "\xff\xfe\0\0x\0\0\0\n\0\0\0"s}) {
     CHECK(decodeTextFile(bytes).value() == "x\n");
   }
   CHECK(decodeTextFile("x\n\xe9").failure().message.contains("line 2"));
   CHECK(decodeTextFile("\xe9", InvalidUtf8::latin1).value() == "\xc3\xa9");
-  CHECK(decodeTextFile("\xff\xfex").failure().message.contains("UTF-16LE"));
+  CHECK(decodeTextFile("\xff\xfex").failure().message.contains("is UTF-16 but has an incomplete character"));
+  for (const InvalidUtf8 invalid : {InvalidUtf8::refuse, InvalidUtf8::latin1, InvalidUtf8::keep})
+    CHECK(decodeTextFile("\xe9\0x\0\n\0"s, invalid).failure().message.contains("UTF-16 without a byte order mark"));
 }
 
 TEST_CASE("Java properties: separators, comments, continued lines and escapes") {

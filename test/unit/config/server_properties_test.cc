@@ -60,7 +60,10 @@ TEST_CASE("server.properties: a broker without the controller role gets a peer a
 TEST_CASE("configuration files: encoding, line ends and name do not change the result") {
   BrokerSettings expected = loadedFile(kCombinedNode).settings();
   CHECK(loadedFile(asWindowsUtf16(kCombinedNode)).settings() == expected);
-  CHECK(loadedFile(asWindowsUtf16(kCombinedNode).substr(2)).settings() == expected);
+  const auto unmarked =
+      BrokerConfig::load({.tomlPath = "server.properties", .toml = asWindowsUtf16(kCombinedNode).substr(2)});
+  REQUIRE_FALSE(unmarked);
+  CHECK(unmarked.error().front().toString().contains("UTF-16 without a byte order mark"));
   CHECK(loadedFile("# caf\xe9\n" + kCombinedNode, "-").settings() == expected);
   CHECK(loadedFile(asWindowsUtf16("log.roll.ms = '2h'\n"), "mq.toml").settings().topicDefaults.segmentMs == 7200000);
 }
