@@ -162,7 +162,7 @@ groups:
           summary: "The certificate or the last CA of {{ $labels.listener }} on {{ $labels.instance }} expires within 14 days."
           next: mq doctor
 
-      # Clients get only a part of the descriptors. Dedicated controllers and older releases report only the total.
+      # Clients get only a part of the descriptors. Dedicated controllers report only the total.
       - alert: MqDescriptorsLow
         expr: >-
           max by (job, instance) (

@@ -92,7 +92,7 @@ TakeOver planTakeOver(const metadata::Image& image, const std::vector<plugin::Ob
 
 Co<Result<void>> checkIdentity(StoreClient& store, metadata::ImageRef image) {
   const Mark identity{MarkKind::identity, {.cluster = image->clusterId()}, metadata::storeClaimOf(*image).store};
-  if (identity.id.isZero()) co_return Result<void>();  // a controller of an earlier release records none
+  if (identity.id.isZero()) co_return Result<void>();  // none is recorded yet
   const Result<void> read = co_await readMark(store, identity);
   if (read || read.errorCode() == Error::kafkaStorageError) co_return read;
   co_return Failure(Error::resourceNotFound, wrongStore(store, identity.id).message);
@@ -318,7 +318,7 @@ Co<Result<std::vector<std::string>>> StoreGuard::takeOver(bool validateOnly) {
   const int64_t generation = ((foreign ? foreign->number : recorded().generation) / kClaimsPerEra + 1) * kClaimsPerEra;
   Result<void> done = co_await (isNewStore ? giveIdentity(generation) : claim(recorded().store, generation));
   if (done && (foreignClaim(plan.own) || (isNewStore && !wasAccepted_)))
-    done = failure(Error::kafkaStorageError, "the controller has not recorded the claim; upgrade it, or try again");
+    done = failure(Error::kafkaStorageError, "the controller has not recorded the claim; try again");
   for (const Mark& added : plan.added)
     if (done) done = co_await putMark(store_, added);
   if (done) done = co_await removeMarks(store_, std::move(plan.removed));

@@ -162,10 +162,11 @@ def test_a_drained_node_is_as_one_that_never_had_several_disks():
             os.utime(path, (1_000_000, 1_000_000))
         node.mq("disk", "drain", "1", node.disks[0].path, "--wait", "50s")
         assert 1_000_000 in [path.stat().st_mtime for path in node.data.glob("t-*/*.log")]  # retention counts from it
-        assert node.stop() == 0 and "\nformat=1\n" in (node.data / "mq-directory").read_text()
+        assert node.stop() == 0
         node.disks.configure()
         node.start()
         assert read(node, 0) == read(node, 1) == RECORDS and not (node.data / "disks").exists()
+        assert node.stop() == 0 and "\nformat=1\n" in (node.data / "mq-directory").read_text()
 
 
 def test_a_disk_from_a_snapshot_truncates_no_other_replica():

@@ -389,17 +389,14 @@ def test_a_quorum_that_is_lost():
         sh.paste(advice(cluster[1], "quorum-lost"))
 
 
-def test_users_beside_jaas_settings():
-    with Node() as node, Reader(node.address) as sh:
-        sh("echo secret-one | mq user add former --password-stdin")
-        assert node.stop() == 0
+def test_jaas_settings_of_a_listener_that_is_gone():
+    with Node(start=False) as node, Reader(node.address) as sh:
         (sh.home / "server.properties").write_text("".join(
             f'listener.name.{name}.plain.sasl.jaas.config=a.PlainLoginModule required user_u="p";\n' for name in ("in", "gone")))
         node.arguments += ["--config", str(sh.home / "server.properties"), f"--listen=IN=127.0.0.1:{free_port()}",
                            "--set=listener.security.protocol.map=IN:SASL_PLAINTEXT", "--set=sasl.enabled.mechanisms=PLAIN"]
         logged = [json.loads(line).get("text", "") for line in node.start().log_path.read_text().splitlines()]
-        for saying in "'former'", "its users cannot log in":
-            sh.paste(next(text for text in logged if saying in text))
+        sh.paste(next(text for text in logged if "its users cannot log in" in text))
 
 
 def test_users_quotas_and_plugins():

@@ -14,11 +14,9 @@ namespace {
 
 OutputJson pageOfClients(Client& client, const std::string& after) {
   using Request = wire::ExplainRequest;
-  wire::ExplainResponse response{.errorCode = Error::invalidRequest};
-  if (client.versionOf<Request>() >= 0)
-    response = callDuringFailover(client, Request{.subject = "clients", .name = after});
-  if (response.errorCode == Error::invalidRequest)
-    fail(exitFailed, "{} cannot list clients: it is another kind of broker, or an older version", client.where());
+  if (client.versionOf<Request>() < 0)
+    fail(exitFailed, "{} cannot list clients: it is another kind of broker", client.where());
+  const wire::ExplainResponse response = callDuringFailover(client, Request{.subject = "clients", .name = after});
   failOnError("cannot list the clients", response.errorCode, response.errorMessage);
   return formats::parseOrThrow<OutputJson>(asText(response.json.view()));
 }

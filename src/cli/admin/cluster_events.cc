@@ -54,8 +54,8 @@ std::string jsonLineOfEvent(const OutputJson& event, const std::string& undo) {
                    {"event", event.at("kind")},
                    {"what", event.at("summary")},
                    {"by", event.at("principal")},
-                   {"address", event.value("address", OutputJson())},
-                   {"changes", event.value("changes", OutputJson::array())},
+                   {"address", event.at("address")},
+                   {"changes", event.at("changes")},
                    {"undo", undo.empty() ? OutputJson() : OutputJson(undo)},
                    {"undoNote", event.at("undo_note")}});
 }

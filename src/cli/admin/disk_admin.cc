@@ -16,7 +16,7 @@ namespace {
 constexpr std::chrono::milliseconds kDiskMovePoll{500};
 
 RouteClient diskClient(const Arguments& arguments) {
-  return {arguments, "disks", "is Apache Kafka or an older release; see: mq help broker disks"};
+  return {arguments, "disks", "is Apache Kafka or another kind of broker; see: mq help broker disks"};
 }
 
 int64_t bytesIn(const OutputJson& row, const char* name) {

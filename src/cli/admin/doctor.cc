@@ -32,7 +32,7 @@ void printFindingJson(Output& out, const Finding& finding) {
                       {"todo", finding.todo()}}));
 }
 
-// Nullopt: the broker is Apache Kafka or an older mq, or did not answer.
+// Nullopt: the broker is not mq, or did not answer.
 std::optional<std::vector<Finding>> requestSweep(Client& client) try {
   const wire::ExplainResponse response = client.call(wire::ExplainRequest{.subject = "cluster"});
   if (response.errorCode != Error::none) return std::nullopt;

@@ -65,8 +65,8 @@ std::string askQuestion(const ClientOptions& options, bool hasOwnTimeout, const 
   using Request = wire::ExplainRequest;
   Client quick(options);  // reports an unreachable broker within the usual timeout
   if (quick.versionOf(Request::kApiKey, Request::kVersionMin, Request::kVersionMax) < 0)
-    fail(exitFailed, "{} has no explanations: it is Apache Kafka, another kind of broker or an older mq; try: {}",
-         quick.where(), quick.suggest("doctor"));
+    fail(exitFailed, "{} has no explanations: it is Apache Kafka or another kind of broker; try: {}", quick.where(),
+         quick.suggest("doctor"));
   ClientOptions patient = options;
   patient.brokers = {quick.where()};
   if (!hasOwnTimeout) patient.timeout = kExplainTimeout;

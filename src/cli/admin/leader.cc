@@ -13,7 +13,7 @@
 namespace mq::cli {
 namespace {
 
-// Apache Kafka and older releases of mq refuse the preview.
+// Apache Kafka refuses the preview.
 void tellLosses(Client& client, const std::vector<TopicPartition>& partitions) {
   try {
     electLeaders(client, Election::uncleanPreview, partitions);
@@ -80,8 +80,7 @@ void addTraffic(Client& client, int32_t broker, std::vector<Traffic>& all) {
     for (const auto& topic : directory.topics) {
       for (const auto& row : topic.partitions) {
         if (row.isFutureKey) continue;
-        if (row.bytesInPerSecond < 0)
-          fail(exitFailed, "broker {} does not report traffic rates; it is not mq, or an older version", broker);
+        if (row.bytesInPerSecond < 0) fail(exitFailed, "broker {} does not report traffic rates; it is not mq", broker);
         all.push_back({{topic.name, row.partitionIndex}, broker, row.bytesInPerSecond, row.bytesOutPerSecond});
       }
     }

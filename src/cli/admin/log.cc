@@ -412,7 +412,7 @@ std::vector<Command> logCommands() {
        .summary = "Copy the journal of a crashed node into its segments",
        .details =
            "After a crash, acknowledged records may be only in the journal. A node replays it when it starts. Run this "
-           "command instead before you copy partition directories, read them with Kafka's tools, or start an older mq. "
+           "command instead before you copy partition directories or read them with Kafka's tools. "
            "The node must be stopped. The command changes nothing if there is no journal.\n\n"
            "If the journal is damaged, the node and this command refuse it. --accept-loss then keeps the records that "
            "continue each log without a gap, and moves the journal to quarantine/. In a cluster, the node then copies "

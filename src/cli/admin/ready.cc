@@ -47,8 +47,6 @@ int runReady(const Arguments& arguments) {
   for (;; std::this_thread::sleep_for(200ms)) {
     const Result<std::string> page = perform(request);
     if (page && *page == wanted + "\n") return printLine(wanted);
-    if (page && *page == "ready\n")
-      fail(exitFailed, "{}: this version of mq has no such check; upgrade the node", request.url);
     if (std::chrono::steady_clock::now() < deadline) continue;
     if (!page)
       fail(exitFailed, "{}: {}; the node needs http.listen{}", request.url, page.failure().message,

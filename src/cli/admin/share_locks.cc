@@ -16,7 +16,7 @@ namespace {
 OutputJson askForLocks(Client& client, const std::string& group) {
   using Request = wire::ExplainRequest;
   if (client.versionOf<Request>() < 0)
-    fail(exitFailed, "{} cannot list locks: it is another kind of broker, or an older version", client.where());
+    fail(exitFailed, "{} cannot list locks: it is another kind of broker", client.where());
   const wire::ExplainResponse response = callDuringFailover(client, Request{.subject = "locks", .name = group});
   failOnError("cannot list the locks", response.errorCode, response.errorMessage);
   return formats::parseOrThrow<OutputJson>(asText(response.json.view()));

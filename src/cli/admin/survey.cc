@@ -50,7 +50,7 @@ bool isServedBy(Client& client) {
   return client.versionOf(Request::kApiKey, Request::kVersionMin, Request::kVersionMax) >= 0;
 }
 
-// Kafka and older mq brokers ignore the tagged field and report none.
+// Kafka ignores the tagged field and reports none.
 std::vector<metrics::Condition> requestConditions(Client& client) {
   std::vector<metrics::Condition> conditions;
   if (!isServedBy<wire::DescribeClusterRequest>(client)) return conditions;

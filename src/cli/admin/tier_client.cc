@@ -20,7 +20,7 @@ ClientOptions patientOptions(const Arguments& arguments) {
 
 void requireTierSupport(Client& client, int32_t broker) {
   if (client.versionOf<wire::TierRequest>(broker) >= 0) return;
-  fail(exitFailed, "{} does not support mq tier: it is an older mq or another kind of broker", client.where());
+  fail(exitFailed, "{} does not support mq tier: it is Apache Kafka or another kind of broker", client.where());
 }
 
 TierClient::TierClient(const Arguments& arguments)

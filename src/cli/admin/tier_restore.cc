@@ -159,8 +159,6 @@ class Restore {
     restoreTopics(true);
     if (outcome_.exitCode() != exitDone) fail(outcome_.exitCode(), "nothing was restored");
     for (const RestoredTopic& topic : topics_) {
-      if (arguments_.has("keep-all") && !topic.result.keptAll)
-        fail(exitFailed, "the broker does not support --keep-all; upgrade it. Nothing was restored");
       if (topic.result.existed) printNote("topic {} exists already, and keeps its records and settings", topic.name);
       for (const std::string& note : topic.result.notes) printNote("topic {}: {}", topic.name, note);
     }

@@ -31,7 +31,8 @@ Result<OutputJson> tryLinkRoute(Client& client, std::string_view verb, const Out
 LinkClient::LinkClient(const Arguments& arguments)
     : RouteClient(
           arguments, "links",
-          "has no links: it is Apache Kafka or an older release. Connect to the cluster that receives the copy") {}
+          "has no links: it is Apache Kafka or another kind of broker. Connect to the cluster that receives the copy") {
+}
 
 std::vector<std::string> linkOmissions(const OutputJson& link) {
   std::vector<std::string> lines;

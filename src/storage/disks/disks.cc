@@ -267,9 +267,6 @@ Co<void> Disks::State::close() {
   for (auto& promise : closing) co_await promise.catch_([](kj::Exception&&) {});  // the disk has failed, and said so
   try {
     if (isOpen && isSeveral) co_await stored();
-    // Older releases may open a home that has every replica.
-    if (isOpen && table.countOn(disks[kHomeDisk]->id) == table.replicas().size())
-      co_await home().runRetrying(Pool::sync, [file = home().identity] { file->setRole(DiskRole::only); });
   } catch (const kj::Exception& reason) {
     shard.log().warning("unclean-stop", "the list of disks is not up to date: {}", describe(reason));
   }

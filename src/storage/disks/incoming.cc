@@ -63,8 +63,7 @@ Co<ReservedRefills> Disks::State::reserveRefills(std::vector<WantedRefill> wante
     for (const WantedRefill& refill : some) {
       const auto told = sizes.find(refill.id);
       if (reserved.ids.size() == countMax || (told != sizes.end() && !told->second)) continue;
-      uint64_t bytes = told != sizes.end() ? *told->second : 0;
-      if (bytes == 0) bytes = refill.bytes > 0 ? refill.bytes : meanReplicaBytes();
+      const uint64_t bytes = told != sizes.end() ? *told->second : refill.bytes > 0 ? refill.bytes : meanReplicaBytes();
       if (reserveRefill(refill.id, bytes))
         reserved.ids.push_back(refill.id);
       else
@@ -146,7 +145,7 @@ Co<void> Disks::State::reviewIncoming() {
       copy.name = found[id].replica.name;
     }
     if (isReviewed && sizes.contains(id)) {
-      if (sizes.at(id).value_or(0) > 0) copy.bytes = *sizes.at(id);
+      copy.bytes = sizes.at(id).value_or(copy.bytes);
       copy.heldBytes = isHere ? found[id].replica.bytes : 0;
     }
     const bool isOver = isReviewed && (!sizes.contains(id) || (isAway && began - copy.since > kRefillReservedFor));

@@ -266,9 +266,6 @@ class Opening {
       for (const std::string_view name : {kStampFile, kDisksFile})
         if (home_.files->exists(state_.home().path(name))) home_.files->remove(state_.home().path(name));
     }
-    // Older releases kept a hung disk out of later starts with such a file.
-    for (const DirectoryEntry& entry : home_.files->list(home_.path()))
-      if (entry.name.starts_with("disk-hung-")) home_.files->remove(state_.home().path(entry.name));
     warnOfSharedSpace();
   }
 
