@@ -8,8 +8,8 @@
 //   broker ID starting [disk=N] [altered]  on that data directory; with files that changed after a clean stop
 //   broker ID [away=TOPIC-P ...] [cordoned]  with replicas on a missing disk; with cordoned.log.dirs=*
 //   quiet                             from now on, registrations print nothing
-//   office [unverified TOPIC-P ID]    a controller takes over; before that, an older one has left this replica in the
-//   ISR log ID TOPIC-P EPOCH END [HIGH-WATERMARK EPOCH-START]  a heartbeat that reports this log; END -1: unreadable
+//   office [unverified TOPIC-P ID]    a controller takes over; an older one has left this replica in the ISR
+//   log ID TOPIC-P EPOCH END [HIGH-WATERMARK EPOCH-START]  a heartbeat that reports this log; END -1: unreadable
 //   overdue ID TOPIC-P                that broker has not reported its log in time
 //   file ID MIN-ISR fsync|page-cache clean|unclean  the safety settings that this node was started with
 //   create NAME [partitions=N] [rf=N] [assign=1,2/2,3] [KEY=VALUE ...] [; NAME ...] [validate]
