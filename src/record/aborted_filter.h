@@ -12,9 +12,8 @@ namespace mq::record {
 
 class AbortedFilter {
  public:
-  void add(ProducerId producer, Offset first) {
-    ahead_.emplace(first, producer);
-  }  // in any order, before the first batch
+  // In any order, before the first batch.
+  void add(ProducerId producer, Offset first) { ahead_.emplace(first, producer); }
 
   // Must see every batch, in order. A control batch must be whole, and is never aborted; of any other, the header is
   // enough. Fails if a marker that it needs cannot be read.

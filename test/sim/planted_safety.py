@@ -22,7 +22,7 @@ FAULTS = {
     "rollback: one log is enough for a comparison": (LEADERLESS, "readable.size() >= 2", "readable.size() >= 1"),
     "rollback: the first log wins a comparison": (COMPARISON, "if (isMoreComplete(", "if (false && isMoreComplete("),
     "rollback: a voter that has forgotten entries counts": (
-        "src/raft/rollback.cc", "if (lastIndex < 0 || known", "if (true || lastIndex < 0 || known"),
+        "src/raft/rollback.cc", "if (known == memory_.voters.end() || lastIndex", "if (true || known == memory_.voters.end() || lastIndex"),
     "crash-all: two logs are enough under page-cache": (LEADERLESS, "isSynced && readable", "readable"),
     "skew: the controller follows its own file": (
         ELECTIONS, "defaults_(enforcedTopicDefaults(settings.topicDefaults, image))", "defaults_(settings.topicDefaults)"),

@@ -28,7 +28,7 @@ FAULTS = {
     "the state outlives an unclean election": (STORE, "if (*common < states->end()) {", "if (false) {"),
     "the state outlives a return to the first log": (STORE, "call.state.lineage = lineage_;", ";"),
     "a damaged batch is sent": (WALK, "identity != verified &&", "false &&"),
-    "aborted records are delivered": (WALK, "batch.isTransactional() &&", "false &&"),
+    "aborted records are delivered": (WALK, "if (*isAborted ||", "if (false ||"),
     "a waiter that takes nothing wakes nobody": (SERVICE, "found->second.partition.wakeLongestWaiter();", "return;"),
     "records that were not sent keep their attempt": (STATES, "--run.deliveries;", ";"),
     "coordinators stop at the disk's floor": (
