@@ -72,7 +72,8 @@ def test_a_cluster_is_lost_and_restored_twice():
             arguments = flags(bucket, transaction_state_log_num_partitions=1, **defaults)
             with Quorum(3, *arguments, prepare=lambda _, node: node.environment.update(bucket.environment)) as cluster:
                 if source:
-                    cluster.mq("tier", "restore", "--cluster", f"--from={source}", "--adopt", "--yes", timeout=180)
+                    # The kill may have interrupted an upload. The digests show that no record is missing.
+                    cluster.mq("tier", "restore", "--cluster", f"--from={source}", "--adopt", "--skip-missing", "--yes", timeout=180)
                     assert {topic: digest(read(cluster, topic)) for topic in TOPICS} == digests
                 else:
                     for topic, extra in TOPICS.items():

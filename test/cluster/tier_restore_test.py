@@ -142,20 +142,20 @@ def test_records_that_no_manifest_lists_are_never_left_out_silently():
                 keep(f"upload{number}")
 
         with Node(*store.arguments) as node:
-            for metadata, manifests, data, code, words in [
-                    ("empty", "", "upload1", 1, "partition 0: no usable manifest lists 1 object with records from offset 0"),
-                    ("upload1", "upload1", "upload1 upload3", 1, "lists 2 objects with records from offset 1"),
-                    ("upload2", "upload1", "upload1", 1, "partition 0: offsets 1 to 1 were tiered"),
-                    ("upload1", "upload1 upload3", "upload1", 1, "is missing or has the wrong size"),
-                    ("unnamed", "", "upload3", 1, "is left out, because it has no readable manifest"),
-                    ("upload1", "upload1", "upload1 upload2", 0, "partition 0: records are left out")]:
+            for metadata, manifests, data, words in [
+                    ("empty", "", "upload1", "partition 0: no usable manifest lists 1 object with records from offset 0"),
+                    ("upload1", "upload1", "upload1 upload3", "lists 2 objects with records from offset 1"),
+                    ("upload2", "upload1", "upload1", "partition 0: offsets 1 to 1 were tiered"),
+                    ("upload1", "upload1 upload3", "upload1", "is missing or has the wrong size"),
+                    ("unnamed", "", "upload3", "is left out, because it has no readable manifest"),
+                    ("upload1", "upload1", "upload1 upload2", "lists 1 object with records from offset 1")]:
                 stage(metadata, manifests, data)
-                assert words in restore(node, "--cluster", "--dry-run", code=code), words
+                assert words in restore(node, "--cluster", "--dry-run", code=1), words
                 assert words.removeprefix("partition 0: ") in restore(node, "--cluster", "--dry-run", "--skip-missing"), words
-            assert "1 object with records from offset 1" in rows(node, "tier", "restore", "t", "--dry-run")[0]["leftOut"]
-            assert "--adopt would delete" in restore(node, "t", "--adopt", code=1) and not topics(node)
+            assert "1 object with records from offset 1" in rows(node, "tier", "restore", "t", "--dry-run", "--skip-missing")[0]["leftOut"]
+            assert "an upload was interrupted" in restore(node, "t", code=1) and not topics(node)
             restore(node, "t", "--adopt", "--skip-missing", "--dry-run")
-            restore(node, "t", "--as", "copy")
+            restore(node, "t", "--as", "copy", "--skip-missing")
             assert "--adopt would delete" in restore(node, "t", "--as", "copy", "--adopt", code=1)
             restore(node, "t", "--as", "copy", "--adopt", "--skip-missing", "--dry-run")
             stage(metadata="empty", manifests="", data="upload3")

@@ -78,20 +78,14 @@ bool hasDeletedRecords(const MetadataCopy::CopiedPartition& copied, const Attemp
   return copied.start >= copied.end && !mayBeLostCommit(copied, attempt) && attempt.sequence <= copied.sequence;
 }
 
-struct LeftOut {
-  std::string what;
-  bool mayBeInterrupted = false;  // the chosen manifest may be the last one that was committed
-};
-
-// Finds the tiered records that the plan lacks. `sequence` is that of its manifest, if one was usable.
-std::optional<LeftOut> findLeftOut(std::string_view url, const TopicListings::Sizes& listing,
-                                   const PartitionSource& source, OffsetRange planned,
-                                   std::optional<int64_t> sequence) {
+// Describes the tiered records that the plan lacks, if any. `sequence` is that of its manifest, if one was usable.
+std::string findLeftOut(std::string_view url, const TopicListings::Sizes& listing, const PartitionSource& source,
+                        OffsetRange planned, std::optional<int64_t> sequence) {
   const MetadataCopy::CopiedPartition& copied = source.copied;
   const std::string folder = folderPrefix(source.folder);
   if (copied.start < copied.end && (!sequence || (*sequence < copied.sequence && planned.end < Offset(copied.end)))) {
-    return LeftOut{fmt::format("offsets {} to {} were tiered, but {} has no manifest for them below {}",
-                               sequence ? planned.end : Offset(copied.start), copied.end - 1, url, folder)};
+    return fmt::format("offsets {} to {} were tiered, but {} has no manifest for them below {}",
+                       sequence ? planned.end : Offset(copied.start), copied.end - 1, url, folder);
   }
   size_t count = 0;
   Offset first(INT64_MAX);
@@ -108,17 +102,17 @@ std::optional<LeftOut> findLeftOut(std::string_view url, const TopicListings::Si
   }
   // A leader begins an attempt only after the one before it was committed.
   const bool skipsCommit = newest - 1 > sequence.value_or(copied.sequence);
-  if (count == 0 && !skipsCommit) return std::nullopt;
+  if (count == 0 && !skipsCommit) return {};
   if (count == 0) {
-    return LeftOut{
-        fmt::format("records from offset {} may have been tiered: {} has objects below {} that are newer than "
-                    "any usable manifest",
-                    planned.end, url, folder)};
+    return fmt::format(
+        "records from offset {} may have been tiered: {} has objects below {} that are newer than "
+        "any usable manifest",
+        planned.end, url, folder);
   }
-  return LeftOut{fmt::format("no usable manifest lists {} with records from offset {} below {} in {}; an upload was "
-                             "interrupted, or the store was copied while it changed",
-                             counted(count, "object"), first, folder, url),
-                 sequence && !skipsCommit};
+  return fmt::format(
+      "no usable manifest lists {} with records from offset {} below {} in {}; an upload was "
+      "interrupted, or the store was copied while it changed",
+      counted(count, "object"), first, folder, url);
 }
 
 // The new cluster may have given the old producers' ids to new producers, whose batches must not count as duplicates.
@@ -270,16 +264,15 @@ Co<Result<PartitionPlan>> planPartition(StoreClient& store, TopicListings& listi
 
   const Offset knownEnd(std::max(source.copied.start, source.copied.end));
   PartitionPlan plan = chosen.value_or(PartitionPlan{.offsets = {knownEnd, knownEnd}});
-  const std::optional<LeftOut> leftOut = findLeftOut(store.url(), **listing, source, plan.offsets, chosenSequence);
-  if (!source.skipMissing && ((!chosen && defect) || (leftOut && !leftOut->mayBeInterrupted))) {
-    const Failure why = defect ? *defect : Failure(Error::resourceNotFound, leftOut.value_or(LeftOut()).what);
-    co_return failure(why.error, "{}. To restore the other records, add --skip-missing", why.message);
+  plan.leftOut = findLeftOut(store.url(), **listing, source, plan.offsets, chosenSequence);
+  if (!source.skipMissing && ((!chosen && defect) || !plan.leftOut.empty())) {
+    const Failure why = defect ? *defect : Failure(Error::resourceNotFound, plan.leftOut);
+    co_return failure(
+        why.error, "{}. To restore the other records, add --skip-missing; with --dry-run it lists all that is left out",
+        why.message);
   }
   if (defect) plan.notes.push_back(fmt::format("the newest manifest was not usable: {}", defect->message));
-  if (leftOut) {
-    plan.leftOut = leftOut->what;
-    plan.notes.push_back("records are left out: " + plan.leftOut);
-  }
+  if (!plan.leftOut.empty()) plan.notes.push_back("records are left out: " + plan.leftOut);
   noteCutTransactions(plan);
   const Result<void> replaced = co_await replaceLostObjects(store, plan);
   if (!replaced) co_return replaced.failure();

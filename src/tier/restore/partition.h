@@ -49,7 +49,7 @@ struct PartitionPlan {
 };
 
 // Takes the newest manifest whose objects all exist. Unless `skipMissing` is set, it is an error if the plan lacks
-// records whose upload was committed, or if no manifest tells whether it was. The notes name all that is left out.
+// records that were uploaded. The notes name all that is left out.
 Co<Result<PartitionPlan>> planPartition(StoreClient& store, TopicListings& listings, PartitionSource source);
 
 // The head that the plan leads to, without its manifest's key.

@@ -257,7 +257,6 @@ class TopicRestore {
       response_.notes.emplace_back("it was restored earlier, and then deleted with its objects");
       co_return Result<void>();
     }
-    for (size_t i = 0; done && i < plans_.size(); ++i) done = checkLeftOut(i);
     if (done) done = co_await checkTarget();
     if (!done) co_return done;
     if (hasRecords_) done = co_await context_.store.awaitPermit(&StoreAccess::write);
@@ -291,9 +290,9 @@ class TopicRestore {
     co_return planned ? checkNotShared(intendedUse(), others_) : planned;
   }
 
-  // An adoption lets the sweep delete the objects that the restored manifest does not list.
+  // A later adoption lets the sweep delete the objects that the restored manifest does not list.
   Result<void> checkLeftOut(size_t partition) const {
-    if (!request_.adopt || request_.skipMissing || plans_[partition].leftOut.empty()) return {};
+    if (request_.skipMissing || plans_[partition].leftOut.empty()) return {};
     return failure(Error::resourceNotFound,
                    "partition {}: {}. --adopt would delete these records: leave it out, or add --skip-missing",
                    partition, plans_[partition].leftOut);

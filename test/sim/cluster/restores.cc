@@ -217,9 +217,26 @@ class RestoreRun {
     co_return Reported{partition.start, partition.tieredEnd};
   }
 
+  // A restore refuses to leave out an upload that the loss has interrupted.
+  Co<bool> needsSkipMissing(const wire::TierRequest& request, int64_t tieredEnd) {
+    const auto attempt = [&] {
+      return client_->call(request, 0).then([](auto&& reply) {
+        const Error error = errorOf(reply.message);
+        return error != Error::none && isPassing(error) ? std::nullopt : std::optional(error);
+      });
+    };
+    if (co_await patiently<Error>(*shard_, "restores", attempt) != Error::resourceNotFound) co_return false;
+    const auto isLater = [&](const std::string& key) {
+      return key.ends_with(".log") && tier::parseKey(key).value_or(tier::ParsedKey()).offset >= Offset(tieredEnd);
+    };
+    if (std::ranges::none_of(oldKeys_, isLater)) violated("restore-keeps: a complete store is refused");
+    co_return true;
+  }
+
   Co<void> restore(wire::TierRequest request, int64_t tieredEnd) {
-    request.adopt = request.skipMissing = random_.chance(1, 2);  // the loss may have interrupted an upload
+    request.adopt = random_.chance(1, 2);
     request.validateOnly = true;
+    request.skipMissing = co_await needsSkipMissing(request, tieredEnd);
     const Reported promised = co_await reportOf(request);
     if (promised.start > start_ || promised.end < tieredEnd)
       violated("restore-keeps: the store had [{}, {}), and [{}, {}) comes back", start_, tieredEnd, promised.start,
@@ -240,7 +257,7 @@ class RestoreRun {
       co_await fleet().settle();
       const bool adoptsLater = round > 0 && !request.adopt && random_.chance(2, 3);
       marks["restore-adopted-later"] += adoptsLater;
-      request.adopt = request.skipMissing = request.adopt || adoptsLater;
+      request.adopt = request.adopt || adoptsLater;
       const Reported done = co_await reportOf(request);
       if (done != promised)
         violated("restore-exact: [{}, {}) is restored instead of [{}, {})", done.start, done.end, start_, end_);
