@@ -149,9 +149,13 @@ def test_why_the_isr_shrank_and_who_leads():
         expect(two, "broker/3", "broker-out-of-sync")
 
         three.kill()
-        expect(two, "broker/3", "broker-dead", "its process has ended", "mq broker decommission 3")
+        expect(two, "broker/3", "broker-dead", "its process has ended", "start an empty broker with its id")
         expect(two, "topic/t", "follower-dead", "Broker 3", "t:0, t:1")
         expect(two, "partition/t/1", "leader-failover", "the process of broker 3 ended")
+        four = cluster.add(4)
+        expect(two, "broker/3", "broker-dead", "mq broker decommission 3")
+        one.mq("broker", "decommission", "3", "--dry-run")
+        assert four.stop() == 0
 
         assert two.stop() == 0
         expect(one, "broker/2", "broker-stopped")

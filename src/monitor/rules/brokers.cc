@@ -1,9 +1,12 @@
 #include "monitor/rules/brokers.h"
 
+#include <ranges>
 #include <set>
 
 #include "base/wording.h"
+#include "controller/elections.h"
 #include "controller/outage.h"
+#include "controller/placement.h"
 #include "metadata/reported_isr.h"
 #include "monitor/finding_json.h"
 #include "monitor/history/reasons.h"
@@ -17,6 +20,7 @@ constexpr size_t kConditionItemsShown = 5;
 
 struct BrokerRoles {
   uint64_t replicas = 0, led = 0, offline = 0, outOfSync = 0;
+  size_t replicationFactor = 0;  // the largest among its partitions
   std::string outOfSyncExample;
 };
 
@@ -27,6 +31,7 @@ BrokerRoles rolesOfBroker(const metadata::Image& image, NodeId broker) {
       const metadata::Partition& partition = *topic->partition(index);
       if (std::ranges::count(partition.replicas, broker) == 0) continue;
       ++roles.replicas;
+      roles.replicationFactor = std::max(roles.replicationFactor, partition.replicas.size() - partition.adding.size());
       roles.led += partition.leader == broker ? 1 : 0;
       roles.offline += partition.leader == kNoNode ? 1 : 0;
       if (std::ranges::count(reportedIsr(partition), broker) + std::ranges::count(partition.adding, broker) > 0)
@@ -35,6 +40,14 @@ BrokerRoles rolesOfBroker(const metadata::Image& image, NodeId broker) {
     }
   }
   return roles;
+}
+
+std::string adviceIfLost(const metadata::Image& image, NodeId broker, const BrokerRoles& roles) {
+  const auto takers = std::ranges::count_if(std::views::values(image.brokers()), [&](const auto& other) {
+    return other->mayHold() && !controller::isDrained(image, other->id) && !controller::isCordoned(image, *other);
+  });
+  if (std::cmp_less(takers, roles.replicationFactor)) return std::string(kReplaceLostBroker);
+  return fmt::format("remove it: mq broker decommission {}", broker);
 }
 
 Finding stateFinding(const metadata::Broker& broker, const BrokerRoles& roles, bool hasAnswered) {
@@ -132,8 +145,8 @@ Finding explainBrokerState(const metadata::Image& image, NodeId broker, bool has
     state.evidence.push_back(fmt::format("The controller fenced it: {}.", registered->whyFenced));
   for (const Event& event : events) state.evidence.push_back(datedSentenceOf(event, now));
   if (const Outage outage = controller::outageOf(*registered); outage == Outage::died || outage == Outage::silent)
-    state.evidence.push_back(fmt::format(
-        "{}bring it back; if it is lost for good, remove it: mq broker decommission {}", kAdviceLabel, broker));
+    state.evidence.push_back(
+        fmt::format("{}bring it back; if it is lost for good, {}", kAdviceLabel, adviceIfLost(image, broker, roles)));
   return state;
 }
 

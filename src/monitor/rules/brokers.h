@@ -7,6 +7,10 @@
 
 namespace mq::monitor {
 
+// For a broker that is lost for good, in place of a decommission that would be refused.
+inline constexpr std::string_view kReplaceLostBroker =
+    "start an empty broker with its id, because the others cannot take its replicas; see: mq help recovery";
+
 // The broker must be registered. `events` are its latest starts and stops.
 Finding explainBrokerState(const metadata::Image& image, NodeId broker, bool hasAnswered,
                            const std::vector<Event>& events, WallMs now);

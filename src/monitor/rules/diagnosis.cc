@@ -14,6 +14,7 @@
 #include "base/text_file.h"
 #include "base/wording.h"
 #include "config/security_settings.h"
+#include "monitor/rules/brokers.h"
 #include "monitor/rules/racks.h"
 
 namespace mq::monitor {
@@ -274,6 +275,17 @@ class Doctor {
            (facts_.gatheredBy ? *node.unreachable : fmt::format("it is down or unreachable ({})", *node.unreachable));
   }
 
+  std::string adviceIfLost(int32_t broker) const {
+    const auto takers = std::ranges::count_if(facts_.nodes, [&](const NodeFacts& node) {
+      return live_.contains(node.id) && !node.isDrained && !node.isCordoned;
+    });
+    for (const TopicFacts& topic : facts_.topics)
+      for (const PartitionFacts& partition : topic.partitions)
+        if (has(partition.replicas, broker) && takers < std::ssize(partition.replicas) - std::ssize(partition.adding))
+          return std::string(kReplaceLostBroker);
+    return "see: mq help broker decommission";
+  }
+
   void nodes() {
     for (const NodeFacts& node : facts_.nodes) {
       const auto about = [&](Finding& finding) {
@@ -291,7 +303,7 @@ class Doctor {
                        : "check its log for the events peer-unreachable and not-registered-yet"}));
         findings_.back().failsHealth = result_.brokersDown.contains(node.id);
         if (!node.isShutDown && node.unreachable && !isLeaving(node))
-          findings_.back().advice += "; if it is lost for good, see: mq help broker decommission";
+          findings_.back().advice += "; if it is lost for good, " + adviceIfLost(node.id);
       }
       if (node.isDrained)
         about(add(

@@ -75,7 +75,12 @@ TEST_CASE("diagnosis: a dead broker and what it takes with it") {
   facts.topics[1].partitions[0] = {.leader = 1, .replicas = {3, 1, 2}, .inSync = {1, 2}};
   CHECK(checks(facts) ==
         Names{"!voters-away", "!broker-fenced", "partitions-under-replicated", "leaders-not-preferred"});
-  CHECK(has(findingsOf(facts)[1].todo(), "broker decommission"));
+  CHECK(has(findingsOf(facts)[1].todo(), "start an empty broker with its id"));
+  Facts larger = facts;
+  larger.nodes.push_back(node(4));
+  CHECK(has(findingsOf(larger)[1].todo(), "broker decommission"));
+  larger.nodes[3].isDrained = true;
+  CHECK_FALSE(has(findingsOf(larger)[1].todo(), "broker decommission"));
   CHECK(has(findingsOf(facts)[2].evidence[0], "t-0: out of sync: 3 (down)"));
   CHECK(findingsOf(facts)[2].next == "mq explain topic t");
   CHECK_FALSE(has(findingsOf(facts)[3].todo(), "by itself"));
