@@ -121,6 +121,18 @@ def cluster_with_records(count):
         yield cluster
 
 
+def test_verify_names_the_damaged_batch_and_a_consumer_gets_those_before_it():
+    with Node(*SETTINGS) as node:
+        for topic in "verified", "consumed":
+            create(node, topic, **SMALL)
+            fill(node, topic)
+            damage(node.data / f"{topic}-0")
+        found = node.mq("topic", "verify", "verified", check=False)
+        assert found.returncode == 10 and "at offset 2:" in found.stdout, found
+        read = node.mq("consume", "consumed", "-e", "-f", "%o ", check=False)
+        assert (read.returncode, read.stdout) == (1, "0 1 ") and "CORRUPT_MESSAGE" in read.stderr, read
+
+
 def test_with_one_replica_the_damage_is_shown_and_not_served_after_a_restart():
     with cluster_with_records(1) as cluster:
         node = cluster[1]

@@ -20,7 +20,7 @@ constexpr int16_t kFetchByName = 12;
 constexpr int32_t kAnyReplica = -2;  // Kafka's debugging consumer, which also reads replicas outside the ISR
 constexpr int32_t kFetchBytes = 1 << 20;
 constexpr int32_t kWaitMs = 2000;         // for a follower to hear of the high watermark
-constexpr int kTries = 4;                 // a broker looks at what is asked for again and again, and mends it
+constexpr int kTries = 4;                 // fetches that bring no sound batch
 constexpr size_t kPartitionsAtOnce = 32;  // each of their replicas holds kFetchBytes
 constexpr int64_t kEarliest = -2, kLatest = -1;
 
@@ -70,12 +70,18 @@ class Replica {
 
  private:
   void fetch() try {
-    wire::FetchRequest request{.replicaId = kAnyReplica, .maxWaitMs = kWaitMs, .minBytes = 1, .maxBytes = kFetchBytes};
+    wire::FetchRequest request{.replicaId = kAnyReplica, .maxWaitMs = kWaitMs, .minBytes = 1, .maxBytes = fetchBytes_};
     request.topics = {{.topic = source_.partition.topic,
                        .partitions = {{.partition = source_.partition.partition,
                                        .fetchOffset = range_.first.value(),
-                                       .partitionMaxBytes = kFetchBytes}}}};
+                                       .partitionMaxBytes = fetchBytes_}}}};
     const auto found = source_.client.call(request, broker, kFetchByName).responses.at(0).partitions.at(0);
+    // A broker refuses a whole response for one damaged batch. Smaller fetches find that batch.
+    if (found.errorCode == Error::kafkaStorageError && fetchBytes_ > 1) {
+      fetchBytes_ = std::max(fetchBytes_ / 4, 1);
+      return fetch();
+    }
+    fetchBytes_ = std::min(fetchBytes_ * 2, kFetchBytes);
     const Bytes records = found.records ? found.records->view() : Bytes();
     bytes_.assign(records.begin(), records.end());
     left_ = bytes_;
@@ -93,6 +99,7 @@ class Replica {
 
   const Source& source_;
   mq::OffsetRange range_;  // still to come
+  int32_t fetchBytes_ = kFetchBytes;
   Buffer bytes_;
   Bytes left_, front_;
 };
@@ -198,7 +205,8 @@ Command verifyCommand() {
               "Reads the committed records of each replica from its broker and compares them byte by byte. Replicas of "
               "a compacted topic are compacted independently, so only their checksums and leader epochs are checked. "
               "Exits with 10 if a replica is corrupt, differs, lags or cannot be read.\n\nA broker repairs a corrupt "
-              "batch from another replica within seconds, so run the command again. To rebuild a replica that differs, "
+              "batch from another replica within seconds, sometimes before the command sees it; run the command again. "
+              "To rebuild a replica that differs, "
               "stop its broker, move the partition's directory out of the data directory and start the broker. Keep "
               "that copy until the replica is in sync.",
           .positionals = {{.name = "TOPIC[:N,...]", .help = "a topic, or some of its partitions", .repeats = true}},
