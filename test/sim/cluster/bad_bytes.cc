@@ -62,6 +62,7 @@ class BadBytesRun {
     int32_t epoch = -1;
     int64_t timestamp = -1;
     std::string keyAndValue;
+    bool isAborted = false;
     friend bool operator==(const Seen&, const Seen&) = default;
   };
   using Records = std::map<int64_t, Seen>;
@@ -109,11 +110,15 @@ class BadBytesRun {
     record::Workspace workspace;
     for (const Instant limit = world.now() + 2 * kAnsweredWithin; from < end;) {
       if (world.now() > limit) violated("all-records: a consumer stays at offset {} of {}", from, end);
-      wire::FetchRequest request{.maxWaitMs = 1000, .minBytes = 1, .maxBytes = bytesMax};
+      wire::FetchRequest request{.maxWaitMs = 1000, .minBytes = 1, .maxBytes = bytesMax, .isolationLevel = 1};
       request.topics = {{.topic = topic(), .partitions = {{.fetchOffset = from, .partitionMaxBytes = bytesMax}}}};
       const auto reply = co_await insist(*shard_, *client_, request, 12);
-      const auto& bytes = reply.message.responses.at(0).partitions.at(0).records;
-      for (Bytes left = bytes ? bytes->view() : Bytes(); !left.empty();) {
+      const auto& part = reply.message.responses.at(0).partitions.at(0);
+      std::multimap<int64_t, int64_t> aborts;  // the producers, by the first offsets of their transactions
+      if (part.abortedTransactions)
+        for (const auto& aborted : *part.abortedTransactions) aborts.emplace(aborted.firstOffset, aborted.producerId);
+      std::set<int64_t> aborting;
+      for (Bytes left = part.records ? part.records->view() : Bytes(); !left.empty();) {
         const record::NextBatch next = record::nextBatch(left);
         if (next.kind != record::NextBatch::Kind::whole || !record::BatchView(next.batch).crcOk())
           violated("right-records: a damaged batch at offset {}", from);
@@ -121,11 +126,15 @@ class BadBytesRun {
         const record::BatchView batch(next.batch);
         if (!isCompacted_ && batch.baseOffset().value() > from) violated("all-records: offset {} is skipped", from);
         from = std::max(from, batch.nextOffset().value());
+        for (; !aborts.empty() && aborts.begin()->first < batch.nextOffset().value(); aborts.erase(aborts.begin()))
+          aborting.insert(aborts.begin()->second);
+        if (batch.isControl()) aborting.erase(batch.producerId().value());
         auto opened = record::openRecords(batch, workspace);
         for (record::RecordView one; opened->next(one);) {
           records[one.offset.value()] = {
               batch.leaderEpoch().value(), one.timestamp.value(),
-              fmt::format("{}={}", asText(one.key.value_or(Bytes())), asText(one.value.value_or(Bytes())))};
+              fmt::format("{}={}", asText(one.key.value_or(Bytes())), asText(one.value.value_or(Bytes()))),
+              aborting.contains(batch.producerId().value())};
         }
       }
     }
@@ -179,7 +188,10 @@ class BadBytesRun {
 
   std::string anyFile(FileSystem& files) {
     std::vector<std::string> paths = filesBelow(files, fmt::format("/data/{}-0", topic()));
-    if (random_.chance(2, 3)) std::erase_if(paths, [](const std::string& path) { return !path.ends_with(".log"); });
+    // Few partitions have a transaction index with entries, and it is one file among many.
+    const bool hasAborts = std::ranges::any_of(paths, [](const auto& path) { return path.ends_with(".txnindex"); });
+    const char* const suffix = hasAborts && random_.chance(1, 3) ? ".txnindex" : random_.chance(2, 3) ? ".log" : "";
+    std::erase_if(paths, [&](const std::string& path) { return !path.ends_with(suffix); });
     if (paths.empty()) return {};
     return random_.chance(1, 3) ? paths.back() : paths[random_.below(paths.size())];
   }
