@@ -27,6 +27,7 @@ struct SimDisk::Inode {
   uint64_t durableSize = 0;
   uint64_t unsubmitted = 0;  // bytes that a disk with caps has not been given yet
   Instant submittedUntil;
+  uint64_t liftsAtSubmit = 0;
   std::map<uint64_t, std::vector<uint8_t>> dirty;    // page number to what the platter has; cut at the durable size
   std::map<uint64_t, std::vector<uint8_t>> inDoubt;  // the same, after a sync that failed
   std::set<uint64_t> cold;                           // pages that have left the cache
@@ -171,7 +172,7 @@ class SimFile final : public File {
   void writeBack(uint64_t first, uint64_t end) override {
     if (ignored()) return;
     submit(end - first);
-    disk_.await(inode_->submittedUntil);
+    if (inode_->liftsAtSubmit == disk_.lifts_) disk_.await(inode_->submittedUntil);
     if (int error = disk_.fault(DiskOperation::sync, path_)) {
       inode_->inDoubt.merge(inode_->dirty);
       inode_->dirty.clear();
@@ -229,8 +230,9 @@ class SimFile final : public File {
   void submit(uint64_t bytesMax) {
     const uint64_t bytes = std::min(inode_->unsubmitted, bytesMax);
     inode_->unsubmitted -= bytes;
-    if (bytes > 0)
-      inode_->submittedUntil = disk_.submit(bytes + SimDisk::kPageBytes);  // and the page that it begins in
+    if (bytes == 0) return;
+    inode_->submittedUntil = disk_.submit(bytes + SimDisk::kPageBytes);  // and the page that it begins in
+    inode_->liftsAtSubmit = disk_.lifts_;
   }
   void put(uint64_t offset, Bytes bytes) {
     if (bytes.empty()) return;
@@ -460,6 +462,10 @@ uint64_t SimDisk::changesAfterCrash() const {
 }
 
 void SimDisk::setCaps(std::optional<DiskCaps> caps) {
+  if (caps_ && !caps) {
+    bytesPaid_ = operationsPaid_ = Instant();
+    ++lifts_;
+  }
   caps_ = caps;
   for (const auto& other : others_) other->setCaps(caps);
 }

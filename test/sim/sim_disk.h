@@ -44,6 +44,7 @@ enum class DiskOperation {
 };
 
 // As of a cloud volume: one queue for reads and writes. An idle disk lets 20 ms of its allowance through at once.
+// What is in the queue keeps its pace when the caps change, and completes when they are lifted.
 struct DiskCaps {
   uint64_t bytesPerSecond;
   uint64_t operationsPerSecond;
@@ -69,6 +70,7 @@ class SimDisk {
   void setFault(Fault fault) { fault_ = std::move(fault); }  // nullptr: none
   void setCapacity(uint64_t bytes) { capacity_ = bytes; }
   void setCaps(std::optional<DiskCaps> caps);  // also for each attached disk
+  uint64_t lifts() const { return lifts_; }    // how often the caps were lifted
   JobClock& jobClock() { return *jobClock_; }
   void setDirectIo(bool isSupported) { hasDirectIo_ = isSupported; }
   void setClock(std::function<WallMs()> clock) { clock_ = std::move(clock); }  // for DirectoryEntry::modified
@@ -127,6 +129,7 @@ class SimDisk {
   std::optional<DiskCaps> caps_;
   std::shared_ptr<JobClock> jobClock_ = std::make_shared<JobClock>();
   Instant bytesPaid_, operationsPaid_;
+  uint64_t lifts_ = 0;
   uint64_t capacity_ = UINT64_MAX;
   bool hasDirectIo_ = true;
   uint64_t used_ = 0;  // by files with a name or a handle, as processes see them

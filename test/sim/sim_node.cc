@@ -64,6 +64,7 @@ class SimShard final : public Shard, private SyncedWriter {
   void write(FileRef file, uint64_t offset, Bytes bytes, Done done) override;
   const Latency& latency(Pool pool) const;
   void runJob(Pool pool, Duration rest, Task job, Task done);
+  void finishJob(Pool pool, Instant earliest, Instant end, Task done);
   // At `when` or after what this shard sent there before.
   void deliver(uint32_t to, Instant when, Task task);
   Task unlessHung(uint32_t shard, Task task);
@@ -95,6 +96,8 @@ struct SimNode::Process {
 };
 
 // --- SimShard
+
+constexpr Duration kNoticesLiftWithin = 1s;  // a job that waits for a disk with caps
 
 SimShard::SimShard(SimNode& node, uint32_t index, Prng random, std::unique_ptr<Network> network)
     : node_(node),
@@ -186,9 +189,10 @@ void SimShard::offload(Pool pool, Task job, Task done) {
 void SimShard::runJob(Pool pool, Duration rest, Task job, Task done) {
   Instant& busyUntil = node_.process_->journalBusyUntil;
   if (pool == Pool::journal && busyUntil > now()) {
-    return node_.loop_.at(busyUntil, &node_, [this, rest, job = std::move(job), done = std::move(done)]() mutable {
+    auto again = [this, rest, job = std::move(job), done = std::move(done)]() mutable {
       runJob(Pool::journal, rest, std::move(job), std::move(done));
-    });
+    };
+    return node_.loop_.at(std::min(busyUntil, now() + kNoticesLiftWithin), &node_, std::move(again));
   }
   JobClock& clock = node_.disk_.jobClock();
   clock = {.now = now()};
@@ -196,7 +200,19 @@ void SimShard::runJob(Pool pool, Duration rest, Task job, Task done) {
   job = nullptr;
   const Instant end = *std::exchange(clock.now, std::nullopt);
   if (pool == Pool::journal) busyUntil = end;
-  node_.loop_.after(std::max<Duration>(rest, end - now()), &node_, unlessHung(index_, std::move(done)));
+  finishJob(pool, now() + rest, end, std::move(done));
+}
+
+// `end` is when the disk's queue will have completed the job's calls, unless its caps are lifted before.
+void SimShard::finishJob(Pool pool, Instant earliest, Instant end, Task done) {
+  if (end <= now() + kNoticesLiftWithin)
+    return node_.loop_.at(std::max({earliest, end, now()}), &node_, unlessHung(index_, std::move(done)));
+  auto look = [this, pool, earliest, end, lifts = node_.disk_.lifts(), done = std::move(done)]() mutable {
+    if (node_.disk_.lifts() != lifts) end = now();
+    if (pool == Pool::journal) node_.process_->journalBusyUntil = end;
+    finishJob(pool, earliest, end, std::move(done));
+  };
+  node_.loop_.after(kNoticesLiftWithin, &node_, std::move(look));
 }
 
 void SimShard::offloadTo(DiskIndex disk, Pool pool, Task job, Task done) {

@@ -189,6 +189,33 @@ TEST_CASE("SimDisk: after a sync that failed, a later one does not make its page
   CHECK(lost);
 }
 
+TEST_CASE("SimDisk: what waits behind caps completes when they are lifted, also if new ones follow") {
+  SimWorld world({.seed = 1});
+  SimNode& node = world.addNode();
+  constexpr DiskCaps kSlow{10'000, 100, 1ms};
+  node.disk().setCaps(kSlow);
+  int synced = 0;
+  node.start(1, [&](Shard& shard) -> Co<void> {
+    const FileRef file = shard.files().open("/f", OpenMode::createNew);
+    file->write(0, asBytes(std::string(1'000'000, 'x')));
+    auto first = shard.run(Pool::journal, [file] { file->sync(); });
+    auto second = shard.run(Pool::journal, [file] { file->sync(); });
+    co_await first;
+    ++synced;
+    co_await second;
+    ++synced;
+  });
+  world.run([&]() -> Co<void> {
+    co_await world.sleep(30s);
+    CHECK(synced == 0);
+    node.disk().setCaps(std::nullopt);
+    node.disk().setCaps(kSlow);
+    co_await world.sleep(5s);
+    CHECK(synced == 2);
+    co_await node.ended();
+  });
+}
+
 TEST_CASE("SimDisk: a full disk refuses with a torn tail, and takes more once there is room") {
   SimWorld world({.seed = 1});
   SimNode& node = world.addNode();
