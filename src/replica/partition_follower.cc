@@ -176,7 +176,7 @@ FollowerRole::Next FollowerRole::compareLastBatch(const storage::LastBatch& own,
   const bool differs = hasSameRecords ? theirs->leaderEpoch() != own.epoch : !isCommitted;
   if (news.error != Error::none || !differs) {
     log().confirmLastBatch();
-    // The next fetch moves on, so the leader does not repeat its log start and its high watermark.
+    // The leader tells its offsets only once, so the rest of the response counts like one without records.
     if (news.error == Error::none && news.diverging.end.value() < 0) {
       Followed offsets = news;
       offsets.bytes = {};

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Takes out the rules by which replicas remove records, one at a time; `mq_sim --removals` must notice.
 
-    test/sim/planted_removals.py [--list] [--seeds 64] [--build build] [NAME...]        in a tree without changes
+    test/sim/planted_removals.py [--list] [--seeds 500] [--build build] [NAME...]        in a tree without changes
 """
 import pathlib
 import re
@@ -39,4 +39,4 @@ def hunt(directory, seeds):
 
 
 if __name__ == "__main__":
-    sys.exit(planting.main(__doc__, FAULTS, TARGETS, 64, hunt))
+    sys.exit(planting.main(__doc__, FAULTS, TARGETS, 500, hunt))

@@ -93,6 +93,23 @@ TEST_CASE("A follower whose segments differ from its new leader's rolls once, an
   });
 }
 
+TEST_CASE("While the ISR is too small, a follower keeps uncommitted records out of the segment of committed ones") {
+  config::TopicSettings settings;
+  settings.minInSyncReplicas = 2;
+  withReplicas(
+      2,
+      [](ReplicaWorld& w) -> Co<void> {
+        w.produce(1, 5);
+        co_await w.sleep(1s);
+        w.answers = ReplicaWorld::Answers::refuse;  // the follower stays out of the ISR
+        w.setIsr({1});
+        w.produce(1, 5, Acks::leader);
+        co_await w.sleep(1s);
+        CHECK(segmentBases(w, 2) == "0 5 ");
+      },
+      settings);
+}
+
 TEST_CASE("A follower compacts exactly as far as its leader, also inside one of its segments") {
   withReplicas(2, [](ReplicaWorld& w) -> Co<void> {
     for (int batch = 1; batch <= 4; ++batch) {
@@ -106,6 +123,26 @@ TEST_CASE("A follower compacts exactly as far as its leader, also inside one of 
     for (int id : {1, 2}) w.partition(id).setSettings(compacted);
     co_await w.sleep(90s);
     for (int id : {1, 2}) CHECK(w.content(id) == "1-1@1 2-2@1 3-3@1");
+  });
+}
+
+TEST_CASE("An idle follower takes the leader's log start from the response that confirms its last batch") {
+  withReplicas(3, [](ReplicaWorld& w) -> Co<void> {
+    w.produce(1, 5);
+    co_await w.sleep(100ms);
+    w.lead(1, {1, 2, 3});  // a start doubts a last batch that begins an epoch
+    w.produce(1, 5);
+    co_await w.sleep(100ms);
+    w.kill(3);
+    w.setIsr({1, 2});
+    CHECK((co_await w.partition(1).deleteRecords(Offset(3))).has_value());
+    w.isolate(3);
+    w.start(3);
+    co_await w.opened();
+    REQUIRE(w.log(3).unconfirmedBatch().has_value());
+    w.heal();
+    CHECK(co_await w.within(10s, [&] { return w.isr() == "1 2 3"; }));
+    CHECK(w.content(3) == w.content(1));
   });
 }
 
