@@ -129,12 +129,11 @@ IndexCounts complete(FileSystem& system, const std::string& directory, const Seg
     if (problem.empty()) problem = "the time index is short";
     return complete(system, directory, facts, intervalBytes, {}, std::move(onDisk), std::move(problem));
   }
-  if (walk.broken()) {
+  if (walk.broken())
     problem += fmt::format("{}no batch header at {}, entries end there", problem.empty() ? "" : "; ", walk.position());
-    // What the closing entry said of the batches behind cannot be checked; it is kept, for look-ups by time need it.
-    if (closing.timestamp > builder.maxTimestamp())
-      builder.resume(closing.timestamp, closing.offset, lastTime.timestamp, 0);
-  }
+  // Only damage hides the batch of the closing entry. Retention and look-ups by time still need its timestamp.
+  if (closing.timestamp > builder.maxTimestamp())
+    builder.resume(closing.timestamp, closing.offset, lastTime.timestamp, 0);
   if (builder.close()) kept.times.push_back(builder.timeEntry());
 
   IndexCounts counts{kept.offsets.size(), kept.times.size(), builder.maxTimestamp(), builder.maxTimestampOffset(), {}};

@@ -167,6 +167,21 @@ TEST_CASE("the tail that is cut is kept beside the log, without the zeros of pre
   CHECK(keepCutTail(*d.system, d.path(), d.base, size, Offset(105)) == "");
 }
 
+TEST_CASE("a damaged header does not lower the largest timestamp that the time index has") {
+  Directory directory;
+  directory.add(1);
+  directory.write();
+  std::string problem;
+  const SegmentFacts facts = inspectSegment(*directory.system, directory.path(), directory.base, &problem);
+  REQUIRE(rebuildIndexes(*directory.system, directory.path(), facts, 4096).maxTimestamp > WallMs(0));
+
+  std::ranges::fill(MutableBytes(directory.log).subspan(record::Layout::kMaxTimestamp, 8), 0);
+  directory.write();
+  const IndexCounts checked = checkIndexes(*directory.system, directory.path(), facts, 4096);
+  CHECK(checked.hadMismatch);
+  CHECK(checked.maxTimestamp == facts.maxTimestamp);
+}
+
 TEST_CASE("indexes rebuilt from Kafka's logs are Kafka's indexes, byte for byte") {
   struct Case {
     const char* fixture;
