@@ -6,6 +6,7 @@
 #include "controller/minimum_level.h"
 #include "controller/outage.h"
 #include "security/tls_ports.h"
+#include "storage/identity_file.h"
 
 namespace mq::broker {
 namespace {
@@ -147,6 +148,7 @@ class MetadataModule final : public Module {
 
   Co<void> awaitLevel(controller::LowLevelNode low) {
     {
+      const auto lock = storage::IdentityFile(node_.first.files(), node_.options.dataDirectory).lockDirectory();
       Neighbours neighbours(node_.first, identity({}));
       neighbours.serveStatus(kj::mv(socket_), low.status);
       co_await controller::awaitMinimumLevel(node_.first, neighbours, low);

@@ -414,15 +414,10 @@ class Controller::Impl final : public StateMachine {
 
   // Until everything that was committed when we came is applied here.
   Co<void> catchUp() {
-    Instant warnAt = shard_.now();
     while (!local_.isSuperseded()) {
       auto answer = co_await router_.ask(DescribeQuorumRequest(), 5s * shard_.timeoutFactor());
       // This node is new, or a node of an older release has won the election after awaitMinimumLevel().
-      if (answer && peers_ && !local_.image()->clusterId().isZero() && isBelowMinimumLevel(*local_.image())) {
-        if (shard_.now() >= warnAt) {
-          warnOfLowLevel(shard_.log(), options_.node);
-          warnAt = shard_.now() + kWarnOfLevelEvery;
-        }
+      if (answer && warnIfLevelIsLow()) {
         co_await shard_.after(kJoinEvery / 5);
         continue;
       }
@@ -436,6 +431,16 @@ class Controller::Impl final : public StateMachine {
     }
   }
 
+  // A controller of 0.9.0 can also lower the level while this node runs.
+  bool warnIfLevelIsLow() {
+    if (!peers_ || local_.image()->clusterId().isZero() || !isBelowMinimumLevel(*local_.image())) return false;
+    if (shard_.now() >= warnOfLevelAt_) {
+      warnOfLowLevel(shard_.log(), options_.node);
+      warnOfLevelAt_ = shard_.now() + kWarnOfLevelEvery;
+    }
+    return true;
+  }
+
   // A node without peers records nothing, unless it once had some.
   bool lacksOwnSettings() const {
     if (!peers_ && nodesWithRecordedSettings(*local_.image()).empty()) return false;
@@ -444,6 +449,7 @@ class Controller::Impl final : public StateMachine {
 
   Co<void> keepSettingsRecorded() {
     while (!local_.isStopping() && !local_.hasFailed()) {
+      warnIfLevelIsLow();
       if (lacksOwnSettings()) std::ignore = co_await router_.ask(local_.ownSettings(), 5s);
       co_await nextTick(shard_, kJoinEvery);
     }
@@ -542,6 +548,7 @@ class Controller::Impl final : public StateMachine {
   int64_t startTerm_ = 0;
   NodeId contact_ = kNoNode;  // a node of the quorum that the settings may not list
   StaleLeaders staleLeaders_;
+  Instant warnOfLevelAt_;
   bool isStarted_ = false;
   LocalReplica local_;
   ActiveController active_;

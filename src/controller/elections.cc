@@ -236,9 +236,17 @@ std::vector<metadata::Record> Elections::change(const std::set<TopicIdPartition>
   return std::move(changes).take();
 }
 
+// The rest of the entry still commits, and may register a broker that has lost its log.
+static Partition awaitingComparison(Partition partition) {
+  if (partition.leader != kNoNode) Elections::setLeader(partition, kNoNode);
+  for (const NodeId node : candidatesOf(partition)) partition.unverified.lowerTrust(node, metadata::Trust::unverified);
+  return partition;
+}
+
 void PartitionChanges::add(const metadata::Topic& topic, int32_t index, Partition next, bool always) {
   const Partition& now = *topic.partition(index);
-  if ((next == now && !always) || !checkChange(topic, index, next)) return;
+  if (next != now && !checkChange(topic, index, next)) next = awaitingComparison(now);
+  if (next == now && !always) return;
   next.partitionEpoch = now.partitionEpoch + 1;
   // A replica that goes deletes its log: should it be added again, nothing may count that it said before.
   const bool losesReplica = std::ranges::any_of(now.replicas, [&](NodeId node) { return !has(next.replicas, node); });

@@ -91,7 +91,8 @@ class Elections {
 class PartitionChanges {
  public:
   // In the order of topics, then partitions. Nothing happens when `next` is the present state, unless it is `always` to
-  // get a new partition epoch. A change that breaks an invariant is left out.
+  // get a new partition epoch. In place of a change that breaks an invariant, the partition loses its leader until its
+  // logs are compared.
   void add(const metadata::Topic& topic, int32_t index, metadata::Partition next, bool always = false);
   std::vector<metadata::Record> take() && { return std::move(records_); }
 

@@ -35,6 +35,25 @@ Co<bool> hasMinimumLevel(Peers& peers, NodeId controller) {
   co_return response.has_value();
 }
 
+bool isMajorityWith(NodeId self, const std::vector<NodeId>& voters, const std::vector<NodeStatus>& reached) {
+  const auto responds = [&](NodeId voter) {
+    return voter == self ||
+           std::ranges::any_of(reached, [&](const auto& status) { return status.replica.id == voter; });
+  };
+  return std::ranges::count(voters, self) > 0 && 2 * std::ranges::count_if(voters, responds) > std::ssize(voters);
+}
+
+// Another node may know of voters that this one's log does not name yet.
+bool canElect(const LowLevelNode& node, const std::vector<NodeStatus>& reached) {
+  const NodeId self = node.status.replica.id;
+  return isMajorityWith(self, node.voters, reached) || std::ranges::any_of(reached, [&](const NodeStatus& status) {
+           std::vector<NodeId> voters;
+           for (const raft::Member& member : status.members.members)
+             if (member.isVoter) voters.push_back(member.replica.id);
+           return isMajorityWith(self, voters, reached);
+         });
+}
+
 }  // namespace
 
 bool isBelowMinimumLevel(const metadata::Image& image) {
@@ -43,8 +62,8 @@ bool isBelowMinimumLevel(const metadata::Image& image) {
 
 void warnOfLowLevel(Logger& log, NodeId self) {
   log.warning("level-awaited",
-              "node {0} waits until {1} is at least {2}. Under a controller of an older release, run: mq cluster "
-              "finalize {1}={2}",
+              "node {0} needs {1} {2}, and the active controller runs below it. Upgrade the controllers, or run: mq "
+              "cluster finalize {1}={2}",
               self, metadata::kClusterVersion, metadata::kClusterVersionMin);
 }
 
@@ -59,7 +78,7 @@ std::optional<LowLevelNode> findLowLevel(Shard& shard, const ControllerOptions& 
   for (const auto& [id, broker] : image->brokers())
     if (!broker->peer.host.empty()) node.others.emplace(id, broker->peer);
   node.others.erase(options.node);
-  node.isOnlyVoter = image->voters().size() == 1 && image->voters().front().id == options.node;
+  for (const metadata::Voter& voter : image->voters()) node.voters.push_back(voter.id);
   return node;
 } catch (const kj::Exception&) {
   return std::nullopt;
@@ -78,10 +97,11 @@ Co<void> awaitMinimumLevel(Shard& shard, Peers& peers, LowLevelNode node) {
     if (active != reached.end()) {
       const bool isRaised = co_await hasMinimumLevel(peers, active->leader);
       if (isRaised) co_return;
-    } else if (node.isOnlyVoter ? tooOld == node.others.end() : !reached.empty() && shard.now() >= joinAt) {
-      co_return;
     }
-    if (active != reached.end() || reached.empty()) joinAt = shard.now() + kOthersElectWithin;
+    if (active != reached.end() || tooOld != node.others.end() || !canElect(node, reached))
+      joinAt = shard.now() + kOthersElectWithin;
+    else if (node.voters.size() == 1 || shard.now() >= joinAt)
+      co_return;
 
     if (shard.now() >= remindAt) {
       remindAt = shard.now() + kRemindEvery;

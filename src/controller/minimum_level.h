@@ -1,5 +1,5 @@
 // The wait of a node whose stored metadata is below the minimum of cluster.version. It precedes the opening of the data
-// directory and writes nothing, so the operator can still go back to the former release.
+// directory and changes nothing, so the operator can still go back to the former release.
 #pragma once
 #include "controller/controller.h"
 
@@ -11,15 +11,15 @@ void warnOfLowLevel(Logger& log, NodeId self);
 struct LowLevelNode {
   NodeStatus status;  // `mq cluster finalize` needs that of every node
   std::map<NodeId, Address> others;
-  bool isOnlyVoter = false;
+  std::vector<NodeId> voters = {};
 };
 
 // Only reads the metadata log. Nullopt: its level is high enough, or there is no readable log of a cluster; the start
 // then reports what is wrong with it.
 std::optional<LowLevelNode> findLowLevel(Shard& shard, const ControllerOptions& options);
 
-// Ends when the active controller has the level, or when there is none and this node can help to elect one. A
-// controller of this release raises the level itself.
+// Ends when the active controller has the level, or when there is none and this node's vote can elect one.
+// A controller of this release raises the level itself. No node of a refused release may run then.
 Co<void> awaitMinimumLevel(Shard& shard, Peers& peers, LowLevelNode node);
 
 }  // namespace mq::controller

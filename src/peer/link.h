@@ -91,7 +91,6 @@ class Link {
   // Asks the controller there. Never rejected: notController when it is away or does not know such a request (nothing
   // was done), invalidRequest when it is larger than a message may be, requestTimedOut when the connection or the
   // patience ended before the answer (what was asked may still come to be).
-  // A node that does not know tickets refuses one with unsupportedVersion.
   kj::Promise<Result<controller::Answered>> ask(const controller::Request& request, Duration limit,
                                                 controller::SignedTicket ticket = {});
   // Never rejected: see Method::lost.

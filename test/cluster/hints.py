@@ -13,7 +13,7 @@ HELP_FILES = {"help_topics.cc", "help_text.cc", "manual.cc", "reference.cc"}
 NO_HINT = r"mq \{\} with|.*support mq tier|.*mq tier (restore needs|recall sets)|.*check fails|.*not an mq|.*this mq|.*that mq did|"
 NO_HINT += r"journalctl|.*usage: mq|(\{\}, )?mq \{\}(\n| as kcat| \{\}$|$)|mq (profile use|group kick)$|.*for one broker .*\(mq"
 NO_HINT += r"|# For mq apply"
-NO_HINT += r"|.*Under a controller of an older release"  # released/upgrade_test.py runs this one
+NO_HINT += r"|.*and the active controller runs below it"  # released/upgrade_test.py runs this one
 NO_HINT += r"|The mq version of|.*or filter with mq consume$"
 
 

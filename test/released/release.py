@@ -39,7 +39,8 @@ def running(directory, count):
 
 
 def files_of(node):
-    return {path: (path.stat().st_mtime_ns, path.is_file() and path.read_bytes()) for path in node.data.rglob("*")}
+    """The lock file only names the last process."""
+    return {path: (path.stat().st_mtime_ns, path.is_file() and path.read_bytes()) for path in node.data.rglob("*") if path.name != ".lock"}
 
 
 def output(node, command):

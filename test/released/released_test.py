@@ -48,12 +48,14 @@ def test_three_nodes_open_their_data():
             node.mq("topic", "verify", "trimmed")
 
 
-def test_a_node_of_a_low_level_writes_nothing_until_others_respond(tmp_path):
+def test_a_node_of_a_low_level_writes_nothing_while_it_cannot_elect_a_controller(tmp_path):
     shutil.unpack_archive(pathlib.Path(__file__).parent / "f2527b9/nodes-3.tar.xz", tmp_path)
     with release.cluster_in(tmp_path, 3, start=False) as cluster:
         node = cluster[1]
         before = release.files_of(node)
         node.spawn()
         assert eventually(lambda: "quorum-awaited" in node.log()), node.log()
+        refused = node.mq("cluster", "recover", str(node.data), "--yes", check=False)
+        assert refused.returncode != 0 and "in use" in refused.stderr, refused
         assert release.files_of(node) == before
         assert node.stop() == 0 and release.files_of(node) == before

@@ -143,6 +143,23 @@ def test_a_release_that_is_too_old_is_refused_until_all_nodes_stop():
         check(cluster, "t", count)
 
 
+def test_brokers_without_a_controller_do_not_end_each_others_wait():
+    binary = str(built(LAST))
+    with Quorum(1, brokers=2, prepare=lambda _, node: setattr(node, "binary", binary)) as cluster:
+        lower_level(cluster, 4)
+        stop_all(cluster)
+        before = {number: files_of(cluster[number]) for number in (2, 3)}
+        for node in cluster.nodes.values():
+            node.binary = MQ
+        for node in [cluster[2].spawn(), cluster[3].spawn()]:
+            await_line(node, "(?s)quorum-awaited.*quorum-awaited")
+        assert {number: files_of(cluster[number]) for number in before} == before
+        cluster[1].start()
+        for number in before:
+            cluster[number].ready()
+        assert level_of(cluster) == 5
+
+
 def test_the_only_voter_waits_beside_a_broker_that_is_too_old():
     binary = str(built(TOO_OLD))
     with Quorum(1, prepare=lambda _, node: setattr(node, "binary", binary)) as cluster:

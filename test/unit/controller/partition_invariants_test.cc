@@ -44,7 +44,7 @@ TEST_CASE("partition invariants: each one can break") {
   }
 }
 
-TEST_CASE("partition invariants: with a log, only the change that breaks one is left out") {
+TEST_CASE("partition invariants: with a log, a change that breaks one ends the leader instead") {
   InvariantLog log;
   metadata::Partition broken = soundPartition(), moved = soundPartition();
   broken.leader = NodeId(3);
@@ -58,8 +58,12 @@ TEST_CASE("partition invariants: with a log, only the change that breaks one is 
   changes.add(topic, 2, broken, true);  // it was broken before
   const std::vector<metadata::Record> records = std::move(changes).take();
   REQUIRE(records.size() == 1);
-  CHECK(std::get<metadata::PartitionsRecord>(records[0]).first == 1);
-  CHECK(std::get<metadata::PartitionsRecord>(records[0]).partitions.size() == 2);
+  const auto& written = std::get<metadata::PartitionsRecord>(records[0]).partitions;
+  REQUIRE(written.size() == 3);
+  CHECK(written[0].leader == -1);
+  CHECK(written[0].unverified == std::vector{1, 2});
+  CHECK(written[1].leader == 2);
+  CHECK(written[2].leader == 3);
   REQUIRE(log.lines.size() == 1);
   CHECK(log.lines[0].contains("t-0"));
 }
