@@ -64,7 +64,7 @@ export function partitionColumns(topic, rows) {
     minor(figure("Epoch", "epoch")),
     minor(sortable(figure("Start", "start"))),
     minor(sortable(figure("End", "end"))),
-    minor(sortable(column("Records", ({ records }) => html`${count(records)} <${Meter} share=${records / most} />`, "number"), "records")),
+    minor(sortable(column("Offsets", ({ records }) => html`${count(records)} <${Meter} share=${records / most} />`, "number"), "records")),
     sortable(figure("Size", "bytes", bytes)),
   ];
 }

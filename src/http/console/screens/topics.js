@@ -78,7 +78,7 @@ const COLUMNS = [
   column("Replicas", (topic) => html`<${TopicHealth} topic=${topic} />`),
   minor(sortable(figure("Partitions", "partitions"))),
   minor(sortable(figure("Replication", "replication_factor"))),
-  sortable(figure("Records", "records")),
+  sortable(figure("Offsets", "records")),
   minor(sortable(figure("Local size", "bytes", bytes))),
   minor(sortable(column("Tiered size", tieredSizeOf, "number"), "tiered_bytes")),
   sortable(column("Lag", lagOf, "number"), "lag"),
