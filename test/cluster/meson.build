@@ -21,6 +21,7 @@ cluster_threads = cluster_quick + ['shards', 'journal', 'replicas', 'share', 'ti
 foreach file : cluster_files
   name = file.replace('_test.py', '')
   suites = ['cluster'] + (name in cluster_quick ? ['quick'] : []) + (name in cluster_threads ? ['threads'] : [])
+  suites += name == 'console_types' ? ['quick', 'generated'] : []  # `./dev test --update` runs that suite
   test('cluster ' + name, python, args: files('run.py', file), suite: suites,
     env: cluster_env, depends: cluster_depends, timeout: 600, is_parallel: name not in cluster_alone,
     priority: name in cluster_alone ? -2 : -1)

@@ -132,6 +132,15 @@ def test_eslint_finds_an_undefined_name():
     expect_found("src/a.js", "console.log(1);\n", "console.log(missing);\n", "no-undef")
 
 
+def test_tsc_finds_a_wrong_field_of_the_api():
+    code = '/** @param {Api.Item<"GET /links">} link */\nexport const f = (link) => link.%s;\n'
+    with project() as tree:
+        for name in ("lib/routes.d.ts", "lib/route_parts.d.ts"):
+            tree.write(lint.CONSOLE / name, (lint.ROOT / lint.CONSOLE / name).read_text())
+        tree.write(lint.CONSOLE / "a.js", code % "problem")
+        assert "'problem' does not exist on type 'Link'" in tree.problems()
+
+
 def test_tsc_finds_a_wrong_argument_for_a_library_of_the_console():
     code = 'import { createScanner } from "jsonc-parser";\ncreateScanner(%s);\n'
     expect_found(str(lint.CONSOLE / "a.js"), code % '"1"', code % "1", "TS2345")

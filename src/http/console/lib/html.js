@@ -2,7 +2,8 @@
 import htm from "htm";
 import { h } from "preact";
 
-/** @typedef {import("preact").ComponentChildren} Content */
+/** @typedef {import("preact").VNode | string | number | boolean | null | undefined} Piece An object of the API would show as nothing. */
+/** @typedef {Piece | (Piece | Piece[])[]} Content */
 
 /** @type {(strings: TemplateStringsArray, ...values: unknown[]) => import("preact").VNode} */
 export const html = /** @type {any} */ (htm).bind(h);

@@ -24,6 +24,7 @@ export function DiskUse({ free, total }) {
   </div>`;
 }
 
+/** @type {import("../ui/table.js").Column<Api.DiskForecast>[]} */
 const COLUMNS = [
   column("Broker", ({ broker, path }) => html`<${Broker} id=${broker} />${path && html` <${Muted}>${path}<//>`}`),
   column("Space", (disk) => html`<${DiskUse} free=${disk.free_bytes} total=${disk.total_bytes} />`, "wide"),
@@ -32,7 +33,7 @@ const COLUMNS = [
   column("Full in", ({ days_left }) => html`<span class="toned ${urgency(days_left) || ""}">${timeLeft(days_left)}</span>`, "number"),
 ];
 
-/** @param {{forecast: import("../lib/query.js").Query}} props */
+/** @param {{forecast: import("../lib/query.js").Query<Api.Result<"GET /cluster/disk-forecast">>}} props */
 export const Disks = ({ forecast }) =>
   html`<${Card} title="Disks" note="at the present growth, with retention">
     <${Loaded} query=${forecast}>

@@ -48,12 +48,13 @@ export const EVENT_KINDS = {
 /** @param {{kind: string}} props */
 export const EventKind = ({ kind }) => html`<${Status} tone=${EVENT_KINDS[kind] ?? "plain"}>${kind}<//>`;
 
+/** @type {import("../ui/table.js").Column<Api.Event>[]} */
 const COLUMNS = [
   column("Time", ({ time_ms }) => html`<${Time} ms=${time_ms} />`),
   minor(column("Event", ({ kind }) => html`<${EventKind} kind=${kind} />`)),
   column("Summary", (event) => html`<${EventSummary} key=${event.time_ms} event=${event} />`, "wide"),
 ];
 
-/** @param {{fields?: import("../lib/api.js").Fields, limit?: number}} props */
+/** @param {{fields?: Api.Arguments<"GET /events">, limit?: number}} props */
 export const EventList = ({ fields, limit }) =>
   html`<${List} route="GET /events" fields=${fields} limit=${limit} columns=${COLUMNS} empty="No events" />`;

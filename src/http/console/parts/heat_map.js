@@ -17,8 +17,6 @@ import { TimeAxis } from "../ui/timeline.js";
 import { useWindow, WindowSwitch } from "../ui/window.js";
 import { SAMPLE_MS, SAMPLE_WINDOWS } from "./traffic.js";
 
-/** @typedef {import("../lib/api.js").Fields} Fields */
-
 const LEVELS = 8; // of style/maps.css, beside the level 0 for no traffic
 const HOT_FACTOR = 25; // the usual partition then has the level 2
 // The scale ends no lower than `hot`, so that little traffic is never red.
@@ -29,7 +27,7 @@ const MEASURES = {
 };
 const MEASURE_LABELS = Object.fromEntries(Object.entries(MEASURES).map(([key, { label }]) => [key, label]));
 
-/** @param {Fields} row */
+/** @param {Api.HeatRow} row */
 const nameOf = ({ topic, partition }) => `${topic}:${partition}`;
 
 /** @param {number[][]} rows The median of the partitions' mean rates while they have traffic. */
@@ -54,7 +52,7 @@ function Cells({ values, most, describe }) {
   </span>`;
 }
 
-/** @param {{map: Fields, measure: (typeof MEASURES)["in"], chosen: string}} props */
+/** @param {{map: Api.Result<"GET /cluster/heat-map">, measure: (typeof MEASURES)["in"], chosen: string}} props */
 function Grid({ map: { items, times_ms, step_ms, complete_since_ms, unavailable_brokers }, measure: { field, format, hot }, chosen }) {
   useStore(zone);
   const rates = items.map((row) => row[field]);
@@ -71,7 +69,7 @@ function Grid({ map: { items, times_ms, step_ms, complete_since_ms, unavailable_
         <span class="now">${now}</span>
       </button>`;
     })}
-    <${TimeAxis} from=${times_ms[0]} to=${times_ms.at(-1) + step_ms} />
+    <${TimeAxis} from=${times_ms[0]} to=${times_ms[times_ms.length - 1] + step_ms} />
     <div class="scale muted">
       unknown <i class="level-unknown" />
       0 ${Array.from({ length: LEVELS + 1 }, (_, level) => html`<i class="level-${level}" />`)} ${format(most)}
@@ -79,7 +77,7 @@ function Grid({ map: { items, times_ms, step_ms, complete_since_ms, unavailable_
   </div>`;
 }
 
-/** @type {(topic: string, use: Fields) => string | undefined} The link to a key's records, if a search can name the key. */
+/** @type {(topic: string, use: Api.KeyUse) => string | undefined} The link to a key's records, if a search can name the key. */
 const searchLink = (topic, { key, key_bytes, partition }) =>
   typeof key === "string" && key_bytes <= 256
     ? link(["topics", topic, "messages"], {

@@ -13,7 +13,6 @@ import { Timeline, TIMELINE_WINDOWS } from "../ui/timeline.js";
 import { useWindow, WindowSwitch } from "../ui/window.js";
 import { EventKind } from "./events.js";
 
-/** @typedef {import("../lib/api.js").Fields} Fields */
 /** @typedef {import("../ui/timeline.js").Lane} Lane */
 
 const PARTITIONS_MAX = 8;
@@ -22,7 +21,7 @@ const isAddition = (change) => change.kind === "isr-expanded" && change.reason =
 
 /**
  * One bar for each period between two changes.
- * @param {Fields[]} changes oldest first
+ * @param {Api.TimelineChange[]} changes oldest first
  * @param {(index: number) => string} kindBefore the state before a change; that of the index changes.length is the present one
  */
 const barsOf = (changes, kindBefore) =>
@@ -35,7 +34,7 @@ const barsOf = (changes, kindBefore) =>
 
 /**
  * A broker is out of sync from the first of its departures until the last of its returns. A new replica has not failed before it joins.
- * @param {Fields[]} changes oldest first
+ * @param {Api.TimelineChange[]} changes oldest first
  * @param {number} broker
  * @param {boolean} isOutNow
  */
@@ -45,7 +44,7 @@ function syncBars(changes, broker, isOutNow) {
   return barsOf(own, (index) => (isOut(index) ? "bad" : "in-sync"));
 }
 
-/** @type {(changes: Fields[], broker: number, row: Fields) => Lane["bars"]} The lane of a new replica begins when it has caught up. */
+/** @type {(changes: Api.TimelineChange[], broker: number, row: Api.Partition) => Lane["bars"]} The lane of a new replica begins when it has caught up. */
 function replicaBars(changes, broker, { in_sync, adding }) {
   if (adding.includes(broker) && !in_sync.includes(broker)) return [];
   const since = changes.findLast((change) => isAddition(change) && change.broker === broker)?.time_ms ?? -Infinity;
@@ -53,7 +52,7 @@ function replicaBars(changes, broker, { in_sync, adding }) {
   return syncBars(later, broker, !in_sync.includes(broker)).map((bar) => ({ ...bar, from: Math.max(bar.from, since) }));
 }
 
-/** @type {(changes: Fields[], brokers: Fields[]) => Lane[]} */
+/** @type {(changes: Api.TimelineChange[], brokers: Api.Broker[]) => Lane[]} */
 const brokerLanes = (changes, brokers) =>
   brokers.map(({ id, replicas_out_of_sync, replicas_adding }) => ({
     label: html`<a href=${link(["brokers", id])}>Broker ${id}</a>`,
@@ -63,7 +62,7 @@ const brokerLanes = (changes, brokers) =>
 /** @type {(leader: number | null | undefined, broker: number) => string} The ISR of an offline partition keeps its last member. */
 const roleUnder = (leader, broker) => ((leader ?? -1) < 0 ? "bad" : leader === broker ? "leader" : "");
 
-/** @type {(changes: Fields[], row: Fields) => Lane[]} */
+/** @type {(changes: Api.TimelineChange[], row: Api.Partition) => Lane[]} */
 function replicaLanes(changes, row) {
   const { partition, leader, replicas } = row;
   const own = changes.filter((change) => change.topics[0]?.partitions.includes(partition));
@@ -80,6 +79,7 @@ function replicaLanes(changes, row) {
   }));
 }
 
+/** @type {import("../ui/table.js").Column<Api.TimelineChange>[]} */
 const COLUMNS = [
   column("Time", ({ time_ms }) => html`<${Time} ms=${time_ms} />`),
   column("Change", ({ kind }) => html`<${EventKind} kind=${kind} />`),
@@ -89,7 +89,7 @@ const COLUMNS = [
 
 /**
  * With a topic, it has a lane for each replica of the partitions that changed. Without, it has one for each broker.
- * @param {{topic?: string, partition?: number, rows: Fields[]}} props rows: the partitions or the brokers as they are now
+ * @param {{topic?: string, partition?: number, rows: any[]}} props rows: the partitions or the brokers as they are now
  */
 export function IsrTimeline({ topic, partition, rows }) {
   const fields = { topic, partition };

@@ -8,42 +8,41 @@ import { Card } from "../ui/layout.js";
 import { Loaded } from "../ui/states.js";
 import { column, minor, Table } from "../ui/table.js";
 
-/** @typedef {import("../lib/api.js").Fields} Fields */
-
-/** @type {(row: Fields, amount: number) => string} */
+/** @type {(row: Api.Resource, amount: number) => string} */
 const amountOf = ({ unit }, amount) => (unit === "bytes" ? bytes : count)(amount);
 
-/** @param {Fields} row */
+/** @param {Api.Resource} row */
 const alarmOf = (row) => row.severity !== "info" && toneOf(row);
 
-/** @param {Fields} row Without a limit, its use. */
+/** @param {Api.Resource} row Without a limit, its use. */
 const fullness = ({ used, limit }) => used / (limit || 1);
 
-/** @param {Fields} row */
+/** @param {Api.Resource} row */
 const holdersOf = (row) =>
   row.holders.map(({ holder, amount }) =>
     html`<div class="remark"><bdi>${holder}</bdi> <${Muted}>holds ${amountOf(row, amount)}<//></div>`);
 
-/** @param {Fields} row */
+/** @param {Api.Resource} row */
 function trendOf(row) {
   const { unit, growth_per_second, left_ms } = row;
   return html`${growth_per_second !== null && html`<div>+${(unit === "bytes" ? bytes : compact)(growth_per_second * 60)}/min</div>`}
     ${left_ms !== null && html`<div class="toned ${alarmOf(row) || ""}">Full in ${duration(left_ms)}</div>`}`;
 }
 
-/** @param {Fields} row */
+/** @param {Api.Resource} row */
 const nameOf = (row) =>
   html`<div class="row">
       <span class="name">${row.resource}${row.path && ` ${row.path}`}</span>${alarmOf(row) && html`<${Badge} tone=${alarmOf(row)}>${row.severity}<//>`}
     </div>
     <div class="instead-of-minor">${holdersOf(row)[0]}</div>`;
 
-/** @param {Fields} row */
+/** @param {Api.Resource} row */
 const usageOf = (row) =>
   html`<div>${amountOf(row, row.used)} <${Muted}>${row.limit === null ? "(no limit)" : `of ${amountOf(row, row.limit)}`}<//></div>
     ${row.limit !== null && html`<${Meter} share=${fullness(row)} tone=${alarmOf(row)} />`}
     <div class="instead-of-minor">${trendOf(row)}</div>`;
 
+/** @type {import("../ui/table.js").Column<Api.Resource>[]} */
 const COLUMNS = [
   column("Resource", nameOf, "wide"),
   column("Broker", ({ broker }) => html`<${Broker} id=${broker} />`),
@@ -52,7 +51,7 @@ const COLUMNS = [
   minor(column("Largest parts", holdersOf, "wide")),
 ];
 
-/** @param {Fields[]} items Returns every problem and warning, and then the fullest broker of each other resource. */
+/** @param {Api.Resource[]} items Returns every problem and warning, and then the fullest broker of each other resource. */
 function rowsOf(items) {
   const concerns = concernsOf(items);
   const fullest = items.toSorted((a, b) => fullness(b) - fullness(a));

@@ -8,7 +8,7 @@ import { Prose } from "../ui/prose.js";
 import { Loaded } from "../ui/states.js";
 import { column, figure, Pager, Table } from "../ui/table.js";
 
-/** @typedef {import("../lib/api.js").Fields} Fields */
+/** @typedef {Api.Segment & {isDue: boolean}} Segment */
 
 const PAGE_SEGMENTS = 300;
 const PLACES = { local: "Local", both: "Local and remote", remote: "Remote" };
@@ -22,40 +22,43 @@ const LEGEND = {
   Damaged: "bad",
 };
 
-/** @param {Fields} map A segment is due if retention deletes it next and it is past the limit already. */
+/**
+ * A segment is due if retention deletes it next and it is past the limit already.
+ * @param {Api.Result<"GET /topics/{topic}/partitions/{partition}/segments">} map
+ */
 const segmentsOf = ({ items, retention, local_retention }) =>
   items.map((segment) => {
     const deletion = { records: retention, local_copy: local_retention }[segment.deleted_next];
     return { ...segment, isDue: ["due", "held"].includes(deletion?.state) };
   });
 
-/** @param {Fields} segment Its CSS classes. Each write defers the deletion of the active segment, so that is not marked as the next. */
+/** @param {Segment} segment Its CSS classes. Each write defers the deletion of the active segment, so that is not marked as the next. */
 function looksOf({ damaged, place, active, deleted_next, isDue }) {
   if (damaged) return ["bad"];
   if (isDue) return [`${deleted_next}-due`];
   return deleted_next && !active ? [place, "next"] : [place];
 }
 
-/** @param {Fields[]} segments */
+/** @param {Segment[]} segments */
 function legendOf(segments) {
   const used = new Set(segments.flatMap(looksOf));
   return Object.fromEntries(Object.entries(LEGEND).filter(([, look]) => used.has(look)));
 }
 
-/** @param {Fields} segment */
+/** @param {Segment} segment */
 const offsetsOf = ({ start_offset, end_offset }) =>
   end_offset > start_offset ? `${count(start_offset)} to ${count(end_offset - 1)}` : "no records";
 
-/** @param {Fields} segment The tone of each word that applies. */
+/** @param {Segment} segment The tone of each word that applies. */
 const marksOf = ({ active, compacted, damaged, deleted_next, isDue }) =>
   [
     active && ["active", "good"],
     compacted && ["compacted", "plain"],
     damaged && ["damaged", "bad"],
     deleted_next && [deleted_next === "records" ? "deleted next" : "local copy deleted next", isDue ? "warn" : "plain"],
-  ].filter(Boolean);
+  ].filter((mark) => Array.isArray(mark));
 
-/** @param {{segments: Fields[]}} props The width of a block grows with its size. */
+/** @param {{segments: Segment[]}} props The width of a block grows with its size. */
 function Blocks({ segments }) {
   const total = sum(segments.map((segment) => segment.bytes)) || 1;
   const block = (segment) =>
@@ -68,6 +71,7 @@ function Blocks({ segments }) {
   </div>`;
 }
 
+/** @type {import("../ui/table.js").Column<Segment>[]} */
 const COLUMNS = [
   column("Offsets", offsetsOf),
   column("Place", ({ place }) => PLACES[place]),

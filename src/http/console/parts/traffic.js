@@ -25,7 +25,7 @@ const CHARTS = [
 export const useSamples = (broker) =>
   useQuery("GET /cluster/samples", { broker, window_ms: useWindow(SAMPLE_WINDOWS) }, { everyMs: SAMPLE_MS, keepsRows: true });
 
-/** @param {{samples: import("../lib/query.js").Query}} props */
+/** @param {{samples: import("../lib/query.js").Query<Api.Result<"GET /cluster/samples">>}} props */
 export function Traffic({ samples }) {
   const points = samples.data?.points;
   if (!points) return html`<${Card} title="Throughput and latency"><${Loaded} query=${samples} /><//>`;

@@ -17,7 +17,7 @@ import { Loaded } from "../ui/states.js";
 import { WindowSwitch } from "../ui/window.js";
 import { BrokerDisks } from "./broker_disks.js";
 
-/** @typedef {{broker: import("../lib/api.js").Fields}} Props */
+/** @typedef {{broker: Api.Broker}} Props */
 
 const TONES = { online: "good", stopping: "warn", down: "bad", unknown: "plain" };
 
@@ -36,7 +36,7 @@ const Summary = ({ broker }) => html`
   <${Stats}>
     <${Stat} label="Leads" note="Preferred for ${count(broker.preferred_leads)}">${count(broker.leads)}<//>
     <${Stat} label="Replicas">${count(broker.replicas)}<//>
-    <${Stat} label="Out of sync" tone=${outOfSyncOf(broker) > 0 && "bad"}>${count(outOfSyncOf(broker))}<//>
+    <${Stat} label="Out of sync" tone=${Boolean(outOfSyncOf(broker)) && "bad"}>${count(outOfSyncOf(broker))}<//>
     <${Stat} label="Logs" note=${broker.disk?.directory.replaceAll(",", ", ")}>${bytes(broker.disk?.size)}<//>
     <${Stat} label="Free space" note=${broker.disk && `of ${bytes(broker.disk.total)}`}>${bytes(broker.disk?.free)}<//>
   <//>
@@ -85,7 +85,7 @@ const Actions = ({ broker }) =>
 
 /** @param {{broker: string, tab: string}} props */
 export function BrokerPage({ broker: id, tab }) {
-  const query = useQuery("GET /brokers/{broker}", { broker: id });
+  const query = useQuery("GET /brokers/{broker}", { broker: /** @type {any} */ (id) }); // the broker refuses what is no number
   const current = Object.hasOwn(TABS, tab) ? tab : "summary";
   const broker = query.data;
   return html`<${Page} title="Broker ${id}" parents=${[["Brokers", ["brokers"]]]} command=${mq("broker describe", [id])}

@@ -10,7 +10,6 @@ import { Card } from "../ui/layout.js";
 import { Loaded } from "../ui/states.js";
 import { column, figure, List, minor, Table, tools } from "../ui/table.js";
 
-/** @typedef {import("../lib/api.js").Fields} Fields */
 /** @typedef {{broker: number, path?: string}} Target */
 
 const PREVIEW_ROWS = 100;
@@ -22,13 +21,13 @@ const REPLICA_COLUMNS = [
   column("To", (row) => (row.move ?? row).to, "wide"),
 ];
 
-/** @param {Fields} result */
+/** @param {{moves: Api.DiskMove[]}} result */
 const plannedMoves = ({ moves }) => html`<p>${counted(moves.length, "replica")} will move.</p>
   ${moves.length > 0 && html`<${Table} columns=${REPLICA_COLUMNS} rows=${moves.slice(0, PREVIEW_ROWS)} />`}`;
 
-/** @param {Fields} result */
+/** @param {{moves: Api.DiskMove[]}} result */
 function outcome({ moves }) {
-  const refused = moves.filter((/** @type {Fields} */ move) => move.refusal);
+  const refused = moves.filter((move) => move.refusal);
   return refused.length > 0
     ? `The broker refused ${refused.length} of ${counted(moves.length, "request")}: ${refused[0].refusal}`
     : `The broker accepted the change for ${counted(moves.length, "replica")}.`;
@@ -62,7 +61,7 @@ const Balance = (target) =>
 /** @param {Target} target */
 const Cancel = (target) => html`<${Action} ...${change("cancel", target)} title="Stop all moves?" verb="Stop" done=${outcome} />`;
 
-/** @param {Fields} result */
+/** @param {Api.Result<"POST /brokers/{broker}/disks/forget">} result */
 const lastCopies = ({ last_copies: lost }) =>
   lost.length === 0
     ? html`<p>Every partition on it has a complete copy on another broker.</p>`
@@ -76,7 +75,7 @@ const Forget = (target) =>
     <p>The broker never reads this disk again, and copies its replicas from their leaders.</p>
   <//>`;
 
-/** @param {Fields} disk Returns its dialogs by their labels. */
+/** @param {Api.LogDirectory} disk Returns its dialogs by their labels. */
 function dialogsOf({ state, cordoned, replicas, leaving }) {
   if (state === "online") return { ...((!cordoned || replicas > leaving) && { Drain }), ...(cordoned && { Resume }) };
   return state === "forgotten" ? {} : { Forget };
@@ -84,18 +83,19 @@ function dialogsOf({ state, cordoned, replicas, leaving }) {
 
 /**
  * @param {object} dialogs by label
- * @param {Fields} target
+ * @param {Target} target
  */
 const buttons = (dialogs, { broker, path }) =>
   Object.entries(dialogs).map(
     ([label, dialog]) => html`<${DialogButton} dialog=${html`<${dialog} broker=${broker} path=${path} />`}>${label}<//>`,
   );
 
-/** @param {Fields} disk */
+/** @param {Api.LogDirectory} disk */
 const diskState = ({ state, full, cordoned, metadata }) =>
   html`<div class="row"><${Status} tone=${state === "online" && !full ? "good" : "bad"}>${full ? "full" : state}<//>
     ${cordoned && html`<${Badge} tone="warn">cordoned<//>`}${metadata && html`<${Badge}>metadata<//>`}</div>`;
 
+/** @type {import("../ui/table.js").Column<Api.LogDirectory>[]} */
 const DISK_COLUMNS = [
   column("Path", ({ path }) => html`<span class="name">${path}</span>`, "wide"),
   column("State", diskState),
@@ -110,10 +110,10 @@ const MOVE_COLUMNS = [
   column("Progress", ({ move, size }) => move.reason ?? html`<${Meter} share=${size ? move.copied / size : 0} />`, "wide"),
 ];
 
-/** @param {{broker: Fields}} props */
+/** @param {{broker: Api.Broker}} props */
 export function BrokerDisks({ broker: { id: broker } }) {
   const query = useQuery("GET /disks", { broker });
-  const isSeveral = query.data?.items.length > 1;
+  const isSeveral = (query.data?.items.length ?? 0) > 1;
   const columns = isSeveral ? [...DISK_COLUMNS, DISK_TOOLS] : DISK_COLUMNS;
   return html`<${Card} title="Disks" actions=${isSeveral && buttons({ Balance }, { broker })}>
       <${Loaded} query=${query}>

@@ -11,10 +11,11 @@ import { Empty } from "../ui/states.js";
 import { column, figure, FilterBox, List, minor, sortable, useFilter } from "../ui/table.js";
 import { ClientMetrics, Subscriptions } from "./telemetry.js";
 
-/** @param {import("../lib/api.js").Fields} client */
+/** @param {Api.Client} client */
 const principalOf = ({ principal, hosts }) =>
   html`<a href=${link(["clients", principal])}>${principal}</a><div class="muted instead-of-minor">${hosts.join(", ")}</div>`;
 
+/** @type {import("../ui/table.js").Column<Api.Client>[]} */
 const COLUMNS = [
   sortable(column("Client id", ({ client_id }) => (client_id ? html`<${Name} to=${["clients", client_id]} />` : null), "wide"), "client_id"),
   sortable(column("Principal", principalOf, "wide"), "principal"),

@@ -9,6 +9,7 @@ import { EndSilenceButton, SilenceButton, silenceText } from "../ui/silences.js"
 import { Empty, Loaded } from "../ui/states.js";
 import { column, minor, Table, tools } from "../ui/table.js";
 
+/** @type {import("../ui/table.js").Column<Api.Silence>[]} */
 const COLUMNS = [
   column("Finding", silenceText, "wide"),
   minor(column("Set by", ({ principal }) => principal, "wide")),
