@@ -5,6 +5,9 @@
 
 namespace mq::api {
 
+inline constexpr Field kLocksOutResult =
+    field("locks_out", boolean(), "Whether the caller can no longer change users and ACLs afterwards.");
+
 // A refusal goes to the audit trail.
 inline Result<void> authorizeOnCluster(Call& call, admin::Operation operation) {
   return call.context.authorize(call.principal, security::onCluster(operation));

@@ -19,7 +19,9 @@ inline constexpr Field kChangedValueFields[] = {
     field("name", text(), "The setting, quota, partition or other value."),
     field("from", text().orNull(), "The former value. Null if it was not set; `(secret)` for a secret."),
     field("to", text().orNull(), "The new value, in the same form."),
-    optional("from_detail", text(), "Of an offset: its former leader epoch and metadata, or `share`."),
+    optional("from_detail", text(),
+             "Of an offset: its former leader epoch and metadata, or `share`. Of an ACL or a quota: the query that "
+             "finds it in its list."),
 };
 inline constexpr Field kEventChangeFields[] = {
     field("subject", text(), "What was changed, as KIND:NAME, or `cluster`."),

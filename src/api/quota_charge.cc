@@ -22,7 +22,9 @@ void recordDelay(admin::Context& context, const security::Principal& principal, 
                               security::quotaUserOf(*context.image().security().quotas, principal), kApiClientId);
   security::IncidentTally occurrence{.reason = quota ? quota->toString() : "", .longestDelay = delay};
   if (kind == security::QuotaKind::produce) occurrence.topics.emplace(topic);
-  context.audit().throttled(principal, keyOf(kind), std::move(occurrence));
+  security::Principal charged = principal;
+  charged.clientId = kApiClientId;
+  context.audit().throttled(charged, keyOf(kind), std::move(occurrence));
 }
 
 }  // namespace

@@ -14,6 +14,7 @@ std::span<const Route* const> routes() {
         // The cluster.
         clusterRoutes(),
         healthRoutes(),
+        nameRoutes(),
         brokerRoutes(),
         diskRoutes(),
         leaderRoutes(),

@@ -12,6 +12,7 @@
 #include "coordinator/expiry_listener.h"
 #include "link/cutover/jobs.h"
 #include "monitor/groups/group_watch.h"
+#include "security/onlooker.h"
 #include "security/refusal.h"
 
 namespace mq::api {
@@ -120,6 +121,9 @@ Co<Result<std::string>> Service::answerPeer(peer::ApiCall call) {
   }
   security::Principal principal{
       .name = std::move(call.principal), .host = std::move(call.host), .alias = std::move(call.principalAlias)};
+  // A peer does not name the client. It has checked the reads and writes of records itself, so the rest is inspection.
+  if (route->method == Method::get || (arguments->is_object() && arguments->value("dry_run", Json()) == true))
+    principal.clientId = security::kOnlookerClientId;
   Result<Json> result = co_await runHere(*route, std::move(principal), std::move(*arguments), {}, kCallTimeout);
   if (!result) co_return result.failure();
   co_return co_await textOffLoop(context_.shard(), std::move(*result));

@@ -5,6 +5,7 @@
 #include <map>
 
 #include <fmt/ranges.h>
+#include <kj/encoding.h>
 
 #include "base/escape.h"
 #include "base/url_secrets.h"
@@ -191,16 +192,29 @@ std::string aclWords(const metadata::Acl& acl) {
                      acl.pattern == metadata::AclPattern::prefixed ? "prefixed" : "literal");
 }
 
+std::string queryPart(std::string_view name, std::string_view value) {
+  return fmt::format("{}={}", name, kj::encodeUriComponent(kj::arrayPtr(value.data(), value.size())).cStr());
+}
+
+// As GET /acls takes it.
+std::string queryOfAcl(const metadata::Acl& acl) {
+  return fmt::format("permission={}&operation={}&resource_type={}&pattern_type={}&{}&{}&{}", nameOf(acl.permission),
+                     nameOf(acl.operation), nameOf(acl.resource), nameOf(acl.pattern),
+                     queryPart("resource_name", acl.name), queryPart("principal", acl.principal),
+                     queryPart("host", acl.host));
+}
+
 Change changeOfAcl(const metadata::Acl& acl, bool isAdded) {
   using enum metadata::AclResource;
   const std::string holder = "user:" + acl.principal.substr(acl.principal.find(':') + 1);
   const std::string rule = acl.toString();
   const std::string name = fmt::format("{}.{}@{}", acl.permission == metadata::AclPermission::allow ? "allow" : "deny",
                                        nameOf(acl.operation), acl.host);
-  Change change{.subject = holder,
-                .summary = fmt::format("ACL {}: {}", isAdded ? "added" : "removed", escapeText(rule)),
-                .values = {{name, valueText(isAdded ? nullptr : &rule), valueText(isAdded ? &rule : nullptr)}},
-                .affects = {holder}};
+  Change change{
+      .subject = holder,
+      .summary = fmt::format("ACL {}: {}", isAdded ? "added" : "removed", escapeText(rule)),
+      .values = {{name, valueText(isAdded ? nullptr : &rule), valueText(isAdded ? &rule : nullptr), queryOfAcl(acl)}},
+      .affects = {holder}};
   const std::string_view kind = acl.resource == topic             ? "topic"
                                 : acl.resource == group           ? "group"
                                 : acl.resource == transactionalId ? "transaction"
@@ -218,9 +232,11 @@ Change changeOfAcl(const metadata::Acl& acl, bool isAdded) {
 Change changeOfQuotas(const metadata::QuotaEntity& entity, const metadata::QuotaValues& before,
                       const metadata::QuotaValues& after) {
   Change change{.isSetting = true};
-  std::vector<std::string> names;
+  std::vector<std::string> names, query;
   std::string flags;
   for (const auto& [type, name] : entity) {
+    const std::string argument = type == "client-id" ? "client_id" : type;  // of GET /quotas
+    query.push_back(name ? queryPart(argument, *name) : queryPart("default_" + argument, "true"));
     change.subject = fmt::format("{}:{}", type == "client-id" ? "client" : type, name.value_or("*"));
     change.affects.push_back(change.subject);
     names.push_back(name ? fmt::format("{} {}", type, summarizedName(*name)) : "the default " + type);
@@ -228,7 +244,7 @@ Change changeOfQuotas(const metadata::QuotaEntity& entity, const metadata::Quota
   }
   std::string restored, deleted;
   forEachDifference(before, after, [&](const std::string& key, const double* was, const double* is) {
-    change.values.push_back({key, valueText(was), valueText(is)});
+    change.values.push_back({key, valueText(was), valueText(is), fmt::to_string(fmt::join(query, "&"))});
     if (was != nullptr)
       restored += fmt::format(" {}={}", key, *was);
     else

@@ -12,6 +12,7 @@
 #include "http/event_stream.h"
 #include "http/openapi.h"
 #include "http/routing.h"
+#include "security/onlooker.h"
 
 namespace mq::http {
 namespace {
@@ -168,7 +169,8 @@ ApiFront::Outcome ApiFront::serveRoute(Exchange& exchange, const api::Route& rou
   if (!caller) co_return std::unexpected(caller.error());
   if (!caller->isAdmitted && route.name != api::kSessionRoute) co_return std::unexpected(logins_.missingLogin());
 
-  caller->principal.clientId = api::kApiClientId;
+  const bool isConsole = exchange.request().header("x-requested-with") == security::kOnlookerClientId;
+  caller->principal.clientId = isConsole ? security::kOnlookerClientId : api::kApiClientId;
   Budget::Share slot(service->budgets().calls, caller->principal);
   if (caller->isAdmitted) {
     if (const Result<void> taken = slot.take(1); !taken) co_return std::unexpected(Problem(taken.failure()));

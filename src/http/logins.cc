@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <fmt/ranges.h>
+#include <kj/encoding.h>
 
 #include "admin/context.h"
 #include "base/saturating.h"
@@ -31,9 +32,16 @@ Claim claimOf(std::string_view authorization, const config::ApiLogins& rules) {
   if (scheme == "bearer" && rules.tokens) return {"Bearer", &*rules.tokens, std::nullopt, std::string(value)};
   if (scheme != "basic" || !rules.passwords) return {};
   const std::string pair = fromBase64(value).value_or("");
-  const size_t colon = pair.find(':');
+  // A name ends at the first colon, and none is empty. So a leading colon can announce a percent-encoded name.
+  const size_t colon = pair.find(':', 1);
   if (colon == std::string::npos) return {.scheme = "Basic"};
-  return {"Basic", &*rules.passwords, pair.substr(0, colon), pair.substr(colon + 1)};
+  std::string user = pair.substr(0, colon);
+  if (user.starts_with(':')) {
+    const auto bytes = kj::decodeBinaryUriComponent(kj::arrayPtr(pair.data() + 1, colon - 1));
+    if (bytes.hadErrors) return {.scheme = "Basic"};
+    user.assign(bytes.begin(), bytes.end());
+  }
+  return {"Basic", &*rules.passwords, std::move(user), pair.substr(colon + 1)};
 }
 
 // The user of the client's certificate on the first of the listeners that would accept it now.

@@ -2,6 +2,8 @@
 
 #include <array>
 
+#include "security/onlooker.h"
+
 namespace mq::security {
 
 namespace {
@@ -46,6 +48,7 @@ void AuditTrail::deniedInLogOnly(const Principal& principal, std::string_view op
 void AuditTrail::denied(const Principal& principal, std::string_view operation, std::string_view resource,
                         std::string_view reason) {
   deniedInLogOnly(principal, operation, resource, reason);
+  if (principal.clientId == kOnlookerClientId) return;
   incidents_.record(Incident::Kind::denied, principal, operation, resource, {.reason = std::string(reason)},
                     shard_.wallNow());
 }

@@ -87,6 +87,10 @@ Reply explainAtCoordinator(Call& call) {
   std::vector<NodeId> unavailable = group.history.unavailableBrokers;
   std::ranges::copy(group.view.reading.unavailableBrokers, std::back_inserter(unavailable));
   std::vector<Finding> findings = findingsOf(group);
+  const auto blocked = std::ranges::find(findings, "blocked-by-transaction", &Finding::cause);
+  for (const Finding& transaction : transactions.findings)
+    if (blocked != findings.end() && transaction.isConcern() == blocked->isConcern())
+      blocked->evidence.push_back(transaction.summary);
   explainExpiry(group, findings);
   co_return encoded(GroupAnswer{findings, unavailable, std::string(kafkaName(group.status().type)), clients, topics,
                                 group.topics(), hosts});

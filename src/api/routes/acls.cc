@@ -64,9 +64,11 @@ constexpr Field kAclProducerArgument =
 constexpr Field kAclConsumerArgument =
     optional("consumer", boolean(), "Read and Describe on the topics; Read on the groups.", "false");
 
-constexpr Field kListAclsArguments[] = {kPermissionFilter, kPrincipalFilter,    kHostFilter,
-                                        kOperationFilter,  kResourceTypeFilter, kResourceNameFilter,
-                                        kPatternFilter,    kLimitArgument,      kAfterArgument};
+constexpr Field kEveryUserFilter =
+    optional("every_user", boolean(), "With a principal: also the ACLs of User:*, which apply to it too.", "false");
+constexpr Field kListAclsArguments[] = {kPermissionFilter, kPrincipalFilter,    kEveryUserFilter,    kHostFilter,
+                                        kOperationFilter,  kResourceTypeFilter, kResourceNameFilter, kPatternFilter,
+                                        kLimitArgument,    kAfterArgument};
 constexpr Field kListAclsResult[] = {field("items", listOf(kAclType), "The ACLs, by resource."), kTotalResult,
                                      kNextResult};
 constexpr Field kAddAclsArguments[] = {
@@ -86,7 +88,19 @@ constexpr Field kAddAclsArguments[] = {
 constexpr Field kRemoveAclsArguments[] = {kPermissionFilter,   kPrincipalFilter,    kHostFilter,    kOperationFilter,
                                           kResourceTypeFilter, kResourceNameFilter, kPatternFilter, kDryRunArgument};
 constexpr Field kChangedAclsResult[] = {field("acls", listOf(kAclType), "The ACLs that were added or removed."),
-                                        kInputWarningsResult, kDryRunResult};
+                                        kLocksOutResult, kInputWarningsResult, kDryRunResult};
+constexpr Field kChangeAclsArguments[] = {
+    optional("add", listOf(kAclType, 0, 1000), "The ACLs to add, as a list shows them.", "[]"),
+    optional("remove", listOf(kAclType, 0, 1000), "The ACLs to remove after that.", "[]"),
+    kDryRunArgument,
+};
+constexpr Field kChangeAclsResult[] = {
+    field("added", listOf(kAclType), "Those that did not exist."),
+    field("removed", listOf(kAclType), "Those that existed."),
+    kLocksOutResult,
+    kInputWarningsResult,
+    kDryRunResult,
+};
 
 constexpr Field kCheckAclsArguments[] = {
     kAclPrincipalArgument,
@@ -113,6 +127,7 @@ constexpr Field kCheckAclsResult[] = {
     field("decisions", listOf(object("Decision", kDecisionFields)), "One for each resource and operation."),
     field("acls_only", boolean(),
           "Whether super.users and allow.everyone.if.no.acl.found were left out, because the caller may not see them."),
+    optional("warnings", listOf(text()), "Without `host`: the ACLs that would count for some address."),
 };
 
 Json aclJson(const Acl& acl) {
@@ -132,10 +147,25 @@ std::string aclKey(const Acl& acl) {
                      std::to_underlying(acl.permission));
 }
 
-Json changedAcls(const Call& call, const std::vector<Acl>& acls) {
+Json aclsJson(const std::vector<Acl>& acls) {
   Json list = Json::array();
   for (const Acl& acl : acls) list.push_back(aclJson(acl));
-  return {{"acls", std::move(list)}, {"dry_run", call.isDryRun()}};
+  return list;
+}
+
+// What the results of all changes have. It is the same before and after the change.
+Json outcomeOfAcls(const Call& call, const std::vector<Acl>& added, const std::vector<Acl>& removed) {
+  metadata::Acls after = *call.context.image().security().acls;
+  for (const Acl& acl : added) after.set(acl, {});
+  for (const Acl& acl : removed) after.erase(acl);
+  const bool locksOut = !security::decide(call.context.authorizer().policy(), after, call.principal,
+                                          security::onCluster(Operation::alter))
+                             .isAllowed();
+  Json result = {{"locks_out", locksOut}, {"dry_run", call.isDryRun()}};
+  for (const std::string& warning : security::aclWarnings(added)) result["warnings"].push_back(warning);
+  if (locksOut)
+    result["warnings"].push_back("you lose your own right to change users and ACLs, so you cannot take this back");
+  return result;
 }
 
 // The type of the argument allows only valid names.
@@ -205,8 +235,13 @@ Result<std::vector<Acl>> namedAcls(const Call& call) {
 }
 
 Reply listAcls(Call& call) {
-  const auto acls = admin::describeAcls(call.context, call.principal, aclFilterOf(call, AclPattern::match));
+  metadata::AclFilter filter = aclFilterOf(call, AclPattern::match);
+  const auto principal = call.flag("every_user") ? std::exchange(filter.principal, std::nullopt) : std::nullopt;
+  auto acls = admin::describeAcls(call.context, call.principal, filter);
   if (!acls) co_return acls.failure();
+  std::erase_if(*acls, [&](const Acl& acl) {
+    return principal && acl.principal != *principal && acl.principal != metadata::kEveryUser;
+  });
   Json result;
   for (const Acl& acl : pageOf(call, *acls, aclKey, result)) result["items"].push_back(aclJson(acl));
   co_return result;
@@ -219,8 +254,8 @@ Reply addAcls(Call& call) {
   for (const Result<void>& outcome : outcomes)
     if (!outcome) co_return outcome.failure();
   co_await whenBrokersCaughtUp(call);
-  Json result = changedAcls(call, *acls);
-  for (const std::string& warning : security::aclWarnings(*acls)) result["warnings"].push_back(warning);
+  Json result = outcomeOfAcls(call, *acls, {});
+  result["acls"] = aclsJson(*acls);
   co_return result;
 }
 
@@ -234,7 +269,52 @@ Reply removeAcls(Call& call) {
   if (!removed) co_return removed.failure();
   if (removed->empty()) co_return failure(Error::resourceNotFound, "No ACL matches. GET /acls lists them.");
   co_await whenBrokersCaughtUp(call);
-  co_return changedAcls(call, *removed);
+  Json result = outcomeOfAcls(call, {}, *removed);
+  result["acls"] = aclsJson(*removed);
+  co_return result;
+}
+
+// The ACLs of a list among the arguments, without repeats, that exist now or that do not.
+std::vector<Acl> listedAcls(const Call& call, std::string_view argument, bool exists) {
+  std::set<Acl> acls;
+  for (const Json& json : call.at(argument)) {
+    const auto textOf = [&](const char* name) { return json.at(name).get<std::string>(); };
+    Acl acl{.resource = security::parseAclName<metadata::AclResource>(textOf("resource_type")).value(),
+            .pattern = security::parseAclName<AclPattern>(textOf("pattern_type")).value(),
+            .name = textOf("resource_name"),
+            .principal = textOf("principal"),
+            .host = textOf("host"),
+            .operation = security::parseAclName<metadata::AclOperation>(textOf("operation")).value(),
+            .permission = security::parseAclName<metadata::AclPermission>(textOf("permission")).value()};
+    if ((call.context.image().security().acls->find(acl) != nullptr) == exists) acls.insert(std::move(acl));
+  }
+  return {acls.begin(), acls.end()};
+}
+
+Reply changeAcls(Call& call) {
+  if (auto allowed = authorizeOnCluster(call, Operation::alter); !allowed) co_return allowed.failure();
+  const std::vector<Acl> added = listedAcls(call, "add", false), removed = listedAcls(call, "remove", true);
+  std::vector<metadata::AclFilter> filters;
+  filters.reserve(removed.size());
+  for (const Acl& acl : removed)
+    filters.push_back({acl.resource, acl.pattern, acl.name, acl.principal, acl.host, acl.operation, acl.permission});
+  for (const Acl& acl : added)  // none is added if one is invalid
+    if (auto valid = security::checkAcl(acl); !valid) co_return valid.failure();
+  if (!added.empty()) {
+    const auto outcomes = co_await admin::createAcls(call.context, call.principal, added, call.isDryRun());
+    for (const auto& outcome : outcomes)
+      if (!outcome) co_return outcome.failure();
+  }
+  if (!removed.empty()) {
+    const auto outcomes = co_await admin::deleteAcls(call.context, call.principal, filters, call.isDryRun());
+    for (const auto& outcome : outcomes)
+      if (!outcome) co_return outcome.failure();
+  }
+  co_await whenBrokersCaughtUp(call);
+  Json result = outcomeOfAcls(call, added, removed);
+  result["added"] = aclsJson(added);
+  result["removed"] = aclsJson(removed);
+  co_return result;
 }
 
 Json decisionJson(const security::AccessPolicy& policy, const metadata::Acls& acls, const security::Principal& who,
@@ -249,6 +329,26 @@ Json decisionJson(const security::AccessPolicy& policy, const metadata::Acls& ac
           {"reason", decision.toString()},
           {"acl", decision.rule ? aclJson(*decision.rule) : Json()},
           {"commands", commands}};
+}
+
+// The first ACLs of these resources, or of the cluster, that apply to the principal only at some addresses.
+std::vector<Acl> aclsOfSomeHost(const metadata::Acls& acls, const security::Principal& who,
+                                const std::vector<security::Access>& accesses) {
+  constexpr size_t kShownMax = 20;
+  std::vector<Acl> found;
+  for (const auto& entry : acls) {
+    const Acl& acl = entry.first;
+    if (acl.host == metadata::kAclWildcard || (acl.principal != who.name && acl.principal != metadata::kEveryUser))
+      continue;
+    const auto applies = [&](const security::Access& access) {
+      const metadata::AclFilter filter{
+          .resource = access.resource.type, .pattern = AclPattern::match, .name = std::string(access.resource.name)};
+      return filter.matches(acl);
+    };
+    if (acl.resource == metadata::AclResource::cluster || std::ranges::any_of(accesses, applies)) found.push_back(acl);
+    if (found.size() == kShownMax) break;
+  }
+  return found;
 }
 
 Reply checkAcls(Call& call) {
@@ -272,6 +372,9 @@ Reply checkAcls(Call& call) {
     if (!decision.at("allowed").get<bool>()) result["allowed"] = false;
     result["decisions"].push_back(std::move(decision));
   }
+  if (call.has("host") || !policy.isOn) co_return result;
+  for (const Acl& acl : aclsOfSomeHost(*call.context.image().security().acls, who, *accesses))
+    result["warnings"].push_back("not considered without an address: " + escapeText(acl.toString()));
   co_return result;
 }
 
@@ -301,6 +404,15 @@ constexpr Route kAclRoutes[] = {
      .arguments = kRemoveAclsArguments,
      .result = kChangedAclsResult,
      .handle = removeAcls},
+    {.name = "acls.change",
+     .method = Method::patch,
+     .path = "/acls",
+     .summary = "Add and remove single ACLs, for example to take a change back.",
+     .needs = "Alter on the cluster",
+     .admit = needsAccess<Operation::alter>,
+     .arguments = kChangeAclsArguments,
+     .result = kChangeAclsResult,
+     .handle = changeAcls},
     {.name = "acls.check",
      .path = "/acls/check",
      .summary = "Show whether a principal may do something, which rule decides, and what would allow it.",

@@ -52,11 +52,12 @@ constexpr Field kQuotaFields[] = {
 };
 constexpr Type kQuotaListType = listOf(object("Quota", kQuotaFields));
 constexpr Field kQuotaValueFields[] = {
-    optional("producer_byte_rate", number(), "Bytes per second, a whole number."),
-    optional("consumer_byte_rate", number(), "Bytes per second, a whole number."),
-    optional("request_percentage", number(), "The time for requests. 100 is one thread."),
-    optional("controller_mutation_rate", number(), "Partitions that are created or deleted per second."),
-    optional("connection_creation_rate", number(), "Connections per second. It is the only quota of an IP address."),
+    optional("producer_byte_rate", number().orNull(), "Bytes per second, a whole number."),
+    optional("consumer_byte_rate", number().orNull(), "Bytes per second, a whole number."),
+    optional("request_percentage", number().orNull(), "The time for requests. 100 is one thread."),
+    optional("controller_mutation_rate", number().orNull(), "Partitions that are created or deleted per second."),
+    optional("connection_creation_rate", number().orNull(),
+             "Connections per second. It is the only quota of an IP address."),
 };
 
 constexpr Field kListQuotasArguments[] = {kQuotaUser,          kQuotaClient,         kQuotaAddress,  kQuotaDefaultUser,
@@ -70,7 +71,8 @@ constexpr Field kSetQuotasArguments[] = {
     kQuotaDefaultUser,
     kQuotaDefaultClient,
     kQuotaDefaultAddress,
-    field("values", object(kQuotaValueFields), "The quotas to set. The entity keeps its other quotas."),
+    field("values", object(kQuotaValueFields),
+          "The quotas to set; null deletes one. The entity keeps its other quotas."),
     kDryRunArgument,
 };
 constexpr Field kDeleteQuotasArguments[] = {
@@ -84,7 +86,7 @@ constexpr Field kDeleteQuotasArguments[] = {
     kDryRunArgument,
 };
 constexpr Field kChangedQuotasResult[] = {field("quotas", kQuotaListType, "The quotas that were set or deleted."),
-                                          kDryRunResult};
+                                          kInputWarningsResult, kDryRunResult};
 constexpr Field kCheckQuotasArguments[] = {kQuotaUser, kQuotaClient, kQuotaAddress};
 constexpr Field kCheckQuotasResult[] = {field("quotas", kQuotaListType, "The most specific entry of each quota.")};
 
@@ -143,17 +145,27 @@ Reply listQuotas(Call& call) {
   co_return result;
 }
 
-Reply changeQuotas(Call& call, metadata::QuotaEntity entity, metadata::QuotaValues values, bool isDeletion) {
+// No value deletes the quota, and the result then has its former value.
+using NewQuotas = std::map<std::string, std::optional<double>>;
+
+Reply changeQuotas(Call& call, metadata::QuotaEntity entity, NewQuotas values) {
   std::vector<admin::QuotaChange> changes = {{.entity = {entity.begin(), entity.end()}}};
   std::vector<QuotaRow> rows;
+  const metadata::QuotaValues* stored = call.context.image().security().quotas->find(entity);
   for (const auto& [key, value] : values) {
-    changes.front().values.emplace_back(key, isDeletion ? std::nullopt : std::optional(value));
-    rows.push_back({key, {entity, value}});
+    changes.front().values.emplace_back(key, value);
+    if (value)
+      rows.push_back({key, {entity, *value}});
+    else if (stored != nullptr && stored->contains(key))
+      rows.push_back({key, {entity, stored->at(key)}});
   }
   const auto outcomes = co_await admin::alterQuotas(call.context, call.principal, std::move(changes), call.isDryRun());
   if (!outcomes.at(0)) co_return outcomes.at(0).failure();
   co_await whenBrokersCaughtUp(call);
-  const Json result = {{"quotas", quotasJson(rows)}, {"dry_run", call.isDryRun()}};
+  Json result = {{"quotas", quotasJson(rows)}, {"dry_run", call.isDryRun()}};
+  for (const auto& [type, name] : entity)
+    if (const std::string edge = name ? invisibleEdge(*name) : ""; !edge.empty())
+      result["warnings"].push_back(fmt::format("the {} {} {}", type, quoteShort(*name), edge));
   co_return result;
 }
 
@@ -161,7 +173,10 @@ Reply setQuotas(Call& call) {
   const auto entity = requiredQuotaEntity(call, security::Operation::alterConfigs);
   if (!entity) co_return entity.failure();
   if (call.at("values").empty()) co_return failure(Error::invalidRequest, "The field 'values' names no quota.");
-  co_return co_await changeQuotas(call, *entity, call.at("values").get<metadata::QuotaValues>(), false);
+  NewQuotas values;
+  for (const auto& [key, value] : call.at("values").get_ref<const Json::object_t&>())
+    values[key] = value.is_null() ? std::nullopt : std::optional(value.get<double>());
+  co_return co_await changeQuotas(call, *entity, std::move(values));
 }
 
 Reply deleteQuotas(Call& call) {
@@ -173,12 +188,14 @@ Reply deleteQuotas(Call& call) {
   };
   const metadata::QuotaValues* stored = call.context.image().security().quotas->find(*entity);
   if (stored == nullptr) co_return missing("quota");
-  metadata::QuotaValues values;
+  NewQuotas values;
   for (const std::string& key : call.arguments.value("quotas", std::vector<std::string>())) {
     if (!stored->contains(key)) co_return missing(key);
-    values[key] = stored->at(key);
+    values[key] = std::nullopt;
   }
-  co_return co_await changeQuotas(call, *entity, values.empty() ? *stored : values, true);
+  if (values.empty())
+    for (const auto& [key, value] : *stored) values[key] = std::nullopt;
+  co_return co_await changeQuotas(call, *entity, std::move(values));
 }
 
 Reply checkQuotas(Call& call) {

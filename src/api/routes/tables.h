@@ -9,6 +9,7 @@ namespace mq::api {
 // The cluster.
 std::span<const Route> clusterRoutes();
 std::span<const Route> healthRoutes();
+std::span<const Route> nameRoutes();
 std::span<const Route> brokerRoutes();
 std::span<const Route> diskRoutes();
 std::span<const Route> leaderRoutes();

@@ -2,6 +2,7 @@
 #include "admin/users.h"
 
 #include "api/body_access.h"
+#include "api/cluster_access.h"
 #include "api/common_fields.h"
 #include "api/metadata_change.h"
 #include "api/routes/tables.h"
@@ -47,7 +48,7 @@ constexpr Field kSetPasswordArguments[] = {
 };
 constexpr Field kPasswordResult[] = {kUserArgument, kCredentialsResult, kInputWarningsResult, kDryRunResult};
 constexpr Field kDeleteUserArguments[] = {kUserArgument, kDryRunArgument};
-constexpr Field kDeleteUserResult[] = {kUserArgument, kDryRunResult};
+constexpr Field kDeleteUserResult[] = {kUserArgument, kLocksOutResult, kInputWarningsResult, kDryRunResult};
 
 Json userJson(std::string_view name, const std::map<int8_t, int32_t>& iterations) {
   Json credentials = Json::array();
@@ -85,12 +86,28 @@ Reply storePassword(Call& call, bool isNewUser) {
   co_return result;
 }
 
+// Logins by certificate, token or file are not known here.
+bool hasOtherAdministrator(Call& call, const std::string& user) {
+  return std::ranges::any_of(*call.context.image().security().users, [&](const auto& entry) {
+    security::Principal other{.host = call.principal.host};
+    other.setUser(entry.first);
+    return entry.first != user && call.context.allows(other, security::onCluster(Operation::alter));
+  });
+}
+
 Reply removeUser(Call& call) {
   const std::string user(security::withoutUserPrefix(call.text("user")));
   const Result<void> done = co_await admin::deleteUser(call.context, call.principal, user, call.isDryRun());
   if (!done) co_return done.failure();
   co_await whenBrokersCaughtUp(call);
-  const Json result = {{"user", user}, {"dry_run", call.isDryRun()}};
+  const bool locksOut = user == call.principal.user();
+  Json result = {{"user", user}, {"locks_out", locksOut}, {"dry_run", call.isDryRun()}};
+  if (locksOut)
+    result["warnings"].push_back(
+        hasOtherAdministrator(call, user)
+            ? "this is your own user, so your login ends"
+            : "this is your own user, and no other stored user may change users and ACLs. Unless an administrator logs "
+              "in another way, that locks everybody out until the brokers restart with other settings");
   co_return result;
 }
 

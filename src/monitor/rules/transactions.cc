@@ -83,6 +83,9 @@ Finding blockerFinding(const Blocker& blocker, const ClientActivity& activity, i
   Finding finding =
       open.fate == OpenTransaction::Fate::hanging ? hangingFinding(open, who) : openFinding(open, who, activity, nowMs);
   finding.subject = {Subject::Kind::topic, open.partition.topic};
+  std::set<Subject> topics;
+  for (const BlockedPartition* one : blocker.partitions) topics.insert({Subject::Kind::topic, one->partition.topic});
+  if (topics.size() > 1) finding.involves.assign(topics.begin(), topics.end());
   if (!open.transaction && open.producer.lastTimestamp.value() >= 0)
     finding.evidence.push_back(fmt::format("The producer's last record in {} is {} old.", partitionName(open.partition),
                                            spanText(nowMs - open.producer.lastTimestamp.value())));
