@@ -285,7 +285,7 @@ def make_the_other_changes(console, api):
     produce(api, "scratch", ["a", "b", "c"])
     console.follow("#/topics/scratch")
     change("Trim", "Delete records", {"Time (UTC)": "2200-01-01T00:00", "Type its name to confirm": "scratch"})
-    expect(console.figure("Records")).to_have_text("0")
+    expect(console.figure("Offsets")).to_have_text("0")
     change("Add partitions", "Add", {"New total": "3"})
     expect(console.figure("Partitions")).to_have_text("3")
     change("Delete", "Delete", {"Type its name to confirm": "scratch"})
@@ -306,10 +306,9 @@ def be_refused(console, api):
     expect(console.main.get_by_role("alert")).to_contain_text("Not allowed")
     expect(console.records()).to_have_count(0)
     console.open_dialog("Delete")
-    expect(console.dialog.get_by_role("button", name="Delete")).to_be_disabled()
     console.fill({"Type its name to confirm": "orders"})
-    console.click("Delete")
     expect(console.dialog.get_by_role("alert")).to_contain_text("TOPIC_AUTHORIZATION_FAILED")
+    expect(console.dialog.get_by_role("button", name="Delete")).to_be_disabled()
     assert api.get("/topics/orders")["partitions"] == 2
 
 
@@ -464,11 +463,11 @@ def check_paging(console, node):
     produce(node.api, "many-58", ["a"] * 10)
     produce(node.api, "many-55", ["a"] * 9)
     names = ["many-58", "many-55", *(f"many-{number:02}" for number in range(60) if number not in (55, 58))]
-    console.click("Records")
+    console.click("Offsets")
     expect(console.main.locator("tbody .name")).to_have_text(names[:50])
     console.click("Next page")
     expect(console.main.locator("tbody .name")).to_have_text(names[50:])
-    console.click("Records")
+    console.click("Offsets")
     console.page.reload()
     expect(console.main.locator("tbody .name")).to_have_text(names[2:52])
     node.api.get("/topics", sort="records", after="many-10", status=400)

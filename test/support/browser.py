@@ -29,9 +29,9 @@ API_FAILURE = "Failed to load resource: the server responded with a status of"
 
 
 class Console:
-    def __init__(self, page, node):
+    def __init__(self, page, node, scheme="http"):
         self.page, self.api = page, node.api
-        self.origin = f"http://{node.http}"
+        self.origin = f"{scheme}://{node.http}"
         self.main, self.dialog = page.locator("main"), page.locator("dialog")
         self.faults = []
         page.set_default_timeout(PATIENCE_MS)
@@ -106,6 +106,17 @@ class Console:
         if directory := os.environ.get("MQ_SCREENSHOTS"):
             self.page.screenshot(path=f"{directory}/{name}.png")
 
+    def photograph_all(self, name):
+        """On a laptop, in the dark theme, and on a phone."""
+        if not os.environ.get("MQ_SCREENSHOTS"):
+            return
+        size = self.page.viewport_size
+        for suffix, width, theme in ("dark", 1280, "dark"), ("phone", 390, "light"), ("laptop", 1280, "light"):
+            self.page.set_viewport_size({"width": width, "height": 800})
+            self.page.evaluate("(theme) => document.documentElement.dataset.theme = theme", theme)
+            self.photograph(f"{name}-{suffix}")
+        self.page.set_viewport_size(size)
+
     def download(self, button):
         with self.page.expect_download() as started:
             button.click()
@@ -113,19 +124,21 @@ class Console:
 
 
 @contextlib.contextmanager
-def chromium():
+def chromium(caches_pages=False):
+    """Playwright turns the back/forward cache off, because it cannot follow a page that returns from there."""
     with playwright.sync_playwright() as driver:
         program = shutil.which("chromium-headless-shell")
         assert program, "chromium-headless-shell is not on the PATH; ./dev test all installs it"
-        with contextlib.closing(driver.chromium.launch(executable_path=program, args=CHROMIUM_FLAGS)) as browser:
+        cache = {"args": [*CHROMIUM_FLAGS, "--enable-bfcache"], "ignore_default_args": ["--disable-back-forward-cache"]}
+        with contextlib.closing(driver.chromium.launch(executable_path=program, **(cache if caches_pages else {"args": CHROMIUM_FLAGS}))) as browser:
             yield browser
 
 
 @contextlib.contextmanager
-def open_console(browser, node, **options):
+def open_console(browser, node, scheme="http", **options):
     """The options are those of a Playwright context, such as timezone_id and locale."""
     with contextlib.closing(browser.new_context(**{"viewport": {"width": 1440, "height": 900}, **options})) as context:
-        console = Console(context.new_page(), node)
+        console = Console(context.new_page(), node, scheme)
         try:
             yield console
         except Exception as error:

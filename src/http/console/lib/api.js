@@ -1,29 +1,42 @@
 // Calls of the JSON API. /openapi.json describes the arguments and results.
 import { createParser } from "eventsource-parser";
-import { remembered, Store } from "./store.js";
+import { login, logOut } from "./login.js";
+import { Store } from "./store.js";
 
-/** @typedef {Record<string, any>} Fields An object of the API. */
+/** @typedef {Record<string, any>} Fields Any object of the API. The namespace Api has the exact types. */
 
-/** The Authorization header. It is gone when the tab closes. */
-export const credentials = remembered("sessionStorage", "login", "");
-/** @type {Store<Fields | null>} The result of GET /session. */
-export const session = new Store(/** @type {Fields | null} */ (null));
+/** isLost: the broker does not answer just now. */
+export const session = new Store(/** @type {Api.Result<"GET /session"> & {isLost: boolean} | null} */ (null));
+
+let untilLoginEnds = new AbortController();
+login.watch(() => {
+  session.value = null;
+  untilLoginEnds.abort();
+  untilLoginEnds = new AbortController();
+});
 
 /** Whether the states of brokers, leaders and replicas may be out of date: the broker has no quorum, or does not answer. */
 export const isStale = () => Boolean(session.value?.isLost) || session.value?.cluster?.metadata_current === false;
+
+/** @param {string} text The broker writes for programs. This drops its sentences about routes, and names a field by its last word. */
+const forPeople = (text) =>
+  text
+    .replace(/(^|(?<=[.?] ))((GET|POST|PUT|PATCH|DELETE) \/|\/openapi\.json ).*?(\. |\.?$)/g, "")
+    .replace(/^The (?:field|parameter) '(?:[^']*\.)?([a-z_]+)(?:\[\d+])?'/, (_, name) => `The value for “${name.replaceAll("_", " ")}”`)
+    .trim();
 
 /** A call that failed. Its status is 0 if the broker did not answer. */
 export class Problem extends Error {
   /** @param {{status: number, detail: string, error?: string, hint?: string | null}} fields */
   constructor({ status, detail, error, hint }) {
-    super(detail);
+    super(forPeople(detail));
     this.status = status;
     this.error = error;
-    this.hint = hint;
+    this.hint = hint && forPeople(hint);
   }
 }
 
-const unreachable = () =>
+export const unreachable = () =>
   new Problem({
     status: 0,
     detail: `The broker at ${location.host} does not answer.`,
@@ -68,18 +81,26 @@ function requestOf(route, fields) {
 /**
  * @param {string} route
  * @param {Fields} fields
- * @param {{signal?: AbortSignal, accept?: string, login?: string}} options
+ * @param {{signal?: AbortSignal, accept?: string, header?: string}} options header: credentials to try, in place of the login
  */
-async function send(route, fields, { signal, accept = "application/json", login = credentials.value }) {
+async function send(route, fields, { signal, accept = "application/json", header }) {
   const { method, url, body } = requestOf(route, fields);
   const headers = new Headers({ Accept: accept, "X-Requested-With": "mq-console" }); // keeps the browser's login dialog away
-  if (login) headers.set("Authorization", login);
+  const authorization = header ?? login.value.header;
+  if (authorization) headers.set("Authorization", authorization);
   if (body) headers.set("Content-Type", "application/json");
-  const response = await fetch(url, { method, headers, body, signal, cache: "no-store" });
+  const ended = AbortSignal.any([untilLoginEnds.signal, ...(signal ? [signal] : [])]);
+  const response = await fetch(url, { method, headers, body, signal: ended, cache: "no-store" });
   if (response.ok) return response;
-  if (response.status === 401 && login && login === credentials.value) credentials.set("");
   const isProblem = response.headers.get("Content-Type")?.includes("json");
-  throw new Problem(isProblem ? await response.json() : { status: response.status, detail: `${response.status} ${response.statusText}` });
+  const problem = isProblem ? await response.json() : { status: response.status, detail: `${response.status} ${response.statusText}` };
+  throw header ? new Problem(problem) : refusal(problem);
+}
+
+/** @param {ConstructorParameters<typeof Problem>[0]} fields The broker's refusal of the login ends it. */
+function refusal(fields) {
+  if (fields.status === 401 && (login.value.header || session.value?.principal)) logOut(fields.detail);
+  return new Problem(fields);
 }
 
 /** @param {unknown} error */
@@ -88,23 +109,25 @@ function rethrow(error) {
 }
 
 /**
- * @param {string} route As in the manual: "GET /topics/{topic}".
- * @param {Fields} [fields]
- * @param {{signal?: AbortSignal, login?: string}} [options]
- * @returns {Promise<Fields>}
+ * @template {string} R
+ * @param {R} route As in the manual: "GET /topics/{topic}".
+ * @param {Api.Arguments<R>} [fields]
+ * @param {{signal?: AbortSignal, header?: string}} [options]
+ * @returns {Promise<Api.Result<R>>}
  */
-export const call = (route, fields = {}, options = {}) =>
-  send(route, fields, options)
+export const call = (route, fields, options = {}) =>
+  send(route, fields ?? {}, options)
     .then((response) => response.text())
     .then(parse, rethrow);
 
 /**
  * Calls a route that sends events. It resolves to the route's result; aborting the signal stops the broker's work.
- * @param {string} route
- * @param {Fields} fields
+ * @template {string} R
+ * @param {R} route
+ * @param {Api.Arguments<R>} fields
  * @param {AbortSignal} signal
- * @param {(event: string, data: Fields) => void} onEvent
- * @returns {Promise<Fields>}
+ * @param {(event: string, data: any) => void} onEvent Api.Events has the type of each event's data.
+ * @returns {Promise<Api.Result<R>>}
  */
 export async function stream(route, fields, signal, onEvent) {
   /** @type {{event: string, data: any} | undefined} */
@@ -115,9 +138,9 @@ export async function stream(route, fields, signal, onEvent) {
       else onEvent(event, parse(data));
     },
   });
-  await send(route, fields, { signal, accept: "text/event-stream" })
+  await send(route, fields ?? {}, { signal, accept: "text/event-stream" })
     .then((response) => response.body?.pipeThrough(new TextDecoderStream()).pipeTo(new WritableStream({ write: parser.feed })))
     .catch(rethrow);
   if (last?.event === "end") return last.data;
-  throw last ? new Problem(last.data) : unreachable();
+  throw last ? refusal(last.data) : unreachable();
 }

@@ -1,5 +1,6 @@
 // The `mq` command that does what a screen or a dialog does.
-import { credentials, session } from "./api.js";
+import { session } from "./api.js";
+import { login } from "./login.js";
 
 const INVISIBLE = /[\p{Cc}\p{Cf}\u2028\u2029]/gu;
 
@@ -13,6 +14,9 @@ export function shellWord(text) {
   if (text.match(INVISIBLE)) return `$'${text.replace(/['\\]/g, "\\$&").replace(INVISIBLE, hexEscapes)}'`;
   return `'${text.replaceAll("'", "'\\''")}'`;
 }
+
+/** @param {string} name In quotes, if it would otherwise look like another name. */
+export const exactName = (name) => (/^\s|\s$/.test(name) || name.match(INVISIBLE) ? shellWord(name) : name);
 
 /** @typedef {string | number | boolean | null | undefined | string[]} OptionValue */
 
@@ -30,8 +34,8 @@ function loginProperties(mechanisms) {
   const stored = SCRAM.filter((name) => session.value?.scram_mechanisms?.includes(name));
   const forPassword = [...stored, "PLAIN", ...SCRAM].find((name) => mechanisms.includes(name));
   if (!forPassword && !mechanisms.includes("OAUTHBEARER")) return [`sasl.mechanism=${mechanisms[0]}`];
-  if (!forPassword || credentials.value.startsWith("Bearer ")) return ["sasl.mechanism=OAUTHBEARER"];
-  return [`sasl.mechanism=${forPassword}`, `sasl.username=${session.value?.principal.replace(/^User:/, "")}`];
+  if (!forPassword || login.value.header?.startsWith("Bearer ")) return ["sasl.mechanism=OAUTHBEARER"];
+  return [`sasl.mechanism=${forPassword}`, `sasl.username=${session.value?.principal?.replace(/^User:/, "")}`];
 }
 
 /** The flags that bring a command to this broker as this user. None where the command line's defaults do. */
@@ -40,8 +44,8 @@ function connectionWords() {
   const { address, security_protocol: protocol, sasl_mechanisms: mechanisms } = session.value.listener;
   const broker = address.replace(/^:/, `${location.hostname}:`);
   if (protocol === "PLAINTEXT") return ["localhost:9092", "127.0.0.1:9092"].includes(broker) ? [] : ["-b", broker];
-  const login = protocol === "SSL" ? [] : loginProperties(mechanisms);
-  return ["-b", broker, ...optionWords(["-X", [`security.protocol=${protocol}`, ...login]])];
+  const properties = protocol === "SSL" ? [] : loginProperties(mechanisms);
+  return ["-b", broker, ...optionWords(["-X", [`security.protocol=${protocol}`, ...properties]])];
 }
 
 const SHELL_WORD = /(?:\$'(?:\\.|[^'\\])*'|'[^']*'|"(?:\\.|[^"\\])*"|\\.|[^\s'"\\])+/gs;

@@ -1,4 +1,4 @@
-// Numbers as text. The units are those of the command line. What is unknown is a dash.
+// Numbers as text. Measured sizes are decimal, as on the command line. What is unknown is a dash.
 
 /** @typedef {(value: number | null | undefined) => string} Format */
 
@@ -21,6 +21,21 @@ export const bytes = orUnknown((value) => {
   for (; value >= 999.5; unit++) value /= 1000;
   return `${rounded.format(unit ? value : Math.round(value))} ${units[unit]}`;
 });
+
+const SIZE_UNITS = ["B", "KiB", "MiB", "GiB", "TiB"];
+
+/** A limit that somebody has set, in the unit that they have probably written: 10G is 10 GiB, and 5000000 is 5 MB. */
+export const exactBytes = orUnknown((value) => {
+  const unit = SIZE_UNITS.findLastIndex((_, power) => value >= 1024 ** power && (value * 4) % 1024 ** power === 0 && value / 1024 ** power < 10000);
+  return unit > 0 && value % 1e6 !== 0 ? `${count(value / 1024 ** unit)} ${SIZE_UNITS[unit]}` : bytes(value);
+});
+
+/** @param {string} text As the command reads it: every unit is a power of 1024. Null if it is no size. */
+export function parseSize(text) {
+  const [, number, unit = ""] = text.trim().toLowerCase().match(/^(\d+\.?\d*|\.\d+) *(?:([kmgt])i?b?|b|bytes?)?(?:\/s)?$/) ?? [];
+  const size = Number(number) * 1024 ** (unit ? " kmgt".indexOf(unit) : 0);
+  return Number.isSafeInteger(unit ? Math.floor(size) : size) ? Math.floor(size) : null;
+}
 
 export const byteRate = orUnknown((value) => `${bytes(value)}/s`);
 export const rate = orUnknown((value) => `${compact(value)}/s`);

@@ -1,10 +1,13 @@
 // Reads that keep themselves fresh.
 import { useEffect, useState } from "preact/hooks";
-import { call } from "./api.js";
+import { call, unreachable } from "./api.js";
 import { Store } from "./store.js";
 
 /** @typedef {import("./api.js").Fields} Fields */
-/** @typedef {{data?: Fields, problem?: import("./api.js").Problem}} Query Neither: it is loading. Both: the data is old. */
+/**
+ * @template [Data=Fields]
+ * @typedef {{data?: Data, problem?: import("./api.js").Problem}} Query Neither: it is loading. Both: the data is old.
+ */
 
 const POLL_MS = 3000;
 const changes = new Store(0);
@@ -21,11 +24,11 @@ document.addEventListener("visibilitychange", () => document.hidden || refresh()
  * Reads a route again and again while the tab is visible. A read starts only after the previous one has ended.
  * @param {string} route
  * @param {Fields} fields
- * @param {number} everyMs 0: only after refresh() or a passing failure
+ * @param {{everyMs: number, overdueMs?: number}} times everyMs 0: only after refresh() or a passing failure
  * @param {(result: Query) => void} onResult
  * @returns {() => void} stops it
  */
-function poll(route, fields, everyMs, onResult) {
+function poll(route, fields, { everyMs, overdueMs }, onResult) {
   let abort = new AbortController();
   let timer = 0;
   const stop = () => {
@@ -35,12 +38,14 @@ function poll(route, fields, everyMs, onResult) {
   const read = async () => {
     stop();
     const { signal } = (abort = new AbortController());
+    if (overdueMs) timer = setTimeout(() => onResult({ problem: unreachable() }), overdueMs);
     /** @type {Query} */
     const result = await call(route, fields, { signal }).then(
       (data) => ({ data }),
       (problem) => ({ problem }),
     );
     if (signal.aborted) return;
+    clearTimeout(timer);
     onResult(result);
     // Each denied request is a line of the audit log, and a malformed one stays malformed.
     const isFinal = [400, 401, 403].includes(result.problem?.status ?? 0);
@@ -56,17 +61,19 @@ function poll(route, fields, everyMs, onResult) {
 }
 
 /**
- * @param {string | null} route null: read nothing
- * @param {Fields} [fields]
- * @param {{everyMs?: number, keepsRows?: boolean}} [options] keepsRows: show the old result until that of new fields arrives
- * @returns {Query}
+ * @template {string} R
+ * @param {R | null} route null: read nothing
+ * @param {Api.Arguments<R>} [fields]
+ * @param {{everyMs?: number, overdueMs?: number, keepsRows?: boolean}} [options]
+ *   overdueMs: a read that takes longer counts as failed until it ends; keepsRows: show the old result until that of new fields arrives
+ * @returns {Query<Api.Result<R>>}
  */
-export function useQuery(route, fields = {}, { everyMs = POLL_MS, keepsRows = false } = {}) {
+export function useQuery(route, fields, { everyMs = POLL_MS, overdueMs, keepsRows = false } = {}) {
   const key = JSON.stringify([route, fields]);
-  const [state, setState] = useState(/** @type {Query & {key?: string}} */ ({}));
+  const [state, setState] = useState(/** @type {Query<any> & {key?: string}} */ ({}));
   useEffect(() => {
     if (!route) return;
-    return poll(route, fields, everyMs, ({ data, problem }) => {
+    return poll(route, fields ?? {}, { everyMs, overdueMs }, ({ data, problem }) => {
       setState((old) => ({ key, problem, data: isPassing(problem) && old.key === key ? old.data : data }));
     });
   }, [key, everyMs]);
@@ -75,18 +82,23 @@ export function useQuery(route, fields = {}, { everyMs = POLL_MS, keepsRows = fa
 
 /**
  * One page of a list.
- * @param {string} route
- * @param {Fields} [fields] The list returns to its first page when they change.
+ * @template {string} R
+ * @param {R} route
+ * @param {Api.Arguments<R>} [fields] The list returns to its first page when they change.
  * @param {number} [limit]
  */
-export function usePages(route, fields = {}, limit = 50) {
-  const key = JSON.stringify(fields);
+export function usePages(route, fields, limit = 50) {
+  const key = JSON.stringify(fields ?? {});
   const [trail, setTrail] = useState({ key, cursors: /** @type {string[]} */ ([]) });
   const cursors = trail.key === key ? trail.cursors : [];
-  const query = useQuery(route, { ...fields, limit, after: cursors.at(-1) }, { keepsRows: true });
+  const query = useQuery(/** @type {any} */ (route), Object.assign({ limit, after: cursors.at(-1) }, fields), { keepsRows: true });
   const next = query.data?.next;
+  // The last row of a later page has gone.
+  useEffect(() => {
+    if (cursors.length && query.data?.items.length === 0) setTrail({ key, cursors: cursors.slice(0, -1) });
+  }, [query.data]);
   return {
-    ...query,
+    .../** @type {Query<Api.Result<R>>} */ (query),
     skipped: cursors.length * limit,
     back: cursors.length ? () => setTrail({ key, cursors: cursors.slice(0, -1) }) : undefined,
     forward: next != null ? () => next !== cursors.at(-1) && setTrail({ key, cursors: [...cursors, next] }) : undefined,

@@ -41,16 +41,15 @@ export function useStore(store) {
 
 /**
  * A store that survives a reload, unless the browser forbids storage.
- * @param {"localStorage" | "sessionStorage"} storage
  * @param {string} name
  * @param {string} fallback
  */
-export function remembered(storage, name, fallback) {
+export function remembered(name, fallback) {
   const store = new Store(fallback);
   const key = `mq.${name}`;
   try {
-    store.value = window[storage].getItem(key) ?? fallback;
-    store.watch(() => window[storage].setItem(key, store.value));
+    store.value = localStorage.getItem(key) ?? fallback;
+    store.watch(() => localStorage.setItem(key, store.value));
   } catch {
     // The value lasts as long as the page.
   }

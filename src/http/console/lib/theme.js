@@ -1,7 +1,7 @@
 // The light and the dark theme. The system's choice applies until the user makes one.
 import { remembered } from "./store.js";
 
-export const theme = remembered("localStorage", "theme", matchMedia("(prefers-color-scheme: dark)").matches ? "dark" : "light");
+export const theme = remembered("theme", matchMedia("(prefers-color-scheme: dark)").matches ? "dark" : "light");
 
 const apply = () => (document.documentElement.dataset.theme = theme.value);
 apply();

@@ -1,7 +1,7 @@
 // Times in the chosen zone: UTC or the browser's. They are ISO 8601 in every locale.
 import { remembered } from "./store.js";
 
-export const zone = remembered("localStorage", "zone", "local");
+export const zone = remembered("zone", "local");
 
 export const zoneName = () => (zone.value === "utc" ? "UTC" : Intl.DateTimeFormat().resolvedOptions().timeZone);
 

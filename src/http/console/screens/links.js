@@ -1,7 +1,7 @@
 // The links that copy other clusters, and one link with its tabs.
 import { Cable, Trash2 } from "lucide";
 import { mq, withBroker } from "../lib/command.js";
-import { byteRate, count, duration, UNKNOWN } from "../lib/format.js";
+import { byteRate, count, duration, exactBytes, UNKNOWN } from "../lib/format.js";
 import { html } from "../lib/html.js";
 import { useQuery } from "../lib/query.js";
 import { go } from "../lib/router.js";
@@ -11,37 +11,45 @@ import { Card, Page, Stat, Stats, Tabs } from "../ui/layout.js";
 import { Empty, Loaded, Notice } from "../ui/states.js";
 import { column, figure, List, minor, Table, tools } from "../ui/table.js";
 
-/** @typedef {import("../lib/api.js").Fields} Fields */
+/** @typedef {Api.Link | Api.LinkedTopic | Api.LinkedPartition} Copied */
+/**
+ * @template Row
+ * @typedef {import("../ui/table.js").Column<Row>} Column
+ */
 
 const TONES = { following: "info", stopped: "bad", promoted: "good", returning: "warn", waiting: "warn", moved: "good" };
 
-/** @param {Fields} row A link, a topic or a partition. Only a copy has a lag. */
-const isCopy = (row) => ["following", "stopped"].some((state) => row.state === state || row.states?.[state]);
+/** @param {Copied} row Only a copy has a lag. */
+const isCopy = (row) => ["following", "stopped"].some((state) => ("state" in row ? row.state === state : row.states[state]));
 
-/** @type {(row: Fields, field: string, format: import("../lib/format.js").Format) => string} */
+/** @type {(row: Copied, field: "lag_records" | "lag_ms" | "time_left_ms" | "since_contact_ms", format: import("../lib/format.js").Format) => string} */
 const measured = (row, field, format) => (!isCopy(row) ? UNKNOWN : row[field] == null ? "unknown" : format(row[field]));
 
-/** @type {Record<string, (row: Fields) => string>} */
+/** @type {Record<string, (row: Copied) => string>} */
 const PROGRESS = {
   Lag: (row) => measured(row, "lag_records", count),
   Behind: (row) => measured(row, "lag_ms", duration),
   "Time left": (row) => measured(row, "time_left_ms", duration),
 };
 const PROGRESS_COLUMNS = Object.entries(PROGRESS).map(([title, cell]) => ({ ...column(title, cell, "number"), isMinor: title !== "Lag" }));
+/** @type {Column<{state: string}>} */
 const STATE_COLUMN = column("State", ({ state }) => html`<${Status} tone=${TONES[state] ?? "plain"}>${state}<//>`);
 
-/** @param {Fields} link */
+/** @param {Api.LinkProblem} row */
+const problemOf = ({ problem, next }) => problem && html`${problem}${next && html`<${Command} text=${withBroker(next)} />`}`;
+
+/** @param {Api.Link} link */
 const stateBadges = ({ states }) =>
   Object.entries(states).map(([state, topics]) => html`<${Badge} tone=${TONES[state]}>${count(topics)} ${state}<//>`);
 
-/** @param {Fields} props */
+/** @param {{link: string, group: string}} props */
 const Release = ({ link, group }) =>
   html`<${Action} destructive title="Release the group ${group}?" verb="Release" route="POST /links/{link}/release"
     fields=${{ link, groups: [group] }} command=${mq("link release", [group], { "--link": link })} done="Released the group ${group}.">
     <p>Its members can join here at once, and its offsets are no longer copied. If it still runs at the source, records are read twice.</p>
   <//>`;
 
-/** @param {Fields} props */
+/** @param {{link: string, states?: Api.Link["states"]}} props */
 const DeleteLink = ({ link, states = {} }) =>
   html`<${Action} destructive title="Delete the link ${link}?" verb="Delete" route="DELETE /links/{link}" fields=${{ link }} retype=${link}
     command=${mq("link delete", [link])} done="Deleted the link ${link}." onDone=${() => go("#/links")}>
@@ -49,14 +57,16 @@ const DeleteLink = ({ link, states = {} }) =>
     ${Object.keys(states).some((state) => state !== "promoted") && html`<p>Some topics are not promoted, so both clusters will take writes to them.</p>`}
   <//>`;
 
+/** @type {Column<Api.LinkedTopic>[]} */
 const TOPIC_COLUMNS = [
   column("Topic", ({ topic }) => html`<${Name} to=${["topics", topic]} />`, "wide"),
   STATE_COLUMN,
   minor(figure("Partitions", "partitions")),
   ...PROGRESS_COLUMNS,
-  minor(column("Problem", ({ problem, next }) => problem && html`${problem}${next && html`<${Command} text=${withBroker(next)} />`}`, "wide")),
+  minor(column("Problem", problemOf, "wide")),
 ];
 
+/** @type {Column<Api.LinkedPartition>[]} */
 const PARTITION_COLUMNS = [
   column("Partition", ({ topic, partition }) => html`<${Name} to=${["topics", topic, "partitions", partition]}>${topic}:${partition}<//>`, "wide"),
   minor(column("Leader", ({ leader }) => html`<${Broker} id=${leader} />`)),
@@ -67,7 +77,7 @@ const PARTITION_COLUMNS = [
   minor(column("Problem", ({ problem }) => problem, "wide")),
 ];
 
-/** @param {string} link */
+/** @type {(link: string) => Column<Api.LinkedGroup>[]} */
 const groupColumns = (link) => [
   column("Group", ({ group }) => html`<${Name} to=${["groups", group]} />`, "wide"),
   STATE_COLUMN,
@@ -77,29 +87,30 @@ const groupColumns = (link) => [
     state !== "moved" && html`<${DialogButton} kind="quiet" dialog=${html`<${Release} link=${link} group=${group} />`}>Release<//>`),
 ];
 
+/** @type {Column<Api.NotCopied>[]} */
 const OMISSION_COLUMNS = [
   column("Kind", ({ kind }) => kind),
   column("Name", ({ name }) => name, "wide"),
   column("Reason", ({ reason }) => reason, "wide"),
 ];
 
-/** @param {Fields} link */
+/** @param {Api.Link} link */
 function omissions({ not_copied, missing_rights, missing_users, access_differences }) {
   if (!not_copied) return html`<${Empty} title="Unknown"><p>No broker has read the source yet.</p><//>`;
   const rows = [
-    ...missing_rights.map((name) => ({ kind: "permission", name, reason: "the link's login lacks it at the source" })),
-    ...missing_users.map((name) => ({ kind: "user", name, reason: "passwords cannot be copied; add the user here" })),
+    ...(missing_rights ?? []).map((name) => ({ kind: "permission", name, reason: "the link's login lacks it at the source" })),
+    ...(missing_users ?? []).map((name) => ({ kind: "user", name, reason: "passwords cannot be copied; add the user here" })),
     ...(access_differences ?? []).map((reason) => ({ kind: "access", name: "", reason })),
     ...not_copied,
   ];
   return html`<${Table} columns=${OMISSION_COLUMNS} rows=${rows} empty="The link leaves nothing out" />`;
 }
 
-/** @type {(route: string, link: string, columns: import("../ui/table.js").Column[]) => unknown} */
+/** @type {(route: string, link: string, columns: Column<any>[]) => unknown} */
 const list = (route, link, columns) =>
   html`<${List} key=${route} route=${route} fields=${{ link }} columns=${columns} empty="The link has none" />`;
 
-/** @type {Record<string, {label: string, view: (link: Fields) => unknown}>} */
+/** @type {Record<string, {label: string, view: (link: Api.Link) => unknown}>} */
 const TABS = {
   topics: { label: "Topics", view: ({ name }) => list("GET /links/{link}/topics", name, TOPIC_COLUMNS) },
   partitions: { label: "Partitions", view: ({ name }) => list("GET /links/{link}/partitions", name, PARTITION_COLUMNS) },
@@ -113,12 +124,12 @@ export function Link({ path: [name, given] }) {
   const tab = Object.hasOwn(TABS, given) ? given : "topics";
   const deletion = html`<${DeleteLink} link=${name} states=${query.data?.states} />`;
   const remove = html`<${DialogButton} kind="risky" icon=${Trash2} dialog=${deletion}>Delete<//>`;
-  /** @param {Fields} link */
+  /** @param {Api.Link} link */
   const content = (link) => html`
-    ${link.problems.length > 0 && html`<${Notice}>${link.problems.map(({ problem, next }) => html`<p>${problem}${next && html`; next: <code>${next}</code>`}</p>`)}<//>`}
+    ${link.problems.length > 0 && html`<${Notice}>${link.problems.map(({ problem, next }) => html`<p>${problem}${next && html`; next: <code>${withBroker(next)}</code>`}</p>`)}<//>`}
     <${Stats}>
       ${Object.entries(PROGRESS).map(([label, value]) => html`<${Stat} label=${label}>${value(link)}<//>`)}
-      <${Stat} label="Copying" note=${link.rate > 0 && `up to ${byteRate(link.rate)} a broker`}>${byteRate(link.bytes_per_second)}<//>
+      <${Stat} label="Copying" note=${link.rate > 0 && `up to ${exactBytes(link.rate)}/s a broker`}>${byteRate(link.bytes_per_second)}<//>
       <${Stat} label="Since the last contact">${measured(link, "since_contact_ms", duration)}<//>
     <//>
     <${Tabs} base=${["links", name]} tabs=${TABS} current=${tab} />
@@ -130,12 +141,13 @@ export function Link({ path: [name, given] }) {
   <//>`;
 }
 
+/** @type {Column<Api.Link>[]} */
 const LINK_COLUMNS = [
   column("Link", ({ name }) => html`<${Name} to=${["links", name]} />`),
   minor(column("Source cluster", ({ source_cluster }) => source_cluster)),
   column("Topics", (link) => html`<div class="row">${stateBadges(link)}</div>`, "wide"),
   ...PROGRESS_COLUMNS,
-  minor(column("Problem", ({ problems }) => problems[0], "wide")),
+  minor(column("Problem", ({ problems }) => problems[0]?.problem, "wide")),
 ];
 
 export function Links() {

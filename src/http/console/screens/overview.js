@@ -14,22 +14,23 @@ import { Card, Page, Stat, Stats } from "../ui/layout.js";
 import { WindowSwitch } from "../ui/window.js";
 import { stateOf } from "./broker.js";
 
-/** @typedef {import("../lib/api.js").Fields} Fields */
-
-/** @param {{sweep: import("../lib/query.js").Query}} props */
+/** @param {{sweep: import("../lib/query.js").Query<Api.Result<"GET /explain">>}} props */
 function Verdict({ sweep: { data, problem } }) {
   if (problem) return html`<${Badge} title=${problem.message}>Health unknown<//>`;
   if (!data) return null;
+  // That the user may not see everything is no fault of the cluster.
+  const seen = data.findings.filter(({ cause }) => cause !== "conditions-denied");
   const badges = Object.entries({ problem: "bad", warning: "warn" }).flatMap(([severity, tone]) => {
-    const found = withSymptomsFolded(data.findings).filter((finding) => finding.severity === severity).length;
+    const found = withSymptomsFolded(seen).filter((finding) => finding.severity === severity).length;
     return found ? [html`<${Badge} tone=${tone}>${unlisted(data) > 0 && "At least "}${counted(found, severity)}<//>`] : [];
   });
   if (data.silenced.length) badges.push(html`<${Badge}>${data.silenced.length} silenced<//>`);
+  if (seen.length < data.findings.length) badges.push(html`<${Badge}>Health partly unknown<//>`);
   if (badges.length) return badges;
   return isStale() ? html`<${Badge}>Health unknown<//>` : html`<${Badge} tone="good">No problem found<//>`;
 }
 
-/** @param {{cluster?: Fields}} props */
+/** @param {{cluster?: Api.Result<"GET /cluster">}} props */
 function BrokersOnline({ cluster }) {
   const states = useQuery("GET /brokers", { limit: 1000 }).data?.items.map(stateOf);
   if (!states) return html`<${Stat} label="Brokers online">${UNKNOWN}<//>`;
@@ -40,13 +41,16 @@ function BrokersOnline({ cluster }) {
   <//>`;
 }
 
-/** @param {Fields} cluster Its count of topics leaves out the internal ones, and its count of partitions does not. */
+/** @param {Api.Result<"GET /cluster">} cluster Its count of topics leaves out the internal ones, and its count of partitions does not. */
 const partitionsNote = ({ internal_topics, partitions }) =>
   internal_topics
     ? html`<div>and ${count(internal_topics)} internal</div><div>${counted(partitions, "partition")} in all</div>`
     : counted(partitions, "partition");
 
-/** @param {{cluster?: Fields, now?: Fields, disks?: Fields[]}} props Each is missing while it loads, or if the user may not see it. */
+/**
+ * @param {{cluster?: Api.Result<"GET /cluster">, now?: Api.SamplePoint, disks?: Api.DiskForecast[]}} props
+ *   Each is missing while it loads, or if the user may not see it.
+ */
 function Figures({ cluster, now, disks }) {
   const soonest = disks?.toSorted((a, b) => (a.days_left ?? Infinity) - (b.days_left ?? Infinity) || 0)[0];
   return html`<${Stats}>

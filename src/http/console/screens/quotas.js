@@ -1,20 +1,26 @@
 // The limits of users, client ids and addresses.
 import { Gauge, Pencil, Plus, Trash2 } from "lucide";
-import { mq } from "../lib/command.js";
-import { byteRate, count, rate } from "../lib/format.js";
+import { exactName, mq, withBroker } from "../lib/command.js";
+import { count, exactBytes, parseSize } from "../lib/format.js";
 import { html } from "../lib/html.js";
+import { useQuery } from "../lib/query.js";
+import { RecentChanges } from "../parts/undo.js";
 import { Muted } from "../ui/basics.js";
+import { ChangedValues, offerUndo } from "../ui/changes.js";
 import { Action, DialogButton } from "../ui/dialog.js";
 import { Input, Select, useForm } from "../ui/form.js";
 import { Card, Page } from "../ui/layout.js";
-import { Empty } from "../ui/states.js";
+import { Empty, Loaded } from "../ui/states.js";
 import { column, List, tools } from "../ui/table.js";
 
-/** @typedef {import("../lib/api.js").Fields} Fields */
+/** @type {(value: number) => string} */
+const rate = (value) => `${count(value)}/s`;
+const BYTE_RATE = { unit: "Bytes per second, such as 10M", takes: "a size such as 512k, 50MB or 1.5G", format: (value) => `${exactBytes(value)}/s` };
 
+/** @type {Record<string, {unit: string, takes?: string, format: (value: number) => string}>} */
 const QUOTAS = {
-  producer_byte_rate: { unit: "Bytes per second", format: byteRate },
-  consumer_byte_rate: { unit: "Bytes per second", format: byteRate },
+  producer_byte_rate: BYTE_RATE,
+  consumer_byte_rate: BYTE_RATE,
   request_percentage: { unit: "100 is one thread", format: (value) => `${count(value)} %` },
   controller_mutation_rate: { unit: "Partitions created or deleted per second", format: rate },
   connection_creation_rate: { unit: "Connections per second", format: rate },
@@ -22,29 +28,61 @@ const QUOTAS = {
 const PARTS = { user: "User", client_id: "Client id", ip: "IP address" };
 const DEFAULT = "<default>"; // as Kafka's tools write it
 
-/** @param {Fields} entity A part that is null stands for the default. */
+/** @param {Api.QuotaEntity} entity A part that is null stands for the default. */
 const entityFields = (entity) =>
   Object.fromEntries(Object.entries(entity).map(([part, name]) => (name === null ? [`default_${part}`, true] : [part, name])));
 
-/** @param {Fields} entity */
+/** @param {Api.QuotaEntity} entity */
 const entityOptions = (entity) =>
   Object.fromEntries(Object.entries(entityFields(entity)).map(([field, value]) => [`--${field.replaceAll("_", "-")}`, value]));
 
-/** @param {{entity: Fields}} props */
+/** @param {{entity: Api.QuotaEntity}} props */
 const Entity = ({ entity }) =>
   Object.keys(PARTS)
     .filter((part) => part in entity)
-    .map((part) => html`<${Muted}>${PARTS[part]}<//> <span class="name">${entity[part] ?? DEFAULT}</span> `);
+    .map((part) => html`<${Muted}>${PARTS[part]}<//> <span class="name">${exactName(entity[part] ?? DEFAULT)}</span> `);
 
-/** @param {{row?: Fields}} props Without a row, the form asks whose quota it is. */
+/** @type {(quota: string, text: string) => number | null} As the command reads it. */
+function limitOf(quota, text) {
+  const number = text.replace(/\/s$/, "").trim();
+  if (number && Number.isFinite(Number(number))) return Number(number);
+  return quota.endsWith("_byte_rate") ? parseSize(text) : null;
+}
+
+/** @param {{entity: Api.QuotaEntity, values: Record<string, number | null>}} props A quota that is null is deleted. */
+function QuotaPreview({ entity, values }) {
+  const query = useQuery("GET /quotas", { ...entityFields(entity), limit: 1000 });
+  /** @param {Api.Result<"GET /quotas">} result The list also has the entities with more parts. */
+  const table = ({ items }) => {
+    const own = items.filter((row) => Object.keys(row.entity).length === Object.keys(entity).length);
+    /** @type {(quota: string, value?: number | null) => string} */
+    const shown = (quota, value) => (value == null ? "no limit" : QUOTAS[quota].format(value));
+    const rows = Object.entries(values).map(([name, value]) => (
+      { name, now: shown(name, own.find(({ quota }) => quota === name)?.value), afterwards: shown(name, value) }));
+    return html`<${ChangedValues} rows=${rows} />`;
+  };
+  return html`<${Loaded} query=${query}>${table}<//>`;
+}
+
+/** @param {{entity: Api.QuotaEntity, values: Record<string, number | null> | null}} props The others are those of an Action. */
+const QuotaAction = ({ entity, values, ...rest }) =>
+  html`<${Action} guarded route="PATCH /quotas" fields=${values && { ...entityFields(entity), values }}
+    preview=${() => html`<${QuotaPreview} entity=${entity} values=${values} />`} ...${rest} />`;
+
+/** @param {{row?: Api.Quota}} props Without a row, the form asks whose quota it is. Another kind of quota replaces that of the row. */
 function SetQuota({ row }) {
-  const [form, bind] = useForm({ user: "", client_id: "", ip: "", quota: row?.quota ?? "producer_byte_rate", value: row?.value ?? "" });
+  const [form, bind] = useForm({ user: "", client_id: "", ip: "", quota: row?.quota ?? "producer_byte_rate", value: String(row?.value ?? "") });
   const typed = Object.keys(PARTS).filter((part) => form[part]);
   const entity = row?.entity ?? Object.fromEntries(typed.map((part) => [part, form[part] === DEFAULT ? null : form[part]]));
-  const isComplete = Object.keys(entity).length > 0 && form.value !== "";
-  return html`<${Action} title="Set a quota" verb="Set" route="PATCH /quotas" done="Set the quota."
-    fields=${isComplete ? { ...entityFields(entity), values: { [form.quota]: Number(form.value) } } : null}
-    command=${mq("quota set", [`${form.quota}=${form.value}`], entityOptions(entity))}>
+  const limit = limitOf(form.quota, form.value);
+  const replaced = row && row.quota !== form.quota && row.quota;
+  const values = Object.keys(entity).length > 0 && limit !== null ? { ...(replaced && { [replaced]: null }), [form.quota]: limit } : null;
+  const commands = [
+    mq("quota set", [`${form.quota}=${form.value}`], entityOptions(entity)),
+    ...(replaced ? [mq("quota delete", [replaced], entityOptions(entity))] : []),
+  ];
+  return html`<${QuotaAction} title="Set a quota" verb="Set" done="Set the quota." entity=${entity} values=${values}
+    mistake=${form.value && limit === null && `${form.quota} takes ${QUOTAS[form.quota].takes ?? "a number"}.`} command=${commands.join(" && ")}>
     ${
       row
         ? html`<p><${Entity} entity=${entity} /></p>`
@@ -54,11 +92,26 @@ function SetQuota({ row }) {
             html`<${Input} wide=${part === "ip"} label=${label} ...${bind(/** @type {any} */ (part))} />`)}`
     }
     <${Select} label="Quota" options=${Object.keys(QUOTAS)} ...${bind("quota")} />
-    <${Input} label="Limit on each broker" type="number" min="0" step="any" hint=${QUOTAS[form.quota].unit} ...${bind("value")} />
+    <${Input} label="Limit on each broker" hint=${QUOTAS[form.quota].unit} ...${bind("value")} />
   <//>`;
 }
 
-/** @param {{row: Fields}} props */
+/** @param {{event: Api.Event}} props */
+function UndoQuotas({ event: { changes: [{ values }], undo } }) {
+  const query = new URLSearchParams(values[0].from_detail);
+  const entity = Object.fromEntries([...query].map(([part, name]) => (part in PARTS ? [part, name] : [part.replace("default_", ""), null])));
+  return html`<${QuotaAction} title="Take this change of quotas back?" verb="Take back" done="Took the change back." entity=${entity}
+    values=${Object.fromEntries(values.map(({ name, from }) => [name, from === null ? null : Number(from)]))}
+    command=${withBroker(undo ?? "")}>
+    <p><${Entity} entity=${entity} /></p>
+  <//>`;
+}
+
+// A request changes one entity. The events of mq 0.9.0 have no details.
+offerUndo("quota-changed", (event) =>
+  event.changes.length === 1 && event.changes[0].values[0]?.from_detail ? html`<${UndoQuotas} event=${event} />` : null);
+
+/** @param {{row: Api.Quota}} props */
 const DeleteQuota = ({ row: { entity, quota } }) =>
   html`<${Action} destructive title="Delete this quota?" verb="Delete" route="DELETE /quotas"
     fields=${{ ...entityFields(entity), quotas: [quota] }}
@@ -66,9 +119,10 @@ const DeleteQuota = ({ row: { entity, quota } }) =>
     <p><${Entity} entity=${entity} /> <code>${quota}</code></p>
   <//>`;
 
+/** @type {import("../ui/table.js").Column<Api.Quota>[]} */
 const COLUMNS = [
   column("Applies to", ({ entity }) => html`<${Entity} entity=${entity} />`, "wide"),
-  column("Quota", ({ quota }) => html`<code>${quota}</code>`),
+  column("Quota", ({ quota }) => html`<code>${quota.split(/(?<=_)/).map((word) => html`${word}<wbr />`)}</code>`, "wide"),
   column("Limit on each broker", ({ quota, value }) => QUOTAS[quota].format(value), "number"),
   tools(
     (row) => html`
@@ -83,5 +137,6 @@ export function Quotas() {
   const empty = html`<${Empty} icon=${Gauge} title="No quotas"><p>No client is throttled.</p><//>`;
   return html`<${Page} title="Quotas" actions=${set} command=${mq("quota list")}>
     <${Card}><${List} route="GET /quotas" columns=${COLUMNS} empty=${empty} /><//>
+    <${RecentChanges} fields=${{ kind: ["quota-changed"] }} />
   <//>`;
 }

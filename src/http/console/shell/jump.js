@@ -7,26 +7,23 @@ import { Icon, Muted } from "../ui/basics.js";
 import { closeDialog, Dialog } from "../ui/dialog.js";
 import { SCREENS } from "./screens.js";
 
-/**
- * @param {"topics" | "groups"} section
- * @param {string} field The field that has the name.
- * @param {string} text
- */
-function useMatches(section, field, text) {
+/** @param {string} text The name itself comes first, then the names that differ only in case, then the screens. */
+function useChoices(text) {
   const contains = useSettled(text, 100);
-  const { data } = useQuery(contains ? `GET /${section}` : null, { contains, limit: 8 }, { everyMs: 0, keepsRows: true });
-  /** @type {string[]} */
-  const names = text && data ? data.items.map((item) => item[field]).filter((name) => name.includes(text)) : [];
-  return names.map((name) => ({ name, kind: SCREENS[section].title, icon: SCREENS[section].icon, path: [section, name] }));
+  const { data } = useQuery(contains ? "GET /cluster/names" : null, { contains }, { everyMs: 0, keepsRows: true });
+  const screens = Object.entries(SCREENS).map(([key, { title, icon }]) => ({ name: title, kind: "Screen", icon, path: [key] }));
+  const named = /** @type {const} */ (["topics", "groups"]).flatMap((section) =>
+    (text && data ? data[section] : []).map((name) => ({ name, kind: SCREENS[section].title, icon: SCREENS[section].icon, path: [section, name] })));
+  const wanted = text.toLowerCase();
+  /** @param {{name: string}} choice */
+  const rank = ({ name }) => (name === text ? 0 : name.toLowerCase() === wanted ? 1 : 2);
+  return [...screens, ...named].filter(({ name }) => name.toLowerCase().includes(wanted)).sort((a, b) => rank(a) - rank(b));
 }
 
 export function Jump() {
   const [text, setText] = useState("");
   const [cursor, setCursor] = useState(0);
-  const screens = Object.entries(SCREENS)
-    .filter(([, { title }]) => title.toLowerCase().includes(text.toLowerCase()))
-    .map(([key, { title, icon }]) => ({ name: title, kind: "Screen", icon, path: [key] }));
-  const choices = [...screens, ...useMatches("topics", "name", text), ...useMatches("groups", "group", text)];
+  const choices = useChoices(text.trim());
   const selected = Math.min(cursor, choices.length - 1);
   useLayoutEffect(() => void document.getElementById(`choice-${selected}`)?.scrollIntoView({ block: "nearest" }), [selected]);
 

@@ -1,12 +1,16 @@
-// The login form. The broker keeps no session: every request carries the credentials.
+// The login form.
 import { useState } from "preact/hooks";
-import { call, credentials } from "../lib/api.js";
+import { call } from "../lib/api.js";
 import { base64Of, utf8 } from "../lib/bytes.js";
 import { html } from "../lib/html.js";
+import { logIn, login } from "../lib/login.js";
 import { Button } from "../ui/basics.js";
 import { Input, Switch, useForm } from "../ui/form.js";
 import { Card } from "../ui/layout.js";
 import { Notice, Refusal } from "../ui/states.js";
+
+/** @type {(user: string, password: string) => string} Basic ends the name at the first colon; mq-authentication(7) has the form for such names. */
+const basic = (user, password) => `Basic ${base64Of(utf8(`${user.includes(":") ? `:${encodeURIComponent(user)}` : user}:${password}`))}`;
 
 /** @param {{methods: string[]}} props */
 export function Login({ methods }) {
@@ -17,8 +21,8 @@ export function Login({ methods }) {
   /** @param {Event} event */
   function submit(event) {
     event.preventDefault();
-    const login = form.method === "token" ? `Bearer ${form.token.trim()}` : `Basic ${base64Of(utf8(`${form.user}:${form.password}`))}`;
-    call("GET /session", {}, { login }).then(() => credentials.set(login), setProblem);
+    const header = form.method === "token" ? `Bearer ${form.token.trim()}` : basic(form.user, form.password);
+    call("GET /session", {}, { header }).then(() => logIn(header), setProblem);
   }
 
   return html`<main class="login">
@@ -26,6 +30,7 @@ export function Login({ methods }) {
     <${Card}>
       <form onSubmit=${submit}>
         <div><h1>Log in</h1><p class="muted">Use the login of your Kafka clients. Its ACLs apply here too.</p></div>
+        ${login.value.reason && !problem && html`<${Notice}><strong>Your login has ended</strong><p>${login.value.reason}</p><//>`}
         ${typed.length > 1 &&
           html`<div><${Switch} label="Method" options=${{ password: "Password", token: "Token" }} ...${bind("method")} /></div>`}
         ${

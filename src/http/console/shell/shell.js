@@ -1,9 +1,10 @@
 // The side bar, the keyboard shortcuts, and the screen that the URL names.
 import { LogOut, Menu, Moon, Search, SearchX, Sun } from "lucide";
 import { useEffect, useErrorBoundary, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { credentials, isStale, session } from "../lib/api.js";
+import { isStale, session } from "../lib/api.js";
 import { classes, html } from "../lib/html.js";
-import { link, usePlace } from "../lib/router.js";
+import { login, logOut } from "../lib/login.js";
+import { go, link, usePlace } from "../lib/router.js";
 import { useStore } from "../lib/store.js";
 import { theme } from "../lib/theme.js";
 import { zone } from "../lib/time.js";
@@ -26,6 +27,12 @@ function onKey(event) {
   else openDialog(html`<${Jump} />`);
 }
 
+/** The link of a screen has names and filters, so the next user starts on the first one. */
+function leave() {
+  logOut();
+  go(link([]));
+}
+
 function Preferences() {
   const other = useStore(theme) === "dark" ? "light" : "dark";
   return html`<div class="row">
@@ -36,7 +43,7 @@ function Preferences() {
 
 /** @param {{current: string}} props On a narrow screen it is one row, and a button opens the rest. */
 function SideBar({ current }) {
-  const { principal, node, version, login_required, cluster } = session.value ?? {};
+  const { principal, node, version, login_required, cluster, isLost } = session.value ?? {};
   const [isOpen, setOpen] = useState(false);
   const close = () => setOpen(false);
   useEffect(close, [link(usePlace().path)]);
@@ -57,8 +64,11 @@ function SideBar({ current }) {
     </nav>
     <footer>
       <div class="row">
-        <div class="who"><b>${login_required ? principal : "No login needed"}</b><span class="muted">Connected to node ${node}</span></div>
-        ${credentials.value && html`<${Button} kind="quiet" icon=${LogOut} label="Log out" onClick=${() => credentials.set("")} />`}
+        <div class="who">
+          <b>${login_required ? principal : "No login needed"}</b>
+          <span class=${isLost ? "toned bad" : "muted"}>${isLost ? `Node ${node} does not answer` : `Connected to node ${node}`}</span>
+        </div>
+        ${login.value.header && html`<${Button} kind="quiet" icon=${LogOut} label="Log out" onClick=${leave} />`}
       </div>
       <${Preferences} />
     </footer>

@@ -14,24 +14,26 @@ import { Prose } from "./prose.js";
 import { EndSilenceButton, SilenceButton, silenceText } from "./silences.js";
 import { Loaded } from "./states.js";
 
-/** @typedef {import("../lib/api.js").Fields} Fields */
+/** @typedef {Api.Finding & {involved: string[], symptoms: Api.Finding[], alike: number}} Folded */
+/** @typedef {Api.Result<"GET /explain">} Explanation */
 
 const EXPLAIN_EVERY_MS = 10000; // the rules ask every broker
 const SWEEP_SHOWN = 6;
+const SYMPTOMS_SHOWN = 3;
 const LOOKS = { problem: ["bad", CircleAlert], warning: ["warn", TriangleAlert], info: ["info", Info] };
 
-/** @param {Fields} finding */
+/** @param {{severity: string}} finding */
 export const toneOf = ({ severity }) => LOOKS[severity][0];
 
-/** @param {Fields[]} findings Returns the problems, then the warnings. */
+/** @type {<T extends {severity: string}>(findings: T[]) => T[]} Returns the problems, then the warnings. */
 export const concernsOf = (findings) => ["problem", "warning"].flatMap((rank) => findings.filter(({ severity }) => severity === rank));
 
-/** @param {Fields} finding */
+/** @param {Api.Finding} finding */
 const involvedIn = ({ involves, subject }) => (involves ?? [subject]).map(({ kind, name }) => `${kind} ${name}`);
 
-/** @param {Fields[]} findings As in `mq explain`, a symptom moves into `symptoms` of its cause, and `alike` counts like findings. */
+/** @param {Api.Finding[]} findings As in `mq explain`, a symptom moves into `symptoms` of its cause, and `alike` counts like findings. */
 export function withSymptomsFolded(findings) {
-  const shown = /** @type {Fields[]} */ ([]);
+  const shown = /** @type {Folded[]} */ ([]);
   for (const finding of findings) {
     const involved = involvedIn(finding);
     const cause = shown.find((one) => one.cause === finding.symptom_of && involved.some((it) => one.involved.includes(it)));
@@ -48,14 +50,14 @@ export function withSymptomsFolded(findings) {
   return shown;
 }
 
-/** @param {Fields} result Returns how many omitted findings no other one stands for. */
+/** @param {Explanation} result Returns how many omitted findings no other one stands for. */
 export const unlisted = ({ omitted = 0, findings }) => omitted - sum(findings.map(({ similar = 0 }) => similar));
 
 /** @type {(kind: string, name: string, text: string) => import("../lib/html.js").Content} */
 const findingsLink = (kind, name, text) =>
   html`<a class="subject" href=${link([`${kind}s`, name, ...(kind === "topic" ? ["explain"] : [])])}>${text}</a>`;
 
-/** @type {(subject: Fields, next: string) => import("../lib/html.js").Content} A finding of the cluster leads where its command does. */
+/** @type {(subject: Api.Subject, next: string) => import("../lib/html.js").Content} A finding of the cluster leads where its command does. */
 function subjectLink(subject, next) {
   if (subject.kind !== "cluster") return findingsLink(subject.kind, subject.name, `${subject.kind} ${subject.name}`);
   const [, kind, name] = next.match(/^mq explain (broker|topic) (?:-- )?([\w.-]+)$/) ?? [];
@@ -66,14 +68,16 @@ function subjectLink(subject, next) {
 const withBrokerInAdvice = (fact, command) =>
   command && fact.endsWith(command) ? fact.slice(0, -command.length) + withBroker(command) : fact;
 
-/** @param {Fields} symptom */
+/** @param {Api.Finding} symptom */
 const symptomLine = ({ cause, summary, change }) =>
   html`<li>It explains ${cause}: <${Prose} text=${change ? `${summary} That follows a change ${change}` : summary} /></li>`;
 
-/** @param {{finding: Fields, isSweep?: boolean, isOpen?: boolean}} props A sweep starts closed, so that all headlines show at once. */
+/** @param {{finding: Folded, isSweep?: boolean, isOpen?: boolean}} props A sweep starts closed, so that all headlines show at once. */
 export function Finding({ finding, isSweep, isOpen = !isSweep && finding.severity !== "info" }) {
   const { severity, summary, cause, evidence, next, subject, change, undo, symptoms = [] } = finding;
   const [tone, icon] = LOOKS[severity];
+  // What fails because of it must show while it is closed.
+  const failures = symptoms.filter((symptom) => symptom.severity === "problem");
   return html`<li class=${tone}>
     <${Icon} shape=${icon} />
     <details open=${isOpen}>
@@ -82,6 +86,8 @@ export function Finding({ finding, isSweep, isOpen = !isSweep && finding.severit
           <span class="headline"><${Prose} text=${summary} /></span>${" "}
           ${finding.alike > 0 && `Likewise ${finding.alike} more: ${finding.like}. `}
           <${Badge} tone=${tone} title=${severity}>${cause}<//> ${isSweep && subjectLink(subject, next)}
+          ${failures.slice(0, SYMPTOMS_SHOWN).map((failure) => html`<span class="symptom toned bad"><${Prose} text=${failure.summary} /></span>`)}
+          ${failures.length > SYMPTOMS_SHOWN && html`<span class="symptom muted">And ${counted(failures.length - SYMPTOMS_SHOWN, "more problem")}.</span>`}
         </span>
         <${Icon} shape=${ChevronDown} />
       </summary>
@@ -108,25 +114,23 @@ const Coverage = ({ tone, icon, title, lines }) =>
     </details>
   </li>`;
 
-/** @param {Fields} event The screen of events has the way back. */
-function changeLine(event) {
-  const shown = { ...event, undo: null, undo_note: null };
-  return html`<div class="change-line" key=${event.time_ms}><${Time} ms=${event.time_ms} /><div><${EventSummary} event=${shown} /></div></div>`;
-}
+/** @param {Api.Event} event */
+const changeLine = (event) =>
+  html`<div class="change-line" key=${event.time_ms}><${Time} ms=${event.time_ms} /><div><${EventSummary} isExplained event=${event} /></div></div>`;
 
-/** @param {Fields} silence */
+/** @param {Api.Silence} silence */
 const silenceLine = (silence) =>
   html`<div class="row">
     <span>${silenceText(silence)}, until <${Time} ms=${silence.until_ms} /></span><${EndSilenceButton} silence=${silence} />
   </div>`;
 
-/** @param {Fields[]} findings Their keys keep a finding open when its rank changes. */
+/** @param {Api.Finding[]} findings Their keys keep a finding open when its rank changes. */
 function keysOf(findings) {
   const names = findings.map(({ cause, subject }) => `${cause} ${subject.kind} ${subject.name}`);
   return names.map((name, at) => `${names.slice(0, at).filter((other) => other === name).length} ${name}`);
 }
 
-/** @param {{result: Fields, isSweep?: boolean, isOld: boolean}} props */
+/** @param {{result: Explanation, isSweep?: boolean, isOld: boolean}} props */
 function FindingList({ result, isSweep, isOld }) {
   const { changes = [], checked = [], unknown = [], silenced = [] } = result;
   const omitted = unlisted(result);
@@ -151,7 +155,7 @@ function FindingList({ result, isSweep, isOld }) {
     ${showsAll && omitted > 0 && html`<p class="partial">Without ${counted(omitted, "finding")} of lower rank.</p>`}`;
 }
 
-/** @type {(route: string | null, fields?: Fields) => import("../lib/query.js").Query} */
+/** @type {<R extends string>(route: R | null, fields?: Api.Arguments<R>) => import("../lib/query.js").Query<Api.Result<R>>} */
 export const useFindings = (route, fields) => useQuery(route, fields, { everyMs: EXPLAIN_EVERY_MS });
 
 /** @param {{query: import("../lib/query.js").Query, command: string, isSweep?: boolean}} props */
@@ -162,5 +166,5 @@ export const FindingsCard = ({ query, command, isSweep }) =>
     <//>
   <//>`;
 
-/** @param {{route: string, fields: Fields, command: string}} props */
+/** @param {{route: string, fields: import("../lib/api.js").Fields, command: string}} props */
 export const Findings = ({ route, fields, command }) => html`<${FindingsCard} query=${useFindings(route, fields)} command=${command} />`;

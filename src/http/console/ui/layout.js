@@ -1,6 +1,6 @@
 // The frame of a screen, and the boxes in it.
 import { ChevronRight } from "lucide";
-import { useEffect } from "preact/hooks";
+import { useLayoutEffect } from "preact/hooks";
 import { session } from "../lib/api.js";
 import { classes, html } from "../lib/html.js";
 import { link } from "../lib/router.js";
@@ -12,7 +12,7 @@ import { Command, Icon } from "./basics.js";
  * @param {{title: string, parents?: [string, string[]][], badges?: Content, actions?: Content, command?: string, children: Content}} props
  */
 export function Page({ title, parents = [], badges, actions, command, children }) {
-  useEffect(() => void (document.title = `${title} · ${session.value?.cluster?.name ?? "mq"}`), [title]);
+  useLayoutEffect(() => void (document.title = `${title} · ${session.value?.cluster?.name ?? "mq"}`), [title]);
   return html`
     <header class="page-head">
       <div class="titles">

@@ -19,6 +19,12 @@ export const Notice = ({ tone = "warn", children }) =>
     <${Icon} shape=${TriangleAlert} /><div>${children}</div>
   </div>`;
 
+/** @param {string} text The API writes some warnings as clauses, which the command prints after "warning:". */
+export const sentence = (text) => text[0].toUpperCase() + text.slice(1).replace(/\.?$/, ".");
+
+/** @param {{result?: {warnings?: string[]}}} props The warnings of any result of the API. */
+export const Warnings = ({ result }) => result?.warnings?.map((text) => html`<${Notice}>${sentence(text)}<//>`);
+
 /** @type {Record<number | string, [string, import("./basics.js").IconShape]>} */
 const FAILURES = {
   0: ["No connection", Unplug],
@@ -53,7 +59,8 @@ export function Loaded({ query: { data, problem }, quiet, children: render }) {
   const missing = data.unavailable_brokers ?? [];
   const brokers = `${missing.length > 1 ? "brokers" : "broker"} ${missing.join(", ")}`;
   return html`
-    ${problem && problem.status !== 0 && html`<${Notice}>This is an earlier result. ${problem.message}<//>`} ${render(data)}
+    ${problem && problem.status !== 0 && html`<${Notice}>This is an earlier result. ${problem.message}<//>`}
+    <${Warnings} result=${data} /> ${render(data)}
     ${missing.length > 0 && !quiet && html`<p class="partial">Without the data of ${brokers}, which did not answer.</p>`}
   `;
 }

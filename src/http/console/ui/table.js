@@ -5,39 +5,47 @@ import { classes, html } from "../lib/html.js";
 import { usePages, useSettled } from "../lib/query.js";
 import { setQuery, usePlace } from "../lib/router.js";
 import { Button, Icon } from "./basics.js";
-import { Empty, Loaded } from "./states.js";
+import { Empty, Loaded, Loading } from "./states.js";
 
 /** @typedef {import("../lib/html.js").Content} Content */
 /** @typedef {import("../lib/api.js").Fields} Fields */
-/** @typedef {{title: string, cell: (row: Fields) => Content, kind?: string, field?: string, sort?: string, isMinor?: boolean}} Column */
+/**
+ * @template [Row=any]
+ * @typedef {{title: string, cell: (row: Row) => Content, kind?: string, field?: string, sort?: string, isMinor?: boolean}} Column
+ */
 
 /**
+ * @template [Row=any]
  * @param {string} title
- * @param {Column["cell"]} cell
+ * @param {(row: Row) => Content} cell
  * @param {"number" | "wide" | "tools"} [kind] a wide column takes the spare room and wraps its text
- * @returns {Column}
+ * @returns {Column<Row>}
  */
 export const column = (title, cell, kind) => ({ title, cell, kind });
 
 /**
  * A column of numbers.
+ * @template [Row=any]
  * @param {string} title
- * @param {string} field
+ * @param {NoInfer<keyof Row & string>} field
  * @param {import("../lib/format.js").Format} [format]
+ * @returns {Column<Row>}
  */
-export const figure = (title, field, format = count) => ({ ...column(title, (row) => format(row[field]), "number"), field });
+export const figure = (title, field, format = count) => ({ ...column(title, (/** @type {any} */ row) => format(row[field]), "number"), field });
 
 /**
  * A click on its heading sorts the whole list.
- * @param {Column} given
+ * @template [Row=any]
+ * @param {Column<Row>} given
  * @param {string} [sort] a value of the route's argument `sort`; by default the field of a figure
+ * @returns {Column<Row>}
  */
 export const sortable = (given, sort = given.field) => ({ ...given, sort });
 
-/** @param {Column} given A narrow screen leaves it out. */
+/** @type {<Row = any>(given: Column<Row>) => Column<Row>} A narrow screen leaves it out. */
 export const minor = (given) => ({ ...given, isMinor: true });
 
-/** @param {Column[]} columns Returns the route's arguments for the order in the URL, which is FIELD or -FIELD. */
+/** @type {(columns: Column[]) => {sort?: any, descending?: boolean}} Returns the route's arguments for the order in the URL, which is FIELD or -FIELD. */
 export function useSort(columns) {
   const chosen = usePlace().query.sort ?? "";
   const sort = chosen.replace(/^-/, "");
@@ -58,7 +66,7 @@ function Heading(props) {
   </th>`;
 }
 
-/** @param {Column["cell"]} cell The buttons of a row. */
+/** @type {<Row = any>(cell: (row: Row) => Content) => Column<Row>} The buttons of a row. */
 export const tools = (cell) => column("Actions", cell, "tools");
 
 /** @param {{columns: Column[], rows: Fields[], empty?: Content}} props */
@@ -74,7 +82,7 @@ export function Table({ columns, rows, empty }) {
   </div>`;
 }
 
-/** @param {{pages: ReturnType<typeof usePages>}} props */
+/** @param {{pages: ReturnType<typeof usePages<string>>}} props */
 export function Pager({ pages: { data, skipped, back, forward } }) {
   if (!data || !(back || forward)) return null;
   return html`<div class="pager">
@@ -88,6 +96,7 @@ export function Pager({ pages: { data, skipped, back, forward } }) {
 export function List({ route, fields = {}, limit, columns, empty }) {
   const pages = usePages(route, { ...fields, ...useSort(columns) }, limit);
   const nothing = fields.contains ? html`<${Empty} icon=${SearchX} title="Nothing matches the filter" />` : empty;
+  if (pages.back && pages.data?.items.length === 0) return html`<${Loading} />`; // usePages goes back
   const unknown = pages.data?.unavailable_brokers?.length > 0 &&
     html`<${Empty} icon=${CircleHelp} title="Unknown"><p>The brokers that answered have nothing to list.</p><//>`;
   return html`
@@ -97,12 +106,12 @@ export function List({ route, fields = {}, limit, columns, empty }) {
 }
 
 /** The text of the screen's FilterBox; undefined if it is empty. */
-export const useFilter = () => useSettled(usePlace().query.filter);
+export const useFilter = (name = "filter") => useSettled(usePlace().query[name] || undefined);
 
-/** @param {{label: string}} props */
-export const FilterBox = ({ label }) =>
+/** @param {{label: string, name?: string}} props name: its parameter in the URL */
+export const FilterBox = ({ label, name = "filter" }) =>
   html`<label class="filter">
     <${Icon} shape=${Search} />
-    <input type="search" data-filter placeholder=${label} aria-label=${label} spellcheck=${false} value=${usePlace().query.filter ?? ""}
-      onInput=${(event) => setQuery({ filter: event.target.value })} />
+    <input type="search" data-filter placeholder=${label} aria-label=${label} spellcheck=${false} value=${usePlace().query[name] ?? ""}
+      onInput=${(event) => setQuery({ [name]: event.target.value })} />
   </label>`;
