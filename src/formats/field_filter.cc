@@ -29,6 +29,10 @@ JsonRank rankOfJson(std::string_view compact) {
   }
 }
 
+bool isJsonNumber(const std::optional<std::string>& compact) {
+  return compact && rankOfJson(*compact) == JsonRank::number;
+}
+
 std::partial_ordering compareJson(const std::string& compact, JsonRank rank, const nlohmann::json& wanted) {
   if (rankOfJson(compact) != rank) return rankOfJson(compact) <=> rank;
   const auto found = nlohmann::json::parse(compact, nullptr, false);
@@ -101,6 +105,8 @@ Result<FieldTest> comparisonFilter(const JsonPath& path, const std::string& sign
 
 }  // namespace
 
+bool FieldFilter::findsNumber(std::string_view json) const { return isJsonNumber(path.jsonIn(json)); }
+
 Result<FieldFilter> parseFieldFilter(const std::string& text) {
   static const RE2 comparison(R"re((?s)\s*((?:"(?:[^"\\]|\\.)*"|[^"=<>])+?)(\s*)([=!<>]=|[=<>])(.*))re");
   std::string pathText, blanks, sign, value;
@@ -116,7 +122,7 @@ Result<FieldFilter> parseFieldFilter(const std::string& text) {
   if (!blanks.empty()) value.erase(0, value.find_first_not_of(' '));
   const auto test = sign == "=" ? textFilter(*path, value) : comparisonFilter(*path, sign, value);
   if (!test) return test.failure();
-  return FieldFilter{pathText, *path, *test};
+  return FieldFilter{pathText, *path, *test, sign != "=" && isJsonNumber(JsonPath(".").jsonIn(value))};
 }
 
 std::optional<JsonPath> parseBarePath(const std::string& text) { return parseFilterPath(text, /*isJq=*/true); }

@@ -15,8 +15,10 @@ struct FieldFilter {
   std::string name;  // the path as it was written
   JsonPath path;
   std::function<bool(std::string_view json)> test;
+  bool comparesWithNumber = false;
 
   bool operator()(std::string_view json) const { return test(json); }
+  bool findsNumber(std::string_view json) const;
 };
 
 // Any other expression fails with INVALID_REQUEST, because a filter that matches nothing lets a group skip every

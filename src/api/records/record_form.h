@@ -48,6 +48,8 @@ inline constexpr Field kRecordFields[] = {
     optional("cut", object("RecordCut", kRecordCutFields), "Present only if cut_bytes has shortened the record."),
     optional("matches", listOf(object("RecordMatch", kRecordMatchFields)),
              "With cut_bytes: what grep and each field have found in a value that is text."),
+    optional("not_numbers", listOf(text()),
+             "With cut_bytes: the paths that passed a comparison with a number although they hold another type."),
 };
 inline constexpr Type kRecordType = object("Record", kRecordFields);
 

@@ -1,5 +1,6 @@
 #include "api/records/scan.h"
 
+#include <algorithm>
 #include <map>
 
 #include "admin/lookup.h"
@@ -10,6 +11,7 @@
 #include "api/records/record_form.h"
 #include "api/routes/tables.h"
 #include "base/wording.h"
+#include "plugin/record_decoder.h"
 
 namespace mq::api {
 namespace {
@@ -142,18 +144,20 @@ Result<RecordFilter> filterOf(const Json& filter) {
   if (filter.contains("grep"))
     if (auto added = patterns.addValue(filter.at("grep").get<std::string>()); !added) return invalid("grep", added);
   compiled.valueInstructions = patterns.programSize() - compiled.keyInstructions - compiled.headerInstructions;
+  const bool isInverted = filter.value("not", false);
   const auto fields = filter.value("field", std::vector<std::string>());
   for (const std::string& wanted : fields) {
     if (patterns.showField(wanted)) continue;
     if (auto added = patterns.addField(wanted); !added)
       return failure(Error::invalidRequest, "The field 'field' is invalid: {}.", added.failure().message);
+    if (Result<FieldFilter> parsed = parseFieldFilter(wanted); parsed && parsed->comparesWithNumber && !isInverted)
+      compiled.numberComparisons.push_back(std::move(*parsed));
   }
   compiled.parsesJson = !fields.empty();
   if (patterns.programSize() > kFilterProgramSizeMax)
     return failure(Error::invalidRegularExpression,
                    "The patterns have {} instructions, and the limit is {}. Simplify them.", patterns.programSize(),
                    kFilterProgramSizeMax);
-  const bool isInverted = filter.value("not", false);
   if (isInverted && patterns.isEmpty())
     return Failure(Error::invalidRequest, "The field 'not' needs a filter: key, header, grep or field.");
 
@@ -167,11 +171,18 @@ Result<RecordFilter> filterOf(const Json& filter) {
   return compiled;
 }
 
+PrintedRecord withStoredBytes(PrintedRecord record, const record::RecordView& stored) {
+  record.key = stored.key;
+  record.value = stored.value;
+  record.decoded = {};
+  return record;
+}
+
 // Keeps the matching records of one partition at a time.
 class RecordCollector final : public RecordVisitor {
  public:
-  RecordCollector(RecordFilter filter, std::optional<size_t> cutBytes)
-      : filter_(std::move(filter)), cutBytes_(cutBytes) {}
+  RecordCollector(RecordFilter filter, std::optional<size_t> cutBytes, bool showsStored)
+      : filter_(std::move(filter)), cutBytes_(cutBytes), showsStored_(showsStored) {}
 
   void begin(size_t limit) {
     limit_ = limit;
@@ -187,12 +198,18 @@ class RecordCollector final : public RecordVisitor {
                      "the patterns are too complex for a record of {}; simplify them, or filter with mq consume",
                      humanBytes(stored.sizeBytes));
     if (!filter_.matcher.matches(record)) return {};
-    Result<ShownRecord> shown = showRecord(writer_, record, stored, cutBytes_);
+    Result<ShownRecord> shown = showsStored_ ? showRecord(writer_, withStoredBytes(record, stored), stored, cutBytes_)
+                                             : showRecord(writer_, record, stored, cutBytes_);
     if (!shown) return shown.failure();
     if (cutBytes_ && record.value) {
       for (const auto& [before, text, after] : filter_.shown.matchesIn(*record.value)) {
         shown->json["matches"].push_back({{"before", before}, {"text", text}, {"after", after}});
         shown->bytes += before.size() + text.size() + after.size();
+      }
+      for (const FieldFilter& comparison : filter_.numberComparisons) {
+        if (comparison.findsNumber(asText(*record.value))) continue;
+        shown->json["not_numbers"].push_back(comparison.name);
+        shown->bytes += comparison.name.size();
       }
     }
     records_.push_back(std::move(shown->json));
@@ -214,10 +231,21 @@ class RecordCollector final : public RecordVisitor {
  private:
   const RecordFilter filter_;
   const std::optional<size_t> cutBytes_;
+  const bool showsStored_;
   RecordJson writer_;
   size_t limit_ = 0, allBytes_ = 0, allRecords_ = 0;
   Json records_, sizes_;
 };
+
+// The shipped decoder counts only if it has a source of schemas, because its framing also fits many binary numbers.
+bool hasUsableDecoder(admin::Context& context) {
+  const auto& tables = context.startConfig().pluginTables();
+  const auto table = tables.find("schema-decoder");
+  const bool hasSchemas =
+      table != tables.end() && (table->second.contains("registry.url") || table->second.contains("schema.dir"));
+  return std::ranges::any_of(context.plugins().recordDecoders(),
+                             [&](const auto& decoder) { return hasSchemas || decoder->name() != "schema"; });
+}
 
 Reply answerScan(Call& call) {
   const Result<metadata::TopicRef> topic = topicAtLeader(call, admin::Operation::read);
@@ -227,12 +255,13 @@ Reply answerScan(Call& call) {
   if (call.has("filter")) filter = co_await compileFilter(call.context.shard(), call.at("filter"));
   if (!filter) co_return filter.failure();
   const auto collector = std::make_shared<RecordCollector>(
-      std::move(*filter), call.has("cut_bytes") ? std::optional<size_t>(call.integer("cut_bytes")) : std::nullopt);
+      std::move(*filter), call.has("cut_bytes") ? std::optional<size_t>(call.integer("cut_bytes")) : std::nullopt,
+      call.flag("as_stored"));
   PartitionReader reader(
       call, *topic,
       {.isCommittedOnly = call.flag("committed"),
        .withMarkers = call.flag("markers"),
-       .decodes = call.flag("decode"),
+       .decodes = call.flag("decode") && hasUsableDecoder(call.context),
        .pool = call.has("filter") ? Pool::search : Pool::browse,
        .bytesMax = static_cast<uint64_t>(std::min(call.arguments.value("bytes_max", kScanBytesMax), kScanBytesMax)),
        .timeMax = kScanTimeMax});

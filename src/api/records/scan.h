@@ -1,6 +1,7 @@
 // The leader's side of reading: the internal routes that TopicReader calls. Both follow the convention of leaders.h.
 #pragma once
 #include "api/route.h"
+#include "formats/field_filter.h"
 #include "formats/record_matcher.h"
 #include "runtime/shard.h"
 
@@ -12,9 +13,9 @@ namespace mq::api {
 inline constexpr std::string_view kBoundsRoute = "records.bounds";
 
 // Needs Read on the topic. Reads for a short time, so the caller repeats it. Arguments: committed, and optionally
-// cut_bytes, decode, filter, markers and bytes_max. Items: from, to, and limit, which is the most records to return.
-// Items of the result: next, records, sizes (of their texts), scanned_bytes, scanned_records, undecoded_records,
-// deleted_offsets and throttle_ms.
+// cut_bytes, decode, as_stored, filter, markers and bytes_max. Items: from, to, and limit, which is the most records to
+// return. Items of the result: next, records, sizes (of their texts), scanned_bytes, scanned_records,
+// undecoded_records, deleted_offsets and throttle_ms.
 inline constexpr std::string_view kScanRoute = "records.scan";
 // The same route, for a filter with `field`. An older leader would ignore that filter, but it refuses this name.
 inline constexpr std::string_view kFieldScanRoute = "records.scan-fields";
@@ -22,6 +23,7 @@ inline constexpr std::string_view kFieldScanRoute = "records.scan-fields";
 struct RecordFilter {
   RecordMatcher matcher;
   RecordMatcher shown;  // the tests whose matches a record shows
+  std::vector<FieldFilter> numberComparisons;
   uint64_t keyInstructions = 0, headerInstructions = 0, valueInstructions = 0;  // of the patterns
   bool parsesJson = false;
 

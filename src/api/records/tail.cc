@@ -28,7 +28,7 @@ class Tail {
   Tail(TopicReader& reader, EventSink& events)
       : reader_(reader), events_(events), context_(reader.call().context), watches_(context_.shard().log(), "tail") {}
 
-  Co<void> send(std::vector<FoundRecord> records);
+  Co<void> send(std::vector<FoundRecord> records, Json position);
   Co<Failure> follow();
 
  private:
@@ -45,8 +45,8 @@ class Tail {
   Tasks watches_;
 };
 
-// The reader's positions are after the records.
-Co<void> Tail::send(std::vector<FoundRecord> records) {
+// The reader's positions are after the records. `position` has further fields for the event of that name.
+Co<void> Tail::send(std::vector<FoundRecord> records, Json position) {
   std::vector<int64_t> positions = reader_.positions();
   const std::string after = reader_.cursorAt(positions);
   for (const FoundRecord& record : records) positions[record.input] = std::min(positions[record.input], record.offset);
@@ -56,7 +56,6 @@ Co<void> Tail::send(std::vector<FoundRecord> records) {
     co_await events_.send("record", std::move(record.json), std::move(id));
   }
   reader_.call().memory.resize(0);
-  Json position;
   position["cursor"] = after;
   position["undecoded_records"] = reader_.undecodedRecords();
   position["deleted_offsets"] = reader_.deletedOffsets();
@@ -85,7 +84,7 @@ Co<void> Tail::sendPage() {
   const std::vector<int64_t> before = reader_.positions();
   std::vector<FoundRecord> records = co_await readPage(reader_, Direction::forward, kTailPageRecords);
   const bool isEmpty = records.empty(), isFull = records.size() == kTailPageRecords;
-  if (!isEmpty) co_await send(std::move(records));
+  if (!isEmpty) co_await send(std::move(records), Json::object());
   if (isEmpty && before == reader_.positions())
     co_await context_.shard().after(std::clamp(reader_.throttle(), kTailRetryPause, kTailThrottlePauseMax));
   else if (!isFull)
@@ -114,11 +113,11 @@ Co<void> Tail::watch(NodeId leader, std::vector<size_t> inputs) {
 
 }  // namespace
 
-Co<Failure> tailRecords(TopicReader& reader, EventSink& events, std::vector<FoundRecord> first) {
+Co<Failure> tailRecords(TopicReader& reader, EventSink& events, std::vector<FoundRecord> first, Json opening) {
   reader.patience = 0s;  // a partition without a leader must not hold up the others
   Tail tail(reader, events);
   co_await events.open();
-  co_await tail.send(std::move(first));
+  co_await tail.send(std::move(first), std::move(opening));
   co_return co_await tail.follow();
 }
 

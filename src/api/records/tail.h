@@ -6,6 +6,7 @@ namespace mq::api {
 
 // Sends `first` and then every record from the positions of the located reader on. It outlasts changes of leaders, and
 // picks up new partitions. It ends only with a failure, such as a deleted topic or a lost permission.
-Co<Failure> tailRecords(TopicReader& reader, EventSink& events, std::vector<FoundRecord> first);
+// The first event `position` also gets the fields of `opening`.
+Co<Failure> tailRecords(TopicReader& reader, EventSink& events, std::vector<FoundRecord> first, Json opening);
 
 }  // namespace mq::api

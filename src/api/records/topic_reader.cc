@@ -54,22 +54,29 @@ std::string TopicReader::cursorAt(const std::vector<int64_t>& positions) const {
   return fmt::format("{}{}", cursorPrefix(), fmt::join(positions, "."));
 }
 
-Result<void> TopicReader::resume(std::string_view cursor) {
+Result<std::vector<int64_t>> TopicReader::positionsIn(std::string_view cursor) const {
   const Failure foreign =
       failure(Error::invalidRequest,
               "The cursor {} is not from a read of these partitions of {}. The topic may have been created again.",
               quoteShort(cursor), quoteShort(topic_->name));
   const std::string prefix = cursorPrefix();
   if (!cursor.starts_with(prefix) || cursor.size() == prefix.size()) return foreign;
-  for (InputPartition& input : inputs_) input.position = 0;  // the partitions that were added since
-  auto input = inputs_.begin();
+  std::vector<int64_t> all(inputs_.size(), 0);  // 0 stays for the partitions that were added since
+  auto position = all.begin();
   for (const auto part : std::views::split(cursor.substr(prefix.size()), '.')) {
-    if (input == inputs_.end()) return foreign;
+    if (position == all.end()) return foreign;
     const std::string_view number(part.begin(), part.end());
-    const auto [end, error] = std::from_chars(number.data(), number.data() + number.size(), input->position);
-    if (error != std::errc() || end != number.data() + number.size() || input->position < kNoPosition) return foreign;
-    ++input;
+    const auto [end, error] = std::from_chars(number.data(), number.data() + number.size(), *position);
+    if (error != std::errc() || end != number.data() + number.size() || *position < kNoPosition) return foreign;
+    ++position;
   }
+  return all;
+}
+
+Result<void> TopicReader::resume(std::string_view cursor) {
+  const Result<std::vector<int64_t>> all = positionsIn(cursor);
+  if (!all) return all.failure();
+  for (size_t index = 0; index < inputs_.size(); ++index) inputs_[index].position = (*all)[index];
   return {};
 }
 
@@ -77,6 +84,34 @@ Co<void> TopicReader::locate() {
   std::vector<size_t> all(inputs_.size());
   std::iota(all.begin(), all.end(), size_t{0});
   return askBounds(std::move(all), false);
+}
+
+Co<Result<void>> TopicReader::applyEnd() {
+  const auto lowerTo = [this](const std::vector<int64_t>& ends) {
+    for (size_t index = 0; index < inputs_.size(); ++index) {
+      InputPartition& input = inputs_[index];
+      if (ends[index] == kNoPosition || input.failure) continue;
+      input.end = std::min(input.end, std::max(ends[index], input.start));
+      if (start_.kind == ReadStart::Kind::end) input.position = std::min(input.position, input.end);
+    }
+  };
+  if (call_.has("end_offset")) lowerTo(std::vector<int64_t>(inputs_.size(), call_.integer("end_offset")));
+  if (call_.has("end_ms")) lowerTo(co_await offsetsAt(call_.integer("end_ms")));
+  if (call_.has("end")) {
+    const Result<std::vector<int64_t>> ends = positionsIn(call_.text("end"));
+    if (!ends) co_return ends.failure();
+    lowerTo(*ends);
+  }
+  co_return Result<void>();
+}
+
+// An input whose offset cannot be found fails.
+Co<std::vector<int64_t>> TopicReader::offsetsAt(int64_t timeMs) {
+  TopicReader finder(call_, topic_, partition_, isCommittedOnly_, {ReadStart::Kind::time, timeMs});
+  co_await finder.locate();
+  for (size_t index = 0; index < inputs_.size(); ++index)
+    if (!inputs_[index].failure) inputs_[index].failure = finder.inputs_[index].failure;
+  co_return finder.positions();
 }
 
 Co<void> TopicReader::awaitRecords(std::vector<size_t> inputs) { return askBounds(std::move(inputs), true); }

@@ -60,11 +60,14 @@ class TopicReader {
 
   std::vector<int64_t> positions() const;
   std::string cursorAt(const std::vector<int64_t>& positions) const;
+  Result<std::vector<int64_t>> positionsIn(std::string_view cursor) const;
   Result<void> resume(std::string_view cursor);
 
   // Learns the bounds of the inputs, and the positions that are unknown.
   Co<void> locate();
-  // The same for some inputs, once one of them has more to read, or after a few seconds.
+  // After locate(): lowers the ends to those that the call names by `end_offset`, `end_ms` or `end`.
+  Co<Result<void>> applyEnd();
+  // The same as locate() for some inputs, once one of them has more to read, or after a few seconds.
   Co<void> awaitRecords(std::vector<size_t> inputs);
 
   Json scanArguments = Json::object();  // the optional ones of kScanRoute
@@ -85,6 +88,7 @@ class TopicReader {
 
  private:
   Co<void> askBounds(std::vector<size_t> inputs, bool waits);
+  Co<std::vector<int64_t>> offsetsAt(int64_t timeMs);
   Scanned takeScanned(const ScanRange& range, Result<Json>& answer);
   std::string cursorPrefix() const;
 
@@ -103,6 +107,10 @@ inline constexpr Field kReadPartitionArgument =
     optional("partition", integer(0, INT32_MAX), "Read only this partition.");
 inline constexpr Field kReadOffsetArgument =
     optional("offset", integer(0), "Begin at this offset in each partition, or at the log start if that is later.");
+inline constexpr Field kEndOffsetArgument =
+    optional("end_offset", integer(0), "End before this offset in each partition.");
+inline constexpr Field kEndTimeArgument =
+    optional("end_ms", integer(0), "End before the first record of each partition that is not older than this time.");
 inline constexpr Field kReadCursorArgument =
     optional("cursor", text(), "Continue at the cursor of an earlier result. It takes precedence over other starts.");
 inline constexpr Field kDeletedResult = field(

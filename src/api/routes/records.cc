@@ -8,6 +8,7 @@
 #include "api/records/tail.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
+#include "base/saturating.h"
 
 namespace mq::api {
 namespace {
@@ -15,14 +16,46 @@ namespace {
 Result<TopicReader> openPageReader(Call& call) {
   const bool isFromEnd = call.has("last") || call.events != nullptr;
   Result<TopicReader> reader = openReader(call, {isFromEnd ? ReadStart::Kind::end : ReadStart::Kind::offset});
-  if (!reader || call.has("cursor") || !call.has("before")) return reader;
+  if (!reader) return reader;
+  if (call.events != nullptr && (call.has("end_offset") || call.has("end_ms")))
+    return Failure(Error::invalidRequest, "A stream has no end, so it takes neither 'end_offset' nor 'end_ms'.");
+  if (call.has("since") && !call.has("last"))
+    return Failure(Error::invalidRequest, "The field 'since' needs the field 'last'.");
+  if (call.has("cursor") || !call.has("before")) return reader;
   if (!call.has("last")) return Failure(Error::invalidRequest, "The field 'before' needs the field 'last'.");
   if (const Result<void> resumed = reader->resume(call.text("before")); !resumed) return resumed.failure();
   return reader;
 }
 
-// `first` are the positions before the records, and the reader's are after them.
-Json recordPageJson(TopicReader& reader, std::vector<FoundRecord> records, const std::vector<int64_t>& first) {
+// The reader's positions are after the records.
+struct RecordPage {
+  std::vector<int64_t> first;  // the positions before the records
+  std::vector<FoundRecord> records = {};
+  int64_t skipped = 0;  // the offsets between `since` and `first`
+};
+
+// The records that precede the reader's positions. `since` has a floor for each input, or kNoPosition.
+Co<RecordPage> readNewest(TopicReader& reader, std::vector<int64_t> since) {
+  std::vector<InputPartition>& inputs = reader.inputs();
+  for (size_t index = 0; index < inputs.size(); ++index)
+    inputs[index].start = std::max(inputs[index].start, since[index]);
+  RecordPage page{.first = reader.positions()};
+  page.records = co_await readPage(reader, Direction::backward, reader.call().integer("last"));
+  for (size_t index = 0; index < inputs.size(); ++index) {
+    InputPartition& input = inputs[index];
+    std::swap(page.first[index], input.position);
+    if (since[index] == kNoPosition) continue;
+    if (input.failure || input.position < since[index]) {  // it goes on at its floor, and so skips nothing
+      std::erase_if(page.records, [index](const FoundRecord& record) { return record.input == index; });
+      page.first[index] = input.position = since[index];
+    }
+    page.skipped = saturatingAdd(page.skipped, page.first[index] - since[index]);
+  }
+  co_return std::move(page);
+}
+
+Json recordPageJson(TopicReader& reader, RecordPage page) {
+  const std::vector<int64_t>& first = page.first;
   bool hasPrevious = false;
   for (size_t input = 0; input < first.size(); ++input) hasPrevious |= first[input] > reader.inputs()[input].start;
   const auto isAtEnd = [](const InputPartition& input) { return !input.failure && input.unread() == 0; };
@@ -33,7 +66,8 @@ Json recordPageJson(TopicReader& reader, std::vector<FoundRecord> records, const
                  {"undecoded_records", reader.undecodedRecords()},
                  {"deleted_offsets", reader.deletedOffsets()},
                  {"errors", reader.errors()}};
-  for (FoundRecord& record : records) result["records"].push_back(std::move(record.json));
+  for (FoundRecord& record : page.records) result["records"].push_back(std::move(record.json));
+  if (reader.call().has("since")) result["skipped_offsets"] = page.skipped;
   addFilterWarnings(reader.call(), result);
   return result;
 }
@@ -47,21 +81,24 @@ Reply readRecords(Call& call) {
     if (const Result<void> taken = searchSlot.take(1); !taken) co_return taken.failure();
     if (const Result<void> valid = co_await applyFilter(reader, Json::object()); !valid) co_return valid.failure();
   }
+  Result<std::vector<int64_t>> since = std::vector<int64_t>(reader.inputs().size(), kNoPosition);
+  if (call.has("since")) since = reader.positionsIn(call.text("since"));
+  if (!since) co_return since.failure();
   co_await reader.locate();
+  if (const Result<void> ended = co_await reader.applyEnd(); !ended) co_return ended.failure();
   if (const std::optional<Failure> failed = reader.overallFailure()) co_return *failed;
 
-  std::vector<int64_t> first = reader.positions();
-  std::vector<FoundRecord> records;
-  if (call.has("last") && !call.has("cursor")) {
-    records = co_await readPage(reader, Direction::backward, call.integer("last"));
-    for (size_t input = 0; input < first.size(); ++input) std::swap(first[input], reader.inputs()[input].position);
-  } else if (call.events == nullptr) {
-    records = co_await readPage(reader, Direction::forward, call.integer("limit"));
-  }
-  if (const std::optional<Failure> failed = reader.overallFailure(); failed && records.empty()) co_return *failed;
-  if (call.events == nullptr) co_return recordPageJson(reader, std::move(records), first);
+  RecordPage page{.first = reader.positions()};
+  if (call.has("last") && !call.has("cursor"))
+    page = co_await readNewest(reader, std::move(*since));
+  else if (call.events == nullptr)
+    page.records = co_await readPage(reader, Direction::forward, call.integer("limit"));
+  if (const std::optional<Failure> failed = reader.overallFailure(); failed && page.records.empty()) co_return *failed;
+  if (call.events == nullptr) co_return recordPageJson(reader, std::move(page));
   searchSlot.resize(0);  // a tail counts as a stream
-  Failure ended = co_await tailRecords(reader, *call.events, std::move(records));
+  Json opening = {{"start", reader.cursorAt(page.first)}};
+  if (call.has("since")) opening["skipped_offsets"] = page.skipped;
+  Failure ended = co_await tailRecords(reader, *call.events, std::move(page.records), std::move(opening));
   co_return std::move(ended);
 }
 
@@ -73,6 +110,9 @@ constexpr Field kReadArguments[] = {
     optional("last", integer(1, 1000), "Read this many of the newest records, or of those before the given start."),
     kReadCursorArgument,
     optional("before", text(), "With last: the value of `previous` from an earlier result."),
+    optional("since", text(), "With last: a cursor. Only records that follow it are read."),
+    kEndOffsetArgument,
+    kEndTimeArgument,
     optional("limit", integer(1, 1000),
              "The most records on a page. Large records make a page shorter, and so does a filter after 8 s or 1 GiB.",
              "100"),
@@ -86,6 +126,8 @@ constexpr Field kReadArguments[] = {
     kDecodeArgument,
 };
 constexpr Field kReadCursorResult = field("cursor", text(), "Pass it as `cursor` for the records that follow.");
+constexpr Field kSkippedResult =
+    optional("skipped_offsets", integer(0), "With since: how many offsets lie between it and the last records.");
 constexpr Field kReadResult[] = {
     field("records", listOf(kRecordType), "Merged by timestamp, oldest first. Each partition keeps its order."),
     kReadCursorResult,
@@ -93,11 +135,16 @@ constexpr Field kReadResult[] = {
     field("at_end", boolean(), "Whether no record follows at present."),
     kUndecodedResult,
     kDeletedResult,
+    kSkippedResult,
     kPartitionErrorsResult,
     kFilterWarningsResult,
 };
-constexpr Field kTailPosition[] = {kReadCursorResult, kUndecodedResult, kDeletedResult, kPartitionErrorsResult,
-                                   kFilterWarningsResult};
+constexpr Field kTailPosition[] = {
+    kReadCursorResult,     optional("start", text(), "In the first event: the cursor before the stream's records."),
+    kSkippedResult,        kUndecodedResult,
+    kDeletedResult,        kPartitionErrorsResult,
+    kFilterWarningsResult,
+};
 constexpr Field kTailEvents[] = {
     field("record", kRecordType, "A record. Without a start, the stream begins at the end of each partition."),
     field("position", object(kTailPosition), "Sent at the beginning and after each group of records."),

@@ -14,6 +14,7 @@ namespace mq::api {
 namespace {
 
 constexpr Duration kDocumentTimeMax = 20s;
+constexpr int64_t kDocumentHitsMax = 1000;
 constexpr size_t kSearchInputsPerScan = 256;
 
 class Search {
@@ -35,15 +36,25 @@ class Search {
   const Instant began_;
   Instant deadline_;
   size_t scans_ = 0;
-  int64_t hits_ = 0;
+  int64_t hits_ = 0, hitsMax_;
+  int64_t passed_ = 0;         // offsets
+  std::string end_;            // a cursor
   Json kept_ = Json::array();  // the hits, if there is no stream
   size_t keptBytes_ = 0;
 };
 
 Search::Search(Call& call, TopicReader& reader)
-    : call_(call), reader_(reader), shard_(call.context.shard()), began_(shard_.now()) {
+    : call_(call),
+      reader_(reader),
+      shard_(call.context.shard()),
+      began_(shard_.now()),
+      hitsMax_(call.integer("limit")) {
   const Duration timeout = durationOfMs(call.integer("timeout_ms"));
   deadline_ = began_ + (call.events != nullptr ? timeout : std::min(timeout, kDocumentTimeMax));
+  if (call.events == nullptr) hitsMax_ = std::min(hitsMax_, kDocumentHitsMax);
+  std::vector<int64_t> ends;
+  for (const InputPartition& input : reader.inputs()) ends.push_back(input.failure ? kNoPosition : input.end);
+  end_ = call.has("end") ? call.text("end") : reader.cursorAt(ends);
 }
 
 Reply Search::run() {
@@ -70,7 +81,7 @@ Reply Search::run() {
 
 std::string_view Search::stopReason() const {
   if (std::ranges::none_of(reader_.inputs(), &InputPartition::unread)) return "end";
-  if (hits_ >= call_.integer("limit") || keptBytes_ >= kPageBytesMax) return "hits";
+  if (hits_ >= hitsMax_ || keptBytes_ >= kPageBytesMax) return "hits";
   if (std::cmp_greater_equal(reader_.scannedBytes(), call_.integer("max_bytes"))) return "bytes";
   return scans_ > 0 && shard_.now() >= deadline_ ? "time" : "";
 }
@@ -80,8 +91,7 @@ std::vector<ScanRange> Search::nextRanges() {
   std::vector<ScanRange> ranges;
   for (size_t index = 0; index < reader_.inputs().size(); ++index) {
     const InputPartition& input = reader_.inputs()[index];
-    if (input.unread() > 0)
-      ranges.push_back({index, input.position, input.end, static_cast<size_t>(call_.integer("limit") - hits_)});
+    if (input.unread() > 0) ranges.push_back({index, input.position, input.end, static_cast<size_t>(hitsMax_ - hits_)});
   }
   std::rotate(ranges.begin(), ranges.begin() + static_cast<ptrdiff_t>(scans_++ % ranges.size()), ranges.end());
   ranges.resize(std::min(ranges.size(), kSearchInputsPerScan));
@@ -101,9 +111,9 @@ Co<std::vector<Scanned>> Search::scan(std::vector<ScanRange> ranges) {
 Co<void> Search::takeHits(ScanRange range, Scanned scanned) {
   InputPartition& input = reader_.inputs()[range.input];
   for (FoundRecord& hit : scanned.records) {
-    if (hits_ >= call_.integer("limit") || keptBytes_ >= kPageBytesMax) {
-      input.position = hit.offset;
-      co_return;
+    if (hits_ >= hitsMax_ || keptBytes_ >= kPageBytesMax) {
+      scanned.next = hit.offset;
+      break;
     }
     ++hits_;
     if (call_.events != nullptr) {
@@ -113,6 +123,7 @@ Co<void> Search::takeHits(ScanRange range, Scanned scanned) {
       kept_.push_back(std::move(hit.json));
     }
   }
+  passed_ = saturatingAdd(passed_, scanned.next - input.position);
   input.position = scanned.next;
 }
 
@@ -125,14 +136,17 @@ void Search::forgiveThrottling() {
 Json Search::cost() const {
   int64_t remaining = 0;
   for (const InputPartition& input : reader_.inputs()) remaining = saturatingAdd(remaining, input.unread());
+  // A scan may go beyond the last hit. The search that continues at the cursor counts those records.
+  const auto passed = static_cast<uint64_t>(passed_);
   return {{"hits", hits_},
           {"scanned_bytes", reader_.scannedBytes()},
-          {"scanned_records", reader_.scannedRecords()},
-          {"undecoded_records", reader_.undecodedRecords()},
+          {"scanned_records", std::min(reader_.scannedRecords(), passed)},
+          {"undecoded_records", std::min(reader_.undecodedRecords(), passed)},
           {"deleted_offsets", reader_.deletedOffsets()},
           {"remaining_offsets", remaining},
           {"elapsed_ms", (shard_.now() - began_) / 1ms},
-          {"cursor", reader_.cursorAt(reader_.positions())}};
+          {"cursor", reader_.cursorAt(reader_.positions())},
+          {"end", end_}};
 }
 
 Reply searchRecords(Call& call) {
@@ -145,10 +159,12 @@ Reply searchRecords(Call& call) {
   KJ_DEFER(running.subtract());
 
   Json times = Json::object();
-  for (const char* name : {"time_ms", "until_ms"})
-    if (call.has(name)) times[name] = call.at(name);
+  if (call.has("time_ms") && !call.flag("keep_late")) times["time_ms"] = call.at("time_ms");
+  if (call.has("until_ms")) times["until_ms"] = call.at("until_ms");
+  if (call.flag("as_stored")) reader->scanArguments["as_stored"] = true;
   if (const Result<void> valid = co_await applyFilter(*reader, std::move(times)); !valid) co_return valid.failure();
   co_await reader->locate();
+  if (const Result<void> ended = co_await reader->applyEnd(); !ended) co_return ended.failure();
   if (const std::optional<Failure> failed = reader->overallFailure()) co_return *failed;
   Search search(call, *reader);
   co_return co_await search.run();
@@ -162,18 +178,25 @@ constexpr Field kSearchArguments[] = {
     kFieldFilterArgument,
     kNotFilterArgument,
     optional("time_ms", integer(0), "The timestamp is not before this time. The search begins there."),
+    optional("keep_late", boolean(), "With time_ms: also find the records after that start whose timestamp is older.",
+             "false"),
     optional("until_ms", integer(0), "The timestamp is before this time."),
     kReadPartitionArgument,
     kReadOffsetArgument,
     kReadCursorArgument,
-    optional("limit", integer(1, 1000), "Stop after this many hits.", "100"),
+    kEndOffsetArgument,
+    kEndTimeArgument,
+    optional("end", text(), "The value of `end` from an earlier result. Without it, a continued search has a new end."),
+    optional("limit", integer(1, 1'000'000), "Stop after this many hits. Without a stream, 1000 is the most.", "100"),
     optional("max_bytes", integer(1, 1024_GiB), "Stop after reading about this many bytes, as stored.", "1073741824"),
     optional("timeout_ms", integer(1, 600'000), "Stop after this time. Without a stream, 20 s is the most.", "10000"),
     kIsolationArgument,
     kCutBytesArgument,
     kDecodeArgument,
+    optional("as_stored", boolean(), "With decode: only the filters see the decoded form. The hits are as stored.",
+             "false"),
 };
-// The first eight are also those of the event `progress`.
+// The first nine are also those of the event `progress`.
 constexpr Field kSearchResult[] = {
     field("hits", integer(0), "The number of records found."),
     field("scanned_bytes", integer(0), "The bytes read, as stored."),
@@ -183,6 +206,7 @@ constexpr Field kSearchResult[] = {
     field("remaining_offsets", integer(0), "The offsets left until the end that the topic had at the beginning."),
     field("elapsed_ms", integer(0), "The time spent."),
     field("cursor", text(), "Pass it as `cursor`, with the same filters, to continue the search."),
+    field("end", text(), "Pass it as `end` with the cursor, to leave out the records that are written meanwhile."),
     field("stopped", oneOf("end|hits|bytes|time"), "Whether the search reached the end, or which limit stopped it."),
     field("records", listOf(kRecordType), "The hits, in order within each partition. Empty in a stream."),
     kPartitionErrorsResult,
@@ -190,7 +214,7 @@ constexpr Field kSearchResult[] = {
 };
 constexpr Field kSearchEvents[] = {
     field("record", kRecordType, "A hit."),
-    field("progress", object(std::span(kSearchResult).first(8)), "The cost so far. Its id continues the search."),
+    field("progress", object(std::span(kSearchResult).first(9)), "The cost so far. Its id continues the search."),
 };
 
 constexpr Route kSearchRoutes[] = {
