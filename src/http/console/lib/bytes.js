@@ -84,12 +84,15 @@ export function indentedJson(text) {
 }
 
 /**
- * Hands bytes to the browser as a download.
- * @param {Bytes} value
+ * Hands a file to the browser as a download.
+ * @param {BlobPart[]} parts
  * @param {string} name
  */
-export function download(value, name) {
-  const href = URL.createObjectURL(new Blob([bytesOf(value)], { type: "application/octet-stream" }));
+export function save(parts, name) {
+  const href = URL.createObjectURL(new Blob(parts, { type: "application/octet-stream" }));
   Object.assign(document.createElement("a"), { href, download: name }).click();
   setTimeout(() => URL.revokeObjectURL(href), 60e3);
 }
+
+/** @type {(value: Bytes, name: string) => void} */
+export const download = (value, name) => save([bytesOf(value)], name);

@@ -1,105 +1,62 @@
 // The message browser: pages of records from a position, a search, or the live tail.
-import { ChevronLeft, ChevronRight, Pause, Plus, Radio, Search as SearchIcon, SlidersHorizontal } from "lucide";
+import { ChevronLeft, ChevronRight, Download, Pause, Plus, Radio, Search as SearchIcon, SlidersHorizontal } from "lucide";
 import { useLayoutEffect, useState } from "preact/hooks";
-import { mq } from "../lib/command.js";
 import { counted } from "../lib/format.js";
 import { classes, html } from "../lib/html.js";
 import { useQuery } from "../lib/query.js";
 import { setQuery, usePlace } from "../lib/router.js";
-import { pointOf, PositionInputs } from "../parts/position.js";
+import { PositionInputs } from "../parts/position.js";
 import { Button, Command, Muted } from "../ui/basics.js";
-import { Checkbox, Input, useForm } from "../ui/form.js";
+import { Checkbox, Input, Select, TimeInput, useForm } from "../ui/form.js";
 import { Card } from "../ui/layout.js";
 import { Empty, Loaded } from "../ui/states.js";
-import { decodeOptions, OnDecoders } from "./decoded.js";
+import { CHOICE, commandOf, filtersIn, isFollowing, isSearch, readingOf, startOf } from "./choice.js";
+import { OnDecoders } from "./decoded.js";
+import { Export } from "./export.js";
 import { RecordDialog } from "./record.js";
-import { PAGE_RECORDS, ROW_BYTES, Rows } from "./rows.js";
-import { Search, SEARCH_HITS, Tail } from "./streams.js";
-import { Export } from "./whole.js";
+import { Gaps, PAGE_RECORDS, ROW_BYTES, Rows } from "./rows.js";
+import { Search } from "./search.js";
+import { Tail } from "./tail.js";
 
-/** @typedef {import("../lib/api.js").Fields} Fields */
+/** @typedef {import("./choice.js").Choice} Choice */
+/** @typedef {import("../lib/html.js").Content} Content */
 
-/** What the URL holds, with the defaults. */
-const CHOICE = {
-  partition: "", to: "latest", offset: "", time: "", key: "", header: "", grep: "", field: "", uncommitted: "", stored: "", live: "",
-};
-/** @typedef {typeof CHOICE} Choice */
-
-const FILTERS = ["key", "header", "grep", "field", "partition", "to", "uncommitted", "stored"];
+const FILTERS = ["key", "header", "grep", "field", "partition", "to", "until", "uncommitted", "stored"];
 const FILTERS_MAX = { header: 8, field: 4 }; // as in the API
 const STARTS = { latest: "Newest", earliest: "Oldest", offset: "Offset", time: "Time" };
+const ENDS = { latest: "The end", offset: "Offset", time: "Time" };
 
-/** @param {Fields} choice */
-const isSearch = ({ key, header, grep, field }) => Boolean(key || header || grep || field);
-
-/** @param {string} text It is literal, unless it begins with "re:". The API and --grep take an RE2 expression. */
-const expressionOf = (text) => (text.startsWith("re:") ? text.slice(3) : text.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"));
-
-/** @param {string} text Several filters of one kind, a line for each. */
-const filtersIn = (text) => text.split("\n").filter(Boolean);
-
-/** @param {string} field A bare path only chooses what the rows show. */
-const isComparison = (field) => /[=<>]/.test(field);
-
-/** @param {Choice} choice The filters as the API takes them. */
-const filtersOf = ({ key, header, grep, field }) => ({
-  key: key || undefined,
-  header: header ? filtersIn(header) : undefined,
-  grep: expressionOf(grep) || undefined,
-  field: field ? filtersIn(field) : undefined,
-});
-
-/** @type {(topic: string, choice: Choice, decoders: string) => string} */
-function commandOf(topic, choice, decoders) {
-  const { key, header, grep, field } = filtersOf(choice);
-  const filters = { "--key": key, "--header": header, "--grep": grep, "--jq-lite": field?.filter(isComparison) };
-  const reading = { "-p": choice.partition, "--read-uncommitted": Boolean(choice.uncommitted), "-J": true };
-  const common = { ...decodeOptions(decoders), ...filters, ...reading };
-  if (choice.live || choice.to === "latest")
-    return mq("consume", [topic], { "--tail": PAGE_RECORDS, "--follow": Boolean(choice.live), ...common });
-  const limits = isSearch(choice) ? { "-n": SEARCH_HITS } : { "--order": "time", "-n": PAGE_RECORDS };
-  return mq("consume", [topic], { "-o": pointOf(choice), ...limits, "-e": true, ...common });
-}
-
-/** @type {(fields: Fields, hasOlder: boolean) => string} A filtered page ends early when its budget is spent. */
-function whyEmpty(fields, hasOlder) {
-  if (isSearch(fields)) return hasOlder ? "No match in this part; older records remain" : "No record matches";
-  return hasOlder ? "No records from here on" : "No records";
-}
-
-/** @param {{fields: Fields, start: Fields | null}} props Without a start, it shows the newest records first. */
-function Pages({ fields, start }) {
-  const [page, setPage] = useState(/** @type {Fields} */ (start ? { ...start, limit: PAGE_RECORDS } : { last: PAGE_RECORDS }));
+/** @param {{fields: import("./choice.js").Reading, start: object | null, actions: Content}} props Without a start, the newest come first. */
+function Pages({ fields, start, actions }) {
+  const [page, setPage] = useState(/** @type {Partial<typeof fields>} */ (start ? { ...start, limit: PAGE_RECORDS } : { last: PAGE_RECORDS }));
   const query = useQuery("GET /topics/{topic}/records", { ...fields, ...page }, { everyMs: 0 });
-  const show = ({ records, errors, warnings, previous, cursor, at_end, undecoded_records }) => {
-    const older = { label: "Older", disabled: previous === null, onClick: () => setPage({ last: PAGE_RECORDS, before: previous }) };
+  /** @param {Api.Result<"GET /topics/{topic}/records">} result */
+  const show = ({ records, errors, previous, cursor, at_end, undecoded_records }) => {
+    const older = { label: "Older", disabled: previous === null, onClick: () => previous && setPage({ last: PAGE_RECORDS, before: previous }) };
     const newer = { label: "Newer", disabled: at_end, onClick: () => setPage({ limit: PAGE_RECORDS, cursor }) };
     const [back, forward] = start ? [older, newer] : [newer, older];
     return html`
       <div class="progress">
         <${Muted}>${counted(records.length, "record")}, the ${start ? "oldest" : "newest"} first<//>
         <div class="actions">
-          <${Export} records=${records} />
+          ${records.length > 0 && actions}
           <${Button} icon=${ChevronLeft} ...${back}>${back.label}<//>
           <${Button} class="button forward" icon=${ChevronRight} ...${forward}>${forward.label}<//>
         </div>
       </div>
-      <${Rows} records=${start ? records : records.toReversed()} errors=${errors} warnings=${warnings} undecoded=${undecoded_records} />
-      ${!records.length && html`<${Empty} title=${whyEmpty(fields, previous !== null)} />`}
+      <${Gaps} errors=${errors} />
+      <${Rows} records=${start ? records : records.toReversed()} undecoded=${undecoded_records} />
+      ${!records.length && html`<${Empty} title=${previous === null ? "No records" : "No records from here on"} />`}
     `;
   };
   return html`<${Loaded} query=${query}>${show}<//>`;
 }
 
-/** @param {{topic: string, choice: Choice}} props */
-function Results({ topic, choice }) {
-  const isolation = choice.uncommitted ? "read_uncommitted" : undefined;
-  const filters = filtersOf(choice);
-  const fields = { topic, ...filters, partition: choice.partition || undefined, isolation, cut_bytes: ROW_BYTES, decode: !choice.stored };
-  if (choice.live) return html`<${Tail} fields=${fields} />`;
-  const start = { earliest: {}, offset: { offset: choice.offset || 0 }, time: { time_ms: choice.time || 0 } }[choice.to] ?? null;
-  if (!isSearch(choice) || !start) return html`<${Pages} fields=${fields} start=${start} />`;
-  return html`<${Search} fields=${{ ...fields, ...start }} />`;
+/** @param {{topic: string, choice: Choice, actions: Content}} props */
+function Results({ topic, choice, actions }) {
+  const fields = { ...readingOf(topic, choice), cut_bytes: ROW_BYTES };
+  if (choice.live) return html`<${Tail} fields=${fields} isStopped=${!isFollowing(choice)} actions=${actions} />`;
+  return html`<${isSearch(choice) ? Search : Pages} fields=${fields} start=${startOf(choice)} actions=${actions} />`;
 }
 
 /** @param {{label: string, placeholder: string, max: number, value: string, onChange: (value: string) => void}} props */
@@ -121,14 +78,19 @@ function FilterList({ label, placeholder, max, value, onChange }) {
  */
 function Controls({ partitions, choice, command, onChoose }) {
   const [isOpen, setOpen] = useState(false);
+  const isLive = isFollowing(choice);
   const chosen = FILTERS.filter((name) => choice[name] !== CHOICE[name]);
   const [form, bind, setForm] = useForm(choice);
   useLayoutEffect(() => setForm(choice), [JSON.stringify(choice)]);
   const submit = (event) => {
     event.preventDefault();
-    onChoose(form);
+    onChoose({ ...form, live: isLive ? "true" : "" });
   };
-  const toggleLive = () => onChoose({ ...form, live: choice.live ? "" : "true" });
+  const toggleLive = () => {
+    const live = isLive ? "stopped" : "true";
+    if (choice.live && JSON.stringify(form) === JSON.stringify(choice)) setQuery({ live }); // the same tail goes on
+    else onChoose({ ...form, live });
+  };
   return html`<form class=${classes("record-filters", !isOpen && "folded")} onSubmit=${submit} onInvalidCapture=${() => setOpen(true)}>
     <div class="toolbar">
       <${Input} wide label="Key" placeholder="user-* or re:^user" ...${bind("key")} />
@@ -138,7 +100,11 @@ function Controls({ partitions, choice, command, onChoose }) {
     </div>
     <div class="toolbar">
       <${Input} label="Partition" type="number" min="0" max=${partitions - 1} placeholder="all ${partitions}" ...${bind("partition")} />
-      ${!choice.live && html`<${PositionInputs} label="From" options=${STARTS} to=${form.to} bind=${bind} />`}
+      ${!isLive &&
+        html`<${PositionInputs} label="From" options=${STARTS} to=${form.to} bind=${bind} />
+          <${Select} label="Until" options=${ENDS} ...${bind("until")} />
+          ${form.until === "time" && html`<${TimeInput} label="Before" ...${bind("end_time")} />`}
+          ${form.until === "offset" && html`<${Input} label="Before offset" type="number" min="0" ...${bind("end_offset")} />`}`}
       <${Checkbox} label="Include open and aborted transactions" value=${Boolean(form.uncommitted)}
         onChange=${(isOn) => bind("uncommitted").onChange(isOn ? "true" : "")} />
       <${Checkbox} label="Do not decode" value=${Boolean(form.stored)} onChange=${(isOn) => bind("stored").onChange(isOn ? "true" : "")} />
@@ -146,15 +112,15 @@ function Controls({ partitions, choice, command, onChoose }) {
         <${Button} class="button narrow-only" icon=${SlidersHorizontal} aria-expanded=${isOpen} onClick=${() => setOpen(!isOpen)}>
           Filters${chosen.length > 0 && ` (${chosen.length})`}
         <//>
-        <${Button} icon=${choice.live ? Pause : Radio} onClick=${toggleLive}>${choice.live ? "Stop the tail" : "Live tail"}<//>
-        <${Button} type="submit" kind="primary" icon=${SearchIcon}>${choice.live ? "Apply" : isSearch(form) ? "Search" : "Show"}<//>
+        <${Button} icon=${isLive ? Pause : Radio} onClick=${toggleLive}>${isLive ? "Stop the tail" : "Live tail"}<//>
+        <${Button} type="submit" kind="primary" icon=${SearchIcon}>${isLive ? "Apply" : isSearch(form) ? "Search" : "Show"}<//>
       </div>
     </div>
     <${Command} text=${command} />
   </form>`;
 }
 
-/** @param {{topic: Fields}} props */
+/** @param {{topic: {name: string, partitions: number}}} props */
 export function Messages({ topic: { name, partitions } }) {
   const { query } = usePlace();
   const choice = /** @type {Choice} */ (
@@ -162,8 +128,12 @@ export function Messages({ topic: { name, partitions } }) {
   );
   const [runs, setRuns] = useState(0);
   const [decoders, setDecoders] = useState("");
+  const [exported, setExported] = useState(/** @type {{number: number, choice: Choice} | null} */ (null));
+  const exportButton = html`<${Button} icon=${Download} title="Save all records of this range that match, as mq consume -J prints them"
+    onClick=${() => setExported({ number: (exported?.number ?? 0) + 1, choice })}>Export<//>`;
+  /** @param {Choice} chosen */
   const onChoose = (chosen) => {
-    setQuery({ ...chosen, header: filtersIn(chosen.header).join("\n"), field: filtersIn(chosen.field).join("\n") });
+    setQuery({ ...chosen, header: filtersIn(chosen.header).join("\n"), field: filtersIn(chosen.field).join("\n"), since: null });
     setRuns(runs + 1);
   };
   const [partition, offset] = query.record?.split(":").map(Number) ?? [];
@@ -171,8 +141,12 @@ export function Messages({ topic: { name, partitions } }) {
     <${Card}>
       <${Controls} partitions=${partitions} choice=${choice} command=${commandOf(name, choice, decoders)} onChoose=${onChoose} />
     <//>
+    ${exported && html`<${Export} key=${exported.number} topic=${name} choice=${exported.choice} onClose=${() => setExported(null)} />`}
     <${OnDecoders.Provider} value=${setDecoders}>
-      <${Card}><${Results} key="${runs} ${JSON.stringify(choice)}" topic=${name} choice=${choice} /><//>
+      <${Card}>
+        <${Results} key=${JSON.stringify([runs, { ...choice, live: Boolean(choice.live) }])} topic=${name} choice=${choice}
+          actions=${exportButton} />
+      <//>
     <//>
     ${query.record &&
       html`<${RecordDialog} topic=${name} partition=${partition} offset=${offset} decode=${!choice.stored}

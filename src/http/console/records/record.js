@@ -16,8 +16,6 @@ import { SendAgain } from "./produce.js";
 import { Brief, Viewer } from "./value.js";
 import { jsonLine, wholeRecord } from "./whole.js";
 
-/** @typedef {import("../lib/api.js").Fields} Fields */
-
 const SHOWN_BYTES = 65536;
 const ROUTE = "GET /topics/{topic}/records";
 const HEADER_COLUMNS = [
@@ -25,7 +23,7 @@ const HEADER_COLUMNS = [
   column("Value", (pair) => html`<${Brief} value=${pair[1]} />`),
 ];
 
-/** @param {{record: Fields}} props */
+/** @param {{record: Api.Record}} props */
 const Headers = ({ record: { headers = [], cut } }) =>
   headers.length > 0 &&
   html`<section class="viewer" aria-label="Headers">
@@ -36,7 +34,7 @@ const Headers = ({ record: { headers = [], cut } }) =>
     <div class="preview"><${Table} columns=${HEADER_COLUMNS} rows=${headers} /></div>
   </section>`;
 
-/** @param {{record: Fields, onClose: () => void}} props */
+/** @param {{record: Api.Record, onClose: () => void}} props */
 function Details({ record, onClose }) {
   const { topic, partition, offset } = record;
   const [{ isBusy, problem }, setDownload] = useState(/** @type {{isBusy?: boolean, problem?: unknown}} */ ({}));
@@ -78,6 +76,7 @@ function Details({ record, onClose }) {
 
 /** @param {{topic: string, partition: number, offset: number, decode: boolean, onClose: () => void}} props */
 export function RecordDialog({ topic, partition, offset, decode, onClose }) {
+  /** @type {Api.Arguments<typeof ROUTE>} */
   const fields = { topic, partition, offset, limit: 1, isolation: "read_uncommitted" };
   const query = useQuery(ROUTE, { ...fields, cut_bytes: SHOWN_BYTES, decode }, { everyMs: 0 });
   const gone = html`<${Empty} icon=${SearchX} title="No record has this offset"><p>Retention or compaction may have deleted it.</p><//>`;

@@ -10,21 +10,23 @@ import { Notice } from "../ui/states.js";
 import { SchemaBadge } from "./decoded.js";
 
 /** @typedef {import("../lib/bytes.js").Bytes} Bytes */
-/** @typedef {import("../lib/api.js").Fields} Fields */
 
-/** @param {{value: Bytes | null, wholeBytes?: number | null, note?: Fields}} props wholeBytes: its size, if the broker has cut it */
+/** @param {Bytes} value */
+export const briefText = (value) => (typeof value === "string" ? visible(value) : hex(bytesOf(value)));
+
+/** @param {{value: Bytes | null, wholeBytes?: number | null, note?: Api.DecodeNote}} props wholeBytes: its size, if the broker has cut it */
 export function Brief({ value, wholeBytes, note }) {
   if (value === null || value === "") return html`<i class="muted">${value === null ? "null" : "empty"}</i>`;
   const isText = typeof value === "string";
   return html`<span class="brief">
     <${SchemaBadge} note=${note} />
     ${!isText && html`<${Badge} tone="warn" title="It is not UTF-8">binary<//>`}
-    <code>${isText ? visible(value) : hex(bytesOf(value))}</code>
+    <code>${briefText(value)}</code>
     ${wholeBytes && html`<${Badge} title="The whole size">${bytes(wholeBytes)}<//>`}
   </span>`;
 }
 
-/** @param {{matches?: Fields[]}} props What the filters have found in a value, which a row may be too short to show. */
+/** @param {{matches?: Api.RecordMatch[]}} props What the filters have found in a value, which a row may be too short to show. */
 export const Matches = ({ matches = [] }) =>
   matches.map(
     ({ before, text, after }) =>
@@ -42,7 +44,7 @@ function viewsOf(value) {
   };
 }
 
-/** @param {{label: string, value: Bytes, wholeBytes?: number | null, note?: Fields, onDownload: () => void}} props */
+/** @param {{label: string, value: Bytes, wholeBytes?: number | null, note?: Api.DecodeNote, onDownload: () => void}} props */
 export function Viewer({ label, value, wholeBytes, note, onDownload }) {
   const views = useMemo(() => viewsOf(value), [value]);
   const [view, setView] = useState(Object.keys(views)[0]);
