@@ -23,14 +23,18 @@ admin::Replicas brokerNumbers(const std::vector<NodeId>& nodes) {
   return numbers;
 }
 
-Result<void> firstRefusal(const Result<controller::AlterReassignmentsResponse>& response, std::string_view outcome) {
+// A reassignment can end just before its cancellation, which must not stop the other cancellations.
+Result<size_t> countAccepted(const Result<controller::AlterReassignmentsResponse>& response, std::string_view outcome) {
   if (!response) return response.failure();
+  size_t accepted = 0;
   for (const auto& [name, result] : response->partitions) {
-    if (!result)
+    if (result)
+      ++accepted;
+    else if (result.errorCode() != Error::noReassignmentInProgress)
       return failure(result.errorCode(), "Partition {} of the topic {}: {} {}", name.partition, quoteShort(name.topic),
                      result.failure().message, outcome);
   }
-  return {};
+  return accepted;
 }
 
 }  // namespace
@@ -62,7 +66,9 @@ Json summaryOf(const admin::ClusterLayout& layout, const admin::Assignment& chan
   summary["changed"] = changes.size();
   summary["copied"] = cost.copied;
   summary["removed"] = cost.removed;
+  summary["shrunk"] = admin::shrunkBy(layout, changes).size();
   summary["reordered"] = cost.reordered;
+  if (const auto lost = admin::replicasLostBy(layout, changes)) summary["warnings"].push_back(*lost + ".");
   if (const auto lost = admin::racksLostBy(layout, changes)) summary["warnings"].push_back(*lost + ".");
   auto before = admin::loadsAfter(layout.assigned, {}), after = admin::loadsAfter(layout.assigned, changes);
   for (const auto& broker : before) after.try_emplace(broker.first);
@@ -90,8 +96,8 @@ Co<Result<controller::QuorumState>> prepareMoves(Call& call) {
   co_return co_await admin::describeQuorum(call.context, call.principal);
 }
 
-Co<Result<void>> startMoves(Call& call, const admin::Assignment& changes, metadata::ConfigResource resource,
-                            std::vector<config::Alteration> settings) {
+Co<Result<size_t>> startMoves(Call& call, const admin::Assignment& changes, metadata::ConfigResource resource,
+                              std::vector<config::Alteration> settings) {
   std::vector<controller::AlterReassignmentsRequest> requests;
   for (const auto& [name, replicas] : changes) {
     if (requests.empty() || requests.back().partitions.size() == kMovesPerEntry) requests.emplace_back();
@@ -101,19 +107,21 @@ Co<Result<void>> startMoves(Call& call, const admin::Assignment& changes, metada
   for (const auto& request : requests) {
     const auto response = co_await admin::previewDecision(call.context, call.principal,
                                                           &controller::Planner::alterReassignments, request);
-    if (auto accepted = firstRefusal(response, "Nothing was changed."); !accepted) co_return accepted;
+    if (auto accepted = countAccepted(response, "Nothing was changed."); !accepted) co_return accepted;
   }
   if (!settings.empty()) {
-    if (auto changed = co_await changeSettings(call, resource, settings); !changed) co_return changed;
+    if (auto changed = co_await changeSettings(call, resource, settings); !changed) co_return changed.failure();
   }
-  if (call.isDryRun()) co_return Result<void>();
+  if (call.isDryRun()) co_return changes.size();
+  size_t started = 0;
   for (const auto& request : requests) {
     const auto response = co_await admin::alterReassignments(call.context, call.principal, request);
-    if (auto accepted = firstRefusal(response, "Other partitions may have been changed."); !accepted)
-      co_return accepted;
+    const Result<size_t> accepted = countAccepted(response, "Other partitions may have been changed.");
+    if (!accepted) co_return accepted;
+    started += *accepted;
   }
   co_await whenBrokersCaughtUp(call);
-  co_return Result<void>();
+  co_return started;
 }
 
 Result<std::vector<TopicPartition>> chosenPartitions(Call& call) {

@@ -24,9 +24,9 @@ auto decideOnLayout(Call& call, Pool pool, std::vector<metadata::TopicRef> topic
 }
 
 // Changes `settings` of `resource`, if there are any, and starts the moves. It changes nothing in a dry run, or if the
-// controller's planner would refuse a move.
-Co<Result<void>> startMoves(Call& call, const admin::Assignment& changes, metadata::ConfigResource resource = {},
-                            std::vector<config::Alteration> settings = {});
+// controller's planner would refuse a move. Returns the number of changes, without cancellations that came too late.
+Co<Result<size_t>> startMoves(Call& call, const admin::Assignment& changes, metadata::ConfigResource resource = {},
+                              std::vector<config::Alteration> settings = {});
 
 // The argument `partitions`, of kPartitionChoices: sorted, each once, and all exist.
 Result<std::vector<TopicPartition>> chosenPartitions(Call& call);
@@ -48,9 +48,10 @@ inline constexpr Field kMoveSummaryFields[] = {
     field("changed", integer(0), "The number of partitions that change."),
     field("copied", integer(0), "The number of replicas that are copied to another broker."),
     field("removed", integer(0), "The number of replicas that are removed."),
+    field("shrunk", integer(0), "The number of partitions that have fewer replicas afterwards."),
     field("reordered", integer(0), "The number of partitions of which only the preferred leader or the order changes."),
     field("brokers", listOf(object("PlannedLoad", kPlannedLoadFields)), "The load of each broker."),
-    optional("warnings", listOf(text()), "Present if partitions span fewer racks afterwards."),
+    optional("warnings", listOf(text()), "Present if partitions have fewer replicas or span fewer racks afterwards."),
 };
 inline constexpr Field kMoveSummaryResult =
     field("summary", object("MoveSummary", kMoveSummaryFields), "What the reassignments cost and achieve.");

@@ -16,6 +16,7 @@ using metadata::Broker;
 using metadata::Partition;
 
 constexpr size_t kNamedMax = 8;  // in one line
+constexpr std::string_view kCancelled = "cancelled";
 
 // A line, without what it is about.
 struct Line {
@@ -122,6 +123,13 @@ std::string_view whyLeaderChanged(const PartitionChange& change) {
   return change.is.leader == change.is.replicas.front() ? "preferred" : "moved";
 }
 
+// Whether a reassignment has ended with the replicas that it began with.
+bool isCancelled(const Partition& was, const Partition& is) {
+  std::vector<NodeId> former = was.replicas;
+  std::erase_if(former, [&](NodeId node) { return !lacks(was.adding, node); });
+  return (!was.adding.empty() || !was.removing.empty()) && std::ranges::is_permutation(former, is.replicas);
+}
+
 void tell(Lines& lines, const TopicPartition& name, const PartitionChange& change) {
   const Partition& was = change.was;
   const Partition& is = change.is;
@@ -129,9 +137,12 @@ void tell(Lines& lines, const TopicPartition& name, const PartitionChange& chang
     std::vector<NodeId> target = is.replicas;
     std::erase_if(target, [&](NodeId node) { return !lacks(is.removing, node); });
     const bool isOver = is.adding.empty() && is.removing.empty();
-    lines.addPartition(
-        {isOver ? "reassignment-ended" : "reassignment-began", fmt::format("replicas {}", fmt::join(target, ","))},
-        name);
+    Line line{isOver ? "reassignment-ended" : "reassignment-began", fmt::format("replicas {}", fmt::join(target, ","))};
+    if (isOver && isCancelled(was, is)) {
+      line.how = "cancelled, back to " + line.how;
+      line.reason = kCancelled;
+    }
+    lines.addPartition(line, name);
   }
   auto sayOfLeader = [&](std::string_view kind, std::string how) {
     lines.addPartition({kind, std::move(how), is.leader, was.leader, whyLeaderChanged(change)}, name);
@@ -162,7 +173,14 @@ void tell(Lines& lines, const TopicPartition& name, const PartitionChange& chang
 Changes changesOfPartitions(const Event& event, const metadata::Topic& before, const metadata::Topic& after,
                             std::span<const int32_t> indexes) {
   if (event.kind == "partitions-added") return changesOfPartitionCount(before, after);
-  if (event.kind.starts_with("reassignment-")) return changesOfReplicas(before, after, indexes);
+  if (event.kind.starts_with("reassignment-")) {
+    Changes changes = changesOfReplicas(before, after, indexes);
+    for (Change& change : changes)
+      if (event.reason == kCancelled)
+        change.summary =
+            summaryOfValues(fmt::format("the reassignment of topic {} was cancelled", after.name), change.values);
+    return changes;
+  }
   const bool isUnclean = event.kind == kUncleanElection;
   if (event.author.principal.empty() || (!isUnclean && event.kind != "leader-moved")) return {};
   return changesOfLeaders(before, after, indexes, isUnclean);

@@ -69,6 +69,7 @@ constexpr Treatment kTreatments[] = {
     {Error::concurrentTransactions, 409},
     {Error::featureUpdateFailed, 409},
     {Error::policyViolation, 409},
+    {Error::operationNotAttempted, 409, "Look at the present state, and decide again."},
     {Error::messageTooLarge, 413, kSendLess},
     {Error::recordListTooLarge, 413, kSendLess},
     {Error::throttlingQuotaExceeded, 429},

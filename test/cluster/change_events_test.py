@@ -184,6 +184,10 @@ def test_groups_and_transactions():
                        lambda: stage.route("groups.delete", "group-deleted", "g")):
             with stage.restoring("mq group export g") as events:
                 events.append(change())
+        exported = stage.sh("mq group export g")
+        reset = stage.route("groups.reset", "offsets-changed", "g", to="latest", topic="t")
+        stage.route("groups.restore", "offsets-changed", "g", event_ms=reset["time_ms"])
+        assert stage.sh("mq group export g") == exported
 
         # A consumer that assigns its own partitions makes no event, unless it goes back.
         with Outsider(node, "own", "t") as client:
@@ -254,7 +258,8 @@ def test_replicas_and_nodes_and_a_failover():
                     added.process.send_signal(signal.SIGSTOP)  # so the move cannot end
                     move = dict(name="t", partitions=[dict(partitionIndex=0, replicas=[1, 4])])
                     tool.call("AlterPartitionReassignments", 0, timeoutMs=30_000, topics=[move])
-                stage.route("reassignments.cancel", "reassignment-ended", all=True)
+                cancel = stage.route("reassignments.cancel", "reassignment-ended", all=True)
+                assert cancel["details"]["reason"] == "cancelled" and "was cancelled" in cancel["summary"], cancel
                 added.process.send_signal(signal.SIGCONT)
             assert added.stop() == 0
             assert eventually(lambda: all(number not in read_metadata(cluster[voter].port)[0] for voter in (1, 2, 3)), 60)

@@ -8,6 +8,7 @@ from support.link_copies import SMALL, contents, leader_of, now_ms, trim, wait_e
 from support.links import JAVA, WITHIN, create_link, kafka_jars, linked_topic, target_cluster, target_node, wait_copied, wait_topic
 from support.many_shards import Consumer
 from support.node import Node
+from support.previews import agree
 from support.quorum import Quorum
 from support.records import Client, batch, keyed, produce, produced
 from support.tiered import DirectoryStore, Reader, create, expected, fill, send, value, wait_tiered
@@ -95,7 +96,7 @@ def test_deleting_a_link_aborts_the_copied_transactions():
         create_link(target)
         wait_equal(source, target, "t")
         assert not settled(target, [("t", 0)])
-        target.mq("link", "delete", "old", "--yes")
+        assert agree(target, "mq link delete old") == 0
         send(target, "t", batch([b"own"], now_ms()))
         assert eventually(lambda: visible(target, "t", 0) == [*expected(0, 5).values(), b"own"], WITHIN)
         target.mq("cluster", "finalize", "cluster.version=2", "--downgrade")
@@ -174,7 +175,7 @@ def test_a_source_that_loses_its_tail_stops_the_topic_until_a_rewind():
             return [(row["first"], row["end"]) for row in target.api.post("/links/old/rewind", {"topics": ["t"], "dry_run": True})["partitions"]]
         assert eventually(lambda: planned() == [(10, 15)] * 2, WITHIN), planned()
 
-        target.mq("link", "rewind", "t", "--yes")
+        assert agree(target, "mq link rewind t") == 0
         assert wait_equal(source, target, "t") == (0, 30)
         assert wait_equal(source, target, "t", 1) == (0, 10)
         assert set_aside(target).count(b"only-copy") == 10

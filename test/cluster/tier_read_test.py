@@ -6,6 +6,7 @@ import shutil
 
 from support.cold_reads import damage_on_disk
 from support.node import Node, free_port
+from support.previews import agree
 from support.records import batch
 from support.tiered import (LOCAL, NOT_LEADER, OUT_OF_RANGE, STORAGE_ERROR, TIERED, TIMED_OUT, WITHIN, DirectoryStore, Reader, create,
                             expected, fill, metric, rows, send, settings, wait_tiered)
@@ -253,6 +254,8 @@ def test_gc_deletes_only_the_garbage_of_this_cluster():
         found = {store.path / row["key"] for row in rows(node, "tier", "gc", "--dry-run")}
         assert found == garbage, found ^ garbage
         assert node.mq("tier", "gc", check=False).returncode == 2 and all(path.exists() for path in garbage)
+        late.unlink()
+        assert agree(node, "mq tier gc", lambda: late.write_text("x")) == 6 and all(path.exists() for path in garbage)
         assert node.mq("tier", "gc", "--yes").stderr.count("left alone") == 3
         assert {path for path in garbage | kept if path.exists()} == kept
         node.mq("tier", "verify")

@@ -113,6 +113,28 @@ std::optional<std::string> racksLostBy(const ClusterLayout& layout, const Assign
       fmt::join(lost, " and "));
 }
 
+std::vector<TopicPartition> shrunkBy(const ClusterLayout& layout, const Assignment& changes) {
+  std::vector<TopicPartition> shrunk;
+  for (const auto& [name, replicas] : changes)
+    if (!replicas.empty() && replicas.size() < layout.assigned.at(name).size()) shrunk.push_back(name);
+  return shrunk;
+}
+
+std::optional<std::string> replicasLostBy(const ClusterLayout& layout, const Assignment& changes) {
+  const std::vector<TopicPartition> shrunk = shrunkBy(layout, changes);
+  if (shrunk.empty()) return {};
+  const TopicPartition& least =
+      *std::ranges::min_element(shrunk, {}, [&](auto& name) { return changes.at(name).size(); });
+  const size_t left = changes.at(least).size();
+  std::string text = fmt::format("{} fewer replicas, such as {} with {} instead of {}",
+                                 counted(shrunk.size(), "partition will have", "partitions will have"), least, left,
+                                 layout.assigned.at(least).size());
+  if (left == 1) text += "; the loss of one disk then loses records";
+  if (std::ranges::any_of(shrunk, [](const TopicPartition& name) { return name.topic.starts_with("__"); }))
+    text += ". This includes internal topics, which hold the state of groups and transactions";
+  return text;
+}
+
 Result<LeaderTransfer> planLeaderTransfer(const ClusterLayout& layout, const std::vector<TopicPartition>& chosen,
                                           int32_t broker) {
   LeaderTransfer plan;

@@ -38,6 +38,9 @@ Result<Assignment> planCancel(const ClusterLayout& layout,
 
 // A warning if partitions span fewer racks after these changes. A plan does that only where it has no other way.
 std::optional<std::string> racksLostBy(const ClusterLayout& layout, const Assignment& changes);
+// The partitions that have fewer replicas after these changes, and a warning if there are any.
+std::vector<TopicPartition> shrunkBy(const ClusterLayout& layout, const Assignment& changes);
+std::optional<std::string> replicasLostBy(const ClusterLayout& layout, const Assignment& changes);
 
 struct LeaderTransfer {
   Assignment changes;                   // they make the broker the preferred leader

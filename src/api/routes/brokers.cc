@@ -170,10 +170,12 @@ Reply postDecommission(Call& call) {
   const Result<admin::Decommission>& plan = decided.first;
   if (!plan) co_return plan.failure();
   const bool isLast = plan->step == admin::Decommission::Step::unregister;
-  auto applying = isLast
-                      ? removeBroker(call, id)
-                      : startMoves(call, plan->changes, settingsOfBroker(id), {alterationOf(kDrainedSetting, "true")});
-  if (const Result<void> done = co_await applying; !done) co_return done.failure();
+  if (isLast) {
+    if (const Result<void> done = co_await removeBroker(call, id); !done) co_return done.failure();
+  } else {
+    auto starting = startMoves(call, plan->changes, settingsOfBroker(id), {alterationOf(kDrainedSetting, "true")});
+    if (const Result<size_t> done = co_await starting; !done) co_return done.failure();
+  }
   constexpr const char* kStates[] = {"moving", "empty", "removed"};  // by step
   co_return Json{{"state", kStates[std::to_underlying(plan->step)]},
                  {"summary", isLast ? Json() : decided.second},

@@ -12,10 +12,13 @@
 #include "admin/plans/offset_changes.h"
 #include "api/body_access.h"
 #include "api/common_fields.h"
+#include "api/former_offsets.h"
+#include "api/previewed.h"
 #include "api/routes/partitions.h"
 #include "api/routes/tables.h"
 #include "api/topic_lookup.h"
 #include "base/escape.h"
+#include "base/wording.h"
 
 namespace mq::api {
 namespace {
@@ -35,11 +38,6 @@ Co<Result<GroupStatus>> groupToChange(Call& call, Operation operation) {
 }
 
 using CommittedOffsets = std::map<TopicPartition, int64_t>;
-struct OffsetToCommit {
-  int64_t offset = 0;
-  int32_t leaderEpoch = -1;
-  std::string metadata = {};
-};
 
 CommittedOffsets offsetsOf(const GroupStatus& group) {
   CommittedOffsets offsets;
@@ -100,6 +98,25 @@ Json offsetMoveJson(const TopicPartition& partition, const CommittedOffsets& bef
               {"to", orNull(to)}};
 }
 
+// The preview of a change rests on the offsets that it replaces, and on the topics that they belong to.
+template <class Changed>
+Result<void> checkOffsetsSeen(Call& call, const CommittedOffsets& before, const Changed& changed, Json& result) {
+  std::string state;
+  for (const auto& [name, ignored] : changed) {
+    const metadata::TopicRef topic = call.context.image().topic(name.topic);
+    state += fmt::format("{} {} {}\n", topic ? topic->id : TopicId(), name.partition,
+                         before.contains(name) ? before.at(name) : OffsetToCommit::kNone);
+  }
+  return checkSeen(call, state, "The group's offsets or their topics have changed", result);
+}
+
+Co<Result<void>> deleteCommittedOffsets(Call& call, wire::OffsetDeleteRequest request) {
+  request.groupId = call.text("group");
+  const auto response = co_await admin::deleteOffsets(call.context, call.principal, std::move(request));
+  if (response.errorCode != Error::none) co_return response.errorCode;
+  co_return firstRefusedPartition(response);
+}
+
 constexpr Field kChangedGroup = field("group", text(), "The id of the group.");
 constexpr Field kOffsetMove[] = {
     field("topic", text(), "The name of the topic."),
@@ -113,6 +130,7 @@ constexpr Field kOffsetMovesResult[] = {
     optional(
         "warnings", listOf(text()),
         "Present if the group will skip records or read them again, or if an offset is probably not what was meant."),
+    kSeenResult,
     kDryRunResult,
 };
 
@@ -161,7 +179,7 @@ constexpr Field kListOffsetsResult[] = {
     kNextResult,
 };
 
-// --- set and reset
+// --- set, reset and restore
 
 Co<Result<void>> commitAsShareStarts(Call& call, wire::OffsetCommitRequest commit) {
   wire::AlterShareGroupOffsetsRequest request{.groupId = commit.groupId};
@@ -182,10 +200,21 @@ Co<Result<void>> commitAsShareStarts(Call& call, wire::OffsetCommitRequest commi
 Reply commitGroupOffsets(Call& call, const GroupStatus& group, std::map<TopicPartition, OffsetToCommit> wanted,
                          admin::LogRanges ranges, std::vector<std::string> warnings, bool isReset) {
   admin::Change change{.group = call.text("group"), .offsetsBefore = offsetsOf(group), .ranges = std::move(ranges)};
+  Json result = groupChangeResult(call);
+  if (auto same = checkOffsetsSeen(call, change.offsetsBefore, wanted, result); !same) co_return same.failure();
   wire::OffsetCommitRequest request;
   request.groupId = call.text("group");
+  wire::OffsetDeleteRequest deletion;
   Json moves = Json::array();
   for (const auto& [partition, stored] : wanted) {
+    if (stored.offset == OffsetToCommit::kNone) {
+      moves.push_back(offsetMoveJson(partition, change.offsetsBefore, std::nullopt));
+      if (group.type == GroupType::share)
+        appendPartition(request, partition).committedOffset = stored.offset;  // removes the start
+      else
+        appendPartition(deletion, partition);
+      continue;
+    }
     auto& added = appendPartition(request, partition);
     added.committedOffset = stored.offset;
     added.committedLeaderEpoch = stored.leaderEpoch;
@@ -197,9 +226,14 @@ Reply commitGroupOffsets(Call& call, const GroupStatus& group, std::map<TopicPar
       change.offsets[partition] = stored.offset;
   }
   std::ranges::move(admin::textsOf(admin::effectsOf(change)), std::back_inserter(warnings));
-  if (!call.isDryRun() && group.type == GroupType::share) {
+  if (!deletion.topics.empty()) {
+    const auto allowed = call.context.authorize(call.principal, security::onGroup(Operation::delete_, request.groupId));
+    if (!allowed) co_return allowed.failure();
+  }
+  const bool commits = !call.isDryRun() && !request.topics.empty();
+  if (commits && group.type == GroupType::share) {
     if (auto done = co_await commitAsShareStarts(call, std::move(request)); !done) co_return done.failure();
-  } else if (!call.isDryRun()) {
+  } else if (commits) {
     const auto response =
         co_await admin::commitOffsets(call.context, call.principal, std::move(request), {.isReset = true});
     const auto committed = firstRefusedPartition(response);
@@ -207,7 +241,10 @@ Reply commitGroupOffsets(Call& call, const GroupStatus& group, std::map<TopicPar
       co_return failure(Error::nonEmptyGroup, "A member has just joined the group. Stop it first.");
     if (!committed) co_return committed.failure();
   }
-  Json result = groupChangeResult(call);
+  if (!call.isDryRun() && !deletion.topics.empty()) {
+    if (auto deleted = co_await deleteCommittedOffsets(call, std::move(deletion)); !deleted)
+      co_return deleted.failure();
+  }
   result["offsets"] = std::move(moves);
   if (!warnings.empty()) result["warnings"] = warnings;
   co_return std::move(result);
@@ -222,11 +259,24 @@ Co<std::vector<std::string>> fitToLogs(Call& call, std::map<TopicPartition, Offs
   auto ends = co_await gatherEpochEnds(call, std::move(epochs));
   std::vector<std::string> warnings;
   for (auto& [name, stored] : wanted) {
+    if (stored.offset == OffsetToCommit::kNone) continue;
     stored.leaderEpoch = admin::fittingEpoch(stored.leaderEpoch, stored.offset, ends[name]);
     if (auto warning = admin::importWarning(name, stored.offset, ranges.at(name)))
       warnings.push_back(std::move(*warning));
   }
   co_return warnings;
+}
+
+// For offsets that were not derived from the logs.
+Reply commitGivenOffsets(Call& call, const GroupStatus& group, std::map<TopicPartition, OffsetToCommit> wanted,
+                         std::vector<std::string> warnings, bool isReset) {
+  std::vector<TopicPartition> names;
+  names.reserve(wanted.size());
+  for (const auto& entry : wanted) names.push_back(entry.first);
+  const admin::LogRanges ranges = co_await gatherRanges(call, std::move(names), admin::OffsetPoint());
+  std::vector<std::string> misfits = co_await fitToLogs(call, wanted, ranges);
+  std::ranges::move(misfits, std::back_inserter(warnings));
+  co_return co_await commitGroupOffsets(call, group, std::move(wanted), ranges, std::move(warnings), isReset);
 }
 
 Reply setGroupOffsets(Call& call) {
@@ -248,13 +298,29 @@ Reply setGroupOffsets(Call& call) {
                                 call.context.settings().offsetMetadataBytesMax);
     if (!valid) co_return valid.failure();
   }
-  std::vector<TopicPartition> names;
-  names.reserve(wanted.size());
-  for (const auto& entry : wanted) names.push_back(entry.first);
-  const admin::LogRanges ranges = co_await gatherRanges(call, std::move(names), admin::OffsetPoint());
-  std::vector<std::string> warnings = co_await fitToLogs(call, wanted, ranges);
-  co_return co_await commitGroupOffsets(call, *group, std::move(wanted), ranges, std::move(warnings),
-                                        /*isReset=*/false);
+  co_return co_await commitGivenOffsets(call, *group, std::move(wanted), {}, /*isReset=*/false);
+}
+
+Reply restoreGroupOffsets(Call& call) {
+  auto group = co_await groupToChange(call, Operation::read);
+  const bool isDeleted = group.errorCode() == Error::groupIdNotFound;
+  if (isDeleted) group = GroupStatus();
+  if (!group) co_return group.failure();
+  if (auto idle = refuseLiveGroup(*group); !idle) co_return idle.failure();
+  auto former = co_await findFormerOffsets(call, call.text("group"), WallMs(call.integer("event_ms")));
+  if (!former) co_return former.failure();
+  if (isDeleted && former->isShare) group->type = GroupType::share;
+  const CommittedOffsets present = offsetsOf(*group);
+  const auto isRemoved = [](const auto& entry) { return entry.second.offset == OffsetToCommit::kNone; };
+  std::erase_if(former->offsets, [&](const auto& entry) { return isRemoved(entry) && !present.contains(entry.first); });
+  for (const auto& entry : former->offsets)
+    if (auto readable = checkReadable(call, entry.first); !readable) co_return readable.failure();
+  if (const auto removed = static_cast<size_t>(std::ranges::count_if(former->offsets, isRemoved)); removed > 0)
+    former->warnings.push_back(
+        fmt::format("{} will have no offset, so the consumers' reset policy decides where they go on",
+                    counted(removed, "partition")));
+  co_return co_await commitGivenOffsets(call, *group, std::move(former->offsets), std::move(former->warnings),
+                                        /*isReset=*/true);
 }
 
 Result<admin::OffsetPoint> askedResetPoint(const Call& call) {
@@ -293,7 +359,15 @@ Reply resetGroupOffsets(Call& call) {
   const auto plan = admin::planOffsetReset(group, ranges, *point);
   if (!plan) co_return plan.failure();
   std::map<TopicPartition, OffsetToCommit> wanted;
-  for (const auto& [name, offset] : plan->offsets) wanted[name].offset = offset;
+  if (call.has("previewed")) {
+    for (const Json& move : call.at("previewed")) {
+      const TopicPartition name{move.at("topic").get<std::string>(), move.at("partition").get<int32_t>()};
+      if (!plan->offsets.contains(name)) co_return changedSincePreview("The group's partitions have changed");
+      wanted[name].offset = move.at("to").get<int64_t>();
+    }
+  } else {
+    for (const auto& [name, offset] : plan->offsets) wanted[name].offset = offset;
+  }
   co_return co_await commitGroupOffsets(call, *status, std::move(wanted), ranges, plan->warnings, /*isReset=*/true);
 }
 
@@ -302,8 +376,16 @@ constexpr Field kSetOffsetsArguments[] = {
     field("offsets", listOf(object("CommittedOffset", kStoredOffset), 1, kOffsetsPerRequestMax),
           "The offsets to commit. One outside its partition's range is committed with a warning. A leader epoch that "
           "does not fit the log is left out."),
+    kSeenArgument,
     kDryRunArgument,
 };
+constexpr Field kRestoreArguments[] = {
+    kGroupArgument,
+    field("event_ms", integer(0), "The time of the group's event of the kind offsets-changed or group-deleted."),
+    kSeenArgument,
+    kDryRunArgument,
+};
+constexpr Field kPreviewedMove[] = {kTopicArgument, kPartitionArgument, field("to", integer(0), "The new offset.")};
 constexpr Field kResetArguments[] = {
     kGroupArgument,
     field("to", oneOf("earliest|latest|offset|time|shift"),
@@ -314,6 +396,9 @@ constexpr Field kResetArguments[] = {
     optional("topic", text(1, 249), "Reset only this topic. Without it, all partitions of the group are reset."),
     optional("partitions", listOf(integer(0, INT32_MAX), 1, kOffsetsPerRequestMax),
              "Reset only these partitions of the topic."),
+    optional("previewed", listOf(object(kPreviewedMove), 1),
+             "The offsets of a dry run. The group gets exactly these, even if the position has moved since."),
+    kSeenArgument,
     kDryRunArgument,
 };
 
@@ -348,8 +433,9 @@ Reply deleteGroupOffsets(Call& call) {
   if (auto readable = checkReadable(call, {topic, std::max(only, 0)}); !readable) co_return readable.failure();
   const auto plan = admin::planOffsetDeletion(withTopics(*group), topic, std::vector<int32_t>(only < 0 ? 0 : 1, only));
   if (!plan) co_return plan.failure();
+  Json result = groupChangeResult(call);
+  if (auto same = checkOffsetsSeen(call, plan->offsets, plan->offsets, result); !same) co_return same.failure();
   wire::OffsetDeleteRequest request;
-  request.groupId = group->id;
   Json moves = Json::array();
   for (const auto& entry : plan->offsets) {
     appendPartition(request, entry.first);
@@ -358,11 +444,8 @@ Reply deleteGroupOffsets(Call& call) {
   if (!call.isDryRun() && group->type == GroupType::share) {
     if (auto deleted = co_await deleteShareState(call); !deleted) co_return deleted.failure();
   } else if (!call.isDryRun()) {
-    const auto response = co_await admin::deleteOffsets(call.context, call.principal, std::move(request));
-    if (response.errorCode != Error::none) co_return response.errorCode;
-    if (auto deleted = firstRefusedPartition(response); !deleted) co_return deleted.failure();
+    if (auto deleted = co_await deleteCommittedOffsets(call, std::move(request)); !deleted) co_return deleted.failure();
   }
-  Json result = groupChangeResult(call);
   result["offsets"] = std::move(moves);
   co_return std::move(result);
 }
@@ -371,12 +454,14 @@ Reply deleteWholeGroup(Call& call) {
   const auto group = co_await groupToChange(call, Operation::delete_);
   if (!group) co_return group.failure();
   if (auto idle = refuseLiveGroup(*group); !idle) co_return idle.failure();
+  Json result = groupChangeResult(call);
+  const CommittedOffsets offsets = offsetsOf(*group);
+  if (auto same = checkOffsetsSeen(call, offsets, offsets, result); !same) co_return same.failure();
   if (!call.isDryRun()) {
     const auto deleted = co_await admin::deleteGroup(call.context, call.principal, group->id);
     if (!deleted) co_return deleted.failure();
   }
-  Json result = groupChangeResult(call);
-  result["offset_count"] = offsetsOf(*group).size();
+  result["offset_count"] = offsets.size();
   co_return std::move(result);
 }
 
@@ -400,12 +485,14 @@ constexpr Field kDeleteOffsetsArguments[] = {
     kGroupArgument,
     kTopicArgument,
     optional("partition", integer(0, INT32_MAX), "Delete only the offset of this partition."),
+    kSeenArgument,
     kDryRunArgument,
 };
-constexpr Field kDeleteGroupArguments[] = {kGroupArgument, kDryRunArgument};
+constexpr Field kDeleteGroupArguments[] = {kGroupArgument, kSeenArgument, kDryRunArgument};
 constexpr Field kDeleteGroupResult[] = {
     kChangedGroup,
     field("offset_count", integer(), "The number of committed offsets that are deleted with it."),
+    kSeenResult,
     kDryRunResult,
 };
 constexpr Field kRemoveMemberArguments[] = {
@@ -445,6 +532,16 @@ constexpr Route kGroupChangeRoutes[] = {
      .result = kOffsetMovesResult,
      .place = RunsAt::group,
      .handle = resetGroupOffsets},
+    {.name = "groups.restore",
+     .method = Method::post,
+     .path = "/groups/{group}/restore",
+     .summary = "Take back a reset or a deletion of the offsets of a group without members.",
+     .needs = "Read on the group and on each topic; Delete on the group if the event added an offset",
+     .admit = needsAccess<Operation::read, ResourceType::group>,
+     .arguments = kRestoreArguments,
+     .result = kOffsetMovesResult,
+     .place = RunsAt::group,
+     .handle = restoreGroupOffsets},
     {.name = "groups.delete-offsets",
      .method = Method::remove,
      .path = "/groups/{group}/offsets",

@@ -1,4 +1,5 @@
 // The routes that show consumer groups. group_changes.cc has those that change them.
+#include "admin/changes.h"
 #include "admin/group_status.h"
 #include "api/common_fields.h"
 #include "api/event_search.h"
@@ -12,6 +13,8 @@
 #include "monitor/groups/group_history.h"
 #include "monitor/groups/group_view.h"
 #include "monitor/groups/group_watch.h"
+#include "monitor/history/event_store.h"
+#include "monitor/rules/recent_changes.h"
 #include "runtime/pace.h"
 
 namespace mq::api {
@@ -195,6 +198,24 @@ Json groupMemberJson(const MemberStatus& member, WallMs now) {
   return json;
 }
 
+// The records that a reset skips were not consumed. A program that commits its progress without being a member makes
+// the same events, but does so again and again.
+monitor::LagCurve curveSinceReset(Call& call, const std::string& group, WallMs now) {
+  constexpr int64_t kLookBackMs = 300'000;
+  constexpr size_t kCommitsOfProgram = 3;
+  monitor::LagCurve whole = call.service.groups().curveOf(group);
+  const std::vector<Event> resets = call.service.events().find({.kinds = {std::string(admin::kOffsetsChanged)},
+                                                                .subject = "group:" + group,
+                                                                .since = now - kLookBackMs,
+                                                                .limit = kCommitsOfProgram});
+  if (resets.empty() || (resets.size() == kCommitsOfProgram && std::ranges::all_of(resets, monitor::isRoutine)))
+    return whole;
+  monitor::LagCurve later;
+  for (const monitor::LagPoint& point : whole.points())
+    if (point.timeMs > resets.front().time.value()) later.add(point, SIZE_MAX);
+  return later;
+}
+
 Reply describeOneGroup(Call& call) {
   const auto view = co_await call.service.groups().view(call.principal, call.text("group"));
   if (!view) co_return view.failure();
@@ -207,7 +228,7 @@ Reply describeOneGroup(Call& call) {
   result["members"] = std::move(members);
 
   const monitor::LagPoint present = monitor::LagPoint::of(view->lags(), view->reading.time);
-  const std::optional<monitor::LagRates> rates = call.service.groups().curveOf(status.id).rates(present);
+  const std::optional<monitor::LagRates> rates = curveSinceReset(call, status.id, view->reading.time).rates(present);
   result["produce_rate"] = rates ? Json(rates->produced) : Json();
   result["consume_rate"] = rates ? Json(rates->consumed) : Json();
   result["catch_up_seconds"] = secondsOrNull(rates ? rates->catchUpMs(present.records) : std::nullopt);

@@ -8,6 +8,7 @@
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
 #include "api/partition_offsets.h"
+#include "api/previewed.h"
 #include "api/routes/partitions.h"
 #include "api/routes/tables.h"
 #include "api/sorted_page.h"
@@ -89,8 +90,8 @@ Reply getPartition(Call& call) {
 
 // --- work at the leaders
 //
-// The arguments of the internal routes are `topic` and `partitions`, a list of [partition, time, epoch or offset].
-// Their result is `partitions`, with an object for each: what was found, or `error` and `message`.
+// The arguments of the internal routes are `topic`, `topic_id` and `partitions`, a list of [partition, time, epoch or
+// offset]. Their result is `partitions`, with an object for each: what was found, or `error` and `message`.
 
 using PartitionValues = std::map<int32_t, int64_t>;
 
@@ -132,6 +133,7 @@ Reply findEpochEndAtLeader(Call& call) {
 }
 
 Reply trimAtLeader(Call& call) {
+  if (auto same = checkTopicId(call); !same) co_return same.failure();
   std::vector<admin::RecordDeletion> deletions;
   for (const auto& [index, before] : call.at("partitions").get<PartitionValues>())
     deletions.push_back({index, Offset(before)});
@@ -163,6 +165,7 @@ Co<LeaderAnswers> askLeaders(Call& call, std::string_view route, metadata::Topic
   for (const auto& [leader, led] : byLeader) {
     Json arguments = Json::object();
     arguments["topic"] = topic->name;
+    arguments["topic_id"] = topic->id.toString();
     arguments["partitions"] = led;
     pending.push_back(call.askBroker(leader, route, std::move(arguments), kLeaderWorkWithin + kBrokerTimeout));
   }
@@ -208,23 +211,54 @@ Reply getOffsetsOfTime(Call& call) {
 
 // --- trimming
 
+Co<Result<admin::Trim>> planTrimToPoint(Call& call, metadata::TopicRef topic, bool isCompactOnly) {
+  admin::OffsetPoint point;
+  if (call.has("before_offset")) point = {admin::OffsetPoint::Kind::absolute, call.integer("before_offset")};
+  if (call.has("before_ms")) point = {admin::OffsetPoint::Kind::time, call.integer("before_ms")};
+  if (call.has("keep_records")) point = {admin::OffsetPoint::Kind::fromEnd, call.integer("keep_records")};
+  const auto chosen = askedPartitions(call, *topic);
+  if (!chosen) co_return chosen.failure();
+  const admin::LogRanges ranges = co_await gatherRanges(call, *chosen, point);
+  co_return admin::planTrim(ranges, isCompactOnly, point);
+}
+
+Co<Result<admin::Trim>> planTrimToOffsets(Call& call, metadata::TopicRef topic, bool isCompactOnly) {
+  if (call.has("partitions")) co_return failure(Error::invalidRequest, "Give either 'partitions' or 'before_offsets'.");
+  PartitionValues starts;
+  std::vector<TopicPartition> names;
+  for (const Json& row : call.at("before_offsets")) {
+    const auto index = row.at("partition").get<int32_t>();
+    if (topic->partition(index) == nullptr) co_return unknownPartition(*topic, index);
+    if (!starts.emplace(index, row.at("offset").get<int64_t>()).second)
+      co_return failure(Error::invalidRequest, "Partition {} is listed twice.", index);
+    names.push_back({topic->name, index});
+  }
+  const admin::LogRanges ranges = co_await gatherRanges(call, std::move(names), admin::OffsetPoint());
+  admin::Trim plan;
+  for (const auto& [name, range] : ranges) {
+    const admin::OffsetPoint point{admin::OffsetPoint::Kind::absolute, starts.at(name.partition)};
+    auto part = admin::planTrim(admin::LogRanges{{name, range}}, isCompactOnly, point);
+    if (!part || !part->policy || ranges.size() == 1) co_return std::move(part);
+    if (part->isDamaged) co_return failure(Error::kafkaStorageError, "{} is damaged. Trim it on its own.", name);
+    plan.partitions.merge(part->partitions);
+    plan.records += part->records;
+  }
+  co_return std::move(plan);
+}
+
 Reply postTrim(Call& call) {
   const std::string& name = call.text("topic");
   const auto topic = admin::findTopic(call.context, call.principal, admin::Operation::delete_, name);
   if (topic.errorCode() == Error::unknownTopicOrPartition) co_return unknownTopic(name);
   if (!topic) co_return topic.failure();
-  if (call.has("before_offset") + call.has("before_ms") + call.has("keep_records") != 1)
-    co_return failure(Error::invalidRequest, "Give exactly one of 'before_offset', 'before_ms' and 'keep_records'.");
-  admin::OffsetPoint point;
-  if (call.has("before_offset")) point = {admin::OffsetPoint::Kind::absolute, call.integer("before_offset")};
-  if (call.has("before_ms")) point = {admin::OffsetPoint::Kind::time, call.integer("before_ms")};
-  if (call.has("keep_records")) point = {admin::OffsetPoint::Kind::fromEnd, call.integer("keep_records")};
-  const auto chosen = askedPartitions(call, **topic);
-  if (!chosen) co_return chosen.failure();
+  if (auto same = checkTopicId(call); !same) co_return same.failure();
+  if (call.has("before_offset") + call.has("before_ms") + call.has("keep_records") + call.has("before_offsets") != 1)
+    co_return failure(Error::invalidRequest,
+                      "Give exactly one of 'before_offset', 'before_ms', 'keep_records' and 'before_offsets'.");
   const auto settings =
       config::resolveTopic(call.context.settings().topicDefaults, *call.context.image().topicConfigs(name));
-  const admin::LogRanges ranges = co_await gatherRanges(call, *chosen, point);
-  auto plan = admin::planTrim(ranges, !settings.cleanup.deletes && !settings.remoteStorage, point);
+  const auto planTrim = call.has("before_offsets") ? planTrimToOffsets : planTrimToPoint;
+  auto plan = co_await planTrim(call, *topic, !settings.cleanup.deletes && !settings.remoteStorage);
   if (!plan) co_return plan.failure();
   if (!plan->policy) co_return plan->policy.failure();
 
@@ -281,12 +315,16 @@ constexpr Field kTimedOffsetArguments[] = {kTopicArgument,
 constexpr Field kTimedOffsetResult[] = {field("items", listOf(object(kTimedOffsetRow)), "The partitions, by number."),
                                         kTotalResult, kNextResult, kUnavailableResult};
 
+constexpr Field kNewStart[] = {kPartitionArgument, field("offset", integer(0), "The first offset to keep.")};
 constexpr Field kTrimArguments[] = {
     kTopicArgument,
     optional("partitions", listOf(integer(0, INT32_MAX), 1, 10'000), "The partitions to trim. The default is all."),
-    optional("before_offset", integer(0), "The first offset to keep. Give this field or one of the next two."),
+    optional("before_offset", integer(0), "The first offset to keep. Give this field or one of the next three."),
     optional("before_ms", integer(0), "Keep the first record at or after this time, and all that follow it."),
     optional("keep_records", integer(0), "Keep this many offsets at the end of each partition; 0 empties them."),
+    optional("before_offsets", listOf(object(kNewStart), 1),
+             "An offset for each partition to trim, such as the `new_start` of a dry run."),
+    kTopicIdArgument,
     kDryRunArgument,
 };
 constexpr Field kTrimmedRow[] = {kIndexResult,

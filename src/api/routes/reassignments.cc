@@ -8,6 +8,7 @@
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
 #include "api/metadata_change.h"
+#include "api/previewed.h"
 #include "api/replica_moves.h"
 #include "api/routes/tables.h"
 #include "api/topic_lookup.h"
@@ -131,33 +132,51 @@ Reply getPlan(Call& call) {
 // --- changes
 
 Reply carryOut(Call& call, Pool pool, std::function<Result<admin::Assignment>(const admin::ClusterLayout&)> plan) {
+  struct Decided {
+    Result<admin::Assignment> changes;
+    Json summary;
+    std::string state;
+  };
   auto decide = [plan = std::move(plan)](const admin::ClusterLayout& layout) {
     auto changes = plan(layout);
     Json summary = changes ? summaryOf(layout, *changes) : Json();
-    return std::pair(std::move(changes), std::move(summary));
+    std::string state;
+    if (changes)
+      for (const auto& [name, replicas] : *changes)
+        state += fmt::format("{} {} {}\n", name, fmt::join(layout.assigned.at(name), ","), fmt::join(replicas, ","));
+    return Decided{std::move(changes), std::move(summary), std::move(state)};
   };
   const auto decided = co_await decideOnLayout(call, pool, allTopics(call.context.image()), std::move(decide));
-  if (!decided.first) co_return decided.first.failure();
+  if (!decided.changes) co_return decided.changes.failure();
+  Json result = {{"summary", decided.summary}, {"dry_run", call.isDryRun()}};
+  if (auto same = checkSeen(call, decided.state, "The replicas of the planned partitions have changed", result); !same)
+    co_return same.failure();
   const auto rate = call.has("throttle") ? std::optional(std::to_string(call.integer("throttle"))) : std::nullopt;
   std::vector<config::Alteration> throttle;
   if (call.arguments.contains("throttle"))
     throttle = {alterationOf("leader.replication.throttled.rate", rate),
                 alterationOf("follower.replication.throttled.rate", rate)};
   const metadata::ConfigResource allBrokers{metadata::ResourceType::broker, ""};
-  if (auto done = co_await startMoves(call, *decided.first, allBrokers, throttle); !done) co_return done.failure();
-  co_return Json{{"summary", decided.second}, {"dry_run", call.isDryRun()}};
+  if (auto done = co_await startMoves(call, *decided.changes, allBrokers, throttle); !done) co_return done.failure();
+  co_return std::move(result);
+}
+
+Result<admin::Assignment> assignmentOf(const Json& rows) {
+  admin::Assignment assignment;
+  for (const Json& row : rows) {
+    const TopicPartition name{row.at("topic").get<std::string>(), row.at("partition").get<int32_t>()};
+    if (!assignment.emplace(name, row.at("replicas").get<admin::Replicas>()).second)
+      return failure(Error::invalidRequest, "Partition {} of the topic {} is listed twice.", name.partition,
+                     quoteShort(name.topic));
+  }
+  return assignment;
 }
 
 Reply postReassignments(Call& call) {
   if (const auto ready = co_await prepareMoves(call); !ready) co_return ready.failure();
-  admin::Assignment wanted;
-  for (const Json& row : call.at("partitions")) {
-    const TopicPartition name{row.at("topic").get<std::string>(), row.at("partition").get<int32_t>()};
-    if (!wanted.emplace(name, row.at("replicas").get<admin::Replicas>()).second)
-      co_return failure(Error::invalidRequest, "Partition {} of the topic {} is listed twice.", name.partition,
-                        quoteShort(name.topic));
-  }
-  auto plan = [wanted = std::move(wanted)](const auto& layout) { return admin::planMoves(layout, wanted); };
+  auto wanted = assignmentOf(call.at("partitions"));
+  if (!wanted) co_return wanted.failure();
+  auto plan = [wanted = std::move(*wanted)](const auto& layout) { return admin::planMoves(layout, wanted); };
   co_return co_await carryOut(call, Pool::compute, std::move(plan));
 }
 
@@ -166,18 +185,37 @@ Reply postBalance(Call& call) {
   co_return co_await carryOut(call, Pool::background, admin::planBalance);
 }
 
+// With the replicas that each leads to. Unless `shown` is empty, only the moves that it has.
+Result<admin::Assignment> movesToCancel(const admin::ClusterLayout& layout, const std::vector<TopicPartition>& chosen,
+                                        const admin::Assignment& shown) {
+  auto moves = admin::planCancel(layout, chosen);
+  if (!moves) return moves;
+  for (auto& [name, replicas] : *moves) replicas = layout.assigned.at(name);
+  std::erase_if(*moves, [&](const auto& move) {
+    return !shown.empty() && (!shown.contains(move.first) || shown.at(move.first) != move.second);
+  });
+  return moves;
+}
+
 Reply postCancel(Call& call) {
   if (const auto ready = co_await prepareMoves(call); !ready) co_return ready.failure();
-  if (call.has("partitions") == call.flag("all"))
-    co_return failure(Error::invalidRequest, "Give either 'partitions' or 'all'.");
+  if (call.has("partitions") + call.has("moves") + call.flag("all") != 1)
+    co_return failure(Error::invalidRequest, "Give either 'partitions' or 'all' or 'moves'.");
   Result<std::vector<TopicPartition>> chosen;
   if (call.has("partitions")) chosen = chosenPartitions(call);
   if (!chosen) co_return chosen.failure();
-  auto decide = [chosen](const auto& layout) { return admin::planCancel(layout, *chosen); };
-  const auto changes = co_await decideOnLayout(call, Pool::compute, allTopics(call.context.image()), decide);
-  if (!changes) co_return changes.failure();
-  if (const auto done = co_await startMoves(call, *changes); !done) co_return done.failure();
-  co_return Json{{"cancelled", changes->size()}, {"dry_run", call.isDryRun()}};
+  const auto shown = assignmentOf(call.has("moves") ? call.at("moves") : Json::array());
+  if (!shown) co_return shown.failure();
+  auto decide = [chosen, shown](const auto& layout) { return movesToCancel(layout, *chosen, *shown); };
+  auto moves = co_await decideOnLayout(call, Pool::compute, allTopics(call.context.image()), decide);
+  if (!moves) co_return moves.failure();
+  Json result = {{"dry_run", call.isDryRun()}};
+  if (call.isDryRun()) result["moves"] = plannedRows(*moves);
+  for (auto& move : *moves) move.second.clear();
+  const Result<size_t> cancelled = co_await startMoves(call, *moves);
+  if (!cancelled) co_return cancelled.failure();
+  result["cancelled"] = *cancelled;
+  co_return std::move(result);
 }
 
 // --- the table
@@ -217,17 +255,21 @@ constexpr Field kThrottleArgument =
     optional("throttle", integer(1).orNull(),
              "Limit replication to this many bytes per second and broker, until that is changed; null removes the "
              "limit. Needs AlterConfigs on the cluster.");
-constexpr Field kApplyArguments[] = {kPlannedPartitions, kThrottleArgument, kDryRunArgument};
-constexpr Field kBalanceArguments[] = {kThrottleArgument, kDryRunArgument};
-constexpr Field kApplyResult[] = {kMoveSummaryResult, kDryRunResult};
+constexpr Field kApplyArguments[] = {kPlannedPartitions, kThrottleArgument, kSeenArgument, kDryRunArgument};
+constexpr Field kBalanceArguments[] = {kThrottleArgument, kSeenArgument, kDryRunArgument};
+constexpr Field kApplyResult[] = {kMoveSummaryResult, kSeenResult, kDryRunResult};
 
 constexpr Field kCancelArguments[] = {
     optional("partitions", kPartitionChoices, "Cancel the reassignments of these partitions, where there are any."),
     optional("all", boolean(), "Cancel all reassignments instead.", "false"),
+    optional("moves", listOf(object("PlannedPartition", kPlannedPartition), 1),
+             "Cancel instead those of these reassignments that still lead to these replicas."),
     kDryRunArgument,
 };
-constexpr Field kCancelResult[] = {field("cancelled", integer(0), "The number of cancelled reassignments."),
-                                   kDryRunResult};
+constexpr Field kCancelResult[] = {
+    field("cancelled", integer(0), "The number of cancelled reassignments."),
+    optional("moves", listOf(object("PlannedPartition", kPlannedPartition)), "In a dry run: those reassignments."),
+    kDryRunResult};
 
 constexpr Route kReassignmentRoutes[] = {
     {.name = "reassignments.list",

@@ -6,6 +6,7 @@
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
 #include "api/metadata_change.h"
+#include "api/previewed.h"
 #include "api/routes/tables.h"
 #include "api/topic_lookup.h"
 #include "config/group_settings.h"
@@ -112,6 +113,7 @@ Reply patchSettings(Call& call) {
   if (call.has("broker")) {
     if (const auto broker = registeredBroker(call); !broker) co_return broker.failure();
   }
+  if (auto same = checkTopicId(call); !same) co_return same.failure();
   const metadata::ConfigResource resource = settingsOwnerOf(call).resource;
   const metadata::ConfigsRef before = call.context.image().configs(resource);
   Json result = Json::object();
@@ -184,7 +186,7 @@ constexpr Field kGroupSettingsQuery[] = {kGroupArgument, kContainsArgument, kCha
                                          kAfterArgument};
 constexpr Field kClusterSettingsChange[] = {kSettingChanges, kDryRunArgument};
 constexpr Field kBrokerSettingsChange[] = {kBrokerArgument, kSettingChanges, kDryRunArgument};
-constexpr Field kTopicSettingsChange[] = {kTopicArgument, kSettingChanges, kDryRunArgument};
+constexpr Field kTopicSettingsChange[] = {kTopicArgument, kSettingChanges, kTopicIdArgument, kDryRunArgument};
 constexpr Field kGroupSettingsChange[] = {kGroupArgument, kSettingChanges, kDryRunArgument};
 
 // Completes a row that has a name, a path, its texts and its arguments.

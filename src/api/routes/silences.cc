@@ -1,6 +1,7 @@
 // The routes that silence a finding for a subject until a time.
 #include "api/explain/silences.h"
 #include "admin/changes.h"
+#include "admin/conditions.h"
 
 #include "api/body_access.h"
 #include "api/cluster_access.h"
@@ -8,6 +9,7 @@
 #include "api/routes/tables.h"
 #include "api/service.h"
 #include "base/escape.h"
+#include "monitor/causes.h"
 
 namespace mq::api {
 namespace {
@@ -34,6 +36,12 @@ Reply listSilences(Call& call) {
   co_return Json{{"items", monitor::jsonOf(silences.inForce(call.context.shard().wallNow()))}};
 }
 
+bool isKnownCause(std::string_view name) {
+  for (size_t id = 0; id < admin::kConditionCount; ++id)
+    if (admin::rowOf(static_cast<admin::ConditionId>(id)).name == name) return true;
+  return !monitor::causeNamed(name).names.empty();
+}
+
 Result<monitor::Silence> requestedSilence(Call& call, const monitor::Silences& known) {
   const WallMs now = call.context.shard().wallNow();
   monitor::Silence silence{.cause = call.text("cause"),
@@ -41,8 +49,6 @@ Result<monitor::Silence> requestedSilence(Call& call, const monitor::Silences& k
                                        call.has("name") ? call.text("name") : ""},
                            .setMs = now.value(),
                            .principal = call.principal.name};
-  if (silence.cause.find_first_not_of("abcdefghijklmnopqrstuvwxyz-") != std::string::npos)
-    return failure(Error::invalidRequest, "{} is not the id of a cause.", quoteShort(silence.cause));
   if (!monitor::canBeSilenced(silence.cause))
     return failure(Error::invalidRequest, "{} cannot be silenced: it says that the answer is incomplete.",
                    silence.cause);
@@ -51,6 +57,9 @@ Result<monitor::Silence> requestedSilence(Call& call, const monitor::Silences& k
   const monitor::Silence* earlier = known.find(silence.cause, silence.subject);
   const bool isNew = earlier == nullptr || !earlier->isInForce(now);
   const int64_t forMs = call.integer("for_ms");
+  if ((isNew || forMs > 0) && !isKnownCause(silence.cause))
+    return failure(Error::invalidRequest, "{} is not the id of a cause. mq-causes(7) lists all.",
+                   quoteShort(silence.cause));
   if (isNew && forMs > 0 && known.inForce(now).size() >= monitor::kSilencesMax)
     return failure(Error::policyViolation, "{} silences are in force, which is the limit.", monitor::kSilencesMax);
   // The clock of the broker that took the earlier order may be ahead.

@@ -10,6 +10,7 @@
 #include "api/metadata_change.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
+#include "base/escape.h"
 
 namespace mq::api {
 namespace {
@@ -135,6 +136,9 @@ Reply listSubscriptions(Call& call) {
 
 // A subscription without settings does not exist, so this also deletes one.
 Reply replaceSubscription(Call& call) {
+  if (call.flag("is_new") && !call.context.image().configs({kSubscriptionType, call.text("subscription")})->empty())
+    co_return failure(Error::duplicateResource, "The subscription {} exists. Change it, or choose another name.",
+                      quoteShort(call.text("subscription")));
   controller::AlterConfigsRequest request;
   request.replaceAll = true;
   request.validateOnly = call.isDryRun();
@@ -158,7 +162,9 @@ constexpr Field kSubscriptionListArguments[] = {kLimitArgument, kAfterArgument};
 constexpr Field kSubscriptionListResult[] = {
     field("items", listOf(object("Subscription", kSubscriptionRow)), "The subscriptions, by name."), kTotalResult,
     kNextResult};
-constexpr Field kSubscribeArguments[] = {kSubscriptionName, kSubscriptionSettings, kDryRunArgument};
+constexpr Field kSubscribeArguments[] = {kSubscriptionName, kSubscriptionSettings,
+                                         optional("is_new", boolean(), "Refuse if the subscription exists."),
+                                         kDryRunArgument};
 constexpr Field kUnsubscribeArguments[] = {kSubscriptionName, kDryRunArgument};
 constexpr Field kSubscribeResult[] = {kDryRunResult};
 

@@ -9,6 +9,7 @@
 #include "api/common_fields.h"
 #include "api/metadata_change.h"
 #include "api/partition_offsets.h"
+#include "api/previewed.h"
 #include "api/quota_charge.h"
 #include "api/routes/tables.h"
 #include "api/sorted_page.h"
@@ -225,10 +226,35 @@ Reply postTopic(Call& call) {
   co_return std::move(result);
 }
 
-Co<Result<void>> deleteNamedTopic(Call& call, std::string name) {
-  if (call.isDryRun()) co_return admin::previewTopicDeletion(call.context, call.principal, name);
+// Adds the size of the topic to the result of a dry run. Retention may lower it meanwhile, but nothing may be written.
+Co<Result<void>> checkRecordsToDelete(Call& call, metadata::TopicRef topic, Json& result) {
+  if (!call.context.allows(call.principal, security::onTopic(admin::Operation::describe, topic->name)))
+    co_return Result<void>();
+  std::vector<TopicPartition> partitions;
+  for (int32_t index = 0; index < topic->partitionCount(); ++index) partitions.push_back({topic->name, index});
+  const GatheredOffsets gathered = co_await gatherOffsets(call.service, std::move(partitions));
+  std::string state = topic->id.toString();
+  for (const auto& offsets : gathered.partitions) state += fmt::format(" {}", offsets ? offsets->highWatermark : -1);
+  if (call.isDryRun()) {
+    addTopicSize(gathered.partitions, isAllowedOnCluster(call, admin::Operation::describe), result);
+    result["partitions"] = topic->partitionCount();
+  }
+  co_return checkSeen(call, state, "The topic's partitions or their end offsets have changed", result);
+}
+
+Co<Result<void>> deleteNamedTopic(Call& call, std::string name, Json& result) {
+  controller::TopicSelector selector{.name = name};
+  if (call.isDryRun() || call.has("topic_id") || call.has("seen")) {
+    if (auto allowed = admin::previewTopicDeletion(call.context, call.principal, name); !allowed) co_return allowed;
+    if (auto same = checkTopicId(call); !same) co_return same;
+    const metadata::TopicRef topic = call.context.image().topic(name);
+    selector = {.id = topic->id};
+    if (call.isDryRun() || call.has("seen")) {
+      if (auto same = co_await checkRecordsToDelete(call, topic, result); !same || call.isDryRun()) co_return same;
+    }
+  }
   controller::DeleteTopicsRequest request;
-  request.topics.push_back({.name = name});
+  request.topics.push_back(std::move(selector));
   TopicMutation mutation(call);
   const auto response =
       co_await admin::deleteTopics(call.context, call.principal, std::move(request), mutation.options());
@@ -238,11 +264,11 @@ Co<Result<void>> deleteNamedTopic(Call& call, std::string name) {
 
 Reply deleteTopic(Call& call) {
   const std::string& name = call.text("topic");
-  const Result<void> deleted = co_await deleteNamedTopic(call, name);
+  Json result = Json::object();
+  const Result<void> deleted = co_await deleteNamedTopic(call, name, result);
   if (deleted.errorCode() == Error::unknownTopicOrPartition) co_return unknownTopic(name);
   if (!deleted) co_return deleted.failure();
   co_await whenBrokersCaughtUp(call);
-  Json result = Json::object();
   result["name"] = name;
   if (const auto effects = admin::effectsOfDeletion(name); !effects.empty())
     result["warnings"] = admin::textsOf(effects);
@@ -252,6 +278,7 @@ Reply deleteTopic(Call& call) {
 
 Reply postPartitions(Call& call) {
   const std::string& name = call.text("topic");
+  if (auto same = checkTopicId(call); !same) co_return same.failure();
   const metadata::TopicRef before = call.context.image().topic(name);
   controller::CreatePartitionsRequest request{.validateOnly = call.isDryRun()};
   request.topics.push_back({.topic = name, .count = call.integer32("partitions")});
@@ -338,11 +365,19 @@ constexpr Field kTopicCreateResult[] = {
     kDryRunResult,
 };
 
-constexpr Field kTopicDeleteArguments[] = {kTopicArgument, kDryRunArgument};
-constexpr Field kTopicDeleteResult[] = {kTopicNameResult, kEffectsResult, kDryRunResult};
+constexpr Field kTopicDeleteArguments[] = {kTopicArgument, kTopicIdArgument, kSeenArgument, kDryRunArgument};
+constexpr Field kTopicDeleteResult[] = {
+    kTopicNameResult,
+    optional("partitions", integer(1), "In a dry run with Describe on the topic: the number of its partitions."),
+    optional("records", integer().orNull(), "In such a dry run: as in the description of the topic."),
+    optional("bytes", integer(0).orNull(), "In such a dry run: as in the description of the topic."),
+    kSeenResult,
+    kEffectsResult,
+    kDryRunResult,
+};
 
 constexpr Field kTotalPartitions = field("partitions", integer(1, INT32_MAX), "The new total number of partitions.");
-constexpr Field kTopicGrowArguments[] = {kTopicArgument, kTotalPartitions, kDryRunArgument};
+constexpr Field kTopicGrowArguments[] = {kTopicArgument, kTotalPartitions, kTopicIdArgument, kDryRunArgument};
 constexpr Field kTopicGrowResult[] = {kTopicNameResult, kTotalPartitions, kEffectsResult, kDryRunResult};
 
 constexpr Route kTopicRoutes[] = {

@@ -9,6 +9,7 @@
 #include "api/body_access.h"
 #include "api/common_fields.h"
 #include "api/joined_page.h"
+#include "api/previewed.h"
 #include "api/routes/tables.h"
 #include "api/sorted_page.h"
 #include "api/transactions/open_transactions.h"
@@ -20,6 +21,10 @@ namespace {
 using admin::Operation;
 
 constexpr std::string_view kCoordinatedTransactionsRoute = "transactions.coordinated";
+
+bool differs(const Call& call, std::string_view argument, int64_t present) {
+  return call.has(argument) && call.integer(argument) != present;
+}
 
 // --- transactional ids
 
@@ -78,6 +83,9 @@ Reply abortOneTransaction(Call& call) {
   const auto transaction = co_await askedTransaction(call);
   if (!transaction) co_return transaction.failure();
   if (const auto open = admin::checkAbortByCoordinator(*transaction); !open) co_return open.failure();
+  if (differs(call, "producer", transaction->producerId) || differs(call, "epoch", transaction->epoch) ||
+      differs(call, "started_ms", transaction->startedMs))
+    co_return changedSincePreview("The transaction has ended, and another one has begun");
   if (!call.isDryRun()) {
     const auto aborted = co_await admin::abortTransaction(call.context, call.principal, *transaction);
     if (!aborted) co_return aborted.failure();
@@ -102,7 +110,13 @@ constexpr Field kListTransactionsResult[] = {
     kUnavailableResult,
 };
 constexpr Field kOneTransactionArguments[] = {kTransactionArgument};
-constexpr Field kAbortTransactionArguments[] = {kTransactionArgument, kDryRunArgument};
+constexpr Field kAbortTransactionArguments[] = {
+    kTransactionArgument,
+    optional("producer", integer(0), "Refuse if the open transaction has another producer id."),
+    optional("epoch", integer(0), "Refuse if it has another producer epoch."),
+    optional("started_ms", integer(0), "Refuse if it began at another time."),
+    kDryRunArgument,
+};
 constexpr Field kAbortTransactionResult[] = {
     field("transaction", object("Transaction", kFieldsOf<TransactionView>), "The transaction before the abort."),
     kDryRunResult,
@@ -157,6 +171,8 @@ Reply abortPartitionProducer(Call& call) {
   if (producer == producers->end() || producer->transactionStart.value() < 0)
     co_return failure(Error::unknownProducerId, "The producer {} has no open transaction on {}:{}.", id,
                       partition.topic, partition.partition);
+  if (differs(call, "open_from", producer->transactionStart.value()))
+    co_return changedSincePreview("The transaction has ended, and another one has begun");
   if (!call.flag("force")) {
     if (auto hanging = co_await refuseUnlessHanging(call, id); !hanging) co_return hanging.failure();
   }
@@ -228,6 +244,7 @@ constexpr Field kAbortProducerArguments[] = {
     kTopicArgument,
     kPartitionArgument,
     field("producer", integer(0), "The producer id."),
+    optional("open_from", integer(0), "Refuse if its open transaction begins at another offset."),
     optional("force", boolean(), "Abort it even if a coordinator tracks it, which can tear the transaction.", "false"),
     kDryRunArgument,
 };

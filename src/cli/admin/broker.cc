@@ -305,7 +305,7 @@ int runDecommission(const Arguments& arguments) {
     return planOrFail(client, admin::planDecommission(view, stateOf(describeQuorum(client)), id, hasUnseen));
   };
   admin::Decommission plan = retryDuringFailover(client, nextStep);
-  warnOfLostRacks(view, plan.changes);
+  warnOfLosses(view, plan.changes);
   const bool mayLoseRacks = admin::racksLostBy(view, plan.changes).has_value();
   if (arguments.has("dry-run")) {
     printLoads(view, plan.changes);

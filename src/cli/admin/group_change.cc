@@ -8,6 +8,7 @@
 #include "cli/admin/offsets_check.h"
 #include "cli/admin/offsets_file.h"
 #include "cli/admin/offsets_fit.h"
+#include "cli/client/confirmation.h"
 #include "cli/client/group_admin.h"
 #include "cli/client/guard.h"
 #include "cli/client/offset_range.h"
@@ -101,7 +102,7 @@ int runSeek(const Arguments& arguments) {
       printNote("+N counts from the start and -N from the end; stored+N and stored-N count from the committed offset");
   }
   warnOf(effects);
-  if (asks) confirm(arguments, "make this change?");
+  if (asks) confirmOffsets(arguments, "make this change?", client, group, wanted);
   Outcome outcome;
   StoredOffsets done = arguments.has("dry-run") ? wanted : storePositions(client, group, wanted, outcome);
   if (!asks) printMoves(arguments, words[0], before, done);
@@ -132,7 +133,9 @@ int runReset(const Arguments& arguments) {
   const auto effects = effectsOfMoves(client, name, before, wanted);
   if (arguments.has("dry-run")) return exitDone;
   if (canAsk() && !arguments.has("yes")) warnOf(effects);
-  confirm(arguments, fmt::format("reset {} of group {} as shown?", counted(wanted.size(), "offset"), quoteShort(name)));
+  confirmOffsets(arguments,
+                 fmt::format("reset {} of group {} as shown?", counted(wanted.size(), "offset"), quoteShort(name)),
+                 client, group, wanted);
   Outcome outcome;
   storePositions(client, group, wanted, outcome);
   return outcome.exitCode();
@@ -167,7 +170,12 @@ int runDelete(const Arguments& arguments) {
   });
   const std::string what = fmt::format("{} with {}", list, counted(offsets, "offset"));
   if (arguments.has("dry-run")) return printLine("would delete " + what);
-  confirm(arguments, fmt::format("delete {}?", what));
+  confirmUnchanged(arguments, fmt::format("delete {}?", what), "the committed offsets", [&] {
+    std::map<std::string, StoredOffsets> present;
+    for (const std::string& name : arguments.positionals())
+      present[name] = positionsOf(client, findGroup(client, name).value_or(GroupView{.name = name}));
+    return present;
+  });
   Outcome outcome;
   printEach(client, arguments.positionals(), [&](const std::string& name, std::string& line) {
     auto response = client.callCoordinator(name, wire::DeleteGroupsRequest{.groupsNames = {name}}, [](auto& answer) {
@@ -222,7 +230,10 @@ int runDeleteOffsets(const Arguments& arguments) {
     out.flush();
     return exitDone;
   }
-  confirm(arguments, fmt::format("delete {} of group {}?", counted(wanted.size(), "offset"), quoteShort(words[0])));
+  const GroupView view{.name = words[0], .type = group.isShare ? std::string(kafkaName(GroupType::share)) : ""};
+  confirmOffsets(arguments,
+                 fmt::format("delete {} of group {}?", counted(wanted.size(), "offset"), quoteShort(words[0])), client,
+                 view, wanted);
   Outcome outcome;
   if (group.isShare) {
     const StoredOffsets deleted = deleteShareStarts(client, words[0], wanted, outcome);

@@ -6,6 +6,7 @@
 #include "cli/admin/offsets_check.h"
 #include "cli/admin/offsets_fit.h"
 #include "cli/admin/route_client.h"
+#include "cli/client/confirmation.h"
 #include "cli/client/guard.h"
 #include "cli/client/share_starts.h"
 #include "cli/commands.h"
@@ -44,8 +45,8 @@ FormerOffsets formerOffsets(Client& client, const std::string& group, int64_t ti
                                             {"subject", "group:" + group},
                                             {"since_ms", timeMs},
                                             {"until_ms", timeMs}});
-  if (page.errorCode() == Error::unsupportedVersion || page.errorCode() == Error::invalidRequest)
-    fail(exitFailed, "{} keeps no former offsets: it is Apache Kafka or an older mq", client.where());
+  if (page.errorCode() == Error::unsupportedVersion)
+    fail(exitFailed, "{} keeps no former offsets: it is Apache Kafka or another kind of broker", client.where());
   if (!page) failRoute(page.failure());
   FormerOffsets former;
   // The newest event comes first, so the oldest of that millisecond decides.
@@ -139,8 +140,10 @@ int runRestoreOffsets(const Arguments& arguments) {
     printNote("warning: {} of group {} will have no offset, so its consumers' reset policy decides where they go on",
               counted(added.size(), "partition"), quoteShort(name));
   if (canAsk())
-    confirm(arguments, fmt::format("restore {} of group {} as shown?", counted(former.offsets.size(), "offset"),
-                                   quoteShort(name)));
+    confirmOffsets(
+        arguments,
+        fmt::format("restore {} of group {} as shown?", counted(former.offsets.size(), "offset"), quoteShort(name)),
+        client, group, former.offsets);
   if (former.isShare) wanted[name].merge(added);  // a start of -1 removes it
   Outcome outcome;
   storePositions(client, group, wanted[name], outcome);

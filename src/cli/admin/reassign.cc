@@ -8,6 +8,7 @@
 #include "cli/client/admin.h"
 #include "cli/client/cluster_admin.h"
 #include "cli/client/config_admin.h"
+#include "cli/client/confirmation.h"
 #include "cli/client/partition_admin.h"
 #include "cli/commands.h"
 #include "cli/flag_values.h"
@@ -58,7 +59,7 @@ int runPlan(const Arguments& arguments) {
   out.flush();
   printLoads(view, plan);
   printNote("{}", plan.empty() ? "no replicas need to move" : costText(view.assigned, plan));
-  warnOfLostRacks(view, plan);
+  warnOfLosses(view, plan);
   return exitDone;
 }
 
@@ -87,7 +88,7 @@ int apply(Client& client, const Assignment& plan, const Arguments& arguments,
   const Assignment changed = planOrFail(client, admin::planMoves(view, plan), kBrokerNotOnline);
   const auto wait = secondsFlag(arguments, "wait");
   checkDirectories(client, directories);
-  warnOfLostRacks(view, changed);
+  warnOfLosses(view, changed);
   setThrottle(client, arguments);
   std::set<TopicPartition> waited;
   for (const auto& [partition, replicas] : plan)
@@ -143,9 +144,16 @@ int runBalance(const Arguments& arguments) {
   Assignment plan = planOrFail(client, admin::planBalance(view));
   printLoads(view, plan);
   const bool isDryRun = arguments.has("dry-run");
-  if (!plan.empty() && !isDryRun) confirm(arguments, costText(view.assigned, plan) + "; start the reassignment?");
+  const std::string question = plan.empty() ? "" : costText(view.assigned, plan) + "; start the reassignment?";
   for (const auto& [partition, state] : view.partitions)
     if (state.isMoving) plan.emplace(partition, view.assigned.at(partition));
+  if (!question.empty() && !isDryRun) {
+    confirmUnchanged(arguments, question, "the replicas of the planned partitions", [&] {
+      Assignment present = viewCluster(client).assigned;
+      std::erase_if(present, [&](const auto& entry) { return !plan.contains(entry.first); });
+      return present;
+    });
+  }
   if (int code = apply(client, plan, arguments); code != exitDone || isDryRun) return code;
   return arguments.has("wait") || plan.empty() ? electLeaders(client, Election::preferred, {}) : exitDone;
 }

@@ -6,6 +6,7 @@
 #include "admin/plans/recall.h"
 #include "cli/admin/tier_client.h"
 #include "cli/client/config_admin.h"
+#include "cli/client/confirmation.h"
 #include "cli/client/failover.h"
 #include "cli/client/partition_admin.h"
 #include "cli/commands.h"
@@ -156,6 +157,15 @@ int runTierVerify(const Arguments& arguments) {
   return isIntact ? exitDone : exitUnhealthy;
 }
 
+// The broker lists the store again when it deletes.
+void refuseNewGarbage(TierClient& tiers, const wire::TierResponse& shown) {
+  std::set<std::string_view> keys;
+  for (const auto& object : shown.objects) keys.insert(object.key);
+  const auto now = tiers.require(tier::Action::collectGarbage, {.validateOnly = true}, "cannot look for garbage");
+  if (!std::ranges::all_of(now.objects, [&](const auto& object) { return keys.contains(object.key); }))
+    failChanged("the garbage in the store");
+}
+
 int runTierGc(const Arguments& arguments) {
   constexpr int64_t kDeletionsPerListing = 50'000;
   TierClient tiers(arguments);
@@ -179,6 +189,7 @@ int runTierGc(const Arguments& arguments) {
   } else {
     confirm(arguments, fmt::format("delete {} ({}) from {} that no partition uses?",
                                    counted(found.objects.size(), "object"), bytesOf(found.objects), found.url));
+    if (!arguments.has("yes")) refuseNewGarbage(tiers, found);
     while (objects.size() < found.objects.size()) {
       progress.show(fmt::format("deleted {} of {}", objects.size(), counted(found.objects.size(), "object")));
       const auto step =

@@ -1,4 +1,5 @@
 // `mq topic trim|empty`: moving the start of partitions forward.
+#include "cli/client/confirmation.h"
 #include "cli/client/failover.h"
 #include "cli/client/offset_range.h"
 #include "cli/client/partition_admin.h"
@@ -106,7 +107,8 @@ int trim(const Arguments& arguments, const OffsetPoint& point) {
   if (arguments.has("dry-run")) {
     printNote("would delete {}; nothing was changed (--dry-run)", what);
   } else if (plan.records > 0 || plan.isDamaged) {
-    confirm(arguments, fmt::format("permanently delete {}?", what));
+    confirmUnchanged(arguments, fmt::format("permanently delete {}?", what), "the id of the topic",
+                     [&] { return idOfTopic(client, topic); });
     wanted = deleteRecords(client, topic, wanted, outcome);
   }
   Table table({"PARTITION", "OLD START", "NEW START"}, {true, true, true});

@@ -242,8 +242,9 @@ std::string costText(const Assignment& present, const Assignment& plan) {
                      counted(cost.removed, "replica"), cost.reordered);
 }
 
-void warnOfLostRacks(const ClusterView& view, const Assignment& plan) {
+void warnOfLosses(const ClusterView& view, const Assignment& plan) {
   if (const auto lost = admin::racksLostBy(view, plan)) printNote("warning: {}", *lost);
+  if (const auto lost = admin::replicasLostBy(view, plan)) printNote("warning: {}", *lost);
 }
 
 void printLoads(const ClusterView& view, const Assignment& plan) {

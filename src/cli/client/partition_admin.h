@@ -52,7 +52,7 @@ int electLeaders(Client& client, Election type, const std::vector<TopicPartition
 
 // "5 partitions change: 8 replicas to copy, 2 replicas to remove, 1 only reordered".
 std::string costText(const Assignment& present, const Assignment& plan);
-void warnOfLostRacks(const ClusterView& view, const Assignment& plan);
+void warnOfLosses(const ClusterView& view, const Assignment& plan);
 // A table for people, on stderr: what each broker holds and leads now and then.
 void printLoads(const ClusterView& view, const Assignment& plan);
 

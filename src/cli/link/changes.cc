@@ -3,6 +3,7 @@
 #include <set>
 
 #include "cli/client/admin.h"
+#include "cli/client/confirmation.h"
 #include "cli/flag_values.h"
 #include "cli/link/link_client.h"
 #include "cli/link/link_commands.h"
@@ -102,8 +103,10 @@ int runLinkDelete(const Arguments& arguments) {
       counted(result.at("topics").size(), "topic stays and is", "topics stay and are") + " writable";
   if (!arguments.has("dry-run")) {
     if (!arguments.has("yes"))
-      confirm(arguments, fmt::format("Delete the link {}? {}, without a way back.{}", name, kept,
-                                     unfinishedMigration(links, name)));
+      confirmUnchanged(
+          arguments,
+          fmt::format("Delete the link {}? {}, without a way back.{}", name, kept, unfinishedMigration(links, name)),
+          "the topics of the link", [&] { return links.call("delete", request).at("topics"); });
     request["dry_run"] = false;
     result = links.call("delete", request);
   }
@@ -154,7 +157,9 @@ int runLinkedTopicChange(const Arguments& arguments) {
   if (!arguments.has("dry-run")) {
     if (!verb.question.empty() && !arguments.has("yes"))
       for (const std::string& line : removedCopies(verb.name, result)) printNote("{}", line);
-    if (!verb.question.empty()) confirm(arguments, std::string(verb.question));
+    if (!verb.question.empty())
+      confirmUnchanged(arguments, std::string(verb.question), "the records to remove",
+                       [&] { return removedCopies(verb.name, links.call(verb.name, request)); });
     request["dry_run"] = false;
     result = links.call(verb.name, request);
   }

@@ -149,15 +149,6 @@ std::optional<size_t> blameChange(Finding& finding, const std::vector<Event>& ev
   return std::nullopt;
 }
 
-// Programs create topics, move offsets forward and let things expire as part of their work.
-bool isRoutine(const Event& event) {
-  if (event.kind != "offsets-changed") return event.kind == "topic-created" || event.kind.ends_with("-expired");
-  return std::ranges::all_of(event.changes, [](const Change& change) {
-    return std::ranges::all_of(change.values,
-                               [](const auto& value) { return limitIn(value.to) > limitIn(value.from); });
-  });
-}
-
 // One request can make several events, and a balance makes several requests.
 std::vector<Event> joinOperations(std::vector<Event> events) {
   const auto isMove = [](const Event& one) {
@@ -182,6 +173,14 @@ std::vector<Event> joinOperations(std::vector<Event> events) {
 
 }  // namespace
 
+bool isRoutine(const Event& event) {
+  if (event.kind != "offsets-changed") return event.kind == "topic-created" || event.kind.ends_with("-expired");
+  return std::ranges::all_of(event.changes, [](const Change& change) {
+    return std::ranges::all_of(change.values,
+                               [](const auto& value) { return limitIn(value.to) > limitIn(value.from); });
+  });
+}
+
 std::string datedChangeOf(const Event& event, WallMs now) {
   return fmt::format("{} ago, by {}: {}", spanText(now - event.time), authorText(event), summaryOfChanges(event));
 }
@@ -205,6 +204,12 @@ std::vector<Event> relateChanges(std::vector<Event> events, const std::vector<st
     if (!finding.isConcern() || !finding.change.empty()) continue;
     if (const auto event = blameChange(finding, events, {finding, replaced, settings}, now)) shown.insert(*event);
   }
+  // A reset that skips records looks like routine, so a group's newest one has a place in any case.
+  const auto reset = std::ranges::find_if(events, [&](const Event& event) {
+    return hasFormerOffsets(event.kind) && !event.changes.empty() &&
+           std::ranges::count(asked, event.changes.front().subject) > 0;
+  });
+  if (reset != events.end()) shown.insert(static_cast<size_t>(reset - events.begin()));
   // Routine changes get the places that are left, one for each subject.
   std::set<std::string_view> routineSubjects;
   const auto isAsked = [&](const Change& change) { return asked.empty() || affectsAny(change, asked); };

@@ -27,6 +27,9 @@ struct SettingsInForce {
 std::vector<Event> relateChanges(std::vector<Event> events, const std::vector<std::string>& asked,
                                  std::vector<Finding>& findings, const SettingsInForce& settings, WallMs now);
 
+// Programs create topics, move offsets forward and let things expire as part of their work.
+bool isRoutine(const Event& event);
+
 // "2 min ago, by User:alice at 10.0.0.7: topic orders: ..."
 std::string datedChangeOf(const Event& event, WallMs now);
 

@@ -1,0 +1,209 @@
+"""A change that carries its preview acts on what was shown, or is refused: over the API, and in the commands that ask."""
+import concurrent.futures
+
+import pytest
+
+from support.api import api_cluster, api_node, with_api
+from support.node import Node
+from support.previews import agree, append, commit, committed, create, create_again, starts
+from support.records import Client
+from support.tier_topics import Store, assert_has, create as create_tiered, fill, wait_local_base
+from support.transactional import Producer
+from support.wire import eventually
+
+
+@pytest.fixture
+def node():
+    with api_node() as node:
+        yield node
+
+
+def assert_refused(api, method, path, body=None, **query):
+    assert api.expect(method, path, body, 409, query)["error"] == "OPERATION_NOT_ATTEMPTED"
+
+
+def pinned(trim):
+    return {"before_offsets": [{"partition": row["partition"], "offset": row["new_start"]} for row in trim["partitions"]]}
+
+
+def test_a_topic_that_was_created_again_is_spared(node):
+    api, old = node.api, create(node.api, "again")
+    new = create_again(api, "again")
+    append(api, "again", 3)
+    assert_refused(api, "DELETE", "/topics/again", topic_id=old)
+    assert_refused(api, "POST", "/topics/again/trim", {"keep_records": 0, "topic_id": old})
+    assert_refused(api, "POST", "/topics/again/partitions", {"partitions": 2, "topic_id": old})
+    assert_refused(api, "PATCH", "/topics/again/settings", {"settings": {"retention.ms": "1"}, "topic_id": old})
+    preview = api.delete("/topics/again", dry_run=True)
+    assert (preview["partitions"], preview["records"]) == (1, 3)
+    append(api, "again", 1)
+    assert_refused(api, "DELETE", "/topics/again", topic_id=new, seen=preview["seen"])
+    seen = api.delete("/topics/again", dry_run=True)["seen"]
+    api.post("/topics/again/trim", {"keep_records": 1})  # as retention would
+    api.delete("/topics/again", topic_id=new, seen=seen)
+    api.get("/topics/again", status=404)
+
+
+def test_a_trim_takes_an_offset_for_each_partition(node):
+    api = node.api
+    create(api, "each", 3)
+    for partition in range(3):
+        append(api, "each", 10, partition)
+    trim = lambda offsets, **fields: {"before_offsets": [{"partition": p, "offset": o} for p, o in offsets], **fields}
+    for body, status in (trim([(0, 2), (2, 11)]), 400), (trim([(0, 2), (0, 3)]), 400), (trim([(3, 0)]), 404), (trim([(0, 2)], keep_records=0), 400):
+        api.post("/topics/each/trim", body, status=status)
+    assert starts(api, "each") == [0, 0, 0]
+    assert api.post("/topics/each/trim", trim([(0, 2), (2, 7)]))["records"] == 9 and starts(api, "each") == [2, 0, 7]
+
+
+def test_a_group_gets_the_previewed_offsets_and_its_former_ones(node):
+    api = node.api
+    create(api, "jobs", 2)
+    append(api, "jobs", 10)
+    commit(api, "g", "jobs", 4, metadata="a b")
+    reset = {"to": "latest", "topic": "jobs"}
+    stale = api.post("/groups/g/reset", {**reset, "dry_run": True})["seen"]
+    stale_deletion = api.delete("/groups/g", dry_run=True)["seen"]
+    commit(api, "g", "jobs", 5, metadata="a b")
+    assert_refused(api, "POST", "/groups/g/reset", {**reset, "seen": stale})
+    assert_refused(api, "DELETE", "/groups/g", seen=stale_deletion)
+
+    preview = api.post("/groups/g/reset", {**reset, "dry_run": True})
+    append(api, "jobs", 5)
+    moves = [{name: move[name] for name in ("topic", "partition", "to")} for move in preview["offsets"]]
+    api.post("/groups/g/reset", {**reset, "seen": preview["seen"], "previewed": moves})
+    assert committed(api, "g") == [10, 0]
+
+    last_change = lambda: {"event_ms": api.get("/events", subject="group:g", limit=1)["items"][0]["time_ms"]}
+    restore = last_change()
+    assert [move["to"] for move in api.post("/groups/g/restore", {**restore, "dry_run": True})["offsets"]] == [5, None]
+    assert committed(api, "g") == [10, 0]
+    api.post("/groups/g/restore", restore)
+    assert [(row["offset"], row["metadata"]) for row in api.items("/groups/g/offsets")] == [(5, "a b")]
+    api.post("/groups/g/restore", {"event_ms": 1}, status=404)
+    create_again(api, "jobs")
+    assert "deleted later" in api.post("/groups/g/restore", restore, status=404)["detail"]
+
+
+def test_a_deleted_share_group_comes_back_as_one(node):
+    api = node.api
+    create(api, "queue")
+    append(api, "queue", 5)
+    with Client(node.port) as tool:
+        commit(api, "first", "queue", 0)  # waits for the coordinator
+        start = dict(topicName="queue", partitions=[dict(partitionIndex=0, startOffset=2)])
+        assert eventually(lambda: tool.call("AlterShareGroupOffsets", 0, groupId="workers", topics=[start])["errorCode"] == 0, 60)
+    api.delete("/groups/workers")
+    [deletion] = api.items("/events", subject="group:workers", kind="group-deleted")
+    api.post("/groups/workers/restore", {"event_ms": deletion["time_ms"]})
+    assert api.get("/groups/workers")["type"] == "share" and committed(api, "workers") == [2]
+
+
+def test_the_newest_reset_is_listed_and_what_it_skipped_was_not_consumed(node):
+    api = node.api
+    create(api, "skipped")
+    append(api, "skipped", 100)
+    commit(api, "skipper", "skipped", 50)
+    for _ in range(6):
+        api.post("/groups/skipper/reset", {"to": "shift", "shift": -1})
+    assert eventually(lambda: api.get("/groups/skipper")["consume_rate"] == 0, 60, 0.2)
+    api.post("/groups/skipper/reset", {"to": "latest"})
+    assert "from 44 to 100" in api.get("/explain/group/skipper")["changes"][0]["summary"]
+    assert not api.get("/groups/skipper")["consume_rate"]
+
+
+def test_a_later_transaction_is_not_aborted(node):
+    api = node.api
+    create(api, "paid")
+    producer = Producer(node, "payer").init()
+    begin = lambda: (producer.add("paid", [0]), producer.write("paid", 0, [b"x"]))
+    shown = lambda: {name: api.get("/transactions/payer")[name] for name in ("producer", "epoch", "started_ms")}
+    assert begin() == (0, 0)
+    first = shown()
+    assert producer.end(True) == 0 and begin() == (0, 0)
+    assert_refused(api, "POST", "/transactions/payer/abort", first)
+    assert_refused(api, "POST", f"/topics/paid/partitions/0/producers/{producer.id}/abort", {"open_from": 0, "force": True})
+    api.post("/transactions/payer/abort", shown())
+    assert producer.end(True) != 0
+
+
+def test_a_silence_needs_a_cause_that_exists(node):
+    refusal = node.mq("explain", "silence", "consumer-absnet", "group", "g", "--for", "1h", check=False)
+    assert refusal.returncode != 0 and "mq-causes(7)" in refusal.stderr
+    node.api.post("/explain/silences", {"cause": "certificate-expiring", "for_ms": 1000, "dry_run": True})  # a condition
+    assert node.api.get("/explain/silences")["items"] == []
+
+
+def test_commands_refuse_what_has_changed_during_their_question(node):
+    api = node.api
+    create(api, "asked")
+    append(api, "asked", 10)
+    commit(api, "h", "asked", 5)
+    assert agree(node, "mq group reset h --to 3", lambda: append(api, "asked", 1)) == 0 and committed(api, "h") == [3]
+    reset = api.get("/events", subject="group:h", limit=1)["items"][0]
+    lines = ["reset h --to start", "seek h asked=0", "delete h", "delete-offsets h asked", f"restore h --event {reset['time_ms']}"]
+    for offset, line in enumerate(lines, 4):
+        assert agree(node, f"mq group {line}", lambda: commit(api, "h", "asked", offset)) == 6 and committed(api, "h") == [offset], line
+    assert agree(node, "mq topic empty asked", lambda: (create_again(api, "asked"), append(api, "asked", 20))) == 6
+    assert agree(node, "mq topic empty asked", lambda: append(api, "asked", 5)) == 0 and starts(api, "asked") == [20]
+
+
+def test_a_trim_of_a_tiered_topic():
+    with Store() as store, with_api(1, Node(*store.arguments, start=False)).start() as node:
+        create_tiered(node)
+        fill(node, 0, 100)
+        wait_local_base(node, 50)
+        preview = node.api.post("/topics/t/trim", {"keep_records": 70, "dry_run": True})
+        fill(node, 100, 120)
+        assert node.api.post("/topics/t/trim", pinned(preview))["records"] == 30
+        assert_has(node, 30, 120)
+
+
+def trim_while_leaders_move(cluster):
+    """A trim that a new leader interrupts fails with 503, and can be sent again."""
+    api = cluster[1].api
+    create(api, "t", 3, replication_factor=3)
+    for partition in range(3):
+        append(api, "t", 10, partition)
+    for broker in (1, 2, 3):
+        preview = api.post("/topics/t/trim", {"keep_records": 5, "dry_run": True})
+        for partition in range(3):
+            append(api, "t", 10, partition)
+
+        def trim():
+            status = api.request("POST", "/topics/t/trim", pinned(preview)).status
+            assert status in (200, 503, 504), status
+            return status == 200
+
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            moving = pool.submit(cluster[2].api.post, "/leaders/transfer", {"partitions": [{"topic": "t"}], "to": broker})
+            assert eventually(trim, 60)
+            moving.result()
+        assert eventually(lambda: starts(api, "t") == [10 * broker - 5] * 3, 60), starts(api, "t")
+
+
+def change_replicas_during_previews(cluster):
+    api = cluster[1].api
+    create(api, "m", replication_factor=1)
+    move = lambda replicas: {"partitions": [{"topic": "m", "partition": 0, "replicas": replicas}]}
+    [home] = api.get("/topics/m/partitions/0")["replicas"]
+    other, third = sorted({1, 2, 3} - {home})
+    preview = api.post("/reassignments", {**move([other]), "dry_run": True})
+    assert preview["summary"]["shrunk"] == 0 and "warnings" not in preview["summary"]
+    api.post("/reassignments", move([home, third]))
+    assert eventually(lambda: api.items("/reassignments") == [], 60)
+    assert_refused(api, "POST", "/reassignments", {**move([other]), "seen": preview["seen"]})
+    assert "fewer replicas" in api.post("/reassignments", {**move([other]), "dry_run": True})["summary"]["warnings"][0]
+    assert "fewer replicas" in cluster.mq("reassign", "move", "m", "--to", str(other), "--dry-run").stderr
+
+    create(api, "skewed", 6, replication_factor=1)
+    gather = lambda broker: cluster.mq("reassign", "move", "skewed", "--to", str(broker), "--wait", "60")
+    gather(1)
+    assert agree(cluster[1], "mq cluster balance", lambda: gather(2)) == 6
+    assert agree(cluster[1], "mq cluster balance") == 0
+
+
+def test_three_brokers():
+    with api_cluster() as cluster:
+        trim_while_leaders_move(cluster)
+        change_replicas_during_previews(cluster)
