@@ -1,46 +1,56 @@
 // The settings of a topic or a broker, with the source of each value.
 import { Lock, Pencil, Undo2 } from "lucide";
-import { mq } from "../lib/command.js";
+import { mq, withBroker } from "../lib/command.js";
 import { isDuration, missingUnit, withUnit } from "../lib/durations.js";
-import { bytes, duration } from "../lib/format.js";
+import { duration, exactBytes } from "../lib/format.js";
 import { html } from "../lib/html.js";
+import { useQuery } from "../lib/query.js";
 import { setQuery, usePlace } from "../lib/router.js";
 import { Badge, Button, Muted, withBreaks } from "../ui/basics.js";
+import { ChangedValues, offerUndo } from "../ui/changes.js";
 import { Action, DialogButton } from "../ui/dialog.js";
 import { Input, Switch, useForm } from "../ui/form.js";
 import { Card } from "../ui/layout.js";
+import { Notice } from "../ui/states.js";
 import { column, FilterBox, List, minor, Table, tools, useFilter } from "../ui/table.js";
+import { RecentChanges } from "./undo.js";
 
 /** @typedef {import("../lib/api.js").Fields} Fields */
-/** @typedef {{path: string, fields: Fields, options: Fields}} Owner The path of its settings, and its options for `mq config`. */
+/**
+ * @typedef {object} Owner
+ * @property {string} path of its settings
+ * @property {Fields} fields
+ * @property {Fields} options for `mq config`
+ * @property {string} [topicId]
+ */
 
 const LARGEST_VALUES = ["2147483647", "9223372036854775807"];
 
-/** @param {Fields} setting The documentation explains a special value as in "-2: the value of retention.ms; -1: no time limit." */
+/** @param {Api.Setting} setting The documentation explains a special value as in "-2: the value of retention.ms; -1: no time limit." */
 function documentedMeaning({ value, documentation }) {
-  if (!/^(0|-\d+)$/.test(value)) return null;
+  if (!/^(0|-\d+)$/.test(value ?? "")) return null;
   return documentation?.match(new RegExp(`(?:^| )${value}(?:(?: or [a-z ]+)?:| for) (.+?)(?:[;,]|\\.(?: |$))`))?.[1];
 }
 
-/** @param {Fields} setting A large time or size in a readable unit. */
+/** @param {Api.Setting} setting A large time or size in a readable unit. */
 function inUnits({ key, value }) {
   const number = Number(value);
   if (!(number >= 1000 && Number.isSafeInteger(number))) return null;
-  return key.endsWith(".ms") ? duration(number) : key.includes("bytes") ? bytes(number) : null;
+  return key.endsWith(".ms") ? duration(number) : key.includes("bytes") ? exactBytes(number) : null;
 }
 
-/** @param {Fields} setting */
+/** @param {Api.Setting} setting */
 function valueOf(setting) {
   if (!setting.value) return html`<${Muted}>${setting.secret ? "secret" : "empty"}<//>`;
   const readable = documentedMeaning(setting) ?? inUnits(setting) ?? (LARGEST_VALUES.includes(setting.value) && "no limit");
   return html`<code>${setting.value}</code> ${readable && html`<${Muted}>(${readable})<//>`}`;
 }
 
-/** @param {Fields} setting */
+/** @param {Api.Setting} setting */
 const defaultOf = (setting) =>
   setting.source !== "default" && setting.default && html`<${Muted}>${valueOf({ ...setting, value: setting.default })}<//>`;
 
-/** @param {Fields} layer */
+/** @param {Pick<Api.SettingLayer, "source" | "where">} layer */
 const sourceOf = ({ source, where }) =>
   html`${source === "default" ? html`<${Muted}>default<//>` : html`<${Badge} tone="info">${source}<//>`} <${Muted}>${where}<//>`;
 
@@ -53,13 +63,13 @@ const Layers = ({ setting: { layers, documentation } }) =>
   layers.length > 0 &&
   html`<div class="preview wide"><${Table} columns=${LAYER_COLUMNS} rows=${layers.map((layer) => ({ ...layer, documentation }))} /></div>`;
 
-/** @param {{owner: Owner, setting: Fields}} props */
+/** @param {{owner: Owner, setting: Api.Setting}} props */
 function Change({ owner, setting }) {
   const { key } = setting;
   const [{ value }, bind] = useForm({ value: withUnit(key, setting.value ?? "") });
   const hint = isDuration(key) ? "A time with a unit, such as 30s or 7d" : setting.allowed;
   return html`<${Action} title="Change ${key}" verb="Change" guarded=${!setting.secret} route="PATCH ${owner.path}" done="Changed ${key}."
-    fields=${{ ...owner.fields, settings: { [key]: value } }} mistake=${missingUnit({ [key]: value })}
+    fields=${{ ...owner.fields, topic_id: owner.topicId, settings: { [key]: value } }} mistake=${missingUnit({ [key]: value })}
     command=${mq("config set", [`${key}=${setting.secret ? "VALUE" : value}`], owner.options)}>
     <p>${setting.documentation}</p>
     <${Input} wide label="Value" type=${setting.secret ? "password" : "text"} hint=${hint} ...${bind("value")} />
@@ -67,13 +77,42 @@ function Change({ owner, setting }) {
   <//>`;
 }
 
-/** @param {{owner: Owner, setting: Fields}} props */
+/** @param {{owner: Owner, setting: Api.Setting}} props */
 const Unset = ({ owner, setting }) =>
   html`<${Action} guarded title="Unset ${setting.key}?" verb="Unset" route="PATCH ${owner.path}" done="Unset ${setting.key}."
-    fields=${{ ...owner.fields, settings: { [setting.key]: null } }} command=${mq("config unset", [setting.key], owner.options)}>
+    fields=${{ ...owner.fields, topic_id: owner.topicId, settings: { [setting.key]: null } }}
+    command=${mq("config unset", [setting.key], owner.options)}>
     <p>The value of the next layer applies then.</p>
     <${Layers} setting=${setting} />
   <//>`;
+
+/** @param {string} subject of an event. Returns null if the API has no route for its settings. */
+function ownerOf(subject) {
+  if (subject === "cluster") return { path: "/cluster/settings", fields: {} };
+  const [, kind, name] = subject.match(/^(topic|broker|group):(.+)$/s) ?? [];
+  return kind ? { path: `/${kind}s/{${kind}}/settings`, fields: { [kind]: name } } : null;
+}
+
+/** @param {{event: Api.Event, path: string, fields: Fields}} props */
+function UndoSettings({ event, path, fields }) {
+  const [{ subject, values }] = event.changes;
+  /** @type {Api.Setting[] | undefined} */
+  const present = useQuery(/** @type {string} */ (`GET ${path}`), { ...fields, limit: 1000 }).data?.items;
+  const nowOf = (name) => present && (present.find(({ key, overridden }) => key === name && overridden)?.value ?? null);
+  const rows = values.map(({ name, from }) => ({ name, now: nowOf(name), afterwards: from }));
+  const isReplaced = present && values.some(({ name, to }) => nowOf(name) !== to);
+  return html`<${Action} title="Take back the change of ${subject.replace(":", " ")}?" verb="Take back" route="PATCH ${path}"
+    fields=${{ ...fields, settings: Object.fromEntries(values.map(({ name, from }) => [name, from])) }}
+    preview=${() => html`<${ChangedValues} rows=${rows} />`} command=${withBroker(event.undo ?? "")} done="Took the change back.">
+    ${event.undo_note && html`<p>${event.undo_note}</p>`}
+    ${isReplaced && html`<div class="field wide"><${Notice}>A later change has replaced these values. This overwrites it.<//></div>`}
+  <//>`;
+}
+
+offerUndo("config-changed", (event) => {
+  const owner = event.changes.length === 1 && ownerOf(event.changes[0].subject);
+  return owner && html`<${UndoSettings} event=${event} ...${owner} />`;
+});
 
 /** @param {Owner} owner */
 const columnsOf = (owner) => [
@@ -98,8 +137,10 @@ export function Settings(owner) {
   const actions = html`<${Switch} label="Show" options=${{ all: "All", changed: "Changed" }} value=${show}
     onChange=${(show) => setQuery({ show })} />
     <${FilterBox} label="Filter settings" />`;
+  const { topic, broker } = owner.fields;
   return html`<${Card} title="Settings" actions=${actions}>
     <${List} route="GET ${owner.path}" fields=${{ ...owner.fields, contains: useFilter(), changed: show === "changed" }}
       columns=${columnsOf(owner)} empty="Every setting has its default" />
-  <//>`;
+  <//>
+  <${RecentChanges} fields=${{ kind: ["config-changed"], ...(topic ? { topic } : { subject: `broker:${broker}` }) }} />`;
 }

@@ -15,8 +15,11 @@ import { BrokerPage, BrokerState, outOfSyncOf } from "./broker.js";
 import { partitionColumn } from "./partition.js";
 import { ReassignButton, Reassignments } from "./reassignments.js";
 
+const NAMED_PARTITIONS_MAX = 10000; // in one request
+
 const troubleCount = (number) => html`<span class=${number ? "toned bad" : "muted"}>${count(number)}</span>`;
 
+/** @type {import("../ui/table.js").Column<Api.Item<"GET /brokers">>[]} */
 const BROKER_COLUMNS = [
   sortable(column("Broker", ({ id }) => html`<${Name} to=${["brokers", id]}>Broker ${id}<//>`), "id"),
   column("State", (broker) => html`<div class="row"><${BrokerState} broker=${broker} /></div>`),
@@ -32,6 +35,7 @@ const BROKER_COLUMNS = [
   minor(column("Disk", ({ disk }) => disk && html`<${DiskUse} ...${disk} />`)),
 ];
 
+/** @type {import("../ui/table.js").Column<Api.Result<"GET /cluster/quorum">["members"][number]>[]} */
 const QUORUM_COLUMNS = [
   column("Node", ({ node }) => html`<span class="name">Node ${node}</span>`),
   column("Role", ({ role }) => html`<${Badge} tone=${role === "leader" ? "info" : "plain"}>${role}<//>`),
@@ -62,6 +66,7 @@ function BrokerList() {
   `;
 }
 
+/** @type {import("../ui/table.js").Column<Api.Item<"GET /tiers">>[]} */
 const TIER_COLUMNS = [
   sortable(partitionColumn, "topic"),
   column("Leader", ({ leader }) => html`<${Broker} id=${leader} />`),
@@ -75,6 +80,7 @@ const TIER_COLUMNS = [
   sortable(figure("Waiting for upload", "lag_bytes", bytes)),
 ];
 
+/** @type {import("../ui/table.js").Column<Api.Item<"GET /plugins">>[]} */
 const PLUGIN_COLUMNS = [
   column("Plugin", ({ name, version }) => html`<span class="name">${name}</span> <${Muted}>${version}<//>`),
   column("Broker", ({ broker }) => html`<${Broker} id=${broker} />`),
@@ -98,14 +104,26 @@ const TABS = {
   plugins: { label: "Plugins", command: "plugin list", view: listView("GET /plugins", PLUGIN_COLUMNS, Puzzle, "No plugin is loaded") },
 };
 
+/** @typedef {Api.Result<"POST /leaders/elect">} Election */
+
+/** @param {Election} election */
 const showElection = ({ elected, failed }) =>
   html`<p><b>${counted(elected.length, "partition")} would get the preferred leader.</b></p>
     ${failed.length > 0 && html`<p>${failed.length} cannot: ${failed[0].message}</p>`}`;
 
+/** @type {(election: Election) => Api.Arguments<"POST /leaders/elect"> | null} */
+function pinElection({ elected }) {
+  if (elected.length > NAMED_PARTITIONS_MAX) return { all: true };
+  return elected.length ? { partitions: elected.map(({ topic, partition }) => ({ topic, partition })) } : null;
+}
+
+/** @param {Election} election */
+const electionText = ({ elected, failed }) =>
+  `Moved ${counted(elected.length, "leader")}.${failed.length ? ` ${count(failed.length)} did not move: ${failed[0].message}` : ""}`;
+
 const ElectLeaders = () =>
   html`<${Action} title="Elect the preferred leaders" verb="Elect" route="POST /leaders/elect" fields=${{ all: true }}
-    preview=${showElection}
-    command=${mq("leader elect", [], { "--all": true })} done=${({ elected }) => `Moved ${counted(elected.length, "leader")}.`} />`;
+    preview=${showElection} pin=${pinElection} command=${mq("leader elect", [], { "--all": true })} done=${electionText} />`;
 
 /** @param {{path: string[]}} props */
 export function Brokers({ path: [first = "all", tab] }) {

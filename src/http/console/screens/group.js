@@ -6,6 +6,7 @@ import { compact, count, counted, rate, seconds, UNKNOWN } from "../lib/format.j
 import { html } from "../lib/html.js";
 import { useQuery } from "../lib/query.js";
 import { link } from "../lib/router.js";
+import { RecentChanges } from "../parts/undo.js";
 import { Badge, Muted, Name, Time } from "../ui/basics.js";
 import { Chart } from "../ui/chart.js";
 import { DialogButton } from "../ui/dialog.js";
@@ -20,12 +21,13 @@ import { GroupLocks } from "./group_locks.js";
 import { GroupState, GroupType, isLate, knownLag, LAG_COLUMNS, Severity } from "./groups.js";
 import { partitionColumn } from "./partition.js";
 
-/** @typedef {{group: import("../lib/api.js").Fields}} Props */
+/** @typedef {{group: Api.Result<"GET /groups/{group}">}} Props */
 
 const STEADY_WORK_SECONDS = 10; // two commits of a consumer with default settings
 const STEADY_RATE_SHARE = 0.1;
 const CURVE_MS = 3600000;
 
+/** @type {import("../ui/table.js").Column<Api.Item<"GET /groups/{group}/lag">>[]} */
 const PARTITION_COLUMNS = [
   partitionColumn,
   minor(sortable(column(
@@ -57,7 +59,7 @@ const SHARE_COLUMNS = PARTITION_COLUMNS.filter(({ title }) => !["Member", "Last 
 /**
  * A new coordinator has no earlier samples. Those that the screen has shown stay, and a gap follows them.
  * @param {string} group
- * @param {Props["group"][]} [points]
+ * @param {Pick<Api.LagPoint, "time_ms" | "lag" | "lag_seconds">[]} [points]
  */
 function useKeptPoints(group, points = []) {
   const kept = useRef({ group, points });
@@ -89,7 +91,7 @@ function Curves({ group }) {
  */
 function isSteady(group) {
   const { lag, consume_rate, produce_rate } = group;
-  if (!consume_rate || isLate(group)) return false;
+  if (!consume_rate || lag === null || produce_rate === null || isLate(group)) return false;
   return lag <= STEADY_WORK_SECONDS * consume_rate || Math.abs(consume_rate - produce_rate) <= STEADY_RATE_SHARE * produce_rate;
 }
 
@@ -128,6 +130,7 @@ function Lag({ group, findings }) {
 
 /** @param {Props} props */
 function Members({ group }) {
+  /** @type {import("../ui/table.js").Column<Props["group"]["members"][number]>[]} */
   const columns = [
     column(
       "Client",
@@ -181,5 +184,7 @@ export function Group({ path: [id, tab] }) {
     actions=${group && actions}>
     <${Tabs} base=${["groups", id]} tabs=${TABS} current=${current} />
     <${Loaded} query=${query}>${() => html`<${TABS[current].view} group=${group} findings=${findings} />`}<//>
+    ${current === "lag" &&
+      html`<${RecentChanges} title="Resets and deletions" fields=${{ subject: `group:${id}`, kind: ["offsets-changed", "group-deleted"] }} />`}
   <//>`;
 }

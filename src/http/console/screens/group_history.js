@@ -29,9 +29,10 @@ function memberLanes(members) {
   return lanes;
 }
 
-/** @param {Fields} rebalance */
+/** @param {Api.Item<"GET /groups/{group}/history">} rebalance */
 const rebalanceBar = ({ began_ms, ended_ms, reason }) => ({ from: began_ms, to: ended_ms ?? Infinity, kind: "warn", text: reason });
 
+/** @type {import("../ui/table.js").Column<Api.Item<"GET /groups/{group}/history">>[]} */
 const COLUMNS = [
   column("Began", ({ began_ms }) => html`<${Time} ms=${began_ms} />`),
   column("Why", ({ reason }) => reason, "wide"),
@@ -44,7 +45,7 @@ const COLUMNS = [
   ),
 ];
 
-/** @param {{group: Fields}} props */
+/** @param {{group: Api.Result<"GET /groups/{group}">}} props */
 export function GroupHistory({ group: { group, members } }) {
   const route = "GET /groups/{group}/history";
   const history = useQuery(route, { group, limit: 200 });

@@ -15,6 +15,7 @@ const LOCKS_SHOWN = 20;
 /** @type {import("../lib/format.js").Format} */
 const span = (ms) => seconds(ms && ms / 1000);
 
+/** @type {import("../ui/table.js").Column<Api.Result<"GET /groups/{group}/locks">["locks"][number]>[]} */
 const LOCK_COLUMNS = [
   partitionColumn,
   column(
@@ -36,7 +37,7 @@ const LOCK_COLUMNS = [
   minor(figure("Available in", "due_ms", span)),
 ];
 
-/** @param {import("../lib/api.js").Fields} result */
+/** @param {Api.Result<"GET /groups/{group}/locks">} result */
 function showLocks({ locks, omitted, unavailable_brokers }) {
   const rest = omitted + Math.max(locks.length - LOCKS_SHOWN, 0);
   return html`<${Table} columns=${LOCK_COLUMNS} rows=${locks.slice(0, LOCKS_SHOWN)}

@@ -22,7 +22,8 @@ function Subscribe({ subscription = "", settings: initial = NEW_SETTINGS }) {
   const interval = withUnit("interval.ms", initial["interval.ms"] ?? "");
   const [{ name, ...settings }, bind] = useForm({ name: subscription, ...initial, "interval.ms": interval });
   return html`<${Action} title="Subscribe to client metrics" verb="Save" route="PUT ${PATH}"
-    fields=${name ? { subscription: name, settings } : null} done="Saved. Running clients notice it at the end of their interval."
+    fields=${name ? { subscription: name, settings, is_new: !subscription } : null}
+    done="Saved. Running clients notice it at the end of their interval."
     mistake=${missingUnit(settings)} command=${mq("config set", assignments(settings), { "--client-metrics": name || "NAME" })}>
     <${Input} label="Name" readOnly=${Boolean(subscription)} ...${bind("name")} />
     <${Input} label="Interval" hint="Such as 30s or 5min" ...${bind("interval.ms")} />

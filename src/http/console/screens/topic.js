@@ -20,7 +20,7 @@ import { ReassignButton } from "./reassignments.js";
 import { AddPartitions, DeleteTopic, TrimTopic } from "./topic_actions.js";
 import { retentionOf, TopicBadges, TopicHealth } from "./topics.js";
 
-/** @typedef {{topic: import("../lib/api.js").Fields}} Props */
+/** @typedef {{topic: Api.Topic}} Props */
 
 /** @param {Props} props */
 function Partitions({ topic }) {
@@ -31,8 +31,8 @@ function Partitions({ topic }) {
       <${Stat} label="Partitions">${count(topic.partitions)}<//>
       <${Stat} label="Replication factor">${topic.replication_factor}<//>
       <${Stat} label="Minimum in sync">${count(topic.min_insync_replicas)}<//>
-      <${Stat} label="Records">${count(topic.records)}<//>
-      <${Stat} label="Size on the leaders" note=${topic.tiered_bytes > 0 && `${bytes(topic.tiered_bytes)} in tiered storage`}>
+      <${Stat} label="Offsets" note="At most this many records">${count(topic.records)}<//>
+      <${Stat} label="Size on the leaders" note=${Boolean(topic.tiered_bytes) && `${bytes(topic.tiered_bytes)} in tiered storage`}>
         ${bytes(topic.bytes)}
       <//>
       <${Stat} label="Retention">${retentionOf(topic)}<//>
@@ -53,8 +53,8 @@ const TABS = {
   groups: { label: "Groups", view: ({ topic }) => html`<${Card}><${GroupList} fields=${{ topic: topic.name }} /><//>` },
   settings: {
     label: "Settings",
-    view: ({ topic: { name } }) =>
-      html`<${Settings} path="/topics/{topic}/settings" fields=${{ topic: name }} options=${{ "--topic": name }} />`,
+    view: ({ topic: { name, id } }) =>
+      html`<${Settings} path="/topics/{topic}/settings" fields=${{ topic: name }} topicId=${id} options=${{ "--topic": name }} />`,
     command: (name) => mq("config list", [], { "--topic": name }),
   },
   explain: {
