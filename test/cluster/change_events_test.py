@@ -141,6 +141,7 @@ def test_topics_settings_and_access():
             events.append(stage.route("acls.add", "acl-changed", principal="User:it's", cluster=True, operations=["Alter"]))
             events.append(stage.request("DeleteAcls", "acl-changed", "mq acl remove --principal app -t t --yes"))
             events.append(stage.route("acls.remove", "acl-changed", principal="User:app"))
+            events.append(stage.route("acls.change", "acl-changed", remove=node.api.items("/acls", principal="it's")))
         node.mq("quota", "set", "--user", "app", "producer_byte_rate=1000000000")
         with stage.restoring("mq quota list") as events:
             events.append(stage.request("AlterClientQuotas", "quota-changed", "mq quota set --user app producer_byte_rate=5 request_percentage=0.5"))
