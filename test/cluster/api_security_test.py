@@ -88,6 +88,16 @@ def test_acls():
         viewer.put("/users/admin/password", {"password": "mine"}, status=403)
         viewer.get("/quotas", status=403)
 
+        before = api.items("/acls")
+        fresh = before[0] | {"principal": "User:fresh", "resource_name": "fresh"}
+        viewer.patch("/acls", {"add": [fresh]}, status=403)
+        api.patch("/acls", {"add": [fresh, fresh | {"principal": "no type"}], "remove": before}, status=400)
+        change = {"add": [fresh, fresh, before[1]], "remove": [before[0], fresh | {"host": "10.0.0.1"}]}
+        for dry_run in True, False:
+            assert api.items("/acls") == before
+            assert api.patch("/acls", change, dry_run=dry_run) == {"added": [fresh], "removed": before[:1], "locks_out": False, "dry_run": dry_run}
+        assert len(api.items("/acls")) == len(before) and api.items("/acls", principal="fresh") == [fresh]
+
 
 def test_quotas():
     with cluster_with_users(1, "app") as cluster:

@@ -215,7 +215,7 @@ def check_a_blocked_group(console, node):
 def check_a_frozen_broker(console, node):
     """The page's clock is the test's, so the wait passes at once."""
     console.page.clock.install()
-    console.go("topics")
+    console.go("users")
     who = console.page.locator(".who")
     expect(who).to_contain_text("Connected")
     node.process.send_signal(signal.SIGSTOP)
@@ -231,8 +231,9 @@ def check_a_frozen_broker(console, node):
 def check_an_offline_partition(console, cluster):
     cluster[1].api.post("/topics", {"name": "lonely", "partitions": 2, "replication_factor": 1})
     cluster[2].kill()
-    console.follow("#/overview")
-    expect(console.card("Findings").locator("summary").get_by_text(re.compile("no leader|offline")).first).to_be_visible()
+    assert eventually(lambda: any(found["cause"] == "partitions-offline" for found in cluster[1].api.get("/explain")["findings"]), 60)
+    console.go("overview")
+    expect(console.card("Findings").locator("summary").get_by_text("no leader and cannot be read")).to_be_visible()
     console.photograph_all("offline")
 
 

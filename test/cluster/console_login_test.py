@@ -113,8 +113,8 @@ def test_a_token_that_expires():
     exact = {"clock.skew.seconds": 0}
     with Issuer() as issuer, with_api(1, SaslNode(issuer.settings(**exact), start=False)).start() as node, chromium() as browser:
         with open_console(browser, node) as console:
-            console.go("topics")
             for seconds in 3, 10, 60:  # on a slow machine, the first token expires before the login
+                console.go("topics")
                 console.click("Token")
                 console.fill({"Token": issuer.token(exp=time.time() + seconds)})
                 console.click("Log in")

@@ -271,7 +271,7 @@ def make_the_other_changes(console, api):
 
     console.follow("#/quotas")
     change("Set quota", "Set", {"User": "<default>", "Limit on each broker": "5000000000"})
-    expect(console.main.locator("tbody")).to_contain_text("5 GB/s")
+    expect(console.main.locator("tbody").first).to_contain_text("5 GB/s")
     change("Delete the quota", "Delete")
     expect(console.main).to_contain_text("No quotas")
 
