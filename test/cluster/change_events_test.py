@@ -141,6 +141,7 @@ def test_topics_settings_and_access():
             events.append(stage.route("acls.add", "acl-changed", principal="User:it's", cluster=True, operations=["Alter"]))
             events.append(stage.request("DeleteAcls", "acl-changed", "mq acl remove --principal app -t t --yes"))
             events.append(stage.route("acls.remove", "acl-changed", principal="User:app"))
+            events.append(stage.route("acls.change", "acl-changed", remove=node.api.items("/acls", principal="it's")))
         node.mq("quota", "set", "--user", "app", "producer_byte_rate=1000000000")
         with stage.restoring("mq quota list") as events:
             events.append(stage.request("AlterClientQuotas", "quota-changed", "mq quota set --user app producer_byte_rate=5 request_percentage=0.5"))
@@ -184,6 +185,10 @@ def test_groups_and_transactions():
                        lambda: stage.route("groups.delete", "group-deleted", "g")):
             with stage.restoring("mq group export g") as events:
                 events.append(change())
+        exported = stage.sh("mq group export g")
+        reset = stage.route("groups.reset", "offsets-changed", "g", to="latest", topic="t")
+        stage.route("groups.restore", "offsets-changed", "g", event_ms=reset["time_ms"])
+        assert stage.sh("mq group export g") == exported
 
         # A consumer that assigns its own partitions makes no event, unless it goes back.
         with Outsider(node, "own", "t") as client:
@@ -254,7 +259,8 @@ def test_replicas_and_nodes_and_a_failover():
                     added.process.send_signal(signal.SIGSTOP)  # so the move cannot end
                     move = dict(name="t", partitions=[dict(partitionIndex=0, replicas=[1, 4])])
                     tool.call("AlterPartitionReassignments", 0, timeoutMs=30_000, topics=[move])
-                stage.route("reassignments.cancel", "reassignment-ended", all=True)
+                cancel = stage.route("reassignments.cancel", "reassignment-ended", all=True)
+                assert cancel["details"]["reason"] == "cancelled" and "was cancelled" in cancel["summary"], cancel
                 added.process.send_signal(signal.SIGCONT)
             assert added.stop() == 0
             assert eventually(lambda: all(number not in read_metadata(cluster[voter].port)[0] for voter in (1, 2, 3)), 60)
