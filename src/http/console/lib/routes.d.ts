@@ -794,10 +794,6 @@ declare namespace Api {
       arguments: { broker: number; dry_run?: boolean; path: string; };
       result: { dry_run: boolean; };
     }
-    "POST /brokers/{broker}/disks/retry": {
-      arguments: { broker: number; dry_run?: boolean; path: string; };
-      result: { dry_run: boolean; };
-    }
     "POST /brokers/{broker}/drain": {
       arguments: { broker: number; dry_run?: boolean; };
       result: { dry_run: boolean; leads: number; };
