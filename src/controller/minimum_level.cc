@@ -88,7 +88,7 @@ Co<void> awaitMinimumLevel(Shard& shard, Peers& peers, LowLevelNode node) {
   const NodeId self = node.status.replica.id;
   const auto isActive = [](const NodeStatus& status) { return status.leader == status.replica.id; };
   const auto isTooOld = [&peers](const auto& other) { return peers.isTooOld(other.first); };
-  Instant joinAt = shard.now() + kOthersElectWithin, remindAt = shard.now();
+  Instant joinAt = shard.now() + kOthersElectWithin, remindAt = shard.now() + kLookAgainAfter;
   while (true) {
     peers.setPeers(node.others);
     const std::vector<NodeStatus> reached = co_await statusesOf(peers, node.others);
@@ -100,7 +100,7 @@ Co<void> awaitMinimumLevel(Shard& shard, Peers& peers, LowLevelNode node) {
     }
     if (active != reached.end() || tooOld != node.others.end() || !canElect(node, reached))
       joinAt = shard.now() + kOthersElectWithin;
-    else if (node.voters.size() == 1 || shard.now() >= joinAt)
+    else if (node.others.empty() || shard.now() >= joinAt)
       co_return;
 
     if (shard.now() >= remindAt) {

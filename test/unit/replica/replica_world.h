@@ -251,6 +251,7 @@ class ReplicaWorld {
     } else {
       std::vector<int> isr;
       for (const auto& member : asked.isr) isr.push_back(member.node.value());
+      if (isr.size() > 1) state.eligibleLeaders.clear();
       setIsr(isr);
     }
     controller::AlterPartitionsResponse response;
