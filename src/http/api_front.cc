@@ -169,7 +169,7 @@ ApiFront::Outcome ApiFront::serveRoute(Exchange& exchange, const api::Route& rou
   if (!caller) co_return std::unexpected(caller.error());
   if (!caller->isAdmitted && route.name != api::kSessionRoute) co_return std::unexpected(logins_.missingLogin());
 
-  const bool isConsole = exchange.request().header("x-requested-with") == security::kOnlookerClientId;
+  const bool isConsole = exchange.request().header("x-requested-with") == "mq-console";
   caller->principal.clientId = isConsole ? security::kOnlookerClientId : api::kApiClientId;
   Budget::Share slot(service->budgets().calls, caller->principal);
   if (caller->isAdmitted) {

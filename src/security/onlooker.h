@@ -5,7 +5,7 @@
 namespace mq::security {
 
 // The console asks for all that a screen can show, and leaves out what is denied. So a denial of this client is a line
-// of the audit log, but no incident: no application is failing.
-inline constexpr std::string_view kOnlookerClientId = "mq-console";
+// of the audit log, but no incident: no application is failing. No application would choose this id.
+inline constexpr std::string_view kOnlookerClientId = "mq-api (console)";
 
 }  // namespace mq::security

@@ -9,6 +9,7 @@
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
 #include "api/metadata_change.h"
+#include "api/previewed.h"
 #include "api/routes/tables.h"
 #include "api/typed_json.h"
 #include "base/wording.h"
@@ -179,26 +180,63 @@ Result<DiskMoves> drainPlanOf(const Call& call, const admin::DiskLayout& layout)
   return admin::planDiskDrain(layout, *disk);
 }
 
+// The argument `previewed`, if there is one. A new plan would differ from it as soon as the replicas grow.
+Result<DiskMoves> previewedDiskMoves(const Call& call, const admin::DiskLayout& layout) {
+  DiskMoves moves;
+  if (!call.has("previewed")) return moves;
+  std::map<TopicPartition, const storage::ReplicaOnDisk*> unnamed;
+  for (const storage::ReplicaOnDisk& replica : layout.replicas)
+    if (replica.isPlaced && layout.isOnline(replica.disk)) unnamed[replica.name] = &replica;
+  for (const Json& row : call.at("previewed")) {
+    const auto replica = unnamed.extract({row.at("topic").get<std::string>(), row.at("partition").get<int32_t>()});
+    const auto target = std::ranges::find_if(layout.disks, [&](const storage::DiskStatus& disk) {
+      return disk.state == storage::DiskState::online && !disk.isCordoned && row.at("to") == disk.path;
+    });
+    if (replica.empty() || row.at("path") != layout.pathOf(replica.mapped()->disk) || target == layout.disks.end())
+      return changedSincePreview("The disks or their replicas have changed");
+    moves.push_back({*replica.mapped(), target->index});
+  }
+  return moves;
+}
+
+std::map<TopicIdPartition, DiskIndex> diskTargetsOf(const DiskMoves& moves) {
+  std::map<TopicIdPartition, DiskIndex> targets;
+  for (const admin::DiskMove& move : moves) targets[move.replica.id] = move.to;
+  return targets;
+}
+
 Reply postDiskDrain(Call& call) {
   const auto before = co_await authorizedLayout(call, Operation::alter);
   if (!before) co_return before.failure();
-  if (const auto trial = drainPlanOf(call, *before); !trial) co_return trial.failure();
+  const auto trial = drainPlanOf(call, *before);
+  if (!trial) co_return trial.failure();
+  const auto previewed = previewedDiskMoves(call, *before);
+  if (!previewed) co_return previewed.failure();
+  const auto shown = diskTargetsOf(*previewed);
+  const auto isShown = [&](const admin::DiskMove& move) { return shown.contains(move.replica.id); };
+  if (call.has("previewed") && !std::ranges::all_of(*trial, isShown))
+    co_return changedSincePreview("The disk has taken more replicas");
   const auto disk = before->find(call.text("path"));
   std::optional<config::Alteration> cordon;
   if (!disk->isCordoned) cordon = cordonChange(config::AlterOp::append, disk->path);
   if (const Result<void> set = co_await changeDiskSettings(call, cordon); !set) co_return set.failure();
   // The disk may have taken more replicas until the cordon applied.
   const admin::DiskLayout layout = co_await admin::readDiskLayout(call.context);
-  const auto plan = drainPlanOf(call, layout);
+  auto plan = drainPlanOf(call, layout);
   if (!plan) co_return plan.failure();
+  for (admin::DiskMove& move : *plan)
+    if (isShown(move)) move.to = shown.at(move.replica.id);
   co_return co_await requestDiskMoves(call, layout, *plan);
 }
 
 Reply postDiskBalance(Call& call) {
   const auto layout = co_await authorizedLayout(call, Operation::alter);
   if (!layout) co_return layout.failure();
+  auto plan = previewedDiskMoves(call, *layout);
+  if (!plan) co_return plan.failure();
+  if (!call.has("previewed")) *plan = admin::planDiskBalance(*layout);
   if (const Result<void> set = co_await changeDiskSettings(call, std::nullopt); !set) co_return set.failure();
-  co_return co_await requestDiskMoves(call, *layout, admin::planDiskBalance(*layout));
+  co_return co_await requestDiskMoves(call, *layout, std::move(*plan));
 }
 
 Reply postDiskCancel(Call& call) {
@@ -330,8 +368,12 @@ constexpr Field kDiskMoveRow[] = {
 constexpr Field kDiskMovesResult[] = {
     field("moves", listOf(object("DiskMove", kDiskMoveRow)), "The moves of this request. They run after the response."),
     kDryRunResult};
-constexpr Field kDiskDrainArguments[] = {kBrokerArgument, kDiskPath, kDiskRate, kDryRunArgument};
-constexpr Field kDiskBalanceArguments[] = {kBrokerArgument, kDiskRate, kDryRunArgument};
+constexpr Field kPreviewedDiskMove[] = {kTopicArgument, kPartitionArgument, kDiskPath,
+                                        field("to", text(0, 4096), "The path of the target.")};
+constexpr Field kPreviewedDiskMoves = optional("previewed", listOf(object(kPreviewedDiskMove)),
+                                               "The moves of a dry run. Make these, or refuse if they no longer fit.");
+constexpr Field kDiskDrainArguments[] = {kBrokerArgument, kDiskPath, kDiskRate, kPreviewedDiskMoves, kDryRunArgument};
+constexpr Field kDiskBalanceArguments[] = {kBrokerArgument, kDiskRate, kPreviewedDiskMoves, kDryRunArgument};
 constexpr Field kDiskCancelArguments[] = {kBrokerArgument, kDryRunArgument};
 constexpr Field kDiskChangeArguments[] = {kBrokerArgument, kDiskPath, kDryRunArgument};
 constexpr Field kDiskChangeResult[] = {kDryRunResult};

@@ -1,9 +1,11 @@
 // `mq leader elect|transfer|balance|hot`: who leads partitions.
 #include <algorithm>
+#include <set>
 
 #include "admin/plans/hot_leaders.h"
 #include "cli/client/admin.h"
 #include "cli/client/cluster_admin.h"
+#include "cli/client/confirmation.h"
 #include "cli/client/failover.h"
 #include "cli/client/partition_admin.h"
 #include "cli/commands.h"
@@ -22,21 +24,39 @@ void tellLosses(Client& client, const std::vector<TopicPartition>& partitions) {
   }
 }
 
-int foretell(Client& client, const Arguments& arguments, Election type) {
-  const auto chosen = partitionsOf(client, arguments.positionals());
-  size_t count = 0;
+// The partitions that need an election, of the chosen ones or of all.
+std::set<TopicPartition> dueForElection(Client& client, const std::vector<TopicPartition>& chosen, Election type) {
+  std::set<TopicPartition> found;
   for (const auto topics = client.metadata(nullptr).topics; const auto& topic : topics) {
     for (const auto& row : topic.partitions) {
       const TopicPartition partition{topic.name.value_or(""), row.partitionIndex};
       if (!chosen.empty() && !std::ranges::binary_search(chosen, partition)) continue;
       if (type == Election::unclean ? row.leaderId >= 0 : row.leaderId == row.replicaNodes.at(0)) continue;
-      printLine(fmt::to_string(partition));
-      ++count;
+      found.insert(partition);
     }
   }
-  if (type == Election::unclean && count > 0) tellLosses(client, chosen);
-  complain(fmt::format("would request a leader election for {}", counted(count, "partition")));
+  return found;
+}
+
+int foretell(Client& client, const Arguments& arguments, Election type) {
+  const auto chosen = partitionsOf(client, arguments.positionals());
+  const auto due = dueForElection(client, chosen, type);
+  for (const TopicPartition& partition : due) printLine(fmt::to_string(partition));
+  if (type == Election::unclean && !due.empty()) tellLosses(client, chosen);
+  complain(fmt::format("would request a leader election for {}", counted(due.size(), "partition")));
   return exitDone;
+}
+
+void confirmUncleanElection(const Arguments& arguments) {
+  const std::string question = "run an unclean election? Acknowledged records that the new leaders lack will be lost.";
+  if (arguments.has("yes") || !canAsk()) return confirm(arguments, question);
+  Client client(clientOptions(arguments));
+  const auto chosen = partitionsOf(client, arguments.positionals());
+  const auto shown = dueForElection(client, chosen, Election::unclean);
+  if (!shown.empty()) tellLosses(client, {shown.begin(), shown.end()});
+  confirm(arguments, question);
+  if (!std::ranges::includes(shown, dueForElection(client, chosen, Election::unclean)))
+    failChanged("the partitions without a leader");
 }
 
 int elect(const Arguments& arguments, Election type) {
@@ -50,8 +70,7 @@ int runElect(const Arguments& arguments) {
   const bool unclean = arguments.has("unclean");
   if (arguments.positionals().empty() != arguments.has("all"))
     fail(exitUsage, "pass either partitions as TOPIC[:N,...] or --all");
-  if (unclean && !arguments.has("dry-run"))
-    confirm(arguments, "run an unclean election? Acknowledged records that the new leaders lack will be lost.");
+  if (unclean && !arguments.has("dry-run")) confirmUncleanElection(arguments);
   return elect(arguments, unclean ? Election::unclean : Election::preferred);
 }
 

@@ -4,6 +4,7 @@ import { session } from "./lib/api.js";
 import { html } from "./lib/html.js";
 import { login, logOut } from "./lib/login.js";
 import { useQuery } from "./lib/query.js";
+import { place, setQuery } from "./lib/router.js";
 import { Login } from "./shell/login.js";
 import { Shell } from "./shell/shell.js";
 import { resetOverlays } from "./ui/dialog.js";
@@ -36,4 +37,8 @@ function start() {
 }
 
 start();
-login.watch(start);
+login.watch(() => {
+  // The URL has what the user has searched for.
+  if (!login.value.id) setQuery(Object.fromEntries(Object.keys(place.value.query).map((name) => [name, null])));
+  start();
+});

@@ -771,7 +771,7 @@ declare namespace Api {
       result: { dry_run: boolean; replicas: number; state: "moving" | "empty" | "removed"; summary: MoveSummary | null; voter: boolean; };
     }
     "POST /brokers/{broker}/disks/balance": {
-      arguments: { broker: number; dry_run?: boolean; rate?: number; };
+      arguments: { broker: number; dry_run?: boolean; previewed?: List<{ partition: number; path: string; to: string; topic: string; }>; rate?: number; };
       result: { dry_run: boolean; moves: List<DiskMove>; };
     }
     "POST /brokers/{broker}/disks/cancel": {
@@ -779,7 +779,7 @@ declare namespace Api {
       result: { dry_run: boolean; moves: List<DiskMove>; };
     }
     "POST /brokers/{broker}/disks/drain": {
-      arguments: { broker: number; dry_run?: boolean; path: string; rate?: number; };
+      arguments: { broker: number; dry_run?: boolean; path: string; previewed?: List<{ partition: number; path: string; to: string; topic: string; }>; rate?: number; };
       result: { dry_run: boolean; moves: List<DiskMove>; };
     }
     "POST /brokers/{broker}/disks/forget": {
@@ -1200,7 +1200,7 @@ declare namespace Api {
     }
     "GET /topics/{topic}/records": {
       arguments: { topic: string; partition?: number; offset?: number; time_ms?: number; last?: number; cursor?: string; before?: string; since?: string; end_offset?: number; end_ms?: number; limit?: number; key?: string; header?: List<string>; grep?: string; field?: List<string>; not?: boolean; isolation?: "read_committed" | "read_uncommitted"; cut_bytes?: number; decode?: boolean; };
-      result: { at_end: boolean; cursor: string; deleted_offsets: number; errors: List<PartitionError>; previous: string | null; records: List<Record>; skipped_offsets?: number; undecoded_records: number; warnings?: List<string>; };
+      result: { at_end: boolean; cursor: string; deleted_offsets: number; errors: List<PartitionError>; previous: string | null; records: List<Record>; skipped_offsets?: number; undecoded_records: number; unstable_offsets: number; warnings?: List<string>; };
       events: { position: { cursor: string; deleted_offsets: number; errors: List<PartitionError>; skipped_offsets?: number; start?: string; undecoded_records: number; warnings?: List<string>; }; record: Record; };
     }
     "POST /topics/{topic}/records": {
@@ -1213,8 +1213,8 @@ declare namespace Api {
     }
     "GET /topics/{topic}/search": {
       arguments: { topic: string; key?: string; header?: List<string>; grep?: string; field?: List<string>; not?: boolean; time_ms?: number; keep_late?: boolean; until_ms?: number; partition?: number; offset?: number; cursor?: string; end_offset?: number; end_ms?: number; end?: string; limit?: number; max_bytes?: number; timeout_ms?: number; isolation?: "read_committed" | "read_uncommitted"; cut_bytes?: number; decode?: boolean; as_stored?: boolean; };
-      result: { cursor: string; deleted_offsets: number; elapsed_ms: number; end: string; errors: List<PartitionError>; hits: number; records: List<Record>; remaining_offsets: number; scanned_bytes: number; scanned_records: number; stopped: "end" | "hits" | "bytes" | "time"; undecoded_records: number; warnings?: List<string>; };
-      events: { progress: { cursor: string; deleted_offsets: number; elapsed_ms: number; end: string; hits: number; remaining_offsets: number; scanned_bytes: number; scanned_records: number; undecoded_records: number; }; record: Record; };
+      result: { cursor: string; deleted_offsets: number; elapsed_ms: number; end: string; errors: List<PartitionError>; hits: number; records: List<Record>; remaining_offsets: number; scanned_bytes: number; scanned_records: number; stopped: "end" | "hits" | "bytes" | "time"; undecoded_records: number; unstable_offsets: number; warnings?: List<string>; };
+      events: { progress: { cursor: string; deleted_offsets: number; elapsed_ms: number; end: string; hits: number; remaining_offsets: number; scanned_bytes: number; scanned_records: number; undecoded_records: number; unstable_offsets: number; }; record: Record; };
     }
     "GET /topics/{topic}/settings": {
       arguments: { topic: string; contains?: string; changed?: boolean; limit?: number; after?: string; };

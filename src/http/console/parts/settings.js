@@ -1,5 +1,6 @@
 // The settings of a topic or a broker, with the source of each value.
 import { Lock, Pencil, Undo2 } from "lucide";
+import { useRef } from "preact/hooks";
 import { mq, withBroker } from "../lib/command.js";
 import { isDuration, missingUnit, withUnit } from "../lib/durations.js";
 import { duration, exactBytes } from "../lib/format.js";
@@ -93,6 +94,19 @@ function ownerOf(subject) {
   return kind ? { path: `/${kind}s/{${kind}}/settings`, fields: { [kind]: name } } : null;
 }
 
+/**
+ * A later topic of the same name must not get the settings of an event. The id is null until that is ruled out.
+ * @type {(event: Api.Event, topic?: string) => {id?: string | null, mistake?: string}}
+ */
+function useTopicOf(event, topic) {
+  const found = useQuery(topic ? "GET /topics/{topic}" : null, { topic: topic ?? "" }, { everyMs: 0 });
+  const id = (useRef(found.data?.id).current ??= found.data?.id);
+  const deletions = useQuery(id ? "GET /events" : null, { topic, kind: ["topic-deleted"], since_ms: event.time_ms, limit: 1 }, { everyMs: 0 });
+  if (!topic) return {};
+  if (deletions.data?.items.length) return { id: null, mistake: "The topic was deleted after this change. Another one has its name now." };
+  return { id: deletions.data ? id : null, mistake: (found.problem ?? deletions.problem)?.message };
+}
+
 /** @param {{event: Api.Event, path: string, fields: Fields}} props */
 function UndoSettings({ event, path, fields }) {
   const [{ subject, values }] = event.changes;
@@ -101,8 +115,10 @@ function UndoSettings({ event, path, fields }) {
   const nowOf = (name) => present && (present.find(({ key, overridden }) => key === name && overridden)?.value ?? null);
   const rows = values.map(({ name, from }) => ({ name, now: nowOf(name), afterwards: from }));
   const isReplaced = present && values.some(({ name, to }) => nowOf(name) !== to);
+  const { id, mistake } = useTopicOf(event, fields.topic);
+  const settings = Object.fromEntries(values.map(({ name, from }) => [name, from]));
   return html`<${Action} title="Take back the change of ${subject.replace(":", " ")}?" verb="Take back" route="PATCH ${path}"
-    fields=${{ ...fields, settings: Object.fromEntries(values.map(({ name, from }) => [name, from])) }}
+    fields=${id === null ? null : { ...fields, topic_id: id, settings }} mistake=${mistake}
     preview=${() => html`<${ChangedValues} rows=${rows} />`} command=${withBroker(event.undo ?? "")} done="Took the change back.">
     ${event.undo_note && html`<p>${event.undo_note}</p>`}
     ${isReplaced && html`<div class="field wide"><${Notice}>A later change has replaced these values. This overwrites it.<//></div>`}

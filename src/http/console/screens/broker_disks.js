@@ -5,14 +5,12 @@ import { html } from "../lib/html.js";
 import { useQuery } from "../lib/query.js";
 import { DiskUse } from "../parts/disks.js";
 import { Badge, Meter, Status } from "../ui/basics.js";
-import { Action, DialogButton } from "../ui/dialog.js";
+import { Action, DialogButton, PreviewTable } from "../ui/dialog.js";
 import { Card } from "../ui/layout.js";
 import { Loaded } from "../ui/states.js";
 import { column, figure, List, minor, Table, tools } from "../ui/table.js";
 
 /** @typedef {{broker: number, path?: string}} Target */
-
-const PREVIEW_ROWS = 100;
 
 const REPLICA_COLUMNS = [
   column("Partition", ({ topic, partition }) => `${topic}-${partition}`, "wide"),
@@ -23,7 +21,7 @@ const REPLICA_COLUMNS = [
 
 /** @param {{moves: Api.DiskMove[]}} result */
 const plannedMoves = ({ moves }) => html`<p>${counted(moves.length, "replica")} will move.</p>
-  ${moves.length > 0 && html`<${Table} columns=${REPLICA_COLUMNS} rows=${moves.slice(0, PREVIEW_ROWS)} />`}`;
+  ${moves.length > 0 && html`<${PreviewTable} columns=${REPLICA_COLUMNS} rows=${moves} />`}`;
 
 /** @param {{moves: Api.DiskMove[]}} result */
 function outcome({ moves }) {
@@ -44,9 +42,13 @@ const change = (name, { broker, path }) => ({
   command: mq(`disk ${name}`, path ? [broker, path] : [broker]),
 });
 
+/** @type {(target: Target, dryRun: {moves: Api.DiskMove[]}) => object} */
+const pinned = (target, { moves }) => ({ ...target, previewed: moves.map(({ topic, partition, path, to }) => ({ topic, partition, path, to })) });
+
 /** @param {Target} target */
 const Drain = (target) =>
-  html`<${Action} ...${change("drain", target)} title="Drain ${target.path}?" verb="Drain" preview=${plannedMoves} done=${outcome}>
+  html`<${Action} ...${change("drain", target)} title="Drain ${target.path}?" verb="Drain" preview=${plannedMoves} done=${outcome}
+    pin=${(dryRun) => pinned(target, dryRun)}>
     <p>New replicas avoid the disk, and its replicas move to the other disks.</p>
   <//>`;
 
@@ -56,7 +58,8 @@ const Resume = (target) =>
 
 /** @param {Target} target */
 const Balance = (target) =>
-  html`<${Action} ...${change("balance", target)} title="Balance the disks?" verb="Balance" preview=${plannedMoves} done=${outcome} />`;
+  html`<${Action} ...${change("balance", target)} title="Balance the disks?" verb="Balance" preview=${plannedMoves} done=${outcome}
+    pin=${(dryRun) => (dryRun.moves.length ? pinned(target, dryRun) : null)} />`;
 
 /** @param {Target} target */
 const Cancel = (target) => html`<${Action} ...${change("cancel", target)} title="Stop all moves?" verb="Stop" done=${outcome} />`;

@@ -17,13 +17,14 @@ function useChoices(text) {
   const wanted = text.toLowerCase();
   /** @param {{name: string}} choice */
   const rank = ({ name }) => (name === text ? 0 : name.toLowerCase() === wanted ? 1 : 2);
-  return [...screens, ...named].filter(({ name }) => name.toLowerCase().includes(wanted)).sort((a, b) => rank(a) - rank(b));
+  const choices = [...screens, ...named].filter(({ name }) => name.toLowerCase().includes(wanted)).sort((a, b) => rank(a) - rank(b));
+  return { choices, silent: (text && data?.unavailable_brokers) || [] };
 }
 
 export function Jump() {
   const [text, setText] = useState("");
   const [cursor, setCursor] = useState(0);
-  const choices = useChoices(text.trim());
+  const { choices, silent } = useChoices(text.trim());
   const selected = Math.min(cursor, choices.length - 1);
   useLayoutEffect(() => void document.getElementById(`choice-${selected}`)?.scrollIntoView({ block: "nearest" }), [selected]);
 
@@ -58,6 +59,7 @@ export function Jump() {
           </li>`,
         )}
       </ul>
+      ${silent.length > 0 && html`<p class="partial">Without the groups of ${silent.length > 1 ? "brokers" : "broker"} ${silent.join(", ")}.</p>`}
       ${!choices.length && html`<${Muted}>Nothing matches.<//>`}
     </form>
   <//>`;
