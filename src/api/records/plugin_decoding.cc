@@ -12,6 +12,11 @@ std::optional<std::string> copyOfPart(const std::optional<Bytes>& part) {
   return part ? std::optional<std::string>(asText(*part)) : std::nullopt;
 }
 
+// Most 64-bit numbers begin with a zero byte, as the framing of a schema does.
+bool isNumberKey(bool isKey, Bytes bytes, const plugin::Decoded& result) {
+  return isKey && bytes.size() == sizeof(int64_t) && result.status == plugin::Status::refused && result.schemaId >= 0;
+}
+
 }  // namespace
 
 PluginDecoding::State PluginDecoding::apply(PrintedRecord& record, const record::RecordReader& following, Offset end) {
@@ -38,6 +43,7 @@ PluginDecoding::State PluginDecoding::apply(PrintedRecord& record, const record:
         waiting_ = Waiting{record.offset, copyOfPart(storedKey), copyOfPart(record.value)};
         return State::needsWait;
       }
+      if (isNumberKey(isKey, *part, result)) break;
       addDecodeNote(writer_, notes_, {isKey, decoders_[index]->name(), result.schemaId, result.message});
       if (result.ok())
         part = asBytes(result.json);

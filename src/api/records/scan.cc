@@ -26,6 +26,7 @@ struct PartitionBounds {
   Offset start;
   TopicIdPartition id;
   Offset end;
+  Offset highWatermark;
 };
 using BoundsList = std::vector<Result<PartitionBounds>>;
 
@@ -40,7 +41,7 @@ Result<PartitionBounds> boundsOnShard(replica::Partitions& partitions, const Top
   const Result<replica::ReadableOffsets> offsets = partition->readableOffsets();
   if (!offsets) return offsets.failure();
   const Offset end = isolation == replica::Isolation::readCommitted ? offsets->lastStable : offsets->highWatermark;
-  return PartitionBounds{offsets->start, id, end};
+  return PartitionBounds{offsets->start, id, end, offsets->highWatermark};
 }
 
 Co<BoundsList> readBounds(Call& call, TopicId topic) {
@@ -89,7 +90,7 @@ Json boundsJson(const Result<PartitionBounds>& bounds, const Result<replica::Fou
   if (!bounds) return failureJson(bounds.failure());
   if (atTime != nullptr && !*atTime) return failureJson(atTime->failure());
   const int64_t end = bounds->end.value();
-  Json item = {{"start", bounds->start.value()}, {"end", end}};
+  Json item = {{"start", bounds->start.value()}, {"end", end}, {"unstable", bounds->highWatermark.value() - end}};
   if (atTime != nullptr) item["at"] = (*atTime)->offset.value() < 0 ? end : (*atTime)->offset.value();
   return item;
 }

@@ -9,7 +9,7 @@ namespace mq::api {
 
 // Needs Describe on the topic. Arguments: committed, time_ms (optional), and wait. An item may have a position. With
 // `wait` the answer comes when a partition is readable beyond its position, or after two seconds.
-// Items of the result: start, end, and with time_ms the offset of that time as `at`.
+// Items of the result: start, end, unstable (the offsets after `end`), and with time_ms that time's offset as `at`.
 inline constexpr std::string_view kBoundsRoute = "records.bounds";
 
 // Needs Read on the topic. Reads for a short time, so the caller repeats it. Arguments: committed, and optionally

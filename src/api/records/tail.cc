@@ -23,6 +23,20 @@ bool endsTail(Error error) {
          error == Error::unsupportedVersion || error == Error::unknownServerError;
 }
 
+// What a tail lacks. Its client learns of a change also while no record comes.
+struct TailGaps {
+  std::vector<int32_t> failedPartitions = {};
+  int64_t deletedOffsets = 0;
+  bool operator==(const TailGaps&) const = default;
+};
+
+TailGaps gapsOf(TopicReader& reader) {
+  TailGaps gaps{.deletedOffsets = reader.deletedOffsets()};
+  for (const InputPartition& input : reader.inputs())
+    if (input.failure) gaps.failedPartitions.push_back(input.partition);
+  return gaps;
+}
+
 class Tail {
  public:
   Tail(TopicReader& reader, EventSink& events)
@@ -39,6 +53,7 @@ class Tail {
   TopicReader& reader_;
   EventSink& events_;
   admin::Context& context_;
+  TailGaps sentGaps_;
   // Each leader has at most one waiting call. It stays while the records of other leaders are sent.
   std::set<NodeId> watched_;
   kj::Own<kj::PromiseFulfiller<void>> answered_;
@@ -60,6 +75,7 @@ Co<void> Tail::send(std::vector<FoundRecord> records, Json position) {
   position["undecoded_records"] = reader_.undecodedRecords();
   position["deleted_offsets"] = reader_.deletedOffsets();
   position["errors"] = reader_.errors();
+  sentGaps_ = gapsOf(reader_);
   addFilterWarnings(reader_.call(), position);
   co_await events_.send("position", std::move(position), after);
 }
@@ -75,6 +91,8 @@ Co<Failure> Tail::follow() {
       if (input.failure && endsTail(input.failure->error)) co_return *input.failure;
     if (std::ranges::any_of(reader_.inputs(), &InputPartition::unread))
       co_await sendPage();
+    else if (gapsOf(reader_) != sentGaps_)
+      co_await send({}, Json::object());
     else
       co_await whenAnyLeaderAnswers(*topic);
   }
@@ -84,7 +102,7 @@ Co<void> Tail::sendPage() {
   const std::vector<int64_t> before = reader_.positions();
   std::vector<FoundRecord> records = co_await readPage(reader_, Direction::forward, kTailPageRecords);
   const bool isEmpty = records.empty(), isFull = records.size() == kTailPageRecords;
-  if (!isEmpty) co_await send(std::move(records), Json::object());
+  if (!isEmpty || gapsOf(reader_) != sentGaps_) co_await send(std::move(records), Json::object());
   if (isEmpty && before == reader_.positions())
     co_await context_.shard().after(std::clamp(reader_.throttle(), kTailRetryPause, kTailThrottlePauseMax));
   else if (!isFull)

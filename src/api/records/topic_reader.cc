@@ -38,6 +38,16 @@ void TopicReader::addNewPartitions(const metadata::Topic& current) {
     inputs_.push_back({.partition = index, .position = 0});
 }
 
+void TopicReader::fixEndAt(WallMs time) {
+  if (start_.kind == ReadStart::Kind::end) start_ = {ReadStart::Kind::time, time.value()};
+}
+
+int64_t TopicReader::unstableOffsets() const {
+  int64_t sum = 0;
+  for (const InputPartition& input : inputs_) sum = saturatingAdd(sum, input.unstable);
+  return sum;
+}
+
 std::vector<int64_t> TopicReader::positions() const {
   std::vector<int64_t> all;
   all.reserve(inputs_.size());
@@ -87,20 +97,24 @@ Co<void> TopicReader::locate() {
 }
 
 Co<Result<void>> TopicReader::applyEnd() {
-  const auto lowerTo = [this](const std::vector<int64_t>& ends) {
-    for (size_t index = 0; index < inputs_.size(); ++index) {
-      InputPartition& input = inputs_[index];
-      if (ends[index] == kNoPosition || input.failure) continue;
-      input.end = std::min(input.end, std::max(ends[index], input.start));
-      if (start_.kind == ReadStart::Kind::end) input.position = std::min(input.position, input.end);
-    }
+  std::vector<int64_t> lowest(inputs_.size(), call_.has("end_offset") ? call_.integer("end_offset") : INT64_MAX);
+  const auto lowerTo = [&lowest](const std::vector<int64_t>& ends) {
+    for (size_t index = 0; index < ends.size(); ++index)
+      if (ends[index] != kNoPosition) lowest[index] = std::min(lowest[index], ends[index]);
   };
-  if (call_.has("end_offset")) lowerTo(std::vector<int64_t>(inputs_.size(), call_.integer("end_offset")));
   if (call_.has("end_ms")) lowerTo(co_await offsetsAt(call_.integer("end_ms")));
   if (call_.has("end")) {
     const Result<std::vector<int64_t>> ends = positionsIn(call_.text("end"));
     if (!ends) co_return ends.failure();
     lowerTo(*ends);
+  }
+  for (size_t index = 0; index < inputs_.size(); ++index) {
+    InputPartition& input = inputs_[index];
+    if (input.failure || lowest[index] == INT64_MAX) continue;
+    deletedOffsets_ -= std::clamp<int64_t>(input.start - lowest[index], 0, input.deleted);
+    if (lowest[index] < input.end) input.unstable = 0;
+    input.end = std::min(input.end, std::max(lowest[index], input.start));
+    if (start_.kind == ReadStart::Kind::end) input.position = std::min(input.position, input.end);
   }
   co_return Result<void>();
 }
@@ -135,10 +149,12 @@ Co<void> TopicReader::askBounds(std::vector<size_t> inputs, bool waits) {
     if (!answer) continue;
     input.start = answer->at("start").get<int64_t>();
     input.end = answer->at("end").get<int64_t>();
+    input.unstable = answer->value("unstable", int64_t{0});
     const bool isNamed = input.position != kNoPosition || call_.has("offset");
     if (input.position == kNoPosition)
       input.position = start_.kind == ReadStart::Kind::offset ? start_.value : answer->value("at", input.end);
-    if (isNamed && input.position < input.start) deletedOffsets_ += input.start - input.position;
+    input.deleted = isNamed ? std::max<int64_t>(input.start - input.position, 0) : 0;
+    deletedOffsets_ += input.deleted;
     if (input.position < input.start) input.pendingSince.reset();
     input.position = std::max(input.position, input.start);
   }

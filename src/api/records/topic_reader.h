@@ -22,6 +22,7 @@ struct InputPartition {
   int32_t partition = 0;
   int64_t position = kNoPosition;
   int64_t start = 0, end = 0;                          // of the readable records, as of the last locate()
+  int64_t deleted = 0, unstable = 0;                   // the offsets that it found missing before and after those
   std::optional<Failure> failure = std::nullopt;       // of the last locate(), or of a later scan()
   std::optional<Instant> pendingSince = std::nullopt;  // its scans have not advanced, because records are not ready
 
@@ -57,6 +58,7 @@ class TopicReader {
   const metadata::TopicRef& topic() const { return topic_; }
   std::vector<InputPartition>& inputs() { return inputs_; }
   void addNewPartitions(const metadata::Topic& current);  // they are read from their start
+  void fixEndAt(WallMs time);  // an input that should begin at its end, but is located later, begins here
 
   std::vector<int64_t> positions() const;
   std::string cursorAt(const std::vector<int64_t>& positions) const;
@@ -79,6 +81,7 @@ class TopicReader {
   uint64_t scannedRecords() const { return scannedRecords_; }
   uint64_t undecodedRecords() const { return undecodedRecords_; }
   int64_t deletedOffsets() const { return deletedOffsets_; }
+  int64_t unstableOffsets() const;
   Duration throttle() const { return throttle_; }  // the pause that the last scan() was asked for
 
   void addUnavailableLeaders(std::vector<NodeId>& brokers) const;  // of the inputs that have failed
@@ -96,7 +99,7 @@ class TopicReader {
   const metadata::TopicRef topic_;
   const std::optional<int32_t> partition_;
   const bool isCommittedOnly_;
-  const ReadStart start_;
+  ReadStart start_;
   std::vector<InputPartition> inputs_;
   uint64_t scannedBytes_ = 0, scannedRecords_ = 0, undecodedRecords_ = 0;
   int64_t deletedOffsets_ = 0;
@@ -115,6 +118,8 @@ inline constexpr Field kReadCursorArgument =
     optional("cursor", text(), "Continue at the cursor of an earlier result. It takes precedence over other starts.");
 inline constexpr Field kDeletedResult = field(
     "deleted_offsets", integer(0), "How many offsets from `offset` or `cursor` on were deleted before they were read.");
+inline constexpr Field kUnstableResult = field(
+    "unstable_offsets", integer(0), "How many offsets at the end cannot be read yet, because a transaction is open.");
 inline constexpr Field kIsolationArgument = optional(
     "isolation", oneOf("read_committed|read_uncommitted"),
     "With read_uncommitted, the records of open and aborted transactions are read too.", R"("read_committed")");

@@ -65,6 +65,7 @@ Json recordPageJson(TopicReader& reader, RecordPage page) {
                  {"at_end", std::ranges::all_of(reader.inputs(), isAtEnd)},
                  {"undecoded_records", reader.undecodedRecords()},
                  {"deleted_offsets", reader.deletedOffsets()},
+                 {"unstable_offsets", reader.unstableOffsets()},
                  {"errors", reader.errors()}};
   for (FoundRecord& record : page.records) result["records"].push_back(std::move(record.json));
   if (reader.call().has("since")) result["skipped_offsets"] = page.skipped;
@@ -84,6 +85,7 @@ Reply readRecords(Call& call) {
   Result<std::vector<int64_t>> since = std::vector<int64_t>(reader.inputs().size(), kNoPosition);
   if (call.has("since")) since = reader.positionsIn(call.text("since"));
   if (!since) co_return since.failure();
+  const WallMs began = call.context.shard().wallNow();
   co_await reader.locate();
   if (const Result<void> ended = co_await reader.applyEnd(); !ended) co_return ended.failure();
   if (const std::optional<Failure> failed = reader.overallFailure()) co_return *failed;
@@ -96,6 +98,7 @@ Reply readRecords(Call& call) {
   if (const std::optional<Failure> failed = reader.overallFailure(); failed && page.records.empty()) co_return *failed;
   if (call.events == nullptr) co_return recordPageJson(reader, std::move(page));
   searchSlot.resize(0);  // a tail counts as a stream
+  reader.fixEndAt(began);
   Json opening = {{"start", reader.cursorAt(page.first)}};
   if (call.has("since")) opening["skipped_offsets"] = page.skipped;
   Failure ended = co_await tailRecords(reader, *call.events, std::move(page.records), std::move(opening));
@@ -135,6 +138,7 @@ constexpr Field kReadResult[] = {
     field("at_end", boolean(), "Whether no record follows at present."),
     kUndecodedResult,
     kDeletedResult,
+    kUnstableResult,
     kSkippedResult,
     kPartitionErrorsResult,
     kFilterWarningsResult,
@@ -147,7 +151,9 @@ constexpr Field kTailPosition[] = {
 };
 constexpr Field kTailEvents[] = {
     field("record", kRecordType, "A record. Without a start, the stream begins at the end of each partition."),
-    field("position", object(kTailPosition), "Sent at the beginning and after each group of records."),
+    field("position", object(kTailPosition),
+          "Sent at the beginning, after each group of records, and when a partition fails, returns or loses unread "
+          "records."),
 };
 
 constexpr Route kRecordRoutes[] = {

@@ -143,6 +143,7 @@ Json Search::cost() const {
           {"scanned_records", std::min(reader_.scannedRecords(), passed)},
           {"undecoded_records", std::min(reader_.undecodedRecords(), passed)},
           {"deleted_offsets", reader_.deletedOffsets()},
+          {"unstable_offsets", reader_.unstableOffsets()},
           {"remaining_offsets", remaining},
           {"elapsed_ms", (shard_.now() - began_) / 1ms},
           {"cursor", reader_.cursorAt(reader_.positions())},
@@ -196,13 +197,14 @@ constexpr Field kSearchArguments[] = {
     optional("as_stored", boolean(), "With decode: only the filters see the decoded form. The hits are as stored.",
              "false"),
 };
-// The first nine are also those of the event `progress`.
+// The first ten are also those of the event `progress`.
 constexpr Field kSearchResult[] = {
     field("hits", integer(0), "The number of records found."),
     field("scanned_bytes", integer(0), "The bytes read, as stored."),
     field("scanned_records", integer(0), "The records tested."),
     kUndecodedResult,
     kDeletedResult,
+    kUnstableResult,
     field("remaining_offsets", integer(0), "The offsets left until the end that the topic had at the beginning."),
     field("elapsed_ms", integer(0), "The time spent."),
     field("cursor", text(), "Pass it as `cursor`, with the same filters, to continue the search."),
@@ -214,7 +216,7 @@ constexpr Field kSearchResult[] = {
 };
 constexpr Field kSearchEvents[] = {
     field("record", kRecordType, "A hit."),
-    field("progress", object(std::span(kSearchResult).first(9)), "The cost so far. Its id continues the search."),
+    field("progress", object(std::span(kSearchResult).first(10)), "The cost so far. Its id continues the search."),
 };
 
 constexpr Route kSearchRoutes[] = {
