@@ -219,6 +219,49 @@ def check_offsets_are_not_called_records(console):
     expect(console.main.get_by_role("columnheader", name="Offsets")).to_be_visible()
 
 
+def check_an_open_transaction_is_named(console):
+    new_topic(console.api, "held", numbered(0, 3))
+    producer = Producer(console.api.node, "slow", 600_000).init()
+    assert [producer.add("held", [0]), producer.write("held", 0, [b"open"])] == [0, 0]
+    write(console.api, "held", numbered(3, 9))
+    notice = "An open transaction holds back 7 offsets"
+    for choice in {}, {"grep": "hit"}, {"grep": "hit", "to": "earliest"}:
+        console.go("topics", "held", "messages", **choice)
+        expect(console.main).to_contain_text(notice)
+    assert len(exported(console)) == 3
+    expect(console.card("Export")).to_contain_text(notice)
+    for query in {"end_offset": 2}, {"isolation": "read_uncommitted"}:
+        assert console.api.get("/topics/held/search", **query)["unstable_offsets"] == 0, query
+    console.go("transactions")
+    expect(console.main.get_by_role("button", name="Abort")).to_be_visible()
+    covered = console.main.locator(".scroller").evaluate("(box) => box.scrollWidth - box.clientWidth")
+    assert covered < 12, covered  # Abort may cover the padding of the last column, but not its text
+    console.photograph("transactions")
+
+
+def check_deleted_offsets_are_counted_within_the_range(console):
+    new_topic(console.api, "cut", numbered(0, 150))
+    console.go("topics", "cut", "messages", grep="hit")
+    expect(summary(console)).to_contain_text("100 hits so far")
+    console.api.node.mq("topic", "trim", "cut", "--before", "120", "--yes")
+    console.click("Search on")
+    expect(console.main.locator(".notice")).to_have_text(["Older records were deleted during the search."])
+    for choice, deleted in ({}, 115), ({"grep": "hit", "until": "offset", "end_offset": 15}, 10):
+        console.go("topics", "cut", "messages", to="offset", offset=5, **choice)
+        expect(console.main).to_contain_text(f"{deleted} offsets of this range had been deleted")
+
+
+def check_a_tail_begins_again_with_a_topic_that_is_created_again(console):
+    new_topic(console.api, "again", numbered(0, 5))
+    console.go("topics", "again", "messages", live="stopped")
+    expect_listed(console, numbered(0, 5))
+    console.api.delete("/topics/again")
+    new_topic(console.api, "again", numbered(5, 8))
+    console.page.reload()
+    expect(console.main).to_contain_text("The tail has lost its place")
+    expect_listed(console, numbered(5, 8))
+
+
 def check_produce_reads_headers_as_the_command_and_admits_a_lost_response(console):
     def lose(route):
         route.fetch()
@@ -271,6 +314,9 @@ def test_records_on_one_node():
             check_a_comparison_with_a_number_names_hits_of_other_types(console)
             check_keys_get_the_room_that_values_leave_and_a_number_is_no_schema(console)
             check_offsets_are_not_called_records(console)
+            check_an_open_transaction_is_named(console)
+            check_deleted_offsets_are_counted_within_the_range(console)
+            check_a_tail_begins_again_with_a_topic_that_is_created_again(console)
             check_produce_reads_headers_as_the_command_and_admits_a_lost_response(console)
             check_a_search_and_a_tail_read_tiered_records(console)
 
@@ -280,6 +326,13 @@ def check_an_export_filters_the_json_and_saves_the_bytes(console):
     console.go("topics", "avro", "messages", field=". > 1")
     expect_listed(console, [{"value": "2"}])
     assert [json.loads(line)["value"].encode() for line in exported(console)] == [framed(1, b"\4")]
+
+
+def check_only_a_key_of_eight_bytes_passes_as_a_number(api):
+    for key in NOON.to_bytes(8), framed(7, b"\2"):
+        store_records(api.node, "numbers", [b"v"], key)
+    page = api.get("/topics/numbers/records", decode=True)
+    assert ["decoded" in record for record in page["records"]] == [False, True] and page["undecoded_records"] == 1
 
 
 def test_a_search_and_a_tail_while_leaders_move(tmp_path):
@@ -293,6 +346,7 @@ def test_a_search_and_a_tail_while_leaders_move(tmp_path):
           open_console(browser, cluster[1]) as console, open_console(browser, cluster[2]) as tail):
         api = cluster[1].api
         check_an_export_filters_the_json_and_saves_the_bytes(console)
+        check_only_a_key_of_eight_bytes_passes_as_a_number(api)
         new_topic(api, "moving", partitions=3, replication_factor=3)
         cluster.wait_in_sync("moving")
         tail.go("topics", "moving", "messages", live="true")
@@ -329,10 +383,35 @@ def test_a_search_and_a_tail_while_leaders_move(tmp_path):
         console.click("Export")
         expect(console.card("Export")).to_contain_text("Not saved yet")
         expect(tail.records()).to_have_count(31)
+        expect(tail.main).to_contain_text("are missing")
         cluster[3].start()
+        expect(tail.main).not_to_contain_text("are missing")
         assert eventually(lambda: api.get("/topics/single")["records"] == 31, 60)
         console.click("Search on")
         expect(summary(console)).to_contain_text(re.compile(r"Searched to the end\s*30 hits"))
         assert len(exported(console, "Continue")) == 30
         write(api, "single", numbered(30, 33, 3))
         expect_listed(tail, [*numbered(0, 33, 3), {"value": "new"}])
+
+
+def test_a_quiet_tail_names_a_lost_partition_and_has_its_first_new_record():
+    def failed(stream):
+        event, position = next(stream)
+        assert event == "position", position
+        return [row["partition"] for row in position["errors"]]
+
+    with api_cluster() as cluster:
+        api = cluster[1].api
+        new_topic(api, "single", numbered(0, 3, 3), 3, replication_factor=1)
+        lost = next(index for index in range(3) if cluster.leader_id("single", index) == 3)
+        with api.events("/topics/single/records") as early:
+            assert failed(early) == []
+            cluster[3].stop()
+            assert any(failed(early) == [lost] for _ in range(10))
+        with api.events("/topics/single/records") as late:
+            assert failed(late) == [lost]
+            cluster[3].spawn()
+            first = {"value": "first", "partition": lost}
+            assert eventually(lambda: api.request("POST", "/topics/single/records", first).status == 200, 60, every=0.01)
+            write(api, "single", [{"value": "second", "partition": lost}])
+            assert next(data["value"] for event, data in late if event == "record") == "first"

@@ -85,7 +85,7 @@ export function Export({ topic, choice, onClose }) {
       </div>
     </div>
     ${problem && html`<${Refusal} problem=${problem} />`}
-    <${Gaps} errors=${errors} deleted=${cost.deleted_offsets} />
+    <${Gaps} errors=${errors} deleted=${cost.deleted_offsets} unstable=${cost.unstable_offsets} />
     <${Undecoded} count=${cost.undecoded_records} />
   </section>`;
 }

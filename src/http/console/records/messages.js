@@ -31,7 +31,7 @@ function Pages({ fields, start, actions }) {
   const [page, setPage] = useState(/** @type {Partial<typeof fields>} */ (start ? { ...start, limit: PAGE_RECORDS } : { last: PAGE_RECORDS }));
   const query = useQuery("GET /topics/{topic}/records", { ...fields, ...page }, { everyMs: 0 });
   /** @param {Api.Result<"GET /topics/{topic}/records">} result */
-  const show = ({ records, errors, previous, cursor, at_end, undecoded_records }) => {
+  const show = ({ records, errors, previous, cursor, at_end, undecoded_records, deleted_offsets, unstable_offsets }) => {
     const older = { label: "Older", disabled: previous === null, onClick: () => previous && setPage({ last: PAGE_RECORDS, before: previous }) };
     const newer = { label: "Newer", disabled: at_end, onClick: () => setPage({ limit: PAGE_RECORDS, cursor }) };
     const [back, forward] = start ? [older, newer] : [newer, older];
@@ -44,7 +44,7 @@ function Pages({ fields, start, actions }) {
           <${Button} class="button forward" icon=${ChevronRight} ...${forward}>${forward.label}<//>
         </div>
       </div>
-      <${Gaps} errors=${errors} />
+      <${Gaps} errors=${errors} deleted=${page.last ? 0 : deleted_offsets} unstable=${at_end ? unstable_offsets : 0} />
       <${Rows} records=${start ? records : records.toReversed()} undecoded=${undecoded_records} />
       ${!records.length && html`<${Empty} title=${previous === null ? "No records" : "No records from here on"} />`}
     `;

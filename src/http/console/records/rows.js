@@ -28,12 +28,13 @@ const Row = ({ record: { partition, offset, ts, key, value, headers = [], cut, d
     <td class="number muted">${headers.length > 0 && count(cut?.header_count ?? headers.length)}</td>
   </tr>`;
 
-/** @param {{errors?: Api.PartitionError[], deleted?: number}} props What a read lacks: partitions, and offsets that were deleted first. */
-export function Gaps({ errors = [], deleted = 0 }) {
+/** @param {{errors?: Api.PartitionError[], deleted?: number, unstable?: number}} props What a read lacks: partitions and offsets. */
+export function Gaps({ errors = [], deleted = 0, unstable = 0 }) {
   const partitions = errors.slice(0, 20).map(({ partition }) => partition);
   return html`
     ${errors.length > 0 && html`<${Notice}>The records of partition ${partitions.join(", ")} are missing: ${errors[0].message}<//>`}
     ${deleted > 0 && html`<${Notice}>${counted(deleted, "offset")} of this range had been deleted.<//>`}
+    ${unstable > 0 && html`<${Notice}>An open transaction holds back ${counted(unstable, "offset")} at the end of the topic.<//>`}
   `;
 }
 

@@ -5,7 +5,7 @@ import { call } from "../lib/api.js";
 import { bytes, count, counted, duration } from "../lib/format.js";
 import { html } from "../lib/html.js";
 import { Button, Meter, Muted, Status } from "../ui/basics.js";
-import { Empty, Refusal, Warnings } from "../ui/states.js";
+import { Empty, Notice, Refusal, Warnings } from "../ui/states.js";
 import { Gaps, NotNumbers, Rows } from "./rows.js";
 import { costAfter, NO_COST, searchForward, shareDone, useWork } from "./work.js";
 
@@ -109,7 +109,8 @@ export function Search({ fields, start, actions }) {
     </div>
     ${problem && html`<${Refusal} problem=${problem} />`}
     <${Warnings} result=${result} />
-    <${Gaps} errors=${result?.errors} deleted=${cost.deleted_offsets} />
+    <${Gaps} errors=${result?.errors} deleted=${start ? cost.deleted_offsets : 0} unstable=${cost.unstable_offsets} />
+    ${!start && cost.deleted_offsets > 0 && html`<${Notice}>Older records were deleted during the search.<//>`}
     <${NotNumbers} records=${hits} />
     <${Rows} records=${shown} undecoded=${cost.undecoded_records} />
     ${stage === "end" && !hits.length && html`<${Empty} icon=${SearchX} title="No record matches" />`}

@@ -19,6 +19,7 @@ import { useWork } from "./work.js";
  * @property {number} received
  * @property {number} skipped Offsets, so an upper bound of the records.
  * @property {Position} [position] The latest one.
+ * @property {boolean} [hasRestarted] The broker has refused its cursor.
  * @property {unknown} [outage] Why it must connect again.
  * @typedef {Followed & import("./work.js").Work} TailState
  */
@@ -26,6 +27,12 @@ import { useWork } from "./work.js";
 const TAIL_ROWS = 200;
 const TAIL_RATE_MAX = 2000; // records per second
 const TAIL_PAUSE_MS = 1000;
+
+/** @param {TailState} state If the cursor was not at fault, the next request is refused too. */
+function restart(state) {
+  Object.assign(state, { records: [], received: 0, skipped: 0, position: undefined, hasRestarted: true });
+  setQuery({ since: null });
+}
 
 /**
  * Follows the topic until shouldLeave(), or until the records come too fast to show. The URL keeps where the tail began, for a reload.
@@ -59,6 +66,7 @@ async function follow(fields, state, { signal, changed, shouldLeave }) {
     else if (!either.aborted) onPosition(data);
   }).catch((problem) => {
     if (either.aborted) return;
+    if (since && problem.status === 400) return restart(state);
     if (problem.status >= 400 && problem.status < 500 && problem.status !== 429) throw problem;
     state.outage = problem;
     changed();
@@ -76,7 +84,7 @@ export function Tail({ fields, isStopped, actions }) {
       await new Promise((resolve) => setTimeout(resolve, TAIL_PAUSE_MS));
     }
   });
-  const { records, received, skipped, position, problem } = work.state;
+  const { records, received, skipped, position, problem, hasRestarted } = work.state;
   const isLost = useStore(session)?.isLost; // a frozen broker leaves the stream open
   const outage = work.state.outage ?? (isLost && unreachable());
   useEffect(() => {
@@ -85,7 +93,8 @@ export function Tail({ fields, isStopped, actions }) {
     if (!isStopped) work.start();
     else if (position) work.stop();
   }, [isStopped]);
-  const [tone, status] = problem ? ["bad", "Ended"] : isStopped ? ["plain", "Stopped"] : outage ? ["bad", "Connecting again"] : ["good", "Live"];
+  const following = outage ? ["bad", "Connecting again"] : position ? ["good", "Live"] : ["info", "Connecting"];
+  const [tone, status] = problem ? ["bad", "Ended"] : isStopped ? ["plain", "Stopped"] : following;
   const failure = problem ?? (!isStopped && outage);
   return html`
     <div class="progress" role="group" aria-label="Tail">
@@ -94,6 +103,8 @@ export function Tail({ fields, isStopped, actions }) {
       <div class="actions">${records.length > 0 && actions}</div>
     </div>
     ${failure && html`<${Refusal} problem=${failure} />`}
+    ${hasRestarted && position &&
+      html`<${Notice}>The tail has lost its place and begun again with the newest records. The topic may have been created again.<//>`}
     ${skipped > 0 &&
       html`<${Notice}>The tail has skipped up to ${counted(skipped, "record")}, because it fell behind. Export has all that the topic keeps.<//>`}
     <${Warnings} result=${position} />

@@ -66,12 +66,15 @@ export function searchForward(fields, signal, onProgress) {
   });
 }
 
-export const NO_COST = { scanned_records: 0, scanned_bytes: 0, elapsed_ms: 0, undecoded_records: 0, deleted_offsets: 0, remaining_offsets: 0 };
+export const NO_COST = {
+  scanned_records: 0, scanned_bytes: 0, elapsed_ms: 0, undecoded_records: 0, deleted_offsets: 0, unstable_offsets: 0, remaining_offsets: 0,
+};
 /** @typedef {typeof NO_COST} Cost */
 
 /** @type {(earlier: Cost, latest: Partial<Cost>) => Cost} The cost of a search, from that of its earlier requests and its latest. */
 export const costAfter = (earlier, latest) => ({
   .../** @type {Cost} */ (Object.fromEntries(Object.entries(earlier).map(([name, value]) => [name, value + (latest[name] ?? 0)]))),
+  unstable_offsets: earlier.unstable_offsets || (latest.unstable_offsets ?? 0), // a search keeps the end that it began with
   remaining_offsets: latest.remaining_offsets ?? 0,
 });
 

@@ -44,19 +44,18 @@ const AbortHanging = ({ topic, partition, producer, open_from }) =>
     <p>This writes an abort marker to ${topic}:${partition}, so that read_committed consumers can go on from offset ${count(open_from)}.</p>
   <//>`;
 
+/** @param {Api.Transaction} transaction */
+const stateOf = ({ state, started_ms }) => html`<${Status} tone=${TONES[state] ?? "plain"}>${state}<//>
+  ${state === "Ongoing" && started_ms && html`<div class="remark">for ${duration(Math.max(Date.now() - started_ms, 0))}</div>`}`;
+
 /** @type {import("../ui/table.js").Column<Api.Transaction>[]} */
 const COLUMNS = [
   sortable(column("Transactional id", ({ id }) => html`<span class="name">${id}</span>`, "wide"), "id"),
-  sortable(column("State", ({ state }) => html`<${Status} tone=${TONES[state] ?? "plain"}>${state}<//>`), "state"),
+  sortable(column("State", stateOf), "state"),
   minor(column("Partitions", partitionsOf, "wide")),
   minor(sortable(column("Coordinator", ({ coordinator }) => html`<${Broker} id=${coordinator} />`), "coordinator")),
-  minor(column("Producer", ({ producer, epoch }) => html`${producer} <${Muted}>epoch ${epoch}<//>`)),
+  minor(column("Producer", ({ producer, epoch }) => html`${producer}<div class="remark muted">epoch ${epoch}</div>`)),
   minor(sortable(column("Began", ({ started_ms }) => html`<${Time} ms=${started_ms} />`), "started_ms")),
-  minor(column(
-    "Open for",
-    ({ state, started_ms }) => (state === "Ongoing" && started_ms ? duration(Math.max(Date.now() - started_ms, 0)) : null),
-    "number",
-  )),
   minor(sortable(figure("Timeout", "timeout_ms", duration))),
   tools((row) => row.state === "Ongoing" && html`<${DialogButton} kind="quiet" dialog=${html`<${Abort} ...${row} />`}>Abort<//>`),
 ];
