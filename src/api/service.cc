@@ -121,9 +121,7 @@ Co<Result<std::string>> Service::answerPeer(peer::ApiCall call) {
   }
   security::Principal principal{
       .name = std::move(call.principal), .host = std::move(call.host), .alias = std::move(call.principalAlias)};
-  // A peer does not name the client. It has checked the reads and writes of records itself, so the rest is inspection.
-  if (route->method == Method::get || (arguments->is_object() && arguments->value("dry_run", Json()) == true))
-    principal.clientId = security::kOnlookerClientId;
+  if (call.isOnlooker) principal.clientId = security::kOnlookerClientId;
   Result<Json> result = co_await runHere(*route, std::move(principal), std::move(*arguments), {}, kCallTimeout);
   if (!result) co_return result.failure();
   co_return co_await textOffLoop(context_.shard(), std::move(*result));
@@ -152,7 +150,8 @@ Reply Service::runOn(NodeId broker, const Route& route, security::Principal prin
   peer::ApiCall call{.route = std::string(route.name),
                      .principal = principal.name,
                      .host = principal.host,
-                     .principalAlias = principal.alias};
+                     .principalAlias = principal.alias,
+                     .isOnlooker = principal.clientId == security::kOnlookerClientId};
   // Only a change has large arguments.
   if (route.method == Method::get)
     call.arguments = jsonText(arguments);

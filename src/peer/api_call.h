@@ -10,6 +10,7 @@ struct ApiCall {
   std::string host;
   std::string arguments = {};  // JSON text
   std::string principalAlias = {};
+  bool isOnlooker = false;  // see security/onlooker.h
 };
 
 }  // namespace mq::peer

@@ -80,7 +80,9 @@ void handOverResults(Fields& field, Result<ReadyHandOvers>& result) {
   if (field.isReading() && !status) result = ReadyHandOvers(std::move(ready));
 }
 
-void apiParameters(Fields& field, ApiCall& call) { MQ_FIELDS(call, route, principal, principalAlias, host, arguments); }
+void apiParameters(Fields& field, ApiCall& call) {
+  MQ_FIELDS(call, route, principal, principalAlias, host, arguments, isOnlooker);
+}
 void apiResults(Fields& field, Result<std::string>& result) {
   copyFailure(field, "status", result);
   if (result) field("result", *result);

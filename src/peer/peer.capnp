@@ -53,7 +53,8 @@ interface Services {
   copy @7 (request :CopyRequest) -> (status :Controller.Status, batches :Data);
   groupOffsets @8 (request :Coordinator.GroupOffsetsRequest) -> (status :Controller.Status, offsets :List(Int64), leaderEpochs :List(Int32));
   # A route of the JSON API. `arguments` and `result` are JSON text.
-  callApi @9 (route :Text, principal :Data, host :Text, arguments :Data, principalAlias :Data) -> (status :Controller.Status, result :Data);
+  callApi @9 (route :Text, principal :Data, host :Text, arguments :Data, principalAlias :Data, isOnlooker :Bool)
+      -> (status :Controller.Status, result :Data);
   # As ask, with a controller::Ticket. The last two parameters are the controller::Author.
   askOnce @10 (request :Controller.Request, ticket :UInt64, term :Int64, principal :Data, address :Data)
       -> (answer :Controller.Answer);

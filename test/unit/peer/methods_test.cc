@@ -54,8 +54,8 @@ TEST_CASE("methods: parameters and results arrive in their fields") {
   const std::string partly = resultsText(
       kPrepareHandOvers, ReadyHandOvers(std::in_place, 1, controller::HandOver{id, LeaderEpoch(1), NodeId(2)}));
   CHECK((partly.starts_with("(status = (error = 7") && partly.contains("successor = 2")));
-  CHECK(parametersText(kCallApi, {"r", "p", "h", "a", "b"}) ==
-        R"((route = "r", principal = "p", host = "h", arguments = "a", principalAlias = "b"))");
+  CHECK(parametersText(kCallApi, {"r", "p", "h", "a", "b", true}) ==
+        R"((route = "r", principal = "p", host = "h", arguments = "a", principalAlias = "b", isOnlooker = true))");
   CHECK(resultsText(kCallApi, std::string("{}")) == R"((result = "{}"))");
   CHECK(parametersText(kGroupOffsets, {"g", id.topic}) == R"((request = (group = "g", topicHigh = 1, topicLow = 2)))");
   CHECK(resultsText(kGroupOffsets, coordinator::GroupOffsets{{Offset(5), LeaderEpoch(6)}, {}}) ==
