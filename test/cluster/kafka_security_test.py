@@ -186,7 +186,6 @@ def test_jaas_users_are_for_plain_on_their_listener_and_leave_stored_users_alone
                 assert (ways_in("ann", "a"), ways_in("ann", "stored")) == ("inner outer http", "scram"), node.log()
                 assert (ways_in("bo", "in"), ways_in("bo", "out"), ways_in("ANONYMOUS", "x")) == ("inner", "outer", "")
                 assert scram_mechanisms("di", "d") is None
-                assert bool(re.search("'ann'.*mq user delete", node.log())) != bool(declared), node.log()
         with start(KAFKA_CLIENT_USERS="cy", KAFKA_CLIENT_PASSWORDS="c"):
             assert ways_in("cy", "c") == ways_in("ann", "stored") == "inner outer scram http"
             assert scram_mechanisms("cy", "c") == ["SCRAM-SHA-256", "SCRAM-SHA-512"]

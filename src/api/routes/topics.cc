@@ -230,6 +230,7 @@ Co<Result<void>> checkRecordsToDelete(Call& call, metadata::TopicRef topic, Json
   if (!call.context.allows(call.principal, security::onTopic(admin::Operation::describe, topic->name)))
     co_return Result<void>();
   std::vector<TopicPartition> partitions;
+  partitions.reserve(topic->partitions.size());
   for (int32_t index = 0; index < topic->partitionCount(); ++index) partitions.push_back({topic->name, index});
   const GatheredOffsets gathered = co_await gatherOffsets(call.service, std::move(partitions));
   std::string state = topic->id.toString();
