@@ -150,7 +150,7 @@ class MetadataModule final : public Module {
     {
       const auto lock = storage::IdentityFile(node_.first.files(), node_.options.dataDirectory).lockDirectory();
       Neighbours neighbours(node_.first, identity({}));
-      neighbours.serveStatus(kj::mv(socket_), low.status);
+      neighbours.serveStatus(kj::mv(socket_), low);
       co_await controller::awaitMinimumLevel(node_.first, neighbours, low);
     }
     reservePort();

@@ -58,10 +58,16 @@ void Neighbours::serve(kj::Own<Listener> socket, controller::Controller& control
   server_ = std::make_unique<peer::Server>(first_, kj::mv(socket), self_, std::move(handlers), peer::ServerOptions());
 }
 
-void Neighbours::serveStatus(kj::Own<Listener> socket, const controller::NodeStatus& status) {
-  self_.cluster = status.cluster;
-  self_.directory = status.replica.directory;
-  peer::Handlers handlers{.raft = [](const raft::Message&) {}, .status = [status] { return status; }};
+void Neighbours::serveStatus(kj::Own<Listener> socket, controller::LowLevelNode& node) {
+  self_.cluster = node.status.cluster;
+  self_.directory = node.status.replica.directory;
+  peer::Handlers handlers;
+  handlers.greeted = [this, &node](const peer::Identity& caller, const std::string& host) {
+    if (host != caller.address.host) noteOrigin(caller.node, host);
+    node.greeted(caller.node, caller.address);
+  };
+  handlers.raft = [](const raft::Message&) {};
+  handlers.status = [&node] { return node.statusWithAddresses(); };
   server_ = std::make_unique<peer::Server>(first_, kj::mv(socket), self_, std::move(handlers), peer::ServerOptions());
 }
 

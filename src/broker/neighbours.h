@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "controller/controller.h"
+#include "controller/minimum_level.h"
 #include "coordinator/remote.h"
 #include "peer/raft_links.h"
 #include "peer/replication_links.h"
@@ -25,8 +26,8 @@ class Neighbours final : public controller::Peers, public coordinator::RemoteCoo
   // Once the controller is there; it outlives this->stop(). Whose log this is becomes known with it. `handlers` has
   // those of the other modules.
   void serve(kj::Own<Listener> socket, controller::Controller& controller, peer::Handlers handlers);
-  // In place of that, for a node that waits outside the quorum.
-  void serveStatus(kj::Own<Listener> socket, const controller::NodeStatus& status);
+  // In place of that, for a node that waits outside the quorum. `node` outlives this object.
+  void serveStatus(kj::Own<Listener> socket, controller::LowLevelNode& node);
   using PrepareHandOvers =
       std::function<kj::Promise<std::vector<controller::HandOver>>(const std::vector<controller::HandOver>&)>;
   void setOwnLeaders(PrepareHandOvers prepare) { prepareHere_ = std::move(prepare); }  // of a node that is a broker

@@ -35,23 +35,23 @@ Co<bool> hasMinimumLevel(Peers& peers, NodeId controller) {
   co_return response.has_value();
 }
 
-bool isMajorityWith(NodeId self, const std::vector<NodeId>& voters, const std::vector<NodeStatus>& reached) {
-  const auto responds = [&](NodeId voter) {
-    return voter == self ||
-           std::ranges::any_of(reached, [&](const auto& status) { return status.replica.id == voter; });
+bool isMajorityWith(const raft::Replica& self, const std::vector<raft::Replica>& voters,
+                    const std::vector<NodeStatus>& reached) {
+  const auto responds = [&](const raft::Replica& voter) {
+    return voter == self || std::ranges::count(reached, voter, &NodeStatus::replica) > 0;
   };
   return std::ranges::count(voters, self) > 0 && 2 * std::ranges::count_if(voters, responds) > std::ssize(voters);
 }
 
 // Another node may know of voters that this one's log does not name yet.
 bool canElect(const LowLevelNode& node, const std::vector<NodeStatus>& reached) {
-  const NodeId self = node.status.replica.id;
-  return isMajorityWith(self, node.voters, reached) || std::ranges::any_of(reached, [&](const NodeStatus& status) {
-           std::vector<NodeId> voters;
-           for (const raft::Member& member : status.members.members)
-             if (member.isVoter) voters.push_back(member.replica.id);
-           return isMajorityWith(self, voters, reached);
-         });
+  for (const NodeStatus& status : reached) {
+    std::vector<raft::Replica> voters;
+    for (const raft::Member& member : status.members.members)
+      if (member.isVoter) voters.push_back(member.replica);
+    if (isMajorityWith(node.status.replica, voters, reached)) return true;
+  }
+  return isMajorityWith(node.status.replica, node.voters, reached);
 }
 
 }  // namespace
@@ -78,13 +78,25 @@ std::optional<LowLevelNode> findLowLevel(Shard& shard, const ControllerOptions& 
   for (const auto& [id, broker] : image->brokers())
     if (!broker->peer.host.empty()) node.others.emplace(id, broker->peer);
   node.others.erase(options.node);
-  for (const metadata::Voter& voter : image->voters()) node.voters.push_back(voter.id);
+  for (const metadata::Voter& voter : image->voters()) node.voters.push_back({voter.id, voter.directory});
   return node;
 } catch (const kj::Exception&) {
   return std::nullopt;
 }
 
-Co<void> awaitMinimumLevel(Shard& shard, Peers& peers, LowLevelNode node) {
+void LowLevelNode::greeted(NodeId node, const Address& address) {
+  const bool isListed =
+      std::ranges::any_of(status.controllers, [&](const auto& listed) { return listed.first == node; });
+  if (!isListed && node != status.replica.id && !address.host.empty()) others[node] = address;
+}
+
+NodeStatus LowLevelNode::statusWithAddresses() const {
+  NodeStatus told = status;
+  told.addresses.assign(others.begin(), others.end());
+  return told;
+}
+
+Co<void> awaitMinimumLevel(Shard& shard, Peers& peers, LowLevelNode& node) {
   const NodeId self = node.status.replica.id;
   const auto isActive = [](const NodeStatus& status) { return status.leader == status.replica.id; };
   const auto isTooOld = [&peers](const auto& other) { return peers.isTooOld(other.first); };

@@ -11,7 +11,11 @@ void warnOfLowLevel(Logger& log, NodeId self);
 struct LowLevelNode {
   NodeStatus status;  // `mq cluster finalize` needs that of every node
   std::map<NodeId, Address> others;
-  std::vector<NodeId> voters = {};
+  std::vector<raft::Replica> voters = {};
+
+  // No log has the address of a dedicated controller, and `controllers` need not list it.
+  void greeted(NodeId node, const Address& address);
+  NodeStatus statusWithAddresses() const;
 };
 
 // Only reads the metadata log. Nullopt: its level is high enough, or there is no readable log of a cluster; the start
@@ -20,6 +24,6 @@ std::optional<LowLevelNode> findLowLevel(Shard& shard, const ControllerOptions& 
 
 // Ends when the active controller has the level, or when there is none and this node's vote can elect one.
 // A controller of this release raises the level itself. No node of a refused release may run then.
-Co<void> awaitMinimumLevel(Shard& shard, Peers& peers, LowLevelNode node);
+Co<void> awaitMinimumLevel(Shard& shard, Peers& peers, LowLevelNode& node);
 
 }  // namespace mq::controller

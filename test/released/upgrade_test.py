@@ -99,8 +99,10 @@ def test_a_node_waits_for_finalize_and_changes_nothing(level):
         newcomer.binary = MQ
         await_line(newcomer.spawn(), "level-awaited")
         command = await_line(node.spawn(), r'run: mq ([^"]+)')[1]
+        # The old controller needs a moment to fence the former process, and to connect to the waiting one.
+        assert eventually(lambda: cluster.mq("cluster", "features", check=False).returncode == 0, 30)
         assert level_of(cluster) == level
-        cluster.mq(*command.split())
+        assert eventually(lambda: cluster.mq(*command.split(), check=False).returncode == 0, 30), cluster.logs()
         node.ready()
         newcomer.ready()
         cluster.wait_in_sync("t", 60)
@@ -158,6 +160,23 @@ def test_brokers_without_a_controller_do_not_end_each_others_wait():
         for number in before:
             cluster[number].ready()
         assert level_of(cluster) == 5
+
+
+def test_a_waiting_node_learns_of_a_voter_that_its_list_lacks():
+    binary = str(built(LAST))
+    with Quorum(1, prepare=lambda _, node: setattr(node, "binary", binary)) as cluster:
+        second = cluster.nodes[2] = Node("--node-id", "2", "--roles=controller", start=False)
+        second.arguments += ["--controllers", f"{cluster.controllers},2@{second.host}:{second.peer_port}"]
+        second.binary = binary
+        second.start()
+        assert eventually(lambda: cluster.mq("cluster", "join", "2", check=False).returncode == 0, 30)
+        cluster.mq("cluster", "finalize", "cluster.version=4", "--downgrade", "--yes")
+        for node in cluster.nodes.values():
+            node.terminate()
+        for node in cluster.nodes.values():
+            node.stop()
+            node.binary = MQ
+        assert level_of(cluster.start()) == 5
 
 
 def test_the_only_voter_waits_beside_a_broker_that_is_too_old():
