@@ -10,6 +10,7 @@ import time
 import pytest
 
 from support.node import Node, free_port
+from support.pipelines import Running
 from support.pipes import lines
 from support.proxy import Proxy, Session, with_versions
 from support.queues import SETTINGS
@@ -202,3 +203,15 @@ def test_kcat_refuses_numbers_as_brokers():
     with Shell() as sh:
         for mode in "-L", "-C -t t":
             sh.refuses(f"mq kcat {mode} -b 1,2,3", 1, "is a number, not a host")
+
+
+def test_a_failed_check_is_a_failed_connection_to_the_library():
+    """After a failed look-up, librdkafka would not repeat its waiting requests, and a group's member would end."""
+    with Node(*QUICK) as node:
+        node.mq("topic", "create", "t")
+        node.mq("produce", "t", input="first\n")
+        with Running(node.base / "kcat", "kcat", "-C", "-E", "-u", "-t", "t", "-b", node.address) as kcat:
+            assert eventually(kcat.printed, 60), kcat.said()
+            node.kill()
+            assert eventually(lambda: f"cannot connect to {node.address}" in kcat.said(), 60), kcat.said()
+            assert "_RESOLVE" not in kcat.said(), kcat.said()

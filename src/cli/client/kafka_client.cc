@@ -77,6 +77,10 @@ bool suppliesToken(const rd_kafka_conf_t* conf) {
 }
 
 int openSocketWithKeepalive(int domain, int type, int protocol, void*) {
+  if (refusesLibrarySocket()) {
+    errno = ECONNABORTED;
+    return -1;
+  }
   const int socket = ::socket(domain, type | SOCK_CLOEXEC, protocol);
   if (socket >= 0) enableKeepalive(socket);
   return socket;

@@ -24,9 +24,10 @@ bool hasConnected(rd_kafka_t* handle) {
 
 void LibraryCheck::noteError(rd_kafka_resp_err_t error, const char* reason) {
   if (error == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) return;  // it follows the error that says why
-  libraryError_ = causeOfLibraryError(error, reason);
+  const std::optional<std::string> refusal = refusalBehind(error);
+  libraryError_ = refusal.value_or(reason);
   const bool isLogin = error == RD_KAFKA_RESP_ERR__AUTHENTICATION;
-  const bool isCheckOfLogin = error == RD_KAFKA_RESP_ERR__RESOLVE && options_.security.logsIn();  // by the gate
+  const bool isCheckOfLogin = refusal && options_.security.logsIn();
   const auto isAddress = [](const std::string& text) { return static_cast<bool>(Address::parse(text)); };
   // In TLS 1.3, a refused certificate is an error of the first read.
   if (!options_.security.needsLibrary() && std::ranges::all_of(options_.brokers, isAddress))

@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <set>
 
 #include "base/address.h"
@@ -39,7 +38,7 @@ struct Gate {
   std::map<Target, std::string> failures;
   std::optional<Clock::time_point> disconnectedAt;
   std::set<std::string> reported;  // addresses that lead to another broker
-  std::string lastFailure;         // of a check that has kept the library out
+  std::string refused, refusal;    // the last address that the library was kept from, until it passes; and why
 };
 
 // Never destroyed, because a check may outlive the command.
@@ -138,9 +137,13 @@ std::optional<Admitted> admit(const Address& wanted) {
   if (const auto passed = passedAt(direct, cluster, since)) return passed;
   if (const auto passed = given ? passedAt(detour, cluster, since) : std::nullopt) return passed;
   const std::scoped_lock lock(gate().mutex);
-  gate().lastFailure = (given ? gate().failures[detour] + "; " : "") + gate().failures[direct];
+  gate().refused = address;
+  gate().refusal = (given ? gate().failures[detour] + "; " : "") + gate().failures[direct];
   return std::nullopt;
 }
+
+// The library resolves a name and opens its socket on one thread.
+thread_local bool isRefusedOnThread = false;
 
 int resolveIfChecked(const char* host, const char* port, const addrinfo* hints, addrinfo** found, void*) {
   if (host == nullptr && port == nullptr && hints == nullptr) {
@@ -149,17 +152,13 @@ int resolveIfChecked(const char* host, const char* port, const addrinfo* hints, 
   }
   const Address wanted{host != nullptr ? host : "", naturalOf<uint16_t>(port != nullptr ? port : "").value_or(0)};
   const std::optional<Admitted> admitted = admit(wanted);
-  if (!admitted) {
-    errno = ECONNABORTED;
-    return EAI_SYSTEM;
-  }
+  isRefusedOnThread = !admitted;
+  if (!admitted) return ::getaddrinfo(nullptr, "0", hints, found);  // nothing connects to it
   const std::string service = std::to_string(admitted->address.port);
+  if (const std::scoped_lock lock(gate().mutex); gate().refused == wanted.toString()) gate().refused.clear();
   // broker.address.family may exclude the IP address that has passed.
   if (!admitted->ip.empty() && ::getaddrinfo(admitted->ip.c_str(), service.c_str(), hints, found) == 0) return 0;
-  const int error = ::getaddrinfo(admitted->address.host.c_str(), service.c_str(), hints, found);
-  const std::scoped_lock lock(gate().mutex);
-  if (error != 0) gate().lastFailure.clear();
-  return error;
+  return ::getaddrinfo(admitted->address.host.c_str(), service.c_str(), hints, found);
 }
 
 }  // namespace
@@ -237,9 +236,12 @@ void addBootstrapBrokers(rd_kafka_t* handle, const std::string& list) {
   rd_kafka_brokers_add(handle, list.c_str());
 }
 
-std::string causeOfLibraryError(rd_kafka_resp_err_t error, const char* reason) {
+bool refusesLibrarySocket() { return isRefusedOnThread; }
+
+std::optional<std::string> refusalBehind(rd_kafka_resp_err_t error) {
   const std::scoped_lock lock(gate().mutex);
-  return error == RD_KAFKA_RESP_ERR__RESOLVE && !gate().lastFailure.empty() ? gate().lastFailure : reason;
+  if (error != RD_KAFKA_RESP_ERR__TRANSPORT || gate().refused.empty()) return std::nullopt;
+  return gate().refusal;
 }
 
 }  // namespace mq::cli

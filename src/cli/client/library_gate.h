@@ -24,7 +24,10 @@ void noteLibraryDisconnect();  // a client with its own closesocket_cb must call
 std::string takeUncheckedBrokers(rd_kafka_conf_t* conf);
 void addBootstrapBrokers(rd_kafka_t* handle, const std::string& list);
 
-// The library reports a failed check as a failed look-up. This gives the real cause.
-std::string causeOfLibraryError(rd_kafka_resp_err_t error, const char* reason);
+// A failed look-up would end the library's waiting requests for good, but it repeats them after a failed connection.
+// So the resolver never fails for a check, and the socket_cb that follows it must fail if this is true.
+bool refusesLibrarySocket();
+// The failed check that the library may be reporting with this error.
+std::optional<std::string> refusalBehind(rd_kafka_resp_err_t error);
 
 }  // namespace mq::cli

@@ -235,7 +235,7 @@ class KcatConsumer {
   static void onError(rd_kafka_t*, int code, const char* reason, void* opaque) {
     auto& self = *static_cast<KcatConsumer*>(opaque);
     const auto error = static_cast<rd_kafka_resp_err_t>(code);
-    std::string text = describeError(error, causeOfLibraryError(error, reason).c_str());
+    std::string text = describeError(error, refusalBehind(error).value_or(reason).c_str());
     if (code == RD_KAFKA_RESP_ERR__FATAL)
       self.problem_ = {exitFailed, text};
     else if (code == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN)
