@@ -6,21 +6,19 @@
 
 #include <fmt/ranges.h>
 
+#include "api/mismatch.h"
 #include "base/escape.h"
 #include "base/wording.h"
 
 namespace mq::api {
 namespace {
 
-// What is wrong, and where. The path grows on the way out of the recursion, so a valid value costs no text.
-struct Mismatch {
-  std::string problem;
-  std::string path = {};
-};
 using Checked = std::optional<Mismatch>;
 
+// The path grows on the way out of the recursion, so a valid value costs no text.
 Mismatch within(std::string_view step, Mismatch mismatch) {
   const bool needsDot = !mismatch.path.empty() && mismatch.path.front() != '[';
+  if (mismatch.name.empty() && !step.starts_with('[')) mismatch.name = step;
   mismatch.path = fmt::format("{}{}{}", step, needsDot ? "." : "", mismatch.path);
   return mismatch;
 }
@@ -71,14 +69,14 @@ Checked checkObject(std::span<const Field> fields, const Json& value) {
     if (field == fields.end()) {
       std::vector<std::string_view> known;
       for (const Field& other : fields) known.push_back(other.name);
-      return Mismatch{known.empty() ? "is not known. This route has no fields"
-                                    : fmt::format("is not known. The fields are {}", fmt::join(known, ", ")),
-                      member.first};
+      return within(member.first,
+                    {known.empty() ? "is not known. This route has no fields"
+                                   : fmt::format("is not known. The fields are {}", fmt::join(known, ", "))});
     }
     if (Checked wrong = checkValue(field->type, member.second)) return within(field->name, std::move(*wrong));
   }
   for (const Field& field : fields)
-    if (field.isRequired && !value.contains(field.name)) return Mismatch{"is required", std::string(field.name)};
+    if (field.isRequired && !value.contains(field.name)) return within(field.name, {"is required"});
   return {};
 }
 
@@ -114,11 +112,18 @@ Checked checkValue(const Type& type, const Json& value) {
 
 }  // namespace
 
+Failure Mismatch::toFailure() const {
+  if (path.empty()) return failure(Error::invalidRequest, "The JSON {}.", problem);
+  return failure(Error::invalidRequest, "The field {} {}.", quoteShort(path), problem);
+}
+
+std::optional<Mismatch> findMismatch(std::span<const Field> fields, const Json& object) {
+  return checkObject(fields, object);
+}
+
 Result<void> checkFields(std::span<const Field> fields, const Json& object) {
-  const Checked wrong = checkObject(fields, object);
-  if (!wrong) return {};
-  if (!object.is_object()) return failure(Error::invalidRequest, "The JSON {}.", wrong->problem);
-  return failure(Error::invalidRequest, "The field {} {}.", quoteShort(wrong->path), wrong->problem);
+  if (const Checked wrong = findMismatch(fields, object)) return wrong->toFailure();
+  return {};
 }
 
 void addFallbacks(std::span<const Field> fields, Json& object) {

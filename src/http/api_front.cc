@@ -158,9 +158,10 @@ ApiFront::Outcome ApiFront::servePage(Exchange& exchange) {
 ApiFront::Outcome ApiFront::serveRoute(Exchange& exchange, const api::Route& route) {
   api::Service* service = providers_.api();
   if (service == nullptr) {
-    co_return std::unexpected(Problem(
-        503, Failure(Error::brokerNotAvailable, "The broker is starting or stopping."),
-        options_.metricsLogin != nullptr ? "Its log shows its state." : "GET /readyz?verbose shows its state."));
+    Problem unready(503, Failure(Error::brokerNotAvailable, "The broker is starting or stopping."),
+                    "Its log shows its state.");
+    if (options_.metricsLogin == nullptr) unready.see = "GET /readyz?verbose";
+    co_return std::unexpected(std::move(unready));
   }
   exchange.renewDeadline();
   const Result<void> connected = co_await awaitConnectionQuota(service->context(), exchange);
@@ -181,6 +182,9 @@ ApiFront::Outcome ApiFront::serveRoute(Exchange& exchange, const api::Route& rou
   Budget::Share memory(requestBytes_, caller->principal);
   OrProblem<Json> arguments = co_await readArguments(service->context(), caller->principal, exchange, route, memory);
   if (!arguments) co_return std::unexpected(arguments.error());
+  // The service checks them too, but its Failure cannot name the field.
+  if (auto wrong = api::findMismatch(route.arguments, *arguments))
+    co_return std::unexpected(Problem(std::move(*wrong)));
 
   const Request& request = exchange.request();
   if (!route.events.empty() && request.method == "GET" && acceptWeight(request.header("accept"), kEventStreamType) > 0)

@@ -13,16 +13,19 @@ constexpr api::Field kProblemFields[] = {
     api::field("error", api::text(), "Kafka's name of the error, such as TOPIC_ALREADY_EXISTS."),
     api::field("code", api::integer(INT16_MIN, INT16_MAX), "Kafka's number of the error."),
     api::field("hint", api::text(), "What to try."),
+    api::optional("see", api::text(), "A route that shows more, such as GET /topics."),
+    api::optional("field", api::text(), "If a value does not fit /openapi.json: its name, without the path to it."),
+    api::optional("reason", api::text(), "With `field`: what is wrong with it, such as \"is required\"."),
 };
+constexpr size_t kFieldNameBytesMax = 256;  // the client chooses an unknown name
 
 struct Treatment {
   Error error;
   unsigned status;
   std::string_view hint = {};  // empty: that of the status
+  std::string_view see = {};   // likewise
 };
 
-constexpr std::string_view kSeeTopics = "GET /topics lists the topics.";
-constexpr std::string_view kSeeMoves = "GET /reassignments lists the moves in progress.";
 constexpr std::string_view kStopMembers = "Stop the group's consumers first.";
 constexpr std::string_view kSendLess = "Send fewer or smaller records, or raise the topic's max.message.bytes.";
 
@@ -30,7 +33,7 @@ constexpr std::string_view kSendLess = "Send fewer or smaller records, or raise 
 constexpr Treatment kTreatments[] = {
     {Error::offsetOutOfRange, 400, "Choose an offset between the start and the end of the partition."},
     {Error::invalidTopicException, 400, "A topic's name has up to 249 ASCII letters, digits, '.', '_' and '-'."},
-    {Error::invalidReplicationFactor, 400, "GET /brokers lists the brokers. Each holds at most one replica."},
+    {Error::invalidReplicationFactor, 400, "Each broker holds at most one replica.", "GET /brokers"},
     {Error::invalidConfig, 400, "mq.toml(5) describes the settings and their ranges."},
     {Error::invalidRegularExpression, 400, "Write the pattern in RE2's syntax."},
     {Error::saslAuthenticationFailed, 401},
@@ -38,11 +41,11 @@ constexpr Treatment kTreatments[] = {
     {Error::groupAuthorizationFailed, 403},
     {Error::clusterAuthorizationFailed, 403},
     {Error::transactionalIdAuthorizationFailed, 403},
-    {Error::unknownTopicOrPartition, 404, kSeeTopics},
-    {Error::unknownTopicId, 404, kSeeTopics},
-    {Error::groupIdNotFound, 404, "GET /groups lists the groups."},
-    {Error::transactionalIdNotFound, 404, "GET /transactions lists the transactions."},
-    {Error::brokerIdNotRegistered, 404, "GET /brokers lists the brokers."},
+    {Error::unknownTopicOrPartition, 404, {}, "GET /topics"},
+    {Error::unknownTopicId, 404, {}, "GET /topics"},
+    {Error::groupIdNotFound, 404, {}, "GET /groups"},
+    {Error::transactionalIdNotFound, 404, {}, "GET /transactions"},
+    {Error::brokerIdNotRegistered, 404, {}, "GET /brokers"},
     {Error::unknownMemberId, 404},
     {Error::unknownProducerId, 404},
     {Error::resourceNotFound, 404},
@@ -52,8 +55,8 @@ constexpr Treatment kTreatments[] = {
     {Error::nonEmptyGroup, 409, kStopMembers},
     {Error::groupSubscribedToTopic, 409, kStopMembers},
     {Error::rebalanceInProgress, 409, kStopMembers},
-    {Error::reassignmentInProgress, 409, kSeeMoves},
-    {Error::noReassignmentInProgress, 409, kSeeMoves},
+    {Error::reassignmentInProgress, 409, {}, "GET /reassignments"},
+    {Error::noReassignmentInProgress, 409, {}, "GET /reassignments"},
     {Error::securityDisabled, 409, "Set authorizer.class.name=StandardAuthorizer to turn ACLs on."},
     {Error::topicDeletionDisabled, 409, "Set delete.topic.enable=true on the brokers."},
     {Error::unsupportedVersion, 409, "Finish the cluster's upgrade, or turn the feature on."},
@@ -87,14 +90,24 @@ Treatment treatmentOf(Error error) {
 std::string_view hintOfStatus(unsigned status) {
   switch (status) {
     case 401: return "Log in with the credentials that you use on the Kafka port.";
-    case 403: return "Ask an administrator for an ACL that allows it. GET /session shows who you are.";
+    case 403: return "Ask an administrator for an ACL that allows it.";
     case 404: return "Check the name.";
     case 409: return "Look at the present state, and then decide whether to send the request again.";
     case 429: return "Wait a moment, and send the request again.";
     case 500: return "The broker's log has the cause.";
-    case 503: return "Send the request again in a moment. GET /health shows what is wrong.";
-    case 504: return "GET /health shows what is wrong. Before you repeat a change, check whether it took effect.";
-    default: return "/openapi.json and mq-api(7) describe the routes and their arguments.";
+    case 503: return "Send the request again in a moment.";
+    case 504: return "Before you repeat a change, check whether it took effect.";
+    default: return "Correct the request, and send it again.";
+  }
+}
+
+std::string_view routeOfStatus(unsigned status) {
+  switch (status) {
+    case 400: return "GET /openapi.json";
+    case 403: return "GET /session";
+    case 503:
+    case 504: return "GET /health";
+    default: return {};
   }
 }
 
@@ -102,7 +115,10 @@ std::string_view hintOfStatus(unsigned status) {
 
 Problem::Problem(Failure cause) : status(treatmentOf(cause.error).status), failure(std::move(cause)) {
   hint = treatmentOf(failure.error).hint;
+  see = treatmentOf(failure.error).see;
 }
+
+Problem::Problem(api::Mismatch wrong) : Problem(wrong.toFailure()) { mismatch = std::move(wrong); }
 
 Problem::Problem(unsigned httpStatus, Failure cause, std::string advice)
     : status(httpStatus), failure(std::move(cause)), hint(std::move(advice)) {}
@@ -117,6 +133,12 @@ api::Json problemJson(const Problem& problem) {
   json["error"] = kafkaName(cause.error);
   json["code"] = static_cast<int>(cause.error);
   json["hint"] = problem.hint.empty() ? hintOfStatus(problem.status) : problem.hint;
+  if (const std::string_view see = problem.see.empty() ? routeOfStatus(problem.status) : problem.see; !see.empty())
+    json["see"] = see;
+  if (problem.mismatch && !problem.mismatch->name.empty()) {
+    json["field"] = problem.mismatch->name.substr(0, kFieldNameBytesMax);
+    json["reason"] = problem.mismatch->problem;
+  }
   return json;
 }
 

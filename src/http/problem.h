@@ -4,7 +4,7 @@
 #include <span>
 #include <string>
 
-#include "api/schema.h"
+#include "api/mismatch.h"
 #include "http/exchange.h"
 
 namespace mq::http {
@@ -13,11 +13,14 @@ inline constexpr std::string_view kProblemType = "application/problem+json";
 
 struct Problem {
   Problem(Failure cause);  // the status and the hint follow from the error
+  explicit Problem(api::Mismatch wrong);
   Problem(unsigned httpStatus, Failure cause, std::string advice = {});
 
   unsigned status;
   Failure failure;
   std::string hint;
+  std::string_view see;  // a route that helps; a constant
+  std::optional<api::Mismatch> mismatch;
   std::string allowedMethods;  // of a 405
 };
 

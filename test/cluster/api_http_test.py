@@ -103,6 +103,9 @@ def check_arguments(api):
                          (b"[" * 1_000_000, "32 levels"), (b"[" + b"0," * 300_000 + b"0]", "200000 values"), (b'{"name": 1e999}', "not valid"),
                          ({}, "'name' is required"), ({"name": 7}, "'name' must be a string"), ({"name": "a", "x": 1}, "'x' is not known")]:
         problem(api.request("POST", "/topics", body), 400, saying)
+    told = problem(api.request("POST", "/topics/a/trim", {"before_offsets": [{"partition": 0}]}), 400, "'before_offsets[0].offset'")
+    assert (told["field"], told["reason"], told["see"]) == ("offset", "is required", "GET /openapi.json")
+    assert len(problem(api.request("POST", "/topics", {"ä" * 10_000: 1}), 400)["field"]) <= 256
     for kind in "text/plain", "application/x-www-form-urlencoded", "application/jsonx":
         problem(api.request("POST", "/topics", {"name": "a"}, {"Content-Type": kind}), 415, kind)
     assert api.request("POST", "/topics", {"name": "a"}, {"Content-Type": "Application/JSON; charset=utf-8"}, dry_run=True).status == 200

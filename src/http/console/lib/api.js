@@ -18,25 +18,14 @@ login.watch(() => {
 /** Whether the states of brokers, leaders and replicas may be out of date: the broker has no quorum, or does not answer. */
 export const isStale = () => Boolean(session.value?.isLost) || session.value?.cluster?.metadata_current === false;
 
-// The console comes from its broker, so only another broker can find a field unknown.
-const OLDER_BROKER = "The broker in charge runs an older release, which cannot check this request. Use the command until it is upgraded.";
-
-/** @param {string} text The broker writes for programs. This drops its sentences about routes, and names a field by its last word. */
-const forPeople = (text) =>
-  text
-    .replace(/^The field '\w+' is not known\..*/, OLDER_BROKER)
-    .replace(/(^|(?<=[.?] ))((GET|POST|PUT|PATCH|DELETE) \/|\/openapi\.json ).*?(\. |\.?$)/g, "")
-    .replace(/^The (?:field|parameter) '(?:[^']*\.)?([a-z_]+)(?:\[\d+])?'/, (_, name) => `The value for “${name.replaceAll("_", " ")}”`)
-    .trim();
-
 /** A call that failed. Its status is 0 if the broker did not answer. */
 export class Problem extends Error {
-  /** @param {{status: number, detail: string, error?: string, hint?: string | null}} fields */
-  constructor({ status, detail, error, hint }) {
-    super(forPeople(detail));
+  /** @param {Pick<Api.Problem, "status" | "detail"> & Partial<Api.Problem>} fields */
+  constructor({ status, detail, error, hint, field, reason }) {
+    super(field ? `The value for “${field.replaceAll("_", " ")}” ${reason}.` : detail);
     this.status = status;
     this.error = error;
-    this.hint = hint && forPeople(hint);
+    this.hint = hint;
   }
 }
 
