@@ -3,6 +3,8 @@
 #include <charconv>
 #include <set>
 
+#include <fmt/ranges.h>
+
 #include "admin/changes.h"
 #include "api/event_search.h"
 #include "base/escape.h"
@@ -33,18 +35,39 @@ void addFormerOffsets(const monitor::Change& change, FormerOffsets& into) {
   }
 }
 
+// `silent` gains the brokers that do not answer, so that each delays only one query.
+Co<bool> hasDeletionEvent(Call& call, EventQuery query, std::set<NodeId>& silent) {
+  query.kinds = {"topic-deleted"};
+  query.limit = 1;
+  const FoundEvents found = co_await findEvents(call, std::move(query), silent);
+  silent.insert(found.unavailableBrokers.begin(), found.unavailableBrokers.end());
+  co_return !found.events.empty();
+}
+
+std::string silenceOf(const std::set<NodeId>& brokers) {
+  return fmt::format("broker{} {} did not answer", brokers.size() > 1 ? "s" : "", fmt::join(brokers, ", "));
+}
+
 // Their offsets belong to records that are gone, also if the name is in use again.
-Co<void> leaveOutDeletedTopics(Call& call, WallMs since, FormerOffsets& former) {
+Co<void> leaveOutDeletedTopics(Call& call, WallMs since, std::set<NodeId> silent, FormerOffsets& former) {
   std::set<std::string> topics;
   for (const auto& entry : former.offsets) topics.insert(entry.first.topic);
+  EventQuery query{.since = since};
+  const bool isAnyDeleted = co_await hasDeletionEvent(call, query, silent);
   for (const std::string& topic : topics) {
-    EventQuery query{.topic = topic, .since = since, .limit = 1};
-    query.kinds.emplace_back("topic-deleted");
-    const FoundEvents deletions = co_await findEvents(call, std::move(query));
-    if (deletions.events.empty() && call.context.image().topic(topic) != nullptr) continue;
-    former.warnings.push_back(fmt::format("the topic {} was deleted later, so its offsets are not restored", topic));
+    query.topic = topic;
+    bool isDeleted = call.context.image().topic(topic) == nullptr;
+    if (!isDeleted && isAnyDeleted) isDeleted = co_await hasDeletionEvent(call, query, silent);
+    if (!isDeleted) continue;
+    former.warnings.push_back(
+        fmt::format("topic {} was deleted after the event, so its offsets are not restored", topic));
     std::erase_if(former.offsets, [&](const auto& entry) { return entry.first.topic == topic; });
   }
+  if (!silent.empty() && !former.offsets.empty())
+    former.warnings.push_back(
+        fmt::format("{}, so it is unknown whether a topic was deleted and created again after the event. The former "
+                    "offsets do not fit such a topic",
+                    silenceOf(silent)));
 }
 
 }  // namespace
@@ -54,23 +77,24 @@ Co<Result<FormerOffsets>> findFormerOffsets(Call& call, std::string group, WallM
   query.kinds = {std::string(admin::kOffsetsChanged), std::string(admin::kGroupDeleted)};
   FoundEvents found = co_await findEvents(call, std::move(query));
   FormerOffsets former;
-  size_t omitted = 0;
   // The newest event comes first, so the oldest of that millisecond decides.
   for (Event& event : found.events) {
     if (!monitor::keepVisible(call.context, call.principal, event)) continue;
-    omitted += event.omittedChanges;
+    former.omittedTopics += event.omittedChanges;
     for (const monitor::Change& change : event.changes) addFormerOffsets(change, former);
   }
-  if (omitted > 0)
+  if (former.omittedTopics > 0)
     former.warnings.push_back(
         fmt::format("the offsets of {} are not restored: the event is too large for them, or you may not describe them",
-                    counted(omitted, "topic")));
+                    counted(former.omittedTopics, "topic")));
+  std::set<NodeId> silent(found.unavailableBrokers.begin(), found.unavailableBrokers.end());
+  if (former.offsets.empty() && !silent.empty())
+    co_return failure(Error::brokerNotAvailable, "It is unknown whether the group {} has an event at {}: {}.",
+                      quoteShort(group), eventTime.value(), silenceOf(silent));
   if (former.offsets.empty())
-    co_return failure(Error::resourceNotFound, "No broker{} has an event at {} with offsets of the group {}.",
-                      found.unavailableBrokers.empty() ? "" : " that answered", eventTime.value(), quoteShort(group));
-  co_await leaveOutDeletedTopics(call, eventTime, former);
-  if (former.offsets.empty())
-    co_return failure(Error::resourceNotFound, "No offset is left to restore: its topics were deleted later.");
+    co_return failure(Error::resourceNotFound, "no broker has an event at {} with offsets of group {}",
+                      eventTime.value(), quoteShort(group));
+  co_await leaveOutDeletedTopics(call, eventTime, std::move(silent), former);
   co_return std::move(former);
 }
 

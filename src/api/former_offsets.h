@@ -19,10 +19,11 @@ struct OffsetToCommit {
 struct FormerOffsets {
   std::map<TopicPartition, OffsetToCommit> offsets;
   bool isShare = false;
-  std::vector<std::string> warnings;  // about the topics that are left out
+  size_t omittedTopics = 0;           // that the event lacks, or that the principal may not describe
+  std::vector<std::string> warnings;  // about what is left out or unknown
 };
 
-// The caller has authorized the principal for the group. Fails if no offset can be restored.
+// The caller has authorized the principal for the group. Fails if no event with offsets is found.
 Co<Result<FormerOffsets>> findFormerOffsets(Call& call, std::string group, WallMs eventTime);
 
 }  // namespace mq::api

@@ -35,4 +35,15 @@ inline Result<void> checkSeen(const Call& call, const std::string& state, std::s
   return {};
 }
 
+// For a change of named values: `before` has those that it replaces. A dry run shows them, if the principal has the
+// access `toRead`.
+inline Result<void> checkValuesSeen(const Call& call, const security::Access& toRead, Json before,
+                                    std::string_view whatChanged, Json& result) {
+  if (!call.has("seen") && !(call.isDryRun() && call.context.allows(call.principal, toRead))) return {};
+  if (auto allowed = call.context.authorize(call.principal, toRead); !allowed) return allowed;
+  if (auto same = checkSeen(call, jsonText(before), whatChanged, result); !same) return same;
+  if (call.isDryRun()) result["before"] = std::move(before);
+  return {};
+}
+
 }  // namespace mq::api

@@ -12,6 +12,7 @@
 #include "base/wording.h"
 #include "config/security_names.h"
 #include "config/topic_settings.h"
+#include "controller/shown_setting.h"
 #include "metadata/fence_acl.h"
 
 namespace mq::controller {
@@ -78,15 +79,6 @@ const T& orEmpty(const T* map) {
 }
 
 // --- settings
-
-// What DescribeConfigs shows of a value. A name that this build does not know may be that of a secret.
-ValueText shownSetting(metadata::ResourceType type, std::string_view name, const std::string* value) {
-  if (value == nullptr || type != metadata::ResourceType::broker) return valueText(value);
-  const std::optional<config::PrefixedName> prefixed = config::splitPrefix(name);
-  const config::Setting* row = prefixed ? prefixed->row : config::find(config::brokerTable(), name);
-  if (row == nullptr || row->secret) return std::string(kSecretValue);
-  return name.ends_with(".url") ? maskedUrl(*value) : *value;
-}
 
 bool isDeletingSetting(metadata::ResourceType type, std::string_view name) {
   const bool isOfTopic = type == metadata::ResourceType::topic;
@@ -285,6 +277,15 @@ Change changeOfUser(const std::string& user, const metadata::ScramCredentials* b
 }
 
 }  // namespace
+
+// What DescribeConfigs shows of a value. A name that this build does not know may be that of a secret.
+std::optional<std::string> shownSetting(metadata::ResourceType type, std::string_view name, const std::string* value) {
+  if (value == nullptr || type != metadata::ResourceType::broker) return valueText(value);
+  const std::optional<config::PrefixedName> prefixed = config::splitPrefix(name);
+  const config::Setting* row = prefixed ? prefixed->row : config::find(config::brokerTable(), name);
+  if (row == nullptr || row->secret) return std::string(kSecretValue);
+  return name.ends_with(".url") ? maskedUrl(*value) : *value;
+}
 
 std::string summaryOfValues(std::string_view lead, std::span<const Change::Value> values) {
   std::string text(lead);

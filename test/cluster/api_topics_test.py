@@ -108,6 +108,7 @@ def check_settings(cluster):
 
     change = {"settings": {"retention.ms": None, "retention.bytes": "1GiB", "flush.ms": None}}
     planned = api.patch("/topics/orders/settings", change, dry_run=True)
+    assert planned.pop("seen") and planned.pop("before") == {"flush.ms": None, "retention.bytes": None, "retention.ms": "-1"}
     assert len(planned.pop("warnings")) == 2 and planned == {"set": ["retention.bytes"], "unset": ["retention.ms"], "dry_run": True}
     api.patch("/topics/orders/settings", {"settings": {"retention.ms": "5", "segment.ms": "soon"}}, status=400)
     assert setting(api, "/topics/orders", "retention.ms") == row

@@ -1,13 +1,17 @@
 """A change that carries its preview acts on what was shown, or is refused: over the API, and in the commands that ask."""
 import concurrent.futures
+import shutil
 
 import pytest
 
 from support.api import api_cluster, api_node, with_api
+from support.api_users import api_of, cluster_with_users, login_of
+from support.group_members import ClassicMember
+from support.links import LINK, create_link, target_node, wait_topic
 from support.node import Node
 from support.previews import agree, append, commit, committed, create, create_again, starts
 from support.records import Client
-from support.tier_topics import Store, assert_has, create as create_tiered, fill, wait_local_base
+from support.tier_topics import Store, assert_has, create as create_tiered, fill, tiered_topic, wait_local_base, wait_reported
 from support.transactional import Producer
 from support.wire import eventually
 
@@ -82,7 +86,95 @@ def test_a_group_gets_the_previewed_offsets_and_its_former_ones(node):
     assert [(row["offset"], row["metadata"]) for row in api.items("/groups/g/offsets")] == [(5, "a b")]
     api.post("/groups/g/restore", {"event_ms": 1}, status=404)
     create_again(api, "jobs")
-    assert "deleted later" in api.post("/groups/g/restore", restore, status=404)["detail"]
+    result = api.post("/groups/g/restore", restore)
+    assert result["offsets"] == [] and "was deleted after the event" in result["warnings"][0]
+    assert node.mq("group", "restore", "g", "--event", str(restore["event_ms"]), check=False).returncode == 3
+
+
+def test_a_restore_is_only_previewed_while_the_group_runs(node):
+    create(node.api, "t")
+    commit(node.api, "g", "t", 1)
+    node.mq("group", "reset", "g", "--to", "start", "--yes")
+    words = ["group", "restore", "g", "--event", str(node.api.get("/events", subject="group:g", limit=1)["items"][0]["time_ms"])]
+    with ClassicMember(node, "g", "t") as member:
+        member.join()
+        assert node.mq(*words, "--dry-run", "--format", "csv", "--no-headers").stdout == "t,0,0,1\n"
+        assert node.mq(*words, check=False).returncode == 6 and committed(node.api, "g") == [0]
+
+
+def test_values_that_have_changed_since_their_preview_are_kept():
+    with cluster_with_users(1, "blind") as cluster:
+        api = cluster[1].api
+        create(api, "t")
+        subscription = "/telemetry/subscriptions/s"
+        for method, path, name, body_of in [
+                ("PATCH", "/quotas", "producer_byte_rate", lambda value: {"user": "u", "values": {"producer_byte_rate": value}}),
+                ("PATCH", "/topics/t/settings", "retention.ms", lambda value: {"settings": {"retention.ms": str(value)}}),
+                ("PATCH", "/cluster/settings", "message.max.bytes", lambda value: {"settings": {"message.max.bytes": str(value)}}),
+                ("PUT", subscription, "interval.ms", lambda value: {"settings": {"interval.ms": str(value)}})]:
+            change = lambda value, **fields: api.expect(method, path, body_of(value) | fields, 200, {})
+            change(100_000)
+            stale = change(300_000, dry_run=True)["seen"]
+            change(200_000)
+            assert_refused(api, method, path, body_of(300_000) | {"seen": stale})
+            preview = change(300_000, dry_run=True)
+            assert int(preview["before"][name]) == 200_000, path
+            change(300_000, seen=preview["seen"])
+        assert_refused(api, "DELETE", subscription, seen=stale)
+        assert_refused(api, "DELETE", "/quotas", user="u", seen=stale)
+
+        api.post("/acls", {"principal": "blind", "topics": ["t"], "operations": ["AlterConfigs"]})
+        api.post("/acls", {"principal": "blind", "topics": ["t"], "operations": ["DescribeConfigs"], "permission": "Deny"})
+        blind, unset = api_of(cluster[1], "blind"), {"settings": {"retention.ms": None}}
+        assert not {"before", "seen"} & blind.patch("/topics/t/settings", unset | {"dry_run": True}).keys()
+        blind.patch("/topics/t/settings", unset | {"seen": stale}, status=403)
+
+
+def test_commands_warn_before_they_lock_their_user_out():
+    with cluster_with_users(1, "keeper", "app") as cluster:
+        node = cluster[1]
+        node.mq("acl", "add", "--allow-principal", "keeper", "--cluster", "--operation", "Alter")
+        node.mq("acl", "add", "--allow-principal", "app", "--cluster", "--operation", "Describe")
+
+        def question(line):
+            result = node.mq(*line.split(), *login_of(node, "keeper"), check=False)
+            assert result.returncode == 2 and "pass --yes" in result.stderr, result
+            return result.stderr
+
+        assert "warning" not in question("user delete app") + question("acl remove --principal app")
+        assert "warning" not in question("user delete keeper --mechanism SCRAM-SHA-256")
+        assert "your login ends" in question("user delete keeper")
+        assert "locks everybody out" in question("user delete keeper admin")
+        assert "you lose your own right" in question("acl remove --principal keeper")
+
+
+def test_a_link_that_has_got_a_topic_is_neither_promoted_nor_deleted():
+    with Node() as source, target_node(source) as target:
+        def add(topic):
+            source.mq("topic", "create", topic)
+            create_link(target)
+            wait_topic(target, topic, state="following")
+
+        add("a")
+        assert agree(target, "mq link promote --all --force", lambda: add("b")) == 6
+        assert agree(target, f"mq link delete {LINK}", lambda: add("c")) == 6
+        assert target.api.delete(f"/links/{LINK}", dry_run=True)["unpromoted_topics"] == 3
+        assert agree(target, "mq link promote --all --force") == 0
+        assert agree(target, f"mq link delete {LINK}") == 0
+
+
+def test_a_restore_and_a_claim_look_at_the_store_again():
+    with Store() as store, Node(*store.arguments) as old, Node(*store.arguments) as new:
+        tiered_topic(old, store)
+        old.stop()
+        assert agree(new, "mq tier restore t", lambda: new.mq("tier", "restore", "t", "--yes")) == 6
+        assert agree(new, "mq tier restore t --as u") == 0
+        new.stop()
+        for folder in store.path.iterdir():
+            shutil.rmtree(folder)
+        fill(old.start(), 100, 200)
+        wait_reported(old, "is not this cluster's store")
+        assert agree(old, "mq tier claim", lambda: old.mq("tier", "claim", "--yes")) == 6
 
 
 def test_a_deleted_share_group_comes_back_as_one(node):
@@ -203,7 +295,20 @@ def change_replicas_during_previews(cluster):
     assert agree(cluster[1], "mq cluster balance") == 0
 
 
+def restore_without_a_broker(cluster):
+    api = cluster[1].api
+    commit(api, "g", "t", 28)
+    api.post("/groups/g/reset", {"to": "latest"})
+    reset = api.get("/events", subject="group:g", limit=1)["items"][0]["time_ms"]
+    silent = 3 if api.get("/groups/g")["coordinator"] != 3 else 2
+    cluster[silent].stop()
+    result = cluster[1].mq("group", "restore", "g", "--event", str(reset))
+    assert f"broker {silent} did not answer, so it is unknown" in result.stderr and committed(api, "g") == [28]
+    assert "It is unknown" in api.post("/groups/g/restore", {"event_ms": 1}, status=503)["detail"]
+
+
 def test_three_brokers():
     with api_cluster() as cluster:
         trim_while_leaders_move(cluster)
         change_replicas_during_previews(cluster)
+        restore_without_a_broker(cluster)

@@ -1,5 +1,6 @@
 """Changes whose subject has moved on since their preview, and what a login or a client id must not leave behind or hide."""
 import os
+import re
 
 import pytest
 
@@ -124,19 +125,57 @@ def test_a_kafka_client_with_the_name_of_the_console_is_no_onlooker():
         assert eventually(lambda: "access-denied" in cluster[1].api.causes("client/app"), 30)
 
 
-def test_brokers_that_cannot_check_a_preview_or_do_not_answer(browser):
+def test_a_quota_a_subscription_and_a_setting_are_changed_only_as_shown(browser):
+    with api_node() as node, open_console(browser, node) as console:
+        api = node.api
+        create(api, "t")
+        cases = [
+            (["quotas"], "Delete the quota", "Delete", lambda n: api.patch("/quotas", {"user": "u", "values": {"request_percentage": n}})),
+            (["clients"], "Delete the subscription", "Delete", lambda n: api.put("/telemetry/subscriptions/s", {"settings": {"metrics": f"m{n}"}})),
+            (["topics", "t", "settings"], "Take back", "Take back", lambda n: api.patch("/topics/t/settings", {"settings": {"retention.bytes": str(n)}}))]
+        for screen, button, verb, store in cases:
+            store(111)
+            console.go(*screen)
+            console.open_dialog(button)
+            expect(console.card("Preview")).to_contain_text("111")
+            store(222)
+            console.click(verb)
+            expect(console.dialog.get_by_role("alert")).to_contain_text("changed since the preview")
+            expect(console.card("Preview")).to_contain_text("222")
+            console.photograph_all(f"changed-{screen[-1]}")
+            console.confirm(verb)
+        assert api.items("/quotas") == api.items("/telemetry/subscriptions") == api.items("/topics/t/settings", changed=True) == []
+
+
+def test_dry_runs_that_fail_and_brokers_that_do_not_answer(browser):
     with api_node() as node, open_console(browser, node) as console:
         create(node.api, "t")
+        node.api.patch("/topics/t/settings", {"settings": {"retention.bytes": "1"}})
+        console.go("topics", "t", "settings")
+        with answering(console, "/events", {"unavailable_brokers": [2]}):
+            console.open_dialog("Take back")
+            expect(console.dialog).to_contain_text("unknown whether this is still the same topic")
+            expect(console.dialog.get_by_role("button", name="Take back")).to_be_disabled()
+            console.confirm("Cancel")
+
+        console.open_dialog("Delete")
+        console.fill({"Type its name to confirm": "t"})
+        button = console.dialog.get_by_role("button", name="Delete")
+        expect(button).to_be_enabled()
+        with console.page.route(re.compile("dry_run=true"), lambda route: route.fulfill(status=503, body="")):
+            expect(console.dialog.get_by_role("alert")).to_contain_text("503")
+            expect(button).to_be_disabled()
+        expect(button).to_be_enabled()
+        console.confirm("Cancel")
+
         commit(node.api, "g", "t", 0)
         console.go("groups", "g")
-
-        def with_a_later_field(route):
-            body = route.request.post_data_json
-            route.continue_(post_data=body if body.get("dry_run") else body | {"later": 1})
-
-        with console.page.route("**/groups/g/reset", with_a_later_field):
-            console.open_dialog("Reset offsets")
-            expect_refusal(console, "Reset", "runs an older release")
+        console.open_dialog("Reset offsets")
+        console.choose("Topic", "t")
+        console.fill({"Partition": "9999999999"})
+        expect(console.dialog.get_by_role("alert")).to_contain_text("The value for “partitions” must be an integer")
+        expect(console.dialog).not_to_contain_text("openapi")
+        console.confirm("Cancel")
         with answering(console, "/cluster/names", {"unavailable_brokers": [2]}):
             console.page.keyboard.press("Control+k")
             console.dialog.get_by_role("combobox").fill("g")

@@ -394,6 +394,23 @@ def test_a_search_and_a_tail_while_leaders_move(tmp_path):
         expect_listed(tail, [*numbered(0, 33, 3), {"value": "new"}])
 
 
+def test_a_search_follows_a_leader_that_moves_within_its_page():
+    """The hits exceed one scan and the sockets' buffers, so the search cannot end while its stream is not read."""
+    with api_cluster() as cluster:
+        api = cluster[1].api
+        new_topic(api, "moving", replication_factor=3)
+        for _ in range(40):
+            write(api, "moving", [{"value": "hit".ljust(250_000)}] * 2)
+        cluster.wait_in_sync("moving")
+        with api.events("/topics/moving/search", grep="hit", timeout_ms=600_000) as stream:
+            events = [next(stream)]
+            cluster.mq("leader", "transfer", "moving:0", "--to", str(cluster.leader_id("moving") % 3 + 1))
+            events += stream
+        assert [data["offset"] for event, data in events if event == "record"] == list(range(80))
+        event, result = events[-1]
+        assert (event, result["stopped"], result["errors"]) == ("end", "end", [])
+
+
 def test_a_quiet_tail_names_a_lost_partition_and_has_its_first_new_record():
     def failed(stream):
         event, position = next(stream)

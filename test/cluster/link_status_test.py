@@ -173,6 +173,8 @@ def test_the_console_follows_a_link_and_releases_a_group():
         console.page.set_viewport_size({"width": 390, "height": 800})
         expect_to_fit(console.main, "Lag")
         console.open_dialog("Delete")
+        expect(console.card("Preview")).to_contain_text("Both clusters will take writes")
+        console.photograph_all("delete-link")
         console.fill({"Type its name to confirm": "old"})
         console.confirm("Delete")
         expect(console.main).to_contain_text("No links")

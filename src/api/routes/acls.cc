@@ -267,7 +267,7 @@ Reply removeAcls(Call& call) {
   const auto outcomes = co_await admin::deleteAcls(call.context, call.principal, filters, call.isDryRun());
   const Result<std::vector<Acl>>& removed = outcomes.at(0);
   if (!removed) co_return removed.failure();
-  if (removed->empty()) co_return failure(Error::resourceNotFound, "No ACL matches. GET /acls lists them.");
+  if (removed->empty()) co_return failure(Error::resourceNotFound, "No ACL matches.");
   co_await whenBrokersCaughtUp(call);
   Json result = outcomeOfAcls(call, {}, *removed);
   result["acls"] = aclsJson(*removed);
@@ -412,6 +412,7 @@ constexpr Route kAclRoutes[] = {
      .admit = needsAccess<Operation::alter>,
      .arguments = kChangeAclsArguments,
      .result = kChangeAclsResult,
+     .isOnKafkaPort = true,
      .handle = changeAcls},
     {.name = "acls.check",
      .path = "/acls/check",

@@ -134,6 +134,16 @@ constexpr Field kOffsetMovesResult[] = {
     kDryRunResult,
 };
 
+constexpr Field kRestoreResult[] = {
+    kChangedGroup,
+    field("offsets", listOf(object("OffsetMove", kOffsetMove)), "The changed offsets; none if their topics are gone."),
+    field("omitted_topics", integer(0), "The topics that the event has no room for, or that you may not describe."),
+    field("has_members", boolean(), "In a dry run: whether the change would be refused, because the group runs."),
+    optional("warnings", listOf(text()), "What is left out or unknown, and what the group will skip or read again."),
+    kSeenResult,
+    kDryRunResult,
+};
+
 // --- list
 
 Reply listGroupOffsets(Call& call) {
@@ -200,6 +210,11 @@ Co<Result<void>> commitAsShareStarts(Call& call, wire::OffsetCommitRequest commi
 Reply commitGroupOffsets(Call& call, const GroupStatus& group, std::map<TopicPartition, OffsetToCommit> wanted,
                          admin::LogRanges ranges, std::vector<std::string> warnings, bool isReset) {
   admin::Change change{.group = call.text("group"), .offsetsBefore = offsetsOf(group), .ranges = std::move(ranges)};
+  if (call.has("seen")) {  // the wait for the leaders came after `group` was read
+    const auto present = co_await groupToChange(call, Operation::read);
+    if (!present && present.errorCode() != Error::groupIdNotFound) co_return present.failure();
+    change.offsetsBefore = present ? offsetsOf(*present) : CommittedOffsets();
+  }
   Json result = groupChangeResult(call);
   if (auto same = checkOffsetsSeen(call, change.offsetsBefore, wanted, result); !same) co_return same.failure();
   wire::OffsetCommitRequest request;
@@ -209,6 +224,7 @@ Reply commitGroupOffsets(Call& call, const GroupStatus& group, std::map<TopicPar
   for (const auto& [partition, stored] : wanted) {
     if (stored.offset == OffsetToCommit::kNone) {
       moves.push_back(offsetMoveJson(partition, change.offsetsBefore, std::nullopt));
+      if (!change.offsetsBefore.contains(partition)) continue;
       if (group.type == GroupType::share)
         appendPartition(request, partition).committedOffset = stored.offset;  // removes the start
       else
@@ -306,21 +322,28 @@ Reply restoreGroupOffsets(Call& call) {
   const bool isDeleted = group.errorCode() == Error::groupIdNotFound;
   if (isDeleted) group = GroupStatus();
   if (!group) co_return group.failure();
-  if (auto idle = refuseLiveGroup(*group); !idle) co_return idle.failure();
+  const Result<void> idle = refuseLiveGroup(*group);
+  if (!idle && !call.isDryRun()) co_return idle.failure();
   auto former = co_await findFormerOffsets(call, call.text("group"), WallMs(call.integer("event_ms")));
   if (!former) co_return former.failure();
   if (isDeleted && former->isShare) group->type = GroupType::share;
   const CommittedOffsets present = offsetsOf(*group);
-  const auto isRemoved = [](const auto& entry) { return entry.second.offset == OffsetToCommit::kNone; };
-  std::erase_if(former->offsets, [&](const auto& entry) { return isRemoved(entry) && !present.contains(entry.first); });
+  const auto isRemoved = [&](const auto& entry) {
+    return entry.second.offset == OffsetToCommit::kNone && present.contains(entry.first);
+  };
   for (const auto& entry : former->offsets)
     if (auto readable = checkReadable(call, entry.first); !readable) co_return readable.failure();
   if (const auto removed = static_cast<size_t>(std::ranges::count_if(former->offsets, isRemoved)); removed > 0)
     former->warnings.push_back(
         fmt::format("{} will have no offset, so the consumers' reset policy decides where they go on",
                     counted(removed, "partition")));
-  co_return co_await commitGivenOffsets(call, *group, std::move(former->offsets), std::move(former->warnings),
-                                        /*isReset=*/true);
+  if (!idle) former->warnings.push_back(idle.failure().message);
+  Result<Json> result = co_await commitGivenOffsets(call, *group, std::move(former->offsets),
+                                                    std::move(former->warnings), /*isReset=*/true);
+  if (!result) co_return result.failure();
+  (*result)["omitted_topics"] = former->omittedTopics;
+  (*result)["has_members"] = !idle;
+  co_return std::move(result);
 }
 
 Result<admin::OffsetPoint> askedResetPoint(const Call& call) {
@@ -539,8 +562,9 @@ constexpr Route kGroupChangeRoutes[] = {
      .needs = "Read on the group and on each topic; Delete on the group if the event added an offset",
      .admit = needsAccess<Operation::read, ResourceType::group>,
      .arguments = kRestoreArguments,
-     .result = kOffsetMovesResult,
+     .result = kRestoreResult,
      .place = RunsAt::group,
+     .isOnKafkaPort = true,
      .handle = restoreGroupOffsets},
     {.name = "groups.delete-offsets",
      .method = Method::remove,

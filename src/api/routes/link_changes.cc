@@ -3,6 +3,7 @@
 #include "api/common_fields.h"
 #include "api/link_survey.h"
 #include "api/metadata_change.h"
+#include "api/previewed.h"
 #include "api/routes/tables.h"
 #include "link/cutover/jobs.h"
 #include "link/operations.h"
@@ -64,8 +65,17 @@ Reply deleteLink(Call& call) {
   const auto found = findLink(call, Operation::alter);
   if (!found) return Result<Json>(found.failure());
   Json result = {{"link", found->name}, {"topics", Json::array()}};
-  for (const LinkedTopicView& view : topicsOfLink(call.context.image(), found->name))
+  std::string state = found->sourceCluster;
+  size_t unpromoted = 0;
+  for (const LinkedTopicView& view : topicsOfLink(call.context.image(), found->name)) {
     result["topics"].push_back(view.topic->name);
+    const bool isPromoted = view.linked->state == metadata::LinkedState::promoted;
+    unpromoted += isPromoted ? 0 : 1;
+    state += fmt::format(" {} {}", view.topic->id, isPromoted);
+  }
+  result["unpromoted_topics"] = unpromoted;
+  if (auto same = checkSeen(call, state, "The topics of the link have changed", result); !same)
+    return Result<Json>(same.failure());
   return commitLinkChange(call, "DeleteLink", {.kind = LinkChange::remove, .isForced = call.flag("force")},
                           std::move(result));
 }
@@ -152,9 +162,14 @@ constexpr Field kLinkCreateResult[] = {
 
 constexpr Field kLinkDeleteArguments[] = {
     kLinkArgument, optional("force", boolean(), "Delete it during a promotion or a return too.", "false"),
-    kDryRunArgument};
-constexpr Field kLinkDeleteResult[] = {kLinkArgument, field("topics", listOf(text()), "The topics that it had."),
-                                       kDryRunResult};
+    kSeenArgument, kDryRunArgument};
+constexpr Field kLinkDeleteResult[] = {
+    kLinkArgument,
+    field("topics", listOf(text()), "The topics that it had."),
+    field("unpromoted_topics", integer(0), "The number of those that were not promoted."),
+    kSeenResult,
+    kDryRunResult,
+};
 
 constexpr Field kLinkedTopicNames = field("topics", listOf(text(1, 249), 1), "The names of the topics.");
 constexpr Field kLinkedChangeArguments[] = {kLinkArgument, kLinkedTopicNames, kDryRunArgument};

@@ -7,6 +7,7 @@
 #include "api/cluster_access.h"
 #include "api/common_fields.h"
 #include "api/metadata_change.h"
+#include "api/previewed.h"
 #include "api/routes/tables.h"
 #include "base/escape.h"
 #include "security/quota/quota_rules.h"
@@ -73,6 +74,7 @@ constexpr Field kSetQuotasArguments[] = {
     kQuotaDefaultAddress,
     field("values", object(kQuotaValueFields),
           "The quotas to set; null deletes one. The entity keeps its other quotas."),
+    kSeenArgument,
     kDryRunArgument,
 };
 constexpr Field kDeleteQuotasArguments[] = {
@@ -83,10 +85,16 @@ constexpr Field kDeleteQuotasArguments[] = {
     kQuotaDefaultClient,
     kQuotaDefaultAddress,
     optional("quotas", listOf(kQuotaKeyType, 1, 5), "The quotas to delete. The default is all."),
+    kSeenArgument,
     kDryRunArgument,
 };
-constexpr Field kChangedQuotasResult[] = {field("quotas", kQuotaListType, "The quotas that were set or deleted."),
-                                          kInputWarningsResult, kDryRunResult};
+constexpr Field kChangedQuotasResult[] = {
+    field("quotas", kQuotaListType, "The quotas that were set or deleted."),
+    optional("before", mapOf(number().orNull()), "In a dry run: the present values of these quotas."),
+    kSeenResult,
+    kInputWarningsResult,
+    kDryRunResult,
+};
 constexpr Field kCheckQuotasArguments[] = {kQuotaUser, kQuotaClient, kQuotaAddress};
 constexpr Field kCheckQuotasResult[] = {field("quotas", kQuotaListType, "The most specific entry of each quota.")};
 
@@ -152,17 +160,20 @@ Reply changeQuotas(Call& call, metadata::QuotaEntity entity, NewQuotas values) {
   std::vector<admin::QuotaChange> changes = {{.entity = {entity.begin(), entity.end()}}};
   std::vector<QuotaRow> rows;
   const metadata::QuotaValues* stored = call.context.image().security().quotas->find(entity);
+  Json before = Json::object();
   for (const auto& [key, value] : values) {
     changes.front().values.emplace_back(key, value);
-    if (value)
-      rows.push_back({key, {entity, *value}});
-    else if (stored != nullptr && stored->contains(key))
-      rows.push_back({key, {entity, stored->at(key)}});
+    const auto present = stored != nullptr && stored->contains(key) ? std::optional(stored->at(key)) : std::nullopt;
+    before[key] = orNull(present);
+    if (const std::optional<double> shown = value ? value : present) rows.push_back({key, {entity, *shown}});
   }
+  Json result = {{"quotas", quotasJson(rows)}, {"dry_run", call.isDryRun()}};
+  const security::Access toRead = security::onCluster(security::Operation::describeConfigs);
+  if (auto same = checkValuesSeen(call, toRead, std::move(before), "The quotas have changed", result); !same)
+    co_return same.failure();
   const auto outcomes = co_await admin::alterQuotas(call.context, call.principal, std::move(changes), call.isDryRun());
   if (!outcomes.at(0)) co_return outcomes.at(0).failure();
   co_await whenBrokersCaughtUp(call);
-  Json result = {{"quotas", quotasJson(rows)}, {"dry_run", call.isDryRun()}};
   for (const auto& [type, name] : entity)
     if (const std::string edge = name ? invisibleEdge(*name) : ""; !edge.empty())
       result["warnings"].push_back(fmt::format("the {} {} {}", type, quoteShort(*name), edge));
@@ -183,8 +194,7 @@ Reply deleteQuotas(Call& call) {
   const auto entity = requiredQuotaEntity(call, security::Operation::alterConfigs);
   if (!entity) co_return entity.failure();
   const auto missing = [&](std::string_view what) {
-    return failure(Error::resourceNotFound, "{} has no {}. GET /quotas lists the quotas.",
-                   quoteShort(security::entityName(*entity)), what);
+    return failure(Error::resourceNotFound, "{} has no {}.", quoteShort(security::entityName(*entity)), what);
   };
   const metadata::QuotaValues* stored = call.context.image().security().quotas->find(*entity);
   if (stored == nullptr) co_return missing("quota");

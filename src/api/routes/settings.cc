@@ -11,6 +11,7 @@
 #include "api/topic_lookup.h"
 #include "config/group_settings.h"
 #include "config/topic_settings.h"
+#include "controller/shown_setting.h"
 
 namespace mq::api {
 namespace {
@@ -108,15 +109,32 @@ Reply getSettings(Call& call) {
   co_return std::move(result);
 }
 
-// The result has no values, because a client may send a secret under any name.
+Result<void> checkSettingsSeen(const Call& call, const metadata::ConfigResource& resource, Json& result) {
+  const metadata::ConfigsRef stored = call.context.image().configs(resource);
+  Json before = Json::object();
+  for (const auto& entry : call.at("settings").get_ref<const Json::object_t&>()) {
+    const std::string* value = stored->contains(entry.first) ? &stored->at(entry.first) : nullptr;
+    before[entry.first] = orNull(controller::shownSetting(resource.type, entry.first, value));
+  }
+  constexpr Operation kRead = Operation::describeConfigs;
+  const security::Access toRead = call.has("topic")   ? security::onTopic(kRead, resource.name)
+                                  : call.has("group") ? security::onGroup(kRead, resource.name)
+                                                      : security::onCluster(kRead);
+  return checkValuesSeen(call, toRead, std::move(before), "The settings have changed", result);
+}
+
+// The result has no new values, because a client may send a secret under any name.
 Reply patchSettings(Call& call) {
   if (call.has("broker")) {
     if (const auto broker = registeredBroker(call); !broker) co_return broker.failure();
   }
-  if (auto same = checkTopicId(call); !same) co_return same.failure();
   const metadata::ConfigResource resource = settingsOwnerOf(call).resource;
-  const metadata::ConfigsRef before = call.context.image().configs(resource);
+  // This waits for other brokers, so the checks follow it.
+  const std::vector<std::string> effects = co_await effectsOfSettings(call, resource, call.at("settings"));
   Json result = Json::object();
+  if (auto same = checkTopicId(call); !same) co_return same.failure();
+  if (auto same = checkSettingsSeen(call, resource, result); !same) co_return same.failure();
+  const metadata::ConfigsRef before = call.context.image().configs(resource);
   result["set"] = result["unset"] = Json::array();
   std::vector<config::Alteration> changes;
   for (const auto& [key, value] : call.at("settings").get_ref<const Json::object_t&>()) {
@@ -128,7 +146,6 @@ Reply patchSettings(Call& call) {
       result["set"].push_back(key);
     }
   }
-  const std::vector<std::string> effects = co_await effectsOfSettings(call, resource, call.at("settings"));
   if (!effects.empty()) result["warnings"] = effects;
   const Result<void> changed = co_await changeSettings(call, resource, std::move(changes));
   if (!changed) co_return changed.failure();
@@ -173,6 +190,8 @@ constexpr Field kSettingChanges =
 constexpr Field kSettingsChangeResult[] = {
     field("set", listOf(text()), "The settings that got a value."),
     field("unset", listOf(text()), "The settings that had a value and were unset."),
+    optional("before", mapOf(text().orNull()), "In a dry run: the present values of these settings, but no secret."),
+    kSeenResult,
     kEffectsResult,
     kDryRunResult,
 };
@@ -184,10 +203,11 @@ constexpr Field kTopicSettingsQuery[] = {kTopicArgument, kContainsArgument, kCha
                                          kAfterArgument};
 constexpr Field kGroupSettingsQuery[] = {kGroupArgument, kContainsArgument, kChangedArgument, kLimitArgument,
                                          kAfterArgument};
-constexpr Field kClusterSettingsChange[] = {kSettingChanges, kDryRunArgument};
-constexpr Field kBrokerSettingsChange[] = {kBrokerArgument, kSettingChanges, kDryRunArgument};
-constexpr Field kTopicSettingsChange[] = {kTopicArgument, kSettingChanges, kTopicIdArgument, kDryRunArgument};
-constexpr Field kGroupSettingsChange[] = {kGroupArgument, kSettingChanges, kDryRunArgument};
+constexpr Field kClusterSettingsChange[] = {kSettingChanges, kSeenArgument, kDryRunArgument};
+constexpr Field kBrokerSettingsChange[] = {kBrokerArgument, kSettingChanges, kSeenArgument, kDryRunArgument};
+constexpr Field kTopicSettingsChange[] = {kTopicArgument, kSettingChanges, kTopicIdArgument, kSeenArgument,
+                                          kDryRunArgument};
+constexpr Field kGroupSettingsChange[] = {kGroupArgument, kSettingChanges, kSeenArgument, kDryRunArgument};
 
 // Completes a row that has a name, a path, its texts and its arguments.
 constexpr Route listingSettings(Route route) {

@@ -8,6 +8,7 @@
 #include "api/cluster_access.h"
 #include "api/joined_page.h"
 #include "api/metadata_change.h"
+#include "api/previewed.h"
 #include "api/routes/tables.h"
 #include "api/service.h"
 #include "base/escape.h"
@@ -133,9 +134,16 @@ Reply listSubscriptions(Call& call) {
 
 // A subscription without settings does not exist, so this also deletes one.
 Reply replaceSubscription(Call& call) {
-  if (call.flag("is_new") && !call.context.image().configs({kSubscriptionType, call.text("subscription")})->empty())
+  const metadata::ConfigsRef stored = call.context.image().configs({kSubscriptionType, call.text("subscription")});
+  if (call.flag("is_new") && !stored->empty())
     co_return failure(Error::duplicateResource, "The subscription {} exists. Change it, or choose another name.",
                       quoteShort(call.text("subscription")));
+  Json before = Json::object();
+  for (const auto& [name, value] : *stored) before[name] = value;
+  Json result = {{"dry_run", call.isDryRun()}};
+  const security::Access toRead = security::onCluster(Operation::describeConfigs);
+  if (auto same = checkValuesSeen(call, toRead, std::move(before), "The subscription has changed", result); !same)
+    co_return same.failure();
   controller::AlterConfigsRequest request;
   request.replaceAll = true;
   request.validateOnly = call.isDryRun();
@@ -147,7 +155,7 @@ Reply replaceSubscription(Call& call) {
   const auto response = co_await admin::alterConfigs(call.context, call.principal, std::move(request));
   if (const Result<void>& done = response.resources.at(0).result; !done) co_return done.failure();
   co_await whenBrokersCaughtUp(call);
-  co_return Json{{"dry_run", call.isDryRun()}};
+  co_return std::move(result);
 }
 
 constexpr Field kSubscriptionName = field("subscription", text(1, kNameBytesMax), "The name of the subscription.");
@@ -161,9 +169,11 @@ constexpr Field kSubscriptionListResult[] = {
     kNextResult};
 constexpr Field kSubscribeArguments[] = {kSubscriptionName, kSubscriptionSettings,
                                          optional("is_new", boolean(), "Refuse if the subscription exists."),
-                                         kDryRunArgument};
-constexpr Field kUnsubscribeArguments[] = {kSubscriptionName, kDryRunArgument};
-constexpr Field kSubscribeResult[] = {kDryRunResult};
+                                         kSeenArgument, kDryRunArgument};
+constexpr Field kUnsubscribeArguments[] = {kSubscriptionName, kSeenArgument, kDryRunArgument};
+constexpr Field kSubscribeResult[] = {
+    optional("before", mapOf(text()), "In a dry run: the present settings; none if it does not exist."), kSeenResult,
+    kDryRunResult};
 
 constexpr Route kTelemetryRoutes[] = {
     {.name = "telemetry.client",

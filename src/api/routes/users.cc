@@ -47,7 +47,12 @@ constexpr Field kSetPasswordArguments[] = {
     kDryRunArgument,
 };
 constexpr Field kPasswordResult[] = {kUserArgument, kCredentialsResult, kInputWarningsResult, kDryRunResult};
-constexpr Field kDeleteUserArguments[] = {kUserArgument, kDryRunArgument};
+constexpr Field kDeleteUserArguments[] = {
+    kUserArgument,
+    optional("deleted_too", listOf(text(1, kNameBytesMax)),
+             "Users that other requests will delete. The warning does not count them as administrators.", "[]"),
+    kDryRunArgument,
+};
 constexpr Field kDeleteUserResult[] = {kUserArgument, kLocksOutResult, kInputWarningsResult, kDryRunResult};
 
 Json userJson(std::string_view name, const std::map<int8_t, int32_t>& iterations) {
@@ -88,10 +93,12 @@ Reply storePassword(Call& call, bool isNewUser) {
 
 // Logins by certificate, token or file are not known here.
 bool hasOtherAdministrator(Call& call, const std::string& user) {
+  auto deleted = call.at("deleted_too").get<std::set<std::string>>();
+  deleted.insert(user);
   return std::ranges::any_of(*call.context.image().security().users, [&](const auto& entry) {
     security::Principal other{.host = call.principal.host};
     other.setUser(entry.first);
-    return entry.first != user && call.context.allows(other, security::onCluster(Operation::alter));
+    return !deleted.contains(entry.first) && call.context.allows(other, security::onCluster(Operation::alter));
   });
 }
 
@@ -145,6 +152,7 @@ constexpr Route kUserRoutes[] = {
      .needs = "Alter on the cluster",
      .arguments = kDeleteUserArguments,
      .result = kDeleteUserResult,
+     .isOnKafkaPort = true,
      .handle = removeUser},
 };
 

@@ -3,6 +3,7 @@
 
 #include "cli/admin/acl_file.h"
 #include "cli/admin/acl_flags.h"
+#include "cli/admin/route_client.h"
 #include "cli/client/acl_admin.h"
 #include "cli/commands.h"
 #include "cli/output.h"
@@ -40,9 +41,33 @@ void confirmAclRemoval(const Arguments& arguments, const AclList& acls) {
   confirm(arguments, fmt::format("remove {}?", counted(acls.size(), "ACL")));
 }
 
+// As the API takes them. Only those of the cluster grant the right to change ACLs.
+OutputJson clusterAclsJson(const AclList& acls) {
+  OutputJson list = OutputJson::array();
+  for (const metadata::Acl& acl : acls) {
+    if (acl.resource != metadata::AclResource::cluster) continue;
+    list.push_back({{"permission", nameOf(acl.permission)},
+                    {"principal", acl.principal},
+                    {"host", acl.host},
+                    {"operation", nameOf(acl.operation)},
+                    {"resource_type", nameOf(acl.resource)},
+                    {"pattern_type", nameOf(acl.pattern)},
+                    {"resource_name", acl.name}});
+  }
+  return list;
+}
+
+void warnOfAclChange(Client& client, const AclList& added, const AclList& removed) {
+  std::set<std::string> warnings = security::aclWarnings(added);
+  for (const std::string& warning : warnings) printNote("warning: {}", warning);
+  const OutputJson change = {{"add", clusterAclsJson(added)}, {"remove", clusterAclsJson(removed)}};
+  if (!change.at("add").empty() || !change.at("remove").empty())
+    printNewWarnings(tryAccessChange(client, "acls.change", change), warnings);
+}
+
 // Adds before it removes, so that a client keeps the access that both the old and the new ACLs grant.
 int changeAcls(Client& client, const Arguments& arguments, const AclList& added, const AclList& removed) {
-  for (const std::string& warning : security::aclWarnings(added)) printNote("warning: {}", warning);
+  warnOfAclChange(client, added, removed);
   if (arguments.has("dry-run")) {
     printAcls("would add", added);
     printAcls("would remove", removed);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cli/output.h"
 #include "formats/json_tree.h"
 #include "metadata/image.h"
 #include "wire/api_versions_request.h"
@@ -41,8 +42,24 @@ Result<OutputJson> tryRoute(Client& client, std::string route, const OutputJson&
 void failRoute(const Failure& failure) {
   const bool isAbsent = failure.error == Error::resourceNotFound || failure.error == Error::logDirNotFound ||
                         failure.error == Error::brokerIdNotRegistered;
-  throw CommandError{isAbsent ? exitNotFound : exitCodeOf(failure.error),
-                     describeError(failure.error, failure.message)};
+  const int otherwise = failure.error == Error::operationNotAttempted ? exitConflict : exitCodeOf(failure.error);
+  throw CommandError{isAbsent ? exitNotFound : otherwise, describeError(failure.error, failure.message)};
+}
+
+void printNewWarnings(const OutputJson& result, std::set<std::string>& printed) {
+  for (const std::string& warning : result.value("warnings", std::vector<std::string>()))
+    if (printed.insert(warning).second) printNote("warning: {}", warning);
+}
+
+OutputJson tryAccessChange(Client& client, std::string route, OutputJson arguments) {
+  arguments["dry_run"] = true;
+  Result<OutputJson> result = tryRoute(client, std::move(route), arguments);
+  if (result) return std::move(*result);
+  const Error error = result.errorCode();
+  const bool changeFailsToo = error == Error::securityDisabled || exitCodeOf(error) == exitDenied;
+  if (error != Error::unsupportedVersion && !changeFailsToo)
+    printNote("warning: it is unknown whether this locks you out: {}", describeError(error, result.failure().message));
+  return OutputJson::object();
 }
 
 RouteClient::RouteClient(const Arguments& arguments, std::string section, std::string_view ifUnsupported)

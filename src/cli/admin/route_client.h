@@ -1,6 +1,8 @@
 // Calls routes of the JSON API through a broker's Kafka port. Brokers allow that for those with
 // Route::isOnKafkaPort.
 #pragma once
+#include <set>
+
 #include "cli/client/client.h"
 #include "cli/json_output.h"
 
@@ -9,6 +11,10 @@ namespace mq::cli {
 // UNSUPPORTED_VERSION if the broker is not mq.
 Result<OutputJson> tryRoute(Client& client, std::string route, const OutputJson& arguments);
 [[noreturn]] void failRoute(const Failure& failure);
+// Prints the warnings of a result that `printed` lacks, and adds them to it.
+void printNewWarnings(const OutputJson& result, std::set<std::string>& printed);
+// Makes a dry run of a change of users or ACLs, for its warnings. The result is empty if the broker does not make it.
+OutputJson tryAccessChange(Client& client, std::string route, OutputJson arguments);
 
 // A broker may wait for others, so without --request-timeout these requests may take longer than usual.
 class RouteClient {

@@ -207,11 +207,15 @@ int runTierGc(const Arguments& arguments) {
 
 int runTierClaim(const Arguments& arguments) {
   TierClient tiers(arguments);
-  const auto found = tiers.require(tier::Action::claim, {.validateOnly = true}, "cannot examine the store");
+  const auto examine = [&] {
+    return tiers.require(tier::Action::claim, {.validateOnly = true}, "cannot examine the store");
+  };
+  const auto found = examine();
   if (found.notes.empty()) return printLine(fmt::format("this cluster already owns its objects in {}", found.url));
   for (const std::string& note : found.notes) complain(note);
   if (arguments.has("dry-run")) return printLine(fmt::format("would claim {} (--dry-run)", found.url));
   confirm(arguments, fmt::format("let this cluster delete objects in {} that another cluster may need?", found.url));
+  if (!arguments.has("yes") && examine().notes != found.notes) failChanged("the claims on the store");
   tiers.require(tier::Action::claim, {}, "cannot claim the store");
   return printLine(fmt::format("claimed {}", found.url));
 }

@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include "cli/admin/tier_client.h"
+#include "cli/client/confirmation.h"
 #include "cli/client/group_admin.h"
 #include "cli/client/offset_range.h"
 #include "cli/client/share_starts.h"
@@ -44,12 +45,15 @@ class Restore {
 
   int run() {
     chooseSource();
+    const std::vector<std::string> readers = warningsOfOtherReaders();
+    for (const std::string& warning : readers) complain(warning);
     plan();
     if (arguments_.has("dry-run")) {
       complain("nothing was changed (--dry-run)");
       return report();
     }
     confirm(arguments_, question());
+    if (!arguments_.has("yes")) refuseChanges(readers);
     if (isWholeCluster_) tiers_.require(tier::Action::restoreSettings, requestOf(false), "cannot restore the settings");
     restoreTopics(false);
     if (isWholeCluster_ || arguments_.has("group-offsets")) restoreGroupOffsets();
@@ -118,9 +122,6 @@ class Restore {
     for (const auto& topic : sources[0].topics) {
       if (isWanted(topic)) topics_.push_back({arguments_.text("as", topic.name), topic.topicId, {}});
     }
-    if (!arguments_.has("adopt")) return;
-    warnOfOtherReaders(arguments_.has("from") ? tiers_.require(tier::Action::survey, {}, "cannot list the store")
-                                              : survey);
   }
 
   // Only those of the source, if there is one: a cluster whose objects were adopted keeps records without manifests.
@@ -134,34 +135,51 @@ class Restore {
     return count;
   }
 
-  void warnOfOtherReaders(const wire::TierResponse& survey) const {
+  std::vector<std::string> warningsOfOtherReaders() {
+    std::vector<std::string> warnings;
+    if (!arguments_.has("adopt")) return warnings;
+    const wire::TierResponse survey = tiers_.require(tier::Action::survey, {}, "cannot list the store");
     for (const TierSource& other : survey.sources) {
       for (const auto& theirs : other.topics) {
         const auto isShared = [&](const RestoredTopic& own) {
           return tier::isRestoredFrom(theirs.topicId, own.source);
         };
         if (std::ranges::none_of(topics_, isShared)) continue;
-        printNote(
+        warnings.push_back(fmt::format(
             "warning: topic {} of cluster {} was restored from the same objects, and loses those that this cluster "
             "deletes",
-            theirs.name, other.clusterId);
+            theirs.name, other.clusterId));
       }
     }
+    return warnings;
   }
 
   // Nothing changes unless every topic can be restored.
+  void checkTopics() {
+    restoreTopics(true);
+    if (outcome_.exitCode() != exitDone) fail(outcome_.exitCode(), "nothing was restored");
+  }
+
   void plan() {
     if (isWholeCluster_) {
       const auto settings =
           tiers_.require(tier::Action::restoreSettings, requestOf(true), "cannot restore the cluster");
       for (const std::string& note : settings.notes) complain(note);
     }
-    restoreTopics(true);
-    if (outcome_.exitCode() != exitDone) fail(outcome_.exitCode(), "nothing was restored");
+    checkTopics();
     for (const RestoredTopic& topic : topics_) {
       if (topic.result.existed) printNote("topic {} exists already, and keeps its records and settings", topic.name);
       for (const std::string& note : topic.result.notes) printNote("topic {}: {}", topic.name, note);
     }
+  }
+
+  // The requests name the source and its topics by id. Offsets are not compared, because they expire all the time.
+  void refuseChanges(const std::vector<std::string>& shownReaders) {
+    if (warningsOfOtherReaders() != shownReaders) failChanged("the clusters that read these objects");
+    const std::vector<RestoredTopic> shown = topics_;
+    checkTopics();
+    const auto existed = [](const RestoredTopic& topic) { return topic.result.existed; };
+    if (!std::ranges::equal(shown, topics_, {}, existed, existed)) failChanged("the topics of this cluster");
   }
 
   std::string question() const {

@@ -20,7 +20,8 @@ struct Attempt {
 };
 
 struct Deletion {
-  Offsets left;  // partitions without a final result
+  TopicId topicId;  // that the plan was made for
+  Offsets left;     // partitions without a final result
   Offsets starts;
   std::map<int32_t, Attempt> attempts;  // the last one of each partition
 };
@@ -30,8 +31,11 @@ void deleteOnce(Client& client, const std::string& topic, Deletion& deletion) {
   const std::vector<std::string> names = {topic};
   const auto metadata = client.metadata(&names);
   std::map<int32_t, int32_t> leaders;
-  for (const auto& found : metadata.topics)
+  for (const auto& found : metadata.topics) {
+    if (!found.topicId.isZero() && !deletion.topicId.isZero() && found.topicId != deletion.topicId)
+      fail(exitConflict, "topic {} was deleted and created again; the new topic was not changed", quoteShort(topic));
     for (const auto& partition : found.partitions) leaders[partition.partitionIndex] = partition.leaderId;
+  }
   std::map<int32_t, wire::DeleteRecordsRequest::DeleteRecordsTopic> byLeader;
   for (auto [partition, offset] : deletion.left)
     byLeader[leaders.contains(partition) ? leaders[partition] : Client::kAnyBroker].partitions.push_back(
@@ -58,8 +62,7 @@ void deleteOnce(Client& client, const std::string& topic, Deletion& deletion) {
 }
 
 // The new starts of the partitions whose leaders have done it.
-Offsets deleteRecords(Client& client, const std::string& topic, const Offsets& before, Outcome& outcome) {
-  Deletion deletion{.left = before};
+Offsets deleteRecords(Client& client, const std::string& topic, Deletion deletion, Outcome& outcome) {
   try {
     retryDuringFailover(client, [&] { deleteOnce(client, topic, deletion); });
   } catch (const TransientError&) {
@@ -87,6 +90,7 @@ int trim(const Arguments& arguments, const OffsetPoint& point) {
     topic = at.topic;
     partitions.push_back(at.partition);
   }
+  const TopicId id = idOfTopic(client, topic);
   admin::LogRanges ranges;
   try {
     ranges = logRanges(client, topic, partitions, point);
@@ -107,9 +111,8 @@ int trim(const Arguments& arguments, const OffsetPoint& point) {
   if (arguments.has("dry-run")) {
     printNote("would delete {}; nothing was changed (--dry-run)", what);
   } else if (plan.records > 0 || plan.isDamaged) {
-    confirmUnchanged(arguments, fmt::format("permanently delete {}?", what), "the id of the topic",
-                     [&] { return idOfTopic(client, topic); });
-    wanted = deleteRecords(client, topic, wanted, outcome);
+    confirm(arguments, fmt::format("permanently delete {}?", what));
+    wanted = deleteRecords(client, topic, {.topicId = id, .left = wanted}, outcome);
   }
   Table table({"PARTITION", "OLD START", "NEW START"}, {true, true, true});
   for (auto [partition, start] : wanted)

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include "cli/admin/route_client.h"
 #include "cli/client/admin.h"
 #include "cli/client/security_admin.h"
 #include "cli/commands.h"
@@ -106,6 +107,16 @@ int runUserList(const Arguments& arguments) {
   return printTable(table, arguments);
 }
 
+void warnOfUserDeletion(Client& client, const std::set<std::string>& names) {
+  for (const std::string& name : names) {
+    const OutputJson alone = tryAccessChange(client, "users.delete", {{"user", name}});
+    if (alone.empty()) return;
+    if (!alone.value("locks_out", false)) continue;
+    std::set<std::string> printed;
+    printNewWarnings(tryAccessChange(client, "users.delete", {{"user", name}, {"deleted_too", names}}), printed);
+  }
+}
+
 int runUserDelete(const Arguments& arguments) {
   const std::set<std::string> names = userArguments(arguments);
   const std::set<int8_t> mechanisms = chosenMechanisms(arguments);
@@ -115,6 +126,11 @@ int runUserDelete(const Arguments& arguments) {
     if (!users.contains(name) && !arguments.has("if-exists")) noSuchUser(client, name);
   }
   if (users.empty()) return exitDone;
+  std::set<std::string> losingAll;
+  const auto isDeleted = [&](const auto& entry) { return mechanisms.empty() || mechanisms.contains(entry.first); };
+  for (const auto& [name, credentials] : users)
+    if (std::ranges::all_of(credentials, isDeleted)) losingAll.insert(name);
+  warnOfUserDeletion(client, losingAll);
   confirm(arguments,
           fmt::format("delete {}{}?", mechanisms.empty() ? "" : "credentials of ",
                       users.size() == 1 ? "user " + quoteShort(users.begin()->first) : counted(users.size(), "user")));

@@ -102,11 +102,11 @@ int runLinkDelete(const Arguments& arguments) {
   const std::string kept =
       counted(result.at("topics").size(), "topic stays and is", "topics stay and are") + " writable";
   if (!arguments.has("dry-run")) {
-    if (!arguments.has("yes"))
-      confirmUnchanged(
-          arguments,
-          fmt::format("Delete the link {}? {}, without a way back.{}", name, kept, unfinishedMigration(links, name)),
-          "the topics of the link", [&] { return links.call("delete", request).at("topics"); });
+    if (!arguments.has("yes")) {
+      confirm(arguments, fmt::format("Delete the link {}? {}, without a way back.{}", name, kept,
+                                     unfinishedMigration(links, name)));
+      if (result.contains("seen")) request["seen"] = result.at("seen");
+    }
     request["dry_run"] = false;
     result = links.call("delete", request);
   }

@@ -5,6 +5,7 @@
 
 #include "cli/admin/tier_client.h"
 #include "cli/client/admin.h"
+#include "cli/client/confirmation.h"
 #include "cli/client/kafka_client.h"
 #include "cli/flag_values.h"
 #include "cli/link/link_client.h"
@@ -177,13 +178,27 @@ std::string forcedLosses(const OutputJson& report) {
                      unknown > 0 ? "whose time is unknown" : "up to " + humanDuration(ageMs) + " ago");
 }
 
+// The copy may go on during the question, so a smaller loss is accepted.
+bool losesMore(const OutputJson& now, const OutputJson& shown) {
+  const auto lostIn = [](const OutputJson& row) {
+    return row.at("lost").is_null() ? INT64_MAX : row.at("lost").get<int64_t>();
+  };
+  const auto isCovered = [&](const OutputJson& row, const OutputJson& before) {
+    return row.at("topic") == before.at("topic") && row.at("partition") == before.at("partition") &&
+           lostIn(row) <= lostIn(before) && row.at("aborted").size() <= before.at("aborted").size();
+  };
+  return !std::ranges::equal(now.at("partitions"), shown.at("partitions"), isCovered);
+}
+
 int promoteByForce(const Arguments& arguments, const OutputJson& request) {
   CutoverLoop loop(arguments);
   const bool isDryRun = arguments.has("dry-run");
   if (!isDryRun && !arguments.has("yes")) {
     OutputJson preview = request;
     preview["dry_run"] = true;
-    confirm(arguments, fmt::format("Promote without the source? That loses {}.", forcedLosses(loop.run(preview))));
+    const OutputJson shown = loop.run(preview);
+    confirm(arguments, fmt::format("Promote without the source? That loses {}.", forcedLosses(shown)));
+    if (losesMore(loop.run(preview), shown)) failChanged("the partitions or their losses");
   }
   const OutputJson report = loop.run(request);
   printCutover(arguments, report, {{"END", "end"}, {"LOST", "lost", "unknown"}, {"STATE", "state"}});

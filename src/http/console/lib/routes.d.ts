@@ -472,7 +472,10 @@ declare namespace Api {
     code: number;
     detail: string;
     error: string;
+    field?: string;
     hint: string;
+    reason?: string;
+    see?: string;
     status: number;
     title: string;
     type: string;
@@ -807,8 +810,8 @@ declare namespace Api {
       result: { items: List<Setting>; next: string | null; total: number; };
     }
     "PATCH /brokers/{broker}/settings": {
-      arguments: { broker: number; dry_run?: boolean; settings: { [key: string]: string | null }; };
-      result: { dry_run: boolean; set: List<string>; unset: List<string>; warnings?: List<string>; };
+      arguments: { broker: number; dry_run?: boolean; seen?: string; settings: { [key: string]: string | null }; };
+      result: { before?: { [key: string]: string | null }; dry_run: boolean; seen?: string; set: List<string>; unset: List<string>; warnings?: List<string>; };
     }
     "GET /clients": {
       arguments: { contains?: string; principal?: string; sort?: "client_id" | "principal" | "connections" | "connected_ms"; descending?: boolean; limit?: number; after?: string; };
@@ -863,8 +866,8 @@ declare namespace Api {
       result: { items: List<Setting>; next: string | null; total: number; };
     }
     "PATCH /cluster/settings": {
-      arguments: { dry_run?: boolean; settings: { [key: string]: string | null }; };
-      result: { dry_run: boolean; set: List<string>; unset: List<string>; warnings?: List<string>; };
+      arguments: { dry_run?: boolean; seen?: string; settings: { [key: string]: string | null }; };
+      result: { before?: { [key: string]: string | null }; dry_run: boolean; seen?: string; set: List<string>; unset: List<string>; warnings?: List<string>; };
     }
     "GET /cluster/timeline": {
       arguments: { subject?: string; topic?: string; partition?: number; since_ms?: number; until_ms?: number; limit?: number; after?: string; };
@@ -980,15 +983,15 @@ declare namespace Api {
     }
     "POST /groups/{group}/restore": {
       arguments: { group: string; dry_run?: boolean; event_ms: number; seen?: string; };
-      result: { dry_run: boolean; group: string; offsets: List<OffsetMove>; seen?: string; warnings?: List<string>; };
+      result: { dry_run: boolean; group: string; has_members: boolean; offsets: List<OffsetMove>; omitted_topics: number; seen?: string; warnings?: List<string>; };
     }
     "GET /groups/{group}/settings": {
       arguments: { group: string; contains?: string; changed?: boolean; limit?: number; after?: string; };
       result: { items: List<Setting>; next: string | null; total: number; };
     }
     "PATCH /groups/{group}/settings": {
-      arguments: { group: string; dry_run?: boolean; settings: { [key: string]: string | null }; };
-      result: { dry_run: boolean; set: List<string>; unset: List<string>; warnings?: List<string>; };
+      arguments: { group: string; dry_run?: boolean; seen?: string; settings: { [key: string]: string | null }; };
+      result: { before?: { [key: string]: string | null }; dry_run: boolean; seen?: string; set: List<string>; unset: List<string>; warnings?: List<string>; };
     }
     "GET /hanging-transactions": {
       arguments: { topic?: string; older_than_ms?: number; limit?: number; after?: string; };
@@ -1019,8 +1022,8 @@ declare namespace Api {
       result: { access_differences?: List<string> | null; acls: List<string>; dry_run: boolean; existed: boolean; groups: List<string>; limits: List<string>; link: string; missing_rights: List<string> | null; missing_users: List<string> | null; not_copied: List<NotCopied> | null; quotas: List<string>; refusals: List<string>; removed_acls: List<string>; source_cluster: string; topics: List<{ bytes: number | null; new: boolean; partitions: number; settings: { [key: string]: string }; topic: string; }>; };
     }
     "DELETE /links/{link}": {
-      arguments: { link: string; force?: boolean; dry_run?: boolean; };
-      result: { dry_run: boolean; link: string; topics: List<string>; };
+      arguments: { link: string; force?: boolean; seen?: string; dry_run?: boolean; };
+      result: { dry_run: boolean; link: string; seen?: string; topics: List<string>; unpromoted_topics: number; };
     }
     "GET /links/{link}": {
       arguments: { link: string; };
@@ -1063,16 +1066,16 @@ declare namespace Api {
       result: { items: List<Plugin>; next: string | null; total: number; unavailable_brokers: List<number>; };
     }
     "DELETE /quotas": {
-      arguments: { user?: string; client_id?: string; ip?: string; default_user?: boolean; default_client_id?: boolean; default_ip?: boolean; quotas?: List<"producer_byte_rate" | "consumer_byte_rate" | "request_percentage" | "controller_mutation_rate" | "connection_creation_rate">; dry_run?: boolean; };
-      result: { dry_run: boolean; quotas: List<Quota>; warnings?: List<string>; };
+      arguments: { user?: string; client_id?: string; ip?: string; default_user?: boolean; default_client_id?: boolean; default_ip?: boolean; quotas?: List<"producer_byte_rate" | "consumer_byte_rate" | "request_percentage" | "controller_mutation_rate" | "connection_creation_rate">; seen?: string; dry_run?: boolean; };
+      result: { before?: { [key: string]: number | null }; dry_run: boolean; quotas: List<Quota>; seen?: string; warnings?: List<string>; };
     }
     "GET /quotas": {
       arguments: { user?: string; client_id?: string; ip?: string; default_user?: boolean; default_client_id?: boolean; default_ip?: boolean; limit?: number; after?: string; };
       result: { items: List<Quota>; next: string | null; total: number; };
     }
     "PATCH /quotas": {
-      arguments: { dry_run?: boolean; client_id?: string; default_client_id?: boolean; default_ip?: boolean; default_user?: boolean; ip?: string; user?: string; values: { connection_creation_rate?: number | null; consumer_byte_rate?: number | null; controller_mutation_rate?: number | null; producer_byte_rate?: number | null; request_percentage?: number | null; }; };
-      result: { dry_run: boolean; quotas: List<Quota>; warnings?: List<string>; };
+      arguments: { dry_run?: boolean; client_id?: string; default_client_id?: boolean; default_ip?: boolean; default_user?: boolean; ip?: string; seen?: string; user?: string; values: { connection_creation_rate?: number | null; consumer_byte_rate?: number | null; controller_mutation_rate?: number | null; producer_byte_rate?: number | null; request_percentage?: number | null; }; };
+      result: { before?: { [key: string]: number | null }; dry_run: boolean; quotas: List<Quota>; seen?: string; warnings?: List<string>; };
     }
     "GET /quotas/check": {
       arguments: { user?: string; client_id?: string; ip?: string; };
@@ -1111,12 +1114,12 @@ declare namespace Api {
       result: { items: List<Subscription>; next: string | null; total: number; };
     }
     "DELETE /telemetry/subscriptions/{subscription}": {
-      arguments: { subscription: string; dry_run?: boolean; };
-      result: { dry_run: boolean; };
+      arguments: { subscription: string; seen?: string; dry_run?: boolean; };
+      result: { before?: { [key: string]: string }; dry_run: boolean; seen?: string; };
     }
     "PUT /telemetry/subscriptions/{subscription}": {
-      arguments: { subscription: string; dry_run?: boolean; is_new?: boolean; settings: { [key: string]: string }; };
-      result: { dry_run: boolean; };
+      arguments: { subscription: string; dry_run?: boolean; is_new?: boolean; seen?: string; settings: { [key: string]: string }; };
+      result: { before?: { [key: string]: string }; dry_run: boolean; seen?: string; };
     }
     "GET /tiers": {
       arguments: { topic?: string; sort?: "topic" | "leader" | "state" | "tiered_bytes" | "local_bytes" | "lag_bytes"; descending?: boolean; limit?: number; after?: string; };
@@ -1217,8 +1220,8 @@ declare namespace Api {
       result: { items: List<Setting>; next: string | null; total: number; };
     }
     "PATCH /topics/{topic}/settings": {
-      arguments: { topic: string; dry_run?: boolean; settings: { [key: string]: string | null }; topic_id?: string; };
-      result: { dry_run: boolean; set: List<string>; unset: List<string>; warnings?: List<string>; };
+      arguments: { topic: string; dry_run?: boolean; seen?: string; settings: { [key: string]: string | null }; topic_id?: string; };
+      result: { before?: { [key: string]: string | null }; dry_run: boolean; seen?: string; set: List<string>; unset: List<string>; warnings?: List<string>; };
     }
     "POST /topics/{topic}/trim": {
       arguments: { topic: string; dry_run?: boolean; before_ms?: number; before_offset?: number; before_offsets?: List<{ offset: number; partition: number; }>; keep_records?: number; partitions?: List<number>; topic_id?: string; };
@@ -1245,7 +1248,7 @@ declare namespace Api {
       result: { credentials: List<Credential>; dry_run: boolean; user: string; warnings?: List<string>; };
     }
     "DELETE /users/{user}": {
-      arguments: { user: string; dry_run?: boolean; };
+      arguments: { user: string; deleted_too?: List<string>; dry_run?: boolean; };
       result: { dry_run: boolean; locks_out: boolean; user: string; warnings?: List<string>; };
     }
     "PUT /users/{user}/password": {

@@ -104,24 +104,27 @@ function useTopicOf(event, topic) {
   const deletions = useQuery(id ? "GET /events" : null, { topic, kind: ["topic-deleted"], since_ms: event.time_ms, limit: 1 }, { everyMs: 0 });
   if (!topic) return {};
   if (deletions.data?.items.length) return { id: null, mistake: "The topic was deleted after this change. Another one has its name now." };
+  const [silent] = deletions.data?.unavailable_brokers ?? [];
+  if (silent !== undefined) {
+    return { id: null, mistake: `Broker ${silent} does not answer, so it is unknown whether this is still the same topic. Change the setting itself.` };
+  }
   return { id: deletions.data ? id : null, mistake: (found.problem ?? deletions.problem)?.message };
 }
 
 /** @param {{event: Api.Event, path: string, fields: Fields}} props */
 function UndoSettings({ event, path, fields }) {
   const [{ subject, values }] = event.changes;
-  /** @type {Api.Setting[] | undefined} */
-  const present = useQuery(/** @type {string} */ (`GET ${path}`), { ...fields, limit: 1000 }).data?.items;
-  const nowOf = (name) => present && (present.find(({ key, overridden }) => key === name && overridden)?.value ?? null);
-  const rows = values.map(({ name, from }) => ({ name, now: nowOf(name), afterwards: from }));
-  const isReplaced = present && values.some(({ name, to }) => nowOf(name) !== to);
+  /** @param {Api.Result<"PATCH /cluster/settings">} dryRun */
+  const preview = ({ before }) =>
+    html`<${ChangedValues} rows=${values.map(({ name, from }) => ({ name, now: before?.[name], afterwards: from }))} />
+      ${before && values.some(({ name, to }) => before[name] !== to) &&
+        html`<${Notice}>A later change has replaced these values. This overwrites it.<//>`}`;
   const { id, mistake } = useTopicOf(event, fields.topic);
   const settings = Object.fromEntries(values.map(({ name, from }) => [name, from]));
   return html`<${Action} title="Take back the change of ${subject.replace(":", " ")}?" verb="Take back" route="PATCH ${path}"
     fields=${id === null ? null : { ...fields, topic_id: id, settings }} mistake=${mistake}
-    preview=${() => html`<${ChangedValues} rows=${rows} />`} command=${withBroker(event.undo ?? "")} done="Took the change back.">
+    preview=${preview} command=${withBroker(event.undo ?? "")} done="Took the change back.">
     ${event.undo_note && html`<p>${event.undo_note}</p>`}
-    ${isReplaced && html`<div class="field wide"><${Notice}>A later change has replaced these values. This overwrites it.<//></div>`}
   <//>`;
 }
 

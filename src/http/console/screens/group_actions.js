@@ -62,7 +62,7 @@ function RestoreGroup({ event }) {
   const group = event.changes[0].subject.replace("group:", "");
   const fields = { group, event_ms: event.time_ms };
   return html`<${Action} title="Restore the former offsets of ${group}?" verb="Take back" route="POST /groups/{group}/restore"
-    fields=${fields} preview=${showMoves} pin=${({ offsets }) => (offsets.length ? fields : null)}
+    fields=${fields} preview=${showMoves} pin=${({ offsets, has_members }) => (offsets.length && !has_members ? fields : null)}
     command=${withBroker(event.undo ?? "")} done=${({ offsets }) => `Restored ${counted(offsets.length, "offset")}.`}>
     ${event.undo_note && html`<p>${event.undo_note}</p>`}
   <//>`;

@@ -1,7 +1,7 @@
 // The links that copy other clusters, and one link with its tabs.
 import { Cable, Trash2 } from "lucide";
 import { mq, withBroker } from "../lib/command.js";
-import { byteRate, count, duration, exactBytes, UNKNOWN } from "../lib/format.js";
+import { byteRate, count, counted, duration, exactBytes, UNKNOWN } from "../lib/format.js";
 import { html } from "../lib/html.js";
 import { useQuery } from "../lib/query.js";
 import { go } from "../lib/router.js";
@@ -49,12 +49,16 @@ const Release = ({ link, group }) =>
     <p>Its members can join here at once, and its offsets are no longer copied. If it still runs at the source, records are read twice.</p>
   <//>`;
 
-/** @param {{link: string, states?: Api.Link["states"]}} props */
-const DeleteLink = ({ link, states = {} }) =>
+/** @param {Api.Result<"DELETE /links/{link}">} dryRun */
+const showDeletion = ({ topics, unpromoted_topics }) =>
+  html`<p>It has ${counted(topics.length, "topic")}.</p>
+    ${unpromoted_topics > 0 && html`<p><b>Both clusters will take writes to ${counted(unpromoted_topics, "unpromoted topic")}.</b></p>`}`;
+
+/** @param {{link: string}} props */
+const DeleteLink = ({ link }) =>
   html`<${Action} destructive title="Delete the link ${link}?" verb="Delete" route="DELETE /links/{link}" fields=${{ link }} retype=${link}
-    command=${mq("link delete", [link])} done="Deleted the link ${link}." onDone=${() => go("#/links")}>
+    preview=${showDeletion} command=${mq("link delete", [link])} done="Deleted the link ${link}." onDone=${() => go("#/links")}>
     <p>Its topics keep their records and become writable. Nothing more is copied, and they can no longer return to the source.</p>
-    ${Object.keys(states).some((state) => state !== "promoted") && html`<p>Some topics are not promoted, so both clusters will take writes to them.</p>`}
   <//>`;
 
 /** @type {Column<Api.LinkedTopic>[]} */
@@ -122,7 +126,7 @@ const TABS = {
 export function Link({ path: [name, given] }) {
   const query = useQuery("GET /links/{link}", { link: name });
   const tab = Object.hasOwn(TABS, given) ? given : "topics";
-  const deletion = html`<${DeleteLink} link=${name} states=${query.data?.states} />`;
+  const deletion = html`<${DeleteLink} link=${name} />`;
   const remove = html`<${DialogButton} kind="risky" icon=${Trash2} dialog=${deletion}>Delete<//>`;
   /** @param {Api.Link} link */
   const content = (link) => html`

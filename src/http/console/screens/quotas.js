@@ -3,14 +3,13 @@ import { Gauge, Pencil, Plus, Trash2 } from "lucide";
 import { exactName, mq, withBroker } from "../lib/command.js";
 import { count, exactBytes, parseSize } from "../lib/format.js";
 import { html } from "../lib/html.js";
-import { useQuery } from "../lib/query.js";
 import { RecentChanges } from "../parts/undo.js";
 import { Muted } from "../ui/basics.js";
 import { ChangedValues, offerUndo } from "../ui/changes.js";
 import { Action, DialogButton } from "../ui/dialog.js";
 import { Input, Select, useForm } from "../ui/form.js";
 import { Card, Page } from "../ui/layout.js";
-import { Empty, Loaded } from "../ui/states.js";
+import { Empty } from "../ui/states.js";
 import { column, List, tools } from "../ui/table.js";
 
 /** @type {(value: number) => string} */
@@ -49,25 +48,20 @@ function limitOf(quota, text) {
   return quota.endsWith("_byte_rate") ? parseSize(text) : null;
 }
 
-/** @param {{entity: Api.QuotaEntity, values: Record<string, number | null>}} props A quota that is null is deleted. */
-function QuotaPreview({ entity, values }) {
-  const query = useQuery("GET /quotas", { ...entityFields(entity), limit: 1000 });
-  /** @param {Api.Result<"GET /quotas">} result The list also has the entities with more parts. */
-  const table = ({ items }) => {
-    const own = items.filter((row) => Object.keys(row.entity).length === Object.keys(entity).length);
-    /** @type {(quota: string, value?: number | null) => string} */
-    const shown = (quota, value) => (value == null ? "no limit" : QUOTAS[quota].format(value));
-    const rows = Object.entries(values).map(([name, value]) => (
-      { name, now: shown(name, own.find(({ quota }) => quota === name)?.value), afterwards: shown(name, value) }));
-    return html`<${ChangedValues} rows=${rows} />`;
-  };
-  return html`<${Loaded} query=${query}>${table}<//>`;
-}
+/** @type {(quota: string, value: number | null) => string} */
+const limitText = (quota, value) => (value === null ? "no limit" : QUOTAS[quota].format(value));
 
-/** @param {{entity: Api.QuotaEntity, values: Record<string, number | null> | null}} props The others are those of an Action. */
-const QuotaAction = ({ entity, values, ...rest }) =>
-  html`<${Action} guarded route="PATCH /quotas" fields=${values && { ...entityFields(entity), values }}
-    preview=${() => html`<${QuotaPreview} entity=${entity} values=${values} />`} ...${rest} />`;
+/**
+ * @param {{entity: Api.QuotaEntity, values: Record<string, number | null> | null}} props
+ *   A quota that is null is deleted. The other props are those of an Action.
+ */
+function QuotaAction({ entity, values, ...rest }) {
+  /** @param {Api.Result<"PATCH /quotas">} dryRun */
+  const preview = ({ before }) =>
+    html`<${ChangedValues} rows=${Object.entries(values ?? {}).map(([name, value]) => (
+      { name, now: before && limitText(name, before[name]), afterwards: limitText(name, value) }))} />`;
+  return html`<${Action} route="PATCH /quotas" fields=${values && { ...entityFields(entity), values }} preview=${preview} ...${rest} />`;
+}
 
 /** @param {{row?: Api.Quota}} props Without a row, the form asks whose quota it is. Another kind of quota replaces that of the row. */
 function SetQuota({ row }) {
@@ -113,10 +107,9 @@ offerUndo("quota-changed", (event) =>
 
 /** @param {{row: Api.Quota}} props */
 const DeleteQuota = ({ row: { entity, quota } }) =>
-  html`<${Action} destructive title="Delete this quota?" verb="Delete" route="DELETE /quotas"
-    fields=${{ ...entityFields(entity), quotas: [quota] }}
+  html`<${QuotaAction} destructive title="Delete this quota?" verb="Delete" entity=${entity} values=${{ [quota]: null }}
     command=${mq("quota delete", [quota], entityOptions(entity))} done="Deleted the quota.">
-    <p><${Entity} entity=${entity} /> <code>${quota}</code></p>
+    <p><${Entity} entity=${entity} /></p>
   <//>`;
 
 /** @type {import("../ui/table.js").Column<Api.Quota>[]} */

@@ -7,6 +7,7 @@ import { counted, duration } from "../lib/format.js";
 import { html } from "../lib/html.js";
 import { useQuery } from "../lib/query.js";
 import { Muted, Status, Time } from "../ui/basics.js";
+import { ChangedValues } from "../ui/changes.js";
 import { Action, DialogButton } from "../ui/dialog.js";
 import { Input, Select, useForm } from "../ui/form.js";
 import { Card } from "../ui/layout.js";
@@ -32,10 +33,19 @@ function Subscribe({ subscription = "", settings: initial = NEW_SETTINGS }) {
   <//>`;
 }
 
+/** @param {Fields} [settings] */
+const isGone = (settings) => settings && Object.keys(settings).length === 0;
+
+/** @param {Api.Result<"DELETE /telemetry/subscriptions/{subscription}">} dryRun */
+const showDeletion = ({ before }) =>
+  isGone(before)
+    ? html`<p>It no longer exists.</p>`
+    : html`<${ChangedValues} rows=${Object.entries(before ?? {}).map(([name, now]) => ({ name, now, afterwards: null }))} />`;
+
 const Unsubscribe = ({ subscription }) =>
   html`<${Action} destructive title="Delete the subscription ${subscription}?" verb="Delete" route="DELETE ${PATH}"
     fields=${{ subscription }} command=${mq("config unset", Object.keys(NEW_SETTINGS), { "--client-metrics": subscription })}
-    done="Deleted the subscription." />`;
+    preview=${showDeletion} pin=${({ before }) => (isGone(before) ? null : { subscription })} done="Deleted the subscription." />`;
 
 const SUBSCRIPTION_COLUMNS = [
   column("Name", ({ subscription }) => html`<span class="name">${subscription}</span>`, "wide"),

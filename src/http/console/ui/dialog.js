@@ -181,7 +181,7 @@ export function Action(props) {
   const warnings = tried?.warnings ?? [];
   const name = typeof retype === "function" ? tried && retype(tried) : retype;
   const request = isTried ? tried && (pin ? pin(tried) : fields) : fields;
-  const isReady = request && !mistake && !attempt.isBusy && (!name || typed === name);
+  const isReady = request && !mistake && !problem && !attempt.isBusy && (!name || typed === name);
 
   /** @param {Event} event */
   function submit(event) {
