@@ -15,8 +15,8 @@
 // A SUMMARY has the base and end offsets, the size, the largest timestamp and its offset, the time of the file, the
 // count and sum of the aborted transactions and, if known, the counts of offset and time index entries and their sum.
 //
-// The file is synced only while it names damage, and older releases do not update it. So it may be missing or out of
-// date, and a difference only makes the recovery read the segment, which decides.
+// The file is synced only for damage and aborted transactions, and older releases do not update it. So it may be
+// missing or out of date, and a difference only makes the recovery read the segment, which decides.
 #pragma once
 #include <map>
 #include <optional>

@@ -195,7 +195,7 @@ Co<void> DerivedFiles::work(LogLock lock, bool defersEpochs) {
               file->write(0, Bytes(bytes));
               if (sync) file->sync();
             }
-            bool names = sync && !sealed.empty();
+            bool names = sync && !sealed.empty(), hasAborted = false;
             for (Offset base : sealed) {
               for (std::string_view suffix : {kTransactionIndexSuffix, kOffsetIndexSuffix, kTimeIndexSuffix}) {
                 if (!sync && suffix != kTransactionIndexSuffix) continue;
@@ -204,11 +204,18 @@ Co<void> DerivedFiles::work(LogLock lock, bool defersEpochs) {
                 if (!file || (!sync && file->size() == 0)) continue;
                 file->sync();
                 names = true;
+                hasAborted |= suffix == kTransactionIndexSuffix && file->size() > 0;
               }
             }
             if (names) system.syncDirectory(directory);
             if (!epochs.empty()) system.replaceFile(directory + "/" + std::string(kLeaderEpochFile), epochs);
             writeChecksums(system, directory, checksums);
+            // A start believes a transaction index that has no checksum.
+            const std::string noted = fmt::format("{}/{}", directory, kChecksumsFile);
+            if (const FileRef file = hasAborted ? openUnlessGone(system, noted, OpenMode::readWrite) : nullptr) {
+              file->sync();
+              system.syncDirectory(directory);
+            }
             for (const Offset offset : old) removeUnlessGone(system, filePath(directory, offset, kSnapshotSuffix));
           });
     } catch (...) {
