@@ -2,6 +2,8 @@
 
 #include <string_view>
 
+#include "runtime/stored_file.h"
+
 namespace mq::broker {
 namespace {
 
@@ -12,11 +14,10 @@ std::string incarnationPath(const std::string& dataDirectory) { return dataDirec
 
 }  // namespace
 
-Uuid readStoppedIncarnation(FileSystem& files, const std::string& dataDirectory) {
-  if (!files.exists(incarnationPath(dataDirectory))) return {};
-  Buffer bytes(kStoppedWord.size() + kIncarnationCharacters);
-  bytes.resize(files.open(incarnationPath(dataDirectory), OpenMode::read)->read(0, bytes));
-  const std::string_view line = asText(bytes);
+Uuid readStoppedIncarnation(FileSystem& files, Logger& log, const std::string& dataDirectory) {
+  const std::string line = readStoredFile(files, log, incarnationPath(dataDirectory))
+                               .value_or("")
+                               .substr(0, kStoppedWord.size() + kIncarnationCharacters);
   return line.starts_with(kStoppedWord) ? Uuid::parse(line.substr(kStoppedWord.size())).value_or(Uuid()) : Uuid();
 }
 

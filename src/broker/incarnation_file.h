@@ -7,11 +7,12 @@
 
 #include "base/types.h"
 #include "runtime/file.h"
+#include "runtime/logger.h"
 
 namespace mq::broker {
 
 // Zero unless the file says "stopped".
-Uuid readStoppedIncarnation(FileSystem& files, const std::string& dataDirectory);
+Uuid readStoppedIncarnation(FileSystem& files, Logger& log, const std::string& dataDirectory);
 void writeIncarnation(FileSystem& files, const std::string& dataDirectory, const Uuid& incarnation, bool isStopped);
 
 }  // namespace mq::broker

@@ -197,7 +197,8 @@ class KafkaModule final : public Module {
     const bool isUsed = !disks.home().isNew() || (disks.isSeveral() && disks.partitionCount() > 0);
     registration.mayLack = isUsed && !disks.wasClean();
     if (node_.isClustered() && disks.wasClean())
-      registration.stoppedIncarnation = readStoppedIncarnation(node_.first.files(), node_.options.dataDirectory);
+      registration.stoppedIncarnation =
+          readStoppedIncarnation(node_.first.files(), node_.first.log(), node_.options.dataDirectory);
     if (disks.wasAltered()) registration.stoppedIncarnation = controller::kAlteredDirectory;
     registration.away = disks.away();
     registration.hasSeveralDisks = !std::ranges::all_of(disks.status(), &storage::DiskStatus::isHome);

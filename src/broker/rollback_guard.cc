@@ -13,7 +13,7 @@ RollbackGuard::RollbackGuard(Shard& shard, const controller::Controller& control
       self_(self),
       directory_(std::move(dataDirectory)),
       tasks_(shard.log(), "metadata-position-failed") {
-  const auto seen = controller::readMetadataPosition(shard.files(), directory_);
+  const auto seen = controller::readMetadataPosition(shard.files(), shard.log(), directory_);
   if (!seen) return;
   const controller::MetadataPosition present = controller::metadataPositionOf(*controller.image(), self);
   const controller::Lineage lineage = controller::lineageOf(present, *seen, controller.termAt(seen->index));

@@ -3,14 +3,9 @@
 #include <algorithm>
 
 #include "base/crc32c.h"
-#include "raft/membership.h"
+#include "runtime/stored_file.h"
 
 namespace mq::controller {
-namespace {
-
-constexpr size_t kMemoryHeaderBytes = 24, kMemoryVoterBytes = 28;
-
-}  // namespace
 
 CommitMemoryFile::CommitMemoryFile(FileSystem& files, const std::string& directory) {
   try {
@@ -20,10 +15,10 @@ CommitMemoryFile::CommitMemoryFile(FileSystem& files, const std::string& directo
   }
 }
 
-raft::CommitMemory CommitMemoryFile::read() const {
+raft::CommitMemory CommitMemoryFile::read(FileSystem& files, Logger& log) const {
   if (!file_) return {};
-  Buffer bytes(std::min<uint64_t>(file_->size(), kMemoryHeaderBytes + raft::kMembersMax * kMemoryVoterBytes));
-  bytes.resize(file_->read(0, bytes));
+  const std::string text = readStoredFile(files, log, file_->path()).value_or("");
+  const Bytes bytes = asBytes(text);
   ByteReader in(bytes);
   const uint32_t checksum = in.uint32();
   raft::CommitMemory memory;
@@ -35,7 +30,7 @@ raft::CommitMemory CommitMemoryFile::read() const {
     std::ranges::copy(in.bytes(voter.replica.directory.bytes.size()), voter.replica.directory.bytes.begin());
     voter.index = in.int64();
   }
-  if (!in.ok() || crc32c(Bytes(bytes).subspan(sizeof checksum, in.position() - sizeof checksum)) != checksum) return {};
+  if (!in.ok() || crc32c(bytes.subspan(sizeof checksum, in.position() - sizeof checksum)) != checksum) return {};
   return memory;
 }
 

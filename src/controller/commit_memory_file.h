@@ -10,6 +10,7 @@
 
 #include "raft/types.h"
 #include "runtime/file.h"
+#include "runtime/logger.h"
 
 namespace mq::controller {
 
@@ -17,7 +18,7 @@ class CommitMemoryFile {
  public:
   CommitMemoryFile(FileSystem& files, const std::string& directory);
 
-  raft::CommitMemory read() const;
+  raft::CommitMemory read(FileSystem& files, Logger& log) const;
   void write(const raft::CommitMemory& memory);  // does nothing on a full disk; throws other errors
   void sync();                                   // likewise
 

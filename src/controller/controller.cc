@@ -280,18 +280,27 @@ class Controller::Impl final : public StateMachine {
   }
 
   void loadLog(Uuid newDirectoryId) {
-    log_ = RaftLog::load(shard_.files(), shard_.log(),
-                         {.directory = options_.directory,
-                          .node = options_.node,
-                          .newDirectoryId = newDirectoryId,
-                          .mustExist = options_.mustExist && !peers_,
-                          .segmentBytes = segmentBytes()});
+    RaftLogOptions options{.directory = options_.directory,
+                           .node = options_.node,
+                           .newDirectoryId = newDirectoryId,
+                           .mustExist = options_.mustExist && !peers_,
+                           .segmentBytes = segmentBytes()};
+    // The new log has another directory id, so the votes and acknowledgements that it has lost are not its own.
+    const auto isOther = [&](const auto& listed) { return NodeId(listed.id) != options_.node; };
+    if (peers_ && std::ranges::any_of(settings_.controllers, isOther)) {
+      options.setAside = [this](const std::string& damage) {
+        shard_.log().error("checkpoint-damaged", "{}. The metadata log was moved to {}, and is copied from the quorum",
+                           damage, quarantineMetadata(shard_.files(), options_.directory, "damaged"));
+      };
+    }
+    log_ = RaftLog::load(shard_.files(), shard_.log(), options);
   }
 
   // With the log out of the way, this node can never again form a quorum with the other former voters.
   Co<void> quarantineLog() {
     co_await local_.driver()->stop();
-    const std::string path = quarantineMetadata(shard_.files(), options_.directory, local_.core().term());
+    const std::string path =
+        quarantineMetadata(shard_.files(), options_.directory, fmt::format("term{}", local_.core().term()));
     shard_.log().warning("metadata-superseded",
                          "{}. This node's metadata log was moved to {}; the node joins as an observer",
                          local_.core().stopReason().value_or(""), path);
@@ -318,7 +327,7 @@ class Controller::Impl final : public StateMachine {
       co_await shard_.after(kJoinEvery);  // the connections to the other nodes come up
       contact_ = co_await findRivalQuorum(*peers_, addresses_.all(), term);
       if (contact_ == kNoNode) co_return begin();
-      const std::string path = quarantineMetadata(shard_.files(), options_.directory, term);
+      const std::string path = quarantineMetadata(shard_.files(), options_.directory, fmt::format("term{}", term));
       shard_.log().warning("metadata-superseded",
                            "node {} already belongs to another rebuilt quorum. This node's metadata log was moved to "
                            "{}; the node joins as an observer",

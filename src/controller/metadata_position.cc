@@ -5,6 +5,7 @@
 #include <sstream>
 
 #include "base/crc32c.h"
+#include "runtime/stored_file.h"
 
 namespace mq::controller {
 namespace {
@@ -32,12 +33,10 @@ Lineage lineageOf(const MetadataPosition& present, const MetadataPosition& seen,
   return isBehind || termThere.value_or(seen.term) != seen.term ? Lineage::rolledBack : Lineage::continued;
 }
 
-std::optional<MetadataPosition> readMetadataPosition(FileSystem& files, const std::string& dataDirectory) {
-  if (!files.exists(positionPath(dataDirectory))) return std::nullopt;
+std::optional<MetadataPosition> readMetadataPosition(FileSystem& files, Logger& log, const std::string& dataDirectory) {
   MetadataPosition at;
-  Buffer bytes(positionLine(at).size());
-  bytes.resize(files.open(positionPath(dataDirectory), OpenMode::read)->read(0, bytes));
-  const std::string line(asText(bytes));
+  const std::string line =
+      readStoredFile(files, log, positionPath(dataDirectory)).value_or("").substr(0, positionLine(at).size());
   std::istringstream(line) >> at.term >> at.index >> at.nextProducerId >> at.brokerEpoch;
   return positionLine(at) == line ? std::optional(at) : std::nullopt;
 }

@@ -13,6 +13,7 @@
 #include "metadata/image.h"
 #include "raft/types.h"
 #include "runtime/file.h"
+#include "runtime/logger.h"
 
 namespace mq::controller {
 
@@ -34,7 +35,7 @@ enum class Lineage : uint8_t {
 Lineage lineageOf(const MetadataPosition& present, const MetadataPosition& seen, std::optional<int64_t> termThere);
 
 // These block. A missing or damaged file is nullopt.
-std::optional<MetadataPosition> readMetadataPosition(FileSystem& files, const std::string& dataDirectory);
+std::optional<MetadataPosition> readMetadataPosition(FileSystem& files, Logger& log, const std::string& dataDirectory);
 void removeMetadataPosition(FileSystem& files, const std::string& dataDirectory);
 void writeMetadataPosition(FileSystem& files, const std::string& dataDirectory, const MetadataPosition& position,
                            bool mayBeNew);

@@ -176,12 +176,12 @@ void applyQuorumRecovery(RaftLog& log, const QuorumRecovery& recovery) {
   log.close();
 }
 
-std::string quarantineMetadata(FileSystem& files, const std::string& directory, int64_t term) {
+std::string quarantineMetadata(FileSystem& files, const std::string& directory, std::string_view suffix) {
   const size_t slash = directory.rfind('/');
   const std::string parent = slash == std::string::npos ? "." : directory.substr(0, slash);
   files.makeDirectory(parent + "/quarantine");
   files.syncDirectory(parent);
-  std::string target = fmt::format("{}/quarantine/metadata.term{}", parent, term);
+  std::string target = fmt::format("{}/quarantine/metadata.{}", parent, suffix);
   while (files.exists(target)) target += "+";
   files.rename(directory, target);
   files.syncDirectory(parent + "/quarantine");

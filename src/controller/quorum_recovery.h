@@ -50,7 +50,7 @@ bool isRivalRecovery(int64_t own, int64_t other);
 // partition, and replicas and groups tell its records from the new ones only by their epochs.
 LeaderEpoch firstEpochOfAddedPartition(int64_t term);
 
-// Moves a superseded metadata directory into quarantine/ beside it, and returns its new path. Blocks.
-std::string quarantineMetadata(FileSystem& files, const std::string& directory, int64_t term);
+// Moves a metadata directory to quarantine/metadata.SUFFIX beside it, and returns its new path. Blocks.
+std::string quarantineMetadata(FileSystem& files, const std::string& directory, std::string_view suffix);
 
 }  // namespace mq::controller

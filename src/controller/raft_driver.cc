@@ -139,7 +139,7 @@ class RaftDriver::Impl {
             .hardState = log_->hardState(),
             .snapshot = std::move(snapshot),
             .logStart = startOf(*log_),
-            .memory = memoryFile_ ? memoryFile_->read() : raft::CommitMemory()};
+            .memory = memoryFile_ ? memoryFile_->read(shard_.files(), shard_.log()) : raft::CommitMemory()};
   }
   static raft::Position startOf(const RaftLog& log) {
     int64_t before = log.firstIndex() - 1;

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "runtime/cause.h"
 #include "runtime/shortage.h"
+#include "runtime/tasks.h"
 
 namespace mq::controller {
 
@@ -26,6 +27,13 @@ template <class... Args>
 [[noreturn]] void refuse(fmt::format_string<Args...> format, Args&&... args) {
   throw kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__,
                       kj::heapString(fmt::format(format, std::forward<Args>(args)...).c_str()));
+}
+
+template <class... Args>
+[[noreturn]] void damaged(fmt::format_string<Args...> format, Args&&... args) {
+  throw withCause(kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__,
+                                kj::heapString(fmt::format(format, std::forward<Args>(args)...).c_str())),
+                  Cause::damaged);
 }
 
 std::string parentOf(const std::string& path) {
@@ -84,7 +92,18 @@ bool keepNewFile(FileSystem& files, const std::string& directory, const std::str
 RaftLog::RaftLog(FileSystem& files, Logger& log, RaftLogOptions options)
     : files_(files), log_(log), options_(std::move(options)) {}
 
-std::unique_ptr<RaftLog> RaftLog::load(FileSystem& files, Logger& logger, RaftLogOptions options) {
+std::unique_ptr<RaftLog> RaftLog::load(FileSystem& files, Logger& logger, const RaftLogOptions& options) {
+  try {
+    return open(files, logger, options);
+  } catch (const kj::Exception& reason) {
+    if (causeOf(reason) != Cause::damaged) throw;
+    if (!options.setAside) refuse("{}: {}", describe(reason), kRestore);
+    options.setAside(describe(reason));
+  }
+  return open(files, logger, options);
+}
+
+std::unique_ptr<RaftLog> RaftLog::open(FileSystem& files, Logger& logger, RaftLogOptions options) {
   std::unique_ptr<RaftLog> log(new RaftLog(files, logger, std::move(options)));
   const std::string& directory = log->options_.directory;
   std::vector<DirectoryEntry> entries;
@@ -106,11 +125,10 @@ std::unique_ptr<RaftLog> RaftLog::load(FileSystem& files, Logger& logger, RaftLo
                     (bytes.size() > kStateSecondCopyAt && decodeState(Bytes(bytes).subspan(kStateSecondCopyAt)));
     hasState = readable || hasContent;
   } else if (hasContent) {
-    refuse("{} is missing, but its metadata log is there: {}", log->pathOf("state"), kRestore);
+    damaged("{} is missing, but its metadata log is there", log->pathOf("state"));
   }
   if (!hasState && log->options_.mustExist)
-    refuse("the metadata log {} is missing or empty, but this data directory holds partitions: {}", directory,
-           kRestore);
+    damaged("the metadata log {} is missing or empty, but this data directory holds partitions", directory);
   if (hasState) log->recover(entries);
   if (log->options_.isReadOnly) return hasState ? std::move(log) : nullptr;
   if (!hasState) log->make();
@@ -148,13 +166,12 @@ void RaftLog::recover(const std::vector<DirectoryEntry>& entries) {
   for (auto& entry : entries)
     if (auto number = parseSegmentName(entry.name)) numbers.insert(*number);
   int64_t active = state_.activeSegment;
-  if (!numbers.contains(active)) refuse("{} is missing: {}", pathOf(segmentName(active)), kRestore);
+  if (!numbers.contains(active)) damaged("{} is missing", pathOf(segmentName(active)));
   // A roll makes the next segment before the state names it.
   for (auto at = numbers.upper_bound(active); at != numbers.end(); at = numbers.erase(at)) {
     std::string path = pathOf(segmentName(*at));
     if (findFrame(*at, 0, readWhole(*files_.open(path, OpenMode::read))))
-      refuse("{} has entries, but {} says that {} is the last segment: {}", path, pathOf("state"), segmentName(active),
-             kRestore);
+      damaged("{} has entries, but {} says that {} is the last segment", path, pathOf("state"), segmentName(active));
     repairs_.push_back([this, path] { files_.remove(path); });
   }
   // Segments below a gap are leftovers of dropping what snapshots cover, or one in between is lost: see below.
@@ -168,10 +185,10 @@ void RaftLog::recover(const std::vector<DirectoryEntry>& entries) {
     first = segments_.front().number;
     std::string missing = first > 1 ? pathOf(segmentName(first - 1)) + " and what is before it" : "the beginning";
     if (newest.index == 0)
-      refuse("the metadata log in {} begins at entry {}, without a snapshot: {} is missing: {}", options_.directory,
-             base + 1, missing, kRestore);
-    refuse("entries {} to {} of the metadata log in {} are missing ({}): {}", newest.index + 1, base,
-           options_.directory, missing, kRestore);
+      damaged("the metadata log in {} begins at entry {}, without a snapshot: {} is missing", options_.directory,
+              base + 1, missing);
+    damaged("entries {} to {} of the metadata log in {} are missing ({})", newest.index + 1, base, options_.directory,
+            missing);
   }
   // Raft needs the term before the first entry. Unless the snapshot tells it, that entry is given up, and tells its
   // own.
@@ -206,7 +223,8 @@ void RaftLog::recoverState() {
   Buffer bytes = readWhole(*stateFile_);
   auto first = decodeState(bytes);
   auto second = decodeState(bytes.size() > kStateSecondCopyAt ? Bytes(bytes).subspan(kStateSecondCopyAt) : Bytes());
-  if (!first && !second) refuse("{} is damaged in both copies: {}: {}", path, first.error(), kRestore);
+  if (hasNewerFormat(bytes)) refuse("{}: {}", path, first.error());
+  if (!first && !second) damaged("{} is damaged in both copies: {}", path, first.error());
   // The first copy is written first, so it is never the older one.
   state_ = first ? *first : *second;
   if (state_.node != options_.node)
@@ -246,8 +264,8 @@ void RaftLog::recoverSegment(int64_t number, bool isActive) {
   FileRef file = files_.open(path, isActive ? OpenMode::readWrite : OpenMode::read);
   Buffer bytes = readWhole(*file);
   auto header = decodeSegmentHeader(bytes);
-  if (!header) refuse("{}: {}: {}", path, header.error(), kRestore);
-  if (header->number != number) refuse("{}: its header says that it is segment {}: {}", path, header->number, kRestore);
+  if (!header) damaged("{}: {}", path, header.error());
+  if (header->number != number) damaged("{}: its header says that it is segment {}", path, header->number);
 
   SnapshotId before{header->nextIndex - 1, header->previousTerm};
   if (segments_.empty()) {
@@ -257,8 +275,8 @@ void RaftLog::recoverSegment(int64_t number, bool isActive) {
     // Only install() leaves out entries, and a snapshot stands for them: that one, or a later one when what was dropped
     // since has come back.
     if (snapshot().index < before.index)
-      refuse("{} follows entry {} of term {}, but the segment before it ends at entry {} of term {}: {}", path,
-             before.index, before.term, last_.index, last_.term, kRestore);
+      damaged("{} follows entry {} of term {}, but the segment before it ends at entry {} of term {}", path,
+              before.index, before.term, last_.index, last_.term);
     segments_.clear();
     frames_.clear();
     last_ = before;
@@ -274,9 +292,9 @@ void RaftLog::recoverSegment(int64_t number, bool isActive) {
   Bytes rest = Bytes(bytes).subspan(position);
   if (!isZero(rest)) {
     if (auto next = findFrame(number, position, rest))
-      refuse("{} is damaged at byte {}: a whole frame follows at byte {}, so this is not a torn write: {}", path,
-             position, position + *next, kRestore);
-    if (!isActive) refuse("{} is damaged at byte {}, and a later segment follows: {}", path, position, kRestore);
+      damaged("{} is damaged at byte {}: a whole frame follows at byte {}, so this is not a torn write", path, position,
+              position + *next);
+    if (!isActive) damaged("{} is damaged at byte {}, and a later segment follows", path, position);
     uint64_t torn = rest.size();
     while (rest[torn - 1] == 0) --torn;
     repairs_.push_back([this, file, path, position, torn] {
@@ -297,8 +315,8 @@ void RaftLog::recoverSegment(int64_t number, bool isActive) {
 void RaftLog::take(const Frame& frame, int64_t segment, uint64_t position, const std::string& path) {
   if (frame.count == 0) return;
   if (frame.first > last_.index + 1)
-    refuse("{}: the frame at byte {} begins with entry {}, but entry {} is next: {}", path, position, frame.first,
-           last_.index + 1, kRestore);
+    damaged("{}: the frame at byte {} begins with entry {}, but entry {} is next", path, position, frame.first,
+            last_.index + 1);
   // A suffix is replaced that began in segments dropped since: their snapshot stands for what is before.
   if (frame.first <= terms_.front().index) {
     frames_.clear();
@@ -309,8 +327,8 @@ void RaftLog::take(const Frame& frame, int64_t segment, uint64_t position, const
   while (terms_.size() > 1 && terms_.back().index >= frame.first) terms_.pop_back();
   for (auto& entry : entriesOf(frame)) {
     if (entry.term < terms_.back().term)
-      refuse("{}: entry {} in the frame at byte {} goes back from term {} to {}: {}", path, entry.index, position,
-             terms_.back().term, entry.term, kRestore);
+      damaged("{}: entry {} in the frame at byte {} goes back from term {} to {}", path, entry.index, position,
+              terms_.back().term, entry.term);
     if (entry.term > terms_.back().term) terms_.push_back({entry.index, entry.term});
     last_ = {entry.index, entry.term};
   }

@@ -13,7 +13,7 @@
 //   - a torn last frame of the active segment is cut: its sync had not returned. (A damaged last frame looks the same,
 //     unless the log was closed cleanly: then an empty frame stands behind it.)
 //   - a bad frame with a whole one behind it, or in a sealed segment, is corruption; so is a missing segment, and a
-//     missing state beside segments. load() throws a line with file, position and remedy, and changes nothing.
+//     missing state beside segments. load() sets the log aside, or throws a line with file, position and remedy.
 //   - a bad state copy beside a good one, a bad newest snapshot before which the log still reaches back: repaired.
 // What was scanned may be only in the page cache, so load() writes the last frame again and syncs before it counts.
 //
@@ -42,6 +42,8 @@ struct RaftLogOptions {
   uint64_t segmentBytes = 4_MiB;    // an active segment of this size is sealed at the next append
   uint64_t reserveBytes = 256_KiB;  // zeros set aside behind the last frame, when there is space
   bool isReadOnly = false;          // load() makes and repairs nothing, and returns null if there is no log
+  // Moves a damaged directory away, so that load() makes a new log. Null: load() refuses it.
+  std::function<void(const std::string& damage)> setAside = nullptr;
 };
 
 enum class Space {
@@ -58,7 +60,7 @@ struct Snapshot {
 class RaftLog {
  public:
   // Throws kj::Exception for what it cannot open; its description is one line for the operator.
-  static std::unique_ptr<RaftLog> load(FileSystem& files, Logger& log, RaftLogOptions options);
+  static std::unique_ptr<RaftLog> load(FileSystem& files, Logger& log, const RaftLogOptions& options);
 
   bool isNew() const { return isNew_; }  // made by this load()
   NodeId node() const { return state_.node; }
@@ -104,6 +106,7 @@ class RaftLog {
   };
 
   RaftLog(FileSystem& files, Logger& log, RaftLogOptions options);
+  static std::unique_ptr<RaftLog> open(FileSystem& files, Logger& log, RaftLogOptions options);
   void make();
   void recover(const std::vector<DirectoryEntry>& entries);
   void recoverState();

@@ -74,6 +74,13 @@ Buffer encodeState(const State& state) {
   return endHeader(std::move(bytes), kStateCopyBytes);
 }
 
+bool hasNewerFormat(Bytes state) {
+  if (state.size() < kStateCopyBytes) return false;
+  ByteReader in(state);
+  return in.uint32() == kStateMagic && in.uint32() == crc32c(state.first(kStateCopyBytes).subspan(8)) &&
+         in.int16() != kVersion;
+}
+
 Decoded<State> decodeState(Bytes bytes) {
   auto in = openHeader(bytes, kStateMagic, kStateCopyBytes);
   if (!in) return std::unexpected(in.error());

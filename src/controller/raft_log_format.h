@@ -78,6 +78,7 @@ struct State {
 };
 Buffer encodeState(const State& state);  // one copy
 Decoded<State> decodeState(Bytes bytes);
+bool hasNewerFormat(Bytes state);
 
 struct SegmentHeader {
   int64_t number = 0;

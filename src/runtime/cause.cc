@@ -32,6 +32,7 @@ Cause causeOf(const char* operation, int errorNumber) {
   const std::string_view name(operation);
   if (errorNumber == EMFILE || errorNumber == ENFILE) return Cause::shortage;
   if (name == "sync" || name == "sync directory") return Cause::failedSync;
+  if (name == "read" && (errorNumber == EIO || errorNumber == EBADMSG || errorNumber == EUCLEAN)) return Cause::damaged;
   switch (errorNumber) {
     case ENOSPC:
     case EDQUOT: return Cause::noSpace;

@@ -12,6 +12,7 @@ enum class Cause : uint8_t {
   other,
   noSpace,            // of a disk or a quota
   failedSync,         // whatever the error: the kernel may have dropped the pages
+  damaged,            // stored bytes fail their check, or the disk cannot read them
   shortage,           // see shortage.h
   fileTooLarge,       // for the file system or for the process's limit
   invalidArgument,    // which is how a file system refuses direct I/O

@@ -1,6 +1,6 @@
 # The interfaces, which are all that folders above may see; TLS; and the real implementation behind the interfaces.
 runtime_lib = static_library('runtime', custom_target(input: files('budget.cc', 'cause.cc', 'coro.cc', 'disk_meter.cc', 'disk_scheduler.cc', 'disk_steps.cc', 'file.cc',
-  'http_request.cc', 'journal_threshold.cc', 'later.cc', 'logger.cc', 'shard.cc', 'socket.cc', 'client_memory.cc', 'tasks.cc', 'watched_files.cc'),
+  'http_request.cc', 'journal_threshold.cc', 'later.cc', 'logger.cc', 'shard.cc', 'socket.cc', 'stored_file.cc', 'client_memory.cc', 'tasks.cc', 'watched_files.cc'),
   output: 'runtime_unit.cc', command: joined['command']),
   include_directories: src_inc, dependencies: [hot_pch_dep, profile_dep, curl_dep.partial_dependency(compile_args: true), base_dep, metrics_dep, kj_dep])
 runtime_dep = declare_dependency(link_with: runtime_lib, dependencies: [base_dep, metrics_dep, kj_dep])

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "runtime/stored_file.h"
 #include "storage/text_lines.h"
 
 namespace mq::storage {
@@ -14,7 +15,6 @@ constexpr std::string_view kListFile = "partitions";
 constexpr std::string_view kOffsetsFile = "offsets";
 constexpr uint32_t kAllColumns = (1U << Catalog::kColumns) - 1;
 constexpr size_t kListKind = Catalog::kColumns;
-constexpr size_t kCatalogFileBytesMax = 1_GiB;
 constexpr uint64_t kJournalBytesMin = 64_KiB;
 constexpr uint64_t kJournalBytesPerPartition = 512;  // a few times what a partition takes in all files together
 
@@ -33,11 +33,12 @@ std::string encodeList(const Catalog::List& listed) {
   return text + crcLine(text);
 }
 
-Catalog::List decodeList(std::string_view text, const std::string& path) {
+Catalog::List decodeList(std::string_view text, const std::string& path, const Catalog::SetAside& setAside) {
   const size_t tail = text.rfind("crc ");
   std::string_view body = text.substr(0, tail == std::string_view::npos ? 0 : tail);
   if (tail == std::string_view::npos || text.substr(tail) != crcLine(body)) {
-    refuseDirectory("{}, the list of partitions, is damaged. Remove only this file; the next start rebuilds it", path);
+    if (setAside(kListFile, false)) return {};
+    refuseDirectory("{}, the list of partitions, is damaged; the next start of the node rebuilds it", path);
   }
   const auto version = takeLine(body);
   if (version != "1" || !takeLine(body)) {
@@ -63,25 +64,23 @@ bool isOfOlderRelease(std::string_view text) {
 
 }  // namespace
 
-void Catalog::load(FileSystem& files, Logger& log, bool mayHaveJournal) {
-  if (files.exists(path(kListFile))) {
-    listed_ = decodeList(files.readFile(path(kListFile), kCatalogFileBytesMax), path(kListFile));
-  }
-  loadOffsets(files, log);
+void Catalog::load(FileSystem& files, Logger& log, bool mayHaveJournal, const SetAside& setAside) {
+  if (const auto list = readStoredFile(files, log, path(kListFile)))
+    listed_ = decodeList(*list, path(kListFile), setAside);
+  loadOffsets(files, log, setAside);
   if (!mayHaveJournal && files.exists(path(kCatalogJournalFile))) {
     log.warning("stale-file", "{} is older than the last clean stop and is removed", path(kCatalogJournalFile));
     files.remove(path(kCatalogJournalFile));
   }
-  hasJournal_ = files.exists(path(kCatalogJournalFile));
-  if (hasJournal_) replay(files.readFile(path(kCatalogJournalFile), kCatalogFileBytesMax), log);
+  const auto journal = readStoredFile(files, log, path(kCatalogJournalFile));
+  hasJournal_ = journal && replay(*journal, log, setAside);
   lostList_ = listed_.empty() && !columns_[recoveryPoint].empty() && !files.exists(path(kListFile));
 }
 
-void Catalog::loadOffsets(FileSystem& files, Logger& log) {
+void Catalog::loadOffsets(FileSystem& files, Logger& log, const SetAside& setAside) {
   std::map<size_t, std::string> texts;
   for (size_t column = 0; column < kColumns; ++column)
-    if (const std::string file = path(kColumnFiles[column]); files.exists(file))
-      texts[column] = files.readFile(file, kCatalogFileBytesMax);
+    if (auto text = readStoredFile(files, log, path(kColumnFiles[column]))) texts[column] = std::move(*text);
   const bool hasOlder = std::ranges::any_of(texts, [](const auto& file) { return isOfOlderRelease(file.second); });
   hasCheckedOffsets_ = !hasOlder && loadCheckedOffsets(files, log);
   staleFiles_ = 0;
@@ -102,7 +101,7 @@ void Catalog::loadOffsets(FileSystem& files, Logger& log) {
     }
     log.error("checkpoint-damaged", "{} is damaged: {}", file, decoded.failure().message);
     // Every other column can be found again. Without the log starts, deleted records would come back.
-    if (column == logStart) {
+    if (column == logStart && !setAside(kColumnFiles[column], true)) {
       refuseDirectory(
           "{} is damaged. It holds the log start offsets after DeleteRecords and retention. Remove only this file. "
           "Deleted records may then reappear, and a log whose first segments were deleted counts as damaged; see: mq "
@@ -114,9 +113,9 @@ void Catalog::loadOffsets(FileSystem& files, Logger& log) {
 }
 
 bool Catalog::loadCheckedOffsets(FileSystem& files, Logger& log) {
-  if (!files.exists(path(kOffsetsFile))) return false;
-  const std::string text = files.readFile(path(kOffsetsFile), kCatalogFileBytesMax);
-  forEachCheckedLine(text, [this](std::string_view line) { return apply(line); });
+  const auto text = readStoredFile(files, log, path(kOffsetsFile));
+  if (!text) return false;
+  forEachCheckedLine(*text, [this](std::string_view line) { return apply(line); });
   if (encodeCheckedOffsets() == text) return true;
   columns_ = {};
   log.warning("checkpoint-damaged", "{} is damaged, and is rebuilt from the checkpoint files", path(kOffsetsFile));
@@ -137,20 +136,23 @@ std::string Catalog::fingerprint() const {
 }
 
 // The last process may not have synced what is read here. So the lines become pending again, and the first write
-// replaces the journal.
-void Catalog::replay(std::string_view journal, Logger& log) {
+// replaces the journal. False: it was damaged, and is gone.
+bool Catalog::replay(std::string_view journal, Logger& log, const SetAside& setAside) {
+  Catalog replayed = *this;
   size_t goodBytes = 0;
   const std::optional<size_t> damage = forEachCheckedLine(journal, [&](std::string_view change) {
     goodBytes = static_cast<size_t>(change.data() - journal.data()) + change.size() + 1 + crcLine({}).size();
-    pending_.append(change) += '\n';
-    return apply(change);
+    replayed.pending_.append(change) += '\n';
+    return replayed.apply(change);
   });
   if (!damage && goodBytes > 0) {  // the first block arrives by a rename, so no crash tears it
     if (goodBytes < journal.size())
       log.warning("stale-file", "{} ends in an incomplete or damaged change at byte {}, which is ignored",
                   path(kCatalogJournalFile), goodBytes);
-    return;
+    *this = std::move(replayed);
+    return true;
   }
+  if (setAside(kCatalogJournalFile, true)) return false;
   refuseDirectory(
       "{} is damaged before byte {}. Remove only this file. Deleted records may then reappear, and a log "
       "whose first segments were deleted counts as damaged; see: mq help recovery",

@@ -18,6 +18,7 @@
 // The catalog belongs to shard 0. Only the functions of a Write run on a pool.
 #pragma once
 #include <array>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -43,9 +44,13 @@ class Catalog {
   // A directory with at least `journalFrom` partitions uses the journal.
   Catalog(std::string directory, size_t journalFrom) : directory_(std::move(directory)), journalFrom_(journalFrom) {}
 
-  // Blocks. Throws a message for the operator if the list, the log starts or the journal are damaged.
+  // Blocks. If the list, the log starts or the journal are damaged, `setAside` may remove that file and return true.
+  // Otherwise this throws a message for the operator.
   // Without `mayHaveJournal` the files are complete. A journal is then left over from an earlier copy, and is deleted.
-  void load(FileSystem& files, Logger& log, bool mayHaveJournal);
+  using SetAside = std::function<bool(std::string_view file, bool holdsStarts)>;
+  void load(
+      FileSystem& files, Logger& log, bool mayHaveJournal,
+      const SetAside& setAside = [](std::string_view, bool) { return false; });
   bool lostList() const { return lostList_; }  // offsets are stored, but the list of their partitions is gone
   // A line with a checksum of the list, the log starts and the recovery points.
   std::string fingerprint() const;
@@ -88,10 +93,10 @@ class Catalog {
  private:
   static TopicPartition keyOf(Column column, const TopicPartition& name, const TopicId& topic);
   void note(size_t kind, const TopicPartition& key, std::string_view value);
-  void loadOffsets(FileSystem& files, Logger& log);
+  void loadOffsets(FileSystem& files, Logger& log, const SetAside& setAside);
   bool loadCheckedOffsets(FileSystem& files, Logger& log);
   std::string encodeCheckedOffsets() const;
-  void replay(std::string_view journal, Logger& log);
+  bool replay(std::string_view journal, Logger& log, const SetAside& setAside);
   bool apply(std::string_view line);
   std::string path(std::string_view name) const { return directory_ + "/" + std::string(name); }
 

@@ -18,6 +18,9 @@ struct DisksOptions {
   Options home;                    // the other disks take these too; memory and descriptors are divided among them
   std::vector<std::string> paths;  // log.dirs, absolute and normal as the home's path is; empty: the home alone
   Duration failureTimeout = 30s;
+  // Whether other nodes have the committed records of all partitions here. A start asks only if it meets damage that
+  // may cost records or log starts, and refuses the directory otherwise. It may block, and any thread calls it.
+  std::function<bool()> hasOtherReplicas = [] { return false; };
 };
 
 struct DisksTuning {

@@ -1,6 +1,12 @@
 #include "storage/identity_file.h"
 
+#include <bit>
+
+#include "runtime/cause.h"
+#include "runtime/shortage.h"
+#include "runtime/tasks.h"
 #include "storage/catalog.h"
+#include "storage/journal/format.h"
 #include "storage/text_lines.h"
 
 namespace mq::storage {
@@ -30,10 +36,14 @@ std::string encodeIdentity(const DirectoryIdentity& identity) {
                      values);
 }
 
-}  // namespace
+[[noreturn]] void throwDamaged(const std::string& message) {
+  throw withCause(kj::Exception(kj::Exception::Type::FAILED, __FILE__, __LINE__, kj::str(message.c_str())),
+                  Cause::damaged);
+}
 
-DirectoryIdentity IdentityFile::read() const {
-  const std::string content = files_.readFile(path(), 64_KiB);
+DirectoryIdentity readIdentity(FileSystem& files, const std::string& path) {
+  if (!files.exists(path)) throwDamaged(path + " is missing");
+  const std::string content = files.readFile(path, 64_KiB);
   std::optional<int64_t> format, logFormat, node, crc;
   DiskRole role = DiskRole::only;
   std::optional<Uuid> cluster = Uuid(), journal = Uuid(), directory;
@@ -52,13 +62,12 @@ DirectoryIdentity IdentityFile::read() const {
   }
   if (format && *format > kDisksFormat) {
     refuseDirectory(
-        "{} has format {}, written by a newer mq. This version supports formats up to {}. Nothing was changed", path(),
+        "{} has format {}, written by a newer mq. This version supports formats up to {}. Nothing was changed", path,
         *format, kDisksFormat);
   }
   if (format == kDisksFormat) format = role == DiskRole::only ? std::nullopt : logFormat;
-  if (!format || *format < kPlainFormat || !cluster || !node || !directory || !journal) {
-    refuseDirectory("{} is damaged", path());
-  }
+  if (!format || *format < kPlainFormat || !cluster || !node || !directory || !journal)
+    throwDamaged(path + " is damaged");
   const DirectoryIdentity found{.format = *format,
                                 .clusterId = *cluster,
                                 .node = static_cast<int32_t>(*node),
@@ -66,11 +75,47 @@ DirectoryIdentity IdentityFile::read() const {
                                 .journalId = *format == kJournalFormat ? *journal : Uuid(),
                                 .role = role};
   if (crc && *crc != crc32c(asBytes(encodeValues(found))))
-    refuseDirectory(
-        "{} is damaged: its values do not match its line crc. Copy the ids from a backup of this file, and remove that "
-        "line",
-        path());
+    throwDamaged(path +
+                 " is damaged: its values do not match its line crc. Copy the ids from a backup of this file, and "
+                 "remove that line");
   return found;
+}
+
+// nullopt: the copy is damaged. An older release leaves the copy as it is, so one that denies a journal is not
+// believed.
+std::optional<DirectoryIdentity> readCopy(FileSystem& files, const std::string& path,
+                                          const std::string& directory) try {
+  const DirectoryIdentity copy = readIdentity(files, path);
+  const bool deniesJournal =
+      (copy.journalId.isZero() &&
+       files.exists(fmt::format("{}/{}/{}", directory, kJournalDirectory, kJournalHeadFile))) ||
+      (!copy.mayHaveJournals() && files.exists(fmt::format("{}/{}", directory, kCatalogJournalFile)));
+  return deniesJournal ? std::nullopt : std::optional(copy);
+} catch (const kj::Exception& reason) {
+  if (isShortage(reason)) throw;
+  return std::nullopt;
+}
+
+// A flipped bit can make the format a newer one. A newer release would have changed the checksum too.
+bool differsByOneBit(std::string_view one, std::string_view other) {
+  if (one.size() != other.size()) return false;
+  int bits = 0;
+  for (size_t at = 0; at < one.size(); ++at) bits += std::popcount(static_cast<uint8_t>(one[at] ^ other[at]));
+  return bits == 1;
+}
+
+}  // namespace
+
+IdentityFile::Found IdentityFile::readEither() const {
+  try {
+    return {readIdentity(files_, path()), std::nullopt};
+  } catch (const kj::Exception& reason) {
+    const std::optional<DirectoryIdentity> copy = readCopy(files_, copyPath(), directory_);
+    if (!copy) throw;
+    if (causeOf(reason) != Cause::damaged && !differsByOneBit(files_.readFile(path(), 64_KiB), encodeIdentity(*copy)))
+      throw;
+    return {*copy, describe(reason)};
+  }
 }
 
 std::unique_ptr<FileLock> IdentityFile::lockDirectory() const {
@@ -81,7 +126,32 @@ std::unique_ptr<FileLock> IdentityFile::lockDirectory() const {
   refuseDirectory("{} is in use by another process", directory_);
 }
 
-void IdentityFile::create(const DirectoryIdentity& identity) { files_.replaceFile(path(), encodeIdentity(identity)); }
+void IdentityFile::create(const DirectoryIdentity& identity) {
+  files_.replaceFile(path(), encodeIdentity(identity));
+  writeCopy(encodeIdentity(identity));
+}
+
+// A full disk does without the copy.
+void IdentityFile::writeCopy(const std::string& text) {
+  try {
+    files_.replaceFile(copyPath(), text);
+  } catch (const kj::Exception& reason) {
+    if (!isNoSpace(reason)) throw;
+    if (files_.exists(copyPath())) files_.remove(copyPath());
+  }
+}
+
+std::optional<std::string> IdentityFile::repair() {
+  const std::scoped_lock lock(mutex_);
+  const Found found = readEither();
+  const std::string text = encodeIdentity(found.identity);
+  if (found.damage) {
+    files_.replaceFile(path(), text);
+  } else if (const auto copy = readCopy(files_, copyPath(), directory_); !copy || encodeIdentity(*copy) != text) {
+    writeCopy(text);
+  }
+  return found.damage;
+}
 
 void IdentityFile::change(const std::function<void(DirectoryIdentity&)>& how) {
   const std::scoped_lock lock(mutex_);

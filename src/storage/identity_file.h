@@ -5,7 +5,8 @@
 //   data
 //   format=3   one of several disks: `disk.role` says which, and `log.format` is one of the above
 //
-// A release that knows neither journal refuses format 2. All functions block, and any thread may call them.
+// A release that knows neither journal refuses format 2. `mq-directory.copy` is written after each change, and is read
+// only if the file is missing or damaged. All functions block, and any thread may call them.
 #pragma once
 #include <functional>
 #include <memory>
@@ -37,14 +38,15 @@ class IdentityFile {
  public:
   IdentityFile(FileSystem& files, std::string directory) : files_(files), directory_(std::move(directory)) {}
 
-  bool exists() const { return files_.exists(path()); }
-  // Throws a message for the operator if the file is damaged or has a newer format.
-  DirectoryIdentity read() const;
+  bool exists() const { return files_.exists(path()) || files_.exists(copyPath()); }
+  // Throws a message for the operator if the file and its copy are damaged, or for a newer format.
+  DirectoryIdentity read() const { return readEither().identity; }
   // Takes the directory's lock. Throws a message for the operator if another process has it.
   std::unique_ptr<FileLock> lockDirectory() const;
 
   // Each change is durable when the call returns.
   void create(const DirectoryIdentity& identity);
+  std::optional<std::string> repair();  // the file or its copy; returns what was wrong with the file
   void setCluster(const Uuid& cluster);
   void setRole(DiskRole role);
   void beginCatalogJournal();
@@ -53,6 +55,13 @@ class IdentityFile {
   void endJournals();
 
  private:
+  struct Found {
+    DirectoryIdentity identity;
+    std::optional<std::string> damage;  // of the file, so this is from the copy
+  };
+  Found readEither() const;
+  void writeCopy(const std::string& text);
+  std::string copyPath() const { return path() + ".copy"; }
   std::string path() const { return directory_ + "/" + std::string(kIdentityFile); }
   void change(const std::function<void(DirectoryIdentity&)>& how);
 

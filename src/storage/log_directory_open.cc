@@ -1,6 +1,8 @@
 // LogDirectory: the start. It claims the directory, reads its lists and looks at its entries.
 #include <algorithm>
 
+#include "runtime/cause.h"
+#include "runtime/stored_file.h"
 #include "storage/directory_files.h"
 #include "storage/file_names.h"
 #include "storage/log_directory_state.h"
@@ -13,10 +15,16 @@ namespace {
 
 constexpr std::string_view kKafkaFiles[] = {"meta.properties", ".kafka_cleanshutdown", "cleaner-offset-checkpoint"};
 
-// False for a reserve file of zeros, which takes no space on a file system that compresses.
-bool isIncompressible(FileSystem& files, const std::string& path) {
+// False for a reserve file of zeros, which takes no space on a file system that compresses, and for an unreadable one.
+bool isIncompressible(FileSystem& files, Logger& log, const std::string& path) {
   uint8_t start[16] = {};
-  files.open(path, OpenMode::read)->read(0, start);
+  try {
+    files.open(path, OpenMode::read)->read(0, start);
+  } catch (const kj::Exception& reason) {
+    if (causeOf(reason) != Cause::damaged) throw;
+    log.error("checkpoint-damaged", "{}", describe(reason));
+    return false;
+  }
   return std::ranges::any_of(start, [](uint8_t byte) { return byte != 0; });
 }
 
@@ -73,9 +81,9 @@ void checkOwner(const std::string& directory, const DirectoryIdentity& found, co
     refuseDirectory("{} belongs to cluster {}, not to cluster {}", directory, found.clusterId, *owner.clusterId);
 }
 
-void LogDirectory::State::load() {
-  readLists();
-  openJournal();
+void LogDirectory::State::load(const std::function<bool()>& hasOtherReplicas) {
+  readLists(hasOtherReplicas);
+  openJournal(hasOtherReplicas);
   survey();
 }
 
@@ -106,6 +114,8 @@ void LogDirectory::State::claim(const DirectoryOwner& owner, DiskRole roleIfNew)
                               .role = roleIfNew};
     identity->create(*found);
   }
+  if (const std::optional<std::string> damage = identity->repair())
+    shard.log().error("checkpoint-damaged", "{}; it was restored from its copy", *damage);
   clusterId = found->clusterId;
   directoryId = found->directoryId;
 }
@@ -118,11 +128,11 @@ void LogDirectory::State::adopt(const Uuid& cluster) {
   clusterId = cluster;
 }
 
-void LogDirectory::State::readLists() {
+void LogDirectory::State::readLists(const std::function<bool()>& hasOtherReplicas) {
   FileSystem& files = shard.files();
   space = files.space(options.path);
   reserved = files.exists(path(kReserveFile));
-  if (reserved && !isIncompressible(files, path(kReserveFile))) {  // watchSpace() writes a new one
+  if (reserved && !isIncompressible(files, shard.log(), path(kReserveFile))) {  // watchSpace() writes a new one
     files.remove(path(kReserveFile));
     reserved = false;
     space = files.space(options.path);
@@ -133,11 +143,18 @@ void LogDirectory::State::readLists() {
     halveReserveFile(files, path(kReserveFile));
     reserved = false;
   }
-  catalog.load(files, shard.log(), identity->read().mayHaveJournals());
-  wasStopped = files.exists(path(kCleanFile));
-  altered = catalog.lostList();
+  // The directories tell what the list did, but only other replicas know the log starts.
+  catalog.load(files, shard.log(), identity->read().mayHaveJournals(), [&](std::string_view name, bool holdsStarts) {
+    if (holdsStarts && !hasOtherReplicas()) return false;
+    shard.log().error("checkpoint-damaged", "{} is damaged: moved to {}", path(name),
+                      moveToQuarantine(files, options.path, name));
+    return altered = true;
+  });
+  const std::optional<std::string> cleanStop = readStoredFile(files, shard.log(), path(kCleanFile));
+  wasStopped = cleanStop.has_value();
+  altered |= catalog.lostList();
   if (wasStopped) {
-    const std::string stop = files.readFile(path(kCleanFile), 64_KiB);
+    const std::string& stop = *cleanStop;
     const std::string expected = std::string(kCleanVersion) + catalog.fingerprint();
     // A file of another length is itself damaged.
     if (!altered && stop != expected && stop.size() == expected.size() && stop.starts_with(kCleanVersion) &&

@@ -61,10 +61,10 @@ struct LogDirectory::State {
 
   // --- opening; blocking
   void claim(const DirectoryOwner& owner, DiskRole roleIfNew = DiskRole::only);
-  void load();  // the three steps after adopt()
+  void load(const std::function<bool()>& hasOtherReplicas);  // the three steps after adopt()
   void adopt(const Uuid& cluster);
-  void readLists();
-  void openJournal();
+  void readLists(const std::function<bool()>& hasOtherReplicas);
+  void openJournal(const std::function<bool()>& hasOtherReplicas);
   void survey();
   void startTasks();
 

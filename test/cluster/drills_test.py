@@ -190,10 +190,12 @@ def test_a_damaged_list_or_checkpoint_is_removed():
             if name == "partitions.journal":  # after a clean stop it is a leftover, whatever it says
                 line = b"1 t 0 40\n"
                 (node.data / name).write_bytes(line + b"crc %08x\n" % records.crc32c(line))
-            else:
+            elif name != "partitions":  # which the start rebuilds
                 assert re.search(f"{name}.*Remove only this file", refusal(node))
                 (node.data / name).unlink()
             assert_has(node.start(), 50)
+        assert (node.data / "quarantine" / "partitions").read_text().startswith("damaged")
+        assert node.mq("cluster", "health").returncode == 0
 
 
 def test_a_damaged_last_replica_is_trimmed():

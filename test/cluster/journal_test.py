@@ -12,7 +12,9 @@ import crash
 from support.journal import SEGMENT, crash_with_records_only_in_the_journal, defer_records, is_in_memory, metric, need_a_disk, send
 from support.moved_clock import MovedClock
 from support.node import Node, free_port
+from support.quorum import Quorum
 from support.records import Client, batch, produce, produced
+from support.traffic import place
 from support.wire import eventually
 
 
@@ -156,6 +158,25 @@ def test_a_damaged_journal_stops_the_start_until_the_loss_is_accepted():
         assert (node.data / "quarantine" / "journal" / "head").exists()
         node.start()
         assert node.mq("consume", "t", "-e").stdout.split() == ["synced", "a"]
+
+
+def test_other_replicas_make_up_for_a_damaged_journal_only_if_every_partition_has_them():
+    need_a_disk()
+    with Quorum(3) as cluster:
+        node = cluster[1]
+        place(node, "t", [1, 2, 3])
+        for topic in "t", "sole":
+            node.mq("produce", "t", input=f"before-{topic}\n")
+            node.kill()
+            (node.data / "journal" / "head").write_text("damaged")
+            if topic == "t":
+                cluster.start().wait_in_sync("t")
+                assert (node.data / "quarantine" / "journal").exists()
+                place(node, "sole", [1])
+                node.mq("produce", "sole", input="only here\n")
+        assert node.spawn().process.wait(60) == 1
+        assert "none has all of sole-0" in node.log() and "mq log replay --accept-loss" in node.log(), node.log()
+        assert eventually(lambda: cluster[2].mq("consume", "t", "-e", check=False).stdout.split() == ["before-t", "before-sole"], 60)
 
 
 def rings_of(node):

@@ -76,7 +76,7 @@ int runClusterRecover(const Arguments& arguments) {
     const auto log =
         controller::RaftLog::load(*files, *logger, {.directory = directory, .node = node, .mustExist = true});
     const int64_t seenTerm =
-        controller::readMetadataPosition(*files, data).value_or(controller::MetadataPosition()).term;
+        controller::readMetadataPosition(*files, *logger, data).value_or(controller::MetadataPosition()).term;
     Prng random(std::random_device{}());
     const controller::QuorumRecovery recovery = controller::planQuorumRecovery(*log, seenTerm, random);
     printRecovery(recovery, node);

@@ -414,9 +414,11 @@ std::vector<Command> logCommands() {
            "After a crash, acknowledged records may be only in the journal. A node replays it when it starts. Run this "
            "command instead before you copy partition directories or read them with Kafka's tools. "
            "The node must be stopped. The command changes nothing if there is no journal.\n\n"
-           "If the journal is damaged, the node and this command refuse it. --accept-loss then keeps the records that "
-           "continue each log without a gap, and moves the journal to quarantine/. In a cluster, the node then copies "
-           "the missing records from other replicas. Partitions without another replica lose them.",
+           "This command refuses a damaged journal, and so does a node that has the only in-sync replica of a "
+           "partition. "
+           "--accept-loss keeps the records that continue each log without a gap, and moves the journal to "
+           "quarantine/. The node then copies the missing records from other replicas. Partitions without another "
+           "replica lose them.",
        .positionals = {{.name = "DIR", .help = "a data directory"}},
        .flags = {{.name = "accept-loss",
                   .help = "continue with a damaged journal, and lose the records in its damaged part"}},

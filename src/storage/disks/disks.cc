@@ -48,7 +48,7 @@ Disks::State::State(Shard& shard0, DisksOptions given, DirectoryOwner ownedBy)
   DiskParts& first = addDisk(options.home.path);
   if (isSeveral) return;
   home().claim(owner);
-  home().load();
+  home().load(options.hasOtherReplicas);
   home().startTasks();
   first.id = home().directoryId;
   first.isLoaded = isOpen = true;

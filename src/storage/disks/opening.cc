@@ -1,6 +1,7 @@
 // Disks: what a start finds at the paths of log.dirs, and the disk that replaces a forgotten one.
 #include <algorithm>
 
+#include "runtime/stored_file.h"
 #include "storage/disk_probe.h"
 #include "storage/disks/state.h"
 #include "storage/text_lines.h"
@@ -11,7 +12,6 @@ namespace {
 // On each disk: a random id of the last run that used it, and where the home was then, in words of one length.
 constexpr std::string_view kStampFile = "last-run";
 constexpr std::string_view kHomeAtMount = " at-mount\n", kHomeInMount = " in-mount\n", kHomeInRoot = " no-mount\n";
-constexpr size_t kDisksFileBytesMax = 1_GiB;
 
 struct FoundAtPath {
   std::optional<std::string> error;  // it cannot be read
@@ -34,7 +34,7 @@ std::string_view placeOfHome(FileSystem& files, std::string path) {
   return path.contains('/') && files.mountOf(path).device != files.mountOf("/").device ? kHomeInMount : kHomeInRoot;
 }
 
-FoundAtPath inspectPath(FileSystem& files, const Options& options) {
+FoundAtPath inspectPath(FileSystem& files, Logger& log, const Options& options) {
   FoundAtPath found;
   found.exists = files.exists(options.path);
   if (!found.exists) return found;
@@ -44,13 +44,14 @@ FoundAtPath inspectPath(FileSystem& files, const Options& options) {
   } else {
     found.foreign = findForeignFile(files, options);
   }
-  const std::string stamp = fmt::format("{}/{}", options.path, kStampFile);
-  if (files.exists(stamp)) found.stamp = files.readFile(stamp, 64_KiB);
+  found.stamp = readStoredFile(files, log, fmt::format("{}/{}", options.path, kStampFile)).value_or("");
   return found;
 }
 
 kj::Promise<FoundAtPath> inspectDisk(DiskParts& disk) {
-  auto job = [&files = *disk.files, options = disk.directory->options] { return inspectPath(files, options); };
+  auto job = [&files = *disk.files, &log = disk.shard->log(), options = disk.directory->options] {
+    return inspectPath(files, log, options);
+  };
   return disk.directory->failureSignal.unlessRaised(disk.shard->run(Pool::background, std::move(job)))
       .catch_([](kj::Exception&& reason) { return FoundAtPath{.error = describe(reason)}; });
 }
@@ -86,22 +87,20 @@ class Opening {
   }
 
  private:
+  // A damaged table counts as missing, so the start rebuilds it.
   std::string tableText() const {
     const std::string path = state_.home().path(kDisksFile);
-    return home_.files->exists(path) ? home_.files->readFile(path, kDisksFileBytesMax) : "";
+    const std::optional<std::string> text = readStoredFile(*home_.files, state_.shard.log(), path);
+    if (!text) return "";
+    const Result<DiskTable> table = DiskTable::decode(*text);
+    if (!table && !state_.home().lock)
+      state_.shard.log().error("checkpoint-damaged", "{}, the list of disks: {}", path, table.failure().message);
+    return table ? *text : "";
   }
 
   void readTable() {
     text_ = tableText();
-    if (!home_.files->exists(state_.home().path(kDisksFile))) return;
-    Result<DiskTable> table = DiskTable::decode(text_);
-    if (!table) {
-      refuseDirectory(
-          "{}, the list of disks: {}. Make sure that every disk is mounted, then remove only this file; the next start "
-          "rebuilds it",
-          state_.home().path(kDisksFile), table.failure().message);
-    }
-    state_.table = std::move(*table);
+    if (!text_.empty()) state_.table = *DiskTable::decode(text_);
   }
 
   Co<void> inspect() {
@@ -235,7 +234,8 @@ class Opening {
     const bool mayLackDisk = found_.size() == 1 || std::ranges::any_of(found_, &FoundAtPath::isEmpty);
     if (text_.empty() && hadSeveral && mayLackDisk)
       refuseDirectory(
-          "{} is one of several disks, and its file {} is missing. Mount all its disks, and name only them in log.dirs",
+          "{} is one of several disks, and its file {} is missing or damaged. Mount all its disks, and name only them "
+          "in log.dirs",
           home_.path(), kDisksFile);
     state_.home().claim(owner_);
     if (tableText() != text_) refuseDirectory("{} was in use by another process; try again", home_.path());
@@ -312,9 +312,9 @@ Co<void> Disks::State::load(DiskParts& disk) {
   LogDirectory::State& directory = *disk.directory;
   DirectoryOwner ofHome{.clusterId = std::nullopt, .node = owner.node, .joins = true};
   if (!home().clusterId.isZero()) ofHome.clusterId = home().clusterId;
-  auto job = [&directory, ofHome, isHome = disk.index == kHomeDisk] {
+  auto job = [&directory, ofHome, hasOtherReplicas = options.hasOtherReplicas, isHome = disk.index == kHomeDisk] {
     if (!isHome) directory.claim(ofHome, DiskRole::other);
-    directory.load();
+    directory.load(hasOtherReplicas);
     if (!isHome) probeDirectory(directory.shard.files(), directory.options.path);  // a hang must not meet an event loop
     return directory.shard.files().mountOf(directory.options.path);
   };

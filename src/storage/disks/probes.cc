@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "runtime/disk_scheduler.h"
+#include "runtime/stored_file.h"
 #include "storage/disk_probe.h"
 #include "storage/disks/state.h"
 #include "storage/text_lines.h"
@@ -18,8 +19,8 @@ struct ReturnStops {
   static constexpr std::string_view kFile = "disk-returns";
   static constexpr int64_t kFree = 2, kDoublingsMax = 8, kFirstPauseMs = 60'000, kForgottenAfterMs = 86'400'000;
 
-  static ReturnStops read(FileSystem& files, const std::string& path, WallMs now) {
-    const std::string text = files.exists(path) ? files.readFile(path, 64_KiB) : "";
+  static ReturnStops read(FileSystem& files, Logger& log, const std::string& path, WallMs now) {
+    const std::string text = readStoredFile(files, log, path).value_or("");
     std::string_view rest = text;
     const std::optional<int64_t> count = parseNumber(takeWord(rest), INT32_MAX);
     const std::optional<int64_t> last = parseNumber(takeWord(rest), INT64_MAX);
@@ -73,9 +74,10 @@ Co<void> Disks::State::awaitReturn(DiskParts& hung) {
   std::optional<std::string> error;
   FileSystem& homeFiles = home().shard.files();
   const std::string stopsPath = home().path(ReturnStops::kFile);
-  const ReturnStops stops = co_await home().runRetrying(Pool::read, [&homeFiles, stopsPath, now = shard.wallNow()] {
-    return ReturnStops::read(homeFiles, stopsPath, now);
-  });
+  const ReturnStops stops =
+      co_await home().runRetrying(Pool::read, [&homeFiles, &log = shard.log(), stopsPath, now = shard.wallNow()] {
+        return ReturnStops::read(homeFiles, log, stopsPath, now);
+      });
   // A start would also try a disk that has failed, and only an operator may decide that.
   auto mayStop = [&] {
     return stops.allowsNext(shard.wallNow()) && std::ranges::none_of(disks, [](const auto& disk) {

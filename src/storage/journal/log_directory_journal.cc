@@ -19,9 +19,18 @@ constexpr uint64_t kJournalDiskShare = 20;  // the journal takes at most this fr
 
 }  // namespace
 
-void LogDirectory::State::openJournal() {
+void LogDirectory::State::openJournal(const std::function<bool()>& hasOtherReplicas) {
   FileSystem& files = shard.files();
-  const Replayed replayed = replayJournal(files, shard.log(), *identity, catalog, options.path, JournalDamage::refuse);
+  const Replayed replayed = replayJournal(files, shard.log(), *identity, catalog, options.path, [&] {
+    return hasOtherReplicas() ? JournalDamage::acceptLoss : JournalDamage::refuse;
+  });
+  if (replayed.damage) {
+    shard.log().error("checkpoint-damaged",
+                      "the journal is damaged: {}. It was moved to {}, and the other replicas supply what it has lost",
+                      *replayed.damage, path(kQuarantineDirectory));
+    altered = true;
+    clean = false;
+  }
   replayedBytes = replayed.bytes;
   replayedTails = replayed.tails;
   if (replayed.bytes > 0) {

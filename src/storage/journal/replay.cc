@@ -205,7 +205,7 @@ Replayed writeSegments(FileSystem& files, Logger& log, const Catalog& catalog, c
 }  // namespace
 
 Replayed replayJournal(FileSystem& files, Logger& log, IdentityFile& identity, const Catalog& catalog,
-                       const std::string& directory, JournalDamage onDamage) {
+                       const std::string& directory, const std::function<JournalDamage()>& onDamage) {
   const Uuid id = identity.read().journalId;
   if (files.isLink(journalPath(directory))) {
     refuseDirectory("{} is a symbolic link, but the journal must lie in the data directory. {}", journalPath(directory),
@@ -216,10 +216,10 @@ Replayed replayJournal(FileSystem& files, Logger& log, IdentityFile& identity, c
     return {};
   }
   ScannedJournal journal = scanJournal(files, journalPath(directory), id);
-  if (journal.damage && onDamage == JournalDamage::refuse) {
+  if (journal.damage && onDamage() == JournalDamage::refuse) {
     refuseDirectory(
         "the journal is damaged: {}. It may hold acknowledged records. Nothing was changed. To continue "
-        "without those records, or to copy them from other replicas: mq log replay --accept-loss {}",
+        "without those that no other replica has: mq log replay --accept-loss {}",
         *journal.damage, directory);
   }
   Replayed replayed = writeSegments(files, log, catalog, directory, journal);
@@ -254,7 +254,7 @@ Replayed replayDirectory(FileSystem& files, Logger& log, const std::string& dire
   const std::unique_ptr<FileLock> lock = identity.lockDirectory();
   Catalog catalog(directory, SIZE_MAX);
   catalog.load(files, log, identity.read().mayHaveJournals());
-  Replayed replayed = replayJournal(files, log, identity, catalog, directory, onDamage);
+  Replayed replayed = replayJournal(files, log, identity, catalog, directory, [onDamage] { return onDamage; });
   const Catalog::Write write = catalog.beginWrite(true);
   if (write.journalAt) {
     write.append(files);

@@ -3,6 +3,7 @@
 //
 // Every function blocks, and throws one line for the operator if it cannot do its work.
 #pragma once
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -29,7 +30,7 @@ struct Replayed {
 
 // The caller holds the directory's lock. Does nothing if there is no journal.
 Replayed replayJournal(FileSystem& files, Logger& log, IdentityFile& identity, const Catalog& catalog,
-                       const std::string& directory, JournalDamage onDamage);
+                       const std::string& directory, const std::function<JournalDamage()>& onDamage);
 
 // Makes the journal void and deletes it. The segments must hold all of its entries, synced.
 void removeJournal(FileSystem& files, IdentityFile& identity, const std::string& directory);

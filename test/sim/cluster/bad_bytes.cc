@@ -18,29 +18,37 @@
 namespace mq::sim {
 namespace {
 
-// Node 1 is the controller and the coordinator, and node 2 has the faults. Each episode has a topic of its own.
+// Node 1 is a voter and the coordinator, and node 2 has the faults. Each episode has a topic of its own.
 class BadBytesRun {
  public:
   explicit BadBytesRun(const RunOptions& options) : world({.seed = options.seed}), random_(~options.seed) {
     if (options.trace) world.trace().setSink(options.trace);
-    const bool scrubs = random_.chance(1, 2), hasJournal = random_.chance(1, 2);
+    const bool scrubs = random_.chance(1, 2);
+    hasJournal_ = random_.chance(1, 2);
+    voters_ = random_.chance(1, 2) ? 3 : 1;
+    std::vector<std::string> controllers;
+    for (uint32_t id = 1; id <= voters_; ++id)
+      controllers.push_back(fmt::format("{}@{}:9093", id, SimNetwork::hostName(id)));
     for (uint32_t id = 1; id <= 4; ++id) {
       Broker& broker = *fleet_.brokers.emplace_back(std::make_unique<Broker>(Broker{.node = world.addNode()}));
-      const metadata::Configs settings = {{"node.id", std::to_string(id)},
-                                          {"roles", id == 1 ? "broker,controller" : "broker"},
-                                          {"controllers", fmt::format("1@{}:9093", SimNetwork::hostName(1))},
-                                          {"listeners", broker.node.host() + ":9092"},
-                                          {"auto.leader.rebalance.enable", "false"},
-                                          {"log.scrub.bytes.per.second", scrubs ? "4000000" : "0"},
-                                          {"log.retention.check.interval.ms", "2000"},
-                                          {"log.cleaner.backoff.ms", "2000"},
-                                          {"log.cleaner.dedupe.buffer.size", "1048576"},
-                                          {"log.journal.bytes", hasJournal ? "65536" : "0"},
-                                          {"disk.reserve.bytes", "0"}};
+      const metadata::Configs settings = {
+          {"node.id", std::to_string(id)},
+          {"roles", id <= voters_ ? "broker,controller" : "broker"},
+          {"controllers", fmt::to_string(fmt::join(controllers, ","))},
+          {"metadata.log.max.record.bytes.between.snapshots", scrubs ? "4096" : "1000000"},
+          {"listeners", broker.node.host() + ":9092"},
+          {"auto.leader.rebalance.enable", "false"},
+          {"log.scrub.bytes.per.second", scrubs ? "4000000" : "0"},
+          {"log.retention.check.interval.ms", "2000"},
+          {"log.cleaner.backoff.ms", "2000"},
+          {"log.cleaner.dedupe.buffer.size", "1048576"},
+          {"log.journal.bytes", hasJournal_ ? "65536" : "0"},
+          {"disk.reserve.bytes", "0"}};
       for (const auto& [name, value] : settings) broker.input.flags.push_back({name, value, "sim"});
     }
     world.watchLog([this](uint32_t node, std::string_view event, std::string_view text) {
-      for (const std::string_view mark : {"batch-mended", "replica-refilled", "index-mended", "truncated"})
+      for (const std::string_view mark :
+           {"batch-mended", "replica-refilled", "index-mended", "truncated", "checkpoint-damaged"})
         if (event == mark) ++marks[std::string(mark)];
       if (node != kFaulty && (event == "batch-damaged" || event == "committed-records-lost" || event == "log-damaged"))
         complaint_ = fmt::format("node {}: {}", node, text);
@@ -166,6 +174,7 @@ class BadBytesRun {
   // Half of the positions in a segment lie in a header, and many in the last one. A base offset that moves within a gap
   // of compaction cannot be detected.
   uint64_t anyPosition(const std::string& path, const std::string& bytes, bool isOneBit) {
+    if (hitsNode_) return random_.below(std::min(bytes.find_last_not_of('\0'), bytes.size() - 1) + 1);
     if (!path.ends_with(".log") || !isOneBit) return random_.below(bytes.size());
     std::vector<std::pair<uint64_t, uint64_t>> batches;
     for (uint64_t at = 0; at < bytes.size(); at += batches.back().second) {
@@ -181,12 +190,24 @@ class BadBytesRun {
 
   std::vector<std::string> filesBelow(FileSystem& files, const std::string& directory) {
     std::vector<std::string> paths;
+    if (!files.exists(directory)) return paths;
     for (const DirectoryEntry& entry : files.list(directory))
       if (!entry.isDirectory && entry.size > 0) paths.push_back(directory + "/" + entry.name);
     return paths;
   }
 
+  std::string lastSegment(FileSystem& files) {
+    std::vector<std::string> paths = filesBelow(files, fmt::format("/data/{}-0", topic()));
+    std::erase_if(paths, [](const std::string& path) { return !path.ends_with(".log"); });
+    return paths.back();
+  }
+
   std::string anyFile(FileSystem& files) {
+    if (hitsNode_) {
+      const char* const kDirectories[] = {"/data", "/data", "/data/metadata", "/data/journal"};
+      const std::vector<std::string> paths = filesBelow(files, kDirectories[random_.below(std::size(kDirectories))]);
+      return paths.empty() ? "" : paths[random_.below(paths.size())];
+    }
     std::vector<std::string> paths = filesBelow(files, fmt::format("/data/{}-0", topic()));
     // Few partitions have a transaction index with entries, and it is one file among many.
     const bool hasAborts = std::ranges::any_of(paths, [](const auto& path) { return path.ends_with(".txnindex"); });
@@ -196,8 +217,9 @@ class BadBytesRun {
     return random_.chance(1, 3) ? paths.back() : paths[random_.below(paths.size())];
   }
 
-  // A disk changes only what has reached it, and that shows once the pages have left the cache.
-  void damage() {
+  // A disk changes only what has reached it, and that shows once the pages have left the cache. The last page
+  // of a segment stays there while a node appends to it.
+  void damage(bool isAppending = false) {
     const auto files = disk().mount(std::make_shared<bool>(false), 0);
     const std::string path = anyFile(*files);
     if (path.empty()) return;
@@ -205,9 +227,13 @@ class BadBytesRun {
     file->sync();
     const std::string bytes = files->readFile(path, 1_GiB);
     const uint64_t kind = random_.below(10), position = anyPosition(path, bytes, kind >= 4);
+    if (isAppending && !hitsNode_ && kind >= 2 && path.ends_with(".log") && path == lastSegment(*files) &&
+        (kind == 2 || position / SimDisk::kPageBytes == (bytes.size() - 1) / SimDisk::kPageBytes))
+      return;
     const char* const kNames[] = {"file-lost", "reads-fail", "end-lost", "zeros", "bit-flipped"};
     const char* name = kNames[std::min<uint64_t>(kind, 4)];
     ++marks[name];
+    marks["node-file"] += hitsNode_;
     world.tell("{}: {} at byte {} of {}", path, name, position, bytes.size());
     if (kind == 0) {
       files->remove(path);
@@ -251,17 +277,46 @@ class BadBytesRun {
     }
   }
 
+  // Most files of the node are read only by a start.
+  Co<void> restart() {
+    if (random_.chance(1, 3))
+      co_await fleet_.stop(faulty());
+    else
+      fleet_.takeDown(faulty(), random_.chance(1, 2));
+    co_await fleet_.ensureServing();
+  }
+
+  Co<void> strikeDuringWrites(bool crashes) {
+    ++marks["during-writes"];
+    auto writing = kj::Promise<void>(writer_->churn(random_.between(5, 30))).eagerlyEvaluate(nullptr);
+    co_await world.sleep(std::chrono::microseconds(random_.below(100'000)));
+    if (crashes) fleet_.takeDown(faulty(), random_.chance(1, 2));
+    damage(!crashes);
+    if (hitsNode_ && !crashes) {
+      co_await fleet_.sleepMs(0, 100);
+      co_await restart();
+    }
+    co_await fleet_.ensureServing();
+    co_await writing;
+  }
+
   Co<void> strike(const Records& before) {
-    const uint64_t moment = random_.below(5);
-    // A node believes its recent bytes unless a fetch is the first to find them evicted.
+    const uint64_t moment = random_.below(7);
+    hitsNode_ = random_.chance(1, 3);
+    if (moment >= 5) co_return co_await strikeDuringWrites(moment == 6);
+    // A node believes its recent bytes unless it finds them evicted, in a fetch or before it appends to an idle log.
     if (moment <= 1) {
       ++marks[moment == 0 ? "recent-bytes" : "old-bytes"];
       if (moment == 0)
         co_await electFaulty();
       else
         co_await world.sleep(storage::CheckedBytes::kBelievedFor);
+      const bool appendsFirst = moment == 0 && !hasJournal_ && random_.chance(1, 2);
+      if (appendsFirst) co_await world.sleep(2s);
       damage();
+      if (appendsFirst) co_await writer_->pad(1);
       if (moment == 0) co_await check(before);
+      if (hitsNode_) co_await restart();
       co_return;
     }
     if (moment == 2) {
@@ -275,7 +330,7 @@ class BadBytesRun {
       while (leads()) co_await world.sleep(100ms);
       co_await writer_->pad(random_.between(1, 5));
     }
-    if (random_.chance(1, 4)) {
+    if (voters_ == 1 && random_.chance(1, 4)) {
       ++marks["second-start"];
       for (const uint32_t other : {3U, 4U}) world.network().cut(kFaulty, other);
       co_await fleet_.ensureServing();
@@ -335,7 +390,9 @@ class BadBytesRun {
   ClusterClient* client_ = nullptr;
   KeyedWriter* writer_ = nullptr;
   TwinTables* reader_ = nullptr;
-  bool isCompacted_ = true;
+  uint32_t voters_ = 1;
+  bool hasJournal_ = false, isCompacted_ = true;
+  bool hitsNode_ = false;  // a file outside the partition's directory
   std::string complaint_;
 };
 

@@ -1,6 +1,6 @@
-// Runs in which one of three replicas gets one fault in one of the partition's files: a flipped bit, zeros, a lost end,
-// a lost file or failing reads. The fault comes while the node runs, after a stop, a kill or a power cut, and also
-// behind records that were never committed. No operator helps.
+// Runs in which one of three replicas gets one fault in any file of its partition or its node: a flipped bit, zeros, a
+// lost end, a lost file or failing reads. The fault comes while the node is idle or writes, after a stop, a kill or a
+// power cut, and also behind records that were never committed. No operator helps.
 //
 //   right-records   a consumer gets each record as before the fault: its offset, its epoch, and whether it is aborted
 //   all-records     it gets all committed records

@@ -214,7 +214,7 @@ class RecoveryRun {
     const auto files = mountDiskOf(broker);
     const auto log = controller::RaftLog::load(
         *files, shard_->log(), {.directory = kMetadataDirectory, .node = broker.id(), .mustExist = true});
-    const auto seen = controller::readMetadataPosition(*files, "/data");
+    const auto seen = controller::readMetadataPosition(*files, shard_->log(), "/data");
     controller::applyQuorumRecovery(*log, controller::planQuorumRecovery(*log, seen ? seen->term : 0, random_));
   }
 

@@ -90,9 +90,25 @@ TEST_CASE("LogDirectory: a directory of Kafka, of strangers, of another node or 
   CHECK(refusal(temp / "mine", {.clusterId = Uuid::fromHalves(1, 2), .node = NodeId(1)}).find("belongs to cluster") !=
         std::string::npos);
   std::string text = read(temp / "mine/mq-directory");
-  text.replace(text.find("format=1"), 8, "format=9");
+  text.replace(text.find("format=1"), 8, "format=4");
   write(temp / "mine/mq-directory", text);
   CHECK(refusal(temp / "mine").find("written by a newer mq") != std::string::npos);
+}
+
+TEST_CASE("LogDirectory: mq-directory is restored from its copy, unless that denies a journal") {
+  TestDirectory temp;
+  live(temp / "data", End::close, keep([](Life& life) -> Co<void> { co_await appendTo(life, "t"); }));
+  const std::string sound = read(temp / "data/mq-directory");
+  std::string flipped = sound;
+  flipped[flipped.find("format=1") + 7] ^= 8;
+  for (const std::string& damaged : {flipped, sound.substr(0, 90), std::string()}) {
+    write(temp / "data/mq-directory", damaged);
+    live(temp / "data", End::close, keep([](Life&) -> Co<void> { co_return; }));
+    CHECK(read(temp / "data/mq-directory") == sound);
+  }
+  write(temp / "data/mq-directory", "");
+  write(temp / "data/partitions.journal", "of an older release");
+  CHECK(refusal(temp / "data").contains("mq-directory is damaged"));
 }
 
 TEST_CASE("LogDirectory: one process at a time, and the second is told who holds it") {
