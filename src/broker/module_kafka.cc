@@ -193,13 +193,17 @@ class KafkaModule final : public Module {
   // The controller takes any change of `directories` for a wiped node, so it gets only the home's id.
   void describeDisks(controller::BrokerRegistration& registration) {
     const storage::Disks& disks = *node_.disks;
-    registration.directories = {disks.home().directoryId()};
+    registration.directories = {disks.registeredId()};
     const bool isUsed = !disks.home().isNew() || (disks.isSeveral() && disks.partitionCount() > 0);
     registration.mayLack = isUsed && !disks.wasClean();
     if (node_.isClustered() && disks.wasClean())
       registration.stoppedIncarnation =
           readStoppedIncarnation(node_.first.files(), node_.first.log(), node_.options.dataDirectory);
     if (disks.wasAltered()) registration.stoppedIncarnation = controller::kAlteredDirectory;
+    // It counts as wiped. As a used directory it would set its uncommitted records aside, which an operator must
+    // remove.
+    if (disks.hasRenewedId())
+      std::tie(registration.mayLack, registration.stoppedIncarnation) = std::tuple(false, Uuid());
     registration.away = disks.away();
     registration.hasSeveralDisks = !std::ranges::all_of(disks.status(), &storage::DiskStatus::isHome);
     registration.isCordoned = std::ranges::count(node_.settings.cordonedLogDirs.items, "*") > 0;

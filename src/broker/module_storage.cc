@@ -67,7 +67,7 @@ class StorageModule final : public Module {
 
   Co<void> join() override {
     guard_ = std::make_unique<RollbackGuard>(node_.first, *node_.controller, node_.id, node_.options.dataDirectory,
-                                             node_.directory().directoryId());
+                                             node_.disks->registeredId());
     node_.isMetadataContinued = guard_->isContinued();
     applySettings(*node_.controller->image());
     node_.followMetadata([this](const metadata::ImageRef& image, const metadata::Delta& delta) {

@@ -11,34 +11,8 @@
 #include "broker/module.h"
 #include "broker/options.h"
 #include "broker/plugin_status.h"
-#include "controller/metadata_position.h"
-#include "controller/quorum_recovery.h"
 
 namespace mq::broker {
-namespace {
-
-// Whether each partition of this node has another in-sync or eligible replica, by the node's own metadata log.
-bool hasOtherReplicas(Shard& shard, const std::string& dataDirectory, NodeId self) try {
-  const auto log = controller::RaftLog::load(
-      shard.files(), shard.log(), {.directory = dataDirectory + "/metadata", .node = self, .isReadOnly = true});
-  const auto seen = controller::readMetadataPosition(shard.files(), shard.log(), dataDirectory);
-  if (log == nullptr || !seen || log->lastIndex() < seen->index) return false;  // the log is still being copied
-  const metadata::ImageRef image = controller::imageOfWholeLog(*log);
-  for (const auto& [name, topic] : image->topics()) {
-    for (int32_t index = 0; index < std::ssize(topic->partitions); ++index) {
-      if (metadata::candidatesOf(*topic->partition(index)) != std::vector{self}) continue;
-      shard.log().error("checkpoint-damaged", "no other broker can make up for the damage: none has all of {}",
-                        TopicPartition{name, index});
-      return false;
-    }
-  }
-  return true;
-} catch (const kj::Exception& reason) {
-  shard.log().error("checkpoint-damaged", "{}", describe(reason));
-  return false;
-}
-
-}  // namespace
 
 Co<admin::Conditions> NodeParts::conditions(Shard& from) {
   constexpr Duration kRefreshWithin = 500ms;
@@ -160,10 +134,7 @@ class Node::Impl {
     storage::Options logs = storageOptions(node_.settings, node_.options.dataDirectory, shard().count(), descriptors);
     logs.producerMemory = node_.clientMemory;
     storage::DisksOptions disks{std::move(logs), node_.settings.logDirs.items,
-                                durationOfMs(node_.settings.logDirFailureTimeoutMs)};
-    if (node_.isClustered()) {
-      disks.hasOtherReplicas = [this] { return hasOtherReplicas(shard(), node_.options.dataDirectory, node_.id); };
-    }
+                                durationOfMs(node_.settings.logDirFailureTimeoutMs), node_.isClustered()};
     node_.disks = std::make_unique<storage::Disks>(
         shard(), std::move(disks), storage::DirectoryOwner{std::nullopt, node_.id, takesIdFromMetadata});
   }

@@ -287,9 +287,11 @@ class Controller::Impl final : public StateMachine {
                            .segmentBytes = segmentBytes()};
     // The new log has another directory id, so the votes and acknowledgements that it has lost are not its own.
     const auto isOther = [&](const auto& listed) { return NodeId(listed.id) != options_.node; };
-    if (peers_ && std::ranges::any_of(settings_.controllers, isOther)) {
+    if (peers_ && 2 * std::ranges::count_if(settings_.controllers, isOther) > std::ssize(settings_.controllers)) {
       options.setAside = [this](const std::string& damage) {
-        shard_.log().error("checkpoint-damaged", "{}. The metadata log was moved to {}, and is copied from the quorum",
+        shard_.log().error("checkpoint-damaged",
+                           "{}. The metadata log was moved to {}, and is copied from the quorum. If there is none, "
+                           "see: mq help recovery",
                            damage, quarantineMetadata(shard_.files(), options_.directory, "damaged"));
       };
     }

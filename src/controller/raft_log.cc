@@ -248,6 +248,7 @@ void RaftLog::recoverSnapshots(const std::vector<DirectoryEntry>& entries) {
       loadSnapshot(snapshots_.back());
       return;
     } catch (const kj::Exception& e) {
+      if (causeOf(e) != Cause::damaged) throw;
       std::string path = pathOf(snapshotName(snapshots_.back()));
       repairs_.push_back([this, path, why = std::string(e.getDescription().cStr())] {
         log_.error("metadata-snapshot-damaged",
@@ -501,18 +502,18 @@ Snapshot RaftLog::loadSnapshot(SnapshotId id) const {
   FileRef file = files_.open(path, OpenMode::read);
   Buffer bytes = readWhole(*file);
   auto header = decodeSnapshotHeader(bytes);
-  if (!header) refuse("{}: {}", path, header.error());
+  if (!header) damaged("{}: {}", path, header.error());
   if (header->id != id)
-    refuse("{}: its header says that it holds entry {} of term {}", path, header->id.index, header->id.term);
+    damaged("{}: its header says that it holds entry {} of term {}", path, header->id.index, header->id.term);
   if (header->dataBytes > bytes.size() || snapshotFileBytes(header->dataBytes) != bytes.size())
-    refuse("{} has {} bytes instead of {}", path, bytes.size(), snapshotFileBytes(header->dataBytes));
+    damaged("{} has {} bytes instead of {}", path, bytes.size(), snapshotFileBytes(header->dataBytes));
   Snapshot snapshot{id, {}};
   snapshot.data.reserve(header->dataBytes);
   Bytes rest = Bytes(bytes).subspan(kSnapshotHeaderBytes);
   for (int64_t number = 0; !rest.empty(); ++number) {
     Bytes chunk = rest.first(std::min(rest.size(), kSnapshotChunkBytes + 4));
     auto data = decodeSnapshotChunk(number, chunk);
-    if (!data) refuse("{}: {}", path, data.error());
+    if (!data) damaged("{}: {}", path, data.error());
     snapshot.data.insert(snapshot.data.end(), data->begin(), data->end());
     rest = rest.subspan(chunk.size());
   }

@@ -18,9 +18,7 @@ struct DisksOptions {
   Options home;                    // the other disks take these too; memory and descriptors are divided among them
   std::vector<std::string> paths;  // log.dirs, absolute and normal as the home's path is; empty: the home alone
   Duration failureTimeout = 30s;
-  // Whether other nodes have the committed records of all partitions here. A start asks only if it meets damage that
-  // may cost records or log starts, and refuses the directory otherwise. It may block, and any thread calls it.
-  std::function<bool()> hasOtherReplicas = [] { return false; };
+  bool isClustered = false;  // a start goes on after damage that may have cost records; see registeredId()
 };
 
 struct DisksTuning {
@@ -114,6 +112,10 @@ class Disks {
 
   // As in LogDirectory, over the disks that are online.
   bool wasClean() const;
+  // The directory id that the broker registers. A start renews it if damage in the home may have cost records or log
+  // starts. The controller then trusts none of the node's replicas, and only an unclean election lets a last one lead.
+  const Uuid& registeredId() const;
+  bool hasRenewedId() const;      // in this start
   bool wasAltered() const;        // also: a disk has missed a run of the node, or a replica was moved by hand
   size_t partitionCount() const;  // with those that are away
   DiskShortage shortage() const;  // of the disk with the least

@@ -67,7 +67,7 @@ DirectoryIdentity readIdentity(FileSystem& files, const std::string& path) {
   }
   if (format == kDisksFormat) format = role == DiskRole::only ? std::nullopt : logFormat;
   if (!format || *format < kPlainFormat || !cluster || !node || !directory || !journal)
-    throwDamaged(path + " is damaged");
+    throwDamaged(path + " is damaged; see: mq help recovery");
   const DirectoryIdentity found{.format = *format,
                                 .clusterId = *cluster,
                                 .node = static_cast<int32_t>(*node),

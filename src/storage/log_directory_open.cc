@@ -28,6 +28,7 @@ bool isIncompressible(FileSystem& files, Logger& log, const std::string& path) {
   return std::ranges::any_of(start, [](uint8_t byte) { return byte != 0; });
 }
 
+constexpr std::string_view kRegisteredIdFile = "registered-id";
 constexpr std::string_view kOwnFile = "partitions";  // mq has Kafka's checkpoint files too
 
 // Lowers each log start to the first segment of its log, so that it deletes nothing.
@@ -81,9 +82,18 @@ void checkOwner(const std::string& directory, const DirectoryIdentity& found, co
     refuseDirectory("{} belongs to cluster {}, not to cluster {}", directory, found.clusterId, *owner.clusterId);
 }
 
-void LogDirectory::State::load(const std::function<bool()>& hasOtherReplicas) {
-  readLists(hasOtherReplicas);
-  openJournal(hasOtherReplicas);
+// Before the damaged file goes, so that no later start forgets the loss.
+void LogDirectory::State::renewId() {
+  registeredId = shard.random().uuid();
+  shard.files().replaceFile(path(kRegisteredIdFile), registeredId.toString());
+  hasRenewedId = true;
+}
+
+void LogDirectory::State::load(bool mayRenewId) {
+  const std::optional<std::string> renewed = readStoredFile(shard.files(), shard.log(), path(kRegisteredIdFile));
+  registeredId = Uuid::parse(renewed.value_or("")).value_or(directoryId);
+  readLists(mayRenewId);
+  openJournal(mayRenewId);
   survey();
 }
 
@@ -115,7 +125,7 @@ void LogDirectory::State::claim(const DirectoryOwner& owner, DiskRole roleIfNew)
     identity->create(*found);
   }
   if (const std::optional<std::string> damage = identity->repair())
-    shard.log().error("checkpoint-damaged", "{}; it was restored from its copy", *damage);
+    shard.log().error("checkpoint-damaged", "{} was restored from its copy: {}", path(kIdentityFile), *damage);
   clusterId = found->clusterId;
   directoryId = found->directoryId;
 }
@@ -128,7 +138,7 @@ void LogDirectory::State::adopt(const Uuid& cluster) {
   clusterId = cluster;
 }
 
-void LogDirectory::State::readLists(const std::function<bool()>& hasOtherReplicas) {
+void LogDirectory::State::readLists(bool mayRenewId) {
   FileSystem& files = shard.files();
   space = files.space(options.path);
   reserved = files.exists(path(kReserveFile));
@@ -145,7 +155,8 @@ void LogDirectory::State::readLists(const std::function<bool()>& hasOtherReplica
   }
   // The directories tell what the list did, but only other replicas know the log starts.
   catalog.load(files, shard.log(), identity->read().mayHaveJournals(), [&](std::string_view name, bool holdsStarts) {
-    if (holdsStarts && !hasOtherReplicas()) return false;
+    if (holdsStarts && !mayRenewId) return false;
+    if (holdsStarts) renewId();
     shard.log().error("checkpoint-damaged", "{} is damaged: moved to {}", path(name),
                       moveToQuarantine(files, options.path, name));
     return altered = true;

@@ -61,10 +61,11 @@ struct LogDirectory::State {
 
   // --- opening; blocking
   void claim(const DirectoryOwner& owner, DiskRole roleIfNew = DiskRole::only);
-  void load(const std::function<bool()>& hasOtherReplicas);  // the three steps after adopt()
+  void load(bool mayRenewId);  // the three steps after adopt()
   void adopt(const Uuid& cluster);
-  void readLists(const std::function<bool()>& hasOtherReplicas);
-  void openJournal(const std::function<bool()>& hasOtherReplicas);
+  void readLists(bool mayRenewId);
+  void openJournal(bool mayRenewId);
+  void renewId();
   void survey();
   void startTasks();
 
@@ -135,6 +136,8 @@ struct LogDirectory::State {
   std::unique_ptr<FileLock> lock;
   Uuid clusterId;
   Uuid directoryId;
+  Uuid registeredId;  // see Disks
+  bool hasRenewedId = false;
   bool isNew = false;
   bool clean = false;       // it was when it was claimed
   bool wasStopped = false;  // cleanly, whatever has happened to the files since

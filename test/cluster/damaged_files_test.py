@@ -1,7 +1,7 @@
 """Every kind of file in a data directory is damaged in turn. The node then leads, compacts and applies retention.
 
-No acknowledged record is lost, and no aborted or deleted one returns. The node repairs itself. Only if
-it has the sole replica of something may it refuse to start, and then it names the file.
+No acknowledged record is lost, and no aborted or deleted one returns. The node repairs itself. Only a
+node that runs alone may refuse to start, and then it names the file.
 CI gives each kind of file one kind of damage; `every_damage` tries all, in the suite long.
 """
 import itertools
@@ -74,8 +74,8 @@ DAMAGES = [flip, shorten, pathlib.Path.unlink, empty]
 class Site:
     """Node 1 gets the damage. It is the preferred replica of `log`, which is trimmed, and of `table`, which is partly compacted."""
 
-    def __init__(self, cluster, has_sole_replicas):
-        self.cluster, self.node, self.has_sole_replicas = cluster, cluster[1], has_sole_replicas
+    def __init__(self, cluster):
+        self.cluster, self.node = cluster, cluster[1]
         self.replicas = sorted(cluster.nodes)
 
     def write(self, topic, key, value=b"v", age_ms=0, producer=None):
@@ -160,7 +160,7 @@ class Site:
             damage(path)
         others = [self.cluster[number].spawn() for number in self.replicas[1:]]
         if not self.starts():
-            assert kind not in REPAIRED and (not others or (self.has_sole_replicas and "journal" in kind))
+            assert kind not in REPAIRED and not others
             assert any(str(each / kind.partition("/")[0]) in self.node.log().splitlines()[-1] for each in directories_of(self.node))
             if kind in REMOVABLE:
                 paths[0].unlink()
@@ -190,7 +190,7 @@ def damage_each_kind(nodes, ending, damages_of, is_large=False):
                 client.call("CreateTopics", 4, topics=[{"name": "wide", "numPartitions": -1, "replicationFactor": -1, "assignments": assignments}])
             cluster.mq("produce", "wide", "-K", "=", input="".join(f"{key}=v\n" for key in range(5000)))
             (cluster[1].data / "disk-returns").write_text(f"3 {time.time_ns() // 10**6}")  # as after a disk that hung and came back
-        site = Site(cluster, is_large)
+        site = Site(cluster)
         site.fill()
         for node in cluster.nodes.values():
             getattr(node, ending)()

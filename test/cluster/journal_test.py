@@ -160,23 +160,36 @@ def test_a_damaged_journal_stops_the_start_until_the_loss_is_accepted():
         assert node.mq("consume", "t", "-e").stdout.split() == ["synced", "a"]
 
 
-def test_other_replicas_make_up_for_a_damaged_journal_only_if_every_partition_has_them():
+def test_other_replicas_make_up_for_a_damaged_journal_and_a_last_one_waits_for_the_operator():
     need_a_disk()
     with Quorum(3) as cluster:
+        def crash_with_damage(*numbers):
+            def have_journals():
+                node.mq("produce", "t", input="more\n")
+                return all("journal.id" in (cluster[number].data / "mq-directory").read_text() for number in numbers)
+
+            assert eventually(have_journals, 60)
+            for number in numbers:
+                cluster[number].kill()
+                (cluster[number].data / "journal" / "head").write_text("damaged")
+
+        def awaits_operator(partition):
+            lines = node.mq("cluster", "health", check=False).stdout.splitlines()
+            return any(partition in line and "unclean election accepts the loss" in line for line in lines)
+
         node = cluster[1]
-        place(node, "t", [1, 2, 3])
-        for topic in "t", "sole":
-            node.mq("produce", "t", input=f"before-{topic}\n")
-            node.kill()
-            (node.data / "journal" / "head").write_text("damaged")
-            if topic == "t":
-                cluster.start().wait_in_sync("t")
-                assert (node.data / "quarantine" / "journal").exists()
-                place(node, "sole", [1])
-                node.mq("produce", "sole", input="only here\n")
-        assert node.spawn().process.wait(60) == 1
-        assert "none has all of sole-0" in node.log() and "mq log replay --accept-loss" in node.log(), node.log()
-        assert eventually(lambda: cluster[2].mq("consume", "t", "-e", check=False).stdout.split() == ["before-t", "before-sole"], 60)
+        for topic, replicas in ("t", [1, 2, 3]), ("sole", [1]):
+            place(node, topic, replicas)
+            node.mq("produce", topic, input="first\n")
+        crash_with_damage(1)
+        cluster.start().wait_in_sync("t")
+        assert (node.data / "quarantine" / "journal").exists() and eventually(lambda: awaits_operator("sole-0"), 60)
+        node.mq("leader", "elect", "--all", "--unclean", "--yes")
+        assert eventually(lambda: node.mq("cluster", "health", check=False).returncode == 0, 60)
+
+        crash_with_damage(1, 2, 3)
+        cluster.start()
+        assert eventually(lambda: awaits_operator("t-0"), 60)
 
 
 def rings_of(node):

@@ -414,8 +414,7 @@ std::vector<Command> logCommands() {
            "After a crash, acknowledged records may be only in the journal. A node replays it when it starts. Run this "
            "command instead before you copy partition directories or read them with Kafka's tools. "
            "The node must be stopped. The command changes nothing if there is no journal.\n\n"
-           "This command refuses a damaged journal, and so does a node that has the only in-sync replica of a "
-           "partition. "
+           "This command refuses a damaged journal, and so does a node that runs alone. "
            "--accept-loss keeps the records that continue each log without a gap, and moves the journal to "
            "quarantine/. The node then copies the missing records from other replicas. Partitions without another "
            "replica lose them.",

@@ -48,7 +48,7 @@ Disks::State::State(Shard& shard0, DisksOptions given, DirectoryOwner ownedBy)
   DiskParts& first = addDisk(options.home.path);
   if (isSeveral) return;
   home().claim(owner);
-  home().load(options.hasOtherReplicas);
+  home().load(options.isClustered);
   home().startTasks();
   first.id = home().directoryId;
   first.isLoaded = isOpen = true;
@@ -381,6 +381,9 @@ bool Disks::wasClean() const {
            return !disk->isLoaded || disk->directory->isNew || disk->directory->clean;
          });
 }
+
+const Uuid& Disks::registeredId() const { return state_->home().registeredId; }
+bool Disks::hasRenewedId() const { return state_->home().hasRenewedId; }
 
 bool Disks::wasAltered() const {
   return state_->isAltered || std::ranges::any_of(state_->disks, [](const auto& disk) {

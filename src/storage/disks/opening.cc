@@ -312,9 +312,9 @@ Co<void> Disks::State::load(DiskParts& disk) {
   LogDirectory::State& directory = *disk.directory;
   DirectoryOwner ofHome{.clusterId = std::nullopt, .node = owner.node, .joins = true};
   if (!home().clusterId.isZero()) ofHome.clusterId = home().clusterId;
-  auto job = [&directory, ofHome, hasOtherReplicas = options.hasOtherReplicas, isHome = disk.index == kHomeDisk] {
+  auto job = [&directory, ofHome, isClustered = options.isClustered, isHome = disk.index == kHomeDisk] {
     if (!isHome) directory.claim(ofHome, DiskRole::other);
-    directory.load(hasOtherReplicas);
+    directory.load(isHome && isClustered);  // the replicas of another disk are refilled
     if (!isHome) probeDirectory(directory.shard.files(), directory.options.path);  // a hang must not meet an event loop
     return directory.shard.files().mountOf(directory.options.path);
   };

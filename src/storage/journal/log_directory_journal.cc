@@ -3,6 +3,7 @@
 
 #include "base/wording.h"
 #include "storage/directory_files.h"
+#include "storage/journal/format.h"
 #include "storage/journal/replay.h"
 #include "storage/log_directory_state.h"
 #include "storage/shard_logs.h"
@@ -19,16 +20,19 @@ constexpr uint64_t kJournalDiskShare = 20;  // the journal takes at most this fr
 
 }  // namespace
 
-void LogDirectory::State::openJournal(const std::function<bool()>& hasOtherReplicas) {
+void LogDirectory::State::openJournal(bool mayRenewId) {
   FileSystem& files = shard.files();
   const Replayed replayed = replayJournal(files, shard.log(), *identity, catalog, options.path, [&] {
-    return hasOtherReplicas() ? JournalDamage::acceptLoss : JournalDamage::refuse;
+    // No disk loses the whole directory. Whoever has left it out of a copy can still put it back.
+    if (!mayRenewId || !files.exists(path(kJournalDirectory))) return JournalDamage::refuse;
+    renewId();
+    return JournalDamage::acceptLoss;
   });
   if (replayed.damage) {
     shard.log().error("checkpoint-damaged",
-                      "the journal is damaged: {}. It was moved to {}, and the other replicas supply what it has lost",
+                      "the journal is damaged: {}. It was moved to {}. The node copies what it has lost from other "
+                      "replicas, and a partition without one stays offline; see: mq help recovery",
                       *replayed.damage, path(kQuarantineDirectory));
-    altered = true;
     clean = false;
   }
   replayedBytes = replayed.bytes;

@@ -87,6 +87,24 @@ TEST_CASE("cold disk: a start reads no sealed segment, but notices one that has 
   CHECK(site.lines.has(outcome));
 }
 
+Co<void> appendBehindEvictedDamage(JournalSite& site) {
+  Log& log = *co_await openCold(site);
+  co_await put(log, makeBatch({.valueBytes = 100}));
+  co_await log.whenDurable(log.end());
+  co_await site.world.sleep(2s);
+  const std::string path = filePath(kColdFolder, Offset(0), kLogSuffix);
+  REQUIRE(site.disk.flipBit(path, 90, 0));
+  site.mount()->open(path, OpenMode::read)->evict(0, 1_MiB);
+  co_await put(log, makeBatch({.valueBytes = 100}));
+  CHECK(log.read(Offset(0), 1_MiB, log.end(), true).errorCode() == Error::kafkaStorageError);
+}
+
+TEST_CASE("cold disk: recent bytes that an append has reloaded are checked before they are served") {
+  JournalSite site;
+  site.options.journalBytes = 0;
+  CHECK(site.live(kIsKilled, appendBehindEvictedDamage) == "");
+}
+
 TEST_CASE("cold disk: after a kill, a start reads the active segment from its newest snapshot on") {
   for (const std::string_view damaged : {std::string_view(), kOffsetIndexSuffix, kTransactionIndexSuffix}) {
     JournalSite site;
