@@ -10,7 +10,9 @@ from support.group_members import ClassicMember
 from support.links import LINK, create_link, target_node, wait_topic
 from support.node import Node
 from support.previews import agree, append, commit, committed, create, create_again, starts
+from support.proxy import Proxy, Session
 from support.records import Client
+from support.shell import Shell, Terminal
 from support.tier_topics import Store, assert_has, create as create_tiered, fill, tiered_topic, wait_local_base, wait_reported
 from support.transactional import Producer
 from support.wire import eventually
@@ -102,6 +104,59 @@ def test_a_restore_is_only_previewed_while_the_group_runs(node):
         assert node.mq(*words, check=False).returncode == 6 and committed(node.api, "g") == [0]
 
 
+def reset_to_end(node, group):
+    """Returns the command that takes it back."""
+    node.api.post(f"/groups/{group}/reset", {"to": "latest", "topic": "t"})
+    return f"group restore {group} --event {node.api.get('/events', subject=f'group:{group}', limit=1)['items'][0]['time_ms']}"
+
+
+def test_a_restore_whose_response_is_lost_has_an_unknown_outcome():
+    lost = []
+
+    class LosesOne(Session):
+        def answer(self, api, version, request):
+            response = super().answer(api, version, request)
+            return response if lost or b'"seen"' not in request else lost.append(response)
+
+    node = with_api(1, Node(start=False))
+    with Proxy(node, LosesOne) as proxy, node.start(), Shell(proxy.address) as sh:
+        create(node.api, "t")
+        append(node.api, "t", 10)
+        commit(node.api, "g", "t", 5)
+        terminal = Terminal(sh, "mq " + reset_to_end(node, "g"))
+        assert terminal.shows(r"\[y/N\] "), terminal.text
+        terminal.type("y\n")
+        assert terminal.end() == 1 and committed(node.api, "g") == [5]
+        assert "the outcome is unknown" in terminal.text and "othing was changed" not in terminal.text
+
+
+def test_a_broker_that_lacks_the_routes():
+    class LacksRoutes(Session):
+        def answer(self, api, version, request):
+            for route in b"groups.restore", b"users.delete", b"acls.change":
+                request = request.replace(route, route.upper())
+            return super().answer(api, version, request)
+
+    node = with_api(1, Node(start=False))
+    with Proxy(node, LacksRoutes) as proxy, node.start(), Shell(proxy.address) as sh:
+        node.api.post("/users", {"user": "u", "password": "a long password"})
+        for line, code, text in ("user delete u --yes", 0, ""), ("group restore g --event 1", 1, "too old"), ("group restore '' --event 1", 2, "GROUP"):
+            terminal = Terminal(sh, "mq " + line)
+            assert terminal.end() == code and text in terminal.text and "unknown whether" not in terminal.text, terminal.text
+
+
+def test_a_user_without_delete_restores_the_other_offsets():
+    with cluster_with_users(1, "app") as cluster:
+        node, api = cluster[1], cluster[1].api
+        create(api, "t", 2)
+        append(api, "t", 10)
+        commit(api, "g", "t", 5)
+        api.post("/acls", {"principal": "app", "topics": ["t"], "groups": ["g"], "operations": ["Read"]})
+        words = [*reset_to_end(node, "g").split(), *login_of(node, "app")]
+        assert "you lack Delete" in node.mq(*words, "--dry-run").stderr and committed(api, "g") == [10, 0]
+        assert node.mq(*words, check=False).returncode == 4 and committed(api, "g") == [5, 0]
+
+
 def test_values_that_have_changed_since_their_preview_are_kept():
     with cluster_with_users(1, "blind") as cluster:
         api = cluster[1].api
@@ -128,6 +183,13 @@ def test_values_that_have_changed_since_their_preview_are_kept():
         blind, unset = api_of(cluster[1], "blind"), {"settings": {"retention.ms": None}}
         assert not {"before", "seen"} & blind.patch("/topics/t/settings", unset | {"dry_run": True}).keys()
         blind.patch("/topics/t/settings", unset | {"seen": stale}, status=403)
+
+        cluster[1].mq("acl", "add", "--allow-principal", "blind", "--cluster", "--operation", "AlterConfigs")
+        cluster[1].mq("acl", "add", "--deny-principal", "blind", "--cluster", "--operation", "DescribeConfigs")
+        change = {"user": "u", "values": {"producer_byte_rate": None, "consumer_byte_rate": 7}, "dry_run": True}
+        values = lambda result: [row["value"] for row in result["quotas"]]
+        assert (values(api.patch("/quotas", change)), values(blind.patch("/quotas", change))) == ([7, 300_000], [7])
+        assert values(blind.delete("/quotas", user="u", dry_run=True)) == values(blind.delete("/quotas", user="u")) == []
 
 
 def test_commands_warn_before_they_lock_their_user_out():

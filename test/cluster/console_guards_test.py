@@ -147,6 +147,31 @@ def test_a_quota_a_subscription_and_a_setting_are_changed_only_as_shown(browser)
         assert api.items("/quotas") == api.items("/telemetry/subscriptions") == api.items("/topics/t/settings", changed=True) == []
 
 
+def test_a_form_shows_the_value_that_it_replaces(browser):
+    with api_node() as node, open_console(browser, node) as console:
+        api = node.api
+        create(api, "t")
+        retain = lambda n: api.patch("/topics/t/settings", {"settings": {"retention.bytes": str(n)}})
+        cases = [
+            (["topics", "t", "settings"], "Change retention.bytes", "Change", retain),
+            (["topics", "t", "settings"], "Unset retention.bytes", "Unset", retain),
+            (["clients"], "Change the subscription", "Save", lambda n: api.put("/telemetry/subscriptions/s", {"settings": {"metrics": f"m{n}"}})),
+            (["brokers", "reassignments"], "Change the throttle", "Change",
+             lambda n: api.patch("/cluster/settings", {"settings": {"leader.replication.throttled.rate": str(n)}}))]
+        for screen, button, verb, store in cases:
+            store(111)
+            console.go(*screen)
+            console.open_dialog(button)
+            expect(console.card("Preview")).to_contain_text("111")
+            store(222)
+            console.click(verb)
+            expect(console.dialog.get_by_role("alert")).to_contain_text("changed since the preview")
+            expect(console.card("Preview")).to_contain_text("222")
+            console.photograph_all(button.replace(" ", "-"))
+            console.confirm(verb)
+        assert api.items("/topics/t/settings", changed=True) == []
+
+
 def test_dry_runs_that_fail_and_brokers_that_do_not_answer(browser):
     with api_node() as node, open_console(browser, node) as console:
         create(node.api, "t")
@@ -155,8 +180,9 @@ def test_dry_runs_that_fail_and_brokers_that_do_not_answer(browser):
         with answering(console, "/events", {"unavailable_brokers": [2]}):
             console.open_dialog("Take back")
             expect(console.dialog).to_contain_text("unknown whether this is still the same topic")
-            expect(console.dialog.get_by_role("button", name="Take back")).to_be_disabled()
-            console.confirm("Cancel")
+            console.photograph_all("silent-broker")
+            console.confirm("Take back")
+        assert node.api.items("/topics/t/settings", changed=True) == []
 
         console.open_dialog("Delete")
         console.fill({"Type its name to confirm": "t"})

@@ -138,6 +138,7 @@ constexpr Field kRestoreResult[] = {
     kChangedGroup,
     field("offsets", listOf(object("OffsetMove", kOffsetMove)), "The changed offsets; none if their topics are gone."),
     field("omitted_topics", integer(0), "The topics that the event has no room for, or that you may not describe."),
+    field("kept_offsets", integer(0), "The offsets that the event added and that stay, because you lack Delete."),
     field("has_members", boolean(), "In a dry run: whether the change would be refused, because the group runs."),
     optional("warnings", listOf(text()), "What is left out or unknown, and what the group will skip or read again."),
     kSeenResult,
@@ -333,6 +334,12 @@ Reply restoreGroupOffsets(Call& call) {
   };
   for (const auto& entry : former->offsets)
     if (auto readable = checkReadable(call, entry.first); !readable) co_return readable.failure();
+  const bool mayRemove = group->type == GroupType::share ||
+                         call.context.allows(call.principal, security::onGroup(Operation::delete_, call.text("group")));
+  const size_t kept = mayRemove ? 0 : std::erase_if(former->offsets, isRemoved);
+  if (kept > 0)
+    former->warnings.push_back(fmt::format("{} that the event added will stay, because you lack Delete on the group",
+                                           counted(kept, "offset")));
   if (const auto removed = static_cast<size_t>(std::ranges::count_if(former->offsets, isRemoved)); removed > 0)
     former->warnings.push_back(
         fmt::format("{} will have no offset, so the consumers' reset policy decides where they go on",
@@ -342,6 +349,7 @@ Reply restoreGroupOffsets(Call& call) {
                                                     std::move(former->warnings), /*isReset=*/true);
   if (!result) co_return result.failure();
   (*result)["omitted_topics"] = former->omittedTopics;
+  (*result)["kept_offsets"] = kept;
   (*result)["has_members"] = !idle;
   co_return std::move(result);
 }
@@ -559,7 +567,7 @@ constexpr Route kGroupChangeRoutes[] = {
      .method = Method::post,
      .path = "/groups/{group}/restore",
      .summary = "Take back a reset or a deletion of the offsets of a group without members.",
-     .needs = "Read on the group and on each topic; Delete on the group if the event added an offset",
+     .needs = "Read on the group and on each topic; Delete on the group to remove an offset that the event added",
      .admit = needsAccess<Operation::read, ResourceType::group>,
      .arguments = kRestoreArguments,
      .result = kRestoreResult,

@@ -89,7 +89,7 @@ constexpr Field kDeleteQuotasArguments[] = {
     kDryRunArgument,
 };
 constexpr Field kChangedQuotasResult[] = {
-    field("quotas", kQuotaListType, "The quotas that were set or deleted."),
+    field("quotas", kQuotaListType, "The quotas that were set, and with DescribeConfigs those that were deleted."),
     optional("before", mapOf(number().orNull()), "In a dry run: the present values of these quotas."),
     kSeenResult,
     kInputWarningsResult,
@@ -153,22 +153,24 @@ Reply listQuotas(Call& call) {
   co_return result;
 }
 
-// No value deletes the quota, and the result then has its former value.
+// No value deletes the quota, and the result then has its former value if the principal may read that.
 using NewQuotas = std::map<std::string, std::optional<double>>;
 
 Reply changeQuotas(Call& call, metadata::QuotaEntity entity, NewQuotas values) {
   std::vector<admin::QuotaChange> changes = {{.entity = {entity.begin(), entity.end()}}};
   std::vector<QuotaRow> rows;
   const metadata::QuotaValues* stored = call.context.image().security().quotas->find(entity);
+  const security::Access toRead = security::onCluster(security::Operation::describeConfigs);
+  const bool mayRead = call.context.allows(call.principal, toRead);
   Json before = Json::object();
   for (const auto& [key, value] : values) {
     changes.front().values.emplace_back(key, value);
     const auto present = stored != nullptr && stored->contains(key) ? std::optional(stored->at(key)) : std::nullopt;
     before[key] = orNull(present);
-    if (const std::optional<double> shown = value ? value : present) rows.push_back({key, {entity, *shown}});
+    if (const std::optional<double> shown = value || !mayRead ? value : present)
+      rows.push_back({key, {entity, *shown}});
   }
   Json result = {{"quotas", quotasJson(rows)}, {"dry_run", call.isDryRun()}};
-  const security::Access toRead = security::onCluster(security::Operation::describeConfigs);
   if (auto same = checkValuesSeen(call, toRead, std::move(before), "The quotas have changed", result); !same)
     co_return same.failure();
   const auto outcomes = co_await admin::alterQuotas(call.context, call.principal, std::move(changes), call.isDryRun());

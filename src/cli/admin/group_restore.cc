@@ -1,5 +1,6 @@
 #include "cli/admin/group_restore.h"
 
+#include "base/wording.h"
 #include "cli/admin/route_client.h"
 #include "cli/client/admin.h"
 #include "cli/client/failover.h"
@@ -9,21 +10,35 @@
 namespace mq::cli {
 namespace {
 
+[[noreturn]] void failRestore(const Failure& failure) {
+  if (isUnknownRoute(failure.error))
+    fail(exitFailed, "a broker is too old for this command; use the mq of its release until all brokers are upgraded");
+  if (failure.error == Error::resourceNotFound) fail(exitNotFound, "{}; see: mq help cluster events", failure.message);
+  failRoute(failure);
+}
+
+// An attempt that is repeated may have been applied. A later refusal then proves nothing, and `seen` even causes one.
 OutputJson callRestore(Client& client, const OutputJson& request) {
-  return retryDuringFailover(client, [&] {
-    Result<OutputJson> result = tryRoute(client, "groups.restore", request);
-    const Error error = result.errorCode();
-    if (isCausedByFailover(error) || error == Error::notCoordinator)
-      throw TransientError{{exitFailed, describeError(error, result.failure().message)}};
-    if (error == Error::resourceNotFound)
-      fail(exitNotFound, "{}; see: mq help cluster events", result.failure().message);
-    if (!result) failRoute(result.failure());
-    return std::move(*result);
-  });
+  bool wasSent = false, isRepeated = false;
+  try {
+    return retryDuringFailover(client, [&] {
+      isRepeated = std::exchange(wasSent, true);
+      Result<OutputJson> result = tryRoute(client, "groups.restore", request);
+      const Error error = result.errorCode();
+      if (isCausedByFailover(error) || error == Error::notCoordinator)
+        throw TransientError{{exitFailed, describeError(error, result.failure().message)}};
+      if (!result) failRestore(result.failure());
+      return std::move(*result);
+    });
+  } catch (const CommandError& error) {
+    if (!isRepeated || request.at("dry_run").get<bool>()) throw;
+    fail(exitFailed, "the outcome is unknown: an attempt may have restored the offsets, and {}; check with: {}",
+         error.exitCode == exitConflict ? "the group has changed since" : "the next one failed: " + error.message,
+         client.suggest("group describe " + shellWord(request.at("group").get<std::string>())));
+  }
 }
 
 void printRestoredOffsets(const Arguments& arguments, const OutputJson& result) {
-  if (result.at("offsets").empty()) fail(exitNothing, "no offset is left to restore");
   const auto offsetIn = [](const OutputJson& move, const char* name) {
     return numberCell(move.at(name).is_null() ? -1 : move.at(name).get<int64_t>());
   };
@@ -37,15 +52,19 @@ int runRestoreOffsets(const Arguments& arguments) {
   const std::string name = arguments.positionals().front();
   const std::optional<int64_t> timeMs = arguments.number("event", 0, INT64_MAX);
   if (!timeMs) fail(exitUsage, "--event is required; see: mq help group restore");
+  if (name.empty() || name.size() > kStringBytesMax) fail(exitUsage, "GROUP must have 1 to {} bytes", kStringBytesMax);
   RouteClient groups(arguments, "groups", "keeps no former offsets: it is Apache Kafka or another kind of broker");
   const bool isDryRun = arguments.has("dry-run"), asks = !isDryRun && canAsk() && !arguments.has("yes");
   OutputJson request = {{"group", name}, {"event_ms", *timeMs}, {"dry_run", isDryRun || asks}};
   OutputJson result = callRestore(groups.client(), request);
   std::set<std::string> warned;
   printNewWarnings(result, warned);
+  const auto isPartlyDenied = [&] { return result.at("kept_offsets").get<uint64_t>() > 0; };
+  const bool isEmpty = result.at("offsets").empty();
+  if (isEmpty && !isPartlyDenied()) fail(exitNothing, "no offset is left to restore");
   printRestoredOffsets(arguments, result);
   if (isDryRun) printNote("nothing was changed (--dry-run)");
-  if (asks) {
+  if (asks && !isEmpty) {
     if (result.at("has_members").get<bool>()) fail(exitConflict, "nothing was changed");
     confirm(arguments, fmt::format("restore {} of group {} as shown?", counted(result.at("offsets").size(), "offset"),
                                    quoteShort(name)));
@@ -54,6 +73,7 @@ int runRestoreOffsets(const Arguments& arguments) {
     result = callRestore(groups.client(), request);
     printNewWarnings(result, warned);
   }
+  if (!isDryRun && isPartlyDenied()) return exitDenied;
   return result.at("omitted_topics").get<uint64_t>() > 0 ? exitFailed : exitDone;
 }
 

@@ -57,7 +57,7 @@ OutputJson tryAccessChange(Client& client, std::string route, OutputJson argumen
   if (result) return std::move(*result);
   const Error error = result.errorCode();
   const bool changeFailsToo = error == Error::securityDisabled || exitCodeOf(error) == exitDenied;
-  if (error != Error::unsupportedVersion && !changeFailsToo)
+  if (!isUnknownRoute(error) && !changeFailsToo)
     printNote("warning: it is unknown whether this locks you out: {}", describeError(error, result.failure().message));
   return OutputJson::object();
 }

@@ -10,6 +10,8 @@ namespace mq::cli {
 
 // UNSUPPORTED_VERSION if the broker is not mq.
 Result<OutputJson> tryRoute(Client& client, std::string route, const OutputJson& arguments);
+// For a request with valid arguments. mq answers INVALID_REQUEST if it does not serve the route on its Kafka port.
+inline bool isUnknownRoute(Error error) { return error == Error::unsupportedVersion || error == Error::invalidRequest; }
 [[noreturn]] void failRoute(const Failure& failure);
 // Prints the warnings of a result that `printed` lacks, and adds them to it.
 void printNewWarnings(const OutputJson& result, std::set<std::string>& printed);

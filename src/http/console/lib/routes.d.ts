@@ -983,7 +983,7 @@ declare namespace Api {
     }
     "POST /groups/{group}/restore": {
       arguments: { group: string; dry_run?: boolean; event_ms: number; seen?: string; };
-      result: { dry_run: boolean; group: string; has_members: boolean; offsets: List<OffsetMove>; omitted_topics: number; seen?: string; warnings?: List<string>; };
+      result: { dry_run: boolean; group: string; has_members: boolean; kept_offsets: number; offsets: List<OffsetMove>; omitted_topics: number; seen?: string; warnings?: List<string>; };
     }
     "GET /groups/{group}/settings": {
       arguments: { group: string; contains?: string; changed?: boolean; limit?: number; after?: string; };

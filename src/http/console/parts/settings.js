@@ -8,7 +8,7 @@ import { html } from "../lib/html.js";
 import { useQuery } from "../lib/query.js";
 import { setQuery, usePlace } from "../lib/router.js";
 import { Badge, Button, Muted, withBreaks } from "../ui/basics.js";
-import { ChangedValues, offerUndo } from "../ui/changes.js";
+import { ChangedValues, offerUndo, previewOfSettings } from "../ui/changes.js";
 import { Action, DialogButton } from "../ui/dialog.js";
 import { Input, Switch, useForm } from "../ui/form.js";
 import { Card } from "../ui/layout.js";
@@ -60,31 +60,38 @@ const LAYER_COLUMNS = [
   column("Setting", ({ key }) => html`<code>${key}</code>`),
   column("Value", valueOf, "wide"),
 ];
-const Layers = ({ setting: { layers, documentation } }) =>
-  layers.length > 0 &&
-  html`<div class="preview wide"><${Table} columns=${LAYER_COLUMNS} rows=${layers.map((layer) => ({ ...layer, documentation }))} /></div>`;
+
+/** @param {{owner: Owner, setting: Api.Setting}} props The setting is as it was when the dialog opened, so this asks again. */
+function Layers({ owner, setting }) {
+  const route = /** @type {"GET /cluster/settings"} */ (`GET ${owner.path}`);
+  const found = useQuery(route, { ...owner.fields, contains: setting.key }).data?.items;
+  const { layers, documentation } = found?.find(({ key }) => key === setting.key) ?? setting;
+  const rows = layers.map((layer) => ({ ...layer, documentation }));
+  return rows.length > 0 && html`<div class="preview wide"><${Table} columns=${LAYER_COLUMNS} rows=${rows} /></div>`;
+}
 
 /** @param {{owner: Owner, setting: Api.Setting}} props */
 function Change({ owner, setting }) {
   const { key } = setting;
   const [{ value }, bind] = useForm({ value: withUnit(key, setting.value ?? "") });
   const hint = isDuration(key) ? "A time with a unit, such as 30s or 7d" : setting.allowed;
-  return html`<${Action} title="Change ${key}" verb="Change" guarded=${!setting.secret} route="PATCH ${owner.path}" done="Changed ${key}."
+  return html`<${Action} title="Change ${key}" verb="Change" route="PATCH ${owner.path}" done="Changed ${key}."
+    preview=${!setting.secret && previewOfSettings({ [key]: value })}
     fields=${{ ...owner.fields, topic_id: owner.topicId, settings: { [key]: value } }} mistake=${missingUnit({ [key]: value })}
     command=${mq("config set", [`${key}=${setting.secret ? "VALUE" : value}`], owner.options)}>
     <p>${setting.documentation}</p>
     <${Input} wide label="Value" type=${setting.secret ? "password" : "text"} hint=${hint} ...${bind("value")} />
-    <${Layers} setting=${setting} />
+    <${Layers} owner=${owner} setting=${setting} />
   <//>`;
 }
 
 /** @param {{owner: Owner, setting: Api.Setting}} props */
 const Unset = ({ owner, setting }) =>
-  html`<${Action} guarded title="Unset ${setting.key}?" verb="Unset" route="PATCH ${owner.path}" done="Unset ${setting.key}."
-    fields=${{ ...owner.fields, topic_id: owner.topicId, settings: { [setting.key]: null } }}
+  html`<${Action} title="Unset ${setting.key}?" verb="Unset" route="PATCH ${owner.path}" done="Unset ${setting.key}."
+    fields=${{ ...owner.fields, topic_id: owner.topicId, settings: { [setting.key]: null } }} preview=${previewOfSettings({ [setting.key]: null })}
     command=${mq("config unset", [setting.key], owner.options)}>
     <p>The value of the next layer applies then.</p>
-    <${Layers} setting=${setting} />
+    <${Layers} owner=${owner} setting=${setting} />
   <//>`;
 
 /** @param {string} subject of an event. Returns null if the API has no route for its settings. */
@@ -95,8 +102,8 @@ function ownerOf(subject) {
 }
 
 /**
- * A later topic of the same name must not get the settings of an event. The id is null until that is ruled out.
- * @type {(event: Api.Event, topic?: string) => {id?: string | null, mistake?: string}}
+ * A later topic of the same name must not get the settings of an event. The id is null until the brokers that answer have ruled that out.
+ * @type {(event: Api.Event, topic?: string) => {id?: string | null, mistake?: string, warning?: string}}
  */
 function useTopicOf(event, topic) {
   const found = useQuery(topic ? "GET /topics/{topic}" : null, { topic: topic ?? "" }, { everyMs: 0 });
@@ -105,9 +112,7 @@ function useTopicOf(event, topic) {
   if (!topic) return {};
   if (deletions.data?.items.length) return { id: null, mistake: "The topic was deleted after this change. Another one has its name now." };
   const [silent] = deletions.data?.unavailable_brokers ?? [];
-  if (silent !== undefined) {
-    return { id: null, mistake: `Broker ${silent} does not answer, so it is unknown whether this is still the same topic. Change the setting itself.` };
-  }
+  if (silent !== undefined) return { id, warning: `Broker ${silent} does not answer, so it is unknown whether this is still the same topic.` };
   return { id: deletions.data ? id : null, mistake: (found.problem ?? deletions.problem)?.message };
 }
 
@@ -119,12 +124,13 @@ function UndoSettings({ event, path, fields }) {
     html`<${ChangedValues} rows=${values.map(({ name, from }) => ({ name, now: before?.[name], afterwards: from }))} />
       ${before && values.some(({ name, to }) => before[name] !== to) &&
         html`<${Notice}>A later change has replaced these values. This overwrites it.<//>`}`;
-  const { id, mistake } = useTopicOf(event, fields.topic);
+  const { id, mistake, warning } = useTopicOf(event, fields.topic);
   const settings = Object.fromEntries(values.map(({ name, from }) => [name, from]));
   return html`<${Action} title="Take back the change of ${subject.replace(":", " ")}?" verb="Take back" route="PATCH ${path}"
     fields=${id === null ? null : { ...fields, topic_id: id, settings }} mistake=${mistake}
     preview=${preview} command=${withBroker(event.undo ?? "")} done="Took the change back.">
     ${event.undo_note && html`<p>${event.undo_note}</p>`}
+    ${warning && html`<div class="wide"><${Notice}>${warning}<//></div>`}
   <//>`;
 }
 

@@ -7,6 +7,7 @@ import { useQuery, useSettled } from "../lib/query.js";
 import { go, link } from "../lib/router.js";
 import { EventList } from "../parts/events.js";
 import { Meter } from "../ui/basics.js";
+import { previewOfSettings } from "../ui/changes.js";
 import { Action, DialogButton, PreviewTable } from "../ui/dialog.js";
 import { Input, numberOf, useForm } from "../ui/form.js";
 import { Card, Stat, Stats } from "../ui/layout.js";
@@ -119,7 +120,7 @@ function ChangeThrottle({ present }) {
   const rate = text.trim() ? String(parseSize(text)) : null;
   const settings = Object.fromEntries(THROTTLE_KEYS.map((key) => [key, rate]));
   const words = rate ? assignments(settings) : THROTTLE_KEYS;
-  return html`<${Action} title="Change the throttle" verb="Change" route="PATCH /cluster/settings" fields=${{ settings }}
+  return html`<${Action} title="Change the throttle" verb="Change" route="PATCH /cluster/settings" fields=${{ settings }} preview=${previewOfSettings(settings)}
     mistake=${mistakeInThrottle(text)} command=${mq(rate ? "config set" : "config unset", words, { "--all-brokers": true })}
     done=${rate ? `The throttle is ${throttleText(rate)}.` : "Removed the throttle."}>
     <${ThrottleInput} wide ...${bind("text")} />

@@ -7,7 +7,7 @@ import { counted, duration } from "../lib/format.js";
 import { html } from "../lib/html.js";
 import { useQuery } from "../lib/query.js";
 import { Muted, Status, Time } from "../ui/basics.js";
-import { ChangedValues } from "../ui/changes.js";
+import { ChangedValues, previewOfSettings } from "../ui/changes.js";
 import { Action, DialogButton } from "../ui/dialog.js";
 import { Input, Select, useForm } from "../ui/form.js";
 import { Card } from "../ui/layout.js";
@@ -23,7 +23,7 @@ function Subscribe({ subscription = "", settings: initial = NEW_SETTINGS }) {
   const interval = withUnit("interval.ms", initial["interval.ms"] ?? "");
   const [{ name, ...settings }, bind] = useForm({ name: subscription, ...initial, "interval.ms": interval });
   return html`<${Action} title="Subscribe to client metrics" verb="Save" route="PUT ${PATH}"
-    fields=${name ? { subscription: name, settings, is_new: !subscription } : null}
+    fields=${name ? { subscription: name, settings, is_new: !subscription } : null} preview=${subscription && previewOfSettings(settings)}
     done="Saved. Running clients notice it at the end of their interval."
     mistake=${missingUnit(settings)} command=${mq("config set", assignments(settings), { "--client-metrics": name || "NAME" })}>
     <${Input} label="Name" readOnly=${Boolean(subscription)} ...${bind("name")} />

@@ -1,6 +1,7 @@
 // An administrative change: who made it, and how to take it back.
 import { Undo2 } from "lucide";
 import { withBroker } from "../lib/command.js";
+import { withUnit } from "../lib/durations.js";
 import { html } from "../lib/html.js";
 import { Command, Muted, withBreaks } from "./basics.js";
 import { DialogButton, PreviewTable } from "./dialog.js";
@@ -32,6 +33,18 @@ const VALUE_COLUMNS = [
 
 /** @param {{rows: {name: string, now?: string | null, afterwards: string | null}[]}} props */
 export const ChangedValues = ({ rows }) => html`<${PreviewTable} columns=${VALUE_COLUMNS} rows=${rows} />`;
+
+/**
+ * The preview of an Action that replaces these settings. Its `seen` stands for the values under "Now".
+ * @type {(settings: Record<string, string | null>) => (dryRun: {before?: Record<string, string | null>}) => Content}
+ */
+export const previewOfSettings = (settings) => ({ before }) => {
+  const rows = Object.entries(settings).map(([name, afterwards]) => {
+    const now = before && (before[name] ?? null);
+    return { name, now: now && withUnit(name, now), afterwards };
+  });
+  return html`<${ChangedValues} rows=${rows} />`;
+};
 
 /** @param {{command?: string | null, note?: string | null}} props */
 export const Undo = ({ command, note }) =>
