@@ -125,6 +125,19 @@ def test_a_kafka_client_with_the_name_of_the_console_is_no_onlooker():
         assert eventually(lambda: "access-denied" in cluster[1].api.causes("client/app"), 30)
 
 
+def change_during_preview(console, screen, button, verb, store):
+    store(111)
+    console.go(*screen)
+    console.open_dialog(button)
+    expect(console.card("Preview")).to_contain_text("111")
+    store(222)
+    console.click(verb)
+    expect(console.dialog.get_by_role("alert")).to_contain_text("changed since the preview")
+    expect(console.card("Preview")).to_contain_text("222")
+    console.photograph_all(button.replace(" ", "-"))
+    console.confirm(verb)
+
+
 def test_a_quota_a_subscription_and_a_setting_are_changed_only_as_shown(browser):
     with api_node() as node, open_console(browser, node) as console:
         api = node.api
@@ -133,17 +146,8 @@ def test_a_quota_a_subscription_and_a_setting_are_changed_only_as_shown(browser)
             (["quotas"], "Delete the quota", "Delete", lambda n: api.patch("/quotas", {"user": "u", "values": {"request_percentage": n}})),
             (["clients"], "Delete the subscription", "Delete", lambda n: api.put("/telemetry/subscriptions/s", {"settings": {"metrics": f"m{n}"}})),
             (["topics", "t", "settings"], "Take back", "Take back", lambda n: api.patch("/topics/t/settings", {"settings": {"retention.bytes": str(n)}}))]
-        for screen, button, verb, store in cases:
-            store(111)
-            console.go(*screen)
-            console.open_dialog(button)
-            expect(console.card("Preview")).to_contain_text("111")
-            store(222)
-            console.click(verb)
-            expect(console.dialog.get_by_role("alert")).to_contain_text("changed since the preview")
-            expect(console.card("Preview")).to_contain_text("222")
-            console.photograph_all(f"changed-{screen[-1]}")
-            console.confirm(verb)
+        for case in cases:
+            change_during_preview(console, *case)
         assert api.items("/quotas") == api.items("/telemetry/subscriptions") == api.items("/topics/t/settings", changed=True) == []
 
 
@@ -158,17 +162,8 @@ def test_a_form_shows_the_value_that_it_replaces(browser):
             (["clients"], "Change the subscription", "Save", lambda n: api.put("/telemetry/subscriptions/s", {"settings": {"metrics": f"m{n}"}})),
             (["brokers", "reassignments"], "Change the throttle", "Change",
              lambda n: api.patch("/cluster/settings", {"settings": {"leader.replication.throttled.rate": str(n)}}))]
-        for screen, button, verb, store in cases:
-            store(111)
-            console.go(*screen)
-            console.open_dialog(button)
-            expect(console.card("Preview")).to_contain_text("111")
-            store(222)
-            console.click(verb)
-            expect(console.dialog.get_by_role("alert")).to_contain_text("changed since the preview")
-            expect(console.card("Preview")).to_contain_text("222")
-            console.photograph_all(button.replace(" ", "-"))
-            console.confirm(verb)
+        for case in cases:
+            change_during_preview(console, *case)
         assert api.items("/topics/t/settings", changed=True) == []
 
 
