@@ -111,7 +111,6 @@ bool LogAppender::isEndLoaded() {
     return true;  // the append meets the error too, and reports it
   }
   if (cold.empty()) return true;
-  if (cold.front().file->path() == active.segment->path()) log_.checks.evicted(*active.segment, cold.front());
   active.segment->forgetReaders();
   isLoadingEnd_ = true;
   log_.tasks.add(load(log_.home->shard, std::move(cold)).then([this](bool) {
