@@ -130,14 +130,20 @@ Co<Result<std::string>> Service::answerPeer(peer::ApiCall call) {
 Reply Service::runAtPlace(const Route& route, security::Principal principal, Json arguments) {
   Shard& shard = context_.shard();
   const Instant giveUpAt = shard.now() + kFailoverWait;
-  while (true) {
+  for (bool wasSent = false;;) {
     const Result<NodeId> broker = co_await placeOf(context_, route, principal, arguments);
     Result<Json> result;
     if (broker)
       result = co_await runOn(*broker, route, principal, arguments, kCallTimeout);
     else
       result = Result<Json>(broker.failure());
+    // The earlier attempt may itself be what has changed the state since the preview.
+    if (wasSent && result.errorCode() == Error::operationNotAttempted)
+      co_return failure(Error::requestTimedOut,
+                        "A failover has interrupted the request, and the state has changed since the preview. It is "
+                        "unknown whether the request did that.");
     if (!isMisplaced(route.place, result.errorCode()) || shard.now() >= giveUpAt) co_return std::move(result);
+    wasSent |= broker.has_value();
     co_await shard.after(kRetryPause);
   }
 }

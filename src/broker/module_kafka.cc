@@ -200,10 +200,6 @@ class KafkaModule final : public Module {
       registration.stoppedIncarnation =
           readStoppedIncarnation(node_.first.files(), node_.first.log(), node_.options.dataDirectory);
     if (disks.wasAltered()) registration.stoppedIncarnation = controller::kAlteredDirectory;
-    // It counts as wiped. As a used directory it would set its uncommitted records aside, which an operator must
-    // remove.
-    if (disks.hasRenewedId())
-      std::tie(registration.mayLack, registration.stoppedIncarnation) = std::tuple(false, Uuid());
     registration.away = disks.away();
     registration.hasSeveralDisks = !std::ranges::all_of(disks.status(), &storage::DiskStatus::isHome);
     registration.isCordoned = std::ranges::count(node_.settings.cordonedLogDirs.items, "*") > 0;

@@ -100,7 +100,8 @@ std::string WhyLeaderless::operator()(const metadata::Topic& topic, const Partit
   if ((kind == Case::noCandidate && !partition.absentDirectories.empty()) ||
       (kind == Case::soleInDoubt && missesBetterDirectory(partition)))
     return "the broker that held all committed records has started with another data directory; start it with the "
-           "former one. Otherwise an unclean election accepts the loss (mq help leader elect)";
+           "former one. If that is lost or its journal was damaged, an unclean election accepts the loss (mq help "
+           "leader elect)";
   if (kind == Case::noCandidate)
     return "no replica is known to hold all committed records; an unclean election accepts the loss (mq help leader "
            "elect)";

@@ -112,10 +112,9 @@ class Disks {
 
   // As in LogDirectory, over the disks that are online.
   bool wasClean() const;
-  // The directory id that the broker registers. A start renews it if damage in the home may have cost records or log
-  // starts. The controller then trusts none of the node's replicas, and only an unclean election lets a last one lead.
+  // The directory id that the broker registers. A start renews it if the home's journal is damaged. The controller then
+  // trusts none of the node's replicas, and only an unclean election lets a last one lead.
   const Uuid& registeredId() const;
-  bool hasRenewedId() const;      // in this start
   bool wasAltered() const;        // also: a disk has missed a run of the node, or a replica was moved by hand
   size_t partitionCount() const;  // with those that are away
   DiskShortage shortage() const;  // of the disk with the least

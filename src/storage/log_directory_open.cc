@@ -82,18 +82,22 @@ void checkOwner(const std::string& directory, const DirectoryIdentity& found, co
     refuseDirectory("{} belongs to cluster {}, not to cluster {}", directory, found.clusterId, *owner.clusterId);
 }
 
-// Before the damaged file goes, so that no later start forgets the loss.
+// Before the damaged journal goes, so that no later start forgets the loss.
 void LogDirectory::State::renewId() {
   registeredId = shard.random().uuid();
   shard.files().replaceFile(path(kRegisteredIdFile), registeredId.toString());
-  hasRenewedId = true;
 }
 
-void LogDirectory::State::load(bool mayRenewId) {
+void LogDirectory::State::load(bool hasOtherNodes) {
   const std::optional<std::string> renewed = readStoredFile(shard.files(), shard.log(), path(kRegisteredIdFile));
-  registeredId = Uuid::parse(renewed.value_or("")).value_or(directoryId);
-  readLists(mayRenewId);
-  openJournal(mayRenewId);
+  if (const std::optional<Uuid> id = renewed ? Uuid::parse(*renewed) : directoryId) {
+    registeredId = *id;
+  } else {  // the former id would tell the controller that the lost records are back
+    shard.log().error("checkpoint-damaged", "{} is damaged, so the node registers a new id", path(kRegisteredIdFile));
+    renewId();
+  }
+  readLists(hasOtherNodes);
+  openJournal(hasOtherNodes);
   survey();
 }
 
@@ -138,7 +142,7 @@ void LogDirectory::State::adopt(const Uuid& cluster) {
   clusterId = cluster;
 }
 
-void LogDirectory::State::readLists(bool mayRenewId) {
+void LogDirectory::State::readLists(bool hasOtherNodes) {
   FileSystem& files = shard.files();
   space = files.space(options.path);
   reserved = files.exists(path(kReserveFile));
@@ -155,8 +159,7 @@ void LogDirectory::State::readLists(bool mayRenewId) {
   }
   // The directories tell what the list did, but only other replicas know the log starts.
   catalog.load(files, shard.log(), identity->read().mayHaveJournals(), [&](std::string_view name, bool holdsStarts) {
-    if (holdsStarts && !mayRenewId) return false;
-    if (holdsStarts) renewId();
+    if (holdsStarts && !hasOtherNodes) return false;
     shard.log().error("checkpoint-damaged", "{} is damaged: moved to {}", path(name),
                       moveToQuarantine(files, options.path, name));
     return altered = true;

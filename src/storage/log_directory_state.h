@@ -61,10 +61,10 @@ struct LogDirectory::State {
 
   // --- opening; blocking
   void claim(const DirectoryOwner& owner, DiskRole roleIfNew = DiskRole::only);
-  void load(bool mayRenewId);  // the three steps after adopt()
+  void load(bool hasOtherNodes);  // the three steps after adopt()
   void adopt(const Uuid& cluster);
-  void readLists(bool mayRenewId);
-  void openJournal(bool mayRenewId);
+  void readLists(bool hasOtherNodes);
+  void openJournal(bool hasOtherNodes);
   void renewId();
   void survey();
   void startTasks();
@@ -137,7 +137,6 @@ struct LogDirectory::State {
   Uuid clusterId;
   Uuid directoryId;
   Uuid registeredId;  // see Disks
-  bool hasRenewedId = false;
   bool isNew = false;
   bool clean = false;       // it was when it was claimed
   bool wasStopped = false;  // cleanly, whatever has happened to the files since

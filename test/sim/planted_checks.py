@@ -13,7 +13,7 @@ READER = "src/storage/batch_reader.cc"
 FAULTS = {
     "a fetch checks nothing": (CHECK, "if (!first) return true;", "if (!first || slice.length > 0) return true;"),
     "an eviction goes unnoticed": (CHECK, "checked_.forget({segment.version(),", "checked_.forget({0 * segment.version(),"),
-    "a damaged journal stops the start": ("src/storage/journal/log_directory_journal.cc", "if (!mayRenewId ||", "if (mayRenewId ||"),
+    "a damaged journal stops the start": ("src/storage/journal/log_directory_journal.cc", "if (!hasOtherNodes ||", "if (hasOtherNodes ||"),
     "any epoch is believed": (READER, "if (!hasExpectedEpoch(batch, options_.epochs)) {", "if (false) {"),
     "a start tests no checksum": (READER, "return crc == BatchView(header_).crc() ?", "return crc == BatchView(header_).crc() || options_.untilOffset != Offset(INT64_MAX) ?"),
     "a last batch is not compared": ("src/replica/partition_follower.cc", "news.error != Error::none || !differs", "news.error != Error::none || !differs || theirs"),

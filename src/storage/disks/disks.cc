@@ -383,7 +383,6 @@ bool Disks::wasClean() const {
 }
 
 const Uuid& Disks::registeredId() const { return state_->home().registeredId; }
-bool Disks::hasRenewedId() const { return state_->home().hasRenewedId; }
 
 bool Disks::wasAltered() const {
   return state_->isAltered || std::ranges::any_of(state_->disks, [](const auto& disk) {

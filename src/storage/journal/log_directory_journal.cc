@@ -20,11 +20,11 @@ constexpr uint64_t kJournalDiskShare = 20;  // the journal takes at most this fr
 
 }  // namespace
 
-void LogDirectory::State::openJournal(bool mayRenewId) {
+void LogDirectory::State::openJournal(bool hasOtherNodes) {
   FileSystem& files = shard.files();
   const Replayed replayed = replayJournal(files, shard.log(), *identity, catalog, options.path, [&] {
     // No disk loses the whole directory. Whoever has left it out of a copy can still put it back.
-    if (!mayRenewId || !files.exists(path(kJournalDirectory))) return JournalDamage::refuse;
+    if (!hasOtherNodes || !files.exists(path(kJournalDirectory))) return JournalDamage::refuse;
     renewId();
     return JournalDamage::acceptLoss;
   });
