@@ -516,7 +516,8 @@ def test_pointers_to_the_help_in_messages_about_damaged_nodes():
              "plugin_set.h", "cluster_copy.cc", "garbage.cc", "ownership.cc", "restore.cc", "tiered_partition.cc", "upload.cc",
              "lost_commit.cc", "store_guard.cc", "disk_admin.cc", "disks.cc",
              "group_types.cc", "concerns.cc", "plan_directories.cc", "module_apply.cc", "access_guards.cc", "kafka_security.h",
-             "undo.cc", "features.cc", "classic_member.cc", "accept_loss.cc", "partitions.cc", "identity.cc"}
+             "undo.cc", "features.cc", "classic_member.cc", "accept_loss.cc", "partitions.cc", "identity.cc",
+             "identity_file.cc", "log_directory_journal.cc"}
     with Reader() as sh:
         for path, source in sources().items():
             for _, text in texts(source) if path.name in files else ():

@@ -12,7 +12,7 @@ namespace {
 
 [[noreturn]] void failRestore(const Failure& failure) {
   if (isUnknownRoute(failure.error))
-    fail(exitFailed, "a broker is too old for this command; use the mq of its release until all brokers are upgraded");
+    fail(exitFailed, "a broker is too old for this command; run it from that release until all brokers are upgraded");
   if (failure.error == Error::resourceNotFound) fail(exitNotFound, "{}; see: mq help cluster events", failure.message);
   failRoute(failure);
 }
@@ -32,9 +32,8 @@ OutputJson callRestore(Client& client, const OutputJson& request) {
     });
   } catch (const CommandError& error) {
     if (!isRepeated || request.at("dry_run").get<bool>()) throw;
-    fail(exitFailed, "the outcome is unknown: an attempt may have restored the offsets, and {}; check with: {}",
-         error.exitCode == exitConflict ? "the group has changed since" : "the next one failed: " + error.message,
-         client.suggest("group describe " + shellWord(request.at("group").get<std::string>())));
+    fail(exitFailed, "the outcome is unknown: an attempt may have restored the offsets, and {}",
+         error.exitCode == exitConflict ? "the group has changed since" : "the next one failed: " + error.message);
   }
 }
 
