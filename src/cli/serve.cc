@@ -157,6 +157,7 @@ std::vector<config::Given> devDefaults(const config::BrokerConfig& given, bool h
   };
   add("auto.create.topics.enable", "true");
   add("log.retention.ms", "-1");  // tests write records with old timestamps
+  add("log.restore.window.ms", "0");
   add("disk.free.min.bytes", "0");
   add("offsets.topic.num.partitions", "1");
   add("transaction.state.log.num.partitions", "1");

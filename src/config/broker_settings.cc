@@ -236,6 +236,23 @@ constexpr Setting kLog[] = {
      .doc = "Whether retention and compaction are paused, except in internal topics. It also pauses "
             "retention.disk.trim. A rebuilt quorum sets it for all brokers, because it may have lost changes of their "
             "settings."},
+    {.name = "log.restore.window.ms",
+     .field = &kField<&B::restoreWindowMs>,
+     .change = Change::live,
+     .min = 0,
+     .doc = "How long deleted topics and records are kept for mq topic restore. 0 keeps nothing, and erases what is "
+            "kept. Give all nodes the same value, because that of the active controller applies."},
+    {.name = "log.restore.disk.percent",
+     .field = &kField<&B::restoreDiskPercent>,
+     .change = Change::live,
+     .min = 0,
+     .max = 100,
+     .doc = "While a disk is fuller than this, the oldest deleted topics and records on it are removed early. Up to 1% "
+            "of the disk stays in use for them until the free space is below twice its minimum."},
+    {.name = "log.restore.exclude",
+     .field = &kField<&B::restoreExclude>,
+     .change = Change::live,
+     .doc = "Topics whose deletions are not kept. In a name, * matches any text."},
     {.name = "log.flush.offset.checkpoint.interval.ms",
      .field = &kField<&B::durableMarkMs>,
      .min = 0,

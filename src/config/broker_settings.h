@@ -109,6 +109,9 @@ struct BrokerSettings {
   // The log.
   int64_t retentionCheckMs = 300000;
   bool cleanupPaused = false;
+  int64_t restoreWindowMs = 86400000;  // 0: nothing is kept
+  int32_t restoreDiskPercent = 75;
+  Words restoreExclude = {{"*-repartition", "*-subscription-*-topic"}};
   int32_t durableMarkMs = 5000;  // log.flush.offset.checkpoint.interval.ms
   int32_t recoveryThreads = 2;
   int32_t syncThreads = 4;

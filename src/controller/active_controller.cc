@@ -17,6 +17,7 @@ using metadata::Record;
 namespace {
 
 constexpr Duration kWatchEvery = 100ms;
+constexpr Duration kExpireEvery = 1s;
 constexpr Duration kReturnLeadersEvery = 500ms;
 constexpr Duration kRatesSettleWithin = 30s;  // at a new leader, which counts from nothing
 constexpr Duration kHandOverWithin = 1s;
@@ -214,7 +215,8 @@ Co<Result<Answered>> ActiveController::commit(Decision decision, SignedTicket ti
                            .random = shard_.random(),
                            .space = space,
                            .logs = &sessions_.logs(),
-                           .vitals = &sessions_.vitals()});
+                           .vitals = &sessions_.vitals(),
+                           .wall = shard_.wallNow()});
   pacer_.addWork(shard_.now() - began);
   if (!made.records.empty()) {
     if (!ticket.isEmpty()) addReceipt(made.records.front(), ticket, made.response, *peers_);
@@ -279,6 +281,7 @@ void ActiveController::wakeCommitted() {
 // --- duties
 
 Co<void> ActiveController::watch(int64_t term) {
+  Instant expireAt = shard_.now();
   while (leadsIn_ == term && !local_.isStopping()) {
     co_await fenceGone();
     const Duration silenceMax = std::max<Duration>(settings_.brokerSessionTimeoutMs * 1ms, kLiveWithin);
@@ -288,9 +291,24 @@ Co<void> ActiveController::watch(int64_t term) {
       std::ignore = co_await decide([&](Now now) { return planner_.electUnclean(now); });
       std::ignore = co_await decide([&](Now now) { return planner_.forgetSettings(now); });
     }
+    if (isLeading_ && shard_.now() >= expireAt) {
+      co_await expire();
+      expireAt = shard_.now() + kExpireEvery;
+    }
     const Instant due = shard_.now() + kWatchEvery;
     co_await shard_.after(kWatchEvery);
     sessions_.excuse(shard_.now() - due, shard_.now());
+  }
+}
+
+// Ends the keeping of what was deleted a window ago. A brief step of the clock must not do that.
+Co<void> ActiveController::expire() {
+  const WallMs wall = steadyWall_.now();
+  if (!decided_->allHidden().empty() || !decided_->formerRetentions().empty()) {
+    std::ignore = co_await decide([&](Now now) {
+      now.wall = wall;
+      return planner_.expireHidden(now);
+    });
   }
 }
 
@@ -393,6 +411,9 @@ struct ActiveController::Dispatch {
   Answer operator()(const WithdrawReplicasRequest& r) const { return plan(&Planner::withdrawReplicas, r); }
   Answer operator()(const AlterSecurityRequest& r) const { return plan(&Planner::alterSecurity, r); }
   Answer operator()(const AlterTierRequest& r) const { return plan(&Planner::alterTier, r); }
+  Answer operator()(const AlterHiddenRequest& r) const { return plan(&Planner::alterHidden, r); }
+  Answer operator()(const RestoreRecordsRequest& r) const { return plan(&Planner::restoreRecords, r); }
+  Answer operator()(const EraseRecordsRequest& r) const { return plan(&Planner::eraseRecords, r); }
   Answer operator()(const AlterLinkRequest& r) const { return plan(&Planner::alterLink, r); }
   Answer operator()(const RestoreTopicRequest& r) const { return plan(&Planner::restoreTopic, r); }
   Answer operator()(const ElectLeadersRequest& r) const { return self.electLeaders(r, ticket); }

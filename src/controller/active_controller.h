@@ -12,6 +12,7 @@
 #include "controller/planner.h"
 #include "controller/unsynced_brokers.h"
 #include "controller/voter_watch.h"
+#include "storage/steady_wall.h"
 
 namespace mq::controller {
 
@@ -58,6 +59,7 @@ class ActiveController final : private Members::Office {
   void beginLeading(int64_t term);
   void takeOffice(Space space);
   Co<void> watch(int64_t term);
+  Co<void> expire();
   Co<void> moveLeaders(int64_t term);
   int timeoutFactor() const;
   Duration balanceEvery() const;
@@ -88,6 +90,7 @@ class ActiveController final : private Members::Office {
   UnsyncedBrokers unsynced_;
   DecisionPacer pacer_;
   Members members_;
+  storage::SteadyWall steadyWall_{shard_};
   metadata::ImageRef decided_ = metadata::emptyImage();  // includes the uncommitted entries
   std::deque<Decided> queue_;                            // those entries, by index
   int64_t leadsIn_ = 0;                                  // term; 0: does not lead

@@ -13,6 +13,7 @@
 #include "config/own_settings.h"
 #include "controller/dynamic_config.h"
 #include "controller/elections.h"
+#include "controller/keeping.h"
 #include "controller/placement.h"
 #include "controller/quorum_recovery.h"
 #include "controller/safety_settings.h"
@@ -553,6 +554,7 @@ Plan<AlterConfigsResponse> Planner::alterConfigs(Now now, const AlterConfigsRequ
     plan.response.resources.push_back({resource, next ? store(*next) : Result<void>(next.failure())});
   }
   if (!request.validateOnly) plan.records = withConsequences(now, std::move(records).take());
+  addFormerRetentions(now, plan.records);
   return plan;
 }
 
@@ -603,6 +605,10 @@ Plan<Result<void>> Planner::updateFeatures(Now now, const UpdateFeaturesRequest&
     if (!ok) return {ok.failure(), {}};
     auto at = now.image.features().find(wish.name);
     if (wish.level == (at == now.image.features().end() ? 0 : at->second)) continue;
+    if (wish.name == metadata::kClusterVersion && wish.level < metadata::kClusterVersionRestore) {
+      if (Result<void> empty = checkNothingKept(now.image); !empty) return {empty.failure(), {}};
+      std::ranges::move(recordsForgettingHidden(now.image), std::back_inserter(plan.records));
+    }
     plan.records.push_back(metadata::FeatureRecord{wish.name, wish.level, {}});
   }
   if (!plan.records.empty() && now.space == Space::none) return {noSpace(), {}};

@@ -44,6 +44,7 @@ struct Now {
   const ReplicaLogs* logs = nullptr;             // null: none were reported
   const BrokerVitals* vitals = nullptr;          // likewise
   const std::set<HandOver>* prepared = nullptr;  // for checkHandOver()
+  WallMs wall{0};                                // the controller's clock
 
   const Vitals* vitalsOf(NodeId broker) const {  // null: not reported
     return vitals != nullptr && vitals->contains(broker) ? &vitals->at(broker) : nullptr;
@@ -99,6 +100,12 @@ class Planner {
   Plan<AlterPartitionsResponse> alterTier(Now now, const AlterTierRequest& request) const;
   Plan<CreateTopicsResponse> restoreTopic(Now now, const RestoreTopicRequest& request) const;
 
+  // planner_hidden.cc: the deleted records of live topics.
+  Plan<AlterPartitionsResponse> alterHidden(Now now, const AlterHiddenRequest& request) const;
+  Plan<Result<void>> restoreRecords(Now now, const RestoreRecordsRequest& request) const;
+  Plan<Result<void>> eraseRecords(Now now, const EraseRecordsRequest& request) const;
+  Plan<std::monostate> expireHidden(Now now) const;
+
   // planner_link.cc
   Plan<Result<void>> alterLink(Now now, const AlterLinkRequest& request) const;
 
@@ -111,6 +118,8 @@ class Planner {
  private:
   Plan<Result<BrokerState>> relieve(Now now, metadata::Broker stalled) const;
   std::vector<metadata::Record> withConsequences(Now now, std::vector<metadata::Record> configs) const;
+  // Appends the former retention of each topic whose retention these records lower.
+  void addFormerRetentions(Now now, std::vector<metadata::Record>& records) const;
 
   PlannerOptions options_;
 };

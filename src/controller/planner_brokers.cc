@@ -107,6 +107,7 @@ Plan<Result<RegisteredBroker>> Planner::registerBroker(Now now, const BrokerRegi
   next.peer = registration.peer;
   next.hasSeveralDisks = registration.hasSeveralDisks;
   next.isCordoned = registration.isCordoned;
+  next.retention = registration.retention;
   next.fenced = !registration.isAlone;
   // Asked again by one that has not seen our answer.
   if (present && present->incarnation == registration.incarnation) {
@@ -121,6 +122,7 @@ Plan<Result<RegisteredBroker>> Planner::registerBroker(Now now, const BrokerRegi
   Plan<Result<RegisteredBroker>> plan;
   plan.response = RegisteredBroker{next.epoch};
   plan.records.push_back(metadata::recordOf(next));
+  if (present && present->retention != next.retention) addFormerRetentions(now, plan.records);
   config::BrokerSettings settings = effective(now.image).settings();
   Elections elections(now.image, settings);
   const auto isAffected = [&](const Partition& partition) { return has(partition.replicas, next.id); };

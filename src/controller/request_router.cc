@@ -19,8 +19,8 @@ bool isRepeatable(const Request& request) { return isOneOf<DescribeQuorumRequest
 
 // The brokers that send these settle an unknown outcome by epochs.
 bool isSettledBySender(const Request& request) {
-  return isOneOf<BrokerRegistration, NodeSettings, AlterPartitionsRequest, WithdrawReplicasRequest, AlterTierRequest>(
-      request);
+  return isOneOf<BrokerRegistration, NodeSettings, AlterPartitionsRequest, WithdrawReplicasRequest, AlterTierRequest,
+                 AlterHiddenRequest>(request);
 }
 
 // A change of voters is an entry without records, so it has no receipt.

@@ -148,6 +148,7 @@ struct BrokerRegistration {
   std::vector<TopicIdPartition> away = {};  // its replicas on disks that have failed or are missing
   bool hasSeveralDisks = false;
   bool isCordoned = false;  // as in metadata::Broker
+  std::optional<metadata::FileRetention> retention = {};
 };
 struct RegisteredBroker {
   int64_t epoch = -1;
@@ -298,6 +299,45 @@ struct RestoreTopicRequest {
   std::vector<Partition> partitions;  // one for each, by index
   int64_t nextProducerId = 0;         // producer ids below it are not handed out any more
   TopicId id = {};                    // of the new topic; zero: the controller chooses it
+};
+
+// A broker changes what partitions hide (metadata/hidden.h). Answered with an AlterPartitionsResponse for `partitions`.
+struct AlterHiddenRequest {
+  // From the leader, in its present leader epoch.
+  struct Partition {
+    TopicIdPartition id;
+    LeaderEpoch leaderEpoch = kNoLeaderEpoch;
+    int32_t partitionEpoch = -1;  // a restore raises it, so no earlier proposal hides the restored records again
+    Offset epochEnd{0};           // where Hidden::epoch ends in the leader's log
+    Offset from{0};               // the visible start moves from here
+    Offset to{0};                 // to here; 0: it stays
+    metadata::HidingStep::Cause cause = metadata::HidingStep::Cause::trim;
+    bool isRemoved = false;  // the leader has removed these records without keeping them
+    Offset removedBelow{0};
+  };
+  // From any replica whose disk needs the space.
+  struct Eviction {
+    TopicIdPartition id;
+    Offset below{0};
+  };
+  NodeId broker = kNoNode;
+  std::vector<Partition> partitions = {};
+  std::vector<Eviction> evictions = {};
+};
+
+// Lowers the visible starts of a live topic, all or none. OFFSET_OUT_OF_RANGE: a removal has come first.
+struct RestoreRecordsRequest {
+  struct Partition {
+    int32_t index = 0;
+    Offset start{0};
+  };
+  TopicId topic;
+  std::vector<Partition> partitions;
+};
+
+// Has the hidden records of a live topic removed, and forgets its former retention.
+struct EraseRecordsRequest {
+  TopicId topic;
 };
 
 // ElectLeaders (KIP-460).
@@ -466,7 +506,8 @@ using Request =
                  UpdateFeaturesRequest, EnsureTopicsRequest, AllocateProducerIdsRequest, BrokerRegistration,
                  BrokerHeartbeat, AlterPartitionsRequest, ElectLeadersRequest, AlterReassignmentsRequest,
                  UnregisterBrokerRequest, ChangeVoterRequest, DescribeQuorumRequest, WithdrawReplicasRequest,
-                 NodeSettings, AlterTierRequest, RestoreTopicRequest, AlterSecurityRequest, AlterLinkRequest>;
+                 NodeSettings, AlterTierRequest, RestoreTopicRequest, AlterSecurityRequest, AlterLinkRequest,
+                 AlterHiddenRequest, RestoreRecordsRequest, EraseRecordsRequest>;
 using Response =
     std::variant<CreateTopicsResponse, DeleteTopicsResponse, CreatePartitionsResponse, AlterConfigsResponse,
                  EnsureTopicsResponse, ProducerIdBlock, RegisteredBroker, BrokerState, AlterPartitionsResponse,

@@ -54,6 +54,7 @@ BrokerRef toBroker(const BrokerRecord& from) {
   broker->whyStalled = from.whyStalled;
   broker->hasSeveralDisks = from.hasSeveralDisks;
   broker->isCordoned = from.isCordoned;
+  if (from.retentionMs >= -1) broker->retention = {{from.retentionMs, from.retentionBytes}, !from.isDeleteOff};
   return broker;
 }
 
@@ -67,9 +68,22 @@ std::vector<int32_t> changedPartitions(const Topic& before, const Topic& after) 
   return changed;
 }
 
-bool sameBroker(const Image& a, const Image& b, NodeId id) {
-  auto *before = a.broker(id), *after = b.broker(id);
+template <class T>
+bool isSameValue(const T* before, const T* after) {
   return before == after || (before && after && *before == *after);
+}
+
+bool sameBroker(const Image& a, const Image& b, NodeId id) { return isSameValue(a.broker(id), b.broker(id)); }
+
+// Lists those of the candidates whose state differs.
+void listHidden(Delta& delta, const Image& before, const Image& after, const std::set<TopicIdPartition>& partitions,
+                const std::set<TopicId>& topics) {
+  for (const TopicIdPartition& id : partitions)
+    if (after.partition(id) && !isSameValue(before.hidden(id).get(), after.hidden(id).get()))
+      delta.hidden.push_back(id);
+  for (const TopicId& id : topics)
+    if (after.topic(id) && !isSameValue(before.formerRetention(id), after.formerRetention(id)))
+      delta.formerRetentions.push_back(id);
 }
 
 }  // namespace
@@ -133,6 +147,11 @@ const Broker* Image::broker(NodeId id) const {
 const TierHeadRef& Image::tierHead(const TopicIdPartition& id) const {
   auto found = tierHeads_.find(id);
   return found ? *found : noTierHead_;
+}
+
+HiddenRef Image::hidden(const TopicIdPartition& id) const {
+  const HiddenRef* found = hidden_.find(id);
+  return found ? *found : nullptr;
 }
 
 bool Image::wasDeleted(const TopicId& id) const {
@@ -201,6 +220,9 @@ class Applier {
     now_->partitionCount_ -= topic->partitionCount();
     for (int32_t i = 0; i < topic->partitionCount() && !now_->tierHeads_.empty(); ++i)
       now_->tierHeads_.erase(TopicIdPartition{topic->id, i});
+    for (int32_t i = 0; i < topic->partitionCount() && !now_->hidden_.empty(); ++i)
+      now_->hidden_.erase(TopicIdPartition{topic->id, i});
+    now_->formerRetentions_.erase(topic->id);
     if (now_->links().topic(topic->id)) editLinks().topics.erase(topic->id);
     now_->topics_.erase(topic->name);
     now_->topicsById_.erase(topic->id);
@@ -274,6 +296,25 @@ class Applier {
       now_->tierPurges_.set(record.topicId, TierPurge{record.name, record.sequences});
   }
 
+  void operator()(const HiddenRecord& record) {
+    const TopicIdPartition id{record.topicId, record.partition};
+    if (!now_->partition(id)) return;
+    hiddenTouched_.insert(id);
+    if (HiddenRef hidden = hiddenOf(record))
+      now_->hidden_.set(id, std::move(hidden));
+    else
+      now_->hidden_.erase(id);
+  }
+
+  void operator()(const FormerRetentionRecord& record) {
+    if (!now_->topic(record.topicId)) return;
+    retentionsTouched_.insert(record.topicId);
+    if (record.loweredAt < 0)
+      now_->formerRetentions_.erase(record.topicId);
+    else
+      now_->formerRetentions_.set(record.topicId, FormerRetention{{record.ms, record.bytes}, WallMs(record.loweredAt)});
+  }
+
   void operator()(const LinkRecord& record) { applyTo(editLinks(), record); }
   void operator()(const LinkedGroupRecord& record) { applyTo(editLinks(), record); }
   void operator()(const LinkedTopicRecord& record) {
@@ -310,6 +351,7 @@ class Applier {
     delta->features = before_->features_ != now_->features_;
     delta->security = before_->security_ != now_->security_;
     delta->links = linksMade_ != nullptr;
+    listHidden(*delta, *before_, *now_, hiddenTouched_, retentionsTouched_);
     return {std::move(now_), std::move(delta)};
   }
 
@@ -368,7 +410,8 @@ class Applier {
   std::set<ConfigResource> configsTouched_;
   std::map<ConfigResource, std::shared_ptr<Configs>> configsMade_;
   std::set<NodeId> brokersTouched_;
-  std::set<TopicIdPartition> tierHeadsTouched_;
+  std::set<TopicIdPartition> tierHeadsTouched_, hiddenTouched_;
+  std::set<TopicId> retentionsTouched_;
   std::shared_ptr<std::vector<TopicId>> deletedMade_;
   std::shared_ptr<LinkState> linksMade_;
 };
@@ -415,6 +458,13 @@ Delta difference(const Image& before, const Image& after) {
     for (auto& [id, head] : image->tierHeads())
       if (after.partition(id) && *before.tierHead(id) != *after.tierHead(id)) heads.insert(id);
   delta.tierHeads.assign(heads.begin(), heads.end());
+  std::set<TopicIdPartition> hiding;
+  std::set<TopicId> lowered;
+  for (auto* image : {&before, &after}) {
+    for (auto& [id, hidden] : image->allHidden()) hiding.insert(id);
+    for (auto& [id, former] : image->formerRetentions()) lowered.insert(id);
+  }
+  listHidden(delta, before, after, hiding, lowered);
   delta.security = before.security() != after.security() && recordsOf(before.security()) != recordsOf(after.security());
   delta.links = &before.links() != &after.links() && recordsOf(before.links()) != recordsOf(after.links());
   return delta;
@@ -454,6 +504,11 @@ Record recordOf(const Broker& broker) {
   record.whyStalled = broker.whyStalled;
   record.hasSeveralDisks = broker.hasSeveralDisks;
   record.isCordoned = broker.isCordoned;
+  if (broker.retention) {
+    record.retentionMs = broker.retention->limits.ms;
+    record.retentionBytes = broker.retention->limits.bytes;
+    record.isDeleteOff = !broker.retention->deletes;
+  }
   return record;
 }
 
@@ -504,6 +559,8 @@ std::vector<Record> recordsOf(const Image& image) {
   for (auto& [id, head] : image.tierHeads()) records.push_back(recordOf(id, *head));
   for (auto& [id, purge] : image.tierPurges())
     records.push_back(TierPurgeRecord{id, purge.name, false, purge.sequences, {}});
+  for (auto& [id, hidden] : image.allHidden()) records.push_back(recordOf(id, hidden.get()));
+  for (auto& [id, former] : image.formerRetentions()) records.push_back(recordOf(id, &former));
   std::ranges::move(recordsOf(image.links()), std::back_inserter(records));
   return records;
 }

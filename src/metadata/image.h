@@ -20,6 +20,7 @@
 
 #include "base/address.h"
 #include "base/types.h"
+#include "metadata/hidden.h"
 #include "metadata/links.h"
 #include "metadata/replica_trust.h"
 #include "metadata/security_state.h"
@@ -84,7 +85,8 @@ struct Feature {
 };
 // README.md says how a level is added and retired.
 inline constexpr char kClusterVersion[] = "cluster.version";
-inline constexpr int16_t kClusterVersionMin = 5, kClusterVersionMax = 5;
+inline constexpr int16_t kClusterVersionMin = 5, kClusterVersionMax = 6;
+inline constexpr int16_t kClusterVersionRestore = 6;  // deleted topics and records are kept
 // Level 1: share groups. Level 2: their dead letters.
 inline constexpr char kShareVersion[] = "share.version";
 inline constexpr int16_t kShareVersionDeadLetters = 2;
@@ -112,6 +114,7 @@ struct Broker {
   std::string whyStalled;  // not empty: it has handed over all that other brokers could take
   bool hasSeveralDisks = false;
   bool isCordoned = false;  // it was started with cordoned.log.dirs=*; a dynamic value overrides that
+  std::optional<FileRetention> retention = {};  // unset: it has registered with an older release
 
   bool mayHold() const { return !fenced && !stopping && whyStalled.empty(); }  // new replicas, and be in sync
 
@@ -198,6 +201,11 @@ class Image {
   // Deleted topics whose objects have yet to be removed from tiered storage.
   const SortedMap<TopicId, TierPurge>& tierPurges() const { return tierPurges_; }
 
+  HiddenRef hidden(const TopicIdPartition& id) const;  // null: the partition hides nothing
+  const SortedMap<TopicIdPartition, HiddenRef>& allHidden() const { return hidden_; }
+  const FormerRetention* formerRetention(const TopicId& id) const { return formerRetentions_.find(id); }  // null: none
+  const SortedMap<TopicId, FormerRetention>& formerRetentions() const { return formerRetentions_; }
+
  private:
   friend class Applier;  // image.cc
   int64_t offset_ = 0;
@@ -220,6 +228,8 @@ class Image {
   ConfigsRef none_ = std::make_shared<const Configs>();
   SortedMap<TopicIdPartition, TierHeadRef> tierHeads_;
   SortedMap<TopicId, TierPurge> tierPurges_;
+  SortedMap<TopicIdPartition, HiddenRef> hidden_;
+  SortedMap<TopicId, FormerRetention> formerRetentions_;
   TierHeadRef noTierHead_ = std::make_shared<const TierHead>();
 };
 
@@ -236,13 +246,15 @@ struct Delta {
   std::vector<ConfigResource> configs;  // look their new overrides up in the image
   std::vector<NodeId> brokers;
   bool features = false;
-  std::vector<TopicIdPartition> tierHeads;  // new or changed ones of partitions that exist, ascending
-  bool security = false;                    // ACLs, users or quotas may have changed
-  bool links = false;                       // LinkState may have changed
+  std::vector<TopicIdPartition> tierHeads;     // new or changed ones of partitions that exist, ascending
+  bool security = false;                       // ACLs, users or quotas may have changed
+  bool links = false;                          // LinkState may have changed
+  std::vector<TopicIdPartition> hidden = {};   // partitions that exist, and whose Hidden has changed or gone; ascending
+  std::vector<TopicId> formerRetentions = {};  // likewise
 
   bool empty() const {
     return created.empty() && deleted.empty() && changed.empty() && configs.empty() && brokers.empty() && !features &&
-           tierHeads.empty() && !security && !links;
+           tierHeads.empty() && !security && !links && hidden.empty() && formerRetentions.empty();
   }
 };
 using DeltaRef = std::shared_ptr<const Delta>;

@@ -15,7 +15,7 @@ foreach generated : metadata_generated.to_list()
 endforeach
 
 metadata_lib = static_library('metadata', metadata_generated,
-  custom_target(kwargs: joined, input: files('acl.cc', 'image.cc', 'link_records.cc', 'print.cc', 'record.cc', 'replica_trust.cc', 'security_records.cc', 'store_claim.cc')),
+  custom_target(kwargs: joined, input: files('acl.cc', 'hidden.cc', 'image.cc', 'link_records.cc', 'print.cc', 'record.cc', 'replica_trust.cc', 'security_records.cc', 'store_claim.cc')),
   include_directories: src_inc, dependencies: [hot_pch_dep, profile_dep, wire_dep])
 metadata_dep = declare_dependency(link_with: metadata_lib, sources: metadata_headers, include_directories: src_inc,
   dependencies: wire_dep)

@@ -78,6 +78,8 @@ std::string print(const Image& image) {
         head->maxTimestamp, head->compactedEnd, head->manifest);
   }
   for (auto& [id, purge] : image.tierPurges()) text += fmt::format("tier-purge {} {}\n", purge.name, id);
+  for (auto& [id, hidden] : image.allHidden()) text += print(recordOf(id, hidden.get())) + '\n';
+  for (auto& [id, former] : image.formerRetentions()) text += print(recordOf(id, &former)) + '\n';
   for (const Record& record : recordsOf(image.links())) text += print(record) + '\n';
   return text;
 }
@@ -95,6 +97,8 @@ std::string print(const Delta& delta) {
   if (delta.security) text += "security\n";
   if (delta.links) text += "links\n";
   for (auto& id : delta.tierHeads) text += fmt::format("tier-head {} {}\n", id.topic, id.partition);
+  for (auto& id : delta.hidden) text += fmt::format("hidden {} {}\n", id.topic, id.partition);
+  for (auto& id : delta.formerRetentions) text += fmt::format("former-retention {}\n", id);
   return text;
 }
 

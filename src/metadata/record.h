@@ -10,6 +10,7 @@
 // go on, since skipping it would make another image than the other nodes have. Tagged fields it does not know are
 // skipped.
 #pragma once
+#include <memory>
 #include <span>
 #include <string>
 #include <variant>
@@ -24,6 +25,8 @@
 #include "metadata/config_record.h"
 #include "metadata/feature_record.h"
 #include "metadata/first_admin_record.h"
+#include "metadata/former_retention_record.h"
+#include "metadata/hidden_record.h"
 #include "metadata/link_record.h"
 #include "metadata/linked_group_record.h"
 #include "metadata/linked_topic_record.h"
@@ -40,10 +43,11 @@
 
 namespace mq::metadata {
 
-using AnyRecord = std::variant<ClusterRecord, TopicRecord, PartitionsRecord, RemoveTopicRecord, ConfigRecord,
-                               BrokerRecord, ProducerIdsRecord, FeatureRecord, RemoveBrokerRecord, TierHeadRecord,
-                               TierPurgeRecord, AclRecord, ScramCredentialRecord, QuotaRecord, FirstAdminRecord,
-                               LoginSecretRecord, LinkRecord, LinkedTopicRecord, LinkedGroupRecord>;
+using AnyRecord =
+    std::variant<ClusterRecord, TopicRecord, PartitionsRecord, RemoveTopicRecord, ConfigRecord, BrokerRecord,
+                 ProducerIdsRecord, FeatureRecord, RemoveBrokerRecord, TierHeadRecord, TierPurgeRecord, AclRecord,
+                 ScramCredentialRecord, QuotaRecord, FirstAdminRecord, LoginSecretRecord, LinkRecord, LinkedTopicRecord,
+                 LinkedGroupRecord, HiddenRecord, FormerRetentionRecord>;
 
 struct Record : AnyRecord {
   using AnyRecord::AnyRecord;
@@ -51,12 +55,18 @@ struct Record : AnyRecord {
 };
 
 struct Broker;  // image.h
+struct FormerRetention;
+struct Hidden;
 struct Partition;
 struct TierHead;
 // Their whole state.
 Record recordOf(const Broker& broker);
 PartitionsRecord::Partition recordOf(const Partition& partition);
 Record recordOf(const TopicIdPartition& id, const TierHead& head);
+// Null gives the record that removes the state.
+Record recordOf(const TopicIdPartition& id, const Hidden* hidden);
+Record recordOf(const TopicId& topic, const FormerRetention* former);
+std::shared_ptr<const Hidden> hiddenOf(const HiddenRecord& record);
 
 Buffer encodeRecords(std::span<const Record> records);
 Result<std::vector<Record>> decodeRecords(Bytes data);  // owns all it holds; unsupportedVersion, invalidRequest

@@ -34,6 +34,9 @@ struct Request {
     alterSecurity @20 :AlterSecurityRequest;
     previewElection @21 :ElectLeadersRequest;
     alterLink @22 :AlterLinkRequest;
+    alterHidden @23 :AlterHiddenRequest;
+    restoreRecords @24 :RestoreRecordsRequest;
+    eraseRecords @25 :EraseRecordsRequest;
   }
 }
 
@@ -245,6 +248,12 @@ struct BrokerRegistration {
   hasSeveralDisks @10 :Bool;
   isCordoned @11 :Bool;
   isOlderRelease @12 :Bool = true;  # always false; only 0.8.0 and 0.9.0 read it
+  retention @13 :Retention;  # optional
+  struct Retention {
+    ms @0 :Int64;
+    bytes @1 :Int64;
+    deletes @2 :Bool;
+  }
 }
 struct Vitals {
   pace @0 :UInt8;
@@ -447,6 +456,42 @@ struct AlterReassignmentsRequest {
 }
 struct UnregisterBrokerRequest {
   id @0 :Int32;
+}
+
+# --- hidden records
+
+struct AlterHiddenRequest {
+  broker @0 :Int32;
+  partitions @1 :List(Partition);
+  evictions @2 :List(Eviction);
+  struct Partition {
+    id @0 :TopicIdPartition;
+    leaderEpoch @1 :Int32;
+    partitionEpoch @2 :Int32;
+    epochEnd @3 :Int64;
+    from @4 :Int64;
+    to @5 :Int64;
+    cause @6 :Int8;
+    isRemoved @7 :Bool;
+    removedBelow @8 :Int64;
+  }
+  struct Eviction {
+    id @0 :TopicIdPartition;
+    below @1 :Int64;
+  }
+}
+
+struct RestoreRecordsRequest {
+  topic @0 :Data;
+  partitions @1 :List(Partition);
+  struct Partition {
+    index @0 :Int32;
+    start @1 :Int64;
+  }
+}
+
+struct EraseRecordsRequest {
+  topic @0 :Data;
 }
 
 # --- ACLs, users and quotas

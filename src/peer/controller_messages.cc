@@ -107,12 +107,17 @@ static void denyOlderRelease(Fields& field) {
   bool isOlderRelease = false;
   field("isOlderRelease", isOlderRelease);
 }
+void members(Fields& field, metadata::FileRetention& file) {
+  field("ms", file.limits.ms, {.min = -1});
+  field("bytes", file.limits.bytes);
+  field("deletes", file.deletes);
+}
 void members(Fields& field, BrokerRegistration& broker) {
   field("id", broker.id, {.min = 0});
   MQ_FIELDS(broker, clusterId, incarnation, listeners, rack, directories, mayLack, peer);
   if (field.isPresent("stoppedIncarnation", !broker.stoppedIncarnation.isZero()))
     field("stoppedIncarnation", broker.stoppedIncarnation);
-  MQ_FIELDS(broker, away, hasSeveralDisks, isCordoned);
+  MQ_FIELDS(broker, away, hasSeveralDisks, isCordoned, retention);
   denyOlderRelease(field);
 }
 MQ_MEMBERS(UnregisterBrokerRequest, id)
@@ -231,6 +236,25 @@ void members(Fields& field, RestoreTopicRequest::Partition& partition) {
 }
 MQ_MEMBERS(RestoreTopicRequest, topic, partitions, nextProducerId, id)
 
+// --- hidden records
+
+void members(Fields& field, AlterHiddenRequest::Partition& partition) {
+  MQ_FIELDS(partition, id, leaderEpoch, partitionEpoch, isRemoved);
+  field("epochEnd", partition.epochEnd, {.min = 0});
+  field("from", partition.from, {.min = 0});
+  field("to", partition.to, {.min = 0});
+  field("cause", partition.cause, {0, std::to_underlying(metadata::HidingStep::Cause::retention)});
+  field("removedBelow", partition.removedBelow, {.min = 0});
+}
+MQ_MEMBERS(AlterHiddenRequest::Eviction, id, below)
+void members(Fields& field, AlterHiddenRequest& request) {
+  field("broker", request.broker, {.min = 0});
+  MQ_FIELDS(request, partitions, evictions);
+}
+MQ_MEMBERS(RestoreRecordsRequest::Partition, index, start)
+MQ_MEMBERS(RestoreRecordsRequest, topic, partitions)
+MQ_MEMBERS(EraseRecordsRequest, topic)
+
 // --- links
 
 MQ_MEMBERS(metadata::Link, name, sourceCluster, topics, excludedTopics, groups, bytesPerSecond, copiesAcls)
@@ -306,7 +330,7 @@ void members(Fields& field, JoinRequest& request) {
 // --- all requests and responses
 
 void members(Fields& field, controller::Request& request) {
-  static_assert(std::variant_size_v<controller::Request> == 21, "each alternative needs a row");
+  static_assert(std::variant_size_v<controller::Request> == 24, "each alternative needs a row");
   const auto* election = std::get_if<ElectLeadersRequest>(&request);
   if (field.isChosen("previewElection", election != nullptr && election->isPreview)) {
     field("previewElection", field.chosen<ElectLeadersRequest>(request));
@@ -334,6 +358,9 @@ void members(Fields& field, controller::Request& request) {
   field.choice<RestoreTopicRequest>("restoreTopic", request);
   field.choice<AlterSecurityRequest>("alterSecurity", request);
   field.choice<AlterLinkRequest>("alterLink", request);
+  field.choice<AlterHiddenRequest>("alterHidden", request);
+  field.choice<RestoreRecordsRequest>("restoreRecords", request);
+  field.choice<EraseRecordsRequest>("eraseRecords", request);
 }
 
 void members(Fields& field, controller::Response& response) {

@@ -25,6 +25,7 @@ std::optional<NodeId> nameOf(const controller::Request& request) {
   if (auto* asked = std::get_if<controller::AlterPartitionsRequest>(&request)) return asked->broker;
   if (auto* asked = std::get_if<controller::WithdrawReplicasRequest>(&request)) return asked->broker;
   if (auto* asked = std::get_if<controller::AlterTierRequest>(&request)) return asked->broker;
+  if (auto* asked = std::get_if<controller::AlterHiddenRequest>(&request)) return asked->broker;
   return std::nullopt;
 }
 

@@ -1,0 +1,56 @@
+#include "controller/keeping.h"
+
+#include <fnmatch.h>
+
+#include <algorithm>
+
+namespace mq::controller {
+
+NotKept whyNotKept(const metadata::Image& image, const config::BrokerSettings& settings, const metadata::Topic& topic) {
+  if (image.level(metadata::kClusterVersion) < metadata::kClusterVersionRestore) return NotKept::level;
+  if (settings.restoreWindowMs == 0) return NotKept::window;
+  if (metadata::isInternal(topic.name)) return NotKept::internal;
+  const auto matches = [&](const std::string& glob) { return ::fnmatch(glob.c_str(), topic.name.c_str(), 0) == 0; };
+  if (std::ranges::any_of(settings.restoreExclude.items, matches)) return NotKept::excluded;
+  const metadata::LinkedTopicRef linked = image.links().topic(topic.id);
+  return linked && linked->isCopy() ? NotKept::copy : NotKept::no;
+}
+
+metadata::FileRetention fileRetentionOf(const config::TopicSettings& defaults) {
+  return {{std::max<int64_t>(defaults.retentionMs, -1), std::max<int64_t>(defaults.retentionBytes, -1)},
+          defaults.cleanup.deletes};
+}
+
+metadata::Retention retentionOf(const config::TopicSettings& settings) {
+  return settings.cleanup.deletes ? fileRetentionOf(settings).limits : metadata::Retention{};
+}
+
+RecordsRestore planRestore(const metadata::Hidden* hidden, WallMs since, Offset storedStart, Offset visibleStart,
+                           Offset retainedFrom) {
+  if (hidden == nullptr) return {visibleStart, visibleStart, visibleStart};
+  // The leader reports the trims of a queue only now and then, so it may have made some after the last step.
+  const Offset unmoved = hidden->isQueue ? hidden->start : visibleStart;
+  const Offset wanted = std::min(hidden->startAt(since).value_or(unmoved), visibleStart);
+  const Offset available = std::clamp(std::max(hidden->removeBelow, storedStart), wanted, visibleStart);
+  return {wanted, available, std::clamp(retainedFrom, available, visibleStart)};
+}
+
+Result<void> checkNothingKept(const metadata::Image& image) {
+  for (const auto& [id, hidden] : image.allHidden()) {
+    if (hidden->isRemoved()) continue;
+    return failure(Error::invalidUpdateVersion,
+                   "{0} cannot be lowered while deleted records of {1} are kept. Run mq topic erase-deleted {1}, or "
+                   "set log.restore.window.ms=0 and wait until they are removed.",
+                   metadata::kClusterVersion, image.topic(id.topic)->name);
+  }
+  return {};
+}
+
+std::vector<metadata::Record> recordsForgettingHidden(const metadata::Image& image) {
+  std::vector<metadata::Record> records;
+  for (const auto& [id, hidden] : image.allHidden()) records.push_back(metadata::recordOf(id, nullptr));
+  for (const auto& [id, former] : image.formerRetentions()) records.push_back(metadata::recordOf(id, nullptr));
+  return records;
+}
+
+}  // namespace mq::controller

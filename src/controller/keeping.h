@@ -1,0 +1,39 @@
+// The rules for keeping deleted topics and records, which the controller, the leaders and the commands share. Pure.
+#pragma once
+#include <vector>
+
+#include "config/broker_settings.h"
+#include "metadata/image.h"
+#include "metadata/record.h"
+
+namespace mq::controller {
+
+enum class NotKept : uint8_t {
+  no,        // deletions are kept
+  level,     // cluster.version is too low
+  window,    // log.restore.window.ms is 0
+  internal,  // the topic holds the state of coordinators
+  excluded,  // by log.restore.exclude
+  copy,      // a link copies the topic from another cluster
+};
+NotKept whyNotKept(const metadata::Image& image, const config::BrokerSettings& settings, const metadata::Topic& topic);
+
+// Unlimited without cleanup.policy=delete.
+metadata::Retention retentionOf(const config::TopicSettings& settings);
+metadata::FileRetention fileRetentionOf(const config::TopicSettings& defaults);
+
+// What a restore can do for one partition of a live topic: wanted <= available <= start <= its visible start.
+struct RecordsRestore {
+  Offset wanted;     // the visible start at the time that was asked for
+  Offset available;  // the records below it are gone
+  Offset start;      // the present retention would delete the records below it again
+};
+// `hidden` may be null. The offsets are the leader's (replica::HiddenStatus).
+RecordsRestore planRestore(const metadata::Hidden* hidden, WallMs since, Offset storedStart, Offset visibleStart,
+                           Offset retainedFrom);
+
+// Before cluster.version goes below kClusterVersionRestore, where hidden records would reappear.
+Result<void> checkNothingKept(const metadata::Image& image);
+std::vector<metadata::Record> recordsForgettingHidden(const metadata::Image& image);
+
+}  // namespace mq::controller

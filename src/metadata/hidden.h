@@ -1,0 +1,79 @@
+// Deleted records of a live topic that can still be restored. Clients do not see them, but the replicas and tiered
+// storage keep them until they are removed.
+//
+//   removedBelow <= removeBelow <= start
+//   |  being removed  |     kept     |  visible ...
+#pragma once
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "base/types.h"
+
+namespace mq::metadata {
+
+// The limits of a topic's retention. -1 is unlimited.
+struct Retention {
+  int64_t ms = -1;
+  int64_t bytes = -1;
+  friend bool operator==(const Retention&, const Retention&) = default;
+};
+// The larger of each limit.
+Retention longerOf(Retention one, Retention other);
+
+// The defaults that a broker was started with.
+struct FileRetention {
+  Retention limits;
+  bool deletes = true;  // log.cleanup.policy has `delete`
+  friend bool operator==(const FileRetention&, const FileRetention&) = default;
+};
+
+// The largest retention that a topic had before it was lowered. Only that removes records; the present one hides them.
+struct FormerRetention {
+  Retention limits;
+  WallMs loweredAt = kNoTimestamp;  // most recently
+  friend bool operator==(const FormerRetention&, const FormerRetention&) = default;
+};
+
+// One move of the visible start. It deleted the offsets from `from` up to those of the next step.
+struct HidingStep {
+  enum class Cause : int8_t { trim, retention };
+  Offset from{0};
+  WallMs first = kNoTimestamp;  // the step is kept for one window from this time
+  WallMs last = kNoTimestamp;   // later than `first` if several moves share the step
+  Cause cause = Cause::trim;
+  friend bool operator==(const HidingStep&, const HidingStep&) = default;
+};
+
+// Why Hidden::removeBelow was last raised.
+enum class HiddenRemoval : int8_t {
+  none,
+  expired,
+  erased,   // by an operator
+  space,    // a broker needed the disk space
+  notKept,  // the partition is a queue, the topic is excluded, or the controller could not be reached
+};
+
+struct Hidden {
+  Offset start{0};  // clients see nothing below it
+  // An unclean election can give the same offsets to new records. So no offset here applies to a later leader epoch.
+  LeaderEpoch epoch = kNoLeaderEpoch;
+  Offset removeBelow{0};   // no restore goes below it, and the leader removes these records
+  Offset removedBelow{0};  // the leader has reported that the in-sync replicas start here or later
+  HiddenRemoval removal = HiddenRemoval::none;
+  std::vector<HidingStep> steps = {};  // oldest first. Removed ones stay for a while, so a restore can name the loss
+  bool isQueue = false;                // it is trimmed so often that its trims are not kept
+
+  bool isKept() const { return removeBelow < start; }
+  bool isRemoved() const { return removedBelow >= start; }
+  Offset endOf(size_t step) const { return step + 1 < steps.size() ? steps[step + 1].from : start; }
+  // The visible start at that time. nullopt: it has not moved since.
+  std::optional<Offset> startAt(WallMs time) const;
+  // Lowers all offsets to `end`, and drops the steps from there on.
+  void limitTo(Offset end);
+  friend bool operator==(const Hidden&, const Hidden&) = default;
+};
+using HiddenRef = std::shared_ptr<const Hidden>;
+
+}  // namespace mq::metadata
