@@ -76,6 +76,10 @@ class StorageModule final : public Module {
     });
     const bool isEmpty = node_.directory().isNew() && node_.disks->partitionCount() == 0;
     if (guard_->isContinued() || isEmpty) co_await guard_->follow();
+    co_await node_.disks->keepRenamed([this](const TopicId& id) {
+      const metadata::TopicRef topic = node_.controller->image()->topic(id);
+      return topic && topic->wasRestored() ? topic->name : std::string();
+    });
   }
 
   Co<void> serve() override {

@@ -159,7 +159,7 @@ void Partitions::follow(const metadata::ImageRef& image, const metadata::Delta& 
     if (resource.type == metadata::ResourceType::topic) applySettings(resource.name);
   }
   for (const metadata::TopicRef& topic : delta.deleted) {
-    for (int32_t i = 0; i < topic->partitionCount(); ++i) drop(*topic, i, storage::Removal::topicDeleted);
+    for (int32_t i = 0; i < topic->partitionCount(); ++i) drop(*topic, i, removalFor({topic->id, i}, topic->name));
   }
   for (const metadata::TopicRef& topic : delta.created) {
     for (int32_t i = 0; i < topic->partitionCount(); ++i) take(*topic, i);
@@ -231,7 +231,7 @@ void Partitions::take(const metadata::Topic& topic, int32_t index) {
   if (shardOf(id) != shard_.index()) return;
   const metadata::Partition& assignment = *topic.partition(index);
   // A committed record has taken it from us: what we have of it goes, as with its topic.
-  if (!isHeldHere(&assignment)) return drop(topic, index, removalFor(id));
+  if (!isHeldHere(&assignment)) return drop(topic, index, removalFor(id, topic.name));
   if (Partition* partition = find(id)) {
     partition->setAssignment(assignment);
     if (following_) following_->update(*partition, false);
@@ -255,24 +255,23 @@ std::vector<TopicIdPartition> Partitions::ledWithRetentionPolicy() const {
 
 kj::Promise<void> Partitions::open(TopicIdPartition id, TopicPartition name) {
   auto run = [](Partitions& self, TopicIdPartition id, TopicPartition name) -> Co<void> {
-    const storage::WasDeleted wasDeleted = [image = self.image_, isContinued = self.peers_.isMetadataContinued](
-                                               const TopicId& topic, bool isListed) {
-      return isProvenDeleted(*image, topic, isContinued && isListed);
+    const storage::RemovalOf ofOthers = [image = self.image_, isContinued = self.peers_.isMetadataContinued](
+                                            const TopicIdPartition& other, bool isListed) {
+      return removalOfDeleted(*image, other.topic, isContinued && isListed);
     };
     config::TopicSettings settings = self.settingsOf(name.topic);
     pauseCleanup(settings);  // until the partition knows its role
-    Result<storage::Log*> log = co_await self.logs_.open(name, id.topic, std::move(settings), wasDeleted);
+    Result<storage::Log*> log = co_await self.logs_.open(name, id.topic, std::move(settings), ofOthers);
     self.opening_.erase(id);
     const metadata::Partition* assignment = self.image_->partition(id);
     // Taken from this node while it was being opened. remove() opens it again if it has been given back.
-    if (!self.isHeldHere(assignment) || log.errorCode() == Error::notLeaderOrFollower) {
-      co_await self.remove(id, name, self.removalFor(id));
+    if (!self.isHeldAs(id, name.topic) || log.errorCode() == Error::notLeaderOrFollower) {
+      co_await self.remove(id, name, self.removalFor(id, name.topic));
     } else if (!log && !self.logs_.offlineReason() && self.logs_.refusesWrites()) {
       // Opening had to store an offset and found no space.
       self.tasks_.add(self.shard_.after(1s).then([&self, id, name] {
-        metadata::TopicRef topic = self.image_->topic(id.topic);
-        if (self.isHeldHere(self.image_->partition(id))) return self.take(*topic, id.partition);
-        self.tasks_.add(self.remove(id, name, self.removalFor(id)));  // frees the name
+        if (self.isHeldAs(id, name.topic)) return self.take(*self.image_->topic(id.topic), id.partition);
+        self.tasks_.add(self.remove(id, name, self.removalFor(id, name.topic)));  // frees the name
       }));
     } else if (!log) {
       self.failed_.emplace(id, log.failure());
@@ -299,9 +298,16 @@ kj::Promise<void> Partitions::open(TopicIdPartition id, TopicPartition name) {
   return run(*this, id, std::move(name));
 }
 
-// A topic leaves the images of a running node only by its deletion.
-storage::Removal Partitions::removalFor(const TopicIdPartition& id) const {
-  return image_->topic(id.topic) ? removalOf(*image_, self_, id, true) : storage::Removal::topicDeleted;
+bool Partitions::isHeldAs(const TopicIdPartition& id, std::string_view name) const {
+  return isHeldHere(image_->partition(id)) && image_->topic(id.topic)->name == name;
+}
+
+// A topic leaves the images of a running node only by its deletion. If it is back under another name, its files get
+// there through kept/.
+storage::Removal Partitions::removalFor(const TopicIdPartition& id, std::string_view name) const {
+  const metadata::TopicRef topic = image_->topic(id.topic);
+  if (!topic) return image_->keptTopic(id.topic) ? storage::Removal::kept : storage::Removal::topicDeleted;
+  return topic->name != name ? storage::Removal::kept : removalOf(*image_, self_, id, true);
 }
 
 void Partitions::drop(const metadata::Topic& topic, int32_t index, storage::Removal how) {
@@ -311,7 +317,7 @@ void Partitions::drop(const metadata::Topic& topic, int32_t index, storage::Remo
   if (opening_.contains(id)) logs_.cancelOpen({topic.name, index}, topic.id);
   if (!partitions_.contains(id) && !failed_.contains(id)) return;
   stopReplica(id,
-              how == storage::Removal::topicDeleted
+              how == storage::Removal::topicDeleted || how == storage::Removal::kept
                   ? failure(Error::unknownTopicOrPartition, "{}-{} was deleted", topic.name, index)
                   : failure(Error::notLeaderOrFollower, "{}-{} is no longer assigned to this node", topic.name, index));
   tasks_.add(remove(id, {topic.name, index}, how));
@@ -377,7 +383,7 @@ void Partitions::refill(const TopicIdPartition& id) {
   else
     shard_.log().warning("replica-refilled", "{} is {} on this node and is copied again from node {}", partition.name(),
                          partition.absence() == storage::Absence::none ? "damaged" : "on a failed disk", leader);
-  const bool leaderHasAll = removalFor(id) != storage::Removal::unproven;
+  const bool leaderHasAll = removalFor(id, partition.name().topic) != storage::Removal::unproven;
   drop(*image_->topic(id.topic), id.partition, leaderHasAll ? storage::Removal::damaged : storage::Removal::unproven);
 }
 

@@ -172,7 +172,9 @@ class Partitions final : private Partition::Watcher, private ServedFollower::Hom
   void take(const metadata::Topic& topic, int32_t index);
   void drop(const metadata::Topic& topic, int32_t index, storage::Removal how);
   void stopReplica(const TopicIdPartition& id, const Failure& why);
-  storage::Removal removalFor(const TopicIdPartition& id) const;  // of a replica that an earlier image assigned
+  // Of a replica that an earlier image assigned, under this name of its topic.
+  storage::Removal removalFor(const TopicIdPartition& id, std::string_view name) const;
+  bool isHeldAs(const TopicIdPartition& id, std::string_view name) const;
   Co<void> reopen(TopicIdPartition id, TopicPartition name);
   Co<void> remove(TopicIdPartition id, TopicPartition name, storage::Removal how);
   void noteOffline(Partition& partition);

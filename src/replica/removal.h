@@ -7,11 +7,13 @@
 
 namespace mq::replica {
 
-// The metadata names only the latest deletions. `wasKnown`: its history has the topic, so only a deletion can have
-// removed it.
-inline bool isProvenDeleted(const metadata::Image& image, const TopicId& topic, bool wasKnown) {
+// For the files of a topic that is not live. The metadata names only the latest deletions. `wasKnown`: its history has
+// the topic, so only a deletion can have removed it.
+inline storage::Removal removalOfDeleted(const metadata::Image& image, const TopicId& topic, bool wasKnown) {
+  if (image.keptTopic(topic)) return storage::Removal::kept;
   const bool hasForgottenSome = image.deletedTopics().size() == metadata::Image::kDeletedTopicsMax;
-  return image.wasDeleted(topic) || (wasKnown && hasForgottenSome && image.topic(topic) == nullptr);
+  const bool isDeleted = image.wasDeleted(topic) || (wasKnown && hasForgottenSome && image.topic(topic) == nullptr);
+  return isDeleted ? storage::Removal::topicDeleted : storage::Removal::unproven;
 }
 
 // `wasAssigned`: the files were written under an assignment in the history of this image. After the quorum was rebuilt,
@@ -20,8 +22,7 @@ inline storage::Removal removalOf(const metadata::Image& image, NodeId self, con
                                   bool wasAssigned, bool isListed = true) {
   using storage::Removal;
   const metadata::Partition* partition = image.partition(id);
-  if (partition == nullptr)
-    return isProvenDeleted(image, id.topic, wasAssigned && isListed) ? Removal::topicDeleted : Removal::unproven;
+  if (partition == nullptr) return removalOfDeleted(image, id.topic, wasAssigned && isListed);
   const bool othersHaveAll = wasAssigned && std::ranges::count(partition->diverged, self) == 0;
   return othersHaveAll ? Removal::reassigned : Removal::unproven;
 }

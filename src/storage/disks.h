@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "storage/kept_folder.h"
 #include "storage/log_directory.h"
 
 namespace mq::storage {
@@ -49,6 +50,7 @@ struct DiskStatus {
   DiskShortage shortage = DiskShortage::none;
   DirectoryUsage usage;  // zero unless it is online
   uint64_t floorBytes = 0;
+  uint64_t keptBytes = 0;   // of deleted topics
   uint64_t fileSystem = 0;  // equal for directories that share their space; 0: unknown
 };
 
@@ -59,6 +61,15 @@ struct ReplicaOnDisk {
   uint64_t bytes = 0;    // unknown, and perhaps 0, on a disk that is not online
   bool isPlaced = true;  // false: it has never had records, and `disk` is the one that it will get
 };
+
+struct KeptLog {
+  TopicIdPartition id;
+  DiskIndex disk = 0;
+  uint64_t bytes = 0;
+  bool isLeaving = false;  // its files are being unlinked
+  bool isSpared = false;   // a restore is under way
+};
+using NameOf = std::function<std::string(const TopicId&)>;  // empty: there is no such topic
 
 struct MoveStatus {
   TopicIdPartition id;
@@ -104,6 +115,16 @@ class Disks {
   std::vector<TopicIdPartition> withoutDisk() const;  // sorted: the replicas without files, while no disk is online
   std::vector<TopicPartition> pausedCopies() const;   // replicas that do not catch up, because no disk has room
   void setAskLeaders(AskLeaders ask);
+
+  // The logs of deleted topics (kept_folder.h), on the disks that are online.
+  std::vector<KeptLog> keptLogs() const;
+  // Recovers the topic's kept logs. With `spares`, none of them is evicted for a minute.
+  kj::Promise<std::vector<KeptCopy>> inspectKept(TopicId topic, bool spares);
+  // Resolves when the space is free, or the disk has failed. A log that is spared is not evicted.
+  kj::Promise<void> discardKept(DiskIndex disk, TopicIdPartition id, Removal how = Removal::evicted);
+  std::vector<TopicIdPartition> takeEvicted();  // also those that were never kept, for lack of space
+  // Before any log opens: a topic that was restored under another name while the node was down gets its files.
+  kj::Promise<void> keepRenamed(NameOf nameOf);
 
   // For the watchdog. A slow disk takes no new replicas. A probe is a small sync, which the disk's scheduler times.
   std::optional<int64_t> sampledCall(DiskIndex disk) const;

@@ -152,7 +152,7 @@ size_t LogDirectory::State::unrecovered() const {
   // So is a removal. After a clean stop, its unlisted directory would look like one that was put here by hand.
   size_t left = wasStopped || surveyed ? 0 : unlisted.size();
   for (const auto& [name, holder] : open)
-    if (!recovered.contains(name) && !catalog.listed().contains(name) &&
+    if (!recovered.contains(name) && (holder.wasKept || !catalog.listed().contains(name)) &&
         shard.files().exists(path(directoryName(name))))
       ++left;
   if (clean) return left;

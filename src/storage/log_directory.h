@@ -18,6 +18,7 @@
 //   reserve                           space that is given up when the disk is full at start
 //   quarantine/                       partition directories that are unknown or damaged: moved aside, never deleted
 //   quarantine/truncated/             committed records that a truncation removed (set_aside.h)
+//   kept/                             the logs of deleted topics that can still be restored (kept_folder.h)
 //   <topic>-<partition>/              a log; renamed to <topic id>-<partition>-delete when it is deleted
 //   <topic id>-<partition>-future/    the unfinished copy of a log on another disk
 //
@@ -77,20 +78,20 @@ struct JournalFigures {
   uint64_t replayedBytes = 0;  // by this start
 };
 
-// Why a partition's directory goes. Only the first three reasons delete it; the others move it to quarantine/.
+// Why a partition's directory goes. The first moves it to kept/, the next four delete it, and the others move it to
+// quarantine/.
 enum class Removal : uint8_t {
+  kept,          // its topic was deleted, and can be restored. On a disk that is nearly full, it is deleted instead
   topicDeleted,  // by a committed record
+  evicted,       // likewise, and the disk needs the space of the kept folder
   reassigned,    // by a committed record that is newer than the files, and other replicas have all committed records
   moved,         // another disk has the copy that the file `disks` names
   damaged,       // the replica is copied again
   replaced,      // it was copied again while this disk was away
   unproven,      // the records may exist nowhere else, so health reports them
 };
-// `isListed`: the list of partitions names the log, so this node has written it.
+// Called on shard 0. `isListed`: the list of partitions names the log, so this node has written it.
 using RemovalOf = std::function<Removal(const TopicIdPartition&, bool isListed)>;
-
-// Whether the metadata log has committed the deletion of the topic. Called on shard 0.
-using WasDeleted = std::function<bool(const TopicId&, bool isListed)>;
 
 struct WantedRefill {
   TopicIdPartition id;
@@ -185,9 +186,9 @@ class LogShard {
   // the LogShard goes; after close() it takes nothing any more.
   //
   // While a log of another topic id is open under this name, on any shard, the call waits for its removal. Files of
-  // another topic id are deleted if `wasDeleted` says so, and go to quarantine otherwise.
+  // another topic id go where `removalOf` says, or to quarantine without it. A kept log of this topic id comes back.
   kj::Promise<Result<Log*>> open(TopicPartition name, TopicId topic, config::TopicSettings settings,
-                                 WasDeleted wasDeleted = nullptr);
+                                 RemovalOf removalOf = nullptr);
   // Ends an open() that still waits for its name, with NOT_LEADER_OR_FOLLOWER. Any other open() goes on.
   void cancelOpen(TopicPartition name, TopicId topic);
   Log* find(const TopicPartition& name);

@@ -200,9 +200,11 @@ void LogDirectory::State::survey() {
   for (const DirectoryEntry& entry : files.list(options.path)) {
     if (entry.isDirectory) directories[entry.name] = true;
   }
+  findKept();
   for (const auto& [name, topic] : Catalog::List(catalog.listed())) {
     const bool isThere = directories.erase(directoryName(name)) > 0;
-    if (!isThere && directories.contains(deletedName(topic, std::to_string(name.partition)))) {
+    if (!isThere && (directories.contains(deletedName(topic, std::to_string(name.partition))) ||
+                     kept.contains({topic, name.partition}))) {
       catalog.remove(name, topic);
     } else if (!isThere) {
       absent.insert(name);

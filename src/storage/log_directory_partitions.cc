@@ -10,7 +10,26 @@
 
 namespace mq::storage {
 
-Co<OpenTicket> LogDirectory::State::prepareOpen(TopicPartition name, TopicId topic, WasDeleted wasDeleted) {
+Co<OpenTicket> LogDirectory::State::prepareOpen(TopicPartition name, TopicId topic, RemovalOf removalOf) {
+  const OpenTicket ticket = co_await claimName(name, topic, std::move(removalOf));
+  if (ticket.cancelled || offline || !kept.contains({topic, name.partition})) co_return ticket;
+  co_return co_await takeBack(name, topic) ? listedTicket(name, topic, {}) : ticket;
+}
+
+OpenTicket LogDirectory::State::listedTicket(const TopicPartition& name, const TopicId& topic,
+                                             ReplayedTail replayed) const {
+  return {
+      .files = true,
+      .listed = true,
+      .clean = clean && !open.at(name).wasKept,
+      .offsets = {catalog.get(Catalog::recoveryPoint, name, topic), catalog.get(Catalog::highWatermark, name, topic),
+                  catalog.get(Catalog::compactedEverywhere, name, topic)},
+      .start = catalog.get(Catalog::logStart, name, topic),
+      .cleanedTo = catalog.get(Catalog::cleaned, name, topic),
+      .replayed = replayed};
+}
+
+Co<OpenTicket> LogDirectory::State::claimName(TopicPartition name, TopicId topic, RemovalOf removalOf) {
   // Another topic holds the name. Either that one is being deleted, or this one is and cancelOpen() follows.
   const std::pair<TopicPartition, TopicId> request(name, topic);
   for (auto at = open.find(name); at != open.end() && at->second.topic != topic && !offline; at = open.find(name)) {
@@ -30,19 +49,9 @@ Co<OpenTicket> LogDirectory::State::prepareOpen(TopicPartition name, TopicId top
     catalog.list(name, topic);
     unlisted.erase(directoryName(name));
   }
-  if (catalog.isListed(name, topic)) {
-    co_return OpenTicket{
-        .files = true,
-        .listed = true,
-        .clean = clean,
-        .offsets = {catalog.get(Catalog::recoveryPoint, name, topic), catalog.get(Catalog::highWatermark, name, topic),
-                    catalog.get(Catalog::compactedEverywhere, name, topic)},
-        .start = catalog.get(Catalog::logStart, name, topic),
-        .cleanedTo = catalog.get(Catalog::cleaned, name, topic),
-        .replayed = tail ? tail.mapped() : ReplayedTail()};
-  }
-  auto removalOf = [&](const std::optional<TopicId>& owner, bool isListed) {
-    return owner && wasDeleted && wasDeleted(*owner, isListed) ? Removal::topicDeleted : Removal::unproven;
+  if (catalog.isListed(name, topic)) co_return listedTicket(name, topic, tail ? tail.mapped() : ReplayedTail());
+  auto ofOwner = [&](const std::optional<TopicId>& owner, bool isListed) {
+    return owner && removalOf ? removalOf({*owner, name.partition}, isListed) : Removal::unproven;
   };
   if (auto at = catalog.listed().find(name); at != catalog.listed().end()) {
     // The list may be older than the directory, so partition.metadata decides whose files these are.
@@ -52,11 +61,11 @@ Co<OpenTicket> LogDirectory::State::prepareOpen(TopicPartition name, TopicId top
       catalog.remove(name, other);
       co_return OpenTicket{.files = true};
     }
-    co_await clearAway(name, other, owner == other ? removalOf(owner, true) : Removal::unproven);
+    co_await clearAway(name, other, owner == other ? ofOwner(owner, true) : Removal::unproven);
   } else if (unlisted.contains(directoryName(name))) {
     // It was written but not yet listed when the process ended. Under page-cache it may hold acknowledged records.
     const std::optional<TopicId> owner = co_await topicOf(directoryName(name));
-    if (owner != topic) co_await clearAway(name, owner, removalOf(owner, false));
+    if (owner != topic) co_await clearAway(name, owner, ofOwner(owner, false));
     unlisted.erase(directoryName(name));  // only now: after a failure above, the next open must find the files again
     if (owner == topic) co_return OpenTicket{.files = true, .start = catalog.get(Catalog::logStart, name, topic)};
   }
@@ -155,14 +164,17 @@ Co<void> LogDirectory::State::settle(TopicPartition name, RemovalOf removalOf) {
   const bool isPutHere =
       !listed && (wasStopped || shard.files().exists(fmt::format("{}/{}", path(directory), kSetAsideFile)));
   if (isPutHere && holdsRecords(shard.files(), path(directory))) how = Removal::unproven;
+  if (how == Removal::kept && listed && listed != owner) how = Removal::unproven;  // the offsets are another log's
   co_await clearAway(name, listed ? listed : owner, how);
   unlisted.erase(directory);
 }
 
 // Every partition directory leaves through this function. Returns the name under which it may be unlinked, or an empty
-// string if it went to quarantine/.
-Co<std::string> LogDirectory::State::retire(std::string directory, TopicIdPartition id, Removal how) {
-  if (how != Removal::topicDeleted && how != Removal::reassigned && how != Removal::moved) {
+// string if it went to kept/ or quarantine/.
+Co<std::string> LogDirectory::State::retire(std::string directory, TopicIdPartition id, Removal how,
+                                            std::optional<KeptFolder> ofOpenLog) {
+  if (how == Removal::kept && co_await keep(directory, id, ofOpenLog)) co_return std::string();
+  if (how > Removal::moved) {
     co_await quarantine(directory, how);
     co_return std::string();
   }
@@ -210,7 +222,7 @@ Co<void> LogDirectory::State::clearAway(TopicPartition name, std::optional<Topic
     shard.log().info("deleted", "deleting {}: a move between disks has left this copy", path(directoryName(name)));
   } else if (!doomed.empty()) {
     shard.log().info("deleted", "deleting {}: {} while this node was down", path(directoryName(name)),
-                     how == Removal::topicDeleted ? "its topic was deleted" : "it was reassigned");
+                     how == Removal::reassigned ? "it was reassigned" : "its topic was deleted");
   }
   const bool wasListed = catalog.listed().contains(name);
   catalog.remove(name, topic.value_or(TopicId()));
@@ -224,7 +236,8 @@ Co<void> LogDirectory::State::clearAway(TopicPartition name, std::optional<Topic
   tasks.add(unlinkDirectory(doomed));
 }
 
-Co<void> LogDirectory::State::removePartition(TopicPartition name, TopicId topic, Removal how) {
+Co<void> LogDirectory::State::removePartition(TopicPartition name, TopicId topic, Removal how,
+                                              std::optional<KeptFolder> ofOpenLog) {
   const bool isListed = catalog.isListed(name, topic);
   const bool isOpen = open.contains(name) && open.at(name).topic == topic;
   // If another topic holds the name, its open() clears these files away.
@@ -236,7 +249,7 @@ Co<void> LogDirectory::State::removePartition(TopicPartition name, TopicId topic
   std::string doomed;
   try {
     if (!co_await isForeign(name, topic))
-      doomed = co_await retire(directoryName(name), {topic, name.partition}, how);
+      doomed = co_await retire(directoryName(name), {topic, name.partition}, how, ofOpenLog);
     else if (isListed)
       co_await quarantine(directoryName(name), Removal::unproven);
   } catch (...) {

@@ -47,8 +47,10 @@ Co<void> LogDirectory::State::watchSpace() {
   bool failing = false;
   while (!offline) {
     try {
-      space =
-          co_await shard.run(Pool::read, [&files = shard.files(), path = options.path] { return files.space(path); });
+      const auto measure = [&files = shard.files(), path = options.path] { return files.space(path); };
+      space = co_await shard.run(Pool::read, measure);
+      // Before the survey, the folder of a restored topic may still wait for its log to open.
+      if (surveyed && isNearlyFull() && co_await evictAllKept()) space = co_await shard.run(Pool::read, measure);
       failing = false;
       tellJournalSpace();
       uint64_t floor = floorBytes(space);

@@ -15,6 +15,7 @@
 #include "storage/disks/failure_signal.h"
 #include "storage/identity_file.h"
 #include "storage/journal/journal.h"
+#include "storage/kept_folder.h"
 #include "storage/log_directory.h"
 #include "storage/recovery.h"
 #include "storage/retry.h"
@@ -72,10 +73,10 @@ struct LogDirectory::State {
   // --- for LogShards
   void join(ShardLogs& logs);
   Co<void> leave(uint32_t shard, std::vector<TopicPartition> closed, bool isSynced);
-  Co<OpenTicket> prepareOpen(TopicPartition name, TopicId topic, WasDeleted wasDeleted);
+  Co<OpenTicket> prepareOpen(TopicPartition name, TopicId topic, RemovalOf removalOf);
   void cancelOpen(const TopicPartition& name, const TopicId& topic);
   kj::Promise<void> list(TopicPartition name, TopicId topic);
-  Co<void> removePartition(TopicPartition name, TopicId topic, Removal how);
+  Co<void> removePartition(TopicPartition name, TopicId topic, Removal how, std::optional<KeptFolder> ofOpenLog = {});
   Co<Result<Offset>> trimDamaged(TopicPartition name, TopicId topic, Offset start);
   kj::Promise<void> storeStart(TopicPartition name, Offset start);
   kj::Promise<void> storeCleaned(TopicPartition name, Offset cleanedTo);
@@ -94,7 +95,22 @@ struct LogDirectory::State {
   void judgeSpace();  // sets `shortage` from `space`
   Co<void> close();
 
+  // --- log_directory_kept.cc
+  void findKept();                                  // blocks
+  bool isNearlyFull() const;                        // below twice the floor, nothing is kept
+  Co<kj::Own<void>> holdKept(TopicIdPartition id);  // one operation at a time uses a folder
+  // False: the directory is still in its place, or there is none.
+  Co<bool> keep(std::string directory, TopicIdPartition id, std::optional<KeptFolder> ofOpenLog);
+  Co<bool> takeBack(TopicPartition name, TopicId topic);  // true: the kept files are listed under this name
+  Co<std::optional<KeptCopy>> inspectKept(TopicIdPartition id, bool spares);
+  Co<void> discardKept(TopicIdPartition id, Removal how);
+  Co<void> removeKept(TopicIdPartition id, Removal how);  // the caller holds it
+  Co<bool> evictAllKept();
+  kj::Promise<void> syncKept();
+
   // --- inside
+  Co<OpenTicket> claimName(TopicPartition name, TopicId topic, RemovalOf removalOf);
+  OpenTicket listedTicket(const TopicPartition& name, const TopicId& topic, ReplayedTail replayed) const;
   void release(const TopicPartition& name);  // of `open`: who waits for the name goes on
   std::string path(std::string_view name) const { return options.path + "/" + std::string(name); }
   uint64_t floorBytes(const DiskSpace& space) const;
@@ -110,7 +126,8 @@ struct LogDirectory::State {
                           [this](const kj::Exception& reason) { return mayRetry(reason); });
   }
   Co<void> clearAway(TopicPartition name, std::optional<TopicId> topic, Removal how);
-  Co<std::string> retire(std::string directory, TopicIdPartition id, Removal how);
+  Co<std::string> retire(std::string directory, TopicIdPartition id, Removal how,
+                         std::optional<KeptFolder> ofOpenLog = {});
   Co<void> watchSetAside();
   Co<void> refreshSetAside();
   Co<void> watchSpace();
@@ -151,11 +168,27 @@ struct LogDirectory::State {
   struct Open {
     TopicId topic;
     std::vector<kj::Own<kj::PromiseFulfiller<void>>> waiting;  // for its removal
+    bool wasKept = false;                                      // its files are not as a clean stop leaves them
   };
   std::map<TopicPartition, Open> open;
   std::set<std::pair<TopicPartition, TopicId>> queuedOpens;  // they wait for a name in `open`
   std::vector<std::string> setAside;                         // as describeSetAside() last answered
   std::optional<Instant> closingSince;
+
+  struct Kept {
+    KeptFolder folder;
+    bool hasFiles = false;
+    uint64_t bytes = 0;
+    bool isLeaving = false;
+    Instant sparedUntil = {};  // a restore counts on it, so it is not evicted
+  };
+  std::map<TopicIdPartition, Kept> kept;
+  struct HeldKept {
+    std::set<TopicIdPartition> ids;
+    Waiters released;
+  };
+  const std::shared_ptr<HeldKept> heldKept = std::make_shared<HeldKept>();
+  std::vector<TopicIdPartition> evicted;  // until Disks::takeEvicted()
 
   std::shared_ptr<Journal> journal;   // null: there is none. Set before any LogShard exists
   std::shared_ptr<TailMemory> tails;  // likewise; only with a journal

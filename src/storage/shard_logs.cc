@@ -22,6 +22,18 @@ constexpr size_t kScratchKept = 4_MiB;
 constexpr Duration kRefusalReportedFor = 10s;
 constexpr Duration kShortageWarningEvery = 10s;
 
+// The catalog knows more about a log that is offline.
+std::optional<KeptFolder> keptFolderOf(LogParts& log) {
+  if (log.offline()) return std::nullopt;
+  return KeptFolder{.id = {log.topic, log.name.partition},
+                    .start = log.start.offset(),
+                    .mark = log.offsets.current().value_or(StoredOffsets()).mark,
+                    .highWatermark = log.offsets.highWatermark(),
+                    .compactedEverywhere = log.offsets.compactedEverywhere(),
+                    .cleanedTo = log.cleaning.cleanedTo(),
+                    .acknowledged = log.durability.durableEnd()};
+}
+
 }  // namespace
 
 ShardLogs::ShardLogs(Shard& s, LogDirectory::State& directory, DiskIndex index, AgeClock clock)
@@ -69,15 +81,14 @@ void ShardLogs::dropLogs() {
 // --- opening and removing
 
 kj::Promise<Result<Log*>> ShardLogs::open(TopicPartition name, TopicId topic, config::TopicSettings settings,
-                                          WasDeleted wasDeleted) {
+                                          RemovalOf removalOf) {
   auto paf = kj::newPromiseAndFulfiller<Result<Log*>>();
   auto& answer = *paf.fulfiller;
   auto checkAndFail = [this](kj::Exception&& reason) -> kj::Promise<void> {
     if (isNoSpace(reason)) return kj::mv(reason);
     return checkDisk().then([reason = kj::mv(reason)]() mutable { return kj::Promise<void>(kj::mv(reason)); });
   };
-  kj::Promise<void> opening =
-      openNow(name, topic, settings, std::move(wasDeleted), answer).catch_(kj::mv(checkAndFail));
+  kj::Promise<void> opening = openNow(name, topic, settings, std::move(removalOf), answer).catch_(kj::mv(checkAndFail));
   if (disk != kHomeDisk) opening = failureSignal.unlessRaised(kj::mv(opening));
   tasks_.add(opening
                  .catch_([this, &answer, name, topic, settings](kj::Exception&& reason) {
@@ -104,7 +115,7 @@ void ShardLogs::cancelOpen(TopicPartition name, TopicId topic) {
   shard.post(0, [&directory = directory_, name = std::move(name), topic] { directory.cancelOpen(name, topic); });
 }
 
-Co<void> ShardLogs::openNow(TopicPartition name, TopicId topic, config::TopicSettings settings, WasDeleted wasDeleted,
+Co<void> ShardLogs::openNow(TopicPartition name, TopicId topic, config::TopicSettings settings, RemovalOf removalOf,
                             kj::PromiseFulfiller<Result<Log*>>& answer) {
   if (auto at = logs.find(name); at != logs.end() && at->second->topic() == topic) {
     answer.fulfill(Result<Log*>(at->second.get()));
@@ -113,7 +124,7 @@ Co<void> ShardLogs::openNow(TopicPartition name, TopicId topic, config::TopicSet
   ++openings_;
   KJ_DEFER(--openings_);
   OpenTicket ticket = co_await shard.call(
-      0, [&directory = directory_, name, topic, wasDeleted] { return directory.prepareOpen(name, topic, wasDeleted); });
+      0, [&directory = directory_, name, topic, removalOf] { return directory.prepareOpen(name, topic, removalOf); });
   if (ticket.cancelled) {
     answer.fulfill(Result<Log*>(failure(Error::notLeaderOrFollower, "{} was removed from this node", name)));
     co_return;
@@ -249,9 +260,13 @@ Co<void> ShardLogs::forgetNow(TopicPartition name, TopicId topic) {
 Co<void> ShardLogs::removeNow(TopicPartition name, TopicId topic, Removal how) {
   ++removals_;
   KJ_DEFER(--removals_; endedJobs.notify());
+  std::optional<KeptFolder> folder;
+  if (auto at = logs.find(name); how == Removal::kept && at != logs.end() && at->second->topic() == topic)
+    folder = keptFolderOf(at->second->parts());
   co_await forgetNow(name, topic);
-  co_await shard.call(
-      0, [&directory = directory_, name, topic, how] { return directory.removePartition(name, topic, how); });
+  co_await shard.call(0, [&directory = directory_, name, topic, how, folder] {
+    return directory.removePartition(name, topic, how, folder);
+  });
 }
 
 kj::Promise<void> ShardLogs::close() { return closeNow(); }

@@ -55,7 +55,7 @@ class ShardLogs {
 
   // --- for LogShard
   kj::Promise<Result<Log*>> open(TopicPartition name, TopicId topic, config::TopicSettings settings,
-                                 WasDeleted wasDeleted);
+                                 RemovalOf removalOf);
   void cancelOpen(TopicPartition name, TopicId topic);
   kj::Promise<void> remove(TopicPartition name, TopicId topic, Removal how);
   kj::Promise<void> close();
@@ -154,7 +154,7 @@ class ShardLogs {
   Log* hold(std::unique_ptr<Log> log);
   std::unique_ptr<Log> take(const TopicPartition& name);
   Co<void> forgetNow(TopicPartition name, TopicId topic);
-  Co<void> openNow(TopicPartition name, TopicId topic, config::TopicSettings settings, WasDeleted wasDeleted,
+  Co<void> openNow(TopicPartition name, TopicId topic, config::TopicSettings settings, RemovalOf removalOf,
                    kj::PromiseFulfiller<Result<Log*>>& answer);
   Co<void> removeNow(TopicPartition name, TopicId topic, Removal how);
   Co<void> closeNow();

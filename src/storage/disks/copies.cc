@@ -75,6 +75,7 @@ Co<void> Disks::State::adoptCopies() {
 Removal Disks::State::removalOfCopy(const DiskParts& disk, const TopicIdPartition& id, Removal otherwise) const {
   const ReplicaRecord record = table.replica(id);
   const DiskParts* valid = find(record.disk);
+  if (otherwise == Removal::kept && isSeveral && valid != &disk) return Removal::topicDeleted;  // an old copy
   if (otherwise != Removal::unproven || valid == nullptr || valid == &disk || !valid->isOnline()) return otherwise;
   if (record.spare == disk.id) return Removal::moved;
   return table.disks().at(disk.id).has(DiskRecord::wasAway) ? Removal::replaced : otherwise;

@@ -329,6 +329,7 @@ std::vector<DiskStatus> Disks::status() const {
     all.back().shortage = directory.shortage;
     all.back().usage = disk->outside->usage();
     all.back().floorBytes = directory.floorBytes(directory.space);
+    for (const auto& [id, entry] : directory.kept) all.back().keptBytes += entry.bytes;
     all.back().fileSystem = disk->mount.device;
   }
   return all;

@@ -92,20 +92,20 @@ Co<void> Disks::State::measureSpace(DiskParts& disk) {
 }
 
 Co<std::optional<DiskIndex>> Disks::State::locate(TopicPartition name, TopicId topic, uint32_t onShard,
-                                                  WasDeleted wasDeleted) {
+                                                  RemovalOf removalOf) {
   const TopicIdPartition id{topic, name.partition};
   openLogs[id] = {name, onShard};
+  co_await placeKept(id);
   const DiskParts* valid = find(table.replica(id).disk);
   // Other files of this name would keep the log from their disks, and the home would open them.
   for (size_t i = 0; i < disks.size(); ++i) {  // NOLINT(modernize-loop-convert): a disk may be added meanwhile
     DiskParts& disk = *disks[i];
     if (&disk == valid || !disk.isOnline() || !disk.isAttached || !disk.directory->knows(name)) continue;
-    const RemovalOf removalOf = [&](const TopicIdPartition& found, bool isListed) {
-      const bool isDeleted = found != id && wasDeleted && wasDeleted(found.topic, isListed);
-      return removalOfCopy(disk, found, isDeleted ? Removal::topicDeleted : Removal::unproven);
+    const RemovalOf ofCopy = [&](const TopicIdPartition& found, bool isListed) {
+      return removalOfCopy(disk, found, found != id && removalOf ? removalOf(found, isListed) : Removal::unproven);
     };
     try {
-      co_await disk.directory->failureSignal.unlessRaised<void>(disk.directory->settle(name, removalOf));
+      co_await disk.directory->failureSignal.unlessRaised<void>(disk.directory->settle(name, ofCopy));
     } catch (const kj::Exception& reason) {
       if (!isNoSpace(reason)) disk.directory->fail(fmt::format("removing an old copy of {}", name), reason);
       if (disk.index == kHomeDisk && valid == nullptr) throw;

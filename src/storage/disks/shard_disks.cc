@@ -75,20 +75,20 @@ LogParts* ShardDisks::find(const TopicIdPartition& id) const {
 // --- opening and removing
 
 kj::Promise<Result<Log*>> ShardDisks::open(TopicPartition name, TopicId topic, config::TopicSettings settings,
-                                           WasDeleted wasDeleted) {
+                                           RemovalOf removalOf) {
   if (!isSeveral_ || find({topic, name.partition}) != nullptr)
-    return holderOf(name, topic).open(name, topic, std::move(settings), std::move(wasDeleted));
-  return detached(tasks_, openOnDisk(std::move(name), topic, std::move(settings), std::move(wasDeleted)));
+    return holderOf(name, topic).open(name, topic, std::move(settings), std::move(removalOf));
+  return detached(tasks_, openOnDisk(std::move(name), topic, std::move(settings), std::move(removalOf)));
 }
 
 Co<Result<Log*>> ShardDisks::openOnDisk(TopicPartition name, TopicId topic, config::TopicSettings settings,
-                                        WasDeleted wasDeleted) {
+                                        RemovalOf removalOf) {
   const TopicIdPartition id{topic, name.partition};
   held_[id] = {.name = name};
   std::optional<DiskIndex> disk;
   try {
-    disk = co_await shard_.call(0, [disks = disks_, name, topic, index = shard_.index(), wasDeleted] {
-      return disks->locate(name, topic, index, wasDeleted);
+    disk = co_await shard_.call(0, [disks = disks_, name, topic, index = shard_.index(), removalOf] {
+      return disks->locate(name, topic, index, removalOf);
     });
   } catch (const kj::Exception& reason) {
     if (isNoSpace(reason)) home().refusedForSpace(0);
@@ -96,7 +96,7 @@ Co<Result<Log*>> ShardDisks::openOnDisk(TopicPartition name, TopicId topic, conf
   }
   held_[id].disk = disk.value_or(kHomeDisk);
   if (held_[id].interruption) co_return failure(Error::notLeaderOrFollower, "{} was removed from this node", name);
-  Result<Log*> log = co_await holderOf(name, topic).open(name, topic, std::move(settings), std::move(wasDeleted));
+  Result<Log*> log = co_await holderOf(name, topic).open(name, topic, std::move(settings), std::move(removalOf));
   if (log && !disk) (*log)->parts().isPlaced = false;
   if (log && !isClosing_) held_[id].interruption.reset();  // it came too late
   co_return log;
@@ -243,8 +243,8 @@ LogShard::LogShard(Shard& shard, Disks& disks) : disks_(std::make_unique<ShardDi
 LogShard::~LogShard() = default;
 
 kj::Promise<Result<Log*>> LogShard::open(TopicPartition name, TopicId topic, config::TopicSettings settings,
-                                         WasDeleted wasDeleted) {
-  return disks_->open(std::move(name), topic, std::move(settings), std::move(wasDeleted));
+                                         RemovalOf removalOf) {
+  return disks_->open(std::move(name), topic, std::move(settings), std::move(removalOf));
 }
 void LogShard::cancelOpen(TopicPartition name, TopicId topic) { disks_->cancelOpen(std::move(name), topic); }
 kj::Promise<void> LogShard::remove(TopicPartition name, TopicId topic, Removal how) {

@@ -22,7 +22,7 @@ class ShardDisks {
   ShardLogs* on(DiskIndex disk) const;
   ShardLogs& holderOf(const TopicPartition& name, const TopicId& topic) const;
   kj::Promise<Result<Log*>> open(TopicPartition name, TopicId topic, config::TopicSettings settings,
-                                 WasDeleted wasDeleted);
+                                 RemovalOf removalOf);
   void cancelOpen(TopicPartition name, TopicId topic);
   // Without `how`, the files stay.
   kj::Promise<void> remove(TopicPartition name, TopicId topic, std::optional<Removal> how);
@@ -47,8 +47,7 @@ class ShardDisks {
 
   void add(Shard& shard, LogDirectory::State& directory, DiskIndex disk);
   LogParts* find(const TopicIdPartition& id) const;
-  Co<Result<Log*>> openOnDisk(TopicPartition name, TopicId topic, config::TopicSettings settings,
-                              WasDeleted wasDeleted);
+  Co<Result<Log*>> openOnDisk(TopicPartition name, TopicId topic, config::TopicSettings settings, RemovalOf removalOf);
   Co<void> removeFromDisk(TopicPartition name, TopicId topic, std::optional<Removal> how);
   void interrupt(const TopicIdPartition& id, Failure why);
   Co<void> place(LogParts& log);

@@ -100,10 +100,18 @@ struct Disks::State {
   bool intend(const TopicIdPartition& id, DiskParts& disk);                                   // false: no change
   Co<void> measureSpace(DiskParts& disk);
   // Where a log is to be opened. nullopt: in the home, and it must be placed before it gets files.
-  Co<std::optional<DiskIndex>> locate(TopicPartition name, TopicId topic, uint32_t onShard, WasDeleted wasDeleted);
+  Co<std::optional<DiskIndex>> locate(TopicPartition name, TopicId topic, uint32_t onShard, RemovalOf removalOf);
   Co<Result<Placed>> place(TopicPartition name, TopicId topic);
   Co<void> erase(TopicIdPartition id);
   Co<std::vector<ReplicaOnDisk>> replicas();
+
+  // --- kept.cc: the logs of deleted topics
+  DiskParts* keeperOf(const TopicIdPartition& id) const;  // null: no disk that is online
+  std::vector<KeptLog> keptLogs() const;
+  Co<std::vector<KeptCopy>> inspectKept(TopicId topic, bool spares);
+  Co<void> discardKept(DiskIndex disk, TopicIdPartition id, Removal how);
+  Co<void> placeKept(TopicIdPartition id);  // a restored log is opened on the disk that has its folder
+  Co<void> keepRenamed(NameOf nameOf);
 
   // --- incoming.cc: replicas that are copied from other nodes
   struct Incoming {

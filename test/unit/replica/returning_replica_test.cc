@@ -297,8 +297,10 @@ TEST_CASE("A topic name is used again: a stale open is cancelled, and files of t
 
     w.kill(1);
     w.start(1);
-    const storage::WasDeleted wasDeleted = [second](const TopicId& topic, bool) { return topic == second; };
-    log = co_await w.node(1).logs->open(name, third, storage::plainSettings(), wasDeleted);
+    const storage::RemovalOf removalOf = [second](const TopicIdPartition& id, bool) {
+      return id.topic == second ? storage::Removal::topicDeleted : storage::Removal::unproven;
+    };
+    log = co_await w.node(1).logs->open(name, third, storage::plainSettings(), removalOf);
     CHECK((*log)->end() == Offset(0));
     CHECK_FALSE(w.shard.files().exists("/n1/quarantine"));
     CHECK_FALSE(w.shard.files().exists("/n1/again-0"));

@@ -1,0 +1,215 @@
+// LogDirectory: the logs of deleted topics in kept/. They arrive, are inspected, and return or are deleted.
+#include <algorithm>
+
+#include "runtime/cause.h"
+#include "storage/directory_files.h"
+#include "storage/log_directory_state.h"
+#include "storage/partition_directories.h"
+
+namespace mq::storage {
+namespace {
+
+constexpr Duration kSparedFor = 60s;  // longer than a request to the controller and the opening of the log
+
+std::string keptName(const KeptFolder& folder) { return fmt::format("{}/{}", kKeptDirectory, folder.name()); }
+
+uint64_t bytesInDirectory(FileSystem& files, const std::string& path) {
+  uint64_t bytes = 0;
+  for (const DirectoryEntry& entry : files.list(path)) bytes += entry.size;
+  return bytes;
+}
+
+KeptCopy unreadCopy(const KeptFolder& folder) {
+  return {.partition = folder.id.partition,
+          .start = folder.start,
+          .highWatermark = folder.highWatermark,
+          .formerStart = folder.start,
+          .formerEnd = std::max(folder.highWatermark, folder.acknowledged),
+          .wasOpen = folder.acknowledged >= Offset(0)};
+}
+
+KeptCopy recoveredCopy(const KeptFolder& folder, const RecoveredLog& log) {
+  KeptCopy copy = unreadCopy(folder);
+  copy.isDamaged = !log.exists || log.damage || log.unreadable || !log.damagedBatches.empty();
+  if (!log.exists || log.damage) return copy;
+  copy.start = log.start;
+  copy.end = log.end;
+  copy.highWatermark = std::min(copy.highWatermark, log.end);
+  copy.lastEpoch = log.epochs.latest().value_or(kNoLeaderEpoch);
+  copy.lastEpochStart = log.epochs.entries().empty() ? log.start : log.epochs.entries().back().start;
+  for (const auto& [id, producer] : log.producers.producers())
+    if (producer.inTransaction()) copy.transactions.push_back({id, producer.transactionFirst});
+  return copy;
+}
+
+}  // namespace
+
+void LogDirectory::State::findKept() {
+  FileSystem& files = shard.files();
+  if (!files.exists(path(kKeptDirectory))) return;
+  for (const DirectoryEntry& entry : files.list(path(kKeptDirectory))) {
+    const std::optional<KeptFolder> folder = KeptFolder::parse(entry.name);
+    if (!folder) continue;
+    const uint64_t bytes = entry.isDirectory ? bytesInDirectory(files, path(keptName(*folder))) : 0;
+    kept[folder->id] = {.folder = *folder, .hasFiles = entry.isDirectory, .bytes = bytes};
+  }
+}
+
+bool LogDirectory::State::isNearlyFull() const { return space.available < 2 * floorBytes(space); }
+
+Co<kj::Own<void>> LogDirectory::State::holdKept(TopicIdPartition id) {
+  while (!heldKept->ids.insert(id).second) co_await heldKept->released.wait();
+  co_return kj::heap(kj::defer([held = heldKept, id] {
+    held->ids.erase(id);
+    held->released.notify();
+  }));
+}
+
+Co<bool> LogDirectory::State::keep(std::string directory, TopicIdPartition id, std::optional<KeptFolder> ofOpenLog) {
+  const TopicPartition name = partitionNamed(directory);
+  const auto stored = [&](Catalog::Column column) { return catalog.get(column, name, id.topic); };
+  const KeptFolder folder = ofOpenLog.value_or(KeptFolder{.id = id,
+                                                          .start = stored(Catalog::logStart),
+                                                          .mark = stored(Catalog::recoveryPoint),
+                                                          .highWatermark = stored(Catalog::highWatermark),
+                                                          .compactedEverywhere = stored(Catalog::compactedEverywhere),
+                                                          .cleanedTo = stored(Catalog::cleaned)});
+  FileSystem& files = shard.files();
+  const std::string from = path(directory), to = path(keptName(folder)), parent = path(kKeptDirectory);
+  const kj::Own<void> hold = co_await holdKept(id);
+  const auto [hasFiles, isLink, bytes] = co_await runRetrying(Pool::read, [&files, from] {
+    const bool exists = files.exists(from);
+    return std::tuple(exists, exists && files.isLink(from), exists ? bytesInDirectory(files, from) : 0);
+  });
+  if (!hasFiles && folder.acknowledged != Offset(0)) co_return false;
+  if (kept.contains(id)) co_await removeKept(id, Removal::topicDeleted);  // it is from an earlier deletion
+  bool isKept = !isLink && !(hasFiles && isNearlyFull());
+  try {
+    if (isKept) {
+      co_await runRetrying(Pool::sync, [&files, from, to, parent, hasFiles] {
+        makeDurably(files, parent);
+        if (hasFiles) return files.rename(from, to);
+        files.open(to, OpenMode::create);  // if a crash takes it, a restore only asks for more than it needs to
+      });
+    }
+  } catch (const kj::Exception& reason) {
+    if (!isNoSpace(reason)) throw;
+    isKept = false;
+  }
+  if (!isKept) {
+    if (hasFiles) evicted.push_back(id);
+    co_return false;
+  }
+  kept[id] = {.folder = folder, .hasFiles = hasFiles, .bytes = bytes};
+  if (hasFiles) co_await syncKept();
+  co_return true;
+}
+
+kj::Promise<void> LogDirectory::State::syncKept() {
+  return runRetrying(Pool::sync, [&files = shard.files(), parent = path(kKeptDirectory), root = options.path] {
+    files.syncDirectory(parent);
+    files.syncDirectory(root);
+  });
+}
+
+// The offsets are stored before the rename. A start that finds the folder still in kept/ drops them again.
+Co<bool> LogDirectory::State::takeBack(TopicPartition name, TopicId topic) {
+  const TopicIdPartition id{topic, name.partition};
+  const kj::Own<void> hold = co_await holdKept(id);
+  if (!kept.contains(id)) co_return false;
+  FileSystem& files = shard.files();
+  const KeptFolder folder = kept.at(id).folder;
+  const std::string to = path(directoryName(name));
+  if (!kept.at(id).hasFiles || co_await runRetrying(Pool::read, [&files, to] { return files.exists(to); })) {
+    co_await removeKept(id, Removal::topicDeleted);
+    co_await syncKept();  // a later deletion must not find it
+    co_return false;
+  }
+  open[name].wasKept = true;
+  catalog.list(name, topic);
+  catalog.set(Catalog::logStart, name, topic, folder.start);
+  catalog.set(Catalog::recoveryPoint, name, topic, folder.mark);
+  catalog.set(Catalog::highWatermark, name, topic, folder.highWatermark);
+  catalog.set(Catalog::compactedEverywhere, name, topic, folder.compactedEverywhere);
+  catalog.set(Catalog::cleaned, name, topic, folder.cleanedTo);
+  co_await stored();
+  co_await runRetrying(Pool::sync, [&files, from = path(keptName(folder)), to] { files.rename(from, to); });
+  kept.erase(id);
+  co_await syncKept();
+  co_return true;
+}
+
+Co<std::optional<KeptCopy>> LogDirectory::State::inspectKept(TopicIdPartition id, bool spares) {
+  const kj::Own<void> hold = co_await holdKept(id);
+  if (!kept.contains(id)) co_return std::nullopt;
+  Kept& entry = kept.at(id);
+  if (spares) entry.sparedUntil = shard.now() + kSparedFor;
+  const KeptFolder folder = entry.folder;
+  KeptCopy copy = unreadCopy(folder);
+  if (!entry.hasFiles) {
+    copy.end = Offset(0);
+    co_return copy;
+  }
+  const RecoverySettings how{.topic = id.topic, .mark = folder.mark, .start = folder.start, .now = shard.wallNow()};
+  try {
+    copy = co_await runRetrying(Pool::background,
+                                [&files = shard.files(), directory = path(keptName(folder)), folder, how] {
+                                  return recoveredCopy(folder, recoverLog(files, directory, how));
+                                });
+  } catch (const kj::Exception& reason) {
+    if (causeOf(reason) == Cause::failedSync) fail("recovering " + path(keptName(folder)), reason);
+    shard.log().warning("log-damaged", "{} cannot be read: {}", path(keptName(folder)), describe(reason));
+    copy.isDamaged = true;
+  }
+  if (spares) entry.sparedUntil = shard.now() + kSparedFor;
+  co_return copy;
+}
+
+// The folder first gets the name of a deleted partition, so that a crash leaves no half of it in kept/. A full disk may
+// have no room for that name.
+Co<void> LogDirectory::State::removeKept(TopicIdPartition id, Removal how) {
+  Kept& entry = kept.at(id);
+  entry.isLeaving = true;
+  std::string doomed = keptName(entry.folder);
+  if (!entry.hasFiles) {
+    co_await runRetrying(Pool::sync, [&files = shard.files(), file = path(doomed)] { removeUnlessGone(files, file); });
+  } else {
+    try {
+      doomed = co_await retire(doomed, id, how);
+    } catch (const kj::Exception& reason) {
+      if (!isNoSpace(reason) || how == Removal::unproven) throw;
+    }
+    if (!doomed.empty()) co_await unlinkDirectory(doomed);
+  }
+  kept.erase(id);
+}
+
+Co<void> LogDirectory::State::discardKept(TopicIdPartition id, Removal how) {
+  const kj::Own<void> hold = co_await holdKept(id);
+  if (!kept.contains(id) || offline) co_return;
+  if (how == Removal::evicted && shard.now() < kept.at(id).sparedUntil) co_return;
+  if (how == Removal::evicted) evicted.push_back(id);
+  try {
+    co_await removeKept(id, how);
+  } catch (const kj::Exception& reason) {
+    kept.at(id).isLeaving = false;
+    if (!isNoSpace(reason)) fail("deleting " + path(keptName(kept.at(id).folder)), reason);
+  }
+}
+
+// Returns whether it has freed space. It waits only briefly, because the floor must be judged meanwhile.
+Co<bool> LogDirectory::State::evictAllKept() {
+  constexpr Duration kAwaitedFor = 2s;
+  std::vector<TopicIdPartition> ids;
+  for (const auto& [id, entry] : kept)
+    if (entry.hasFiles && !heldKept->ids.contains(id) && shard.now() >= entry.sparedUntil) ids.push_back(id);
+  if (ids.empty()) co_return false;
+  auto all = kj::heapArrayBuilder<kj::Promise<void>>(ids.size());
+  for (const TopicIdPartition& id : ids) all.add(discardKept(id, Removal::evicted));
+  auto done = kj::joinPromises(all.finish()).fork();
+  tasks.add(done.addBranch());
+  co_await done.addBranch().exclusiveJoin(shard.after(kAwaitedFor));
+  co_return true;
+}
+
+}  // namespace mq::storage
